@@ -23,6 +23,7 @@ impl Raft {
         if !self.accept_leader(now, from, effects) {
             return;
         }
+        // Only a heartbeat has no entries. It repeats a lost question.
         if entries.is_empty() {
             self.ask_for_index(effects);
         }

@@ -44,6 +44,7 @@ impl Raft {
         if !self.accept_leader(now, from, effects) {
             return;
         }
+        // An offer replaces the heartbeat.
         if part.bytes.is_empty() {
             self.ask_for_index(effects);
         }

@@ -20,11 +20,11 @@ pub struct Config {
     pub voters: Vec<NodeId>,
     /// The shortest election timeout (Raft §5.2).
     pub election_timeout_min: Duration,
-    /// The longest election timeout, inclusive; at most [`Config::LONGEST_TIMEOUT`]. A wider range makes split votes
-    /// rarer.
+    /// The longest election timeout, inclusive; with `election_delay`, at most [`Config::LONGEST_TIMEOUT`]. A wider range
+    /// makes split votes rarer.
     pub election_timeout_max: Duration,
-    /// An addition to each election timeout. A node with a longer delay has a lower priority: the others are elected
-    /// first, if they can be. It is mostly zero.
+    /// An addition to each election timeout, mostly zero. It gives a node a lower priority. If it is longer than the range of the
+    /// timeouts, the others stand for election first.
     pub election_delay: Duration,
     /// The time between a leader's heartbeats, shorter than the shortest election timeout. If nothing else is sent, a
     /// lost append goes unnoticed for this long.
@@ -148,9 +148,9 @@ impl Config {
         if min > max {
             return Err(ConfigError::TimeoutRangeReversed { min, max });
         }
-        let longest = max.saturating_add(self.election_delay);
-        if longest > Self::LONGEST_TIMEOUT {
-            return Err(ConfigError::TimeoutTooLong { longest: Self::LONGEST_TIMEOUT, max: longest });
+        let max = max.saturating_add(self.election_delay);
+        if max > Self::LONGEST_TIMEOUT {
+            return Err(ConfigError::TimeoutTooLong { longest: Self::LONGEST_TIMEOUT, max });
         }
         if self.heartbeat_interval.is_zero() {
             return Err(ConfigError::NoHeartbeatInterval);

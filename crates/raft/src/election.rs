@@ -11,7 +11,7 @@ use crate::message::Body;
 use crate::raft::Raft;
 use crate::record::HardState;
 use crate::role::{Batch, Candidate, Contact, Follower, Leader, Peer, Role, State};
-use crate::rounds::Reads;
+use crate::rounds::LeaderReads;
 
 impl Raft {
     /// Whether this node may stand for election: it has a vote in the last configuration that it knows to be committed,
@@ -194,7 +194,7 @@ impl Raft {
             contact_deadline: now.saturating_add(self.config.election_timeout_min),
             batch: Batch::default(),
             transfer: None,
-            reads: Reads::default(),
+            reads: LeaderReads::default(),
         };
         self.become_role(State::Leader(leader), effects);
         self.append_own(Payload::Noop, effects);

@@ -15,7 +15,8 @@ pub enum Ignored {
     LateVote,
     /// Normal: a rejection of an append that a later one has overtaken.
     StaleRejection,
-    /// Normal: a request for a part of a snapshot that is already on its way, or no longer needed.
+    /// Normal: a request that is no longer needed: for a part of a snapshot that is on its way, or for a commit index after a later
+    /// such request.
     StaleRequest,
     /// Normal: a confirmation of the leadership arrived after its round, or the answer to a follower after its reads.
     LateConfirmation,

@@ -30,8 +30,8 @@ pub enum Input {
     /// A client wants to read the state machine of this node, which may be a follower. [`Effect::Read`](crate::Effect::Read) allows
     /// it, at once or later. Until then, [`Effect::Reply`](crate::Effect::Reply) may refuse it.
     ///
-    /// Without a quorum, the read waits until the node learns of another leader or stands for election. With `check_quorum`, a
-    /// leader without a quorum steps down and refuses it. Otherwise it can wait forever.
+    /// Without a quorum, the read waits. The node refuses it when its role or term changes, and a follower also after
+    /// `election_timeout_max` without an answer from its leader. A leader without `check_quorum` can wait forever.
     Read {
         /// An identifier chosen by the host, returned in the effect.
         request: RequestId,

@@ -93,7 +93,7 @@
 //! - **Keep time.** Pass [`Input::Deadline`] when [`Raft::next_deadline`] has come.
 //! - **Restart from disk.** Replay the durable records into a [`Recovered`] and build a new [`Raft`]. It applies the
 //!   log again from index 1, or after the recovered snapshot. So the state machine must start empty, or with the state
-//!   of that snapshot.
+//!   of that snapshot. Each start needs a new [`Config::incarnation`]. Otherwise a late answer could allow a stale read.
 //! - **Compact the log.** Pass [`Input::Compact`] from time to time. Otherwise the log grows without limit.
 //! - **Stop removed nodes.** A node does not always learn that it is removed, and then it continues to stand for election.
 //! - **Never reuse an id.** A node that has lost its disk needs a new one. Otherwise it could vote twice in a term, or a
@@ -116,7 +116,7 @@
 //! | `election` | campaigns, votes, terms, the start of a leadership |
 //! | `append` | a follower's side of replication |
 //! | `replication` | a leader's side, and the commit rule |
-//! | `reads`, `rounds`, `forwarded` | linearizable reads without log entries, on leaders and followers |
+//! | `reads`, `rounds`, `follower_reads` | linearizable reads without log entries, on leaders and followers |
 //! | `compaction`, `snapshot` | compaction, and snapshots for followers that need compacted entries |
 //! | `change`, `configurations` | changes of the members, and the members as of each entry |
 //! | `transfer` | the transfer of a leadership to another node |
@@ -140,7 +140,7 @@ mod effects;
 mod election;
 mod entry;
 mod error;
-mod forwarded;
+mod follower_reads;
 mod id;
 mod ignored;
 mod input;
@@ -167,7 +167,7 @@ pub use counters::Counters;
 pub use effects::{Effect, Effects, Outcome, Persist};
 pub use entry::{Entry, Payload};
 pub use error::{ConfigError, Error, RecoveryError};
-pub use forwarded::Question;
+pub use follower_reads::QuestionId;
 pub use id::{Index, NodeId, Position, RequestId, Term, WriteId};
 pub use ignored::{Ignored, IgnoredCounts};
 pub use input::Input;

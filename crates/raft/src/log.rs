@@ -10,16 +10,16 @@ pub(crate) struct Log {
     /// The position before the first stored entry. All entries up to there are committed.
     base: Position,
     entries: Vec<Entry>,
-    /// For each entry, the bytes of all entries through it, compacted ones included.
-    sizes: Vec<u64>,
-    /// The same for the position before the first stored entry.
-    base_size: u64,
+    /// The running total of bytes at each entry. Only differences matter.
+    totals: Vec<u64>,
+    /// The total before the first stored entry.
+    base_total: u64,
 }
 
 impl Log {
     /// Creates a log from checked entries: without gaps after `base`, in terms that never decrease.
     pub(crate) fn new(base: Position, entries: Vec<Entry>) -> Self {
-        let mut log = Self { base, entries: Vec::new(), sizes: Vec::new(), base_size: 0 };
+        let mut log = Self { base, entries: Vec::new(), totals: Vec::new(), base_total: 0 };
         entries.into_iter().for_each(|entry| log.push(entry));
         log
     }
@@ -58,11 +58,11 @@ impl Log {
 
     /// Returns the bytes of the entries after `after`, through `through`. Compacted entries have none.
     pub(crate) fn bytes(&self, after: Index, through: Index) -> usize {
-        let size = |index: Index| match self.count_before(index.next()) {
-            0 => self.base_size,
-            count => self.sizes[count - 1],
+        let total = |index: Index| match self.count_before(index.next()) {
+            0 => self.base_total,
+            count => self.totals[count - 1],
         };
-        usize::try_from(size(through).saturating_sub(size(after))).unwrap_or(usize::MAX)
+        usize::try_from(total(through).saturating_sub(total(after))).unwrap_or(usize::MAX)
     }
 
     /// Returns up to `limit` entries from `from`, or none if `from` is beyond the last entry.
@@ -99,7 +99,7 @@ impl Log {
         assert!(self.get(from).is_some(), "invariant: a truncation starts at an existing entry");
         let kept = self.count_before(from);
         self.entries.truncate(kept);
-        self.sizes.truncate(kept);
+        self.totals.truncate(kept);
     }
 
     /// Removes the entries through `index` from memory.
@@ -107,15 +107,15 @@ impl Log {
         if let Some(term) = self.term_at(index) {
             let removed = self.count_before(index.next());
             self.entries.drain(..removed);
-            self.base_size = self.sizes.drain(..removed).next_back().unwrap_or(self.base_size);
+            self.base_total = self.totals.drain(..removed).next_back().unwrap_or(self.base_total);
             self.base = Position { term, index };
         }
     }
 
     /// Adds every entry. This is meant for comparing states, not for every event of a long run.
     pub(crate) fn digest(&self, digest: &mut Digest) {
-        // The sizes follow from the entries.
-        let Self { base, entries, sizes: _, base_size: _ } = self;
+        // The totals follow from the entries.
+        let Self { base, entries, totals: _, base_total: _ } = self;
         digest.word(base.term.0);
         digest.word(base.index.0);
         digest.count(entries.len());
@@ -125,8 +125,8 @@ impl Log {
     }
 
     fn push(&mut self, entry: Entry) {
-        let size = self.sizes.last().copied().unwrap_or(self.base_size);
-        self.sizes.push(size.saturating_add(entry.len() as u64));
+        let total = self.totals.last().copied().unwrap_or(self.base_total);
+        self.totals.push(total.saturating_add(entry.len() as u64));
         self.entries.push(entry);
     }
 

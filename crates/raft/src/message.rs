@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::entry::Entry;
-use crate::forwarded::Question;
+use crate::follower_reads::QuestionId;
 use crate::id::{Index, Position, Term};
 use crate::snapshot::Part;
 
@@ -87,12 +87,12 @@ pub enum Body {
     /// Asks the leader for the commit index that the reads of a follower need.
     IndexWanted {
         /// The name of this question.
-        question: Question,
+        question: QuestionId,
     },
     /// Answers such a question after a confirmation of the leadership.
     ReadIndex {
         /// The name of the question.
-        question: Question,
+        question: QuestionId,
         /// The commit index. The follower has to apply this entry first.
         index: Index,
     },

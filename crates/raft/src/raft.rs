@@ -16,7 +16,7 @@ use crate::durability::Durability;
 use crate::effects::{Effect, Effects, Outcome};
 use crate::entry::{Entry, Payload};
 use crate::error::Error;
-use crate::forwarded::Question;
+use crate::follower_reads::QuestionId;
 use crate::id::{Index, NodeId, Position, RequestId, Term, WriteId};
 use crate::ignored::{Ignored, IgnoredCounts};
 use crate::input::Input;
@@ -55,7 +55,7 @@ pub struct Raft {
     /// The reads allowed by a leader, each with the index that must be applied first.
     pub(crate) confirmed_reads: VecDeque<(Index, RequestId)>,
     /// The last question of this node to a leader.
-    pub(crate) question: Question,
+    pub(crate) question: QuestionId,
     pub(crate) counters: Counters,
     ignored: IgnoredCounts,
 }
@@ -95,7 +95,7 @@ impl Raft {
             },
             state: State::Follower(Follower { election_deadline, ..Follower::default() }),
             confirmed_reads: VecDeque::new(),
-            question: Question { incarnation: config.incarnation, number: 0 },
+            question: QuestionId { incarnation: config.incarnation, number: 0 },
             counters: Counters::default(),
             ignored: IgnoredCounts::default(),
             config,
@@ -127,12 +127,12 @@ impl Raft {
         self.check();
     }
 
-    /// Returns when the next [`Input::Deadline`] is due. A time in the past means now. A node has no
+    /// Returns when the next [`Input::Deadline`] is due. A time in the past means now. A node without reads has no
     /// deadline if it knows that it has no vote.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Duration> {
-        let has_timer = matches!(self.state, State::Leader(_)) || self.may_stand();
-        has_timer.then(|| self.state.deadline())
+        let reads = if let State::Follower(follower) = &self.state { follower.reads.next_deadline() } else { None };
+        self.role_deadline().into_iter().chain(reads).min()
     }
 
     /// Returns this node's id.
@@ -315,8 +315,15 @@ impl Raft {
         }
     }
 
+    /// Returns when the next election or the next heartbeat is due.
+    fn role_deadline(&self) -> Option<Duration> {
+        let has_timer = matches!(self.state, State::Leader(_)) || self.may_stand();
+        has_timer.then(|| self.state.deadline())
+    }
+
     fn on_deadline(&mut self, now: Duration, effects: &mut Effects) {
-        if self.next_deadline().is_none_or(|deadline| now < deadline) {
+        self.expire_question(now, effects);
+        if self.role_deadline().is_none_or(|deadline| now < deadline) {
             return;
         }
         match &self.state {
@@ -412,18 +419,18 @@ impl Raft {
             Some(Ignored::Impostor)
         } else if !message.is_well_formed() {
             Some(Ignored::Malformed)
-        } else if message.body.is_for_leader() && !self.is_follower(from) {
+        } else if message.body.is_for_leader() && self.is_stranger(from) {
             Some(Ignored::Stranger)
         } else {
             None
         }
     }
 
-    /// Whether a leader can get messages for leaders from this node. Other requests may come from all nodes: they can be members
-    /// by an entry that this node lacks.
-    fn is_follower(&self, node: NodeId) -> bool {
-        let State::Leader(leader) = &self.state else { return true };
-        leader.peers.binary_search_by_key(&node, |peer| peer.id).is_ok()
+    /// Whether this node leads and the other one is no follower. Requests may come from such nodes: they can be members by an entry
+    /// that this node lacks.
+    fn is_stranger(&self, node: NodeId) -> bool {
+        let State::Leader(leader) = &self.state else { return false };
+        leader.peers.binary_search_by_key(&node, |peer| peer.id).is_err()
     }
 
     /// Emits the entries that are committed and also durable on this node. A leader can learn from its followers that
@@ -471,15 +478,15 @@ impl Raft {
         effects.push(Effect::Ignored { from, reason });
     }
 
-    /// Changes the role and reports it.
+    /// Changes the role, reports it, and refuses the reads of the previous role.
     pub(crate) fn become_role(&mut self, state: State, effects: &mut Effects) {
         let previous = mem::replace(&mut self.state, state);
         let (role, term, leader) = (self.role(), self.term(), self.leader());
         effects.push(Effect::RoleChanged { role, term, leader });
         self.counters.elections += u64::from(role == Role::Candidate);
         self.counters.leaderships += u64::from(role == Role::Leader);
-        let confirmed: Vec<RequestId> = self.confirmed_reads.drain(..).map(|(_, request)| request).collect();
-        self.refuse_reads(confirmed.into_iter().chain(previous.reads()), effects);
+        let confirmed = mem::take(&mut self.confirmed_reads).into_iter().map(|(_, request)| request);
+        self.refuse_reads(confirmed.chain(previous.reads()), effects);
     }
 
     /// Returns the end of an election timeout of the current term that starts now.

@@ -18,7 +18,7 @@ use std::mem;
 use std::time::Duration;
 
 use crate::effects::{Effect, Effects, Outcome};
-use crate::forwarded::Question;
+use crate::follower_reads::QuestionId;
 use crate::id::{Index, NodeId, RequestId};
 use crate::ignored::Ignored;
 use crate::message::Body;
@@ -36,18 +36,25 @@ impl Raft {
     }
 
     /// Answers a follower after the next confirmation. Its earlier question needs no answer any more.
-    pub(crate) fn on_index_wanted(&mut self, from: NodeId, question: Question, effects: &mut Effects) {
+    pub(crate) fn on_index_wanted(&mut self, from: NodeId, question: QuestionId, effects: &mut Effects) {
         let State::Leader(leader) = &mut self.state else {
             return self.ignore(from, Ignored::NotLeader, effects);
         };
         let waiting = &mut leader.reads.waiting;
+        let is_newer = |known: QuestionId| known.incarnation == question.incarnation && known.number > question.number;
+        if waiting
+            .iter()
+            .any(|reader| matches!(reader, Reader::Follower { id, question } if *id == from && is_newer(*question)))
+        {
+            return self.ignore(from, Ignored::StaleRequest, effects);
+        }
         waiting.retain(|reader| !matches!(reader, Reader::Follower { id, .. } if *id == from));
         waiting.push(Reader::Follower { id: from, question });
     }
 
     /// Lets the reads of the last question continue. An answer to an earlier question could lack a write that was committed
     /// before the reads arrived.
-    pub(crate) fn on_read_index(&mut self, from: NodeId, question: Question, index: Index, effects: &mut Effects) {
+    pub(crate) fn on_read_index(&mut self, from: NodeId, question: QuestionId, index: Index, effects: &mut Effects) {
         match &mut self.state {
             State::Follower(Follower { reads, .. }) if question == self.question && !reads.asked.is_empty() => {
                 self.confirmed_reads.extend(reads.asked.drain(..).map(|request| (index, request)));
@@ -76,25 +83,42 @@ impl Raft {
 
     /// Asks for confirmations, and allows confirmed reads once their index is applied.
     pub(crate) fn advance_reads(&mut self, now: Duration, effects: &mut Effects) {
-        match &mut self.state {
-            State::Leader(_) => {
-                self.use_lease(now, effects);
-                // A single node confirms this round at once.
-                self.begin_round(now, effects);
-                self.end_round(effects);
-                self.begin_round(now, effects);
-            }
-            State::Follower(Follower { reads, .. }) => {
-                if reads.begin() {
-                    self.question.number += 1;
-                    self.ask_for_index(effects);
-                }
-            }
-            State::PreCandidate(_) | State::Candidate(_) => {}
-        }
+        self.use_lease(now, effects);
+        // A single node confirms this round at once.
+        self.begin_round(now, effects);
+        self.end_round(effects);
+        // Reads that arrived during the round need another one.
+        self.begin_round(now, effects);
+        self.begin_question(now, effects);
         while let Some((_, request)) = self.confirmed_reads.pop_front_if(|(index, _)| *index <= self.applied) {
             self.counters.reads += 1;
             effects.push(Effect::Read { request });
+        }
+    }
+
+    /// Asks the leader about waiting reads, if it has answered the last question.
+    fn begin_question(&mut self, now: Duration, effects: &mut Effects) {
+        if let State::Follower(Follower { reads, .. }) = &mut self.state
+            && reads.asked.is_empty()
+            && !reads.waiting.is_empty()
+        {
+            reads.asked = mem::take(&mut reads.waiting);
+            reads.deadline = now.saturating_add(self.config.election_timeout_max);
+            self.question.number += 1;
+            self.ask_for_index(effects);
+        }
+    }
+
+    /// Refuses the reads of this follower if the leader has not answered in time. It may ignore them:
+    ///
+    /// 1. n1 removes n4, a learner, and sends it nothing any more. So n4 does not learn of its removal.
+    /// 2. n4 asks n1 about a read. n1 ignores strangers.
+    pub(crate) fn expire_question(&mut self, now: Duration, effects: &mut Effects) {
+        if let State::Follower(Follower { reads, .. }) = &mut self.state
+            && reads.next_deadline().is_some_and(|deadline| now >= deadline)
+        {
+            let expired = mem::take(reads);
+            self.refuse_reads(expired.requests(), effects);
         }
     }
 

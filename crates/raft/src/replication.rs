@@ -162,8 +162,11 @@ impl Appender<'_> {
         let entries_left = progress.room(self.window);
         let in_flight = progress.bytes_in_flight(self.log);
         let with_next = in_flight.saturating_add(self.log.bytes(next.previous(), next));
-        // If nothing is in flight, an entry of any length may be sent.
-        if entries_left < self.window && with_next > self.bytes_window {
+        // An entry of any length may be sent alone.
+        let is_idle = entries_left == self.window;
+        // The lengths of compacted entries are unknown, so the leader waits for their acknowledgement.
+        let is_unknown = progress.matched() < self.log.base().index;
+        if !is_idle && (is_unknown || with_next > self.bytes_window) {
             return;
         }
         let bytes_left = self.bytes_window.saturating_sub(in_flight);

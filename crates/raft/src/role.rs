@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use crate::digest::Digest;
 use crate::entry::Entry;
-use crate::forwarded::Forwarded;
+use crate::follower_reads::FollowerReads;
 use crate::id::{Index, NodeId, RequestId};
 use crate::log::Log;
 use crate::progress::Progress;
-use crate::rounds::Reads;
+use crate::rounds::LeaderReads;
 use crate::snapshot::{Incoming, Outgoing};
 
 /// The role of a node in its current term.
@@ -40,7 +40,7 @@ pub(crate) struct Follower {
     pub(crate) election_deadline: Duration,
     /// A part of this leader's snapshot. Another leader may have other bytes for the same entries.
     pub(crate) incoming: Incoming,
-    pub(crate) reads: Forwarded,
+    pub(crate) reads: FollowerReads,
 }
 
 /// A node that collects votes or pre-votes.
@@ -60,7 +60,7 @@ pub(crate) struct Leader {
     pub(crate) contact_deadline: Duration,
     pub(crate) batch: Batch,
     pub(crate) transfer: Option<Transfer>,
-    pub(crate) reads: Reads,
+    pub(crate) reads: LeaderReads,
 }
 
 /// The transfer of a leadership to another node.
@@ -128,7 +128,7 @@ impl State {
                 digest.option(leader.map(|leader| leader.0));
                 digest.remaining(*election_deadline, now);
                 incoming.digest(digest);
-                reads.digest(digest);
+                reads.digest(now, digest);
             }
             Self::PreCandidate(Candidate { votes, election_deadline })
             | Self::Candidate(Candidate { votes, election_deadline }) => {

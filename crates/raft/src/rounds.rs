@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::digest::Digest;
-use crate::forwarded::Question;
+use crate::follower_reads::QuestionId;
 use crate::id::{Index, NodeId, RequestId};
 
 /// The reads of a leader.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Reads {
+pub(crate) struct LeaderReads {
     /// The readers for the next round.
     pub(crate) waiting: Vec<Reader>,
     pub(crate) round: Option<Round>,
@@ -24,7 +24,7 @@ pub(crate) enum Reader {
     /// A read of this node.
     Own(RequestId),
     /// A follower with reads.
-    Follower { id: NodeId, question: Question },
+    Follower { id: NodeId, question: QuestionId },
 }
 
 /// The permission to allow reads without a round.
@@ -55,7 +55,7 @@ pub(crate) struct Round {
     pub(crate) votes: BTreeSet<NodeId>,
 }
 
-impl Reads {
+impl LeaderReads {
     /// Returns the reads of this node.
     pub(crate) fn requests(&self) -> Vec<RequestId> {
         let in_round = self.round.iter().flat_map(|round| &round.readers);
@@ -86,8 +86,9 @@ impl Reads {
 impl Reader {
     fn digest(self, digest: &mut Digest) {
         match self {
-            Self::Own(request) => digest.word(request.0),
+            Self::Own(request) => digest.option(Some(request.0)),
             Self::Follower { id, question } => {
+                digest.option(None);
                 [id.0, question.incarnation, question.number].iter().for_each(|word| digest.word(*word));
             }
         }

@@ -56,7 +56,7 @@ pub struct FollowerStatus {
     pub id: NodeId,
     /// Its progress.
     pub progress: Progress,
-    /// The bytes of the commands that it has not acknowledged yet.
+    /// The bytes of the commands sent without an acknowledgement. Compacted ones do not count.
     pub bytes_in_flight: usize,
     /// Whether it has answered since the leader's last check but one. The leader checks once in each `election_timeout_min`.
     pub is_responsive: bool,

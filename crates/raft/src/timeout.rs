@@ -1,6 +1,6 @@
 //! Randomised election timeouts (Raft §5.2) as a pure function.
 //!
-//! A timeout is `minimum + mix(seed, id, term)`, scaled to the width of the range. There is no random sequence, so
+//! A timeout is `delay + minimum + mix(seed, id, term)`, with the last part scaled to the width of the range. There is no random sequence, so
 //! removing one message from a run does not change the timeouts of other terms.
 
 use std::time::Duration;

@@ -149,6 +149,11 @@ pub enum LogFact {
     },
     /// The state machine applied an entry.
     Applied(Entry),
+    /// The state machine carried out an operation of a client, or repeated its result.
+    Executed {
+        /// The [number](sim::OperationId::number) of the operation.
+        operation: u64,
+    },
     /// The node set its commit index. This is a claim.
     Committed {
         /// The last index considered committed.
@@ -246,6 +251,7 @@ impl Fact for LogFact {
             LogFact::Durable(_) => "durable",
             LogFact::DurablyTruncated { .. } => "durably_truncated",
             LogFact::Applied(_) => "applied",
+            LogFact::Executed { .. } => "executed",
             LogFact::Committed { .. } => "committed",
             LogFact::Matched { .. } => "matched",
             LogFact::Used { .. } => "limit_used",
@@ -272,6 +278,7 @@ impl Fact for LogFact {
             | LogFact::Matched { matched: index, .. }
             | LogFact::Snapshotted { index, .. } => subject(index),
             LogFact::Used { amount, .. } => amount,
+            LogFact::Executed { operation } => operation,
             LogFact::ReadAsked { read } | LogFact::ReadServed { read } => READ | read,
             // A proposal has no index yet.
             LogFact::Proposed { payload } => PROPOSAL | payload >> 2,
@@ -325,6 +332,7 @@ impl fmt::Debug for LogFact {
             LogFact::Durable(entry) => write!(f, "has {entry:?} on disk"),
             LogFact::DurablyTruncated { from } => write!(f, "truncated its log on disk before entry {from}"),
             LogFact::Applied(entry) => write!(f, "applied {entry:?}"),
+            LogFact::Executed { .. } => write!(f, "carried out an operation"),
             LogFact::Committed { index } => write!(f, "set its commit index to {index}"),
             LogFact::Matched { term, follower, matched, next } => {
                 write!(f, "set match index {matched} and next index {next} for {follower} in term {term}")

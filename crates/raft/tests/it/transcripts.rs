@@ -45,6 +45,7 @@ macro_rules! transcripts {
 transcripts! {
     a_candidate_votes_only_for_itself,
     a_change_of_several_voters_needs_both_majorities,
+    a_compaction_does_not_empty_the_window,
     a_confirmation_of_an_earlier_leadership_does_not_count,
     a_crash_during_a_compaction_keeps_the_log,
     a_dead_voter_is_not_made_essential,
@@ -83,6 +84,7 @@ transcripts! {
     a_read_waits_for_the_disk_of_the_leader,
     a_refusal_in_a_later_term_ends_a_candidacy,
     a_refused_pre_vote_reveals_a_later_term,
+    a_removed_learner_refuses_its_reads,
     a_repeated_change_keeps_the_members,
     a_repeated_part_of_a_snapshot_gets_no_answer,
     a_repeated_transfer_keeps_its_deadline,

@@ -1,12 +1,15 @@
 //! The workload of a client.
 
+use std::collections::BTreeMap;
+
 use hosting::{Generator, Next, Pending, Workload};
-use oracle::linearizability::model::map::Operation;
+use oracle::linearizability::model::map::{Action, Operation};
 use oracle::linearizability::{Answer, Map, Output};
+use sessions::{Name, Refusal, SessionId};
 use sim::{Io, NodeId, OperationId, sample};
 
 use super::Kv;
-use super::request::Request;
+use super::request::{Request, Response};
 use crate::raft::{self, Message, Packet};
 
 /// A client with up to `client_window` operations at a time.
@@ -14,7 +17,14 @@ pub type Client = hosting::Client<Requests>;
 
 /// Requests to the store.
 #[derive(Clone, Default)]
-pub struct Requests;
+pub struct Requests {
+    /// The session for new operations.
+    session: Option<SessionId>,
+    /// The number of earlier sessions.
+    count: u32,
+    /// The pending operations, each with its session once it has one.
+    pending: BTreeMap<u32, Option<SessionId>>,
+}
 
 /// A client that gives up does so after at most this many timeouts.
 const PATIENCE_MAX: u64 = 3;
@@ -26,8 +36,19 @@ impl Workload for Requests {
         Map::operation(id, io)
     }
 
-    fn request(&mut self, id: OperationId, operation: &Operation) -> Packet<Output<String>> {
-        Message::Propose { ordinal: id.ordinal, command: Request::new(id, operation).encode() }.into()
+    /// Opens a session first. A repeated request stays in its session, because another one would carry it out again.
+    fn request(&mut self, id: OperationId, operation: &Operation) -> Packet<Response> {
+        let session = self.pending.entry(id.ordinal).or_default();
+        *session = session.or(self.session);
+        let request = match *session {
+            None => Request::Open { client: id.client.number(), count: self.count },
+            Some(session) => {
+                let answered_below = *self.pending.keys().next().expect("this operation is pending");
+                let name = Name { session, number: id.ordinal.into(), answered_below: answered_below.into() };
+                Request::Run { client: id.client.number(), name, operation: operation.clone() }
+            }
+        };
+        Message::Propose { ordinal: id.ordinal, command: request.encode() }.into()
     }
 
     fn window(io: &mut Io<'_, Kv>) -> usize {
@@ -36,9 +57,9 @@ impl Workload for Requests {
 
     fn read(
         &mut self,
-        _: NodeId,
-        packet: Packet<Output<String>>,
-        _: Pending<'_, Operation>,
+        from: NodeId,
+        packet: Packet<Response>,
+        pending: Pending<'_, Operation>,
         io: &mut Io<'_, Kv>,
     ) -> Option<(u32, Next<Answer<Output<String>>>)> {
         let Some(message) = packet.open() else {
@@ -46,11 +67,27 @@ impl Workload for Requests {
             return None;
         };
         let Message::Answer { ordinal, answer } = message else { return None };
+        let operation = pending.get(ordinal)?;
         let next = match answer {
-            raft::Answer::Applied(output) => Next::Done(Answer::Returned(output)),
+            raft::Answer::Applied(Response::Opened(session)) => {
+                self.session.get_or_insert(session);
+                Next::Ask(from)
+            }
+            raft::Answer::Applied(Response::Returned(output)) => Next::Done(Answer::Returned(output)),
+            raft::Answer::Applied(Response::Refused(Refusal::Expired)) => {
+                io.reached("session_expired");
+                self.expire(ordinal, operation, from)
+            }
             raft::Answer::NotLeader { leader } => Next::Ask(leader?),
-            raft::Answer::Superseded => return None,
+            raft::Answer::Applied(Response::Refused(Refusal::Answered)) | raft::Answer::Superseded => return None,
         };
+        if let Next::Done(_) = next {
+            self.pending.remove(&ordinal);
+            // A restarted client would need a new session too.
+            if sample::below(io.draw("session"), 8) == 0 && !io.is_healed() {
+                self.leave_session();
+            }
+        }
         Some((ordinal, next))
     }
 
@@ -62,6 +99,25 @@ impl Workload for Requests {
             return None;
         }
         io.reached("gave_up");
+        self.pending.remove(&id.ordinal);
         Some(Answer::Unknown)
+    }
+}
+
+impl Requests {
+    /// Lets the next operation open a session.
+    fn leave_session(&mut self) {
+        if self.session.take().is_some() {
+            self.count += 1;
+        }
+    }
+
+    /// Handles the end of an operation's session. The operation may have taken effect before, so only a read can be repeated.
+    fn expire(&mut self, ordinal: u32, operation: &Operation, from: NodeId) -> Next<Answer<Output<String>>> {
+        let session = self.pending.insert(ordinal, None).flatten();
+        if self.session == session {
+            self.leave_session();
+        }
+        if operation.action == Action::Get { Next::Ask(from) } else { Next::Done(Answer::Unknown) }
     }
 }

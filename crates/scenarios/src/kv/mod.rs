@@ -6,7 +6,7 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the vocabulary, and the scenario |
-//! | `store` | the state machine; it applies a repeated request only once |
+//! | `store` | the state machine; with client sessions, it carries out a repeated request only once |
 //! | `request` | commands of the log |
 //! | `client` | the workload of the clients |
 
@@ -21,19 +21,19 @@ use hosting::KEYS;
 use oracle::consensus::{Acknowledged, LogFact, ReadFloor, Replicated};
 use oracle::linearizability::model::map::Operation;
 use oracle::linearizability::{Answer, FinalAnswers, Linearizability, Map, Modelled, Output};
-use sim::{Case, Checks, DurableMajority, Fault, OperationId, Protocol, content_hash};
+use sim::{Case, Checks, DurableMajority, Fault, Protocol};
 
-use self::request::Request;
 use crate::raft::{Packet, Replica, cluster};
 
 pub use client::Client;
+pub use request::Response;
 pub use store::Store;
 
 /// The vocabulary of a cluster and its clients.
 pub struct Kv;
 
 impl Protocol for Kv {
-    type Message = Packet<Output<String>>;
+    type Message = Packet<Response>;
     type Fact = LogFact;
     type Operation = Operation;
     type Reply = Answer<Output<String>>;
@@ -63,11 +63,7 @@ impl Modelled for Kv {
 
     /// An operation takes effect when the first node applies its entry. Some reads have no entry.
     fn effect(fact: &LogFact) -> Option<u64> {
-        if let LogFact::Applied(entry) = fact { Some(entry.payload) } else { None }
-    }
-
-    fn mark(id: OperationId, operation: &Operation) -> u64 {
-        content_hash(&raft::Payload::Command(Request::new(id, operation).encode()))
+        if let LogFact::Executed { operation } = fact { Some(*operation) } else { None }
     }
 }
 
@@ -112,7 +108,7 @@ fn store(name: &str) -> Builder<Node, Client, impl Checks<Kv>, DurableMajority> 
         .clients::<Client>(2..=5)
         // The search for linearizability takes long if many operations overlap.
         .knob_octaves("client_window", 1..=4)
-        .goals(&["gave_up", "repeated", "read_without_entry", "read_by_follower"])
+        .goals(&["gave_up", "repeated", "read_without_entry", "read_by_follower", "session_expired"])
         .checker("read_floor", ReadFloor::default())
         .checker("linearizability", Linearizability::default())
         .liveness("final_reads", FINAL_READS_BOUND, FinalAnswers::new(KEYS.len() as u32))

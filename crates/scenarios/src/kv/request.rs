@@ -1,34 +1,48 @@
 //! Requests of clients as commands of the log.
 
+use oracle::linearizability::Output;
 use oracle::linearizability::model::map::{Action, Operation};
-use sim::OperationId;
+use sessions::{Name, Refusal, SessionId};
+use sim::{NodeId, OperationId};
 
 use crate::raft::Command;
 
-/// An operation with the name that its client gave it. A repeated request has the same name.
+/// A command of the log.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Request {
-    pub(super) client: u16,
-    pub(super) ordinal: u32,
-    pub(super) operation: Operation,
+pub(super) enum Request {
+    /// Opens a session. Each client counts its sessions.
+    Open { client: u16, count: u32 },
+    /// Carries out an operation. A repeated request is equal to the first one, except for `answered_below`.
+    Run { client: u16, name: Name, operation: Operation },
+}
+
+/// The result of a request.
+#[derive(Clone, PartialEq, Eq, Debug, Hash)]
+pub enum Response {
+    /// The session is open.
+    Opened(SessionId),
+    /// The operation returned this.
+    Returned(Output<String>),
+    /// The store did nothing now.
+    Refused(Refusal),
 }
 
 impl Request {
-    pub(super) fn new(id: OperationId, operation: &Operation) -> Request {
-        Request { client: id.client.number(), ordinal: id.ordinal, operation: operation.clone() }
-    }
-
     /// Returns the request as words. Keys and values contain no spaces.
     pub(super) fn encode(&self) -> Command {
-        let Request { client, ordinal, operation: Operation { key, action } } = self;
-        let (name, values) = match action {
+        let (client, name, Operation { key, action }) = match self {
+            Request::Open { client, count } => return format!("open {client} {count}").into_bytes().into(),
+            Request::Run { client, name, operation } => (client, name, operation),
+        };
+        let (verb, values) = match action {
             Action::Get => ("get", [None, None]),
             Action::Put(value) => ("put", [Some(value), None]),
             Action::Append(value) => ("append", [Some(value), None]),
             Action::Delete => ("delete", [None, None]),
             Action::Swap { from, to } => ("swap", [Some(from), Some(to)]),
         };
-        let mut text = format!("{client} {ordinal} {name} {key}");
+        let Name { session: SessionId(session), number, answered_below } = name;
+        let mut text = format!("{client} {session} {number} {answered_below} {verb} {key}");
         for value in values.into_iter().flatten() {
             text.push(' ');
             text.push_str(value);
@@ -38,11 +52,16 @@ impl Request {
 
     /// Returns `None` if the bytes are no request.
     pub(super) fn decode(command: &Command) -> Option<Request> {
-        let mut words = str::from_utf8(command).ok()?.split(' ');
-        let (client, ordinal) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
-        let (name, key) = (words.next()?, words.next()?.to_owned());
+        let mut words = str::from_utf8(command).ok()?.split(' ').peekable();
+        if words.next_if_eq(&"open").is_some() {
+            return Some(Request::Open { client: words.next()?.parse().ok()?, count: words.next()?.parse().ok()? });
+        }
+        let client = words.next()?.parse().ok()?;
+        let mut number = || words.next()?.parse().ok();
+        let name = Name { session: SessionId(number()?), number: number()?, answered_below: number()? };
+        let (verb, key) = (words.next()?, words.next()?.to_owned());
         let mut value = || words.next().map(str::to_owned);
-        let action = match name {
+        let action = match verb {
             "get" => Action::Get,
             "put" => Action::Put(value()?),
             "append" => Action::Append(value()?),
@@ -50,7 +69,13 @@ impl Request {
             "swap" => Action::Swap { from: value()?, to: value()? },
             _ => return None,
         };
-        Some(Request { client, ordinal, operation: Operation { key, action } })
+        Some(Request::Run { client, name, operation: Operation { key, action } })
+    }
+
+    /// Returns the client's operation behind the request.
+    pub(super) fn operation(&self) -> Option<OperationId> {
+        let Request::Run { client, name, .. } = self else { return None };
+        Some(OperationId { client: NodeId::client(*client), ordinal: u32::try_from(name.number).ok()? })
     }
 }
 
@@ -67,10 +92,11 @@ mod tests {
             Action::Delete,
             Action::Swap { from: "a".into(), to: "b".into() },
         ];
-        for action in actions {
-            let request = Request { client: 3, ordinal: 7, operation: Operation { key: "x".into(), action } };
+        let name = Name { session: SessionId(9), number: 7, answered_below: 5 };
+        let run = |action| Request::Run { client: 3, name, operation: Operation { key: "x".into(), action } };
+        for request in actions.into_iter().map(run).chain([Request::Open { client: 3, count: 2 }]) {
             assert_eq!(Request::decode(&request.encode()), Some(request));
         }
-        assert_eq!(Request::decode(&b"3 7 put x"[..].into()), None);
+        assert_eq!(Request::decode(&b"3 9 7 5 put x"[..].into()), None);
     }
 }

@@ -4,91 +4,108 @@ use std::collections::BTreeMap;
 
 use oracle::linearizability::Output;
 use oracle::linearizability::model::map::{Action, Operation};
+use sessions::Sessions;
 
-use super::request::Request;
+use super::request::{Request, Response};
 use crate::raft::{Command, Machine};
 
-/// The values, and the answers to all requests.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// The values, and the sessions of the clients.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Store {
     values: BTreeMap<String, String>,
-    /// The output of each request, by its client and ordinal.
-    ///
-    /// Without it, a repeated request could take effect twice: n1 appends "a" but its answer is lost, and the client
-    /// asks n2. The last output of each client is not enough: a request can arrive after a later one, and then it still
-    /// takes effect.
-    answered: BTreeMap<(u16, u32), Output<String>>,
+    sessions: Sessions<Output<String>>,
+}
+
+/// Few enough that idle sessions expire in some runs, and enough for all clients.
+const SESSIONS_MAX: usize = 8;
+
+impl Default for Store {
+    fn default() -> Store {
+        Store { values: BTreeMap::new(), sessions: Sessions::new(SESSIONS_MAX) }
+    }
 }
 
 impl Machine for Store {
-    type Output = Output<String>;
+    type Output = Response;
 
-    fn apply(&mut self, _: u64, command: &Command) -> Output<String> {
-        let Request { client, ordinal, operation } = Request::decode(command).expect("only clients propose commands");
-        if let Some(output) = self.answered.get(&(client, ordinal)) {
-            return output.clone();
+    fn apply(&mut self, index: u64, command: &Command) -> Response {
+        let Store { values, sessions } = self;
+        match Request::decode(command).expect("only clients propose commands") {
+            Request::Open { client, count } => {
+                Response::Opened(sessions.open(index, u64::from(client) << 32 | u64::from(count)))
+            }
+            Request::Run { name, operation, .. } => {
+                let output = sessions.execute(index, name, || execute(operation, values));
+                output.map_or_else(Response::Refused, Response::Returned)
+            }
         }
-        let output = self.execute(operation);
-        self.answered.insert((client, ordinal), output.clone());
-        output
     }
 
-    fn read(&self, command: &Command) -> Option<Output<String>> {
-        let Request { operation: Operation { key, action }, .. } = Request::decode(command)?;
-        (action == Action::Get).then(|| Output::Found(self.values.get(&key).cloned()))
+    fn read(&self, command: &Command) -> Option<Response> {
+        match Request::decode(command)? {
+            Request::Run { operation: Operation { key, action: Action::Get }, .. } => {
+                Some(Response::Returned(Output::Found(self.values.get(&key).cloned())))
+            }
+            _ => None,
+        }
+    }
+
+    fn effect(command: &Command, output: &Response) -> Option<u64> {
+        let is_effect = matches!(output, Response::Returned(_));
+        is_effect.then(|| Request::decode(command)?.operation()).flatten().map(|id| id.number())
     }
 
     fn save(&self) -> Vec<u8> {
-        // The keys of an object in JSON are texts, so the answers become a list.
-        let answered: Vec<_> = self.answered.iter().collect();
-        serde_json::to_vec(&(&self.values, answered)).expect("the store has only texts and numbers")
+        serde_json::to_vec(&(&self.values, &self.sessions)).expect("the store has only texts and numbers")
     }
 
     fn restore(state: &[u8]) -> Store {
-        let (values, answered): (_, Vec<_>) = serde_json::from_slice(state).expect("a saved store");
-        Store { values, answered: answered.into_iter().collect() }
+        let (values, sessions) = serde_json::from_slice(state).expect("a saved store");
+        Store { values, sessions }
     }
 }
 
-impl Store {
-    /// Written without the model `Map`, so that the scenario tests the model too.
-    fn execute(&mut self, Operation { key, action }: Operation) -> Output<String> {
-        match action {
-            Action::Get => return Output::Found(self.values.get(&key).cloned()),
-            Action::Put(value) => {
-                self.values.insert(key, value);
-            }
-            Action::Append(value) => self.values.entry(key).or_default().push_str(&value),
-            Action::Delete => {
-                self.values.remove(&key);
-            }
-            Action::Swap { from, to } => {
-                let is_equal = self.values.get(&key) == Some(&from);
-                if is_equal {
-                    self.values.insert(key, to);
-                }
-                return Output::Held(is_equal);
-            }
+/// Written without the model `Map`, so that the scenario tests the model too.
+fn execute(Operation { key, action }: Operation, values: &mut BTreeMap<String, String>) -> Output<String> {
+    match action {
+        Action::Get => return Output::Found(values.get(&key).cloned()),
+        Action::Put(value) => {
+            values.insert(key, value);
         }
-        Output::Done
+        Action::Append(value) => values.entry(key).or_default().push_str(&value),
+        Action::Delete => {
+            values.remove(&key);
+        }
+        Action::Swap { from, to } => {
+            let is_equal = values.get(&key) == Some(&from);
+            if is_equal {
+                values.insert(key, to);
+            }
+            return Output::Held(is_equal);
+        }
     }
+    Output::Done
 }
 
 #[cfg(test)]
 mod tests {
+    use sessions::{Name, SessionId};
+
     use super::*;
 
     #[test]
     fn late_request_takes_effect_once() {
         let mut store = Store::default();
-        let mut apply = |ordinal, action| {
+        assert_eq!(store.apply(1, &Request::Open { client: 1, count: 0 }.encode()), Response::Opened(SessionId(1)));
+        let mut apply = |number, action| {
+            let name = Name { session: SessionId(1), number, answered_below: 1 };
             let operation = Operation { key: "x".into(), action };
-            store.apply(0, &Request { client: 1, ordinal, operation }.encode())
+            store.apply(number, &Request::Run { client: 1, name, operation }.encode())
         };
         apply(2, Action::Append("b".into()));
         apply(1, Action::Append("a".into()));
         apply(1, Action::Append("a".into()));
-        assert_eq!(apply(3, Action::Get), Output::Found(Some("ba".into())));
+        assert_eq!(apply(3, Action::Get), Response::Returned(Output::Found(Some("ba".into()))));
         assert_eq!(Store::restore(&store.save()), store);
     }
 }

@@ -75,6 +75,11 @@ pub trait Machine: Clone + Default + 'static {
         None
     }
 
+    /// Returns the number of the client's operation that took effect with this result, if the machine knows it.
+    fn effect(_: &Command, _: &Self::Output) -> Option<u64> {
+        None
+    }
+
     /// Returns the whole state as bytes.
     fn save(&self) -> Vec<u8>;
 

@@ -392,7 +392,13 @@ where
         let index = entry.index.0;
         self.applied = index;
         let output = match &entry.payload {
-            Payload::Command(command) => Some(self.machine.apply(index, command)),
+            Payload::Command(command) => {
+                let output = self.machine.apply(index, command);
+                if let Some(operation) = M::effect(command, &output) {
+                    io.fact(LogFact::Executed { operation });
+                }
+                Some(output)
+            }
             Payload::Noop => None,
             Payload::Members(members) => {
                 io.reached(if members.outgoing().is_empty() { "members_changed" } else { "change_begun" });

@@ -6,7 +6,7 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use raft::{Body, Entry, Index, Position, Question, Term};
+use raft::{Body, Entry, Index, Position, QuestionId, Term};
 use sim::{Payload, content_hash};
 
 use super::{Command, Message, Output};
@@ -89,8 +89,8 @@ impl Damage {
         Index(self.flipped(index.0))
     }
 
-    fn of_question(self, question: Question) -> Question {
-        Question { number: self.flipped(question.number), ..question }
+    fn of_question(self, question: QuestionId) -> QuestionId {
+        QuestionId { number: self.flipped(question.number), ..question }
     }
 
     fn of_position(self, Position { term, index }: Position) -> Position {
@@ -188,7 +188,7 @@ mod tests {
             let (members, bytes) = (Arc::clone(&members), bytes.into());
             Body::SnapshotPart(Part { last: position, members, total: 9, offset, bytes })
         };
-        let question = Question { incarnation: 1, number: 2 };
+        let question = QuestionId { incarnation: 1, number: 2 };
         let bodies = [
             Body::PreVoteRequest { last: position },
             Body::PreVoteReply { granted: true },
