@@ -28,6 +28,11 @@ fn kv_leases() {
 }
 
 #[test]
+fn kv_members() {
+    registered("kv/members").check();
+}
+
+#[test]
 fn ring() {
     registered("ring").check();
 }
@@ -49,7 +54,18 @@ fn canary() {
 
 #[test]
 fn every_scenario_has_a_test_here() {
-    let own_tests = ["raft", "raft/partial", "raft/members", "kv", "kv/leases", "ring", "ring/narrow", "wal", "canary"];
+    let own_tests = [
+        "raft",
+        "raft/partial",
+        "raft/members",
+        "kv",
+        "kv/leases",
+        "kv/members",
+        "ring",
+        "ring/narrow",
+        "wal",
+        "canary",
+    ];
     for scenario in scenarios::registry() {
         // A difference between two processes needs `twin`. The module `commands` tests it.
         let tested = own_tests.contains(&scenario.name()) || scenario.expected.must_diverge();

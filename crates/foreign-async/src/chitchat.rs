@@ -3,13 +3,18 @@
 //! Version 0.10.0 panics if a reset, computed from a stale digest, arrives after newer data. Version 0.10.1 does not. To see the panic,
 //! run `cargo update -p chitchat --precise 0.10.0` in this folder, and then the test.
 
+mod lists;
+
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use chitchat::transport::UdpTransport;
-use chitchat::{ChitchatConfig, ChitchatId, FailureDetectorConfig, spawn_chitchat};
-use sim::AllReturn;
-use squall_async::{Place, Scenario, program, reached};
+use chitchat::{Chitchat, ChitchatConfig, ChitchatId, FailureDetectorConfig, spawn_chitchat};
+use sim::{AllReturn, NodeId};
+use squall_async::{Place, Scenario, fact, program, reached};
 use tokio::time::sleep;
+
+use self::lists::{AllListed, Change};
 
 const PORT: u16 = 7280;
 
@@ -21,6 +26,7 @@ pub fn members() -> Scenario {
     program("foreign-async/chitchat", gossip)
         .nodes(3..=5)
         .survival(AllReturn)
+        .liveness("accuracy", Duration::from_secs(60), AllListed::default())
         .scenario(|builder| {
             builder
                 .about("Nodes gossip their states with `chitchat`, and delete keys.")
@@ -46,10 +52,13 @@ async fn gossip(place: Place) {
     if place.boot() > 1 {
         reached("restarted");
     }
+    fact(&Change::Joined(node_of(&own.name), place.boot().into()));
+    let mut listed = BTreeMap::new();
     for round in 0u64.. {
         sleep(Duration::from_millis(150)).await;
         let others = handle
             .with_chitchat(|chitchat| {
+                report_live_members(chitchat, &mut listed);
                 let own = chitchat.self_node_state();
                 let key = format!("key{}", round % 6);
                 if round / 6 % 2 == 0 {
@@ -65,4 +74,24 @@ async fn gossip(place: Place) {
             reached("saw_value");
         }
     }
+}
+
+/// States the changes to `listed`: the other live nodes, each with its latest generation.
+fn report_live_members(chitchat: &Chitchat, listed: &mut BTreeMap<NodeId, u64>) {
+    let mut live = BTreeMap::new();
+    for member in chitchat.live_nodes().filter(|member| member.node_id != chitchat.self_chitchat_id().node_id) {
+        let generation = live.entry(node_of(&member.node_id)).or_default();
+        *generation = member.generation_id.max(*generation);
+    }
+    for (node, generation) in listed.iter().filter(|(node, _)| !live.contains_key(node)) {
+        fact(&Change::Dead(*node, *generation));
+    }
+    for (node, generation) in live.iter().filter(|(node, generation)| listed.get(node) != Some(generation)) {
+        fact(&Change::Live(*node, *generation));
+    }
+    *listed = live;
+}
+
+fn node_of(name: &str) -> NodeId {
+    name.parse().expect("a host has the name of its node")
 }

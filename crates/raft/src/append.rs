@@ -59,7 +59,7 @@ impl Raft {
     }
 
     /// Rejects an append, with a hint where the logs might match.
-    pub(crate) fn reject_append(&self, from: NodeId, previous: Position, effects: &mut Effects) {
+    fn reject_append(&self, from: NodeId, previous: Position, effects: &mut Effects) {
         let hint = self.log.last_at_most(previous.index, previous.term);
         let body = Body::AppendRejected { previous: previous.index, hint };
         self.send(from, body, None, effects);

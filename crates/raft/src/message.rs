@@ -59,7 +59,7 @@ pub enum Body {
     },
     /// Rejects an append: the follower's log does not match at `previous`, or the append was of an earlier term.
     AppendRejected {
-        /// The index of the append's `previous`. It identifies the rejected append.
+        /// The index of the append's `previous`. It identifies the rejected append, and is 0 for one of an earlier term.
         previous: Index,
         /// The last position of the follower's log at or before `previous` with a term no later than the leader's
         /// there. The logs cannot match anywhere between the two.

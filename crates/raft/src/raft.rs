@@ -394,7 +394,11 @@ impl Raft {
             Body::VoteRequest { .. } => {
                 self.send(from, Body::VoteReply { granted: false }, None, effects);
             }
-            Body::Append { previous, .. } => self.reject_append(from, previous, effects),
+            // The answer names no append. The sender may lead the current term too, and would take it for the rejection of
+            // a probe at the same index.
+            Body::Append { .. } => {
+                self.send(from, Body::AppendRejected { previous: Index::ZERO, hint: Position::ZERO }, None, effects);
+            }
             Body::SnapshotPart(Part { last, .. }) => {
                 self.send(from, Body::PartWanted { last, offset: 0 }, None, effects);
             }

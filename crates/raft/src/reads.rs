@@ -27,6 +27,13 @@ use crate::role::{Follower, State};
 use crate::rounds::{Lease, Reader, Round};
 
 impl Raft {
+    /// Whether this node leads and may allow a read now without asking the others.
+    #[must_use]
+    pub fn has_lease(&self, now: Duration) -> bool {
+        let State::Leader(leader) = &self.state else { return false };
+        matches!(leader.reads.lease, Lease::Until(end) if now < end) && self.has_committed_in_term()
+    }
+
     pub(crate) fn on_read(&mut self, request: RequestId, effects: &mut Effects) {
         match &mut self.state {
             State::Leader(leader) => leader.reads.waiting.push(Reader::Own(request)),
@@ -133,11 +140,9 @@ impl Raft {
 
     /// Allows waiting reads during a lease.
     fn use_lease(&mut self, now: Duration, effects: &mut Effects) {
-        let may_read = self.has_committed_in_term();
-        let State::Leader(leader) = &mut self.state else {
-            return;
-        };
-        if may_read && matches!(leader.reads.lease, Lease::Until(end) if now < end) {
+        if self.has_lease(now)
+            && let State::Leader(leader) = &mut self.state
+        {
             let readers = mem::take(&mut leader.reads.waiting);
             self.confirm(readers, self.commit, effects);
         }

@@ -37,6 +37,7 @@ pub fn registry() -> Vec<Scenario> {
         raft::members::scenario().build(),
         kv::scenario().build(),
         kv::leases().build(),
+        kv::members().build(),
         ring::wide().build(),
         ring::narrow().build(),
         wal::scenario().build(),

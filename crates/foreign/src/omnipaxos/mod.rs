@@ -41,10 +41,7 @@ mod usage;
 use std::time::Duration;
 
 use campaign::Scenario;
-use oracle::consensus::{
-    AckedIsDurable, AppliedIsHeld, CommitBounds, CommittedPrefix, DurableSurvives, Integrity, LogOrder, Progress,
-    ReadContent, ReadMonotonic, SnapshotContent, StateMachineSafety, TermMonotonic,
-};
+use oracle::consensus::{Integrity, Progress, ReadContent, ReadMonotonic, SnapshotContent, log_checks};
 use sim::{Checks, LivenessProperty, Property};
 
 pub use client::Client;
@@ -88,32 +85,18 @@ pub fn hosted<U: Usage>(_: U) -> Scenario {
         .build()
 }
 
-/// Returns the checks, causes before their consequences. They include all checkers for replicated logs, except those
-/// for the terms of entries or for the knowledge of Raft leaders. Sequence Paxos does not keep the terms of entries.
+/// Returns the checks, causes before their consequences.
 fn checks<U: Usage>() -> impl Checks<Protocol<U>> {
     let contents = (
         Property::new("snapshot_content", SnapshotContent::default()),
         Property::new("integrity", Integrity::default()),
     );
-    let logs = (
-        Property::new("ballot_monotonic", TermMonotonic::default()),
-        Property::new("log_order", LogOrder::default()),
-        Property::new("decided_bounds", CommitBounds::default()),
-        Property::new("decided_prefix", CommittedPrefix::default()),
-    );
-    // Promises to state machines and clients.
-    let promises = (
-        Property::new("state_machine_safety", StateMachineSafety::default()),
-        Property::new("acked_is_durable", AckedIsDurable::default()),
+    let reads = (
         Property::new("read_content", ReadContent::default()),
         Property::new("read_monotonic", ReadMonotonic::default()),
     );
-    let disks = (
-        Property::new("applied_is_held", AppliedIsHeld::default()),
-        Property::new("durable_survives", DurableSurvives::default()),
-    );
     let progress = if U::CATCH_UP { Progress::default() } else { Progress::of_clients() };
-    (contents, logs, promises, disks, LivenessProperty::new("liveness", PROGRESS_BOUND, progress))
+    (contents, log_checks(), reads, LivenessProperty::new("liveness", PROGRESS_BOUND, progress))
 }
 
 /// Returns the coverage goals. An elected leader and an applied entry are no goals, because without them many others

@@ -102,7 +102,7 @@ impl Usage for Trims {
     const SCENARIO: &'static str = "foreign/omnipaxos/trims";
     const ABOUT: &'static str = "omnipaxos, trimmed as far as it allows: fails by docs/findings/omnipaxos-trim.md";
     const COMPACTION: Compaction = Compaction::TrimAccepted;
-    const MUST_FAIL: Option<&'static str> = Some("foreign::decided_bounds");
+    const MUST_FAIL: Option<&'static str> = Some("foreign::commit_bounds");
 }
 
 /// Snapshots of decided entries.
@@ -137,7 +137,7 @@ impl Usage for EarlyPromise {
     const SCENARIO: &'static str = "foreign/omnipaxos/early-promise";
     const ABOUT: &'static str = "must fail: a promise is sent before it is durable";
     const MISUSE: Option<Misuse> = Some(Misuse::EarlyPromise);
-    const MUST_FAIL: Option<&'static str> = Some("foreign::ballot_monotonic");
+    const MUST_FAIL: Option<&'static str> = Some("foreign::term_monotonic");
     /// The time from a promise to the end of its sync is short, so faults must strike exactly there.
     const TRIGGERS: &'static [&'static str] = &["term_entered"];
 }
@@ -161,7 +161,7 @@ impl Usage for Unrecovered {
     const SCENARIO: &'static str = "foreign/omnipaxos/unrecovered";
     const ABOUT: &'static str = "must fail: after a crash, a node restarts with an empty storage";
     const MISUSE: Option<Misuse> = Some(Misuse::Unrecovered);
-    const MUST_FAIL: Option<&'static str> = Some("foreign::ballot_monotonic");
+    const MUST_FAIL: Option<&'static str> = Some("foreign::term_monotonic");
 }
 
 /// Clients read undecided entries.

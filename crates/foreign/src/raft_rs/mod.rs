@@ -1,6 +1,6 @@
 //! `foreign/raft-rs`: a map of texts, replicated by the crate `raft` 0.7 with its default features.
 //!
-//! The cluster has fixed voters. Any node accepts requests, and the crate forwards them to the leader. Reads use
+//! Members change only in `foreign/raft-rs/members`. Any node accepts requests, and the crate forwards them to the leader. Reads use
 //! `ReadIndex`, or the lease of the leader. From time to time a node asks for another leader, and compacts its log. A
 //! node that lacks compacted entries gets a snapshot.
 //!
@@ -13,11 +13,13 @@
 //! | `message` | the vocabulary |
 //! | `node` | the adapter |
 //! | `storage` | the crate's `Storage` |
+//! | `members` | changes of the members |
 //! | `machine` | the replicated state machine |
 //! | `client` | the workload of the clients |
 
 mod client;
 mod machine;
+mod members;
 mod message;
 mod node;
 mod storage;
@@ -28,7 +30,7 @@ use campaign::{Builder, Scenario};
 use hosting::Client;
 use oracle::consensus;
 use oracle::linearizability::Linearizability;
-use sim::{Case, Checks, Fault, Item, Plan, Target, Time, When};
+use sim::{AllReturn, Case, Checks, Fault, Item, Plan, Target, Time, When};
 
 pub use client::Operations;
 pub use message::{Message, Protocol, Reply, Request, Stated};
@@ -43,6 +45,16 @@ pub fn scenarios() -> Vec<Scenario> {
         cluster("foreign/raft-rs")
             .about("raft (raft-rs), a replicated map: elections, snapshots, leader transfers, and linearizable reads")
             .goals(&["deposed", "truncated", "recovered", "compacted", "snapshotted"])
+            .build(),
+        unchecked("foreign/raft-rs/members")
+            .about("raft, with voters and learners that join and leave, alone or through a joint state")
+            .nodes(4..=6)
+            .knob_octaves("change_ticks", 2..=32)
+            .survival(AllReturn)
+            .goals(&["members_changed", "change_begun", "leader_removed", "snapshotted"])
+            .checks(consensus::changing_checks())
+            .checker("linearizability", Linearizability::default())
+            .liveness("liveness", PROGRESS_BOUND, consensus::Progress::default())
             .build(),
         cluster("foreign/raft-rs/lease-reads")
             .about("raft, reads by the lease of the leader: fails by docs/findings/raft-rs-lease-reads.md")
@@ -89,6 +101,10 @@ fn isolate_in_turn(case: &mut Case) {
 }
 
 fn cluster(name: &str) -> Builder<Node, Client<Operations>, impl Checks<Protocol>> {
+    unchecked(name).checks(consensus::checks(PROGRESS_BOUND)).checker("linearizability", Linearizability::default())
+}
+
+fn unchecked(name: &str) -> Builder<Node, Client<Operations>, ()> {
     campaign::scenario::<Node>(name)
         .nodes(3..=5)
         .clients::<Client<Operations>>(1..=4)
@@ -106,6 +122,8 @@ fn cluster(name: &str) -> Builder<Node, Client<Operations>, impl Checks<Protocol
         .knob("batch_append", 0..=1)
         .knob_octaves("compact_every", 1..=256)
         .knob_octaves("transfer_ticks", 16..=4_096)
+        // 0 means fixed members.
+        .knob("change_ticks", 0..=0)
         .knob("reads_percent", 20..=80)
         .knob_octaves("client_timeout_ms", 50..=2_000)
         .knob_octaves("think_ms", 5..=1_000)
@@ -114,6 +132,4 @@ fn cluster(name: &str) -> Builder<Node, Client<Operations>, impl Checks<Protocol
         .knob("exact_next_index", 0..=0)
         .knob("tick_during_snapshots", 0..=0)
         .knob("early_acknowledgements", 0..=0)
-        .checks(consensus::checks(PROGRESS_BOUND))
-        .checker("linearizability", Linearizability::default())
 }

@@ -15,6 +15,7 @@ use sim::{DiskError, Io, Link, NodeId, Process, Refusal, Request as DiskRequest,
 use slog::{Discard, Logger, o};
 
 use super::machine::Machine;
+use super::members;
 use super::message::{Message, Protocol, Request, Stated};
 use super::storage::Log;
 
@@ -60,6 +61,7 @@ impl Process for Node {
             reads: Vec::new(),
             next_tick: io.now(),
         };
+        node.state_voters(node.node.store().compacted, io);
         node.settle(io);
         Ok(node)
     }
@@ -93,6 +95,7 @@ impl Process for Node {
             let peer = hosting::any_node(io.draw("transferee"), io);
             self.node.transfer_leader(raft_id(peer));
         }
+        self.change_members_sometimes(io);
         self.settle(io);
     }
 
@@ -153,9 +156,10 @@ impl Node {
             let bytes = record.write_to_bytes().expect("a record can be encoded");
             if !ready.snapshot().is_empty() {
                 self.stated.install(Log::covered(ready.snapshot()).iter().map(fact_of), io);
+                self.state_voters(ready.snapshot().get_metadata().index, io);
             }
-            ready.entries().iter().for_each(|entry| self.stated.append(fact_of(entry), io));
             self.node.mut_store().store(record);
+            ready.entries().iter().for_each(|entry| self.state_appended(entry, io));
             let write = self.journal.append(&bytes, io);
             self.journal.sync(io);
             self.stated.written(write, io);
@@ -179,10 +183,26 @@ impl Node {
         }
         for entry in ready.take_committed_entries() {
             self.apply(&entry, io);
+            self.apply_change(&entry, io);
         }
         self.reads.extend(ready.take_read_states());
         self.node.advance_append_async(ready);
         self.node.advance_apply_to(self.applied);
+    }
+
+    fn state_appended(&mut self, entry: &Entry, io: &mut Io<'_, Protocol>) {
+        if members::change_of(entry).is_some() {
+            let voters = members::voters_of(&self.node.store().members(entry.index));
+            io.fact(LogFact::Configured { index: entry.index, term: entry.term, voters }.into());
+        }
+        self.stated.append(fact_of(entry), io);
+    }
+
+    fn state_voters(&self, applied: u64, io: &mut Io<'_, Protocol>) {
+        if io.knob("change_ticks") > 0 {
+            let voters = members::voters_of(&self.node.raft.prs().conf().to_conf_state());
+            io.fact(LogFact::Adopted { voters, applied: Some(applied) }.into());
+        }
     }
 
     fn state_progress(&mut self, io: &mut Io<'_, Protocol>) {
@@ -229,7 +249,7 @@ impl Node {
         let fact = fact_of(entry);
         io.fact(LogFact::Applied(fact).into());
         // Each leader begins its term with an empty entry.
-        if entry.data.is_empty() {
+        if entry.data.is_empty() || members::change_of(entry).is_some() {
             return;
         }
         let request = Request::decode(&entry.data).expect("only clients propose entries");
@@ -245,6 +265,31 @@ impl Node {
         }
     }
 
+    fn change_members_sometimes(&mut self, io: &mut Io<'_, Protocol>) {
+        let (raft, ticks) = (&self.node.raft, io.knob("change_ticks"));
+        let may_change = ticks > 0 && raft.state == StateRole::Leader && !raft.has_pending_conf();
+        if may_change
+            && sample::below(io.draw("change"), ticks) == 0
+            && let Some(change) = members::next_change(&self.node.store().members(self.applied), io)
+        {
+            _ = self.node.propose_conf_change(vec![], change);
+        }
+    }
+
+    fn apply_change(&mut self, entry: &Entry, io: &mut Io<'_, Protocol>) {
+        let Some(change) = members::change_of(entry) else { return };
+        let members = self.node.apply_conf_change(&change).expect("operators propose valid changes");
+        self.state_voters(entry.index, io);
+        io.reached(if members.voters_outgoing.is_empty() { "members_changed" } else { "change_begun" });
+        // The crate leaves this to its host. A removed leader would send heartbeats forever, and drop all proposals.
+        let raft = &mut self.node.raft;
+        if raft.state == StateRole::Leader && !raft.promotable() {
+            raft.become_follower(raft.term, raft::INVALID_ID);
+            self.set_election_timeout(io);
+            io.reached("leader_removed");
+        }
+    }
+
     fn serve_reads(&mut self, io: &mut Io<'_, Protocol>) {
         for read in self.reads.extract_if(.., |read| read.index <= self.applied) {
             let request = Request::decode(&read.request_ctx).expect("only clients read");
@@ -255,7 +300,10 @@ impl Node {
 
     fn compact(&mut self, io: &mut Io<'_, Protocol>) {
         let log = self.node.mut_store();
-        if self.applied >= log.compacted + io.knob("compact_every") {
+        // A new member refuses a snapshot that does not list it, so a change needs a new one.
+        let fresh = log.entries.get(log.compacted as usize..self.applied as usize).unwrap_or_default();
+        let is_outdated = log.compacted > 0 && fresh.iter().any(|entry| members::change_of(entry).is_some());
+        if is_outdated || fresh.len() as u64 >= io.knob("compact_every") {
             log.compacted = self.applied;
             io.reached("compacted");
         }

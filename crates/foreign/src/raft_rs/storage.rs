@@ -1,8 +1,10 @@
 //! The crate's `Storage`: the log in memory.
 
 use protobuf::Message as _;
-use raft::eraftpb::{Entry, HardState, Message, Snapshot};
+use raft::eraftpb::{ConfState, Entry, HardState, Message, Snapshot};
 use raft::{Error, GetEntriesContext, RaftState, Result, Storage, StorageError, util};
+
+use super::members;
 
 /// The whole log. The crate sees only the entries behind the last compaction, and gets a snapshot for the others.
 ///
@@ -14,12 +16,19 @@ pub(crate) struct Log {
     /// The last index covered by the snapshot.
     pub(crate) compacted: u64,
     pub(crate) hard_state: HardState,
+    /// The voters at the beginning.
     voters: Vec<u64>,
 }
 
 impl Log {
     pub(crate) fn new(voters: Vec<u64>) -> Log {
         Log { voters, ..Log::default() }
+    }
+
+    /// Returns the members after the entry at this index.
+    pub(crate) fn members(&self, index: u64) -> ConfState {
+        let changes = self.entries[..index as usize].iter().filter_map(members::change_of);
+        changes.fold((self.voters.clone(), vec![]).into(), |before, change| members::after(before, &change))
     }
 
     /// Returns a record with the changes of one `Ready`. The crate's `Message` has a place for all of them.
@@ -57,7 +66,7 @@ impl Log {
 
 impl Storage for Log {
     fn initial_state(&self) -> Result<RaftState> {
-        Ok(RaftState::new(self.hard_state.clone(), (self.voters.clone(), vec![]).into()))
+        Ok(RaftState::new(self.hard_state.clone(), self.members(self.compacted)))
     }
 
     fn entries(
@@ -103,7 +112,7 @@ impl Storage for Log {
         let metadata = snapshot.mut_metadata();
         metadata.index = self.compacted;
         metadata.term = self.term(self.compacted)?;
-        metadata.set_conf_state((self.voters.clone(), vec![]).into());
+        metadata.set_conf_state(self.members(self.compacted));
         Ok(snapshot)
     }
 }

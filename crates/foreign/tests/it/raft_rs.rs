@@ -13,6 +13,11 @@ fn careful_use_passes_fresh_seeds() {
 }
 
 #[test]
+fn changing_members_pass_fresh_seeds() {
+    check("foreign/raft-rs/members");
+}
+
+#[test]
 fn early_acknowledgement_is_found() {
     check("foreign/raft-rs/early-acknowledgements");
 }

@@ -113,6 +113,20 @@ pub enum LogFact {
         /// The candidate. It may be the voter itself.
         candidate: NodeId,
     },
+    /// The node granted a pre-vote.
+    PreVoted {
+        /// The term for which the candidate may stand.
+        term: u64,
+        /// The candidate.
+        candidate: NodeId,
+    },
+    /// The leader asked another node to stand for election.
+    Nominated {
+        /// The term for which the candidate may stand.
+        term: u64,
+        /// The candidate.
+        candidate: NodeId,
+    },
     /// The node became leader.
     Elected {
         /// The term.
@@ -132,6 +146,19 @@ pub enum LogFact {
         term: u64,
         /// The voters.
         voters: Voters,
+    },
+    /// The node decides by these voters. This is a claim. Report it at a boot, and whenever the voters should change.
+    Adopted {
+        /// The voters.
+        voters: Voters,
+        /// The last applied index, if the protocol adopts voters when it applies their entry. `None` if it adopts them
+        /// when it appends the entry.
+        applied: Option<u64>,
+    },
+    /// The leader holds a lease at this moment, by its own clock.
+    Leased {
+        /// The term of its leadership.
+        term: u64,
     },
     /// The node added an entry to the end of its log in memory.
     Appended(Entry),
@@ -202,6 +229,41 @@ pub enum LogFact {
         /// The [`prefix`](super::prefix) of the applied payloads, according to the snapshot.
         prefix: u64,
     },
+    /// The node has a new snapshot, its own or that of a leader. Report it after the commit index.
+    Compacted {
+        /// The last index covered by the snapshot.
+        snapshot: u64,
+        /// The last index removed from the front of the log.
+        removed: u64,
+        /// The last index of the log, according to the node.
+        last: u64,
+    },
+    /// One kind of work that the node has not finished, or `None` if it is at rest.
+    Unfinished(Option<Work>),
+}
+
+/// Work that ends in a healthy cluster without clients.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Work {
+    /// A change with two groups of voters.
+    Change,
+    /// A transfer of the leadership.
+    Transfer,
+    /// Reads that are neither allowed nor refused.
+    Reads,
+    /// Entries that are uncommitted, in flight, or on their way to the disk.
+    Entries,
+}
+
+impl fmt::Display for Work {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Work::Change => "a change of the voters",
+            Work::Transfer => "a transfer of its leadership",
+            Work::Reads => "its reads",
+            Work::Entries => "the replication of its entries",
+        })
+    }
 }
 
 /// A limit that a system declares in its configuration.
@@ -243,6 +305,8 @@ impl Fact for LogFact {
             LogFact::Cast { .. } => "vote_cast",
             LogFact::Shown { .. } => "term_shown",
             LogFact::Voted { .. } => "voted",
+            LogFact::PreVoted { .. } => "pre_voted",
+            LogFact::Nominated { .. } => "nominated",
             LogFact::Elected { .. } => "elected",
             LogFact::Deposed { .. } => "deposed",
             LogFact::Configured { .. } => "configured",
@@ -259,6 +323,11 @@ impl Fact for LogFact {
             LogFact::ReadAsked { .. } => "read_asked",
             LogFact::ReadServed { .. } => "read_served",
             LogFact::Snapshotted { .. } => "snapshotted",
+            LogFact::Adopted { .. } => "adopted",
+            LogFact::Leased { .. } => "leased",
+            LogFact::Compacted { .. } => "compacted",
+            LogFact::Unfinished(Some(_)) => "busy",
+            LogFact::Unfinished(None) => "at_rest",
         }
     }
 
@@ -270,12 +339,17 @@ impl Fact for LogFact {
             | LogFact::Cast { term, .. }
             | LogFact::Shown { term }
             | LogFact::Voted { term, .. }
+            | LogFact::PreVoted { term, .. }
+            | LogFact::Nominated { term, .. }
             | LogFact::Elected { term }
+            | LogFact::Leased { term }
             | LogFact::Deposed { term } => term,
+            LogFact::Adopted { .. } | LogFact::Unfinished(_) => 0,
             LogFact::Truncated { from } | LogFact::DurablyTruncated { from } => ENTRY | from,
             LogFact::Committed { index }
             | LogFact::Configured { index, .. }
             | LogFact::Matched { matched: index, .. }
+            | LogFact::Compacted { snapshot: index, .. }
             | LogFact::Snapshotted { index, .. } => subject(index),
             LogFact::Used { amount, .. } => amount,
             LogFact::Executed { operation } => operation,
@@ -323,6 +397,8 @@ impl fmt::Debug for LogFact {
             LogFact::Cast { term, candidate } => write!(f, "cast its vote for {candidate} in term {term}"),
             LogFact::Shown { term } => write!(f, "may announce term {term}"),
             LogFact::Voted { term, candidate } => write!(f, "voted for {candidate} in term {term}"),
+            LogFact::PreVoted { term, candidate } => write!(f, "granted {candidate} a pre-vote for term {term}"),
+            LogFact::Nominated { term, candidate } => write!(f, "asked {candidate} to stand for term {term}"),
             LogFact::Elected { term } => write!(f, "elected in term {term}"),
             LogFact::Deposed { term } => write!(f, "deposed in term {term}"),
             LogFact::Configured { index: 0, voters, .. } => write!(f, "begins with the voters {voters:?}"),
@@ -341,6 +417,13 @@ impl fmt::Debug for LogFact {
             LogFact::Proposed { payload } => write!(f, "received proposal ({:04x})", payload >> 48),
             LogFact::ReadAsked { read } => write!(f, "received read {read}"),
             LogFact::ReadServed { read } => write!(f, "answers read {read} from its state machine"),
+            LogFact::Adopted { voters, .. } => write!(f, "decides by the voters {voters:?}"),
+            LogFact::Leased { term } => write!(f, "holds a lease of term {term}"),
+            LogFact::Compacted { snapshot, removed, last } => {
+                write!(f, "keeps a snapshot through entry {snapshot}, and the entries after {removed} through {last}")
+            }
+            LogFact::Unfinished(Some(work)) => write!(f, "has not finished {work}"),
+            LogFact::Unfinished(None) => write!(f, "is at rest"),
             LogFact::Snapshotted { index, prefix } => {
                 write!(f, "has a snapshot ({:04x}) through entry {index}", prefix >> 48)
             }

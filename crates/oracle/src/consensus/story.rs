@@ -5,6 +5,7 @@
 //! | `n1 recovered 3/2 a`, `n1 restarted 3 n2` | at a boot: entry 2 of term 3 with payload `a`; term 3 and a vote for n2 |
 //! | `n1 enters 3`, `n1 shows 3` | its term, in memory and as a promise to others |
 //! | `n1 casts 3 n2`, `n1 voted 3 n2` | its vote for n2 in term 3, in memory and as a promise to others |
+//! | `n1 pre-votes 3 n2`, `n1 nominates 3 n2` | it allows n2 to stand for term 3, or asks it to |
 //! | `n1 elected 3`, `n1 deposed 3` | the start and end of its leadership |
 //! | `n1 configures 3/2 n1 n2`, `n1 configures 3/2 n1 and n2 n3` | entry 2 of term 3 sets one or two groups of voters |
 //! | `n1 appends 3/2 a`, `n1 truncates 2` | its log in memory |
@@ -16,12 +17,18 @@
 //! | `n1 asked 3`, `n1 serves 3` | it received read 3, and answers it from its state machine |
 //! | `n1 proposes a` | it received a client's proposal |
 //! | `n1 snapshot 2 a b` | it has a snapshot through entry 2, with payloads `a` and `b` |
+//! | `n1 compacts 2 1 3` | it has a snapshot through entry 2, and the entries after 1 through 3 |
+//! | `n1 adopts n1 n2`, `n1 adopts at 2 n1 n2` | it decides by these voters: those of its log, or of its 2 applied entries |
+//! | `n1 leased 3` | it holds a lease of term 3 |
+//! | `n1 works`, `n1 rests` | it has an unfinished change, or no work |
 //! | `c1 asks`, `c1 answered 2 a` | an operation, and its acknowledgement as entry 2 |
 //! | `c1 shown n2 7 4 a b` | a read from n2, whose log ends at entry 7: entry 4 is `a`, entry 5 is `b` |
 
-use sim::{Event, LiveEvent, OperationId, Protocol, content_hash};
+use sim::{Case, Checker, Event, Judgement, LiveEvent, Observed, OperationId, Protocol, content_hash};
 
-use super::fact::{Acknowledged, Entry, Limit, LogFact, Read, Replicated};
+use super::fact::{Acknowledged, Entry, Limit, LogFact, Read, Replicated, Work};
+use super::model::Cluster;
+use super::rule::Rule;
 use super::voters::Voters;
 pub(crate) use crate::story::run;
 use crate::story::{self, NoMessage, Vocabulary, name, number};
@@ -83,14 +90,24 @@ impl Vocabulary for History {
             ["casts", term, candidate] => LogFact::Cast { term: number(term), candidate: name(candidate) },
             ["shows", term] => LogFact::Shown { term: number(term) },
             ["voted", term, candidate] => LogFact::Voted { term: number(term), candidate: name(candidate) },
+            ["pre-votes", term, candidate] => LogFact::PreVoted { term: number(term), candidate: name(candidate) },
+            ["nominates", term, candidate] => LogFact::Nominated { term: number(term), candidate: name(candidate) },
             ["elected", term] => LogFact::Elected { term: number(term) },
             ["deposed", term] => LogFact::Deposed { term: number(term) },
             ["configures", position, ref voters @ ..] => {
                 let Entry { index, term, .. } = entry(position, "");
-                let mut groups = voters.split(|word| *word == "and").map(|group| group.iter().map(|node| name(node)));
-                let group = groups.next().expect("one group at least");
-                LogFact::Configured { index, term, voters: Voters::new(group, groups.next().into_iter().flatten()) }
+                LogFact::Configured { index, term, voters: groups(voters) }
             }
+            ["adopts", "at", index, ref voters @ ..] => {
+                LogFact::Adopted { voters: groups(voters), applied: Some(number(index)) }
+            }
+            ["adopts", ref voters @ ..] => LogFact::Adopted { voters: groups(voters), applied: None },
+            ["leased", term] => LogFact::Leased { term: number(term) },
+            ["compacts", snapshot, removed, last] => {
+                LogFact::Compacted { snapshot: number(snapshot), removed: number(removed), last: number(last) }
+            }
+            ["works"] => LogFact::Unfinished(Some(Work::Change)),
+            ["rests"] => LogFact::Unfinished(None),
             ["appends", position, payload] => LogFact::Appended(entry(position, payload)),
             ["truncates", from] => LogFact::Truncated { from: number(from) },
             ["durable", position, payload] => LogFact::Durable(entry(position, payload)),
@@ -120,6 +137,32 @@ impl Vocabulary for History {
 }
 
 story::assertions_of!(History);
+
+/// Returns a checker with only this rule.
+pub(crate) fn alone<R: Rule>() -> impl Checker<History> {
+    Alone(Cluster::default(), R::default())
+}
+
+#[derive(Clone)]
+struct Alone<R>(Cluster, R);
+
+impl<R: Rule> Checker<History> for Alone<R> {
+    fn begin(&mut self, case: &Case) {
+        self.0 = Cluster::new(&case.nodes);
+    }
+
+    fn observe(&mut self, observed: &Observed<'_, History>) -> Judgement {
+        let judgement = self.1.judge(&self.0, observed);
+        self.0.observe(observed);
+        judgement
+    }
+}
+
+/// Parses `n1 and n2 n3` as two groups of voters.
+fn groups(words: &[&str]) -> Voters {
+    let mut groups = words.split(|word| *word == "and").map(|group| group.iter().map(|node| name(node)));
+    Voters::new(groups.next().expect("one group at least"), groups.next().into_iter().flatten())
+}
 
 /// Parses `3/2` as index 2 of term 3.
 fn entry(position: &str, payload: &str) -> Entry {

@@ -18,11 +18,12 @@ use std::time::Duration;
 
 use campaign::Builder;
 use hosting::KEYS;
-use oracle::consensus::{Acknowledged, LogFact, ReadFloor, Replicated};
+use oracle::consensus::{Acknowledged, LeaseExclusive, LogFact, ReadFloor, Replicated};
 use oracle::linearizability::model::map::Operation;
 use oracle::linearizability::{Answer, FinalAnswers, Linearizability, Map, Modelled, Output};
-use sim::{Case, Checks, DurableMajority, Fault, Protocol};
+use sim::{AllReturn, Case, Checks, DurableMajority, Fault, Protocol};
 
+use crate::raft::members::changing;
 use crate::raft::{Packet, Replica, cluster};
 
 pub use client::Client;
@@ -85,6 +86,14 @@ pub fn leases() -> Builder<Node, Client, impl Checks<Kv>, DurableMajority> {
         .knob("check_quorum", 1..=1)
         .knob("logged_reads", 0..=0)
         .arrange(without_stopped_clocks)
+        .checker("lease_exclusive", LeaseExclusive::default())
+}
+
+/// Returns the scenario `kv/members`.
+pub fn members() -> Builder<Node, Client, impl Checks<Kv>, AllReturn> {
+    changing(store("kv/members"))
+        .about("kv with changing members, and with logs that begin at a late index")
+        .knob_octaves("first_index_bits", 1..=61)
 }
 
 /// Replaces clocks that stand still by slow ones. A lease on such a clock never ends.

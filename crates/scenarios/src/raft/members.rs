@@ -1,26 +1,40 @@
 //! Scenario `raft/members`: nodes join and leave under load, and return after the faults.
 
 use campaign::Builder;
-use oracle::consensus::{self, ChangeRule, DeclaredLimits, SnapshotContent};
+use oracle::consensus::{self, AtRest, Replicated};
 use raft::{Members, NodeId};
-use sim::{AllReturn, Checks, FaultKind};
+use sim::{AllReturn, Checks, DurableMajority, FaultKind, Process};
 
-use super::{Client, Log, Node, PROGRESS_BOUND, cluster};
+use super::{Client, Log, Node, PROGRESS_BOUND, cluster, core_checks};
 
 /// Returns the scenario `raft/members`.
 pub fn scenario() -> Builder<Node, Client, impl Checks<Log>, AllReturn> {
-    cluster::<Node, Client>("raft/members")
+    changing(cluster::<Node, Client>("raft/members"))
         .about("raft with changing members: nodes join as learners, become voters, and leave")
+        .liveness("liveness", PROGRESS_BOUND, consensus::Progress::default())
+}
+
+/// Lets the members of a cluster change, and adds the safety properties of the core.
+pub(crate) fn changing<N, C, K>(
+    cluster: Builder<N, C, K, DurableMajority>,
+) -> Builder<N, C, impl Checks<N::Protocol>, AllReturn>
+where
+    N: Process<Protocol: Replicated>,
+    C: Process<Protocol = N::Protocol>,
+    K: Checks<N::Protocol>,
+{
+    cluster
         .nodes(2..=6)
         .knob("founders", 1..=6)
         // The cluster may need any node, because the last voters decide.
         .survival(AllReturn)
         .without(FaultKind::BitRot)
-        .goals(&["members_changed", "change_begun", "leader_removed", "change_inherited", "snapshot_for_learner"])
-        .checker("change_rule", ChangeRule::default())
-        .checker("declared_limits", DeclaredLimits)
-        .checker("snapshot_content", SnapshotContent::default())
-        .checks(consensus::checks(PROGRESS_BOUND))
+        .triggers(&["configured"])
+        .goals(&["members_changed", "change_begun", "leader_removed", "change_inherited"])
+        .goals(&["snapshot_for_learner", "snapshot_during_change", "promoting_leader_crashed"])
+        .checks(consensus::changing_checks())
+        .checks(core_checks())
+        .liveness("at_rest", PROGRESS_BOUND, AtRest::default())
 }
 
 /// Returns the members as bytes: three lists, each after its length.

@@ -7,7 +7,10 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the vocabulary, and the scenario: knobs, triggers, goals, checks |
-//! | `node` | the adapter: carries out the core's effects, and reports facts |
+//! | `node` | the adapter: carries out the core's effects |
+//! | `reporter` | the facts and coverage goals of each step |
+//! | `settings` | the core's settings and first state, from the knobs |
+//! | `operator` | requests for other leaders and members |
 //! | `journal` | the core's records on disk |
 //! | `snapshot` | the content of snapshots |
 //! | `packet` | messages with a checksum |
@@ -19,8 +22,11 @@ mod client;
 mod journal;
 pub mod members;
 mod node;
+mod operator;
 mod packet;
 pub mod partial;
+mod reporter;
+mod settings;
 mod snapshot;
 
 use std::fmt;
@@ -29,10 +35,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::Builder;
-use oracle::consensus::{self, Acknowledged, DeclaredLimits, LogFact, Replicated, SnapshotContent};
+use oracle::consensus::{
+    self, Acknowledged, Backtracking, CompactionBounds, DeclaredLimits, Integrity, LogFact, Replicated, SnapshotContent,
+};
 use raft::{Body, Part};
 use sim::{
-    Case, Checks, DurableMajority, FaultClass, FaultKind, Faults, Payload, Process, Protocol, Steady, content_hash,
+    Case, Checks, DurableMajority, FaultClass, FaultKind, Faults, Payload, Process, Property, Protocol, Steady,
+    content_hash,
 };
 
 pub use client::Client;
@@ -283,11 +292,22 @@ pub fn scenario() -> Builder<Node, Client, impl Checks<Log>, DurableMajority> {
 
 /// Returns `raft` with other nodes, such as a variation of [`Node`].
 pub fn scenario_on<N: Process<Protocol = Log>>() -> Builder<N, Client, impl Checks<Log>, DurableMajority> {
-    cluster("raft")
-        .checker("declared_limits", DeclaredLimits)
-        .checker("snapshot_content", SnapshotContent::default())
-        .checks(consensus::checks(PROGRESS_BOUND))
-        .liveness("steady_elections", PROGRESS_BOUND, Steady::new("elected", 0, quiet_interval))
+    cluster("raft").checks(consensus::checks(PROGRESS_BOUND)).checks(core_checks()).liveness(
+        "steady_elections",
+        PROGRESS_BOUND,
+        Steady::new("elected", 0, quiet_interval),
+    )
+}
+
+/// Returns the properties that this core has beyond those of any Raft.
+fn core_checks<P: Replicated>() -> impl Checks<P> {
+    (
+        Property::new("declared_limits", DeclaredLimits),
+        Property::new("backtracking", Backtracking::default()),
+        Property::new("snapshot_content", SnapshotContent::default()),
+        Property::new("compaction_bounds", CompactionBounds::default()),
+        Property::new("integrity", Integrity::default()),
+    )
 }
 
 /// Returns the common parts of all scenarios with this core: everything except the properties.
@@ -329,6 +349,9 @@ where
         // The first term is 2^first_term_bits - 2. Terms soon need one more bit, so code that stores too few bits
         // fails.
         .knob("first_term_bits", 1..=61)
+        // The same for the first index. Only `kv/members` raises it: messages and facts then count entries differently,
+        // so traces are harder to read.
+        .knob("first_index_bits", 1..=1)
         // The smallest segment holds one or two records.
         .knob_octaves("segment_bytes", 128..=65_536)
         // A leader without a quorum appends all these operations, and its log diverges.
@@ -351,6 +374,7 @@ where
             "election_contested",
             "deposed",
             "transfer_election",
+            "transfer_to_unreachable",
             // A leader crashed with appended entries that it had not replicated. After its restart, another leader
             // removes them.
             "crashed_leader_overwritten",

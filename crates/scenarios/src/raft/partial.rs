@@ -93,6 +93,7 @@ pub fn scenario() -> Builder<Node, Client, impl Checks<Log>, Electable> {
         .allow(HealthCheck::BeyondHelp)
         // A node without a link to the leader cannot catch up.
         .checks(consensus::checks_demanding(PROGRESS_BOUND, Progress::of_clients()))
+        .checker("no_disruption", consensus::NoDisruption::default())
 }
 
 fn break_links(case: &mut Case) {

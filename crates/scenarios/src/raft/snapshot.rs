@@ -16,8 +16,8 @@ pub(super) fn encode(entries: &[Entry], machine: &impl Machine) -> Arc<[u8]> {
     state.into()
 }
 
-/// Returns the entries and the state machine of a snapshot.
-pub(super) fn decode<M: Machine>(state: &[u8]) -> (Vec<Entry>, M) {
+/// Returns the entries and the saved state machine of a snapshot.
+pub(super) fn decode(state: &[u8]) -> (Vec<Entry>, &[u8]) {
     let (count, rest) = state.split_first_chunk().expect("the number of entries");
     let (entries, machine) = rest.split_at(u64::from_le_bytes(*count) as usize * 16);
     let (words, _) = entries.as_chunks().0.as_chunks::<2>();
@@ -26,7 +26,7 @@ pub(super) fn decode<M: Machine>(state: &[u8]) -> (Vec<Entry>, M) {
         term: u64::from_le_bytes(*term),
         payload: u64::from_le_bytes(*payload),
     };
-    ((1..).zip(words).map(entry).collect(), M::restore(machine))
+    ((1..).zip(words).map(entry).collect(), machine)
 }
 
 #[cfg(test)]
@@ -37,7 +37,7 @@ mod tests {
     #[test]
     fn entries_are_read_back() {
         let entries = [(1, 1, 7), (2, 3, 9)].map(|(index, term, payload)| Entry { index, term, payload });
-        let (read, Indices) = decode(&encode(&entries, &Indices));
+        let (read, _) = decode(&encode(&entries, &Indices));
         assert_eq!(read, entries);
     }
 }

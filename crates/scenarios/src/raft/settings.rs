@@ -1,0 +1,90 @@
+//! The settings and the first state of the core, from the knobs of a run.
+
+use std::sync::Arc;
+
+use oracle::consensus::Entry;
+use raft::{Config, Index, Members, Position, Recovered, Snapshot, Term};
+use sim::{Io, NodeId, Protocol, content_hash};
+
+use super::{Machine, snapshot};
+
+/// The index before the first entry of a run. Facts count entries from 1, and the core counts them from here.
+#[derive(Clone, Copy)]
+pub(super) struct Origin(u64);
+
+impl Origin {
+    pub(super) fn new(io: &Io<'_, impl Protocol>) -> Origin {
+        Origin((1 << io.knob("first_index_bits")) - 2)
+    }
+
+    /// Returns an index of the core as an index of facts. A match index of 0 stays 0.
+    pub(super) fn stated(self, index: Index) -> u64 {
+        index.0.saturating_sub(self.0)
+    }
+
+    /// Returns an index of facts as an index of the core.
+    pub(super) fn core(self, index: u64) -> Index {
+        Index(self.0 + index)
+    }
+
+    pub(super) fn entry(self, entry: &raft::Entry) -> Entry {
+        Entry { index: self.stated(entry.index), term: entry.term.0, payload: content_hash(&entry.payload) }
+    }
+}
+
+/// Returns the state of a node with an empty disk. A log with a late origin begins with a snapshot of an empty machine.
+pub(super) fn first_state<M: Machine>(io: &Io<'_, impl Protocol>) -> Recovered {
+    let mut state = Recovered::default();
+    state.hard_state.term = Term((1 << io.knob("first_term_bits")) - 2);
+    let index = Origin::new(io).core(0);
+    if index > Index(0) {
+        state.hard_state.term = state.hard_state.term.max(Term(1));
+        state.snapshot = Some(Snapshot {
+            last: Position { term: state.hard_state.term, index },
+            members: Arc::new(Members::new(founders(io), Vec::new()).expect("the founders differ")),
+            state: snapshot::encode(&[], &M::default()),
+        });
+    }
+    state
+}
+
+pub(super) fn config(io: &Io<'_, impl Protocol>) -> Config {
+    let shortest = io.knob_ms("election_timeout_ms");
+    let heartbeats = u32::try_from(io.knob("heartbeats_per_timeout")).expect("the knob is at most 10");
+    Config {
+        id: raft_id(io.id()),
+        incarnation: io.incarnation().into(),
+        voters: founders(io),
+        election_timeout_min: shortest,
+        election_timeout_max: shortest + io.knob_ms("election_spread_ms"),
+        election_delay: io.knob_ms("election_delay_ms") * u32::from(io.id().number() - 1),
+        heartbeat_interval: shortest / heartbeats,
+        max_entries_per_append: io.knob("max_entries_per_append") as usize,
+        max_entries_in_flight: io.knob("max_entries_in_flight") as usize,
+        max_message_bytes: io.knob("max_message_bytes") as usize,
+        max_bytes_in_flight: io.knob("max_bytes_in_flight") as usize,
+        max_uncommitted_bytes: io.knob("max_uncommitted_bytes") as usize,
+        trailing_entries: io.knob("trailing_entries") as usize,
+        pre_vote: io.knob("pre_vote") > 0,
+        check_quorum: io.knob("check_quorum") > 0,
+        lease_drift_ppm: u32::try_from(io.knob("lease_drift_ppm")).ok().filter(|drift| *drift > 0),
+        seed: io.seed(),
+    }
+}
+
+/// Returns the voters with which the cluster begins.
+pub(super) fn founders(io: &Io<'_, impl Protocol>) -> Vec<raft::NodeId> {
+    let count = match io.knob("founders") as usize {
+        0 => io.nodes().len(),
+        count => count,
+    };
+    io.nodes().iter().take(count).copied().map(raft_id).collect()
+}
+
+pub(super) fn raft_id(id: NodeId) -> raft::NodeId {
+    raft::NodeId(u64::from(id.number()))
+}
+
+pub(super) fn sim_id(id: raft::NodeId) -> NodeId {
+    NodeId::node(u16::try_from(id.0).expect("the cluster's own names"))
+}
