@@ -53,7 +53,7 @@ pub fn no_checkpoint() -> Scenario {
 
 const FORGOTTEN: &str = "foreign-async::linearizability";
 
-/// Twice a second, the process ends during a sync, and the machine soon after. By chance this happens in one seed of 200.
+/// Twice a second, the process ends during a sync, and the machine soon after. Without this plan, only one seed in 200 does so.
 fn end_during_syncs(case: &mut Case) {
     let heal_ms = case.plan.heal.at_ns.as_nanos() / 1_000_000;
     for (start_ms, id) in (0..heal_ms).step_by(500).zip((Plan::ARRANGED_IDS..).step_by(3)) {

@@ -30,6 +30,10 @@ impl Raft {
         if !self.log.matches(previous) {
             return self.reject_append(from, previous, effects);
         }
+        let first_new = entries.iter().map(Entry::position).find(|position| !self.log.matches(*position));
+        if first_new.is_some_and(|position| self.contradicts_commit(position)) {
+            return self.ignore(from, Ignored::ContradictsCommit, effects);
+        }
         self.merge(entries, effects);
         let matched = entries.last().map_or(previous.index, |entry| entry.index);
         self.accept_through(from, matched, commit, effects);
@@ -56,6 +60,12 @@ impl Raft {
         }
         self.record_leader_contact(now);
         true
+    }
+
+    /// Whether no log can have both this position and the committed entries of this node.
+    pub(crate) fn contradicts_commit(&self, position: Position) -> bool {
+        let follows = position.index > self.commit && Some(position.term) >= self.log.term_at(self.commit);
+        !follows && !self.log.matches(position)
     }
 
     /// Rejects an append, with a hint where the logs might match.

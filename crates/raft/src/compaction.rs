@@ -1,9 +1,9 @@
-//! The compaction of the log, and the way of a snapshot to a follower (Raft §7).
+//! Compacting the log, and sending snapshots to followers (Raft §7).
 //!
 //! 1. The host passes the state of its state machine. The node writes it as a snapshot, and removes old entries from
 //!    its log.
 //! 2. A leader cannot send entries that it has removed. It offers its snapshot instead, and the follower asks for one
-//!    part after the other. Heartbeats repeat the offer, in case that a message is lost.
+//!    part after the other. Heartbeats repeat the offer, in case a message is lost.
 //! 3. The follower replaces its log by the snapshot, unless the log contains the last entry of the snapshot.
 
 use std::sync::Arc;
@@ -47,6 +47,9 @@ impl Raft {
         // An offer replaces the heartbeat.
         if part.bytes.is_empty() {
             self.ask_for_index(effects);
+        }
+        if self.contradicts_commit(part.last) {
+            return self.ignore(from, Ignored::ContradictsCommit, effects);
         }
         if !self.log.matches(part.last) {
             let State::Follower(follower) = &mut self.state else {

@@ -12,12 +12,12 @@ use crate::id::NodeId;
 pub struct Config {
     /// This node's id.
     pub id: NodeId,
-    /// A number that no earlier start of this node had, such as a count of its starts. A follower recognises by it that an
-    /// answer is for a read of an earlier start.
+    /// A number that no earlier start of this node had, such as a count of its starts. A follower uses it to
+    /// reject answers to reads from before its restart.
     pub incarnation: u64,
     /// The voters with which the cluster began, in any order. Later changes are in the log. All nodes need the same
     /// list. A node outside of it waits until a leader adds it.
-    pub voters: Vec<NodeId>,
+    pub founders: Vec<NodeId>,
     /// The shortest election timeout (Raft §5.2).
     pub election_timeout_min: Duration,
     /// The longest election timeout, inclusive; with `election_delay`, at most [`Config::LONGEST_TIMEOUT`]. A wider range
@@ -50,6 +50,9 @@ pub struct Config {
     /// Enables PreVote: a node enters a new term only if a majority would vote for it (dissertation §9.6), or if the
     /// leader asks it to. So a partitioned node does not raise its term. It can still depose the leader on its return
     /// unless `check_quorum` is enabled too: if its log is up to date, the others may elect it.
+    ///
+    /// Enable it if members change. A node that missed its removal would raise its term faster than the others, and
+    /// depose each leader that adds it again.
     pub pre_vote: bool,
     /// Enables CheckQuorum: a leader steps down if no quorum answers it for the shortest election timeout. In addition,
     /// all nodes refuse votes while a leader is known to be alive, except in a transfer (dissertation §6.2, §4.2.3).
@@ -60,7 +63,8 @@ pub struct Config {
     /// without asking again, for nearly the shortest election timeout. The value says how much slower one clock can be than
     /// another, in millionths of the faster rate. If a clock breaks this bound, a read can miss the latest writes.
     ///
-    /// All nodes need the same value, and the same `election_timeout_min`.
+    /// All nodes need the same value, and the same `election_timeout_min`. Once a transfer has begun, the leader uses no
+    /// lease for the rest of its term, even if the transfer fails.
     pub lease_drift_ppm: Option<u32>,
     /// The seed of the election timeouts, used together with `id` and the term. Nodes may share a seed.
     pub seed: u64,
@@ -107,7 +111,7 @@ impl Config {
         let Self {
             id,
             incarnation,
-            voters,
+            founders,
             election_timeout_min,
             election_timeout_max,
             election_delay,
@@ -125,8 +129,8 @@ impl Config {
         } = self;
         digest.word(id.0);
         digest.word(*incarnation);
-        digest.count(voters.len());
-        for voter in voters {
+        digest.count(founders.len());
+        for voter in founders {
             digest.word(voter.0);
         }
         for duration in [election_timeout_min, election_timeout_max, election_delay, heartbeat_interval] {

@@ -94,7 +94,8 @@ pub enum Outcome {
         /// The entry's term.
         term: Term,
     },
-    /// This node does not lead, and did nothing.
+    /// This node did nothing. It does not lead, or it cannot serve a read: it knows no leader, its role or term changed,
+    /// or its leader did not answer in time.
     NotLeader {
         /// The leader, if known.
         leader: Option<NodeId>,
@@ -110,8 +111,8 @@ pub enum Outcome {
         /// The bytes of its uncommitted commands.
         bytes: usize,
     },
-    /// The target is this leader itself, or no voter. The leader did nothing.
-    NotPeer,
+    /// The target of a transfer is this leader itself, or is not a voter. The leader did nothing.
+    InvalidTarget,
     /// The leader does not change the members yet. An earlier change is unfinished, or no entry of the leader's own
     /// term is committed. Ask again later.
     Unsettled,

@@ -12,7 +12,7 @@ pub(crate) struct FollowerReads {
     pub(crate) waiting: Vec<RequestId>,
     /// The reads that the last question is for. The list is empty after the answer.
     pub(crate) asked: Vec<RequestId>,
-    /// When the last question expires, if it has no answer.
+    /// The time at which all unserved reads are refused. Each new question moves it.
     pub(crate) deadline: Duration,
 }
 
@@ -26,17 +26,13 @@ pub struct QuestionId {
 }
 
 impl FollowerReads {
-    pub(crate) fn next_deadline(&self) -> Option<Duration> {
-        (!self.asked.is_empty()).then_some(self.deadline)
-    }
-
     pub(crate) fn requests(&self) -> Vec<RequestId> {
         [self.asked.as_slice(), &self.waiting].concat()
     }
 
-    pub(crate) fn digest(&self, now: Duration, digest: &mut Digest) {
+    pub(crate) fn digest(&self, digest: &mut Digest) {
+        // The node adds the deadline, because only it knows whether reads still wait.
         let Self { waiting, asked, deadline: _ } = self;
-        self.next_deadline().iter().for_each(|deadline| digest.remaining(*deadline, now));
         for requests in [waiting, asked] {
             digest.count(requests.len());
             requests.iter().for_each(|request| digest.word(request.0));

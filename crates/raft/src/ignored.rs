@@ -18,7 +18,7 @@ pub enum Ignored {
     /// Normal: a request that is no longer needed: for a part of a snapshot that is on its way, or for a commit index after a later
     /// such request.
     StaleRequest,
-    /// Normal: a confirmation of the leadership arrived after its round, or the answer to a follower after its reads.
+    /// Normal: a confirmation arrived after its round ended, or a read index arrived that no read waits for.
     LateConfirmation,
     /// Normal: a request to stand for election, but this node's log no longer equals the leader's.
     LateTransfer,
@@ -39,11 +39,13 @@ pub enum Ignored {
     SecondLeader,
     /// An acknowledgement of entries missing from the leader's log.
     AckBeyondLog,
+    /// Entries or a snapshot that would replace committed entries. Either the cluster has lost data, or a peer lies.
+    ContradictsCommit,
 }
 
 impl Ignored {
     /// All reasons, in the order of declaration.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::StaleTerm,
         Self::LateVote,
         Self::StaleRejection,
@@ -57,6 +59,7 @@ impl Ignored {
         Self::Malformed,
         Self::SecondLeader,
         Self::AckBeyondLog,
+        Self::ContradictsCommit,
     ];
 }
 
@@ -76,6 +79,7 @@ impl fmt::Display for Ignored {
             Self::Malformed => "malformed",
             Self::SecondLeader => "second leader in one term",
             Self::AckBeyondLog => "acknowledges entries beyond the log",
+            Self::ContradictsCommit => "contradicts committed entries",
         })
     }
 }

@@ -47,7 +47,7 @@
 //! let config = |id| Config {
 //!     id,
 //!     incarnation: 1,
-//!     voters: voters.to_vec(),
+//!     founders: voters.to_vec(),
 //!     election_timeout_min: Duration::from_millis(150),
 //!     election_timeout_max: Duration::from_millis(300),
 //!     election_delay: Duration::ZERO,

@@ -34,7 +34,8 @@ impl Members {
         Ok(Self { voters, outgoing: Vec::new(), learners })
     }
 
-    /// Adds the previous voters of a change. Only a host that reads an entry from its disk needs this.
+    /// Adds the previous voters of a change. A host needs this whenever it decodes members: in entries and snapshots,
+    /// from its disk or from the network.
     ///
     /// # Errors
     ///
@@ -61,8 +62,8 @@ impl Members {
         &self.learners
     }
 
-    /// Returns the next members on the way to others: new voters are learners first. Ask a leader for them again and
-    /// again, until the result equals `target`.
+    /// Returns the next step towards `target`: new voters become learners first. Pass each result to
+    /// [`Input::Change`](crate::Input::Change), until an entry with `target` is applied.
     #[must_use]
     pub fn step_towards(&self, target: &Self) -> Self {
         let is_new = |node: &&NodeId| !self.voters.contains(node) && !self.learners.contains(node);

@@ -85,12 +85,12 @@ pub enum Body {
         round: u64,
     },
     /// Asks the leader for the commit index that the reads of a follower need.
-    IndexWanted {
+    ReadIndexRequest {
         /// The name of this question.
         question: QuestionId,
     },
     /// Answers such a question after a confirmation of the leadership.
-    ReadIndex {
+    ReadIndexReply {
         /// The name of the question.
         question: QuestionId,
         /// The commit index. The follower has to apply this entry first.
@@ -112,7 +112,7 @@ impl Body {
                 | Self::AppendRejected { .. }
                 | Self::PartWanted { .. }
                 | Self::Confirmed { .. }
-                | Self::IndexWanted { .. }
+                | Self::ReadIndexRequest { .. }
         )
     }
 }
@@ -139,8 +139,8 @@ impl Message {
                 | Body::AppendAccepted { .. }
                 | Body::Confirm { .. }
                 | Body::Confirmed { .. }
-                | Body::IndexWanted { .. }
-                | Body::ReadIndex { .. } => true,
+                | Body::ReadIndexRequest { .. }
+                | Body::ReadIndexReply { .. } => true,
                 // A leader's log ends with an entry of its own term.
                 Body::TimeoutNow { last } => last.is_possible() && last.term == self.term,
             }

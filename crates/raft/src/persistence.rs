@@ -65,10 +65,9 @@ impl Raft {
 
     /// Writes a snapshot, and the entries after it once more, so that the host can remove all earlier records.
     pub(crate) fn write_snapshot(&mut self, snapshot: Snapshot, effects: &mut Effects) {
-        let rest = self.log.slice(snapshot.last.index.next(), usize::MAX).to_vec();
+        let entries = self.log.slice(snapshot.last.index.next(), usize::MAX).to_vec();
         let hard_state = self.hard_state;
-        self.record(Record::Snapshot { hard_state, snapshot: snapshot.clone() }, effects);
-        rest.into_iter().for_each(|entry| self.record(Record::Append(entry), effects));
+        self.record(Record::Snapshot { hard_state, snapshot: snapshot.clone(), entries }, effects);
         self.durability.extend(self.log.last().index);
         self.snapshot = Some(snapshot);
     }

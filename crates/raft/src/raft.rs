@@ -68,8 +68,8 @@ impl Raft {
     /// [`Error::Config`] if the settings cannot work, [`Error::Recovery`] if the recovered state contradicts itself.
     pub fn new(now: Duration, config: Config, recovered: Recovered) -> Result<Self, Error> {
         config.check().map_err(Error::Config)?;
-        let founders = Members::new(config.voters, Vec::new()).map_err(Error::Config)?;
-        let config = Config { voters: founders.voters().to_vec(), ..config };
+        let founders = Members::new(config.founders, Vec::new()).map_err(Error::Config)?;
+        let config = Config { founders: founders.voters().to_vec(), ..config };
         recovered.check().map_err(Error::Recovery)?;
         let base = recovered.base();
         let Recovered { hard_state, snapshot, log } = recovered;
@@ -131,8 +131,7 @@ impl Raft {
     /// deadline if it knows that it has no vote.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Duration> {
-        let reads = if let State::Follower(follower) = &self.state { follower.reads.next_deadline() } else { None };
-        self.role_deadline().into_iter().chain(reads).min()
+        self.role_deadline().into_iter().chain(self.read_deadline()).min()
     }
 
     /// Returns this node's id.
@@ -141,7 +140,7 @@ impl Raft {
         self.config.id
     }
 
-    /// Returns the settings, with the voters in order of id.
+    /// Returns the settings, with the founders in order of id.
     #[must_use]
     pub fn config(&self) -> &Config {
         &self.config
@@ -262,6 +261,7 @@ impl Raft {
             digest.word(index.0);
             digest.word(request.0);
         }
+        self.read_deadline().iter().for_each(|deadline| digest.remaining(*deadline, now));
         digest.word(question.number);
         digest.finish()
     }
@@ -309,8 +309,8 @@ impl Raft {
             }
             Body::PartWanted { last, offset } => self.on_part_wanted(from, last, offset, effects),
             Body::Confirmed { round } => self.on_confirmed(from, round, effects),
-            Body::IndexWanted { question } => self.on_index_wanted(from, question, effects),
-            Body::ReadIndex { question, index } => self.on_read_index(from, question, index, effects),
+            Body::ReadIndexRequest { question } => self.on_read_index_request(from, question, effects),
+            Body::ReadIndexReply { question, index } => self.on_read_index_reply(from, question, index, effects),
             Body::TimeoutNow { last } => self.on_timeout_now(now, from, last, effects),
         }
     }
@@ -322,7 +322,7 @@ impl Raft {
     }
 
     fn on_deadline(&mut self, now: Duration, effects: &mut Effects) {
-        self.expire_question(now, effects);
+        self.expire_reads(now, effects);
         if self.role_deadline().is_none_or(|deadline| now < deadline) {
             return;
         }
@@ -411,8 +411,8 @@ impl Raft {
             // round.
             | Body::Confirm { .. }
             | Body::Confirmed { .. }
-            | Body::IndexWanted { .. }
-            | Body::ReadIndex { .. }
+            | Body::ReadIndexRequest { .. }
+            | Body::ReadIndexReply { .. }
             | Body::TimeoutNow { .. } => {}
         }
         self.ignore(from, Ignored::StaleTerm, effects);
@@ -489,8 +489,7 @@ impl Raft {
         effects.push(Effect::RoleChanged { role, term, leader });
         self.counters.elections += u64::from(role == Role::Candidate);
         self.counters.leaderships += u64::from(role == Role::Leader);
-        let confirmed = mem::take(&mut self.confirmed_reads).into_iter().map(|(_, request)| request);
-        self.refuse_reads(confirmed.chain(previous.reads()), effects);
+        self.refuse_all_reads(previous.reads(), effects);
     }
 
     /// Returns the end of an election timeout of the current term that starts now.

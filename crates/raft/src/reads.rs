@@ -43,7 +43,7 @@ impl Raft {
     }
 
     /// Answers a follower after the next confirmation. Its earlier question needs no answer any more.
-    pub(crate) fn on_index_wanted(&mut self, from: NodeId, question: QuestionId, effects: &mut Effects) {
+    pub(crate) fn on_read_index_request(&mut self, from: NodeId, question: QuestionId, effects: &mut Effects) {
         let State::Leader(leader) = &mut self.state else {
             return self.ignore(from, Ignored::NotLeader, effects);
         };
@@ -61,7 +61,13 @@ impl Raft {
 
     /// Lets the reads of the last question continue. An answer to an earlier question could lack a write that was committed
     /// before the reads arrived.
-    pub(crate) fn on_read_index(&mut self, from: NodeId, question: QuestionId, index: Index, effects: &mut Effects) {
+    pub(crate) fn on_read_index_reply(
+        &mut self,
+        from: NodeId,
+        question: QuestionId,
+        index: Index,
+        effects: &mut Effects,
+    ) {
         match &mut self.state {
             State::Follower(Follower { reads, .. }) if question == self.question && !reads.asked.is_empty() => {
                 self.confirmed_reads.extend(reads.asked.drain(..).map(|request| (index, request)));
@@ -116,17 +122,29 @@ impl Raft {
         }
     }
 
-    /// Refuses the reads of this follower if the leader has not answered in time. It may ignore them:
+    /// Returns when the reads of this follower expire, if it has any.
+    pub(crate) fn read_deadline(&self) -> Option<Duration> {
+        let State::Follower(Follower { reads, .. }) = &self.state else { return None };
+        (!reads.asked.is_empty() || !self.confirmed_reads.is_empty()).then_some(reads.deadline)
+    }
+
+    /// Refuses the reads of this follower if their index or its entry has not arrived in time. Both may never come:
     ///
     /// 1. n1 removes n4, a learner, and sends it nothing any more. So n4 does not learn of its removal.
-    /// 2. n4 asks n1 about a read. n1 ignores strangers.
-    pub(crate) fn expire_question(&mut self, now: Duration, effects: &mut Effects) {
-        if let State::Follower(Follower { reads, .. }) = &mut self.state
-            && reads.next_deadline().is_some_and(|deadline| now >= deadline)
+    /// 2. n4 never stands for election, so no change of its role ends its reads.
+    pub(crate) fn expire_reads(&mut self, now: Duration, effects: &mut Effects) {
+        if self.read_deadline().is_some_and(|deadline| now >= deadline)
+            && let State::Follower(Follower { reads, .. }) = &mut self.state
         {
-            let expired = mem::take(reads);
-            self.refuse_reads(expired.requests(), effects);
+            let unconfirmed = mem::take(reads).requests();
+            self.refuse_all_reads(unconfirmed, effects);
         }
+    }
+
+    /// Refuses the confirmed reads, and these others.
+    pub(crate) fn refuse_all_reads(&mut self, unconfirmed: Vec<RequestId>, effects: &mut Effects) {
+        let confirmed = mem::take(&mut self.confirmed_reads).into_iter().map(|(_, request)| request);
+        self.refuse_reads(confirmed.chain(unconfirmed), effects);
     }
 
     /// Asks the leader for the index that the reads of this follower need. Heartbeats repeat this, because messages can be lost.
@@ -134,7 +152,7 @@ impl Raft {
         if let State::Follower(Follower { leader: Some(leader), reads, .. }) = &self.state
             && !reads.asked.is_empty()
         {
-            self.send(*leader, Body::IndexWanted { question: self.question }, None, effects);
+            self.send(*leader, Body::ReadIndexRequest { question: self.question }, None, effects);
         }
     }
 
@@ -184,7 +202,7 @@ impl Raft {
             match reader {
                 Reader::Own(request) => self.confirmed_reads.push_back((index, request)),
                 Reader::Follower { id, question } => {
-                    self.send(id, Body::ReadIndex { question, index }, None, effects);
+                    self.send(id, Body::ReadIndexReply { question, index }, None, effects);
                 }
             }
         }
@@ -202,7 +220,7 @@ impl Raft {
     }
 
     /// Refuses reads, and names the leader.
-    pub(crate) fn refuse_reads(&self, requests: impl IntoIterator<Item = RequestId>, effects: &mut Effects) {
+    fn refuse_reads(&self, requests: impl IntoIterator<Item = RequestId>, effects: &mut Effects) {
         let outcome = Outcome::NotLeader { leader: self.leader() };
         requests.into_iter().for_each(|request| effects.push(Effect::Reply { request, outcome }));
     }

@@ -26,14 +26,15 @@ pub enum Record {
     },
     /// Appends an entry to the log.
     Append(Entry),
-    /// Replaces the entries that a snapshot includes, or the whole log if it lacks the last of them. The entries after
-    /// the snapshot follow once more in the same write. Once this write is durable, the host may remove all earlier
-    /// records.
+    /// Replaces the whole state. Once this record is durable, the host may remove all earlier ones.
     Snapshot {
         /// The hard state, as in [`Record::HardState`].
         hard_state: HardState,
         /// The snapshot.
         snapshot: Snapshot,
+        /// The entries after the snapshot. As records of their own, a crash could separate them from it, and a journal
+        /// that later begins with this snapshot would have a gap.
+        entries: Vec<Entry>,
     },
 }
 
@@ -67,22 +68,16 @@ impl Recovered {
                 self.hard_state = hard_state;
             }
             Record::Truncate { from } => self.truncate(from)?,
-            // The write of a snapshot repeats the entries after it.
-            Record::Append(entry) if self.get(entry.index) == Some(&entry) => {}
             Record::Append(entry) => {
                 check_entry(self.last(), &entry, self.hard_state.term)?;
                 self.log.push(entry);
             }
-            Record::Snapshot { hard_state, snapshot } => {
+            Record::Snapshot { hard_state, snapshot, entries } => {
                 check_successor(self.hard_state, hard_state)?;
                 check_snapshot(self.base(), snapshot.last, hard_state.term)?;
-                self.hard_state = hard_state;
-                if self.get(snapshot.last.index).is_some_and(|entry| entry.position() == snapshot.last) {
-                    self.log.retain(|entry| entry.index > snapshot.last.index);
-                } else {
-                    self.log.clear();
-                }
-                self.snapshot = Some(snapshot);
+                let replaced = Self { hard_state, snapshot: Some(snapshot), log: entries };
+                replaced.check()?;
+                *self = replaced;
             }
         }
         Ok(())
@@ -105,11 +100,6 @@ impl Recovered {
     /// Returns the position before the first entry of the log.
     pub(crate) fn base(&self) -> Position {
         self.snapshot.as_ref().map_or(Position::ZERO, |snapshot| snapshot.last)
-    }
-
-    fn get(&self, index: Index) -> Option<&Entry> {
-        let offset = index.0.checked_sub(self.base().index.0)?.checked_sub(1)?;
-        self.log.get(usize::try_from(offset).ok()?)
     }
 
     fn last(&self) -> Position {

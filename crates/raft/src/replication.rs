@@ -14,7 +14,7 @@ use crate::ignored::Ignored;
 use crate::log::Log;
 use crate::message::{Body, Message};
 use crate::raft::Raft;
-use crate::role::{Batch, Peer, State};
+use crate::role::{Batch, Contact, Peer, State};
 use crate::snapshot::{Outgoing, Snapshot};
 
 impl Raft {
@@ -192,6 +192,8 @@ impl Appender<'_> {
             None => {
                 let own = || self.snapshot.expect("invariant: only a snapshot replaces entries").clone();
                 peer.progress.offered_snapshot();
+                // A follower that was down for long would otherwise fetch the snapshot from the time of its crash.
+                peer.snapshot.take_if(|outgoing| peer.contact == Contact::Lost && !outgoing.has_begun());
                 let outgoing = peer.snapshot.get_or_insert_with(|| Outgoing::new(own()));
                 Body::SnapshotPart(outgoing.snapshot.part(0, 0))
             }

@@ -128,7 +128,7 @@ impl State {
                 digest.option(leader.map(|leader| leader.0));
                 digest.remaining(*election_deadline, now);
                 incoming.digest(digest);
-                reads.digest(now, digest);
+                reads.digest(digest);
             }
             Self::PreCandidate(Candidate { votes, election_deadline })
             | Self::Candidate(Candidate { votes, election_deadline }) => {

@@ -55,11 +55,16 @@ impl Outgoing {
         Self { snapshot, offset: 0, requests: 0 }
     }
 
+    /// Whether the follower has asked for a part.
+    pub(crate) fn has_begun(&self) -> bool {
+        self.requests > 0
+    }
+
     /// Records a request for a part. Returns whether to send the part.
     ///
     /// Each heartbeat causes a request, even if the part is still on its way. So a repeated request does not mean a
-    /// loss. If each one were answered, copies could fill a slow link, and no new part would arrive. Therefore only the
-    /// first request and every later power of two counts, from the fourth on.
+    /// loss. If each one were answered, copies could fill a slow link, and no new part would arrive. So only
+    /// requests 1, 4, 8, 16, … are answered.
     pub(crate) fn is_due(&mut self, last: Position, offset: u64) -> bool {
         if last != self.snapshot.last {
             return false;
@@ -105,7 +110,8 @@ impl Part {
     /// Whether a correct node can have sent this part.
     pub(crate) fn is_well_formed(&self) -> bool {
         let end = self.offset.checked_add(self.bytes.len() as u64);
-        let has_entries = (1..u64::MAX).contains(&self.last.index.0);
+        // The upper bound leaves room for all later entries.
+        let has_entries = (1..=u64::MAX >> 1).contains(&self.last.index.0);
         self.last.is_possible() && has_entries && end.is_some_and(|end| end <= self.total)
     }
 }

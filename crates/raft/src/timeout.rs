@@ -33,7 +33,7 @@ mod tests {
         Config {
             id: NodeId(id),
             incarnation: 0,
-            voters: vec![NodeId(id)],
+            founders: vec![NodeId(id)],
             election_timeout_min: Duration::from_millis(min_ms),
             election_timeout_max: Duration::from_millis(max_ms),
             election_delay: Duration::ZERO,

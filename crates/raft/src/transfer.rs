@@ -28,7 +28,7 @@ impl Raft {
                 leader.reads.lease = Lease::Over;
                 Outcome::Transferring { to: transfer.to }
             }
-            State::Leader(_) => Outcome::NotPeer,
+            State::Leader(_) => Outcome::InvalidTarget,
             State::Follower(_) | State::PreCandidate(_) | State::Candidate(_) => Outcome::NotLeader { leader },
         };
         effects.push(Effect::Reply { request, outcome });

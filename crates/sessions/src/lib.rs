@@ -4,7 +4,7 @@
 //! the state machine. It stores the outputs of commands, and answers a repeated command without carrying it out again.
 //!
 //! ```
-//! use sessions::{Name, Refusal, Sessions};
+//! use sessions::{Header, Refusal, Sessions};
 //!
 //! let mut sessions = Sessions::new(1_000);
 //! let mut balance = 0;
@@ -13,9 +13,9 @@
 //! let session = sessions.open(7, 1);
 //!
 //! // Entries 8 and 9 contain the same command.
-//! let name = Name { session, number: 1, answered_below: 1 };
+//! let header = Header { session, number: 1, answered_below: 1 };
 //! for index in [8, 9] {
-//!     let output = sessions.execute(index, name, || {
+//!     let output = sessions.execute(index, header, || {
 //!         balance += 10;
 //!         balance
 //!     });
@@ -23,16 +23,18 @@
 //! }
 //!
 //! // The client begins its next command, and tells that it has the answer to the first one.
-//! let next = Name { session, number: 2, answered_below: 2 };
+//! let next = Header { session, number: 2, answered_below: 2 };
 //! assert_eq!(sessions.execute(10, next, || balance), Ok(10));
-//! assert_eq!(sessions.execute(11, name, || unreachable!()), Err(Refusal::Answered));
+//! assert_eq!(sessions.execute(11, header, || unreachable!()), Err(Refusal::Answered));
 //! ```
 //!
 //! # Duties of the host
 //!
 //! - **All replicas do the same.** Pass each entry with its index, in the order of the log, with the same limit on all replicas.
 //! - **Snapshots contain the sessions.** With the feature `serde`, they implement its traits.
-//! - **A client keeps the name of a command** when it repeats the command. After [`Refusal::Expired`], it cannot know whether the
+//! - **Each `request` to [`Sessions::open`] is unique** among all clients and their restarts. Otherwise two clients share a session, and
+//!   get each other's outputs.
+//! - **A client keeps `session` and `number`** when it repeats a command. After [`Refusal::Expired`], it cannot know whether the
 //!   command took effect.
 
 use std::collections::BTreeMap;
@@ -57,10 +59,10 @@ pub struct Sessions<O> {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct SessionId(pub u64);
 
-/// The name of a command.
+/// The data that a client sends with each command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub struct Name {
+pub struct Header {
     /// The client's session.
     pub session: SessionId,
     /// The number of the command in its session. The client may have several commands under way, and they can arrive in any order.
@@ -99,7 +101,7 @@ impl<O: Clone> Sessions<O> {
     /// Opens a session for a client, at the entry with this index.
     ///
     /// A repeated `request` returns the same session as before, unless it has expired. Otherwise, a client that repeats its request
-    /// too early could replace the sessions of others. No two clients may use the same number.
+    /// too early could replace the sessions of others.
     pub fn open(&mut self, index: u64, request: u64) -> SessionId {
         if let Some((id, session)) = self.open.iter_mut().find(|(_, session)| session.request == request) {
             session.last_used = index;
@@ -119,17 +121,17 @@ impl<O: Clone> Sessions<O> {
     /// # Errors
     ///
     /// The command is refused if its session has expired, or if the client no longer waits for it.
-    pub fn execute(&mut self, index: u64, name: Name, command: impl FnOnce() -> O) -> Result<O, Refusal> {
-        let session = self.open.get_mut(&name.session).ok_or(Refusal::Expired)?;
+    pub fn execute(&mut self, index: u64, header: Header, command: impl FnOnce() -> O) -> Result<O, Refusal> {
+        let session = self.open.get_mut(&header.session).ok_or(Refusal::Expired)?;
         session.last_used = index;
-        if name.answered_below > session.answered_below {
-            session.answered_below = name.answered_below;
-            session.outputs = session.outputs.split_off(&name.answered_below);
+        if header.answered_below > session.answered_below {
+            session.answered_below = header.answered_below;
+            session.outputs = session.outputs.split_off(&header.answered_below);
         }
-        if name.number < session.answered_below {
+        if header.number < session.answered_below {
             return Err(Refusal::Answered);
         }
-        Ok(session.outputs.entry(name.number).or_insert_with(command).clone())
+        Ok(session.outputs.entry(header.number).or_insert_with(command).clone())
     }
 
     /// Returns the number of open sessions.
@@ -163,19 +165,19 @@ mod tests {
 
     use super::*;
 
-    fn name(session: SessionId, number: u64, answered_below: u64) -> Name {
-        Name { session, number, answered_below }
+    fn header(session: SessionId, number: u64, answered_below: u64) -> Header {
+        Header { session, number, answered_below }
     }
 
     #[test]
     fn idlest_session_expires_first() {
         let mut sessions = Sessions::new(2);
         let (first, second) = (sessions.open(1, 10), sessions.open(2, 20));
-        assert_eq!(sessions.execute(3, name(first, 1, 1), || 'a'), Ok('a'));
+        assert_eq!(sessions.execute(3, header(first, 1, 1), || 'a'), Ok('a'));
         let third = sessions.open(4, 30);
-        assert_eq!(sessions.execute(5, name(second, 1, 1), || 'b'), Err(Refusal::Expired));
-        assert_eq!(sessions.execute(6, name(first, 1, 1), || 'c'), Ok('a'));
-        assert_eq!(sessions.execute(7, name(third, 1, 1), || 'd'), Ok('d'));
+        assert_eq!(sessions.execute(5, header(second, 1, 1), || 'b'), Err(Refusal::Expired));
+        assert_eq!(sessions.execute(6, header(first, 1, 1), || 'c'), Ok('a'));
+        assert_eq!(sessions.execute(7, header(third, 1, 1), || 'd'), Ok('d'));
         assert_eq!(sessions.open(8, 10), first);
         assert_eq!(sessions.len(), 2);
     }
@@ -185,7 +187,7 @@ mod tests {
         let mut sessions = Sessions::new(1);
         let session = sessions.open(1, 1);
         for number in 1..=100 {
-            assert_eq!(sessions.execute(1 + number, name(session, number, number.max(5) - 4), || number), Ok(number));
+            assert_eq!(sessions.execute(1 + number, header(session, number, number.max(5) - 4), || number), Ok(number));
             assert!(sessions.open[&session].outputs.len() <= 5);
         }
     }
@@ -206,7 +208,7 @@ mod tests {
                     continue;
                 }
                 let key = (ids[client], number);
-                let output = sessions.execute(index, name(key.0, number, answered_below.min(number)), || {
+                let output = sessions.execute(index, header(key.0, number, answered_below.min(number)), || {
                     *effects.entry(key).or_insert(0) += 1;
                     index
                 });

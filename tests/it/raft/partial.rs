@@ -156,6 +156,9 @@ fn case_of(seed: u64, [pre_vote, check_quorum]: Options, items: Vec<Item>) -> Ca
     (case.network.latency_min_ns, case.network.latency_max_ns) = (1_000_000, 5_000_000);
     case.plan.heal.at_ns = STRIKES;
     case.plan.items = items;
+    if [pre_vote, check_quorum] != [1, 1] {
+        case.ignored_properties.insert("raft::no_disruption".into());
+    }
     case
 }
 

@@ -73,7 +73,7 @@ fn config(id: NodeId) -> Config {
     Config {
         id,
         incarnation: 1,
-        voters: (1..=NODES).map(NodeId).collect(),
+        founders: (1..=NODES).map(NodeId).collect(),
         election_timeout_min: Duration::from_secs(10),
         election_timeout_max: Duration::from_secs(20),
         election_delay: Duration::ZERO,

@@ -41,7 +41,7 @@ mod usage;
 use std::time::Duration;
 
 use campaign::Scenario;
-use oracle::consensus::{Integrity, Progress, ReadContent, ReadMonotonic, SnapshotContent, log_checks};
+use oracle::consensus::{Integrity, Progress, ReadContent, ReadMonotonic, SnapshotContent, log_safety};
 use sim::{Checks, LivenessProperty, Property};
 
 pub use client::Client;
@@ -96,7 +96,7 @@ fn checks<U: Usage>() -> impl Checks<Protocol<U>> {
         Property::new("read_monotonic", ReadMonotonic::default()),
     );
     let progress = if U::CATCH_UP { Progress::default() } else { Progress::of_clients() };
-    (contents, log_checks(), reads, LivenessProperty::new("liveness", PROGRESS_BOUND, progress))
+    (contents, log_safety(), reads, LivenessProperty::new("liveness", PROGRESS_BOUND, progress))
 }
 
 /// Returns the coverage goals. An elected leader and an applied entry are no goals, because without them many others

@@ -52,7 +52,7 @@ pub fn scenarios() -> Vec<Scenario> {
             .knob_octaves("change_ticks", 2..=32)
             .survival(AllReturn)
             .goals(&["members_changed", "change_begun", "leader_removed", "snapshotted"])
-            .checks(consensus::changing_checks())
+            .checks(consensus::raft_safety_with_changes())
             .checker("linearizability", Linearizability::default())
             .liveness("liveness", PROGRESS_BOUND, consensus::Progress::default())
             .build(),

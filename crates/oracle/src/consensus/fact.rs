@@ -245,7 +245,7 @@ pub enum LogFact {
 /// Work that ends in a healthy cluster without clients.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Work {
-    /// A change with two groups of voters.
+    /// A change of the voters: a joint state, or a learner that waits for its promotion.
     Change,
     /// A transfer of the leadership.
     Transfer,

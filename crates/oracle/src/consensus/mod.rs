@@ -4,9 +4,9 @@
 //!
 //! | protocol | checks |
 //! |---|---|
-//! | any replicated log | [`log_checks`], and [`Progress`] |
-//! | Raft | [`checks`] |
-//! | Raft with changing voters | [`changing_checks`], and [`Progress`] |
+//! | any replicated log | [`log_safety`], and [`Progress`] |
+//! | Raft | [`raft_safety`], and [`Progress`]; [`checks`] has both |
+//! | Raft with changing voters | [`raft_safety_with_changes`], and [`Progress`] |
 //!
 //! These sets omit the properties whose facts not every adapter reports, such as [`ReadFloor`] and [`SnapshotContent`].
 //! Add them one by one.
@@ -64,28 +64,27 @@ pub use voters::Voters;
 /// Returns the safety properties of any replicated log.
 ///
 /// If a step violates several properties, the first one is reported. Causes come before their consequences.
-pub fn log_checks<P: Replicated>() -> impl Checks<P> {
-    log_checks_with((), Rules::new().with::<log::AckedIsDurable>())
+pub fn log_safety<P: Replicated>() -> impl Checks<P> {
+    log_safety_with((), Rules::new().with::<log::AckedIsDurable>())
 }
 
-/// Returns the checks of Raft, which include [`log_checks`]. All nodes of the case are voters. Progress has to be made
-/// within `bound` of the heal.
+/// Returns [`raft_safety`], and demands [`Progress`] within `bound` of the heal.
 pub fn checks<P: Replicated>(bound: Duration) -> impl Checks<P> {
-    checks_demanding(bound, Progress::default())
+    (raft_safety(), LivenessProperty::new("liveness", bound, Progress::default()))
 }
 
-/// Returns [`checks`] with another demand after the heal.
-pub fn checks_demanding<P: Replicated>(bound: Duration, progress: Progress) -> impl Checks<P> {
-    (raft_checks_with(Rules::new()), LivenessProperty::new("liveness", bound, progress))
+/// Returns the safety properties of Raft, which include [`log_safety`]. All nodes of the case are voters.
+pub fn raft_safety<P: Replicated>() -> impl Checks<P> {
+    raft_safety_with(Rules::new())
 }
 
 /// Returns the safety properties of Raft with changing voters. The adapter reports [`LogFact::Configured`] and
 /// [`LogFact::Adopted`].
-pub fn changing_checks<P: Replicated>() -> impl Checks<P> {
-    raft_checks_with(Rules::new().with::<raft::VotersInForce>().with::<raft::ChangeRule>())
+pub fn raft_safety_with_changes<P: Replicated>() -> impl Checks<P> {
+    raft_safety_with(Rules::new().with::<raft::VotersInForce>().with::<raft::ChangeRule>())
 }
 
-fn raft_checks_with<P: Replicated>(rules: Rules<impl List>) -> impl Checks<P> {
+fn raft_safety_with<P: Replicated>(rules: Rules<impl List>) -> impl Checks<P> {
     let elections = (
         Property::new("election_safety", ElectionSafety::default()),
         Property::new("leader_vote", LeaderVote::default()),
@@ -103,11 +102,11 @@ fn raft_checks_with<P: Replicated>(rules: Rules<impl List>) -> impl Checks<P> {
         .with::<raft::LeaderCompleteness>()
         .with::<log::AckedIsDurable>()
         .with::<raft::CommitRule>();
-    (elections, log_checks_with(replication, rules))
+    (elections, log_safety_with(replication, rules))
 }
 
 /// Puts the checks of a protocol's replication, and its rules, in their places among those of any log.
-fn log_checks_with<P: Replicated>(replication: impl Checks<P>, rules: Rules<impl List>) -> impl Checks<P> {
+fn log_safety_with<P: Replicated>(replication: impl Checks<P>, rules: Rules<impl List>) -> impl Checks<P> {
     let order =
         (Property::new("term_monotonic", TermMonotonic::default()), Property::new("log_order", LogOrder::default()));
     let agreement = (
@@ -182,6 +181,9 @@ mod tests {
             Property::new("read_floor", ReadFloor::default()),
             Property::new("read_monotonic", ReadMonotonic::default()),
         );
-        survives_random_events::<story::History>((checks(Duration::ZERO), changing_checks(), unlisted, more), LINES);
+        survives_random_events::<story::History>(
+            (checks(Duration::ZERO), raft_safety_with_changes(), unlisted, more),
+            LINES,
+        );
     }
 }

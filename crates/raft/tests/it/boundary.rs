@@ -15,8 +15,8 @@ fn invalid_settings_are_rejected_with_expected_and_received_values() {
     let ms = Duration::from_millis;
     type Change = fn(&mut Config);
     let table: [(Change, ConfigError); 13] = [
-        (|c| c.voters = vec![], ConfigError::NoVoters),
-        (|c| c.voters = vec![NodeId(2), NodeId(1), NodeId(2)], ConfigError::DuplicateMember { node: NodeId(2) }),
+        (|c| c.founders = vec![], ConfigError::NoVoters),
+        (|c| c.founders = vec![NodeId(2), NodeId(1), NodeId(2)], ConfigError::DuplicateMember { node: NodeId(2) }),
         (
             |c| c.election_timeout_max = Duration::from_millis(149),
             ConfigError::TimeoutRangeReversed { min: ms(150), max: ms(149) },
@@ -178,7 +178,7 @@ fn every_state_with_different_behaviour_has_its_own_digest() {
 #[test]
 fn the_order_of_voters_in_the_settings_has_no_effect() {
     let mut reversed = config(1, 5);
-    reversed.voters.reverse();
+    reversed.founders.reverse();
     let mut a = Driver::new(config(1, 5), Recovered::default());
     let mut b = Driver::new(reversed, Recovered::default());
     assert_eq!(a.fire(), b.fire());

@@ -495,8 +495,8 @@ impl Cluster {
             | Body::PartWanted { .. }
             | Body::Confirm { .. }
             | Body::Confirmed { .. }
-            | Body::IndexWanted { .. }
-            | Body::ReadIndex { .. }
+            | Body::ReadIndexRequest { .. }
+            | Body::ReadIndexReply { .. }
             | Body::TimeoutNow { .. } => {}
         }
         if self.is_reachable(*from, *to) {

@@ -12,7 +12,7 @@ pub fn config(id: u64, voter_count: u64) -> Config {
     Config {
         id: NodeId(id),
         incarnation: 1,
-        voters: (1..=voter_count).map(NodeId).collect(),
+        founders: (1..=voter_count).map(NodeId).collect(),
         election_timeout_min: Duration::from_millis(150),
         election_timeout_max: Duration::from_millis(300),
         election_delay: Duration::ZERO,

@@ -1,8 +1,8 @@
 //! A follower and its log.
 
-use raft::{Body, Index, Position, Recovered, Role};
+use raft::{Body, Ignored, Index, Input, NodeId, Outcome, Part, Position, Recovered, RequestId, Role};
 
-use crate::driver::{Driver, accepted, append, config, position, recovered};
+use crate::driver::{Driver, accepted, append, config, members, position, recovered};
 
 fn log_terms(driver: &Driver) -> Vec<u64> {
     driver.raft.entries().iter().map(|entry| entry.term.0).collect()
@@ -80,11 +80,25 @@ fn every_entry_is_applied_once_and_in_order() {
 }
 
 #[test]
-#[should_panic(expected = "invariant: entries through 2 are committed, cannot truncate from 2")]
-fn an_append_that_conflicts_with_committed_entries_panics() {
-    let mut follower = Driver::new(config(1, 3), recovered(1, &[1, 1, 1]));
-    follower.receive(2, 1, append(position(1, 2), &[], 2));
-    follower.receive(3, 2, append(position(1, 1), &[2], 0));
+fn entries_and_snapshots_that_contradict_committed_entries_are_ignored() {
+    let part = |last| Body::SnapshotPart(Part { last, members: members(3), total: 0, offset: 0, bytes: [].into() });
+    for body in [append(position(1, 1), &[3], 0), part(position(3, 2)), part(position(1, 9))] {
+        let mut follower = Driver::new(config(1, 3), recovered(3, &[1, 2, 2]));
+        follower.receive(2, 3, append(position(2, 2), &[], 2));
+        assert_eq!(follower.receive(2, 3, body).ignored(), Some(Ignored::ContradictsCommit));
+        assert_eq!(log_terms(&follower), [1, 2, 2]);
+    }
+}
+
+#[test]
+fn a_learner_refuses_a_confirmed_read_whose_entry_never_arrives() {
+    let mut learner = Driver::new(config(4, 3), recovered(1, &[1]));
+    learner.receive(2, 1, append(position(1, 1), &[], 1));
+    let asked = learner.input(Input::Read { request: RequestId(7) });
+    let Body::ReadIndexRequest { question } = *asked.reply().0 else { panic!("expected a question") };
+    learner.receive(2, 1, Body::ReadIndexReply { question, index: Index(2) });
+    assert_eq!(learner.fire().outcome(), Outcome::NotLeader { leader: Some(NodeId(2)) });
+    assert_eq!(learner.raft.next_deadline(), None);
 }
 
 #[test]

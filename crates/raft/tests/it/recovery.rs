@@ -115,17 +115,18 @@ fn a_contradicting_record_is_refused_and_changes_nothing() {
 }
 
 #[test]
-fn a_snapshot_keeps_only_entries_that_follow_it() {
-    let snapshot = |term, index| {
+fn a_snapshot_record_replaces_the_whole_log() {
+    let with_entries = |term, index, entries| {
         let hard_state = HardState { term: Term(3), voted_for: None };
         let snapshot = Snapshot { last: position(term, index), members: members(3), state: Arc::default() };
-        Record::Snapshot { hard_state, snapshot }
+        Record::Snapshot { hard_state, snapshot, entries }
     };
+    let snapshot = |term, index| with_entries(term, index, vec![]);
     let indexes = |record: Record| {
         let mut disk = recovered(3, &[1, 1, 1]);
         disk.replay(record).map(|()| disk.log.iter().map(|entry| entry.index.0).collect::<Vec<_>>())
     };
-    assert_eq!(indexes(snapshot(1, 2)), Ok(vec![3]));
+    assert_eq!(indexes(with_entries(1, 2, vec![entry(1, 3)])), Ok(vec![3]));
     assert_eq!(indexes(snapshot(2, 2)), Ok(vec![]), "the log has another entry 2");
     assert_eq!(indexes(snapshot(2, 9)), Ok(vec![]));
 
@@ -134,6 +135,7 @@ fn a_snapshot_keeps_only_entries_that_follow_it() {
     let index = Index(4);
     let table = [
         (snapshot(2, 3), RecoveryError::SnapshotWentBack { after: Index(3), received: Index(3) }),
+        (with_entries(2, 4, vec![entry(2, 6)]), RecoveryError::IndexGap { expected: Index(5), received: Index(6) }),
         (snapshot(1, 4), RecoveryError::TermDecreased { index, at_least: Term(2), received: Term(1) }),
         (snapshot(4, 4), RecoveryError::EntryAboveTerm { index, at_most: Term(3), received: Term(4) }),
         (Record::Truncate { from: Index(3) }, RecoveryError::TruncatedOutside { from: Index(3), last: Index(3) }),
@@ -142,5 +144,4 @@ fn a_snapshot_keeps_only_entries_that_follow_it() {
         assert_eq!(disk.clone().replay(record.clone()), Err(expected), "{record:?}");
     }
     assert_eq!(disk.replay(Record::Append(entry(3, 4))), Ok(()));
-    assert_eq!(disk.replay(Record::Append(entry(3, 4))), Ok(()), "a snapshot repeats the entries after it");
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hosting::{Generator, Next, Pending, Workload};
 use oracle::linearizability::model::map::{Action, Operation};
 use oracle::linearizability::{Answer, Map, Output};
-use sessions::{Name, Refusal, SessionId};
+use sessions::{Header, Refusal, SessionId};
 use sim::{Io, NodeId, OperationId, sample};
 
 use super::Kv;
@@ -44,8 +44,8 @@ impl Workload for Requests {
             None => Request::Open { client: id.client.number(), count: self.count },
             Some(session) => {
                 let answered_below = *self.pending.keys().next().expect("this operation is pending");
-                let name = Name { session, number: id.ordinal.into(), answered_below: answered_below.into() };
-                Request::Run { client: id.client.number(), name, operation: operation.clone() }
+                let header = Header { session, number: id.ordinal.into(), answered_below: answered_below.into() };
+                Request::Run { client: id.client.number(), header, operation: operation.clone() }
             }
         };
         Message::Propose { ordinal: id.ordinal, command: request.encode() }.into()

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use campaign::Builder;
 use hosting::KEYS;
-use oracle::consensus::{Acknowledged, LeaseExclusive, LogFact, ReadFloor, Replicated};
+use oracle::consensus::{Acknowledged, AtRest, LeaseExclusive, LogFact, ReadFloor, Replicated};
 use oracle::linearizability::model::map::Operation;
 use oracle::linearizability::{Answer, FinalAnswers, Linearizability, Map, Modelled, Output};
 use sim::{AllReturn, Case, Checks, DurableMajority, Fault, Protocol};
@@ -94,6 +94,7 @@ pub fn members() -> Builder<Node, Client, impl Checks<Kv>, AllReturn> {
     changing(store("kv/members"))
         .about("kv with changing members, and with logs that begin at a late index")
         .knob_octaves("first_index_bits", 1..=61)
+        .liveness("at_rest", FINAL_READS_BOUND, AtRest::default())
 }
 
 /// Replaces clocks that stand still by slow ones. A lease on such a clock never ends.
@@ -118,6 +119,8 @@ fn store(name: &str) -> Builder<Node, Client, impl Checks<Kv>, DurableMajority> 
         // The search for linearizability takes long if many operations overlap.
         .knob_octaves("client_window", 1..=4)
         .goals(&["gave_up", "repeated", "read_without_entry", "read_by_follower", "session_expired"])
+        // Commands are short and few: 2 seeds in 1000 of `kv/members` overload a leader.
+        .rare_goal("overloaded", 10_000)
         .checker("read_floor", ReadFloor::default())
         .checker("linearizability", Linearizability::default())
         .liveness("final_reads", FINAL_READS_BOUND, FinalAnswers::new(KEYS.len() as u32))

@@ -2,7 +2,7 @@
 
 use oracle::linearizability::Output;
 use oracle::linearizability::model::map::{Action, Operation};
-use sessions::{Name, Refusal, SessionId};
+use sessions::{Header, Refusal, SessionId};
 use sim::{NodeId, OperationId};
 
 use crate::raft::Command;
@@ -13,7 +13,7 @@ pub(super) enum Request {
     /// Opens a session. Each client counts its sessions.
     Open { client: u16, count: u32 },
     /// Carries out an operation. A repeated request is equal to the first one, except for `answered_below`.
-    Run { client: u16, name: Name, operation: Operation },
+    Run { client: u16, header: Header, operation: Operation },
 }
 
 /// The result of a request.
@@ -30,9 +30,9 @@ pub enum Response {
 impl Request {
     /// Returns the request as words. Keys and values contain no spaces.
     pub(super) fn encode(&self) -> Command {
-        let (client, name, Operation { key, action }) = match self {
+        let (client, header, Operation { key, action }) = match self {
             Request::Open { client, count } => return format!("open {client} {count}").into_bytes().into(),
-            Request::Run { client, name, operation } => (client, name, operation),
+            Request::Run { client, header, operation } => (client, header, operation),
         };
         let (verb, values) = match action {
             Action::Get => ("get", [None, None]),
@@ -41,7 +41,7 @@ impl Request {
             Action::Delete => ("delete", [None, None]),
             Action::Swap { from, to } => ("swap", [Some(from), Some(to)]),
         };
-        let Name { session: SessionId(session), number, answered_below } = name;
+        let Header { session: SessionId(session), number, answered_below } = header;
         let mut text = format!("{client} {session} {number} {answered_below} {verb} {key}");
         for value in values.into_iter().flatten() {
             text.push(' ');
@@ -58,7 +58,7 @@ impl Request {
         }
         let client = words.next()?.parse().ok()?;
         let mut number = || words.next()?.parse().ok();
-        let name = Name { session: SessionId(number()?), number: number()?, answered_below: number()? };
+        let header = Header { session: SessionId(number()?), number: number()?, answered_below: number()? };
         let (verb, key) = (words.next()?, words.next()?.to_owned());
         let mut value = || words.next().map(str::to_owned);
         let action = match verb {
@@ -69,13 +69,13 @@ impl Request {
             "swap" => Action::Swap { from: value()?, to: value()? },
             _ => return None,
         };
-        Some(Request::Run { client, name, operation: Operation { key, action } })
+        Some(Request::Run { client, header, operation: Operation { key, action } })
     }
 
     /// Returns the client's operation behind the request.
     pub(super) fn operation(&self) -> Option<OperationId> {
-        let Request::Run { client, name, .. } = self else { return None };
-        Some(OperationId { client: NodeId::client(*client), ordinal: u32::try_from(name.number).ok()? })
+        let Request::Run { client, header, .. } = self else { return None };
+        Some(OperationId { client: NodeId::client(*client), ordinal: u32::try_from(header.number).ok()? })
     }
 }
 
@@ -92,8 +92,8 @@ mod tests {
             Action::Delete,
             Action::Swap { from: "a".into(), to: "b".into() },
         ];
-        let name = Name { session: SessionId(9), number: 7, answered_below: 5 };
-        let run = |action| Request::Run { client: 3, name, operation: Operation { key: "x".into(), action } };
+        let header = Header { session: SessionId(9), number: 7, answered_below: 5 };
+        let run = |action| Request::Run { client: 3, header, operation: Operation { key: "x".into(), action } };
         for request in actions.into_iter().map(run).chain([Request::Open { client: 3, count: 2 }]) {
             assert_eq!(Request::decode(&request.encode()), Some(request));
         }

@@ -34,8 +34,8 @@ impl Machine for Store {
             Request::Open { client, count } => {
                 Response::Opened(sessions.open(index, u64::from(client) << 32 | u64::from(count)))
             }
-            Request::Run { name, operation, .. } => {
-                let output = sessions.execute(index, name, || execute(operation, values));
+            Request::Run { header, operation, .. } => {
+                let output = sessions.execute(index, header, || execute(operation, values));
                 output.map_or_else(Response::Refused, Response::Returned)
             }
         }
@@ -89,7 +89,7 @@ fn execute(Operation { key, action }: Operation, values: &mut BTreeMap<String, S
 
 #[cfg(test)]
 mod tests {
-    use sessions::{Name, SessionId};
+    use sessions::{Header, SessionId};
 
     use super::*;
 
@@ -98,9 +98,9 @@ mod tests {
         let mut store = Store::default();
         assert_eq!(store.apply(1, &Request::Open { client: 1, count: 0 }.encode()), Response::Opened(SessionId(1)));
         let mut apply = |number, action| {
-            let name = Name { session: SessionId(1), number, answered_below: 1 };
+            let header = Header { session: SessionId(1), number, answered_below: 1 };
             let operation = Operation { key: "x".into(), action };
-            store.apply(number, &Request::Run { client: 1, name, operation }.encode())
+            store.apply(number, &Request::Run { client: 1, header, operation }.encode())
         };
         apply(2, Action::Append("b".into()));
         apply(1, Action::Append("a".into()));

@@ -101,13 +101,16 @@ fn encode(record: &Record, bytes: &mut Vec<u8>) {
         Record::HardState(HardState { term, voted_for }) => {
             put(HARD_STATE, [term.0, voted_for.map_or(0, |id| id.0)], &[])
         }
-        Record::Snapshot { hard_state: HardState { term, voted_for }, snapshot } => {
+        Record::Snapshot { hard_state: HardState { term, voted_for }, snapshot, entries } => {
             put(SNAPSHOT, [term.0, voted_for.map_or(0, |id| id.0)], &[]);
             [snapshot.last.term.0, snapshot.last.index.0]
                 .iter()
                 .for_each(|word| bytes.extend_from_slice(&word.to_le_bytes()));
             bytes.extend(members::encode(&snapshot.members));
-            bytes.extend_from_slice(&snapshot.state);
+            framed(bytes, |bytes| bytes.extend_from_slice(&snapshot.state));
+            for entry in entries {
+                framed(bytes, |bytes| encode(&Record::Append(entry.clone()), bytes));
+            }
         }
         Record::Truncate { from } => put(TRUNCATE, [from.0, 0], &[]),
         Record::Append(Entry { term, index, payload: Payload::Noop }) => put(APPEND_NOOP, [term.0, index.0], &[]),
@@ -133,11 +136,18 @@ fn decode(content: &[u8]) -> Option<Record> {
         (SNAPSHOT, content) => {
             let (term, content) = content.split_first_chunk()?;
             let (index, content) = content.split_first_chunk()?;
-            let (members, state) = members::decode(content)?;
+            let (members, mut frames) = members::decode(content)?;
+            let state = next_frame(&mut frames)?;
+            let mut entries = Vec::new();
+            while !frames.is_empty() {
+                let Record::Append(entry) = decode(next_frame(&mut frames)?)? else { return None };
+                entries.push(entry);
+            }
             let last = Position { term: Term(u64::from_le_bytes(*term)), index: Index(u64::from_le_bytes(*index)) };
             Some(Record::Snapshot {
                 hard_state: hard_state(),
                 snapshot: Snapshot { last, members: Arc::new(members), state: Arc::from(state) },
+                entries,
             })
         }
         (TRUNCATE, []) => Some(Record::Truncate { from: Index(first) }),
@@ -149,6 +159,20 @@ fn decode(content: &[u8]) -> Option<Record> {
         },
         _ => None,
     }
+}
+
+/// Adds the bytes that `write` adds, after their length.
+fn framed(bytes: &mut Vec<u8>, write: impl FnOnce(&mut Vec<u8>)) {
+    bytes.extend([0; 8]);
+    let start = bytes.len();
+    write(bytes);
+    let len = (bytes.len() - start) as u64;
+    bytes[start - 8..start].copy_from_slice(&len.to_le_bytes());
+}
+
+fn next_frame<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let len = u64::from_le_bytes(*bytes.split_off(..8)?.first_chunk()?);
+    bytes.split_off(..usize::try_from(len).ok()?)
 }
 
 #[cfg(test)]
@@ -175,6 +199,7 @@ mod tests {
                     members: Arc::clone(&members),
                     state: Arc::from(*b"x=1"),
                 },
+                entries: vec![entry(4, Payload::Noop), entry(5, Payload::Command(Arc::from(*b"x=2")))],
             },
         ];
         for record in records {

@@ -11,7 +11,9 @@ use super::{Client, Log, Node, PROGRESS_BOUND, cluster, core_checks};
 pub fn scenario() -> Builder<Node, Client, impl Checks<Log>, AllReturn> {
     changing(cluster::<Node, Client>("raft/members"))
         .about("raft with changing members: nodes join as learners, become voters, and leave")
+        .goals(&["overloaded"])
         .liveness("liveness", PROGRESS_BOUND, consensus::Progress::default())
+        .liveness("at_rest", PROGRESS_BOUND, AtRest::default())
 }
 
 /// Lets the members of a cluster change, and adds the safety properties of the core.
@@ -26,15 +28,16 @@ where
     cluster
         .nodes(2..=6)
         .knob("founders", 1..=6)
+        // Removed nodes keep running here. Without PreVote they may never get back in: see `Config::pre_vote`.
+        .knob("pre_vote", 1..=1)
         // The cluster may need any node, because the last voters decide.
         .survival(AllReturn)
         .without(FaultKind::BitRot)
         .triggers(&["configured"])
         .goals(&["members_changed", "change_begun", "leader_removed", "change_inherited"])
         .goals(&["snapshot_for_learner", "snapshot_during_change", "promoting_leader_crashed"])
-        .checks(consensus::changing_checks())
+        .checks(consensus::raft_safety_with_changes())
         .checks(core_checks())
-        .liveness("at_rest", PROGRESS_BOUND, AtRest::default())
 }
 
 /// Returns the members as bytes: three lists, each after its length.

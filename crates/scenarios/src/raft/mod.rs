@@ -194,8 +194,8 @@ impl fmt::Display for BodyText<'_> {
             Body::PartWanted { last, offset } => write!(f, "wants a snapshot through {last} from byte {offset}"),
             Body::Confirm { round } => write!(f, "asks for confirmation {round} of its leadership"),
             Body::Confirmed { round } => write!(f, "confirmation {round}"),
-            Body::IndexWanted { question } => write!(f, "asks for a commit index (question {})", question.number),
-            Body::ReadIndex { question, index } => {
+            Body::ReadIndexRequest { question } => write!(f, "asks for a commit index (question {})", question.number),
+            Body::ReadIndexReply { question, index } => {
                 write!(f, "allows reads after {index} (question {})", question.number)
             }
             Body::TimeoutNow { .. } => write!(f, "stand for election now"),
@@ -234,8 +234,8 @@ impl<O: Output> Payload for Message<O> {
                 Body::PartWanted { last, offset } => content_hash(&("part wanted", term, last.index, offset)),
                 Body::Confirm { round } => content_hash(&("confirm", term, round)),
                 Body::Confirmed { round } => content_hash(&("confirmed", term, round)),
-                Body::IndexWanted { question } => content_hash(&("index wanted", term, question)),
-                Body::ReadIndex { question, .. } => content_hash(&("read index", term, question)),
+                Body::ReadIndexRequest { question } => content_hash(&("index wanted", term, question)),
+                Body::ReadIndexReply { question, .. } => content_hash(&("read index", term, question)),
                 Body::TimeoutNow { .. } => content_hash(&("timeout now", term)),
             },
             Message::Propose { ordinal, .. } => content_hash(&("propose", ordinal)),
@@ -292,7 +292,7 @@ pub fn scenario() -> Builder<Node, Client, impl Checks<Log>, DurableMajority> {
 
 /// Returns `raft` with other nodes, such as a variation of [`Node`].
 pub fn scenario_on<N: Process<Protocol = Log>>() -> Builder<N, Client, impl Checks<Log>, DurableMajority> {
-    cluster("raft").checks(consensus::checks(PROGRESS_BOUND)).checks(core_checks()).liveness(
+    cluster("raft").goals(&["overloaded"]).checks(consensus::checks(PROGRESS_BOUND)).checks(core_checks()).liveness(
         "steady_elections",
         PROGRESS_BOUND,
         Steady::new("elected", 0, quiet_interval),
@@ -383,9 +383,8 @@ where
             "recovered",
             "torn_tail",
             "superseded",
-            "overloaded",
             "compacted",
-            "snapshotted",
+            "snapshot_installed",
             "corrupted_dropped",
         ])
         // Few seeds have slow links, and even fewer have links slow enough to fill a queue: 19 of 1000, and 15 of 1000

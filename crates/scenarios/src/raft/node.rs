@@ -287,7 +287,7 @@ where
             // The client asks again after its timeout.
             Outcome::Transferring { .. } => {}
             Outcome::Overloaded { .. } => io.reached("overloaded"),
-            Outcome::NotPeer
+            Outcome::InvalidTarget
             | Outcome::Unsettled
             | Outcome::Lagging { .. }
             | Outcome::Compacted

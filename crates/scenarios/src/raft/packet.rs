@@ -159,10 +159,10 @@ fn damaged_body(body: Body, damage: Damage) -> Body {
         },
         Body::Confirm { round } => Body::Confirm { round: damage.flipped(round) },
         Body::Confirmed { round } => Body::Confirmed { round: damage.flipped(round) },
-        Body::IndexWanted { question } => Body::IndexWanted { question: damage.of_question(question) },
-        Body::ReadIndex { question, index } => match damage.field(2) {
-            0 => Body::ReadIndex { question: damage.of_question(question), index },
-            _ => Body::ReadIndex { question, index: damage.of_index(index) },
+        Body::ReadIndexRequest { question } => Body::ReadIndexRequest { question: damage.of_question(question) },
+        Body::ReadIndexReply { question, index } => match damage.field(2) {
+            0 => Body::ReadIndexReply { question: damage.of_question(question), index },
+            _ => Body::ReadIndexReply { question, index: damage.of_index(index) },
         },
         Body::TimeoutNow { last } => Body::TimeoutNow { last: damage.of_position(last) },
     }
@@ -205,8 +205,8 @@ mod tests {
             Body::PartWanted { last: position, offset: 2 },
             Body::Confirm { round: 3 },
             Body::Confirmed { round: 3 },
-            Body::IndexWanted { question },
-            Body::ReadIndex { question, index: Index(7) },
+            Body::ReadIndexRequest { question },
+            Body::ReadIndexReply { question, index: Index(7) },
             Body::TimeoutNow { last: position },
         ];
         let peers = bodies.into_iter().map(|body| Message::Peer(raft::Message { term: Term(4), body }));

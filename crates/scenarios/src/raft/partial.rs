@@ -88,11 +88,13 @@ pub fn scenario() -> Builder<Node, Client, impl Checks<Log>, Electable> {
         // With so few links, each node may be essential.
         .without(FaultKind::BitRot)
         .arrange(break_links)
+        .goals(&["overloaded"])
         .survival(Electable::default())
         // The remaining links and the logs can form a constrained election, and then no node can win.
         .allow(HealthCheck::BeyondHelp)
         // A node without a link to the leader cannot catch up.
-        .checks(consensus::checks_demanding(PROGRESS_BOUND, Progress::of_clients()))
+        .liveness("liveness", PROGRESS_BOUND, Progress::of_clients())
+        .checks(consensus::raft_safety())
         .checker("no_disruption", consensus::NoDisruption::default())
 }
 

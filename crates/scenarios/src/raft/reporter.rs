@@ -4,7 +4,7 @@
 //! carries it. So checkers notice a core that sends the message too early.
 
 use hosting::LogState;
-use oracle::consensus::{Entry, Limit, LogFact, Voters, Work};
+use oracle::consensus::{Entry, Limit, LogFact, Voters, Work, prefix};
 use raft::{Body, Effect, Input, Members, Message, Mode, Payload, Raft, Record, Recovered, Role};
 use sim::{Io, NodeId, Protocol, Request, content_hash};
 
@@ -147,7 +147,11 @@ impl Reporter {
                     io.reached("snapshot_during_change");
                 }
                 let (entries, _) = snapshot::decode(&snapshot.state);
-                if !self.stated.log().starts_with(&entries) {
+                if self.stated.log().starts_with(&entries) {
+                    let prefix = prefix(entries.iter().map(|entry| entry.payload));
+                    io.fact(LogFact::Snapshotted { index: self.origin.stated(snapshot.last.index), prefix });
+                } else {
+                    io.reached("snapshot_installed");
                     self.own_end = None;
                     self.stated.install(entries, io);
                     if raft.members().learners().contains(&raft.id()) {
@@ -185,7 +189,7 @@ impl Reporter {
         if records.iter().any(may_change_voters) {
             self.voters(raft, io);
         }
-        if self.membership == Membership::Changing {
+        if self.membership == Membership::Changing && io.is_healed() {
             let work = unfinished(&raft.status());
             if std::mem::replace(&mut self.unfinished, work) != work {
                 io.fact(LogFact::Unfinished(work));
@@ -217,10 +221,6 @@ impl Reporter {
 
     fn append(&mut self, raft: &Raft, entry: &raft::Entry, io: &mut Io<'_, impl Protocol<Fact = LogFact>>) {
         let stated = self.origin.entry(entry);
-        // The write of a snapshot repeats the entries after it.
-        if self.stated.log().get(stated.index as usize - 1) == Some(&stated) {
-            return;
-        }
         self.own_end = None;
         if raft.role() == Role::Leader && !matches!(entry.payload, Payload::Command(_)) {
             io.fact(LogFact::Proposed { payload: stated.payload });
@@ -271,13 +271,15 @@ fn in_flight(raft: &Raft) -> (u64, u64) {
     })
 }
 
+/// Returns work that must end after the heal. The operator then promotes all learners.
 fn unfinished(status: &raft::Status) -> Option<Work> {
     let in_flight: usize = status.followers.iter().map(|follower| follower.bytes_in_flight).sum();
+    let is_searching = status.followers.iter().any(|follower| follower.progress.mode() != Mode::Replicate);
     let kinds = [
-        (Work::Change, !status.members.outgoing().is_empty()),
+        (Work::Change, status.members.outgoing().len() + status.members.learners().len() > 0),
         (Work::Transfer, status.transfer.is_some()),
         (Work::Reads, status.pending_reads > 0),
-        (Work::Entries, status.uncommitted_bytes + status.pending_writes + in_flight > 0),
+        (Work::Entries, is_searching || status.uncommitted_bytes + status.pending_writes + in_flight > 0),
     ];
     kinds.into_iter().find_map(|(work, is_unfinished)| is_unfinished.then_some(work))
 }

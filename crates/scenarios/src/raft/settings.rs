@@ -54,7 +54,7 @@ pub(super) fn config(io: &Io<'_, impl Protocol>) -> Config {
     Config {
         id: raft_id(io.id()),
         incarnation: io.incarnation().into(),
-        voters: founders(io),
+        founders: founders(io),
         election_timeout_min: shortest,
         election_timeout_max: shortest + io.knob_ms("election_spread_ms"),
         election_delay: io.knob_ms("election_delay_ms") * u32::from(io.id().number() - 1),

@@ -72,7 +72,8 @@ fn on_a_quorum(
     witness: Witness,
 ) -> Judgement {
     let holders: Nodes = holders.collect();
-    let without_majority = cluster.configurations.uncommitted(index, holders);
+    let terms = holders.iter().filter_map(|node| Some(cluster.disks.of(node)?.get(index)?.term));
+    let without_majority = cluster.configurations.uncommitted(index, terms.min().unwrap_or(0), holders);
     Judgement::holds_if(without_majority.is_none(), || {
         let group = without_majority.unwrap_or_default();
         let (needed, found) = (group.majority(), group.common(holders));
@@ -85,6 +86,14 @@ fn on_a_quorum(
 mod tests {
     use super::*;
     use crate::consensus::story::{accepts, alone, refuses};
+
+    #[test]
+    fn abandoned_change_of_an_earlier_term_commits_nothing() {
+        let history = "n1 configures 1/5 n1\nn1 appends 2/1 a\nn1 durable 2/1 a\nn1 commits 1";
+        let flaw =
+            "n1 set its commit index to 1, but no quorum has entry 1 of term 2 on disk (needed: 2 disks, found: [n1])";
+        refuses(alone::<AckedIsDurable>(), history, flaw);
+    }
 
     #[test]
     fn the_disk_of_a_crashed_node_counts() {

@@ -193,7 +193,7 @@ impl Commitment {
         let support = self.support.get_or_insert_with(index, link.term, Nodes::default);
         support.insert(self.nodes[slot].id);
         let support = *support;
-        if configurations.uncommitted(index, support).is_none() {
+        if configurations.uncommitted(index, link.term, support).is_none() {
             self.through = self.through.max(index);
             self.latest_term = self.latest_term.max(link.term);
         }
@@ -211,7 +211,7 @@ impl Commitment {
         for voter in &self.nodes {
             for (stored, index) in voter.disk.iter().zip(1..).skip(self.through as usize) {
                 let support = *self.support.get_or_insert_with(index, stored.link.term, Nodes::default);
-                if configurations.uncommitted(index, support).is_none() {
+                if configurations.uncommitted(index, stored.link.term, support).is_none() {
                     self.through = self.through.max(index);
                     self.latest_term = self.latest_term.max(stored.link.term);
                 }

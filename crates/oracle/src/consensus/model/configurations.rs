@@ -109,12 +109,14 @@ impl Configurations {
 
     /// Returns a group without a majority in `holders`, the nodes with an entry, if they cannot have committed it.
     ///
-    /// A leader counts by its latest configuration, which may come after the entry.
-    pub(crate) fn uncommitted(&self, index: u64, holders: Nodes) -> Option<Nodes> {
+    /// A leader counts by its latest configuration, which may come after the entry. A change of an earlier term comes
+    /// after it in no log.
+    pub(crate) fn uncommitted(&self, index: u64, term: u64, holders: Nodes) -> Option<Nodes> {
         if self.changes.is_empty() {
             return self.founders.without_majority(holders);
         }
-        let later = self.changes.range((index.saturating_add(1), 0)..).map(|(_, voters)| *voters);
+        let later = self.changes.range((index.saturating_add(1), 0)..);
+        let later = later.filter(|((_, of), _)| *of >= term).map(|(_, voters)| *voters);
         let mut possible = holders.iter().flat_map(|node| self.deciding(node, index)).chain(later);
         let first = possible.next().unwrap_or(self.founders).without_majority(holders);
         first.filter(|_| possible.all(|voters| voters.without_majority(holders).is_some()))

@@ -7,7 +7,7 @@ use crate::consensus::fact::{LogFact, Replicated, log_fact};
 use crate::consensus::model::terms::Terms;
 
 /// The rejections beyond one for each term: for a short log, for entries that the follower loses in a crash meanwhile,
-/// and for a late answer to an earlier leadership.
+/// and for the first probe of a member that was removed and added again.
 const SPARE: u64 = 3;
 
 /// Before the first match, a leader lowers the next index of a follower about once for each term in its own log.

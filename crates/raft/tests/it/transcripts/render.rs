@@ -57,8 +57,8 @@ pub fn kind(body: &Body) -> &'static str {
         Body::PartWanted { .. } => part_wanted,
         Body::Confirm { .. } => confirm,
         Body::Confirmed { .. } => confirmed,
-        Body::IndexWanted { .. } => index_wanted,
-        Body::ReadIndex { .. } => read_index,
+        Body::ReadIndexRequest { .. } => index_wanted,
+        Body::ReadIndexReply { .. } => read_index,
         Body::TimeoutNow { .. } => timeout_now,
     }
 }
@@ -197,7 +197,7 @@ fn effect(effect: &Effect) -> String {
             Outcome::NotLeader { leader: None } => "answers: not leader".to_owned(),
             Outcome::NotLeader { leader: Some(leader) } => format!("answers: not leader, ask {leader}"),
             Outcome::Transferring { to } => format!("answers: transferring to {to}"),
-            Outcome::NotPeer => "answers: not a peer".to_owned(),
+            Outcome::InvalidTarget => "answers: not a peer".to_owned(),
             Outcome::Overloaded { bytes } => format!("answers: not yet, {bytes} bytes are uncommitted"),
             Outcome::Unsettled => "answers: not yet".to_owned(),
             Outcome::Lagging { node } => format!("answers: {node} is not ready"),
@@ -242,8 +242,8 @@ fn message(Message { term, body }: &Message) -> String {
         }
         Body::VoteRequest { last, is_transfer: true } => format!("last={last} transfer"),
         Body::Confirm { round } | Body::Confirmed { round } => format!("round={round}"),
-        Body::IndexWanted { question } => format!("question={}.{}", question.incarnation, question.number),
-        Body::ReadIndex { question, index } => {
+        Body::ReadIndexRequest { question } => format!("question={}.{}", question.incarnation, question.number),
+        Body::ReadIndexReply { question, index } => {
             format!("question={}.{} index={index}", question.incarnation, question.number)
         }
         Body::PreVoteReply { granted } | Body::VoteReply { granted } => answer(*granted).to_owned(),
@@ -270,7 +270,8 @@ fn records(records: &[Record]) -> String {
             format!("append={term}/{index} {}", self::members(members))
         }
         Record::Append(entry) => format!("append={}", entry.position()),
-        Record::Snapshot { snapshot, .. } => format!("snapshot={}", snapshot.last),
+        Record::Snapshot { snapshot, entries, .. } if entries.is_empty() => format!("snapshot={}", snapshot.last),
+        Record::Snapshot { snapshot, entries, .. } => format!("snapshot={} log={}", snapshot.last, terms(entries)),
     };
     records.iter().map(record).collect::<Vec<_>>().join(" ")
 }
@@ -301,7 +302,7 @@ fn node_state(raft: &Raft, is_up: bool) -> String {
     if !raft.entries().is_empty() {
         add("log", &terms(raft.entries()));
     }
-    let founders = Members::new(raft.config().voters.clone(), Vec::new()).expect("valid voters");
+    let founders = Members::new(raft.config().founders.clone(), Vec::new()).expect("valid voters");
     if *raft.members() != founders {
         line = format!("{line} {}", members(raft.members()));
     }

@@ -117,7 +117,7 @@ fn cluster(size: u64, settings: Settings) -> Cluster {
     let Settings { pre_vote, check_quorum, window, per_append, bytes, bytes_in_flight, uncommitted, trailing, voters } =
         settings;
     Cluster::configured(size, |config| Config {
-        voters: config.voters[..voters.unwrap_or(config.voters.len())].to_vec(),
+        founders: config.founders[..voters.unwrap_or(config.founders.len())].to_vec(),
         pre_vote,
         check_quorum,
         max_entries_in_flight: window.unwrap_or(config.max_entries_in_flight),
