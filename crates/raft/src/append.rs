@@ -30,8 +30,7 @@ impl Raft {
         if !self.log.matches(previous) {
             return self.reject_append(from, previous, effects);
         }
-        let first_new = entries.iter().map(Entry::position).find(|position| !self.log.matches(*position));
-        if first_new.is_some_and(|position| self.contradicts_commit(position)) {
+        if previous.index < self.commit && entries.iter().any(|entry| self.contradicts_commit(entry.position())) {
             return self.ignore(from, Ignored::ContradictsCommit, effects);
         }
         self.merge(entries, effects);

@@ -96,7 +96,7 @@ impl Members {
 
     /// Whether the node is a voter, now or until the end of a change.
     pub(crate) fn has_vote(&self, node: NodeId) -> bool {
-        self.groups().any(|voters| voters.contains(&node))
+        self.voters.contains(&node) || self.outgoing.contains(&node)
     }
 
     /// Returns the nodes with a vote, except one, in order of id.

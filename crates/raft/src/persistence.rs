@@ -11,6 +11,7 @@ use crate::log::Log;
 use crate::raft::Raft;
 use crate::record::{HardState, Record};
 use crate::snapshot::Snapshot;
+use crate::timeout;
 
 impl Raft {
     pub(crate) fn set_hard_state(&mut self, hard_state: HardState, effects: &mut Effects) {
@@ -18,6 +19,7 @@ impl Raft {
         let is_later = hard_state.term > term;
         let is_first_vote = hard_state.term == term && voted_for.is_none();
         assert!(is_later || is_first_vote, "invariant: terms never decrease, and a vote never changes");
+        self.election_timeout = timeout::election_timeout(&self.config, hard_state.term);
         self.hard_state = hard_state;
         self.record(Record::HardState(hard_state), effects);
         self.durability.carry_hard_state();

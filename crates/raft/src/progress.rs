@@ -72,8 +72,8 @@ impl Progress {
     /// Returns the bytes of the entries under way.
     pub(crate) fn bytes_in_flight(&self, log: &Log) -> usize {
         match self.mode {
-            Mode::Probe | Mode::ProbeSent | Mode::Snapshot => 0,
-            Mode::Replicate => log.bytes(self.matched, self.next.previous()),
+            Mode::Replicate if self.matched < self.next.previous() => log.bytes(self.matched, self.next.previous()),
+            _ => 0,
         }
     }
 

@@ -7,22 +7,26 @@ use std::collections::BTreeSet;
 use crate::id::{Index, NodeId};
 
 /// Returns the highest index reached by a majority. `matched` has one index per voter, in any order.
-///
-/// The search is quadratic, but voters are few. Sorting would need a buffer, and a reused buffer could be left partly
-/// sorted.
-pub(crate) fn committed_index(matched: impl Iterator<Item = Index> + Clone) -> Index {
-    let voter_count = matched.clone().count();
-    let has_majority = |index: &Index| {
-        let reached_count = matched.clone().filter(|reached| reached >= index).count();
-        reached_count >= majority(voter_count)
-    };
-    matched.clone().filter(has_majority).max().unwrap_or(Index::ZERO)
+pub(crate) fn committed_index(matched: impl ExactSizeIterator<Item = Index>) -> Index {
+    // Clusters of the usual sizes need no allocation.
+    match [Index::ZERO; 9].get_mut(..matched.len()) {
+        Some(few) => {
+            few.iter_mut().zip(matched).for_each(|(place, index)| *place = index);
+            reached_by_majority(few)
+        }
+        None => reached_by_majority(&mut matched.collect::<Vec<_>>()),
+    }
 }
 
 /// Whether `votes` contains a majority of `voters`. It is a set, so a repeated vote counts once.
 pub(crate) fn is_elected(voters: &[NodeId], votes: &BTreeSet<NodeId>) -> bool {
     let vote_count = voters.iter().filter(|voter| votes.contains(voter)).count();
     vote_count >= majority(voters.len())
+}
+
+fn reached_by_majority(matched: &mut [Index]) -> Index {
+    matched.sort_unstable_by(|one, other| other.cmp(one));
+    matched.get(majority(matched.len()) - 1).copied().unwrap_or(Index::ZERO)
 }
 
 /// The smallest size at which any two sets of voters must overlap.
@@ -39,6 +43,13 @@ mod tests {
 
     fn committed(matched: &[u64]) -> u64 {
         committed_index(matched.iter().copied().map(Index)).0
+    }
+
+    #[test]
+    fn committed_index_of_large_clusters() {
+        for count in 8..=12_u32 {
+            assert_eq!(committed_index((0..count).map(|index| Index(index.into()))), Index(u64::from(count - 1) / 2));
+        }
     }
 
     #[test]

@@ -41,6 +41,8 @@ use crate::timeout;
 pub struct Raft {
     pub(crate) config: Config,
     pub(crate) hard_state: HardState,
+    /// The election timeout of the current term. Each append needs it.
+    pub(crate) election_timeout: Duration,
     pub(crate) log: Log,
     pub(crate) snapshot: Option<Snapshot>,
     pub(crate) configurations: Configurations,
@@ -85,6 +87,7 @@ impl Raft {
             log,
             snapshot,
             configurations,
+            election_timeout,
             commit: base.index,
             applied: base.index,
             // This node may have promised a leader not to vote for others, and a lease may depend on it.
@@ -123,7 +126,9 @@ impl Raft {
         }
         self.apply_committed(effects);
         self.advance_change(now, effects);
-        self.advance_reads(now, effects);
+        if self.has_reads() {
+            self.advance_reads(now, effects);
+        }
         self.check();
     }
 
@@ -227,13 +232,14 @@ impl Raft {
     #[must_use]
     pub fn digest(&self, now: Duration) -> u64 {
         // The counters do not influence behaviour.
-        // The configurations follow from the snapshot and the log.
+        // The configurations follow from the snapshot and the log, and the timeout from the settings and the term.
         let Self {
             config,
             hard_state,
             log,
             snapshot,
             configurations: _,
+            election_timeout: _,
             durability,
             commit,
             applied,
@@ -372,6 +378,9 @@ impl Raft {
     /// otherwise refuse proposals until it has committed them.
     pub(crate) fn uncommitted_bytes(&self) -> usize {
         let last = self.log.last().index;
+        if self.has_committed_in_term() {
+            return self.log.bytes(self.commit, last);
+        }
         let inherited = self.log.last_at_most(last, Term(self.term().0.saturating_sub(1))).index;
         self.log.bytes(self.commit.max(inherited), last)
     }
@@ -434,7 +443,7 @@ impl Raft {
     /// that this node lacks.
     fn is_stranger(&self, node: NodeId) -> bool {
         let State::Leader(leader) = &self.state else { return false };
-        leader.peers.binary_search_by_key(&node, |peer| peer.id).is_err()
+        !leader.peers.iter().any(|peer| peer.id == node)
     }
 
     /// Emits the entries that are committed and also durable on this node. A leader can learn from its followers that
@@ -494,6 +503,6 @@ impl Raft {
 
     /// Returns the end of an election timeout of the current term that starts now.
     pub(crate) fn election_deadline(&self, now: Duration) -> Duration {
-        now.saturating_add(timeout::election_timeout(&self.config, self.term()))
+        now.saturating_add(self.election_timeout)
     }
 }

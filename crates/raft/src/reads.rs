@@ -94,6 +94,16 @@ impl Raft {
         }
     }
 
+    /// Whether `advance_reads` may have work.
+    pub(crate) fn has_reads(&self) -> bool {
+        let has_unconfirmed = match &self.state {
+            State::Leader(leader) => !leader.reads.waiting.is_empty() || leader.reads.round.is_some(),
+            State::Follower(follower) => !follower.reads.waiting.is_empty(),
+            State::PreCandidate(_) | State::Candidate(_) => false,
+        };
+        has_unconfirmed || !self.confirmed_reads.is_empty()
+    }
+
     /// Asks for confirmations, and allows confirmed reads once their index is applied.
     pub(crate) fn advance_reads(&mut self, now: Duration, effects: &mut Effects) {
         self.use_lease(now, effects);

@@ -61,8 +61,11 @@ impl Raft {
             // This answers an earlier append. The follower still needs the snapshot.
             progress.offered_snapshot();
         }
+        let has_unsent = progress.next() <= last;
         self.advance_commit();
-        self.send_append(from, effects);
+        if has_unsent {
+            self.send_append(from, effects);
+        }
         self.offer_leadership(from, effects);
     }
 
@@ -96,10 +99,13 @@ impl Raft {
         let State::Leader(leader) = &self.state else {
             return;
         };
-        let matched = |voter| match leader.peers.binary_search_by_key(&voter, |peer| peer.id) {
-            Ok(place) => leader.peers[place].progress.matched(),
+        if self.commit == self.log.last().index {
+            return;
+        }
+        let matched = |voter| match leader.peers.iter().find(|peer| peer.id == voter) {
+            Some(peer) => peer.progress.matched(),
             // Like any voter, the leader counts only entries that are durable on its disk.
-            Err(_) => self.durability.durable_index(),
+            None => self.durability.durable_index(),
         };
         let counted = self.configurations.latest().members.committed_index(matched);
         if counted > self.commit && self.log.term_at(counted) == Some(self.hard_state.term) {
@@ -161,12 +167,12 @@ impl Appender<'_> {
         }
         let entries_left = progress.room(self.window);
         let in_flight = progress.bytes_in_flight(self.log);
-        let with_next = in_flight.saturating_add(self.log.bytes(next.previous(), next));
+        let with_next = || in_flight.saturating_add(self.log.bytes(next.previous(), next));
         // An entry of any length may be sent alone.
         let is_idle = entries_left == self.window;
         // The lengths of compacted entries are unknown, so the leader waits for their acknowledgement.
         let is_unknown = progress.matched() < self.log.base().index;
-        if !is_idle && (is_unknown || with_next > self.bytes_window) {
+        if !is_idle && (is_unknown || with_next() > self.bytes_window) {
             return;
         }
         let bytes_left = self.bytes_window.saturating_sub(in_flight);

@@ -165,8 +165,8 @@ impl Peer {
 impl Leader {
     /// Records an answer from a follower.
     pub(crate) fn record_reply(&mut self, id: NodeId) -> &mut Peer {
-        let position = self.peers.binary_search_by_key(&id, |peer| peer.id);
-        let peer = &mut self.peers[position.expect("invariant: replies of other nodes are refused")];
+        let peer =
+            self.peers.iter_mut().find(|peer| peer.id == id).expect("invariant: replies of other nodes are refused");
         peer.contact = Contact::Recent;
         peer
     }
