@@ -217,6 +217,13 @@ pub enum LogFact {
         /// The number of the read on this node, since its start.
         read: u64,
     },
+    /// The node tells a leader that it still follows, so that the leader may allow reads.
+    Confirmed {
+        /// The node's term.
+        term: u64,
+        /// The leader.
+        leader: NodeId,
+    },
     /// The node answers the read from its state machine.
     ReadServed {
         /// The number of the read.
@@ -321,6 +328,7 @@ impl Fact for LogFact {
             LogFact::Used { .. } => "limit_used",
             LogFact::Proposed { .. } => "proposed",
             LogFact::ReadAsked { .. } => "read_asked",
+            LogFact::Confirmed { .. } => "confirmed",
             LogFact::ReadServed { .. } => "read_served",
             LogFact::Snapshotted { .. } => "snapshotted",
             LogFact::Adopted { .. } => "adopted",
@@ -343,6 +351,7 @@ impl Fact for LogFact {
             | LogFact::Nominated { term, .. }
             | LogFact::Elected { term }
             | LogFact::Leased { term }
+            | LogFact::Confirmed { term, .. }
             | LogFact::Deposed { term } => term,
             LogFact::Adopted { .. } | LogFact::Unfinished(_) => 0,
             LogFact::Truncated { from } | LogFact::DurablyTruncated { from } => ENTRY | from,
@@ -416,6 +425,7 @@ impl fmt::Debug for LogFact {
             LogFact::Used { limit, amount, max } => write!(f, "has {amount} {limit}, at most {max} allowed"),
             LogFact::Proposed { payload } => write!(f, "received proposal ({:04x})", payload >> 48),
             LogFact::ReadAsked { read } => write!(f, "received read {read}"),
+            LogFact::Confirmed { term, leader } => write!(f, "confirms {leader} as the leader of term {term}"),
             LogFact::ReadServed { read } => write!(f, "answers read {read} from its state machine"),
             LogFact::Adopted { voters, .. } => write!(f, "decides by the voters {voters:?}"),
             LogFact::Leased { term } => write!(f, "holds a lease of term {term}"),

@@ -57,7 +57,7 @@ pub use log::{
 };
 pub use raft::{
     Backtracking, ElectionSafety, LeaderAppendOnly, LeaderVote, LeaseExclusive, LogMatching, MatchTruth, NoDisruption,
-    ProgressSanity, VoteOnce, VoteUpToDate,
+    ProgressSanity, ReadQuorum, VoteOnce, VoteUpToDate,
 };
 pub use voters::Voters;
 
@@ -154,6 +154,7 @@ mod tests {
         "adopts $",
         "adopts at # $",
         "leased #",
+        "confirms # $",
         "pre-votes # $",
         "nominates # $",
         "compacts # # #",
@@ -176,6 +177,7 @@ mod tests {
             Property::new("snapshot_content", SnapshotContent::default()),
         );
         let more = (
+            Property::new("read_quorum", ReadQuorum::default()),
             Property::new("no_disruption", NoDisruption::default()),
             Property::new("read_content", ReadContent::default()),
             Property::new("read_floor", ReadFloor::default()),

@@ -15,6 +15,7 @@
 //! | `n1 matched 3 n2 4 6` | as leader of term 3, it has match index 4 and next index 6 for n2 |
 //! | `n1 uses 5 of 4` | it has 5 entries in flight, with a limit of 4 |
 //! | `n1 asked 3`, `n1 serves 3` | it received read 3, and answers it from its state machine |
+//! | `n1 confirms 3 n2` | it confirms n2 as the leader of term 3 |
 //! | `n1 proposes a` | it received a client's proposal |
 //! | `n1 snapshot 2 a b` | it has a snapshot through entry 2, with payloads `a` and `b` |
 //! | `n1 compacts 2 1 3` | it has a snapshot through entry 2, and the entries after 1 through 3 |
@@ -124,6 +125,7 @@ impl Vocabulary for History {
                 LogFact::Used { limit: Limit::EntriesInFlight, amount: number(amount), max: number(max) }
             }
             ["asked", read] => LogFact::ReadAsked { read: number(read) },
+            ["confirms", term, leader] => LogFact::Confirmed { term: number(term), leader: name(leader) },
             ["serves", read] => LogFact::ReadServed { read: number(read) },
             ["proposes", payload] => LogFact::Proposed { payload: content_hash(payload) },
             ["snapshot", index, ref payloads @ ..] => {

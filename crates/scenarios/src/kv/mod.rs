@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use campaign::Builder;
 use hosting::KEYS;
-use oracle::consensus::{Acknowledged, AtRest, LeaseExclusive, LogFact, ReadFloor, Replicated};
+use oracle::consensus::{Acknowledged, AtRest, LeaseExclusive, LogFact, ReadFloor, ReadQuorum, Replicated};
 use oracle::linearizability::model::map::Operation;
 use oracle::linearizability::{Answer, FinalAnswers, Linearizability, Map, Modelled, Output};
 use sim::{AllReturn, Case, Checks, DurableMajority, Fault, Protocol};
@@ -108,7 +108,7 @@ fn without_stopped_clocks(case: &mut Case) {
 
 /// Returns the scenario `kv`.
 pub fn scenario() -> Builder<Node, Client, impl Checks<Kv>, DurableMajority> {
-    store("kv")
+    store("kv").checker("read_quorum", ReadQuorum::default())
 }
 
 fn store(name: &str) -> Builder<Node, Client, impl Checks<Kv>, DurableMajority> {

@@ -210,6 +210,7 @@ impl Reporter {
         match &message.body {
             Body::VoteReply { granted: true } => io.when_durable(wait, LogFact::Voted { term, candidate: to }),
             Body::PreVoteReply { granted: true } => io.fact(LogFact::PreVoted { term: term + 1, candidate: to }),
+            Body::Confirmed { .. } => io.fact(LogFact::Confirmed { term, leader: to }),
             Body::TimeoutNow { .. } => io.fact(LogFact::Nominated { term: term + 1, candidate: to }),
             Body::VoteRequest { is_transfer: true, .. } => io.reached("transfer_election"),
             Body::Append { entries, .. } => {
