@@ -217,7 +217,7 @@ pub enum LogFact {
         /// The number of the read on this node, since its start.
         read: u64,
     },
-    /// The node tells a leader that it still follows, so that the leader may allow reads.
+    /// The node confirms its leader, so that the leader may allow reads.
     Confirmed {
         /// The node's term.
         term: u64,
