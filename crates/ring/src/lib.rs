@@ -26,6 +26,8 @@
 //! # Ok::<(), ring::Error>(())
 //! ```
 //!
+//! A [`Layout`] adds zones and a number of replicas to a ring. A [`ReplicaPlan`] compares two layouts.
+//!
 //! # Guarantees
 //!
 //! - **Totality**: with at least one member, every key has exactly one owner. Without members, the owner is `None`. No
@@ -49,8 +51,7 @@
 //! The crate reads no clock, draws no randomness, does no I/O, starts no threads, iterates over no hash map, and uses
 //! neither floats nor `unsafe`. It has no switch for tests.
 //!
-//! It does not track failed nodes, zones, load limits, or the distribution of new snapshots. These are decisions of the
-//! host.
+//! It does not track failed nodes, load limits, or the distribution of new snapshots. These are decisions of the host.
 //!
 //! # Map
 //!
@@ -62,15 +63,19 @@
 //! | `buckets` | an index for searches in constant time and sorting in linear time |
 //! | `walk` | the distinct nodes clockwise from a position |
 //! | `plan` | the moves between two snapshots |
+//! | `layout` | replicas in different zones |
+//! | `replica_plan` | the copies, drops and promotions between two layouts |
 //! | `digest` | the fingerprint of a ring |
 //! | `member`, `id`, `position` | the types of the interface |
 
 mod buckets;
 mod digest;
 mod id;
+mod layout;
 mod member;
 mod plan;
 mod position;
+mod replica_plan;
 mod ring;
 mod scheme;
 mod table;
@@ -78,9 +83,11 @@ mod walk;
 
 pub use digest::Digest;
 pub use id::{Error, NodeId};
+pub use layout::{Layout, Zone};
 pub use member::Member;
 pub use plan::{Move, MovementPlan};
 pub use position::{KeyRange, Position};
+pub use replica_plan::{ReplicaMove, ReplicaPlan, WrongMove};
 pub use ring::{MAX_TOKENS, Ring};
 pub use scheme::{Scheme, V1};
 pub use table::Token;

@@ -8,6 +8,7 @@
 //! | `laws` | properties of every ring: one owner per key, complete ranges, all tokens, no dependence on history |
 //! | `movement` | properties of two rings: monotonicity, exact plans |
 //! | `walks` | the clockwise order of nodes, and preference lists |
+//! | `zones` | replicas in zones, and their plans |
 //! | `collisions`, `edges` | hand-made cases: tokens at one position; the ends of the circle and a crowded bucket |
 //! | `refusals` | errors, and a ring without members |
 //! | `sha1_collision` | two strings with the same SHA-1, as keys and as names |
@@ -26,3 +27,4 @@ mod refusals;
 mod schemes;
 mod sha1_collision;
 mod walks;
+mod zones;
