@@ -65,7 +65,7 @@ const RULES: [Rule; 15] = [
     },
     Rule {
         name: "xtask",
-        inside: &["campaign", "cargo-squall", "oracle", "scenarios", "sim", "tests"],
+        inside: &["campaign", "cargo-squall", "oracle", "ring", "scenarios", "sim", "tests"],
         outside: Anything,
     },
     Rule {

@@ -12,12 +12,14 @@
 //! |---|---|
 //! | [`compare`] | `compare` runs the same cases on another commit, and reports differences in speed and waste |
 //! | [`history`] | `history` judges recorded operations of clients |
+//! | [`movement`] | `movement` counts the keys that move when a cluster grows |
 //! | [`mutants`] | `mutants` plants known bugs in a copy of the sources, and measures how fast campaigns find them |
 
 mod arguments;
 mod builder;
 pub mod compare;
 pub mod history;
+pub mod movement;
 pub mod mutants;
 
 /// The variable with the command that started this program, for printed replay commands. `mutants --run` sets it.

@@ -17,7 +17,7 @@ struct Command {
     run: fn(Vec<OsString>) -> ExitCode,
 }
 
-const COMMANDS: [Command; 5] = [
+const COMMANDS: [Command; 6] = [
     Command {
         name: "compare",
         purpose: "Run the same cases on another commit, and compare elections, messages and answers",
@@ -27,6 +27,11 @@ const COMMANDS: [Command; 5] = [
         name: "history",
         purpose: "Judge recorded operations of clients: is there an order that explains all answers?",
         run: |arguments| xtask::history::main(arguments.into_iter()),
+    },
+    Command {
+        name: "movement",
+        purpose: "Count the keys that move when a cluster grows, with plain and consistent hashes",
+        run: |arguments| xtask::movement::main(arguments.into_iter()),
     },
     Command {
         name: "mutants",
@@ -64,7 +69,7 @@ fn main() -> ExitCode {
     let program = env::var(xtask::PROGRAM_NAME).unwrap_or_else(|_| "cargo xtask".to_owned());
     let exit = campaign::cli::main(&program, &scenarios::registry(), arguments.into_iter());
     if asks_for_help {
-        let commands = COMMANDS.iter().map(|Command { name, purpose, .. }| format!("  {name:<7}  {purpose}\n"));
+        let commands = COMMANDS.iter().map(|Command { name, purpose, .. }| format!("  {name:<8} {purpose}\n"));
         drop(write!(io::stdout(), "\nOnly in this repository:\n{}", commands.collect::<String>()));
     }
     exit

@@ -5,6 +5,7 @@
 //! | `formats` | files of the commands, and the schemas in `docs/schemas` |
 //! | `help` | the list of commands |
 //! | `history` | recorded histories of clients |
+//! | `movement` | the comparison of hashes in `docs/key-movement.md` |
 //! | `mutants` | the repository's mutants, and the command on a small workspace |
 //! | `project` | `cargo squall` in made-up projects |
 //! | `tutorial` | `docs/hosting.md`, followed in an empty directory |
@@ -13,6 +14,7 @@
 mod formats;
 mod help;
 mod history;
+mod movement;
 mod mutants;
 mod project;
 mod tutorial;

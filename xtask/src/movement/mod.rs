@@ -1,0 +1,61 @@
+//! The command `movement` counts the keys that change their node when a cluster grows.
+//!
+//! # Map
+//!
+//! | module | content |
+//! |---|---|
+//! | `method` | four ways to assign keys to nodes, and the share that each is expected to move |
+//! | `report` | the table and the picture |
+
+mod method;
+mod report;
+
+use std::ffi::OsString;
+use std::fs;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use campaign::cli::Exit;
+use campaign::file;
+use clap::Parser;
+
+use self::method::Growth;
+use self::report::Report;
+use crate::arguments::{self, print_status};
+
+const GROWTHS: [Growth; 4] =
+    [Growth { from: 4, to: 5 }, Growth { from: 10, to: 11 }, Growth { from: 10, to: 12 }, Growth { from: 8, to: 16 }];
+
+/// Count the keys that move when a cluster grows, with a plain hash and with consistent hashes.
+#[derive(Parser, Debug)]
+#[command(name = "cargo xtask movement", max_term_width = 100)]
+struct Arguments {
+    /// Folder for the document and its picture [default: `docs` of this repository]
+    #[arg(long, value_name = "DIR")]
+    out: Option<PathBuf>,
+}
+
+/// Runs `movement` with the arguments after its name.
+///
+/// | exit code | meaning |
+/// |---|---|
+/// | 0 | both files are written |
+/// | 64 | the command line is invalid, or the folder is not writable |
+pub fn main(arguments: impl Iterator<Item = OsString>) -> ExitCode {
+    let folder = match arguments::read::<Arguments>(arguments) {
+        Ok(Arguments { out }) => {
+            out.unwrap_or_else(|| PathBuf::from(env!("CARGO_MANIFEST_DIR")).with_file_name("docs"))
+        }
+        Err(ended) => return ended.into(),
+    };
+    let report = Report::measure(&GROWTHS);
+    for (name, text) in [(report::DOCUMENT, report.document()), (report::PICTURE, report.picture())] {
+        let path = folder.join(name);
+        if let Err(error) = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| file::write(&path, &text)) {
+            print_status(&format!("{}: {error}", path.display()));
+            return Exit::Usage.into();
+        }
+        print_status(&format!("wrote {}", path.display()));
+    }
+    Exit::Clean.into()
+}
