@@ -41,7 +41,7 @@ use crate::timeout;
 pub struct Raft {
     pub(crate) config: Config,
     pub(crate) hard_state: HardState,
-    /// The election timeout of the current term. Each append needs it.
+    /// The election timeout of the current term. It is cached, because each append restarts the timer.
     pub(crate) election_timeout: Duration,
     pub(crate) log: Log,
     pub(crate) snapshot: Option<Snapshot>,
