@@ -1,6 +1,8 @@
 //! `foreign/raft-rs`: a map of texts, replicated by the crate `raft` 0.7 with its default features.
 //!
-//! Members change only in `foreign/raft-rs/members`. Any node accepts requests, and the crate forwards them to the leader. Reads use
+//! Members change only in `foreign/raft-rs/members` and `foreign/raft-rs/old-terms`.
+//!
+//! Any node accepts requests, and the crate forwards them to the leader. Reads use
 //! `ReadIndex`, or the lease of the leader. From time to time a node asks for another leader, and compacts its log. A
 //! node that lacks compacted entries gets a snapshot.
 //!
@@ -46,15 +48,14 @@ pub fn scenarios() -> Vec<Scenario> {
             .about("raft (raft-rs), a replicated map: elections, snapshots, leader transfers, and linearizable reads")
             .goals(&["deposed", "truncated", "recovered", "compacted", "snapshotted"])
             .build(),
-        unchecked("foreign/raft-rs/members")
+        changing("foreign/raft-rs/members")
             .about("raft, with voters and learners that join and leave, alone or through a joint state")
-            .nodes(4..=6)
-            .knob_octaves("change_ticks", 2..=32)
-            .survival(AllReturn)
-            .goals(&["members_changed", "change_begun", "leader_removed", "snapshotted"])
-            .checks(consensus::raft_safety_with_changes())
-            .checker("linearizability", Linearizability::default())
-            .liveness("liveness", PROGRESS_BOUND, consensus::Progress::default())
+            .knob("pre_vote", 1..=1)
+            .build(),
+        changing("foreign/raft-rs/old-terms")
+            .about("raft, with changing members and without PreVote: fails by docs/findings/raft-rs-old-terms.md")
+            .knob("pre_vote", 0..=0)
+            .must_fail("foreign::liveness")
             .build(),
         cluster("foreign/raft-rs/lease-reads")
             .about("raft, reads by the lease of the leader: fails by docs/findings/raft-rs-lease-reads.md")
@@ -102,6 +103,17 @@ fn isolate_in_turn(case: &mut Case) {
 
 fn cluster(name: &str) -> Builder<Node, Client<Operations>, impl Checks<Protocol>> {
     unchecked(name).checks(consensus::checks(PROGRESS_BOUND)).checker("linearizability", Linearizability::default())
+}
+
+fn changing(name: &str) -> Builder<Node, Client<Operations>, impl Checks<Protocol>, AllReturn> {
+    unchecked(name)
+        .nodes(4..=6)
+        .knob_octaves("change_ticks", 2..=32)
+        .survival(AllReturn)
+        .goals(&["members_changed", "change_begun", "leader_removed", "snapshotted"])
+        .checks(consensus::raft_safety_with_changes())
+        .checker("linearizability", Linearizability::default())
+        .liveness("liveness", PROGRESS_BOUND, consensus::Progress::default())
 }
 
 fn unchecked(name: &str) -> Builder<Node, Client<Operations>, ()> {
