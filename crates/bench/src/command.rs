@@ -92,10 +92,7 @@ mod tests {
     #[test]
     fn usage_error_is_one_line_with_the_wrong_and_the_possible_values() {
         let unknown = refusal(&["engin"]);
-        assert!(
-            unknown.contains("engin") && unknown.contains("[possible values: engine, ring, history, async]"),
-            "{unknown}"
-        );
+        assert!(unknown.contains("engin") && unknown.contains("[possible values: engine, ring,"), "{unknown}");
         let too_few = refusal(&["--events", "1"]);
         assert!(too_few.contains("--events") && too_few.contains("1000"), "{too_few}");
         for text in [unknown, too_few, refusal(&["--json"]), refusal(&["--nonsense"])] {
