@@ -8,6 +8,7 @@ use crate::members::Members;
 
 /// One entry of the replicated log. Cloning shares the payload.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Entry {
     /// The term of the leader that created the entry.
     pub term: Term,
@@ -19,6 +20,7 @@ pub struct Entry {
 
 /// The content of an entry. It is exhaustive on purpose: a host that does not know a kind could not apply it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Payload {
     /// No content. A leader begins its term with such an entry, because it may commit entries of earlier terms only
     /// together with one of its own (Raft §5.4.2, §8).

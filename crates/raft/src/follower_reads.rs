@@ -18,6 +18,7 @@ pub(crate) struct FollowerReads {
 
 /// The name of a question to the leader. No node uses one twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct QuestionId {
     /// The incarnation of the follower.
     pub incarnation: u64,

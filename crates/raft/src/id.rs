@@ -4,11 +4,13 @@ use std::fmt;
 
 /// The identifier of a server. It never changes, and no other server ever reuses it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct NodeId(pub u64);
 
 /// A term, Raft's logical clock (Raft §5.1). Term 0 is the time before the first election. No entry has term 0, and
 /// only pre-vote messages can.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Term(pub u64);
 
 impl Term {
@@ -26,6 +28,7 @@ impl Term {
 
 /// The index of an entry in the log. The first entry has index 1; index 0 is the position before it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Index(pub u64);
 
 impl Index {
@@ -47,6 +50,7 @@ impl Index {
 /// log. Comparing component by component would be wrong. Take logs that end at (term 2, index 1) and (term 1, index 2):
 /// neither would be as up-to-date as the other, and neither node could ever be elected.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Position {
     /// The entry's term. It is the first field, so it is compared first.
     pub term: Term,

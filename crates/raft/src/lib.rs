@@ -108,6 +108,9 @@
 //! a disk returns the data written to it. It does not defend against peers that lie, but it refuses and counts messages
 //! that no correct peer can have sent ([`Ignored`]).
 //!
+//! With the feature `serde`, messages and records implement its traits. Decoding validates nothing, so protect the bytes
+//! with a checksum.
+//!
 //! # Map
 //!
 //! | module | contents |

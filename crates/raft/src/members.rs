@@ -13,6 +13,7 @@ use crate::quorum;
 /// During a change of several voters, a majority of the previous voters has to agree too (dissertation §4.3). Without
 /// this rule, a change from n1 to n2 and n3 could have two leaders: n1 elects itself, and n2 and n3 elect n2.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Members {
     voters: Vec<NodeId>,
     outgoing: Vec<NodeId>,

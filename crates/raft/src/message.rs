@@ -1,5 +1,6 @@
 //! The messages between nodes.
 
+use std::fmt;
 use std::sync::Arc;
 
 use crate::entry::Entry;
@@ -10,6 +11,7 @@ use crate::snapshot::Part;
 /// A message between two nodes. It may be lost, repeated, delayed or overtaken, but never altered. Cloning shares the
 /// entries.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Message {
     /// The sender's term at the time of sending.
     pub term: Term,
@@ -19,6 +21,7 @@ pub struct Message {
 
 /// The content of a message. It is exhaustive on purpose: a host must encode every kind.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Body {
     /// Asks for a pre-vote: would the receiver vote for the sender in the next term (dissertation §9.6)? Neither node
     /// enters that term.
@@ -149,6 +152,51 @@ impl Message {
     /// Whether this message can be of term 0: new nodes exchange pre-votes before the first election.
     fn is_before_any_term(&self) -> bool {
         matches!(self.body, Body::PreVoteRequest { .. } | Body::PreVoteReply { .. })
+    }
+}
+
+/// Writes a line for a log, such as `vote granted, term 7`.
+impl fmt::Display for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}, term {}", self.body, self.term)
+    }
+}
+
+/// Positions in a log have the form `term/index`.
+impl fmt::Display for Body {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let verdict = |granted: bool| if granted { "granted" } else { "denied" };
+        match self {
+            Body::PreVoteRequest { last } => write!(f, "asks for a pre-vote, its log ends at {last}"),
+            Body::PreVoteReply { granted } => write!(f, "pre-vote {}", verdict(*granted)),
+            Body::VoteRequest { last, is_transfer: false } => write!(f, "asks for a vote, its log ends at {last}"),
+            Body::VoteRequest { last, is_transfer: true } => {
+                write!(f, "asks for a vote at the leader's request, its log ends at {last}")
+            }
+            Body::VoteReply { granted } => write!(f, "vote {}", verdict(*granted)),
+            Body::Append { previous, entries, commit } => {
+                match (&entries[..], entries.last()) {
+                    ([], _) | (_, None) => write!(f, "appends nothing")?,
+                    ([only], _) => write!(f, "appends {}", only.position())?,
+                    ([first, ..], Some(last)) => write!(f, "appends {} to {}", first.position(), last.position())?,
+                }
+                write!(f, " after {previous}, commits {commit}")
+            }
+            Body::AppendAccepted { matched } => write!(f, "accepted through {matched}"),
+            Body::AppendRejected { previous, hint } => write!(f, "rejected after {previous}, perhaps after {hint}"),
+            Body::SnapshotPart(part) if part.bytes.is_empty() => write!(f, "offers a snapshot through {}", part.last),
+            Body::SnapshotPart(Part { last, offset, bytes, total, .. }) => {
+                write!(f, "sends {} of {total} bytes from {offset} of a snapshot through {last}", bytes.len())
+            }
+            Body::PartWanted { last, offset } => write!(f, "wants a snapshot through {last} from byte {offset}"),
+            Body::Confirm { round } => write!(f, "asks for confirmation {round} of its leadership"),
+            Body::Confirmed { round } => write!(f, "confirmation {round}"),
+            Body::ReadIndexRequest { question } => write!(f, "asks for a commit index (question {})", question.number),
+            Body::ReadIndexReply { question, index } => {
+                write!(f, "allows reads after {index} (question {})", question.number)
+            }
+            Body::TimeoutNow { .. } => write!(f, "stand for election now"),
+        }
     }
 }
 

@@ -7,6 +7,7 @@ use crate::snapshot::Snapshot;
 
 /// The durable state of a node besides its log (Raft figure 2).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct HardState {
     /// The latest term entered by this node.
     pub term: Term,
@@ -16,6 +17,7 @@ pub struct HardState {
 
 /// A change to durable state. It is exhaustive on purpose: a host that does not know a kind would lose it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Record {
     /// Replaces the hard state.
     HardState(HardState),
@@ -43,6 +45,7 @@ pub enum Record {
 /// The node treats all of it as durable. If only the process crashed, the host may read data that is still in a cache.
 /// It must sync before it builds the node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Recovered {
     /// The latest hard state.
     pub hard_state: HardState,

@@ -9,6 +9,7 @@ use crate::members::Members;
 
 /// The state of the state machine after an entry. It replaces this entry and all earlier ones.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Snapshot {
     /// The position of the last entry that the state includes.
     pub last: Position,
@@ -20,6 +21,7 @@ pub struct Snapshot {
 
 /// A part of a snapshot on its way to a follower.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Part {
     /// The position of the last entry that the snapshot includes.
     pub last: Position,

@@ -38,7 +38,7 @@ use campaign::Builder;
 use oracle::consensus::{
     self, Acknowledged, Backtracking, CompactionBounds, DeclaredLimits, Integrity, LogFact, Replicated, SnapshotContent,
 };
-use raft::{Body, Part};
+use raft::Body;
 use sim::{
     Case, Checks, DurableMajority, FaultClass, FaultKind, Faults, Payload, Process, Property, Protocol, Steady,
     content_hash,
@@ -149,7 +149,7 @@ pub enum Message<O = u64> {
 impl<O: fmt::Debug> fmt::Debug for Message<O> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Message::Peer(raft::Message { term, body }) => write!(f, "{}, term {term}", BodyText(body)),
+            Message::Peer(message) => write!(f, "{message}"),
             Message::Propose { ordinal, .. } => write!(f, "proposes its operation {ordinal}"),
             Message::Answer { ordinal, answer } => match answer {
                 Answer::Applied(output) => write!(f, "operation {ordinal} returned {output:?}"),
@@ -159,46 +159,6 @@ impl<O: fmt::Debug> fmt::Debug for Message<O> {
                 }
                 Answer::NotLeader { leader: None } => write!(f, "cannot take operation {ordinal}: knows no leader"),
             },
-        }
-    }
-}
-
-/// Formats a message of the core without its term. Positions in a log have the form `term/index`.
-struct BodyText<'a>(&'a Body);
-
-impl fmt::Display for BodyText<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let verdict = |granted: bool| if granted { "granted" } else { "denied" };
-        match self.0 {
-            Body::PreVoteRequest { last } => write!(f, "asks for a pre-vote, its log ends at {last}"),
-            Body::PreVoteReply { granted } => write!(f, "pre-vote {}", verdict(*granted)),
-            Body::VoteRequest { last, is_transfer: false } => write!(f, "asks for a vote, its log ends at {last}"),
-            Body::VoteRequest { last, is_transfer: true } => {
-                write!(f, "asks for a vote at the leader's request, its log ends at {last}")
-            }
-            Body::VoteReply { granted } => write!(f, "vote {}", verdict(*granted)),
-            Body::Append { previous, entries, commit } => {
-                match (&entries[..], entries.last()) {
-                    ([], _) | (_, None) => write!(f, "appends nothing")?,
-                    ([only], _) => write!(f, "appends {}", only.position())?,
-                    ([first, ..], Some(last)) => write!(f, "appends {} to {}", first.position(), last.position())?,
-                }
-                write!(f, " after {previous}, commits {commit}")
-            }
-            Body::AppendAccepted { matched } => write!(f, "accepted through {matched}"),
-            Body::AppendRejected { previous, hint } => write!(f, "rejected after {previous}, perhaps after {hint}"),
-            Body::SnapshotPart(part) if part.bytes.is_empty() => write!(f, "offers a snapshot through {}", part.last),
-            Body::SnapshotPart(Part { last, offset, bytes, total, .. }) => {
-                write!(f, "sends {} of {total} bytes from {offset} of a snapshot through {last}", bytes.len())
-            }
-            Body::PartWanted { last, offset } => write!(f, "wants a snapshot through {last} from byte {offset}"),
-            Body::Confirm { round } => write!(f, "asks for confirmation {round} of its leadership"),
-            Body::Confirmed { round } => write!(f, "confirmation {round}"),
-            Body::ReadIndexRequest { question } => write!(f, "asks for a commit index (question {})", question.number),
-            Body::ReadIndexReply { question, index } => {
-                write!(f, "allows reads after {index} (question {})", question.number)
-            }
-            Body::TimeoutNow { .. } => write!(f, "stand for election now"),
         }
     }
 }
