@@ -98,6 +98,8 @@ fn outcome<T: Types>(world: &mut World<T>) -> Outcome {
     };
     let mut counts: BTreeMap<&'static str, u64> = tally.labels().iter().copied().collect();
     counts.extend([("invoked", tally.invoked), ("responded", tally.responded)]);
+    let mut reached = tally.reached.clone();
+    world.checks().reached(&mut reached);
     let mut recoveries = Vec::new();
     if end == End::Passed && world.checks().met() {
         world.checks().recoveries(&mut recoveries);
@@ -115,7 +117,7 @@ fn outcome<T: Types>(world: &mut World<T>) -> Outcome {
         faults: FaultKind::ALL.map(|kind| (kind, tally.fault(kind))).into_iter().collect(),
         counts,
         activity: world.activity(),
-        reached: tally.reached.clone(),
+        reached,
         properties: world.properties(),
         recoveries,
         core: world.core().map(<[_]>::to_vec),

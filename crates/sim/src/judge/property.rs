@@ -1,5 +1,6 @@
 //! The properties of a run: named checkers and liveness properties, composed into one value.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::case::Case;
@@ -44,6 +45,11 @@ pub trait Checks<P: Protocol>: Clone + Send + Sync + 'static {
     fn properties(&self, properties: &mut Vec<Evaluated>) {
         let _ = properties;
     }
+
+    /// Adds the counts of coverage goals that no single process can see, such as "a crash during a move".
+    fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
+        let _ = goals;
+    }
 }
 
 /// Checks nothing.
@@ -80,6 +86,10 @@ macro_rules! checks_of_tuple {
 
             fn properties(&self, properties: &mut Vec<Evaluated>) {
                 $(self.$at.properties(properties);)+
+            }
+
+            fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
+                $(self.$at.reached(goals);)+
             }
         }
     };
