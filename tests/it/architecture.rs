@@ -25,15 +25,19 @@ enum Outside {
 
 use Outside::{Anything, Only};
 
-const RULES: [Rule; 15] = [
-    // A core has no dependencies, so it can run anywhere.
-    Rule { name: "raft", inside: &[], outside: Only(&[]) },
+const RULES: [Rule; 17] = [
+    // A core needs no dependency, so it can run anywhere. `serde` is optional.
+    Rule { name: "raft", inside: &[], outside: Only(&["serde"]) },
     // Positions on the ring are SHA-1 hashes.
     Rule { name: "ring", inside: &[], outside: Only(&["sha1"]) },
     // The log needs only a checksum. One of its modules writes files.
     Rule { name: "wal", inside: &[], outside: Only(&["crc32c"]) },
     // Hosts may store sessions in snapshots by `serde`.
     Rule { name: "sessions", inside: &[], outside: Only(&["serde"]) },
+    // The store composes the cores, and encodes its own records.
+    Rule { name: "store", inside: &["raft", "ring", "sessions"], outside: Only(&["postcard", "serde"]) },
+    // Only the tests of the node know the harness.
+    Rule { name: "node", inside: &["async", "oracle", "scenarios", "sim", "store", "wal"], outside: Anything },
     // The engine knows no system under test, and has no dependency that could make two runs differ.
     Rule { name: "sim", inside: &[], outside: Only(&["rand_chacha", "serde"]) },
     // Checkers work for any implementation, so they know no core.
@@ -60,8 +64,8 @@ const RULES: [Rule; 15] = [
     // The scenarios connect the cores with the engine. Snapshots of `kv` are JSON.
     Rule {
         name: "scenarios",
-        inside: &["campaign", "hosting", "oracle", "raft", "ring", "sessions", "sim", "wal"],
-        outside: Only(&["serde_json"]),
+        inside: &["campaign", "hosting", "oracle", "raft", "ring", "sessions", "sim", "store", "wal"],
+        outside: Only(&["postcard", "serde", "serde_json"]),
     },
     Rule {
         name: "xtask",
@@ -159,7 +163,7 @@ const FILE_MODULE: &str = "crates/wal/src/files.rs";
 
 #[test]
 fn deterministic_crates_use_no_clock_file_thread_or_float() {
-    for name in ["raft", "ring", "sessions", "wal", "sim", "oracle", "hosting"] {
+    for name in ["raft", "ring", "sessions", "store", "wal", "sim", "oracle", "hosting"] {
         for source in sources(&format!("crates/{name}/src")) {
             let code = without_comments(&source.text);
             let allowed: &[&str] = if source.path.ends_with(FILE_MODULE) { &["fs"] } else { &[] };

@@ -43,6 +43,11 @@ fn ring_narrow() {
 }
 
 #[test]
+fn store() {
+    registered("store").check();
+}
+
+#[test]
 fn wal() {
     registered("wal").check();
 }
@@ -63,6 +68,7 @@ fn every_scenario_has_a_test_here() {
         "kv/members",
         "ring",
         "ring/narrow",
+        "store",
         "wal",
         "canary",
     ];

@@ -10,12 +10,14 @@
 //!
 //! | module | command |
 //! |---|---|
+//! | [`availability`] | `availability` measures the service of the store during each kind of fault |
 //! | [`compare`] | `compare` runs the same cases on another commit, and reports differences in speed and waste |
 //! | [`history`] | `history` judges recorded operations of clients |
 //! | [`movement`] | `movement` counts the keys that move when a cluster grows |
 //! | [`mutants`] | `mutants` plants known bugs in a copy of the sources, and measures how fast campaigns find them |
 
 mod arguments;
+pub mod availability;
 mod builder;
 pub mod compare;
 pub mod history;

@@ -17,7 +17,12 @@ struct Command {
     run: fn(Vec<OsString>) -> ExitCode,
 }
 
-const COMMANDS: [Command; 6] = [
+const COMMANDS: [Command; 7] = [
+    Command {
+        name: "availability",
+        purpose: "Measure the service of the store during each kind of fault",
+        run: |arguments| xtask::availability::main(&scenarios::registry(), arguments.into_iter()),
+    },
     Command {
         name: "compare",
         purpose: "Run the same cases on another commit, and compare elections, messages and answers",
@@ -69,7 +74,7 @@ fn main() -> ExitCode {
     let program = env::var(xtask::PROGRAM_NAME).unwrap_or_else(|_| "cargo xtask".to_owned());
     let exit = campaign::cli::main(&program, &scenarios::registry(), arguments.into_iter());
     if asks_for_help {
-        let commands = COMMANDS.iter().map(|Command { name, purpose, .. }| format!("  {name:<8} {purpose}\n"));
+        let commands = COMMANDS.iter().map(|Command { name, purpose, .. }| format!("  {name:<12} {purpose}\n"));
         drop(write!(io::stdout(), "\nOnly in this repository:\n{}", commands.collect::<String>()));
     }
     exit

@@ -11,6 +11,7 @@
 //! | `tutorial` | `docs/hosting.md`, followed in an empty directory |
 //! | `viewer` | the page of `view`, in a browser |
 
+mod availability;
 mod formats;
 mod help;
 mod history;

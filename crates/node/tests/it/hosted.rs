@@ -1,0 +1,127 @@
+//! The unmodified node under the simulator, with the operations, faults and properties of the scenario `store`.
+
+mod translated;
+
+use std::future::pending;
+use std::time::Duration;
+
+use node::{Contact, Founder, HttpClient, Node, Settings, Tuning};
+use oracle::linearizability::Answer;
+use scenarios::store::{Losses, Noticed, PARTITIONS, checks, final_read, operation, plan_losses};
+use sim::{Case, Event, FaultKind, Faults, Liveness, Observed};
+use squall_async::{Host, Place, Vocabulary, fact, program};
+use store::NodeId;
+use tokio::time::sleep;
+
+use self::translated::Translated;
+use crate::operations::run;
+
+const ZONES: u16 = 3;
+const FOUNDERS: usize = 3;
+const HTTP_PORT: u16 = 7401;
+const PEER_PORT: u16 = 7402;
+
+#[test]
+fn simulated_nodes_keep_the_properties_of_the_store() {
+    program("store/node", serve)
+        .nodes(3..=5)
+        .clients(2..=3, use_partitions)
+        .operations(10..=40)
+        .survival(Translated(Losses::default()))
+        .liveness("final_reads", Duration::from_secs(240), AllEnded::default())
+        .scenario(|scenario| {
+            scenario
+                .safety(Duration::from_secs(3)..=Duration::from_secs(10))
+                .knob("zones", ZONES.into()..=ZONES.into())
+                .faults(Faults::swarm().with(FaultKind::IoError).with(FaultKind::NoSpace))
+                .arrange(plan_losses)
+                .triggers(&["placed", "elected", "loaded", "reconfigured", "split", "executed"])
+                .goals(&["split", "released", "dropped", "leader_crashed_in_move", "node_replaced_for_good"])
+                .rare_goal("fault:queue_overflow", 10_000)
+                .checks(Translated(checks()))
+        })
+        .check();
+}
+
+async fn serve(place: Place) -> Result<(), node::Error> {
+    let Founder { id, zone, peer_address } = founder(place.host());
+    let founders: Vec<Founder> = place.nodes()[..FOUNDERS].iter().map(founder).collect();
+    let settings = Settings {
+        id,
+        zone,
+        data: "/data/store".into(),
+        http_address: place.host().at(HTTP_PORT).to_string(),
+        peer_address,
+        peer_listen: None,
+        contacts: founders
+            .iter()
+            .cloned()
+            .map(|Founder { id, peer_address, .. }| Contact { id, peer_address })
+            .collect(),
+        founders: if founders.iter().any(|founder| founder.id == id) { founders } else { Vec::new() },
+        tuning: Tuning {
+            ranges: 1,
+            silence_ms: 1_500,
+            range_bytes: 12,
+            log_bytes: 256,
+            segment_bytes: 2_048,
+            ..Tuning::default()
+        },
+    };
+    Node::start(settings).await?.run(|notice| fact(&Noticed(notice.clone())), pending()).await
+}
+
+fn founder(host: &Host) -> Founder {
+    let number = host.name.parse::<sim::NodeId>().expect("hosts have the names of the engine").number();
+    Founder { id: NodeId(number), zone: (number % ZONES).to_string(), peer_address: host.at(PEER_PORT).to_string() }
+}
+
+/// Stays with a node while it answers. The last operations read all partitions, and never give up.
+async fn use_partitions(place: Place) {
+    let Some(first) = place.calls().first() else { return };
+    let client = HttpClient::new(Duration::from_secs(2));
+    let mut turn = first.below(60, "node") as usize;
+    for (call, calls_left) in place.calls().iter().zip((0..place.calls().len() as u64).rev()) {
+        sleep(Duration::from_millis(call.below(400, "think"))).await;
+        let is_final = calls_left < PARTITIONS;
+        let operation = if is_final { final_read(calls_left) } else { operation(|end, label| call.below(end, label)) };
+        let answer = async {
+            loop {
+                let answer =
+                    run(&client, &place.nodes()[turn % place.nodes().len()].at(HTTP_PORT).to_string(), &operation)
+                        .await;
+                let has_failed = !matches!(answer, Answer::Returned(_));
+                turn += usize::from(has_failed);
+                if !(has_failed && is_final) {
+                    return answer;
+                }
+                sleep(Duration::from_millis(100)).await;
+            }
+        };
+        call.record(operation.clone(), answer).await;
+    }
+}
+
+/// All operations end.
+#[derive(Clone, Default)]
+struct AllEnded {
+    left: u32,
+}
+
+impl Liveness<Vocabulary> for AllEnded {
+    fn begin(&mut self, case: &Case) {
+        self.left = case.workload.clients.iter().map(|client| client.count()).sum();
+    }
+
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
+        self.left -= u32::from(matches!(observed.what, Event::Responded { .. }));
+    }
+
+    fn met(&self) -> bool {
+        self.left == 0
+    }
+
+    fn missing(&self) -> String {
+        format!("{} operations did not end", self.left)
+    }
+}

@@ -1,0 +1,11 @@
+//! The node as real processes, and under the simulator.
+
+#![cfg(unix)]
+
+mod bad_input;
+mod commands;
+mod faults;
+mod hosted;
+mod operations;
+mod processes;
+mod proxy;

@@ -1,0 +1,131 @@
+//! The messages between nodes, and between clients and nodes. Hosts only carry them.
+
+use std::fmt;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use sessions::{Header, SessionId};
+
+use crate::id::{DiskId, GroupId, NodeId, ReplicaId, Span, Ticket};
+use crate::member::Profile;
+use crate::operation::{Batch, Output};
+use crate::placement::{Change, Epoch, Placement};
+
+/// The messages of all groups from one node to another.
+#[derive(Clone, Hash, Serialize, Deserialize)]
+pub struct Packet {
+    pub(crate) epoch: Epoch,
+    pub(crate) disk: DiskId,
+    pub(crate) messages: Vec<Message>,
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(crate) enum Message {
+    Raft {
+        group: GroupId,
+        from: ReplicaId,
+        to: ReplicaId,
+        message: raft::Message,
+    },
+    /// The sender is alive, and wants to be a member.
+    Hello {
+        profile: Profile,
+        /// The ticks since the sender's last [`Message::Welcome`].
+        unanswered_ticks: u32,
+    },
+    /// The answer of the directory's leader to a hello.
+    Welcome,
+    /// A proposal for the leader of the directory.
+    Change(Change),
+    /// The answer to a packet with an old epoch.
+    Placement(Arc<Placement>),
+}
+
+/// A message of a client to a node.
+#[derive(Clone, Hash, Serialize, Deserialize)]
+pub struct Request {
+    /// The operation.
+    pub ticket: Ticket,
+    pub(crate) epoch: Epoch,
+    pub(crate) partition: String,
+    pub(crate) task: Task,
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(crate) enum Task {
+    Read(Read),
+    Update(Update),
+}
+
+/// A task without an entry in the log.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(crate) enum Read {
+    Get(String),
+    Scan { from: String, limit: u32 },
+}
+
+/// A task with an entry in the log.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(crate) enum Update {
+    OpenSession,
+    Write(Header, Batch),
+}
+
+/// A message of a node to a client.
+#[derive(Clone, Hash, Serialize, Deserialize)]
+pub struct Response {
+    /// The operation.
+    pub ticket: Ticket,
+    pub(crate) reply: Reply,
+}
+
+#[derive(Clone, Hash, Serialize, Deserialize)]
+pub(crate) enum Reply {
+    Done(Output),
+    /// The session is valid for these positions, also after later splits.
+    Opened(Span, SessionId),
+    Expired,
+    /// The request had an old epoch.
+    Stale(Arc<Placement>),
+    Redirect(NodeId),
+    /// The node cannot serve the request now, and knows no other node that can.
+    Unavailable,
+}
+
+impl fmt::Debug for Packet {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "epoch {}", self.epoch.number)?;
+        self.messages.iter().try_for_each(|message| match message {
+            Message::Raft { group, message, .. } => write!(f, "; {group}: {message}"),
+            Message::Welcome => f.write_str("; welcome"),
+            Message::Hello { .. } => f.write_str("; hello"),
+            Message::Change(change) => write!(f, "; {change}"),
+            Message::Placement(_) => f.write_str("; the placement"),
+        })
+    }
+}
+
+impl fmt::Debug for Request {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let verb = match self.task {
+            Task::Read(_) => "reads",
+            Task::Update(Update::OpenSession) => "opens a session for",
+            Task::Update(Update::Write(..)) => "writes",
+        };
+        write!(f, "operation {} {verb} {}, epoch {}", self.ticket.number, self.partition, self.epoch.number)
+    }
+}
+
+impl fmt::Debug for Response {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "operation {} ", self.ticket.number)?;
+        match &self.reply {
+            Reply::Done(output) => write!(f, "returned {output:?}"),
+            Reply::Opened(_, session) => write!(f, "opened session {}", session.0),
+            Reply::Expired => f.write_str("has an expired session"),
+            Reply::Stale(placement) => write!(f, "needs epoch {}", placement.epoch.number),
+            Reply::Redirect(leader) => write!(f, "belongs to {leader}"),
+            Reply::Unavailable => f.write_str("must wait"),
+        }
+    }
+}

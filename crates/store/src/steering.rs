@@ -1,0 +1,52 @@
+//! The next step of a group towards its place and size.
+//!
+//! A step depends only on the group's state and on the placement. So a new leader continues the work of the old one.
+
+use raft::{FollowerStatus, Members, Mode, Raft};
+
+use crate::id::{GroupId, NodeId, ReplicaId};
+use crate::machine::{Command, Machine};
+use crate::placement::Placement;
+
+/// An entry for the log. A leader applies each step before it asks for the next one.
+pub(crate) enum Step {
+    Propose(Command),
+    Reconfigure(Members),
+}
+
+/// The most committed entries that the next leader may lack. The group takes no writes while it catches up.
+const SUCCESSOR_LAG_MAX: u64 = 64;
+
+pub(crate) fn next_step(group: GroupId, machine: &Machine, placement: &Placement, range_bytes: usize) -> Option<Step> {
+    let members = &*machine.roster.members;
+    // Raft itself ends a joint configuration.
+    if !members.outgoing().is_empty() {
+        return None;
+    }
+    // The group must not move now: the voters of the new range may still need their copy.
+    if let Some((new, _)) = machine.shard().and_then(|shard| shard.handover.as_ref()) {
+        return placement.groups.contains_key(new).then_some(Step::Propose(Command::Release));
+    }
+    let wanted = machine.roster.moved_to(&placement.groups.get(&group)?.target);
+    if wanted != *members {
+        return Some(Step::Reconfigure(members.step_towards(&wanted)));
+    }
+    let shard = machine.shard().filter(|shard| shard.range.bytes() > range_bytes)?;
+    Some(Step::Propose(Command::Split(shard.range.middle()?)))
+}
+
+/// Returns a voter that the ring prefers to this leader, if one is ready to lead.
+pub(crate) fn successor(raft: &Raft, target: &[NodeId]) -> Option<raft::NodeId> {
+    let node_of = |id| ReplicaId::from(id).node;
+    let mut preferred = target.iter().take_while(|node| **node != node_of(raft.id()));
+    preferred.find_map(|node| {
+        let follower = raft.followers().find(|follower| node_of(follower.id) == *node)?;
+        let is_close = follower.progress.mode() == Mode::Replicate && lag(raft, &follower) <= SUCCESSOR_LAG_MAX;
+        (follower.is_responsive && is_close && raft.members().voters().contains(&follower.id)).then_some(follower.id)
+    })
+}
+
+/// Returns the number of committed entries that a follower has not acknowledged.
+pub(crate) fn lag(raft: &Raft, follower: &FollowerStatus) -> u64 {
+    raft.commit_index().0.saturating_sub(follower.progress.matched().0)
+}
