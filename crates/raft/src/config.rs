@@ -25,6 +25,8 @@ pub struct Config {
     pub election_timeout_max: Duration,
     /// An addition to each election timeout, mostly zero. It gives a node a lower priority. If it is longer than the range of the
     /// timeouts, the others stand for election first.
+    ///
+    /// Use it with `pre_vote`. Otherwise a preferred node that reaches only a minority can prevent all elections.
     pub election_delay: Duration,
     /// The time between a leader's heartbeats, shorter than the shortest election timeout. If nothing else is sent, a
     /// lost append goes unnoticed for this long.

@@ -258,6 +258,18 @@ fn node_partitioned_from_part_of_the_core_is_cut_off_from_all_of_it() {
     }
 }
 
+#[test]
+fn partitioned_outsider_does_not_reach_the_core_through_another_one() {
+    let never = LivenessProperty::new("progress", Duration::from_millis(100), Never);
+    let system = rig::<Chatter>().checks(never).survival(Lenient(Recoverable::Unknown));
+    let link = Target::Between { one: vec![n(1)], other: vec![n(5)] };
+    let mut case = with_items(calm(5), [at(5 * MS, link, Fault::PartialPartition, FOREVER)]);
+    case.plan.heal.core = Some(vec![n(1), n(2), n(3)]);
+    let lines = transcript(&system, &case);
+    let happens_after_heal = |text| lines.iter().any(|line| line.get("1010000us ".len()..) == Some(text));
+    assert!(happens_after_heal("n4 receives from n1") && !happens_after_heal("n4 receives from n5"));
+}
+
 /// A liveness property that is never met.
 #[derive(Clone)]
 pub struct Never;

@@ -221,19 +221,10 @@ impl Network {
     }
 
     /// Calms the network, and mends and unclogs the links among the healed processes; `cut_for_good` are cut all the same.
-    ///
-    /// A process that is not healed, and is cut off from any of them, is cut off from all. A partition had two whole sides. If only
-    /// its links among the healed processes were mended, a node could remain that hears half of them: a leader, say, that keeps its
-    /// followers loyal and that no client reaches. No fault made that. A clog that never ends is as good as a cut.
     pub(crate) fn heal(&mut self, now: Time, healed: &[usize], cut_for_good: &[Route]) -> Consequences {
         self.weather.calm();
         self.planned.clear();
-        for outsider in (0..self.ids.len()).filter(|process| !healed.contains(process)) {
-            let routes = || healed.iter().flat_map(|process| [(outsider, *process), (*process, outsider)]);
-            if routes().any(|route| self.is_cut(route) || self.is_clogged(route)) {
-                routes().for_each(|route| self.link(route).cuts += 1);
-            }
-        }
+        self.separate_outsiders(healed);
         for route in healed.iter().flat_map(|from| healed.iter().map(|to| (*from, *to))) {
             self.link(route).cuts = 0;
             let link = self.index(route);
@@ -245,6 +236,20 @@ impl Network {
         consequences.extend(self.end_cut_sessions(now));
         healed.iter().for_each(|process| consequences.extend(self.connect(now, *process)));
         consequences
+    }
+
+    /// Moves each process that lacks a link to a healed one to the other side of a whole partition. An endless clog counts as a cut.
+    ///
+    /// Otherwise the heal would create topologies that no fault has made. An old leader could reach half of the healed nodes and no
+    /// client. Or a node could disturb them forever through another outsider, without hearing their leader.
+    fn separate_outsiders(&mut self, healed: &[usize]) {
+        let is_broken = |route| self.is_cut(route) || self.is_clogged(route);
+        let lacks_link = |one| healed.iter().any(|other| is_broken((one, *other)) || is_broken((*other, one)));
+        let (far, near): (Vec<_>, Vec<_>) =
+            (0..self.ids.len()).partition(|process| !healed.contains(process) && lacks_link(*process));
+        for route in far.iter().flat_map(|one| near.iter().flat_map(|other| [(*one, *other), (*other, *one)])) {
+            self.link(route).cuts += 1;
+        }
     }
 
     /// The plan's fate for a message, if it has one.
