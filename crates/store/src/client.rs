@@ -1,4 +1,4 @@
-//! The client: routing, retries and sessions.
+//! The client: retries and sessions.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -7,26 +7,22 @@ use std::sync::Arc;
 
 use sessions::{Header, SessionId};
 
-use crate::id::{ClientId, GroupId, NodeId, Span, Ticket, position};
+use crate::id::{ClientId, NodeId, Span, Ticket, position};
 use crate::message::{Read, Reply, Request, Response, Task, Update};
 use crate::operation::{Action, Operation, Output, TooLarge};
 use crate::placement::Placement;
+use crate::router::Router;
 
 /// A client with any number of operations under way. It repeats each one until it has an answer or the host abandons
 /// it. A write takes effect at most once.
 #[derive(Debug)]
 pub struct Client {
     id: ClientId,
-    contacts: Vec<NodeId>,
-    placement: Arc<Placement>,
-    /// The presumed leaders.
-    leaders: BTreeMap<GroupId, NodeId>,
+    router: Router,
     /// A session is valid only in its span. After a split, both ranges can give the same name to different sessions.
     sessions: Vec<(Span, SessionId)>,
     pending: BTreeMap<u64, Pending>,
     last_number: Option<u64>,
-    /// The number of requests to nodes outside of a range, which take turns.
-    detours: usize,
     effects: Vec<ClientEffect>,
 }
 
@@ -60,8 +56,7 @@ struct Pending {
     /// A write stays in its first session, because another one would carry it out again.
     session: Option<SessionId>,
     /// The node whose response is due.
-    asked: Option<NodeId>,
-    attempts: usize,
+    asked: NodeId,
     /// The number of redirects in this attempt.
     redirects: u32,
     /// The ticks until the next attempt.
@@ -84,13 +79,11 @@ impl Client {
         assert!(!contacts.is_empty(), "expected at least one contact");
         Self {
             id,
-            contacts,
-            placement: Arc::default(),
-            leaders: BTreeMap::new(),
+            router: Router::new(contacts),
             sessions: Vec::new(),
             pending: BTreeMap::new(),
             last_number: None,
-            detours: 0,
+
             effects: Vec::new(),
         }
     }
@@ -109,8 +102,14 @@ impl Client {
         assert!(last < Some(number), "expected a number above {last:?}, received {number}");
         operation.check()?;
         let position = position(&operation.partition);
-        let pending =
-            Pending { operation, position, session: None, asked: None, attempts: 0, redirects: 0, ticks_left: 0 };
+        let pending = Pending {
+            operation,
+            position,
+            session: None,
+            asked: self.router.node(position),
+            redirects: 0,
+            ticks_left: 0,
+        };
         self.pending.insert(number, pending);
         self.ask(number);
         Ok(())
@@ -118,7 +117,9 @@ impl Client {
 
     /// Stops repeating an operation. It may still take effect.
     pub fn abandon(&mut self, number: u64) {
-        self.pending.remove(&number);
+        if let Some(abandoned) = self.pending.remove(&number) {
+            self.router.give_up_on(abandoned.position, abandoned.asked);
+        }
     }
 
     /// Lets a tick of the nodes pass. An idle client needs no ticks.
@@ -127,10 +128,8 @@ impl Client {
         for (number, pending) in &mut self.pending {
             pending.ticks_left -= 1;
             if pending.ticks_left == 0 {
-                (pending.attempts, pending.redirects) = (pending.attempts + 1, 0);
-                if let Some(group) = self.placement.route(pending.position) {
-                    self.leaders.remove(&group);
-                }
+                pending.redirects = 0;
+                self.router.give_up_on(pending.position, pending.asked);
                 due.push(*number);
             }
         }
@@ -141,10 +140,10 @@ impl Client {
     pub fn receive(&mut self, from: NodeId, Response { ticket: Ticket { client, number }, reply }: Response) {
         let Some(pending) = self.pending.get_mut(&number).filter(|_| client == self.id) else { return };
         let Pending { position, session, .. } = *pending;
-        let is_due = pending.asked == Some(from);
+        let is_due = pending.asked == from;
         match reply {
             Reply::Done(output) => {
-                self.presume_leader(position, from);
+                self.router.presume_leader(position, from);
                 self.end(number, Ok(output));
             }
             Reply::Expired => {
@@ -154,7 +153,7 @@ impl Client {
             Reply::Opened(span, id) if session.is_none() => {
                 self.sessions.retain(|(known, _)| *known != span);
                 self.sessions.push((span, id));
-                self.presume_leader(position, from);
+                self.router.presume_leader(position, from);
                 self.ask(number);
             }
             Reply::Stale(placement) => {
@@ -164,7 +163,7 @@ impl Client {
                 }
             }
             Reply::Redirect(leader) if is_due => {
-                self.presume_leader(position, leader);
+                self.router.presume_leader(position, leader);
                 self.redirect(number);
             }
             Reply::Unavailable if is_due => pending.ticks_left = 1,
@@ -174,9 +173,7 @@ impl Client {
 
     /// Adopts a placement if it is newer. This saves a refusal if the host knows one.
     pub fn learn(&mut self, placement: &Arc<Placement>) {
-        if self.placement.epoch.is_before(placement.epoch) {
-            self.placement = Arc::clone(placement);
-        }
+        self.router.learn(placement);
     }
 
     /// Takes out the effects of all calls so far.
@@ -189,12 +186,6 @@ impl Client {
         self.effects.push(ClientEffect::Done { number, result });
     }
 
-    fn presume_leader(&mut self, position: u64, leader: NodeId) {
-        if let Some(group) = self.placement.route(position) {
-            self.leaders.insert(group, leader);
-        }
-    }
-
     fn redirect(&mut self, number: u64) {
         let pending = self.pending.get_mut(&number).expect(PENDING);
         pending.redirects += 1;
@@ -204,27 +195,13 @@ impl Client {
     }
 
     fn ask(&mut self, number: u64) {
-        let (to, task) = (self.choose_node(number), self.task(number));
+        let task = self.task(number);
         let pending = self.pending.get_mut(&number).expect(PENDING);
-        (pending.asked, pending.ticks_left) = (Some(to), TIMEOUT_TICKS);
+        let to = self.router.node(pending.position);
+        (pending.asked, pending.ticks_left) = (to, TIMEOUT_TICKS);
         let (ticket, partition) = (Ticket { client: self.id, number }, pending.operation.partition.clone());
-        let request = Request { ticket, epoch: self.placement.epoch, partition, task };
+        let request = Request { ticket, epoch: self.router.epoch(), partition, task };
         self.effects.push(ClientEffect::Send { to, request });
-    }
-
-    /// Returns the presumed leader, or else the replicas in turn. After each round it returns any node, because the range
-    /// may have left all its known ones.
-    fn choose_node(&mut self, number: u64) -> NodeId {
-        let Pending { position, attempts, .. } = self.pending[&number];
-        let replica = self.placement.route(position).and_then(|group| {
-            let nodes = || self.placement.nodes(group);
-            self.leaders.get(&group).copied().or_else(|| nodes().nth(attempts % (nodes().count() + 1)))
-        });
-        replica.unwrap_or_else(|| {
-            let known: Vec<NodeId> = self.contacts.iter().chain(self.placement.members.keys()).copied().collect();
-            self.detours += 1;
-            known[self.detours % known.len()]
-        })
     }
 
     fn task(&mut self, number: u64) -> Task {

@@ -57,7 +57,7 @@
 //! | `detector` | finds silent nodes |
 //! | `journal`, `recovery` | the records of all replicas in one log; the state after a restart |
 //! | `outbox` | collects effects, and joins the messages for one node into a packet |
-//! | `client` | routing, retries and sessions |
+//! | `client`, `router` | retries and sessions; the node to ask |
 //! | `config`, `effect`, `id`, `member`, `message`, `notice`, `operation`, `status` | the types of the interface |
 //! | `codec` | values as bytes |
 
@@ -79,6 +79,7 @@ mod range;
 mod recovery;
 mod replica;
 mod roster;
+mod router;
 mod status;
 mod steering;
 mod store;

@@ -32,7 +32,7 @@ const HEAL: Time = Time::from_nanos(14_000_000_000);
 const ZONES: u64 = 3;
 const CLIENTS: u16 = 20;
 
-const KNOBS: [(&str, u64); 15] = [
+const KNOBS: [(&str, u64); 16] = [
     ("zones", ZONES),
     ("founders", 6),
     ("five_replicas", 0),
@@ -44,6 +44,7 @@ const KNOBS: [(&str, u64); 15] = [
     ("log_bytes", 65_536),
     ("client_window", 4),
     ("think_ms", 5),
+    ("restart_reads", 0),
     ("patience_ms", 20_000),
     ("sim.service_ns", 20_000),
     ("sim.sync_ns", 1_000_000),

@@ -82,6 +82,7 @@ pub fn scenario() -> Builder<Node, Client, impl Checks<Sharded>, Losses> {
         .knob_octaves("segment_bytes", 512..=65_536)
         .knob_octaves("client_window", 1..=4)
         .knob_octaves("think_ms", 5..=200)
+        .knob("restart_reads", 0..=1)
         .knob_octaves("patience_ms", 200..=20_000)
         .faults(
             Faults::swarm()
@@ -122,7 +123,7 @@ impl Modelled for Sharded {
 
 /// Returns the [number](sim::OperationId::number) of an operation of a [`Client`].
 fn operation_number(ticket: Ticket) -> u64 {
-    ticket.client.0 << 32 | ticket.number
+    ticket.client.0 << 32 | (ticket.number % client::RESTART_STEP)
 }
 
 impl Payload for Message {
