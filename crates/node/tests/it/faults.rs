@@ -49,9 +49,12 @@ async fn clients_of_real_nodes_see_a_linearizable_store_under_faults() {
     cluster.restart();
 
     let client = HttpClient::new(Duration::from_secs(10));
-    for turn in 0..PARTITIONS {
-        eventually("a final read", async || recorder.run(&client, &site.http(1), final_read(turn)).await.then_some(()))
-            .await;
+    for generation in 0..=recorder.generation() {
+        for turn in 0..PARTITIONS {
+            let read = in_generation(generation, final_read(turn));
+            eventually("a final read", async || recorder.run(&client, &site.http(1), read.clone()).await.then_some(()))
+                .await;
+        }
     }
     assert_ledger_has(&site, &acknowledged).await;
     let (answered, unknown) = recorder.judge();
@@ -141,6 +144,12 @@ struct Recorder(Mutex<Vec<Event>>);
 type Event = (u64, Operation, Option<Answer<Output>>);
 
 impl Recorder {
+    /// Clients turn to new partitions now and then. A write with an unknown outcome may take effect at any later time, and dozens of
+    /// them in one partition exceed the budget of the search.
+    fn generation(&self) -> usize {
+        self.0.lock().expect("no client has panicked").len() / 6_000
+    }
+
     /// Returns whether the operation returned an output.
     async fn run(&self, client: &HttpClient, address: &str, operation: Operation) -> bool {
         let id = random();
@@ -175,7 +184,7 @@ async fn use_partitions(site: Site, recorder: Arc<Recorder>, is_over: watch::Rec
     while !*is_over.borrow() {
         let seed = random();
         let operation = operation(|end, label| sample::below(mix(seed, content_hash(label)), end));
-        recorder.run(&client, &site.http(any_node()), operation).await;
+        recorder.run(&client, &site.http(any_node()), in_generation(recorder.generation(), operation)).await;
         sleep(Duration::from_millis(5)).await;
     }
 }
@@ -202,6 +211,10 @@ async fn assert_ledger_has(site: &Site, acknowledged: &[String]) {
         next = page.next;
     }
     assert_eq!(acknowledged.iter().find(|key| !ledger.contains_key(*key)), None, "an acknowledged key is lost");
+}
+
+fn in_generation(generation: usize, Operation { partition, action }: Operation) -> Operation {
+    Operation { partition: format!("{partition}-{generation}"), action }
 }
 
 fn any_node() -> u16 {
