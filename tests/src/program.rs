@@ -37,6 +37,8 @@ pub fn command(program: impl AsRef<OsStr>) -> Command {
     }
     // Otherwise the printed hints would depend on the installed programs.
     command.env("SIM_REPLAY", "");
+    // Tests build other projects. These settings of our own workspace shorten their builds too.
+    command.env("CARGO_PROFILE_DEV_LTO", "off").env("CARGO_PROFILE_DEV_DEBUG", "line-tables-only");
     command
 }
 

@@ -129,7 +129,10 @@ fn only_failures_that_the_merge_base_lacks_count() {
     write(&flawed_counter("fixed"), &counter("new"));
     project.init();
     assert_eq!(project.run("cargo squall fuzz --seeds 50 --base 1 --keep-going").exit, Some(1));
+    // The merge base shares no compiled dependencies, and optimising them would take minutes.
+    project.0.write("Cargo.toml", &manifest.replace(PROFILES, ""));
     project.commit("Fail in two ways");
+    project.0.write("Cargo.toml", &manifest);
 
     project.must_run("git switch --quiet --create change");
     write(&counter("fixed"), &flawed_counter("new"));
