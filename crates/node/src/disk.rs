@@ -1,4 +1,4 @@
-//! The thread that owns the journal. All records that arrive during one sync share the next one.
+//! One thread owns the journal. All records that arrive during one sync share the next one.
 
 use std::fs::{self, File};
 use std::path::{self, Path};

@@ -1,4 +1,4 @@
-//! The task that owns the store. It also owns a client of the store, so each node can take requests for any key.
+//! One task owns the store. It also owns a client of the store, so each node can take requests for any key.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -119,8 +119,10 @@ async fn connect(address: &str, greeting: &Greeting, first: Queued, queue: &mut 
 
 async fn write_frames(mut writer: BufWriter<WriteHalf<'_>>, first: Queued, queue: &mut Queue) -> io::Result<()> {
     let mut next = Some(first);
-    while let Some((bytes, _room)) = next {
+    while let Some((bytes, room)) = next {
         frame::write(&mut writer, &bytes).await?;
+        // The next frame may need the whole queue.
+        drop(room);
         if queue.is_empty() {
             writer.flush().await?;
         }

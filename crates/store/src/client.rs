@@ -55,7 +55,7 @@ struct Pending {
     position: u64,
     /// A write stays in its first session, because another one would carry it out again.
     session: Option<SessionId>,
-    /// The node whose response is due.
+    /// The receiver of the last request.
     asked: NodeId,
     /// The number of redirects in this attempt.
     redirects: u32,

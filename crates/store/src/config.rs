@@ -14,9 +14,9 @@ pub struct Config {
     /// Its zone and addresses.
     pub profile: Profile,
     /// The placement for a start with an empty journal. All founders of a cluster pass the same
-    /// [`Placement::founding`]. A node that joins passes [`Placement::default`].
+    /// [`Placement::founding`]. A joining node passes [`Placement::default`].
     pub founding: Placement,
-    /// Nodes to ask for the placement, besides the known members. A node that joins needs at least one.
+    /// Nodes to ask for the placement, besides the known members. A joining node needs at least one.
     pub contacts: Vec<NodeId>,
     /// Other nodes take over the replicas of a node that is silent for this many ticks.
     pub silence_ticks: u64,

@@ -16,7 +16,7 @@ pub struct DiskId(pub u64);
 /// The name of a Raft group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum GroupId {
-    /// The group that keeps the [`Placement`](crate::Placement).
+    /// This group keeps the [`Placement`](crate::Placement).
     Directory,
     /// The range with this first position. A split gives away the upper part, so the name never changes.
     Range(u64),

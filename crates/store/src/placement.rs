@@ -20,7 +20,7 @@ pub struct Placement {
     pub epoch: Epoch,
     /// The number of voters in each group.
     pub replication_factor: usize,
-    /// All nodes that have ever joined.
+    /// All members, including removed ones.
     pub members: BTreeMap<NodeId, Member>,
     /// The groups. A new range appears once a majority of its voters has its keys.
     pub groups: BTreeMap<GroupId, Assignment>,

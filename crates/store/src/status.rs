@@ -16,7 +16,7 @@ pub struct Status {
     pub placement: Arc<Placement>,
     /// The number of its replicas.
     pub replica_count: usize,
-    /// The groups that it leads.
+    /// Its leaderships.
     pub leaderships: Vec<Leadership>,
 }
 

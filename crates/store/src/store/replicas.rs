@@ -15,7 +15,7 @@ use crate::replica::Replica;
 impl Store {
     /// Creates this node's replicas in a new cluster, and returns the first placement.
     pub(super) fn bootstrap(&mut self) -> Arc<Placement> {
-        // A crash has interrupted an earlier founding, perhaps with other settings.
+        // A crash may have interrupted an earlier founding, perhaps with other settings.
         while let Some((group, _)) = self.replicas.pop_first() {
             self.out.journal.forget(group);
         }
@@ -35,7 +35,7 @@ impl Store {
         }
     }
 
-    /// Gives this node exactly the replicas of the listed groups that the placement names.
+    /// Creates and drops replicas to match the placement. Unlisted groups stay.
     ///
     /// The node writes the placement before it drops a replica, and no later placement names a removed replica. So a
     /// dropped replica never returns without its votes and entries.

@@ -13,7 +13,7 @@ use crate::store::{Noticed, Sharded};
 pub(super) struct Cluster {
     /// The placements that nodes have known, by epoch.
     pub(super) placements: BTreeMap<u64, Arc<Placement>>,
-    /// The epoch that each node knows.
+    /// The latest epoch of each node.
     pub(super) epochs: BTreeMap<NodeId, u64>,
     pub(super) groups: BTreeMap<GroupId, Group>,
     pub(super) running: BTreeSet<NodeId>,
