@@ -71,7 +71,7 @@ const RULES: [Rule; 20] = [
             "campaign", "election", "hosting", "oracle", "paxos", "raft", "ring", "sessions", "sim", "store", "wal",
             "zab",
         ],
-        outside: Only(&["postcard", "serde", "serde_json"]),
+        outside: Only(&["itoa", "postcard", "serde", "serde_json"]),
     },
     Rule {
         name: "xtask",

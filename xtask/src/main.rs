@@ -8,6 +8,10 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::{self, ExitCode};
 
+/// Each run builds and drops a whole cluster. The allocator of glibc would take a tenth of a campaign for that.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// A command of this repository only.
 struct Command {
     name: &'static str,
@@ -45,7 +49,7 @@ const COMMANDS: [Command; 8] = [
     },
     Command {
         name: "bench",
-        purpose: "Measure the engine, the cores and the search for linearizability beside other code",
+        purpose: "Measure campaigns, the engine and the cores beside other code, and write docs/performance.md",
         run: |arguments| run_workspace("crates/bench", &arguments),
     },
     Command {

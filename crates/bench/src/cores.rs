@@ -1,12 +1,14 @@
-//! Consensus cores on five nodes in memory: ours, `raft` by TiKV, and `omnipaxos`.
+//! Consensus cores on five nodes in memory: ours, `raft` by TiKV, `omnipaxos`, and a bare loop.
 //!
 //! Messages arrive at once and in order, writes are durable at once, and the leader never changes. So only the cores differ.
 
 use std::collections::VecDeque;
 
-use crate::report::{Report, Row};
-use crate::turns::{Round, in_turns, unit_ns};
+use crate::heap;
+use crate::row::{Results, Row, Unit};
+use crate::turns::{Effort, in_turns, unit_ns};
 
+mod floor;
 mod omnipaxos;
 mod ours;
 mod raft_rs;
@@ -19,8 +21,8 @@ trait Cluster {
     /// Starts the nodes, and elects n1.
     fn start() -> Self;
 
-    /// Passes a command to the leader.
-    fn propose(&mut self, command: [u8; 64]);
+    /// Passes a burst of commands to the leader.
+    fn propose(&mut self, commands: impl ExactSizeIterator<Item = [u8; 64]>);
 
     /// Delivers messages until there are none.
     fn settle(&mut self);
@@ -32,48 +34,81 @@ trait Cluster {
     fn applied(&self) -> u64;
 }
 
-/// The commands that are proposed before the next delivery, and the highest acceptable ratio to each other core.
-const GOALS: [(u32, f64, f64); 2] = [(1, 0.125, 0.4), (256, 0.167, 0.67)];
+/// The commands that are proposed before the next delivery, and the highest acceptable ratios to raft-rs and to omnipaxos.
+const GOALS: [(u64, f64, f64); 2] = [(1, 1.0 / 8.0, 1.0 / 2.5), (256, 1.0 / 6.0, 1.0 / 1.5)];
 
-/// Measures the time for one command, beside each of the other cores.
-pub(crate) fn measure(events: u64, rounds: u32) -> Report {
+/// The commands for the rows about memory.
+const COUNTED: u64 = 50_000;
+
+/// Measures the time and the memory for one command.
+pub(crate) fn measure(Effort { events, rounds }: Effort) -> Results {
     let commands = (events / 20).max(1);
-    let rows = GOALS.iter().flat_map(|(burst, tikv, omni)| {
-        [
-            row::<raft_rs::Nodes>("raft-rs", *burst, *tikv, commands, rounds),
-            row::<omnipaxos::Nodes>("omnipaxos", *burst, *omni, commands, rounds),
-        ]
-    });
-    Report { rows: rows.collect(), ..Report::default() }
+    let time = |(burst, tikv, omni)| {
+        let rivals = [("raft-rs", Some(tikv)), ("omnipaxos", Some(omni)), ("bare loop", None)];
+        in_turns(format!("a command, {burst} in flight"), &rivals, rounds, || {
+            [
+                command_ns::<ours::Nodes>,
+                command_ns::<raft_rs::Nodes>,
+                command_ns::<omnipaxos::Nodes>,
+                command_ns::<floor::Nodes>,
+            ]
+            .map(|measure| measure(burst, commands))
+        })
+    };
+    GOALS.into_iter().map(time).chain([memory_row()]).collect()
 }
 
-fn row<Other: Cluster>(name: &'static str, burst: u32, goal: f64, commands: u64, rounds: u32) -> Row {
-    let medians = in_turns(rounds, || Round {
-        floor_ns: command_ns::<Other>(burst, commands),
-        ours_ns: command_ns::<ours::Nodes>(burst, commands),
-    });
-    Row::beside(name, burst, medians, goal)
+fn memory_row() -> Row {
+    let bytes = [used::<ours::Nodes>(), used::<raft_rs::Nodes>(), used::<omnipaxos::Nodes>(), used::<floor::Nodes>()]
+        .map(|used| used.live_bytes as f64 / (NODES * COUNTED) as f64);
+    let rivals = [("raft-rs", None), ("omnipaxos", Some(0.9)), ("bare loop", None)];
+    Row { unit: Unit::Bytes, ..in_turns("live bytes for an entry on a node".into(), &rivals, 1, || bytes) }
 }
 
-fn command_ns<C: Cluster>(burst: u32, commands: u64) -> f64 {
+/// Counts the allocations of all nodes for one command, without that of the command itself.
+pub(crate) fn allocations_row() -> Row {
+    // A log doubles a few times in all.
+    let allocations = (100.0 * used::<ours::Nodes>().allocations as f64 / COUNTED as f64).round() / 100.0 - 1.0;
+    Row::exact(
+        "allocations of the Raft core for a command, without its own".into(),
+        Unit::Count,
+        allocations,
+        Some(1.0),
+    )
+}
+
+/// Returns a function that replicates this number of commands with our core.
+pub(crate) fn work(burst: u64, commands: u64) -> impl FnOnce() {
+    let mut cluster = ours::Nodes::start();
+    move || replicate(&mut cluster, burst, commands)
+}
+
+fn used<C: Cluster>() -> heap::Usage {
     let mut cluster = C::start();
-    let time = unit_ns(commands, || {
-        for number in 0..commands {
-            let mut command = [7; 64];
-            command[..8].copy_from_slice(&number.to_le_bytes());
-            cluster.propose(command);
-            if (number + 1).is_multiple_of(burst.into()) {
-                cluster.settle();
-                if burst > 1 {
-                    cluster.beat();
-                }
-            }
-        }
+    heap::usage(|| replicate(&mut cluster, 1, COUNTED)).1
+}
+
+fn command_ns<C: Cluster>(burst: u64, commands: u64) -> f64 {
+    let mut cluster = C::start();
+    unit_ns(commands, || replicate(&mut cluster, burst, commands))
+}
+
+fn replicate(cluster: &mut impl Cluster, burst: u64, commands: u64) {
+    for first in (0..commands).step_by(burst as usize) {
+        cluster.propose((first as usize..commands.min(first + burst) as usize).map(command));
         cluster.settle();
-        cluster.beat();
-    });
+        if burst > 1 {
+            cluster.beat();
+        }
+    }
+    cluster.beat();
     assert_eq!(cluster.applied(), NODES * commands, "each node applies each command");
-    time
+}
+
+fn command(number: usize) -> [u8; 64] {
+    let mut command = [7; 64];
+    command[..8].copy_from_slice(&(number as u64).to_le_bytes());
+    command
 }
 
 /// Messages under way, each with its receiver.
@@ -89,6 +124,12 @@ mod tests {
             assert!(command_ns::<ours::Nodes>(burst, 20) > 0.0);
             assert!(command_ns::<raft_rs::Nodes>(burst, 20) > 0.0);
             assert!(command_ns::<omnipaxos::Nodes>(burst, 20) > 0.0);
+            assert!(command_ns::<floor::Nodes>(burst, 20) > 0.0);
         }
+    }
+
+    #[test]
+    fn our_core_allocates_once_for_a_command() {
+        assert_eq!(allocations_row().ours.median, 1.0);
     }
 }

@@ -7,8 +7,8 @@ use sim::{Expansion, Faults, Hex, RunOptions, Time};
 use squall_async::{Place, Scenario, program};
 use tokio::time::{MissedTickBehavior, interval};
 
-use crate::report::{Report, Row};
-use crate::turns::{Round, in_turns, unit_ns};
+use crate::row::Results;
+use crate::turns::{Effort, in_turns, unit_ns};
 
 const NAMES: [&str; 5] = ["n1", "n2", "n3", "n4", "n5"];
 const PORT: u16 = 9000;
@@ -56,19 +56,19 @@ pub(crate) fn hosted() -> Scenario {
 ///
 /// # Panics
 /// If a program fails.
-pub(crate) fn measure(events: u64, rounds: u32) -> Report {
+pub(crate) fn measure(Effort { events, rounds }: Effort) -> Results {
     let hosted = hosted();
     let seconds = (events / 20_000).max(1);
     let mut case = hosted.spec().expand(Hex(1), &Expansion::default());
     case.plan.heal.at_ns = Time::from_nanos(seconds * 1_000_000_000);
-    let medians = in_turns(rounds, || Round {
-        floor_ns: unit_ns(seconds, || run_turmoil(seconds)),
-        ours_ns: unit_ns(seconds, || {
-            let outcome = hosted.run(&case, &mut RunOptions::default()).expect("the case belongs to the scenario");
-            assert!(outcome.activity.messages >= BEATS * seconds, "heartbeats are missing: {outcome:?}");
-        }),
+    let run_hosted = || {
+        let outcome = hosted.run(&case, &mut RunOptions::default()).expect("the case belongs to the scenario");
+        assert!(outcome.activity.messages >= BEATS * seconds, "heartbeats are missing: {outcome:?}");
+    };
+    let row = in_turns("a virtual second of five programs".into(), &[("turmoil", Some(GOAL))], rounds, || {
+        [unit_ns(seconds, run_hosted), unit_ns(seconds, || run_turmoil(seconds))]
     });
-    Report { rows: vec![Row::beside("async second", NAMES.len() as u32, medians, GOAL)], ..Report::default() }
+    [row].into_iter().collect()
 }
 
 fn run_turmoil(seconds: u64) {

@@ -4,8 +4,8 @@ use oracle::linearizability::{Answer, History, Register, Verdict};
 
 use crate::history_floor;
 use crate::recording::{self, Call, Recording};
-use crate::report::{Report, Row};
-use crate::turns::{Round, in_turns, unit_ns};
+use crate::row::Results;
+use crate::turns::{Effort, in_turns, unit_ns};
 
 /// The highest acceptable ratio. Unlike the floor, our search judges each answer, and names the operations that
 /// contradict each other.
@@ -15,7 +15,7 @@ const GOAL: f64 = 1.0;
 ///
 /// # Panics
 /// If a history cannot be read, or if our search and the floor disagree.
-pub(crate) fn measure(events: u64, rounds: u32) -> Report {
+pub(crate) fn measure(Effort { events, rounds }: Effort) -> Results {
     let recordings = recording::read_all().expect("the histories are in the repository");
     for recording in &recordings {
         assert_eq!(is_linearizable(recording), history_floor::is_linearizable(recording), "the verdicts differ");
@@ -25,12 +25,11 @@ pub(crate) fn measure(events: u64, rounds: u32) -> Report {
     let judge_all = |judge: fn(&Recording) -> bool| {
         (0..repetitions).map(|_| recordings.iter().filter(|recording| judge(recording)).count()).sum::<usize>()
     };
-    let medians = in_turns(rounds, || Round {
-        floor_ns: unit_ns(repetitions, || judge_all(history_floor::is_linearizable)),
-        ours_ns: unit_ns(repetitions, || judge_all(is_linearizable)),
-    });
-    let rows = vec![Row::beside("history", recordings.len() as u32, medians, GOAL)];
-    Report { rows, ..Report::default() }
+    let row =
+        in_turns(format!("{} recorded histories", recordings.len()), &[("plain search", Some(GOAL))], rounds, || {
+            [is_linearizable, history_floor::is_linearizable].map(|judge| unit_ns(repetitions, || judge_all(judge)))
+        });
+    [row].into_iter().collect()
 }
 
 fn is_linearizable(recording: &Recording) -> bool {

@@ -8,7 +8,7 @@ use oracle::linearizability::model::register::Operation;
 use crate::recording::{Call, Recording};
 
 /// Whether an order of operations explains all answers. An operation without an answer ends after all others.
-pub fn is_linearizable(Recording { calls, events }: &Recording) -> bool {
+pub(crate) fn is_linearizable(Recording { calls, events }: &Recording) -> bool {
     // A list of all events that are not in the order yet. Event 0 is its head, and the last one its end.
     let known = |id: &usize| calls[*id].output.is_some();
     let mut first = vec![0; calls.len()];

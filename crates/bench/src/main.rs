@@ -1,7 +1,13 @@
-//! `bench [NAME…] [--json FILE]`: see `bench --help`.
+//! `bench [NAME…]`: see `bench --help`.
 
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    bench::run(std::env::args_os())
+    let scenarios = [
+        scenarios::raft::scenario().build(),
+        scenarios::kv::scenario().build(),
+        scenarios::store::scenario().build(),
+        scenarios::ring::wide().build(),
+    ];
+    bench::run(&scenarios, std::env::args_os().collect())
 }

@@ -7,19 +7,19 @@ use oracle::linearizability::Output;
 use oracle::linearizability::model::register::Operation;
 
 /// A recorded history of one register.
-pub struct Recording {
+pub(crate) struct Recording {
     /// All operations.
-    pub calls: Vec<Call>,
+    pub(crate) calls: Vec<Call>,
     /// Invocations and answers in their order, each as an index of a call. The second event of a call is its answer.
-    pub events: Vec<usize>,
+    pub(crate) events: Vec<usize>,
 }
 
 /// An operation and its answer.
-pub struct Call {
+pub(crate) struct Call {
     /// The operation.
-    pub operation: Operation<u8>,
+    pub(crate) operation: Operation<u8>,
     /// The output; `None` if it is unknown.
-    pub output: Option<Output<u8>>,
+    pub(crate) output: Option<Output<u8>>,
 }
 
 /// Reads all recorded histories of this repository.

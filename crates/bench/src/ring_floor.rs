@@ -7,7 +7,7 @@
 use sha1::{Digest, Sha1};
 
 /// The sorted points of all nodes, with an index.
-pub struct Floor {
+pub(crate) struct Floor {
     /// The positions, followed by the end of the circle, so that each search stops.
     positions: Vec<u64>,
     /// The node of each position, followed by the node of the first position.
@@ -21,7 +21,7 @@ impl Floor {
     /// # Panics
     ///
     /// If there is no point.
-    pub fn new(names: &[String], vnodes: u32) -> Floor {
+    pub(crate) fn new(names: &[String], vnodes: u32) -> Floor {
         let unsorted = points(names, vnodes);
         let index = Index::new(&unsorted);
         let sorted = index.sort(&unsorted);
@@ -36,13 +36,13 @@ impl Floor {
 
     /// Returns the number of the node that owns a key.
     #[inline]
-    pub fn owner(&self, key: &[u8]) -> u32 {
+    pub(crate) fn owner(&self, key: &[u8]) -> u32 {
         self.owner_at(position_of(key))
     }
 
     /// Returns the number of the node that owns a position.
     #[inline]
-    pub fn owner_at(&self, position: u64) -> u32 {
+    pub(crate) fn owner_at(&self, position: u64) -> u32 {
         let mut at = self.index.start(position);
         while self.positions[at] < position {
             at += 1;
@@ -72,7 +72,7 @@ fn points(names: &[String], vnodes: u32) -> Vec<Point> {
 }
 
 #[inline]
-fn position_of(bytes: &[u8]) -> u64 {
+pub(crate) fn position_of(bytes: &[u8]) -> u64 {
     let hash: [u8; 20] = Sha1::digest(bytes).into();
     let (first, _) = hash.split_first_chunk().expect("20 bytes are at least 8");
     u64::from_be_bytes(*first)

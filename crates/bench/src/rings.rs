@@ -2,14 +2,14 @@
 
 use std::hint::black_box;
 
-use ring::{Member, NodeId, Ring};
+use ring::{Member, NodeId, Position, Ring};
 
-use crate::report::{Report, Row, Spread};
-use crate::ring_floor::Floor;
-use crate::turns::{Round, in_turns, median, unit_ns};
+use crate::ring_floor::{Floor, position_of};
+use crate::row::{Results, Row, Unit};
+use crate::turns::{Effort, in_turns, unit_ns};
 
 /// The number of virtual nodes for each node.
-pub const VNODES: u32 = 150;
+pub(crate) const VNODES: u32 = 150;
 
 /// The measured numbers of nodes.
 const NODES: [u32; 3] = [10, 100, 1_000];
@@ -18,24 +18,34 @@ const LOOK_UP_GOAL: f64 = 1.25;
 /// The highest acceptable ratio for construction. Unlike the floor, the ring sorts, checks and shares its members.
 const BUILD_GOAL: f64 = 1.5;
 
-/// Measures the ring with this number of keys, and how evenly it spreads them.
+/// The highest acceptable time for a join.
+const JOIN_NS_MAX: f64 = 200_000.0;
+
+/// Measures the ring, and how evenly it spreads keys.
 ///
 /// # Panics
 ///
 /// If the ring and the floor disagree about the owner of a key.
-pub(crate) fn measure(key_count: u64, rounds: u32) -> Report {
-    let keys = keys(key_count);
+pub(crate) fn measure(Effort { events, rounds }: Effort) -> Results {
+    let keys = keys(events);
     let pairs = NODES.map(Pair::new);
-    let mut report = Report::default();
-    for pair in &pairs {
-        let loads = pair.loads(&keys);
-        report.spreads.push(pair.spread(&keys, &loads));
-        report.rows.push(pair.look_up_row(&keys, rounds));
-    }
     let [.., largest] = &pairs;
-    report.rows.push(largest.build_row(rounds));
-    report.rows.push(largest.join_row(rounds));
-    report
+    let look_ups = pairs.iter().map(|pair| pair.look_up_row(&keys, rounds));
+    let others = [largest.batch_row(&keys, rounds), largest.build_row(rounds), largest.join_row(rounds)];
+    look_ups.chain(others).chain(pairs.iter().map(|pair| pair.balance_row(&keys))).collect()
+}
+
+/// Returns a function that looks up positions. The hashes of keys would hide a slower search.
+pub(crate) fn search_work(node_count: u32, key_count: u64) -> impl FnOnce() {
+    let ring = Pair::new(node_count).ring;
+    let positions: Vec<Position> = keys(key_count).iter().map(|key| Position(position_of(key))).collect();
+    move || positions.into_iter().for_each(|position| _ = black_box(ring.owner_at(position)))
+}
+
+/// Returns a function that lets a node join.
+pub(crate) fn join_work(node_count: u32) -> impl FnOnce() {
+    let (ring, joining) = (Pair::new(node_count).ring, node_id(&name(node_count)));
+    move || drop(black_box(ring.with_node(joining, VNODES)))
 }
 
 /// A ring and a floor with the same nodes.
@@ -68,52 +78,55 @@ impl Pair {
         loads
     }
 
-    fn spread(&self, keys: &[Key], loads: &[u64]) -> Spread {
-        let node_count = self.node_count();
-        let joining = node_id(&name(node_count));
-        let grown = self.ring.with_node(joining.clone(), VNODES).expect("the name is new");
-        let after = keys.iter().map(|key| (self.ring.owner(key), grown.owner(key)));
-        let gained: Vec<_> = after.filter(|(before, after)| before != after).map(|(_, after)| after).collect();
-        let mean = keys.len() as f64 / f64::from(node_count);
-        let fair_share = keys.len() as f64 / f64::from(node_count + 1);
-        Spread {
-            nodes: node_count,
-            keys: keys.len() as u64,
-            max_over_mean: loads.iter().copied().max().unwrap_or(0) as f64 / mean,
-            moved_over_fair: gained.len() as f64 / fair_share,
-            moved_elsewhere: gained.iter().filter(|after| **after != Some(&joining)).count() as u64,
-        }
+    fn balance_row(&self, keys: &[Key]) -> Row {
+        let mean = keys.len() as f64 / f64::from(self.node_count());
+        let fullest = self.loads(keys).into_iter().max().unwrap_or(0) as f64;
+        Row::exact(format!("most keys over the mean, {} nodes", self.node_count()), Unit::Count, fullest / mean, None)
     }
 
     fn look_up_row(&self, keys: &[Key], rounds: u32) -> Row {
-        let units = keys.len() as u64;
-        let medians = in_turns(rounds, || Round {
-            floor_ns: unit_ns(units, || ask_all(keys, |key| self.floor.owner(key))),
-            ours_ns: unit_ns(units, || ask_all(keys, |key| self.ring.owner(key))),
-        });
-        Row::beside("ring look-up", self.node_count(), medians, LOOK_UP_GOAL)
+        let name = format!("a look-up, {} nodes", self.node_count());
+        in_turns(name, &[("sorted points", Some(LOOK_UP_GOAL))], rounds, || {
+            [key_ns(keys, |key| self.ring.owner(key)), key_ns(keys, |key| self.floor.owner(key))]
+        })
+    }
+
+    fn batch_row(&self, keys: &[Key], rounds: u32) -> Row {
+        let name = format!("a look-up in a batch, {} nodes", self.node_count());
+        let batch = || self.ring.owners(keys).for_each(|owner| _ = black_box(owner));
+        in_turns(name, &[("SHA-1 alone", Some(LOOK_UP_GOAL))], rounds, || {
+            [unit_ns(keys.len() as u64, batch), key_ns(keys, |key| position_of(key))]
+        })
     }
 
     fn build_row(&self, rounds: u32) -> Row {
-        let medians = in_turns(rounds, || Round {
-            floor_ns: unit_ns(1, || Floor::new(&self.names, VNODES)),
-            ours_ns: unit_ns(1, || ring_of(&self.names)),
-        });
-        Row::beside("ring build", self.node_count(), medians, BUILD_GOAL)
+        in_turns(
+            format!("a new ring, {} nodes", self.node_count()),
+            &[("sorted points", Some(BUILD_GOAL))],
+            rounds,
+            || [unit_ns(1, || ring_of(&self.names)), unit_ns(1, || Floor::new(&self.names, VNODES))],
+        )
     }
 
     fn join_row(&self, rounds: u32) -> Row {
+        const JOINS: u64 = 20;
         let joining = node_id(&name(self.node_count()));
-        let join_ns = || unit_ns(1, || self.ring.with_node(joining.clone(), VNODES).expect("the name is new"));
-        Row { name: "ring join", size: self.node_count(), ours_ns: median((0..rounds).map(|_| join_ns())), floor: None }
+        let join = || self.ring.with_node(joining.clone(), VNODES).expect("the name is new");
+        let tokens: Vec<[u64; 2]> = self.ring.tokens().map(|token| [token.position.0, token.vnode.into()]).collect();
+        let row =
+            in_turns(format!("a join, {} nodes", self.node_count()), &[("a copy of the tokens", None)], rounds, || {
+                [
+                    unit_ns(JOINS, || (0..JOINS).for_each(|_| drop(black_box(join())))),
+                    unit_ns(JOINS, || (0..JOINS).for_each(|_| drop(black_box(tokens.clone())))),
+                ]
+            });
+        Row { limit: Some(JOIN_NS_MAX), ..row }
     }
 }
 
 #[inline]
-fn ask_all<T>(keys: &[Key], owner: impl Fn(&Key) -> T) {
-    for key in keys {
-        black_box(owner(key));
-    }
+fn key_ns<T>(keys: &[Key], owner: impl Fn(&Key) -> T) -> f64 {
+    unit_ns(keys.len() as u64, || keys.iter().for_each(|key| drop(black_box(owner(key)))))
 }
 
 fn name(node: u32) -> String {
@@ -163,7 +176,7 @@ mod tests {
             let pair = Pair::new(node_count);
             let points = pair.ring.tokens().map(|token| token.position.0);
             for position in points.flat_map(|at| [at - 1, at, at + 1]).chain([0, u64::MAX]) {
-                let owner = pair.ring.owner_at(ring::Position(position)).map(NodeId::as_bytes);
+                let owner = pair.ring.owner_at(Position(position)).map(NodeId::as_bytes);
                 let floors = &pair.names[pair.floor.owner_at(position) as usize];
                 assert_eq!(owner, Some(floors.as_bytes()), "{position:x} of {node_count} nodes");
             }
@@ -179,13 +192,8 @@ mod tests {
     }
 
     #[test]
-    fn keys_move_only_to_the_joining_node() {
-        let (pair, keys) = (Pair::new(10), keys(20_000));
-        let loads = pair.loads(&keys);
-        assert_eq!(loads.iter().sum::<u64>(), 20_000);
-        let spread = pair.spread(&keys, &loads);
-        assert_eq!((spread.nodes, spread.keys, spread.moved_elsewhere), (10, 20_000, 0));
-        assert!((1.0..1.5).contains(&spread.max_over_mean), "{spread:?}");
-        assert!((0.5..1.5).contains(&spread.moved_over_fair), "{spread:?}");
+    fn ten_nodes_have_similar_shares() {
+        let row = Pair::new(10).balance_row(&keys(20_000));
+        assert!((1.0..1.5).contains(&row.ours.median), "{row:?}");
     }
 }

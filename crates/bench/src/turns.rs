@@ -1,72 +1,76 @@
-//! Two sides with the same work, timed in turns.
+//! Several sides with the same work, measured in turns.
 
-use std::time::{Duration, Instant};
+use std::hint::black_box;
+use std::time::Instant;
 
-/// The times of both sides in one round, in nanoseconds for one unit of work.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Round {
-    pub(crate) ours_ns: f64,
-    pub(crate) floor_ns: f64,
+use crate::row::{Other, Row, Sample, Unit};
+
+/// The effort for each row.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Effort {
+    /// The number of events or key look-ups in each round. Other work is scaled to it.
+    pub(crate) events: u64,
+    pub(crate) rounds: u32,
 }
 
-/// Medians over rounds.
-#[derive(Clone, Copy, PartialEq, Debug)]
-pub(crate) struct Medians {
-    pub(crate) ours_ns: f64,
-    pub(crate) floor_ns: f64,
-    /// The median of the ratios of all rounds. A disturbance of both sides does not change it.
-    pub(crate) ratio: f64,
+/// The name of another side, and the highest acceptable ratio of our cost to its cost.
+pub(crate) type Rival = (&'static str, Option<f64>);
+
+/// Runs the rounds, and returns a row of times. Each round returns our time, and then that of each rival.
+pub(crate) fn in_turns<const SIDES: usize>(
+    name: String,
+    rivals: &[Rival],
+    rounds: u32,
+    mut round: impl FnMut() -> [f64; SIDES],
+) -> Row {
+    row(name, rivals, &(0..rounds).map(|_| round()).collect::<Vec<_>>())
 }
 
-/// Runs the rounds, and returns their medians.
-pub(crate) fn in_turns(rounds: u32, round: impl FnMut() -> Round) -> Medians {
-    let mut round = round;
-    let rounds: Vec<Round> = (0..rounds).map(|_| round()).collect();
-    Medians {
-        ours_ns: median(rounds.iter().map(|round| round.ours_ns)),
-        floor_ns: median(rounds.iter().map(|round| round.floor_ns)),
-        ratio: median(rounds.iter().map(|round| round.ours_ns / round.floor_ns)),
-    }
+/// Like [`in_turns`], for rounds that can fail.
+pub(crate) fn try_in_turns<const SIDES: usize>(
+    name: String,
+    rivals: &[Rival],
+    rounds: u32,
+    mut round: impl FnMut() -> Result<[f64; SIDES], String>,
+) -> Result<Row, String> {
+    Ok(row(name, rivals, &(0..rounds).map(|_| round()).collect::<Result<Vec<_>, _>>()?))
 }
 
-/// Returns the middle value, or the upper one of two middle values.
-pub(crate) fn median(values: impl Iterator<Item = f64>) -> f64 {
-    let mut values: Vec<f64> = values.collect();
-    values.sort_by(f64::total_cmp);
-    values[values.len() / 2]
+fn row<const SIDES: usize>(name: String, rivals: &[Rival], rounds: &[[f64; SIDES]]) -> Row {
+    assert_eq!(rivals.len() + 1, SIDES, "each side has a cost");
+    let other = |(side, &(name, goal)): (usize, &Rival)| Other {
+        name,
+        cost: Sample::of(rounds.iter().map(|round| round[side])),
+        ratio: Sample::of(rounds.iter().map(|round| round[0] / round[side])),
+        goal,
+    };
+    let ours = Sample::of(rounds.iter().map(|round| round[0]));
+    Row { name, unit: Unit::Nanoseconds, ours, limit: None, others: (1..).zip(rivals).map(other).collect() }
 }
 
 /// Returns the time for one unit of work, in nanoseconds. The product of the work is dropped after the clock has
 /// stopped.
 pub(crate) fn unit_ns<T>(units: u64, work: impl FnOnce() -> T) -> f64 {
-    let (_product, took) = timed(work);
-    took.as_nanos() as f64 / units as f64
+    timed(work).1 / units as f64
 }
 
+/// Returns the product of some work, and its time in nanoseconds.
 #[expect(clippy::disallowed_methods, reason = "a benchmark measures wall time")]
-fn timed<T>(work: impl FnOnce() -> T) -> (T, Duration) {
+pub(crate) fn timed<T>(work: impl FnOnce() -> T) -> (T, f64) {
     let start = Instant::now();
-    let product = std::hint::black_box(work());
-    (product, start.elapsed())
+    let product = black_box(work());
+    (product, start.elapsed().as_nanos() as f64)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[test]
-    fn median_ignores_an_outlier() {
-        assert_eq!(median([9.0, 1.0, 2.0].into_iter()), 2.0);
-    }
-
     /// In one round, the machine was slow for both sides.
     #[test]
     fn ratio_is_the_median_of_ratios_and_no_ratio_of_medians() {
-        let mut rounds = [(10.0, 10.0), (90.0, 60.0), (30.0, 20.0)].into_iter();
-        let medians = in_turns(3, || {
-            let (ours_ns, floor_ns) = rounds.next().expect("three rounds");
-            Round { ours_ns, floor_ns }
-        });
-        assert_eq!(medians, Medians { ours_ns: 30.0, floor_ns: 20.0, ratio: 1.5 });
+        let row = row(String::new(), &[("floor", None)], &[[10.0, 5.0], [90.0, 45.0], [30.0, 40.0]]);
+        assert_eq!((row.ours.median, row.others[0].cost.median), (30.0, 40.0));
+        assert_eq!(row.others[0].ratio, Sample { median: 2.0, min: 0.75, max: 2.0 });
     }
 }

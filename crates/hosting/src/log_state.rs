@@ -166,11 +166,14 @@ impl LogState {
     }
 
     /// Tells the use of a limit, and the maximum declared in the configuration.
+    #[inline]
     pub fn uses(&mut self, limit: Limit, amount: u64, max: u64, io: &mut Io<'_, impl Protocol<Fact: From<LogFact>>>) {
+        if amount == 0 {
+            return;
+        }
         match self.used.iter_mut().find(|(known, _)| *known == limit) {
             Some((_, before)) if amount <= *before => return,
             Some((_, before)) => *before = amount,
-            None if amount == 0 => return,
             None => self.used.push((limit, amount)),
         }
         io.fact(LogFact::Used { limit, amount, max }.into());

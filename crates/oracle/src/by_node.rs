@@ -2,9 +2,9 @@
 
 use sim::NodeId;
 
-/// A value for each node, in order of first use. A list is faster than a map for so few nodes.
+/// A value for each process. Most runs have low numbers, so the number is the index.
 #[derive(Clone, Debug)]
-pub(crate) struct ByNode<T>(Vec<(NodeId, T)>);
+pub(crate) struct ByNode<T>(Vec<Option<T>>);
 
 impl<T> Default for ByNode<T> {
     fn default() -> ByNode<T> {
@@ -13,24 +13,33 @@ impl<T> Default for ByNode<T> {
 }
 
 impl<T: Default> ByNode<T> {
-    #[inline]
+    #[inline(always)]
     pub(crate) fn get_mut(&mut self, node: NodeId) -> &mut T {
-        let known = self.0.iter().position(|(known, _)| *known == node);
-        let at = known.unwrap_or_else(|| self.add(node));
-        &mut self.0[at].1
+        if self.get(node).is_none() {
+            return self.add(node);
+        }
+        self.0[index(node)].as_mut().expect("the value is there")
     }
 
     #[cold]
-    fn add(&mut self, node: NodeId) -> usize {
-        self.0.push((node, T::default()));
-        self.0.len() - 1
+    #[inline(never)]
+    fn add(&mut self, node: NodeId) -> &mut T {
+        self.0.resize_with(self.0.len().max(index(node) + 1).next_multiple_of(16), || None);
+        self.0[index(node)].insert(T::default())
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &(NodeId, T)> {
-        self.0.iter()
+    pub(crate) fn values(&self) -> impl Iterator<Item = &T> {
+        self.0.iter().flatten()
     }
 
+    #[inline(always)]
     pub(crate) fn get(&self, node: NodeId) -> Option<&T> {
-        self.0.iter().find(|(known, _)| *known == node).map(|(_, value)| value)
+        self.0.get(index(node))?.as_ref()
     }
+}
+
+/// Nodes and clients alternate.
+#[inline(always)]
+fn index(node: NodeId) -> usize {
+    2 * usize::from(node.number()) + usize::from(node.is_client())
 }

@@ -43,7 +43,7 @@ pub struct Config {
     /// alone.
     pub max_bytes_in_flight: usize,
     /// The maximum number of bytes of uncommitted commands in a leadership; at least 1. The leader refuses further
-    /// proposals. A single longer command is accepted.
+    /// proposals. A single longer proposal is accepted, also one with several commands.
     pub max_uncommitted_bytes: usize,
     /// The number of entries that stay in memory although a snapshot includes them. A follower that lacks only these
     /// needs no snapshot. Choose more than the cluster commits while a snapshot is on its way. Otherwise a slow

@@ -31,8 +31,8 @@ impl Configurations {
 
     /// Returns the configuration as of `index`, and all later ones.
     pub(crate) fn since(&self, index: Index) -> &[Configuration] {
-        let through_index = self.0.partition_point(|configuration| configuration.index <= index);
-        &self.0[through_index.saturating_sub(1)..]
+        // This is mostly the last one.
+        &self.0[self.0.iter().rposition(|configuration| configuration.index <= index).unwrap_or(0)..]
     }
 
     pub(crate) fn append(&mut self, entry: &Entry) {

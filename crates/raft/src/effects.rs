@@ -157,6 +157,7 @@ impl Effects {
         (persist, list.drain(..))
     }
 
+    #[inline(always)]
     pub(crate) fn push(&mut self, effect: Effect) {
         self.list.push(effect);
     }
@@ -175,6 +176,7 @@ impl Effects {
 
     /// Adds a record to the write of this step. A second hard state in a row replaces the first, which would have no
     /// effect.
+    #[inline(always)]
     pub(crate) fn push_record(&mut self, record: Record) {
         assert!(self.write.is_some(), "invariant: records belong to a write");
         match (self.records.last_mut(), &record) {

@@ -27,6 +27,16 @@ pub enum Input {
         /// The command, opaque to this crate.
         command: Arc<[u8]>,
     },
+    /// Clients propose several commands. They share one write and their messages, so this is faster than one input for each.
+    ///
+    /// The node takes all of them or none, as if they were one long command. One [`Effect::Reply`](crate::Effect::Reply) answers in the same step. It names the
+    /// entry of the last command, and the others directly precede it. An empty list gets no reply.
+    ProposeAll {
+        /// An identifier chosen by the host, returned in the reply.
+        request: RequestId,
+        /// The commands, opaque to this crate.
+        commands: Vec<Arc<[u8]>>,
+    },
     /// A client wants to read the state machine of this node, which may be a follower. [`Effect::Read`](crate::Effect::Read) allows
     /// it, at once or later. Until then, [`Effect::Reply`](crate::Effect::Reply) may refuse it.
     ///

@@ -10,18 +10,15 @@ pub(crate) struct Log {
     /// The position before the first stored entry. All entries up to there are committed.
     base: Position,
     entries: Vec<Entry>,
-    /// The running total of bytes at each entry. Only differences matter.
+    /// The running total of bytes before each entry, and after the last one. Only differences matter. It is empty unless this node
+    /// leads, because only a leader limits bytes.
     totals: Vec<u64>,
-    /// The total before the first stored entry.
-    base_total: u64,
 }
 
 impl Log {
     /// Creates a log from checked entries: without gaps after `base`, in terms that never decrease.
     pub(crate) fn new(base: Position, entries: Vec<Entry>) -> Self {
-        let mut log = Self { base, entries: Vec::new(), totals: Vec::new(), base_total: 0 };
-        entries.into_iter().for_each(|entry| log.push(entry));
-        log
+        Self { base, entries, totals: Vec::new() }
     }
 
     /// Returns the position before the first stored entry.
@@ -56,11 +53,26 @@ impl Log {
         position.index < self.base.index || self.term_at(position.index) == Some(position.term)
     }
 
-    /// Returns the bytes of the entries after `after`, through `through`. Compacted entries have none.
+    /// Begins to count [`bytes`](Self::bytes), in time linear in the stored entries.
+    pub(crate) fn count_bytes(&mut self) {
+        let add = |total: &mut u64, entry: &Entry| {
+            *total = total.saturating_add(entry.len() as u64);
+            Some(*total)
+        };
+        self.totals = [0].into_iter().chain(self.entries.iter().scan(0, add)).collect();
+    }
+
+    pub(crate) fn stop_counting_bytes(&mut self) {
+        self.totals = Vec::new();
+    }
+
+    /// Returns the counted bytes of the entries after `after`, through `through`. Compacted entries have none.
+    #[inline]
     pub(crate) fn bytes(&self, after: Index, through: Index) -> usize {
-        let total = |index: Index| match self.count_before(index.next()) {
-            0 => self.base_total,
-            count => self.totals[count - 1],
+        let last = self.totals.last().expect("invariant: only a leader asks for bytes");
+        let total = |index: Index| {
+            let count = usize::try_from(index.0.saturating_sub(self.base.index.0)).unwrap_or(usize::MAX);
+            *self.totals.get(count).unwrap_or(last)
         };
         usize::try_from(total(through).saturating_sub(total(after))).unwrap_or(usize::MAX)
     }
@@ -87,11 +99,15 @@ impl Log {
         }
     }
 
+    #[inline(always)]
     pub(crate) fn append(&mut self, entry: Entry) {
         let last = self.last();
         assert!(entry.index == last.index.next(), "invariant: the log has no gaps");
         assert!(entry.term >= last.term, "invariant: terms never decrease along the log");
-        self.push(entry);
+        if let Some(total) = self.totals.last() {
+            self.totals.push(total.saturating_add(entry.len() as u64));
+        }
+        self.entries.push(entry);
     }
 
     /// Removes the entry at `from` and all later ones.
@@ -99,7 +115,7 @@ impl Log {
         assert!(self.get(from).is_some(), "invariant: a truncation starts at an existing entry");
         let kept = self.count_before(from);
         self.entries.truncate(kept);
-        self.totals.truncate(kept);
+        self.totals.truncate(kept + 1);
     }
 
     /// Removes the entries through `index` from memory.
@@ -107,7 +123,7 @@ impl Log {
         if let Some(term) = self.term_at(index) {
             let removed = self.count_before(index.next());
             self.entries.drain(..removed);
-            self.base_total = self.totals.drain(..removed).next_back().unwrap_or(self.base_total);
+            self.totals.drain(..removed.min(self.totals.len()));
             self.base = Position { term, index };
         }
     }
@@ -115,19 +131,13 @@ impl Log {
     /// Adds every entry. This is meant for comparing states, not for every event of a long run.
     pub(crate) fn digest(&self, digest: &mut Digest) {
         // The totals follow from the entries.
-        let Self { base, entries, totals: _, base_total: _ } = self;
+        let Self { base, entries, totals: _ } = self;
         digest.word(base.term.0);
         digest.word(base.index.0);
         digest.count(entries.len());
         for entry in entries {
             entry.digest(digest);
         }
-    }
-
-    fn push(&mut self, entry: Entry) {
-        let total = self.totals.last().copied().unwrap_or(self.base_total);
-        self.totals.push(total.saturating_add(entry.len() as u64));
-        self.entries.push(entry);
     }
 
     /// Returns the number of stored entries before `index`.
@@ -208,11 +218,18 @@ mod tests {
             Entry { term: Term(1), index: Index(index), payload }
         };
         let mut log = Log::new(Position::ZERO, (1..).zip([5, 0, 7, 9]).map(command).collect());
+        log.count_bytes();
         let bytes = |log: &Log, after, through| log.bytes(Index(after), Index(through));
         assert_eq!([bytes(&log, 0, 4), bytes(&log, 1, 3), bytes(&log, 3, 9), bytes(&log, 4, 4)], [21, 7, 9, 0]);
         log.truncate(Index(4));
         log.compact(Index(1));
         assert_eq!([bytes(&log, 0, 4), bytes(&log, 1, 3), bytes(&log, 2, 3)], [7, 7, 7]);
+        log.append(command((4, 2)));
+        assert_eq!(bytes(&log, 0, 4), 9);
+        log.stop_counting_bytes();
+        log.append(command((5, 30)));
+        log.count_bytes();
+        assert_eq!(bytes(&log, 3, 5), 32);
     }
 
     #[test]

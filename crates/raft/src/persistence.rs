@@ -74,6 +74,7 @@ impl Raft {
         self.snapshot = Some(snapshot);
     }
 
+    #[inline(always)]
     fn record(&mut self, record: Record, effects: &mut Effects) {
         if effects.write().is_none() {
             effects.begin_write(self.durability.begin(self.log.last().index));

@@ -117,7 +117,8 @@ impl Raft {
         match input {
             Input::Message { from, message } => self.on_message(now, from, message, effects),
             Input::Deadline => self.on_deadline(now, effects),
-            Input::Propose { request, command } => self.on_propose(request, command, effects),
+            Input::Propose { request, command } => self.on_propose(request, [command], effects),
+            Input::ProposeAll { request, commands } => self.on_propose(request, commands, effects),
             Input::Read { request } => self.on_read(request, effects),
             Input::Transfer { request, to } => self.on_transfer(now, request, to, effects),
             Input::Change { request, members } => self.on_change(request, &members, effects),
@@ -136,7 +137,10 @@ impl Raft {
     /// deadline if it knows that it has no vote.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Duration> {
-        self.role_deadline().into_iter().chain(self.read_deadline()).min()
+        match (self.role_deadline(), self.read_deadline()) {
+            (Some(role), Some(read)) => Some(role.min(read)),
+            (role, read) => role.or(read),
+        }
     }
 
     /// Returns this node's id.
@@ -322,6 +326,7 @@ impl Raft {
     }
 
     /// Returns when the next election or the next heartbeat is due.
+    #[inline]
     fn role_deadline(&self) -> Option<Duration> {
         let has_timer = matches!(self.state, State::Leader(_)) || self.may_stand();
         has_timer.then(|| self.state.deadline())
@@ -349,13 +354,22 @@ impl Raft {
         }
     }
 
-    fn on_propose(&mut self, request: RequestId, command: Arc<[u8]>, effects: &mut Effects) {
-        let outcome = self.reason_to_refuse_proposal().or_else(|| self.reason_to_refuse_bytes(command.len()));
+    fn on_propose<C>(&mut self, request: RequestId, commands: C, effects: &mut Effects)
+    where
+        C: AsRef<[Arc<[u8]>]> + IntoIterator<Item = Arc<[u8]>>,
+    {
+        let Some(bytes) = commands.as_ref().iter().map(|command| command.len()).reduce(usize::saturating_add) else {
+            return;
+        };
+        let outcome = self.reason_to_refuse_proposal().or_else(|| self.reason_to_refuse_bytes(bytes));
         if let Some(outcome) = outcome {
             return effects.push(Effect::Reply { request, outcome });
         }
-        self.counters.proposals += 1;
-        let Position { term, index } = self.append_own(Payload::Command(command), effects);
+        for command in commands {
+            self.counters.proposals += 1;
+            self.append_own(Payload::Command(command), effects);
+        }
+        let Position { term, index } = self.log.last();
         let outcome = Outcome::Appended { index, term };
         effects.push(Effect::Reply { request, outcome });
         self.replicate(effects);
@@ -495,6 +509,11 @@ impl Raft {
     pub(crate) fn become_role(&mut self, state: State, effects: &mut Effects) {
         let previous = mem::replace(&mut self.state, state);
         let (role, term, leader) = (self.role(), self.term(), self.leader());
+        if role == Role::Leader {
+            self.log.count_bytes();
+        } else {
+            self.log.stop_counting_bytes();
+        }
         effects.push(Effect::RoleChanged { role, term, leader });
         self.counters.elections += u64::from(role == Role::Candidate);
         self.counters.leaderships += u64::from(role == Role::Leader);

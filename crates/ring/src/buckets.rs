@@ -41,6 +41,24 @@ impl Buckets {
         Self::of(shift, &starts(shift, positions))
     }
 
+    /// Returns this index with more positions, given in ascending order. Returns `None` if it needs more buckets then.
+    pub(crate) fn with(&self, added: impl ExactSizeIterator<Item = Position>) -> Option<Self> {
+        let count = self.groups.last().map_or(0, |end| end.start as usize) + added.len();
+        if shift_for(count) != self.shift {
+            return None;
+        }
+        let mut added = added.map(|position| (position.0 >> self.shift) as usize).peekable();
+        let (mut groups, mut before_count) = (self.groups.clone(), 0);
+        for (number, group) in groups.iter_mut().enumerate() {
+            group.start += before_count;
+            while let Some(bucket) = added.next_if(|bucket| bucket / GROUP_LEN == number) {
+                group.ahead[bucket % GROUP_LEN + 1..].iter_mut().for_each(|ahead| *ahead = ahead.saturating_add(1));
+                before_count += 1;
+            }
+        }
+        Some(Self { shift: self.shift, groups })
+    }
+
     /// Returns the sorted items and an index over them. The items' order must compare their positions first. Each item
     /// goes directly to its bucket and is compared only with others there. This takes linear time, unless many
     /// positions are close together.
@@ -68,8 +86,7 @@ impl Buckets {
     #[inline]
     pub(crate) fn first_at_or_after<T>(&self, items: &[T], at: impl Fn(&T) -> Position, sought: Position) -> usize {
         let bucket = (sought.0 >> self.shift) as usize;
-        let group = &self.groups[bucket / GROUP_LEN];
-        let start = group.start as usize + usize::from(group.ahead[bucket % GROUP_LEN]);
+        let start = self.start(sought);
         let is_reached = |item: &T| at(item) >= sought;
         if let Some(before_count) = items[start..].iter().take(SCANNED_MAX).position(is_reached) {
             return start + before_count;
@@ -77,6 +94,14 @@ impl Buckets {
         let scanned = items.len().min(start + SCANNED_MAX);
         let end = scanned.max(self.groups[bucket / GROUP_LEN + 1].start as usize);
         scanned + items[scanned..end].partition_point(|item| !is_reached(item))
+    }
+
+    /// Returns the index at which the search for a position begins.
+    #[inline]
+    pub(crate) fn start(&self, sought: Position) -> usize {
+        let bucket = (sought.0 >> self.shift) as usize;
+        let group = &self.groups[bucket / GROUP_LEN];
+        group.start as usize + usize::from(group.ahead[bucket % GROUP_LEN])
     }
 
     /// Creates the index from the start of each bucket, followed by the end of the last one.

@@ -122,10 +122,12 @@ fn arcs<'a>(
     let mut start = last(old).max(last(new));
     let (mut old_rest, mut new_rest) = (old, new);
     std::iter::from_fn(move || {
-        let ends = [old_rest.first(), new_rest.first()];
-        let end = ends.into_iter().flatten().map(|point| point.position).min()?;
+        let end = match (old_rest.first(), new_rest.first()) {
+            (Some(old), Some(new)) => old.position.min(new.position),
+            (old, new) => old.or(new)?.position,
+        };
         // After the last token of a ring, the first one follows.
-        let [from, to] = [(old_rest, old), (new_rest, new)].map(|(rest, all)| rest.first().or(all.first()));
+        let (from, to) = (old_rest.first().or(old.first()), new_rest.first().or(new.first()));
         let range = KeyRange { start: start.replace(end)?, end };
         old_rest = after(old_rest, end);
         new_rest = after(new_rest, end);

@@ -1,9 +1,9 @@
 //! The snapshot: its construction, its changes, and lookups.
 
-use std::fmt;
 use std::marker::PhantomData;
 use std::ops::Range;
 use std::sync::Arc;
+use std::{array, fmt, iter};
 
 use crate::digest::Digest;
 use crate::id::{Error, NodeId};
@@ -17,6 +17,9 @@ use crate::walk::Walk;
 /// The maximum number of tokens in a ring: 2^23, enough for 16 384 nodes with 512 virtual nodes each. A number of
 /// virtual nodes may come from a configuration file, and a typing error must not exhaust the memory.
 pub const MAX_TOKENS: u32 = 1 << 23;
+
+/// The number of keys that [`Ring::owners`] hashes before it searches.
+const BATCH_LEN: usize = 32;
 
 /// An immutable snapshot that assigns keys to nodes. It depends only on its members.
 ///
@@ -75,7 +78,7 @@ impl<S: Scheme> Ring<S> {
         check_weights(&members, index)?;
         let node = node_at(index);
         let added = points_of::<S>(&members[index].id, node, 0..vnodes).collect();
-        let table = self.table.with(added, |old| if old < node { old } else { old + 1 });
+        let table = self.table.with(added, |old| old + u32::from(old >= node));
         Ok(Self::of(members, table))
     }
 
@@ -159,6 +162,18 @@ impl<S: Scheme> Ring<S> {
     #[must_use]
     pub fn owner(&self, key: &[u8]) -> Option<&NodeId> {
         self.owner_at(S::key_position(key))
+    }
+
+    /// Returns the [`owner`](Self::owner) of each key, in order. This is faster for large rings: it hashes several keys first, so
+    /// their searches wait for the memory together.
+    pub fn owners(&self, keys: impl IntoIterator<Item: AsRef<[u8]>>) -> impl Iterator<Item = Option<&NodeId>> {
+        let mut positions = keys.into_iter().map(|key| S::key_position(key.as_ref())).fuse();
+        let batches = iter::from_fn(move || {
+            let batch: [Option<Position>; BATCH_LEN] = array::from_fn(|_| positions.next());
+            batch.iter().flatten().for_each(|position| self.table.prefetch(*position));
+            batch[0].is_some().then(|| batch.map(|position| Some(self.owner_at(position?))))
+        });
+        batches.flatten().flatten()
     }
 
     /// Returns the node that owns a position, or `None` if there are no members. It is the node of the first token at

@@ -49,6 +49,7 @@ impl Table {
     /// keep their order. This takes linear time, because old points are not sorted again.
     pub(crate) fn with(&self, mut added: Vec<Point>, renumber: impl Fn(u32) -> u32) -> Self {
         added.sort_unstable();
+        let buckets = self.buckets.with(added.iter().map(|point| point.position));
         let renumbered = |old: &Point| Point { node: renumber(old.node), ..*old };
         let mut merged = Vec::with_capacity(self.points.len() + added.len());
         let mut rest = self.points.as_slice();
@@ -59,7 +60,10 @@ impl Table {
             rest = after;
         }
         merged.extend(rest.iter().map(renumbered));
-        Self::sorted(merged)
+        match buckets {
+            Some(buckets) => Self::checked(merged, buckets),
+            None => Self::sorted(merged),
+        }
     }
 
     /// Returns this table with only the points accepted by `keep`, which must reject exactly `removed_count` points.
@@ -90,6 +94,12 @@ impl Table {
     pub(crate) fn first_at_or_after(&self, position: Position) -> usize {
         let first = self.buckets.first_at_or_after(&self.points, |point| point.position, position);
         if first == self.points.len() { 0 } else { first }
+    }
+
+    /// Loads the memory for a search into the cache. No branch waits for it, so the loads of several calls overlap.
+    #[inline]
+    pub(crate) fn prefetch(&self, position: Position) {
+        std::hint::black_box(self.points.get(self.buckets.start(position)).map(|point| point.position));
     }
 
     fn sorted(points: Vec<Point>) -> Self {

@@ -93,6 +93,9 @@ impl Segments {
 
     /// Carries out the effects of a step of the log. Returns the last write among them.
     fn carry_out(&mut self, io: &mut Io<'_, impl Protocol>) -> Option<Request> {
+        if self.effects.is_empty() {
+            return None;
+        }
         let mut written = None;
         for effect in self.effects.drain() {
             match effect {

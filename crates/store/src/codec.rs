@@ -4,7 +4,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
-    postcard::to_allocvec(value).expect("invariant: all values are plain data")
+    // Most records are short, and an empty vector would grow several times for each.
+    postcard::to_extend(value, Vec::with_capacity(128)).expect("invariant: all values are plain data")
 }
 
 /// Decodes a command or a snapshot.

@@ -53,6 +53,7 @@
 //! | `machine` | the replicated state of a group, and the commands of its log |
 //! | `range` | the keys of one range |
 //! | `placement` | the state of the directory: members, epoch, and the nodes of each group |
+//! | `tokens` | the positions of each node on the ring |
 //! | `roster` | the replicas of one group |
 //! | `detector` | finds silent nodes |
 //! | `journal`, `recovery` | the records of all replicas in one log; the state after a restart |
@@ -83,6 +84,7 @@ mod router;
 mod status;
 mod steering;
 mod store;
+mod tokens;
 
 pub use client::{Client, ClientEffect, SessionExpired};
 pub use config::Config;

@@ -1,8 +1,5 @@
 //! The effects of a node, until the host takes them.
 
-use std::collections::BTreeMap;
-use std::mem;
-
 use crate::effect::Effect;
 use crate::id::{Caller, DiskId, NodeId, Ticket};
 use crate::journal::Journal;
@@ -14,16 +11,20 @@ use crate::placement::Epoch;
 pub(crate) struct Outbox {
     pub(crate) journal: Journal,
     effects: Vec<Effect>,
-    messages: BTreeMap<NodeId, Vec<Message>>,
+    /// The messages for each receiver, in order of id. A map would allocate in each step.
+    messages: Vec<(NodeId, Vec<Message>)>,
 }
 
 impl Outbox {
     pub(crate) fn new(journal: Journal) -> Self {
-        Self { journal, effects: Vec::new(), messages: BTreeMap::new() }
+        Self { journal, effects: Vec::new(), messages: Vec::new() }
     }
 
     pub(crate) fn send(&mut self, to: NodeId, message: Message) {
-        self.messages.entry(to).or_default().push(message);
+        match self.messages.binary_search_by_key(&to, |(receiver, _)| *receiver) {
+            Ok(at) => self.messages[at].1.push(message),
+            Err(at) => self.messages.insert(at, (to, vec![message])),
+        }
     }
 
     pub(crate) fn respond(&mut self, to: Caller, ticket: Ticket, reply: Reply) {
@@ -41,6 +42,6 @@ impl Outbox {
     /// Takes out all effects, with one packet for each receiver.
     pub(crate) fn drain(&mut self, epoch: Epoch, disk: DiskId) -> impl Iterator<Item = Effect> {
         let send = move |(to, messages)| Effect::Send { to, packet: Packet { epoch, disk, messages } };
-        self.effects.drain(..).chain(self.journal.effects()).chain(mem::take(&mut self.messages).into_iter().map(send))
+        self.effects.drain(..).chain(self.journal.effects()).chain(self.messages.drain(..).map(send))
     }
 }

@@ -12,6 +12,7 @@ use crate::codec::encode;
 use crate::id::{DiskId, GroupId, NodeId, Span};
 use crate::member::{Member, MemberState, Profile};
 use crate::roster::Roster;
+use crate::tokens::{Tokens, VNODES};
 
 /// The members of a cluster and the nodes of each group, as of one epoch. The default knows no cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -70,9 +71,6 @@ pub(crate) enum Change {
     Remove(NodeId),
     Report(GroupId, Roster),
 }
-
-/// The tokens of each node on the ring.
-const VNODES: u32 = 128;
 
 impl Placement {
     /// Returns the first placement of a cluster, with ranges of equal width.
@@ -172,7 +170,11 @@ impl Placement {
         match change {
             Change::Admit(node, disk, profile) => {
                 let state = if self.is_removed(node) { MemberState::Removed } else { MemberState::Active };
-                self.members.insert(node, Member { profile, disk: Some(disk), state });
+                let old = self.members.insert(node, Member { profile, disk: Some(disk), state });
+                // Targets depend only on states and profiles. The first hello of a founder changes neither.
+                if old.is_some_and(|old| old.state == state && old.profile == self.members[&node].profile) {
+                    return;
+                }
             }
             Change::Silence(node) => self.member(node).state = MemberState::Silent,
             Change::Remove(node) => self.member(node).state = MemberState::Removed,
@@ -196,18 +198,18 @@ impl Placement {
     }
 
     /// Returns the ring of the active members, unless they are too few for a group.
-    fn layout(&self) -> Option<Layout> {
+    fn layout(&self) -> Option<Layout<Tokens>> {
         let replication_factor =
             NonZeroUsize::new(self.replication_factor).filter(|count| self.active().count() >= count.get())?;
         let members = self.active().map(|(node, member)| {
             let id = ring::NodeId::new(node.0.to_be_bytes()).expect("invariant: two bytes are a valid name");
             (ring::Member { id, vnodes: VNODES }, Zone::from(member.profile.zone.as_str()))
         });
-        Some(Layout::new(members, replication_factor).expect("invariant: members have different names"))
+        Some(Layout::with_scheme(members, replication_factor).expect("invariant: members have different names"))
     }
 }
 
-fn target(layout: &Layout, group: GroupId) -> Vec<NodeId> {
+fn target(layout: &Layout<Tokens>, group: GroupId) -> Vec<NodeId> {
     let replicas = match group {
         GroupId::Directory => layout.replicas(b"directory"),
         GroupId::Range(first) => layout.replicas_at(Position(first)),

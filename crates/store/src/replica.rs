@@ -1,7 +1,6 @@
 //! One member of one Raft group: carries out the effects of the core.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::mem;
 use std::time::Duration;
 
 use raft::{
@@ -40,8 +39,8 @@ pub(crate) struct Replica {
     last_step: Index,
     /// The earliest time for another transfer of the leadership.
     next_transfer: Duration,
-    /// The buffer of every step. It is empty between steps.
-    effects: Effects,
+    /// The buffer of every step. A step takes it out.
+    effects: Option<Box<Effects>>,
 }
 
 /// A write of the core that is not durable yet.
@@ -96,7 +95,7 @@ impl Replica {
             proposed: BTreeMap::new(),
             last_step: Index::ZERO,
             next_transfer: Duration::ZERO,
-            effects: Effects::new(),
+            effects: None,
         };
         if let Some(snapshot) = snapshot {
             replica.restore(&snapshot, out);
@@ -214,7 +213,7 @@ impl Replica {
 impl Replica {
     /// Passes an input to the core. Returns its reply to a request with the id [`AT_ONCE`].
     fn step(&mut self, input: Input, out: &mut Outbox) -> Option<Outcome> {
-        let mut effects = mem::take(&mut self.effects);
+        let mut effects = self.effects.take().unwrap_or_default();
         self.raft.step(self.now, input, &mut effects);
         let (persist, list) = effects.drain();
         if let Some(persist) = persist {
@@ -235,7 +234,7 @@ impl Replica {
                 Effect::RoleChanged { .. } | Effect::Ignored { .. } => {}
             }
         }
-        self.effects = effects;
+        self.effects = Some(effects);
         reply
     }
 

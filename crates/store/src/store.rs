@@ -94,7 +94,9 @@ impl Store {
             Input::Remove(node) => self.tell_directory(&Message::Change(Change::Remove(node))),
         }
         let directory = self.replicas.get(&GroupId::Directory).and_then(Replica::machine);
-        if let Some(Machine { state: State::Directory(placement), .. }) = directory {
+        if let Some(Machine { state: State::Directory(placement), .. }) = directory
+            && !Arc::ptr_eq(placement, &self.placement)
+        {
             self.learn(Arc::clone(placement));
         }
     }

@@ -42,8 +42,10 @@ impl SegmentNumber {
     /// Parses the name of a segment file, such as `wal-00000001`. Returns `None` for other names.
     #[must_use]
     pub fn named(name: &str) -> Option<SegmentNumber> {
-        let segment = SegmentNumber::new(name.strip_prefix("wal-")?.parse().ok()?)?;
-        (segment.to_string() == name).then_some(segment)
+        let digits = name.strip_prefix("wal-")?;
+        // `parse` also accepts a sign, and any number of zeros.
+        let is_padded = digits.len() == 8 || (digits.len() > 8 && !digits.starts_with('0'));
+        SegmentNumber::new(digits.parse().ok().filter(|_| is_padded && !digits.starts_with('+'))?)
     }
 
     /// Returns the plain number.

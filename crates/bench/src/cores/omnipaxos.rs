@@ -42,8 +42,8 @@ impl Cluster for Nodes {
         cluster
     }
 
-    fn propose(&mut self, command: [u8; 64]) {
-        self.nodes[0].append(Command(command)).expect("n1 leads");
+    fn propose(&mut self, commands: impl ExactSizeIterator<Item = [u8; 64]>) {
+        commands.for_each(|command| self.nodes[0].append(Command(command)).expect("n1 leads"));
     }
 
     fn settle(&mut self) {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft::{Config, Effect, Effects, Input, Message, NodeId, Payload, Raft, Recovered, RequestId};
+use raft::{Config, Effect, Effects, Input, Message, NodeId, Payload, Raft, Recovered, RequestId, WriteId};
 
 use super::{Cluster, NODES, Network};
 
@@ -24,8 +24,14 @@ impl Cluster for Nodes {
         cluster
     }
 
-    fn propose(&mut self, command: [u8; 64]) {
-        self.step(0, Input::Propose { request: RequestId(0), command: command.into() });
+    fn propose(&mut self, commands: impl ExactSizeIterator<Item = [u8; 64]>) {
+        let (request, is_single) = (RequestId(0), commands.len() == 1);
+        let mut commands = commands.map(Into::into);
+        let input = match is_single.then(|| commands.next()).flatten() {
+            Some(command) => Input::Propose { request, command },
+            None => Input::ProposeAll { request, commands: commands.collect() },
+        };
+        self.step(0, input);
     }
 
     fn settle(&mut self) {
@@ -51,21 +57,23 @@ impl Nodes {
         self.settle();
     }
 
+    /// Passes an input to a node, and reports each of its writes as durable.
     fn step(&mut self, at: usize, input: Input) {
-        let mut next = Some(input);
-        while let Some(input) = next.take() {
-            let node = &mut self.nodes[at];
-            node.step(self.now, input, &mut self.effects);
-            let (persist, effects) = self.effects.drain();
-            for effect in effects {
-                match effect {
-                    Effect::Send { to, message, .. } => self.network.push_back((to.0 - 1, (node.id(), message))),
-                    Effect::Apply(entry) => self.applied += u64::from(matches!(entry.payload, Payload::Command(_))),
-                    _ => {}
-                }
-            }
-            next = persist.map(|persist| Input::Persisted { write: persist.write });
+        self.nodes[at].step(self.now, input, &mut self.effects);
+        while let Some(write) = self.carry_out(self.nodes[at].id()) {
+            self.nodes[at].step(self.now, Input::Persisted { write }, &mut self.effects);
         }
+    }
+
+    /// Carries out the effects of a node. Returns its write.
+    fn carry_out(&mut self, from: NodeId) -> Option<WriteId> {
+        let (persist, effects) = self.effects.drain();
+        effects.for_each(|effect| match effect {
+            Effect::Send { to, message, .. } => self.network.push_back((to.0 - 1, (from, message))),
+            Effect::Apply(entry) => self.applied += u64::from(matches!(entry.payload, Payload::Command(_))),
+            _ => {}
+        });
+        persist.map(|persist| persist.write)
     }
 }
 

@@ -1,6 +1,6 @@
 //! The crate `raft` by TiKV, with its fastest settings.
 
-use raft_rs::eraftpb::{Entry, EntryType, Message};
+use raft_rs::eraftpb::{Entry, EntryType, Message, MessageType};
 use raft_rs::storage::MemStorage;
 use raft_rs::{Config, RawNode};
 use slog::{Discard, Logger, o};
@@ -36,8 +36,12 @@ impl Cluster for Nodes {
         cluster
     }
 
-    fn propose(&mut self, command: [u8; 64]) {
-        self.nodes[0].propose(vec![], command.to_vec()).expect("n1 leads");
+    fn propose(&mut self, commands: impl ExactSizeIterator<Item = [u8; 64]>) {
+        // `propose` builds the same message for one command.
+        let entries = commands.map(|command| Entry { data: command.to_vec().into(), ..Entry::default() });
+        let proposal =
+            Message { msg_type: MessageType::MsgPropose, from: 1, entries: entries.collect(), ..Message::default() };
+        self.nodes[0].step(proposal).expect("n1 leads");
     }
 
     fn settle(&mut self) {

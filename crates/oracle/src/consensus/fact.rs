@@ -306,6 +306,7 @@ const PROPOSAL: u64 = 1 << 62;
 const READ: u64 = 1 << 61;
 
 impl Fact for LogFact {
+    #[inline]
     fn label(&self) -> &'static str {
         match self {
             LogFact::Recovered(_) => "recovered",
@@ -343,6 +344,7 @@ impl Fact for LogFact {
     }
 
     /// Returns the term or the index. Marker bits keep terms, indices and proposals apart.
+    #[inline]
     fn subject(&self) -> u64 {
         match *self {
             LogFact::Restarted { term, .. }
@@ -459,7 +461,7 @@ pub(crate) fn subject(index: u64) -> u64 {
 }
 
 /// The log fact in an observation, if it contains one.
-#[inline]
+#[inline(always)]
 pub(crate) fn log_fact<'a, P: Replicated>(observed: &Observed<'a, P>) -> Option<&'a LogFact> {
     observed.fact().and_then(P::log_fact)
 }

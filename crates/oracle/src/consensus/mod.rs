@@ -21,6 +21,7 @@
 //! | `raft` | the properties that only Raft promises |
 //! | `paxos`, `zab` | the same for Multi-Paxos and for Zab |
 //! | `rule` | lets several properties share one model |
+//! | `by_kind` | lets a fact skip the checkers that ignore its kind |
 //! | `model` | disks, voters and committed entries, derived from the facts |
 //! | `fact`, `voters` | the facts |
 //!
@@ -41,6 +42,7 @@
 //! The log of Multi-Paxos has gaps. Its adapter reports [`LogFact::Accepted`] in place of all other changes to the log, and the
 //! proposals on disk as [`LogFact::Recovered`]. Applied entries have term 0.
 
+mod by_kind;
 mod fact;
 mod log;
 mod model;
@@ -56,6 +58,7 @@ use std::time::Duration;
 
 use sim::{Checks, LivenessProperty, Property};
 
+use self::by_kind::ByKind;
 use self::rule::{List, Rules};
 
 pub use fact::{Acknowledged, Entry, Limit, LogFact, Read, Replicated, Work};
@@ -144,7 +147,7 @@ fn raft_safety_with<P: Replicated>(rules: Rules<impl List>) -> impl Checks<P> {
         .with::<raft::LeaderCompleteness>()
         .with::<log::AckedIsDurable>()
         .with::<raft::CommitRule>();
-    (elections, log_safety_with(replication, rules))
+    ByKind((elections, log_safety_with(replication, rules)))
 }
 
 /// Puts the checks of a protocol's replication, and its rules, in their places among those of any log.

@@ -40,10 +40,11 @@ impl<P: Replicated, L: List> Checks<P> for Rules<L> {
         self.cluster = Cluster::new(&case.nodes);
     }
 
-    #[inline]
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>, found: &mut Vec<Finding>) {
         self.list.judge(&self.cluster, observed, found);
-        self.cluster.observe(observed);
+        // See `Listed::judge` for the copy.
+        self.cluster.observe(&{ *observed });
     }
 
     fn properties(&self, properties: &mut Vec<Evaluated>) {
@@ -68,10 +69,11 @@ struct Listed<L, R> {
 }
 
 impl<L: List, R: Rule> List for Listed<L, R> {
-    #[inline]
+    #[inline(always)]
     fn judge<P: Replicated>(&mut self, cluster: &Cluster, observed: &Observed<'_, P>, found: &mut Vec<Finding>) {
         self.earlier.judge(cluster, observed, found);
-        let judgement = self.rule.judge(cluster, observed);
+        // A rule gets a copy. If the address of the original escaped, the compiler would forget the kind of its fact.
+        let judgement = self.rule.judge(cluster, &{ *observed });
         self.evaluated += u64::from(!matches!(judgement, Judgement::Irrelevant));
         if let Judgement::Violated(flaw) = judgement {
             found.push(Finding { property: R::NAME, flaw: *flaw });

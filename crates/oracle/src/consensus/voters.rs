@@ -39,6 +39,7 @@ impl Voters {
     }
 
     /// Returns a group without a majority in `nodes`.
+    #[inline]
     pub(crate) fn without_majority(&self, nodes: Nodes) -> Option<Nodes> {
         let is_without_majority = |group: &Nodes| !group.is_empty() && group.common(nodes).len() < group.majority();
         [self.voters, self.outgoing].into_iter().find(is_without_majority)
@@ -50,6 +51,7 @@ impl Nodes {
     ///
     /// # Panics
     /// If the node's number is above 64.
+    #[inline]
     pub(crate) fn only(node: NodeId) -> Nodes {
         assert!(node.number() <= 64, "expected a node from n1 to n64, received {node}");
         Nodes(1 << (node.number() - 1))
@@ -84,7 +86,8 @@ impl Nodes {
     }
 
     pub(crate) fn iter(self) -> impl Iterator<Item = NodeId> {
-        (1..=64).map(NodeId::node).filter(move |node| self.contains(*node))
+        let rests = std::iter::successors(Some(self.0), |rest| Some(rest & rest.wrapping_sub(1)));
+        rests.take_while(|rest| *rest != 0).map(|rest| NodeId::node(rest.trailing_zeros() as u16 + 1))
     }
 }
 

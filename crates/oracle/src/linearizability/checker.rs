@@ -74,7 +74,7 @@ impl<M: Model> Default for Linearizability<M> {
 }
 
 impl<P: Modelled> Checker<P> for Linearizability<P::Model> {
-    #[inline]
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         match observed.what {
             Event::Fact(fact) => {
@@ -103,6 +103,7 @@ impl<P: Modelled> Checker<P> for Linearizability<P::Model> {
 }
 
 impl<M: Model> Linearizability<M> {
+    #[inline(never)]
     fn invoke(&mut self, operation: M::Operation, mark: u64, at: Moment) {
         let new = self.histories.len();
         let history = *self.objects.entry(M::key(&operation)).or_insert(new);
@@ -121,6 +122,7 @@ impl<M: Model> Linearizability<M> {
         }
     }
 
+    #[inline(never)]
     fn answer(&mut self, answer: Answer<M::Output>, at: Moment) -> Judgement {
         let Some(Open { mark, history }) = self.open.remove(&at.operation) else { return Judgement::Irrelevant };
         if answer == Answer::Unknown {

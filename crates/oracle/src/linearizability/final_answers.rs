@@ -59,6 +59,7 @@ impl<P: Modelled> Liveness<P> for FinalAnswers {
         self.clients = clients.collect();
     }
 
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) {
         match observed.what {
             Event::Plan(PlanEvent::Healed { .. }) => self.is_healed = true,

@@ -100,7 +100,8 @@ fn disturb(cluster: &mut Cluster, draws: &mut Draws, voter_count: u64) {
         }),
         59..83 => cluster.flush_one(id),
         // Any node may get the proposal, even a deposed leader that does not know it yet.
-        83..93 => drop(cluster.propose(id, "command")),
+        83..92 => drop(cluster.propose(id, "command")),
+        92 => cluster.propose_all(id, &["one", "two", "three"]),
         93..98 => cluster.fire(cluster.next_to_fire()),
         98 if cluster.raft(id).next_deadline().is_some() => cluster.fire(id),
         98 => {}

@@ -208,6 +208,11 @@ impl Cluster {
         node.outcome.take().expect("a proposal is answered at once")
     }
 
+    pub fn propose_all(&mut self, id: u64, commands: &[&str]) {
+        let commands = commands.iter().map(|command| command.as_bytes().into()).collect();
+        self.step(NodeId(id), Input::ProposeAll { request: RequestId(0), commands });
+    }
+
     pub fn read(&mut self, id: u64, request: u64) {
         let request = RequestId(request);
         let last = self.ledger.applied.last_key_value().map_or(Index::ZERO, |(index, _)| *index);
@@ -396,6 +401,7 @@ impl Cluster {
             | Input::Read { .. }
             | Input::Change { .. }
             | Input::Transfer { .. }
+            | Input::ProposeAll { .. }
             | Input::Compact { .. } => None,
         });
         let mut effects = std::mem::take(&mut self.effects);

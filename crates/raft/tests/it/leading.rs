@@ -1,6 +1,6 @@
 //! A leader and its followers.
 
-use raft::{Body, Ignored, Index, Mode, NodeId, Outcome, Recovered, Term};
+use raft::{Body, Ignored, Index, Input, Mode, NodeId, Outcome, Payload, Recovered, RequestId, Term};
 
 use crate::driver::{Driver, Output, accepted, append, config, position, recovered};
 
@@ -32,6 +32,36 @@ fn an_entry_of_an_earlier_term_is_committed_only_with_a_newer_one() {
     assert_eq!(leader.raft.commit_index(), Index(0), "two of five hold entry 3");
     let output = leader.receive(3, 4, accepted(3));
     assert_eq!((leader.raft.commit_index(), output.applied()), (Index(3), vec![1, 2, 3]));
+}
+
+fn propose_all(node: &mut Driver, lengths: &[usize]) -> Output {
+    let commands = lengths.iter().map(|len| vec![7; *len].into()).collect();
+    node.input(Input::ProposeAll { request: RequestId(1), commands })
+}
+
+#[test]
+fn several_commands_share_one_write_and_one_append() {
+    let mut leader = Driver::leader(3, Recovered::default()).0;
+    leader.receive(2, 1, accepted(1));
+    let output = propose_all(&mut leader, &[1, 2, 3]);
+    assert_eq!(output.outcome(), Outcome::Appended { index: Index(4), term: Term(1) });
+    assert_eq!((output.records.len(), output.appends_to(2).len()), (3, 1));
+    let commands = [1, 2, 3].map(|len| Payload::Command(vec![7; len].into()));
+    assert!(leader.raft.entries()[1..].iter().map(|entry| &entry.payload).eq(&commands));
+    leader.persisted(&output);
+    assert_eq!(leader.receive(2, 1, accepted(4)).applied(), [2, 3, 4]);
+    assert_eq!(propose_all(&mut leader, &[]), Output::default());
+}
+
+#[test]
+fn several_commands_are_refused_together() {
+    let mut follower = Driver::new(config(1, 3), Recovered::default());
+    assert_eq!(propose_all(&mut follower, &[1, 1]).outcome(), Outcome::NotLeader { leader: None });
+    let mut leader = Driver::leader(3, Recovered::default()).0;
+    leader.propose(1);
+    let half = leader.raft.config().max_uncommitted_bytes / 2;
+    assert_eq!(propose_all(&mut leader, &[half, half]).outcome(), Outcome::Overloaded { bytes: 8 });
+    assert_eq!(leader.raft.last_position().index, Index(2));
 }
 
 #[test]

@@ -23,6 +23,12 @@ proptest! {
     }
 
     #[test]
+    fn many_keys_have_the_same_owners_as_each_alone(members in arbitrary::members(), key_count in 0..50_u8) {
+        let (ring, keys) = (ring::<ring::V1>(&members), (0..key_count).map(|key| [key]));
+        prop_assert!(ring.owners(keys.clone()).eq(keys.map(|key| ring.owner(&key))));
+    }
+
+    #[test]
     fn ranges_tile_the_circle_and_match_the_search(members in arbitrary::members(), anywhere in any::<u64>()) {
         in_every_scheme!(ranges_tile(&members, anywhere));
     }

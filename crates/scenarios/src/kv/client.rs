@@ -53,7 +53,7 @@ impl<M: Peer> Workload for Requests<M> {
             Some(session) => {
                 let answered_below = *self.pending.keys().next().expect("this operation is pending");
                 let header = Header { session, number: id.ordinal.into(), answered_below: answered_below.into() };
-                Request::Run { client: id.client.number(), header, operation: operation.clone() }
+                Request::Run { client: id.client.number(), header, operation }
             }
         };
         Message::Propose { ordinal: id.ordinal, command: request.encode() }.into()

@@ -35,19 +35,16 @@ impl Machine for Store {
                 Response::Opened(sessions.open(index, u64::from(client) << 32 | u64::from(count)))
             }
             Request::Run { header, operation, .. } => {
-                let output = sessions.execute(index, header, || execute(operation, values));
+                let operation = || operation.operation().expect("only clients propose commands");
+                let output = sessions.execute(index, header, || execute(operation(), values));
                 output.map_or_else(Response::Refused, Response::Returned)
             }
         }
     }
 
     fn read(&self, command: &Command) -> Option<Response> {
-        match Request::decode(command)? {
-            Request::Run { operation: Operation { key, action: Action::Get }, .. } => {
-                Some(Response::Returned(Output::Found(self.values.get(&key).cloned())))
-            }
-            _ => None,
-        }
+        let Request::Run { operation, .. } = Request::decode(command)? else { return None };
+        Some(Response::Returned(Output::Found(self.values.get(operation.read()?).cloned())))
     }
 
     fn effect(command: &Command, output: &Response) -> Option<u64> {
@@ -100,7 +97,7 @@ mod tests {
         let mut apply = |number, action| {
             let header = Header { session: SessionId(1), number, answered_below: 1 };
             let operation = Operation { key: "x".into(), action };
-            store.apply(number, &Request::Run { client: 1, header, operation }.encode())
+            store.apply(number, &Request::Run { client: 1, header, operation: &operation }.encode())
         };
         apply(2, Action::Append("b".into()));
         apply(1, Action::Append("a".into()));

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
-use std::mem;
 use std::time::Duration;
 
 use hosting::{Found, Tail};
@@ -31,8 +30,8 @@ pub struct Replica<P, M> {
     reads: BTreeMap<RequestId, (Proposer, Command)>,
     /// The number of reads so far.
     read_count: u64,
-    /// The buffer of every step. It is empty between steps.
-    effects: Effects,
+    /// The buffer of every step. A step takes it out.
+    effects: Option<Box<Effects>>,
     protocol: PhantomData<fn() -> P>,
 }
 
@@ -85,7 +84,7 @@ where
             waiting: BTreeMap::new(),
             reads: BTreeMap::new(),
             read_count: 0,
-            effects: Effects::new(),
+            effects: None,
             protocol: PhantomData,
         };
         if let Some(found) = node.raft.snapshot().cloned() {
@@ -158,7 +157,7 @@ where
     }
 
     fn step(&mut self, input: Input, proposer: Option<Proposer>, io: &mut Io<'_, P>) {
-        let mut effects = mem::take(&mut self.effects);
+        let mut effects = self.effects.take().unwrap_or_default();
         self.reporter.input(&self.raft, &input, io);
         self.raft.step(io.now().as_duration(), input, &mut effects);
         let (persist, list) = effects.drain();
@@ -168,7 +167,7 @@ where
         for effect in list {
             self.carry_out(effect, written, proposer, io);
         }
-        self.effects = effects;
+        self.effects = Some(effects);
         self.compact(io);
     }
 

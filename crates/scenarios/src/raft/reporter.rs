@@ -5,7 +5,7 @@
 
 use hosting::LogState;
 use oracle::consensus::{Entry, Limit, LogFact, Voters, Work, prefix};
-use raft::{Body, Effect, Input, Members, Message, Mode, Payload, Raft, Record, Recovered, Role};
+use raft::{Body, Effect, FollowerStatus, Input, Members, Message, Mode, Payload, Raft, Record, Recovered, Role};
 use sim::{Io, NodeId, Protocol, Request, content_hash};
 
 use super::settings::{Origin, founders, sim_id};
@@ -171,13 +171,9 @@ impl Reporter {
     /// Reports the claims of the core after a step with these records.
     pub(super) fn claims(&mut self, raft: &Raft, records: &[Record], io: &mut Io<'_, impl Protocol<Fact = LogFact>>) {
         let origin = self.origin;
-        let followers = raft.followers().map(|follower| {
-            (sim_id(follower.id), origin.stated(follower.progress.matched()), origin.stated(follower.progress.next()))
-        });
-        self.stated.progress(followers, io);
-        let (entries, bytes) = in_flight(raft);
-        self.stated.uses(Limit::EntriesInFlight, entries, self.limits.in_flight, io);
-        self.stated.uses(Limit::BytesInFlight, bytes, self.limits.bytes_in_flight, io);
+        if raft.role() == Role::Leader {
+            self.followers(raft, io);
+        }
         self.stated.commit(origin.stated(raft.commit_index()), io);
         for record in records {
             if let Record::Snapshot { snapshot, .. } = record {
@@ -218,6 +214,21 @@ impl Reporter {
             }
             _ => {}
         }
+    }
+
+    /// Reports the progress of each follower, and the most entries and bytes in flight to one of them.
+    fn followers(&mut self, raft: &Raft, io: &mut Io<'_, impl Protocol<Fact = LogFact>>) {
+        let (origin, mut entries_max, mut bytes_max) = (self.origin, 0, 0);
+        let mut followers = raft.followers().map(|follower| {
+            let (entries, bytes) = in_flight(&follower);
+            (entries_max, bytes_max) = (entries.max(entries_max), bytes.max(bytes_max));
+            (sim_id(follower.id), origin.stated(follower.progress.matched()), origin.stated(follower.progress.next()))
+        });
+        self.stated.progress(&mut followers, io);
+        // `progress` reads nothing if the core has not announced its leadership. The limits count even then.
+        followers.for_each(drop);
+        self.stated.uses(Limit::EntriesInFlight, entries_max, self.limits.in_flight, io);
+        self.stated.uses(Limit::BytesInFlight, bytes_max, self.limits.bytes_in_flight, io);
     }
 
     fn append(&mut self, raft: &Raft, entry: &raft::Entry, io: &mut Io<'_, impl Protocol<Fact = LogFact>>) {
@@ -262,14 +273,11 @@ fn ends_with_promotion(log: &[raft::Entry]) -> bool {
     change.is_some_and(|(new, old)| old.learners().iter().any(|learner| new.voters().contains(learner)))
 }
 
-/// Returns the highest number of entries, and of bytes, in flight to one follower. A probe does not count: its next index is a
-/// guess. The bytes of a single entry do not count either, because it may exceed the limit.
-fn in_flight(raft: &Raft) -> (u64, u64) {
-    let replicating = raft.followers().filter(|follower| follower.progress.mode() == Mode::Replicate);
-    replicating.fold((0, 0), |(entries, bytes), follower| {
-        let count = follower.progress.next().0 - follower.progress.matched().0 - 1;
-        (entries.max(count), if count > 1 { bytes.max(follower.bytes_in_flight as u64) } else { bytes })
-    })
+/// Returns the entries and bytes in flight to a follower. A probe does not count: its next index is a guess. The bytes of a single
+/// entry do not count either, because it may exceed the limit.
+fn in_flight(FollowerStatus { progress, bytes_in_flight, .. }: &FollowerStatus) -> (u64, u64) {
+    let count = if progress.mode() == Mode::Replicate { progress.next().0 - progress.matched().0 - 1 } else { 0 };
+    (count, if count > 1 { *bytes_in_flight as u64 } else { 0 })
 }
 
 /// Returns work that must end after the heal. The operator then promotes all learners.

@@ -34,7 +34,9 @@ impl<M: Peer> Workload for Proposals<M> {
         let is_long = sample::below(io.operation_draw(id, "long"), 16) == 0;
         let extra = sample::below(io.operation_draw(id, "length"), if is_long { 2_049 } else { 65 }) as usize;
         let fill = io.operation_draw(id, "fill").to_le_bytes();
-        id.number().to_le_bytes().into_iter().chain(fill.into_iter().cycle().take(extra)).collect()
+        let mut words = vec![fill; 1 + extra.div_ceil(fill.len())];
+        words[0] = id.number().to_le_bytes();
+        words.as_flattened()[..fill.len() + extra].into()
     }
 
     fn request(&mut self, id: OperationId, command: &Command) -> Packet<u64, M> {

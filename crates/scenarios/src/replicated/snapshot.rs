@@ -10,8 +10,11 @@ use super::Machine;
 
 /// Returns the content of a snapshot after these entries, from index 1 on.
 pub(crate) fn encode(entries: &[Entry], machine: &impl Machine) -> Arc<[u8]> {
-    let words = entries.iter().flat_map(|entry| [entry.term, entry.payload]);
-    let mut state: Vec<u8> = [entries.len() as u64].into_iter().chain(words).flat_map(u64::to_le_bytes).collect();
+    let mut state = Vec::with_capacity(8 + 16 * entries.len());
+    state.extend_from_slice(&(entries.len() as u64).to_le_bytes());
+    for entry in entries {
+        state.extend_from_slice([entry.term, entry.payload].map(u64::to_le_bytes).as_flattened());
+    }
     state.extend(machine.save());
     state.into()
 }

@@ -8,6 +8,7 @@
 //! | `coordinator` | the decisions of the coordinator |
 //! | `store` | the state of a node, and the decisions based on it; no I/O |
 //! | `record` | the records of a node's journal |
+//! | `scheme` | the positions of tokens and keys |
 //! | `client` | the workload of the clients |
 //!
 //! # The protocol
@@ -71,6 +72,7 @@ mod client;
 mod coordinator;
 mod node;
 mod record;
+mod scheme;
 mod store;
 
 use std::fmt;
@@ -79,11 +81,12 @@ use std::time::Duration;
 
 use campaign::Builder;
 use oracle::ring::{self as judged, Access, Answered, Partitioned, RingFact, Spread};
-use ring::{KeyRange, Position, Scheme, V1};
+use ring::{KeyRange, Scheme};
 use sim::{AllReturn, Checks, NodeId, Payload, Protocol, content_hash};
 
 pub use client::Client;
 pub use node::Node;
+pub use scheme::{Narrow, Wide};
 
 /// The vocabulary of nodes and clients.
 pub struct Keys;
@@ -260,33 +263,13 @@ impl Payload for Message {
 }
 
 /// Returns the scenario `ring`. Its positions have 64 bits, and never collide by chance.
-pub fn wide() -> Builder<Node<V1>, Client, impl Checks<Keys>, AllReturn> {
+pub fn wide() -> Builder<Node<Wide>, Client, impl Checks<Keys>, AllReturn> {
     scenario("ring", Spread::Uniform)
 }
 
 /// Returns the scenario `ring/narrow`, with 256 positions.
 pub fn narrow() -> Builder<Node<Narrow>, Client, impl Checks<Keys>, AllReturn> {
     scenario("ring/narrow", Spread::Any)
-}
-
-/// V1 reduced to the first 8 bits of each position. Most tokens share their position with other tokens and with keys.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Narrow {}
-
-impl Scheme for Narrow {
-    const NAME: &'static str = "narrow-8";
-
-    fn key_position(key: &[u8]) -> Position {
-        first_8_bits(V1::key_position(key))
-    }
-
-    fn token_position(node: &::ring::NodeId, vnode: u32) -> Position {
-        first_8_bits(V1::token_position(node, vnode))
-    }
-}
-
-fn first_8_bits(Position(position): Position) -> Position {
-    Position(position >> 56 << 56)
 }
 
 /// The time allowed for progress after the heal. Half of 6 000 runs needed 70 ms, and the slowest 4 s. A client waits
@@ -308,7 +291,7 @@ where
         .knob_octaves("vnodes_max", 1..=32)
         .knob_octaves("vnodes_max_strong", 1..=1_024)
         .knob("replicas", 1..=7)
-        .knob_octaves("keys", 1..=256)
+        .knob_octaves("keys", 1..=scheme::KEYS_MAX)
         .knob("epochs", 2..=24)
         .knob_octaves("change_ms", 0..=1_000)
         .knob_octaves("gossip_ms", 10..=500)

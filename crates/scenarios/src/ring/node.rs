@@ -86,7 +86,7 @@ impl<S: Scheme + Clone + 'static> Process for Node<S> {
                     self.await_gossip(io);
                 }
                 Timer::Offer => {
-                    self.offer(|_| true, io);
+                    self.offer(|_, _| true, io);
                     self.timers.set(Timer::Offer, io.now() + io.knob_ms("offer_ms"));
                 }
                 Timer::Decide => self.decide(io),
@@ -174,9 +174,9 @@ impl<S: Scheme + Clone> Node<S> {
 
     /// Sets the gossip timer. Its interval varies, so that nodes do not gossip all at once.
     fn await_gossip(&mut self, io: &mut Io<'_, Keys>) {
-        let interval = io.knob_ms("gossip_ms");
-        let early_us = sample::below(io.draw("gossip"), 500 * io.knob("gossip_ms"));
-        self.timers.set(Timer::Gossip, io.now() + (interval - Duration::from_micros(early_us)));
+        let interval_us = 1_000 * io.knob("gossip_ms");
+        let early_us = sample::below(io.draw("gossip"), interval_us / 2);
+        self.timers.set(Timer::Gossip, io.now() + Duration::from_micros(interval_us - early_us));
     }
 }
 
@@ -184,13 +184,15 @@ impl<S: Scheme + Clone> Node<S> {
 impl<S: Scheme + Clone> Node<S> {
     /// Offers the leaving ranges not yet offered in this life.
     fn offer_new_ranges(&mut self, io: &mut Io<'_, Keys>) {
-        let offered = self.offered.clone();
-        self.offer(|transfer| !offered.contains(transfer), io);
+        self.offer(|offered, transfer| !offered.contains(transfer), io);
     }
 
-    /// Offers the `chosen` leaving ranges, except incomplete ones.
-    fn offer(&mut self, chosen: impl Fn(&Transfer) -> bool, io: &mut Io<'_, Keys>) {
-        for transfer in self.store.leaving().to_vec().iter().filter(|transfer| chosen(transfer)) {
+    /// Offers the `chosen` leaving ranges, except incomplete ones. `chosen` also receives the ranges offered so far.
+    fn offer(&mut self, chosen: impl Fn(&[Transfer], &Transfer) -> bool, io: &mut Io<'_, Keys>) {
+        for transfer in self.store.leaving() {
+            if !chosen(&self.offered, transfer) {
+                continue;
+            }
             if !self.store.is_whole(transfer) {
                 io.reached("offer_blocked");
                 continue;

@@ -34,7 +34,7 @@ const TRANSFER_WORDS: usize = 5;
 impl Record {
     /// Returns the bytes of the record on disk.
     pub(crate) fn encode(&self) -> Vec<u8> {
-        let mut bytes = Vec::new();
+        let mut bytes = Vec::with_capacity(128);
         let mut put = |kind: u8, head: &[u64], pairs: &mut dyn Iterator<Item = (u64, u64)>| {
             let words = head.iter().copied().chain(pairs.flat_map(|(one, other)| [one, other]));
             bytes.push(kind);

@@ -159,8 +159,8 @@ impl<S: Scheme> Store<S> {
 
     /// Returns the name of a node on the ring.
     pub(crate) fn name(&self, node: NodeId) -> ring::NodeId {
-        let [prefix, number] = [self.prefix.to_be_bytes().as_slice(), &node.number().to_be_bytes()].map(<[u8]>::to_vec);
-        ring::NodeId::new([prefix, number].concat()).expect("6 bytes are a valid name")
+        let name = u64::from(self.prefix) << 16 | u64::from(node.number());
+        ring::NodeId::new(&name.to_be_bytes()[2..]).expect("6 bytes are a valid name")
     }
 
     /// Returns the responsibility for a key.
@@ -201,7 +201,11 @@ impl<S: Scheme> Store<S> {
 
     /// Returns the stored keys in a range, with versions.
     pub(crate) fn within(&self, range: KeyRange) -> Versions {
-        let held = self.keys.iter().filter(|((position, _), _)| range.contains(*position));
+        // Keys are in the order of their positions, so only a wrapping range needs to look at all of them.
+        let KeyRange { start, end } = range;
+        let (first, last) = if start < end { (start, end) } else { (Position(0), Position(u64::MAX)) };
+        let held =
+            self.keys.range((first, 0)..=(last, u64::MAX)).filter(|((position, _), _)| range.contains(*position));
         held.map(|((_, key), version)| (*key, *version)).collect()
     }
 

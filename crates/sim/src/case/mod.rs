@@ -246,11 +246,6 @@ impl Case {
             let (expected, received) = (scenario.to_owned(), self.scenario.clone());
             return Err(CaseError::OtherScenario { expected, received });
         }
-        let knobs: Vec<&str> = ranges.iter().map(|(name, _)| *name).collect();
-        let outside = ranges.iter().find_map(|(name, range)| {
-            let value = self.knobs.get(*name).filter(|value| !range.contains(value))?;
-            Some(format!("knob `{name}` is {value}: expected {} to {}", range.start(), range.end()))
-        });
         let clients: Vec<NodeId> = self.workload.clients.iter().map(|client| client.id).collect();
         let misplaced = self.nodes.iter().find(|id| id.is_client()).or(clients.iter().find(|id| !id.is_client()));
         let misfit = misplaced
@@ -258,13 +253,26 @@ impl Case {
             .or_else(|| self.nodes.is_empty().then(|| "nodes: expected at least one".into()))
             .or_else(|| (!sorted(&self.nodes)).then(|| "nodes: expected increasing ids, each once".into()))
             .or_else(|| (!sorted(&clients)).then(|| "workload.clients: expected increasing ids, each once".into()))
-            .or_else(|| self.knobs.keys().find(|k| !knobs.contains(&k.as_str())).map(|k| format!("unknown knob `{k}`")))
-            .or_else(|| knobs.iter().find(|k| !self.knobs.contains_key(**k)).map(|k| format!("knob `{k}` is missing")))
-            .or(outside)
+            .or_else(|| self.knob_refusal(ranges))
             .or_else(|| self.network.refusal())
             .or_else(|| self.disks.refusal())
             .or_else(|| self.plan.refusal(&self.nodes, &clients));
         misfit.map_or(Ok(()), |reason| Err(CaseError::Misfit(reason)))
+    }
+
+    fn knob_refusal(&self, ranges: &[(&str, RangeInclusive<u64>)]) -> Option<String> {
+        let missing = ranges.iter().find(|(name, _)| !self.knobs.contains_key(*name));
+        // The search is slow, and shrinking validates thousands of short runs.
+        let mut suspects = self.knobs.keys().filter(|_| missing.is_some() || self.knobs.len() > ranges.len());
+        let unknown = suspects.find(|name| ranges.iter().all(|(known, _)| known != name));
+        let outside = |(name, range): &(&str, RangeInclusive<u64>)| {
+            let value = self.knobs.get(*name).filter(|value| !range.contains(value))?;
+            Some(format!("knob `{name}` is {value}: expected {} to {}", range.start(), range.end()))
+        };
+        unknown
+            .map(|name| format!("unknown knob `{name}`"))
+            .or_else(|| missing.map(|(name, _)| format!("knob `{name}` is missing")))
+            .or_else(|| ranges.iter().find_map(outside))
     }
 }
 

@@ -33,20 +33,20 @@ impl<M> Flights<M> {
     }
 
     /// Stores a message before its flight, and returns its number.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn store(&mut self, from: u16, message: M) -> u32 {
         self.stored += 1;
-        let flight = Flight { from, to: 0, sent: Sent::default(), message };
-        match self.free.pop() {
-            Some(index) => {
-                self.slots[index as usize] = Some(flight);
-                index
-            }
-            None => {
-                self.slots.push(Some(flight));
-                u32::try_from(self.slots.len() - 1).expect("fewer than 2^32 messages are in flight")
-            }
-        }
+        let index = self.free.pop().unwrap_or_else(|| self.grow());
+        let slot = &mut self.slots[index as usize];
+        assert!(slot.is_none(), "a free slot has no message");
+        *slot = Some(Flight { from, to: 0, sent: Sent::default(), message });
+        index
+    }
+
+    #[cold]
+    fn grow(&mut self) -> u32 {
+        self.slots.push(None);
+        u32::try_from(self.slots.len() - 1).expect("fewer than 2^32 messages are in flight")
     }
 
     /// Puts a message into flight.

@@ -1,5 +1,6 @@
 //! A run: processes, network, disks and clocks on virtual time.
 
+mod by_name;
 pub(crate) mod clock;
 pub(crate) mod disk;
 pub(crate) mod features;

@@ -85,7 +85,7 @@ impl<P: Protocol, K: Checks<P>, V: Survival<P>> Observer<P, K, V> {
     }
 
     /// Shows an event of a process to survival and checkers.
-    #[inline]
+    #[inline(never)]
     pub(crate) fn judge(&mut self, host: &HostState<P>, event: &LiveEvent<'_, P>) {
         let Step { time, number, .. } = self.step;
         let observed = Observed::new(time, number, host.id, host.incarnation, event);

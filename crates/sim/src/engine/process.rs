@@ -6,6 +6,8 @@ use std::marker::PhantomData;
 use std::time::Duration;
 
 use crate::case::ClientLoad;
+use crate::engine::by_name::ByName;
+use crate::engine::clock::Clock;
 use crate::engine::disk::{DIRECTORY, Disk, File};
 use crate::engine::flight::Flights;
 use crate::event::NameChange;
@@ -97,7 +99,8 @@ pub struct Io<'a, P: Protocol> {
     /// The position of this process.
     pub(crate) slot: u16,
     pub(crate) now: Time,
-    pub(crate) wall: Time,
+    /// The clock of the machine, and the time of the world.
+    pub(crate) clock: (&'a Clock, Time),
     pub(crate) booting: bool,
     pub(crate) healed: bool,
     pub(crate) tracing: bool,
@@ -173,7 +176,7 @@ pub(crate) struct Cluster {
     pub(crate) mixer: Mixer,
     pub(crate) nodes: Vec<NodeId>,
     pub(crate) clients: Vec<NodeId>,
-    pub(crate) knobs: Vec<(String, u64)>,
+    pub(crate) knobs: ByName<String, u64>,
 }
 
 /// An action of a process.
@@ -196,10 +199,9 @@ pub(crate) enum Effect<P: Protocol> {
     Sync {
         request: Request,
     },
-    /// The fact is taken when the effect is carried out.
     WhenDurable {
         request: Request,
-        fact: Option<P::Fact>,
+        fact: P::Fact,
     },
     Fact(P::Fact),
     Invoke(OperationId, P::Operation),
@@ -281,7 +283,8 @@ impl<P: Protocol> Io<'_, P> {
 
     /// The wall clock, since 1970. It can jump forwards and backwards.
     pub fn wall(&self) -> Time {
-        self.wall
+        let (clock, now) = self.clock;
+        clock.wall(now)
     }
 
     /// The name of the scenario.
@@ -320,11 +323,11 @@ impl<P: Protocol> Io<'_, P> {
     ///
     /// # Panics
     /// If the scenario declares no knob of this name.
+    #[inline]
     #[track_caller]
     pub fn knob(&self, name: &str) -> u64 {
-        let knob = self.cluster.knobs.iter().find(|(known, _)| known == name);
         // Not in a closure: the panic would report the closure's location in place of the caller's.
-        let Some((_, value)) = knob else { panic!("the scenario declares no knob `{name}`") };
+        let Some(value) = self.cluster.knobs.get(name) else { panic!("the scenario declares no knob `{name}`") };
         *value
     }
 
@@ -332,6 +335,7 @@ impl<P: Protocol> Io<'_, P> {
     ///
     /// # Panics
     /// If the scenario declares no knob of this name.
+    #[inline]
     #[track_caller]
     pub fn knob_ms(&self, name: &str) -> Duration {
         Duration::from_millis(self.knob(name))
@@ -484,7 +488,7 @@ impl<P: Protocol> Io<'_, P> {
     pub fn when_durable(&mut self, request: impl Into<Option<Request>>, fact: P::Fact) {
         let Some(request) = request.into() else { return self.fact(fact) };
         self.assert_own(request);
-        self.effects.list.push(Effect::WhenDurable { request, fact: Some(fact) });
+        self.effects.list.push(Effect::WhenDurable { request, fact });
     }
 
     /// States a fact.
@@ -507,6 +511,7 @@ impl<P: Protocol> Io<'_, P> {
     }
 
     /// Returns 64 random bits for a label of an operation. Repeated calls return the same bits.
+    #[inline]
     pub fn operation_draw(&self, operation: OperationId, label: &'static str) -> u64 {
         let entity = operation.client.key() | 1 << 32;
         let address = Address::new(entity, content_hash(label), u64::from(operation.ordinal));
@@ -528,7 +533,8 @@ impl<P: Protocol> Io<'_, P> {
     /// with this label.
     pub fn draw(&mut self, label: &'static str) -> u64 {
         let draws = &mut self.host.draws;
-        let known = draws.iter().position(|(name, ..)| std::ptr::eq(*name, label) || *name == label);
+        let by_address = draws.iter().position(|(name, ..)| std::ptr::eq(*name, label));
+        let known = by_address.or_else(|| draws.iter().position(|(name, ..)| *name == label));
         let index = known.unwrap_or_else(|| {
             draws.push((label, content_hash(label), 0));
             draws.len() - 1

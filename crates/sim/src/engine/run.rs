@@ -96,9 +96,9 @@ fn outcome<T: Types>(world: &mut World<T>) -> Outcome {
         (None, Some(Stuck::Unknown(reason))) => End::Undecided(reason.clone()),
         (None, None) => End::Passed,
     };
-    let mut counts: BTreeMap<&'static str, u64> = tally.labels().iter().copied().collect();
+    let mut counts: BTreeMap<&'static str, u64> = tally.facts.entries().iter().copied().collect();
     counts.extend([("invoked", tally.invoked), ("responded", tally.responded)]);
-    let mut reached = tally.reached.clone();
+    let mut reached = tally.reached.entries().iter().copied().collect();
     world.checks().reached(&mut reached);
     let mut recoveries = Vec::new();
     if end == End::Passed && world.checks().met() {

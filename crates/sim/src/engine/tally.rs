@@ -1,8 +1,7 @@
 //! The counters of a run.
 
-use std::collections::BTreeMap;
-
 use crate::case::fault::{FaultKind, FaultKinds};
+use crate::engine::by_name::ByName;
 use crate::engine::outcome::FaultCount;
 use crate::event::{Death, DiskEvent, Event, PlanEvent, ProcessEvent};
 use crate::vocabulary::{Fact, NodeId};
@@ -11,9 +10,8 @@ use crate::vocabulary::{Fact, NodeId};
 #[derive(Clone, Default)]
 pub(crate) struct Tally {
     faults: [FaultCount; FaultKind::ALL.len()],
-    /// Counts of facts by label. There are few labels, so a search by address is faster than a map.
-    labels: Vec<(&'static str, u64)>,
-    pub(crate) reached: BTreeMap<&'static str, u64>,
+    pub(crate) facts: ByName<&'static str, u64>,
+    pub(crate) reached: ByName<&'static str, u64>,
     pub(crate) invoked: u64,
     pub(crate) responded: u64,
     open: OpenOperations,
@@ -23,7 +21,7 @@ impl Tally {
     #[inline(always)]
     pub(crate) fn count<M, F: Fact, O, R>(&mut self, event: &Event<M, &F, O, R>) {
         match event {
-            Event::Fact(fact) => self.fact(fact.label()),
+            Event::Fact(fact) => *self.facts.entry(fact.label()) += 1,
             Event::Invoked { id, .. } => {
                 self.invoked += 1;
                 self.open.invoked(id.client);
@@ -32,7 +30,7 @@ impl Tally {
                 self.responded += 1;
                 self.open.responded(id.client);
             }
-            Event::Reached { label } => *self.reached.entry(label).or_default() += 1,
+            Event::Reached { label } => *self.reached.entry(label) += 1,
             Event::Sent { struck, .. } if !struck.is_empty() => self.struck(*struck),
             Event::Process(ProcessEvent::Died(Death::Machine { dropped, torn, .. })) => {
                 self.fired_if(FaultKind::UnsyncedLoss, *dropped > 0);
@@ -55,10 +53,6 @@ impl Tally {
         self.faults[kind as usize]
     }
 
-    pub(crate) fn labels(&self) -> &[(&'static str, u64)] {
-        &self.labels
-    }
-
     pub(crate) fn overlapping(&self) -> u64 {
         self.open.overlapping
     }
@@ -71,17 +65,6 @@ impl Tally {
     fn struck(&mut self, struck: FaultKinds) {
         // A partition or a clog counts once, not for each stopped message.
         struck.iter().filter(|kind| kind.is_by_chance()).for_each(|kind| self.fired_if(kind, true));
-    }
-
-    #[inline]
-    fn fact(&mut self, label: &'static str) {
-        let labels = || self.labels.iter().map(|(known, _)| *known);
-        // Compare addresses first. Many labels have equal lengths, so comparing their text is slow.
-        let by_address = labels().position(|known| std::ptr::eq(known, label));
-        match by_address.or_else(|| labels().position(|known| known == label)) {
-            Some(at) => self.labels[at].1 += 1,
-            None => self.labels.push((label, 1)),
-        }
     }
 }
 

@@ -24,6 +24,15 @@ pub struct Observed<'a, P: Protocol> {
     fact: Option<&'a P::Fact>,
 }
 
+// Derived implementations would require `P: Copy`.
+impl<P: Protocol> Copy for Observed<'_, P> {}
+
+impl<P: Protocol> Clone for Observed<'_, P> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
 impl<'a, P: Protocol> Observed<'a, P> {
     /// Creates an observation. Tests of checkers need this.
     #[inline(always)]
@@ -33,16 +42,19 @@ impl<'a, P: Protocol> Observed<'a, P> {
     }
 
     /// Whether a process started.
+    #[inline(always)]
     pub fn is_boot(&self) -> bool {
         self.fact.is_none() && matches!(self.what, Event::Process(ProcessEvent::Booted { .. }))
     }
 
     /// The fact, if it is one.
+    #[inline(always)]
     pub fn fact(&self) -> Option<&'a P::Fact> {
         self.fact
     }
 
     /// Returns this observation as a witness about `subject`.
+    #[inline(always)]
     pub fn witness(&self, subject: u64) -> Witness {
         Witness { node: self.node, event: self.event, time: self.time, subject }
     }
@@ -74,9 +86,17 @@ pub enum Judgement {
 
 impl Judgement {
     /// Returns `Holds` if the condition is true, and otherwise a violation with this flaw.
+    #[inline(always)]
     pub fn holds_if(holds: bool, flaw: impl FnOnce() -> Flaw) -> Judgement {
-        if holds { Judgement::Holds } else { Judgement::Violated(Box::new(flaw())) }
+        if holds { Judgement::Holds } else { Judgement::Violated(explained(flaw)) }
     }
+}
+
+/// Keeps the code for the text out of the checker, which runs for every fact.
+#[cold]
+#[inline(never)]
+fn explained(flaw: impl FnOnce() -> Flaw) -> Box<Flaw> {
+    Box::new(flaw())
 }
 
 /// The explanation of a violation.

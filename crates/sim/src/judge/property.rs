@@ -63,7 +63,7 @@ macro_rules! checks_of_tuple {
                 $(self.$at.begin(case);)+
             }
 
-            #[inline]
+            #[inline(always)]
             fn observe(&mut self, observed: &Observed<'_, P>, found: &mut Vec<Finding>) {
                 $(self.$at.observe(observed, found);)+
             }
@@ -148,6 +148,11 @@ impl<C> Property<C> {
     pub fn new(name: &'static str, checker: C) -> Property<C> {
         Property { name, checker, evaluated: 0 }
     }
+
+    #[cold]
+    fn report(&self, flaw: Flaw, found: &mut Vec<Finding>) {
+        found.push(Finding { property: self.name, flaw });
+    }
 }
 
 impl<P: Protocol, C: Checker<P>> Checks<P> for Property<C> {
@@ -155,14 +160,15 @@ impl<P: Protocol, C: Checker<P>> Checks<P> for Property<C> {
         self.checker.begin(case);
     }
 
-    #[inline]
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>, found: &mut Vec<Finding>) {
-        match self.checker.observe(observed) {
+        // With a copy, the compiler knows that the next checker sees the same fact.
+        match self.checker.observe(&{ *observed }) {
             Judgement::Irrelevant => {}
             Judgement::Holds => self.evaluated += 1,
             Judgement::Violated(flaw) => {
                 self.evaluated += 1;
-                found.push(Finding { property: self.name, flaw: *flaw });
+                self.report(*flaw, found);
             }
         }
     }
@@ -221,7 +227,7 @@ impl<P: Protocol, L: Liveness<P>> Checks<P> for LivenessProperty<L> {
         self.liveness.begin(case);
     }
 
-    #[inline]
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>, _: &mut Vec<Finding>) {
         self.liveness.observe(observed);
         if matches!(observed.what, Event::Plan(PlanEvent::Healed { .. })) {

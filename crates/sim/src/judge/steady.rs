@@ -52,11 +52,12 @@ impl<P: Protocol> Liveness<P> for Steady {
         self.interval = (self.interval_of)(case);
     }
 
+    #[inline]
     fn observe(&mut self, observed: &Observed<'_, P>) {
         match observed.what {
             Event::Plan(PlanEvent::Healed { .. }) => (self.since, self.count) = (Some(observed.time), 0),
             Event::Plan(PlanEvent::Demanded) => self.end_interval(observed.time),
-            Event::Fact(fact) if fact.label() == self.label => self.count += 1,
+            Event::Fact(fact) if self.since.is_some() && fact.label() == self.label => self.count += 1,
             _ => {}
         }
     }

@@ -1,8 +1,8 @@
 //! Paused processes and their waiting input.
 
-use sim::{Fault, Io, NodeId, Refusal, Request, Target, Time};
+use sim::{Event, Fault, Io, Item, NodeId, Point, Refusal, Request, Target, Time, When};
 
-use crate::rig::{Actor, MS, Number, Numbers, Report, at, calm, ms, n, rig, transcript, with_items, with_knob};
+use crate::rig::{Actor, MS, Number, Numbers, Report, at, calm, ms, n, rig, traced, transcript, with_items, with_knob};
 
 /// n1 sends a number every millisecond. n2 notes it, and has a deadline every 4 ms.
 struct Stream {
@@ -99,4 +99,34 @@ fn disk_works_during_a_pause_but_messages_wait() {
     assert!(!lines[0].starts_with("20000us"), "the pause must not affect the disk: {lines:?}");
     // The directory is synced first, then the file.
     assert_eq!(lines[1..], ["20000us n1 synced", "20000us n1 synced", "21000us n2 receives 1"]);
+}
+
+/// n1 boots like [`Syncs`]. At 1 ms it sends one message to n3, and stops.
+struct Stops(Option<Time>);
+
+impl Actor for Stops {
+    fn boot(io: &mut Io<'_, Numbers>) -> Result<Stops, Refusal> {
+        Syncs::boot(io).map(|_| Stops((io.id() == n(1)).then(|| ms(1))))
+    }
+
+    fn on_deadline(&mut self, io: &mut Io<'_, Numbers>) {
+        self.0 = None;
+        io.fact(Report("stopping", 1));
+        io.send(n(3), Number(2));
+        io.stop("enough");
+    }
+
+    fn next_deadline(&self) -> Option<Time> {
+        self.0
+    }
+}
+
+#[test]
+fn message_released_during_a_pause_does_not_follow_a_stop() {
+    let when = When::On { fact: "stopping".into(), node: None, from_ns: Time::ZERO, nth: 1, point: Point::Effects(0) };
+    let pause = Item { when, ..at(0, Target::Node(n(1)), Fault::Pause, Some(20 * MS)) };
+    let case = with_items(with_knob(calm(3), "sim.sync_ns", 2 * MS), [pause]);
+    let (_, records) = traced(&rig::<Stops>(), &case);
+    let receiver = |record: &sim::Record| if let Event::Sent { to, .. } = record.what { Some(to) } else { None };
+    assert_eq!(records.iter().filter_map(receiver).collect::<Vec<_>>(), [n(3)]);
 }

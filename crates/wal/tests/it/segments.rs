@@ -286,3 +286,13 @@ fn an_interrupted_removal_keeps_all_needed_records() {
         assert_eq!(found.records.last().0, whole.len() as u64);
     }
 }
+
+#[test]
+fn each_segment_has_only_one_name() {
+    for number in [1, 99_999_999, 100_000_000, u64::MAX] {
+        assert_eq!(wal::SegmentNumber::named(&segment(number).to_string()), Some(segment(number)));
+    }
+    for name in ["wal-1", "wal-+0000001", "wal-000000001", "wal-+100000000", "wal-00000000", "wal-0000000x"] {
+        assert_eq!(wal::SegmentNumber::named(name), None, "{name}");
+    }
+}

@@ -25,6 +25,7 @@ pub(crate) struct AckedIsDurable {
 impl Rule for AckedIsDurable {
     const NAME: &str = "acked_is_durable";
 
+    #[inline(always)]
     fn judge<P: Replicated>(&mut self, cluster: &Cluster, observed: &Observed<'_, P>) -> Judgement {
         let node = observed.node;
         match observed.what {
@@ -73,7 +74,7 @@ fn on_a_quorum(
 ) -> Judgement {
     let holders: Nodes = holders.collect();
     let terms = holders.iter().filter_map(|node| Some(cluster.disks.of(node)?.get(index)?.term));
-    let without_majority = cluster.configurations.uncommitted(index, terms.min().unwrap_or(0), holders);
+    let without_majority = cluster.configurations.uncommitted(index, || terms.min().unwrap_or(0), holders);
     Judgement::holds_if(without_majority.is_none(), || {
         let group = without_majority.unwrap_or_default();
         let (needed, found) = (group.majority(), group.common(holders));

@@ -15,6 +15,7 @@ pub(crate) struct AppliedIsHeld;
 impl Rule for AppliedIsHeld {
     const NAME: &str = "applied_is_held";
 
+    #[inline(always)]
     fn judge<P: Replicated>(&mut self, cluster: &Cluster, observed: &Observed<'_, P>) -> Judgement {
         let Some(LogFact::Applied(entry)) = log_fact(observed) else { return Judgement::Irrelevant };
         let held = cluster.disks.of(observed.node).and_then(|disk| disk.entry(entry.index));

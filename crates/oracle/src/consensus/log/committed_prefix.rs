@@ -36,6 +36,7 @@ struct Node {
 }
 
 impl<P: Replicated> Checker<P> for CommittedPrefix {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         if observed.is_boot() {
             let node = self.nodes.get_mut(observed.node);

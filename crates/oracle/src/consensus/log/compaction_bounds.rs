@@ -21,6 +21,7 @@ struct Node {
 }
 
 impl<P: Replicated> Checker<P> for CompactionBounds {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         let id = observed.node;
         match log_fact(observed) {

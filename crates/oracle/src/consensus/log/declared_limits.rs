@@ -9,6 +9,7 @@ use crate::consensus::fact::{LogFact, Replicated, log_fact};
 pub struct DeclaredLimits;
 
 impl<P: Replicated> Checker<P> for DeclaredLimits {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         let Some(fact @ LogFact::Used { limit, amount, max }) = log_fact(observed) else {
             return Judgement::Irrelevant;

@@ -29,6 +29,7 @@ struct Disk {
 }
 
 impl<P: Replicated> Checker<P> for DurableSurvives {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         let node = observed.node;
         if observed.is_boot() {

@@ -28,6 +28,7 @@ struct Count {
 }
 
 impl<P: Replicated> Checker<P> for Integrity {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         match log_fact(observed) {
             Some(LogFact::Proposed { payload }) => {

@@ -23,6 +23,7 @@ struct Log {
 }
 
 impl<P: Replicated> Checker<P> for LogOrder {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         let node = observed.node;
         if observed.is_boot() {

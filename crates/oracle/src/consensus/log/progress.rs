@@ -156,6 +156,7 @@ impl<P: Replicated> Liveness<P> for Progress {
         self.clients = case.workload.clients.iter().map(Client::new).collect();
     }
 
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) {
         match observed.what {
             Event::Process(ProcessEvent::Died(_)) | Event::Process(ProcessEvent::Booted { .. }) => {

@@ -28,6 +28,7 @@ struct Node {
 }
 
 impl<P: Replicated> Checker<P> for ReadFloor {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         let node = self.nodes.get_mut(observed.node);
         if observed.is_boot() {

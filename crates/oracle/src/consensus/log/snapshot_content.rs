@@ -27,6 +27,7 @@ fn extend(prefix: u64, payload: u64) -> u64 {
 }
 
 impl<P: Replicated> Checker<P> for SnapshotContent {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         match log_fact(observed) {
             Some(LogFact::Applied(entry)) => self.apply(entry, observed.witness(entry.subject())),

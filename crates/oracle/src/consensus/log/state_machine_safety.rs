@@ -15,6 +15,7 @@ pub struct StateMachineSafety {
 }
 
 impl<P: Replicated> Checker<P> for StateMachineSafety {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         if observed.is_boot() {
             *self.applied.get_mut(observed.node) = (0, None);

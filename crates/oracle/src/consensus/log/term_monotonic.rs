@@ -21,6 +21,7 @@ struct State {
 }
 
 impl<P: Replicated> Checker<P> for TermMonotonic {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         let Some(fact) = log_fact(observed) else { return Judgement::Irrelevant };
         let node = observed.node;

@@ -24,6 +24,7 @@ pub(crate) struct Chain {
 impl Chain {
     /// Adds an entry and returns its link, or `None` if the entry has a wrong index. The checker of that log reports it, and
     /// all others ignore it.
+    #[inline]
     pub(crate) fn append(&mut self, entry: &Entry) -> Option<Link> {
         let before = self.links.last().map_or(0, |link| link.prefix);
         let prefix = content_hash(&(before, entry));
@@ -42,11 +43,13 @@ impl Chain {
     }
 
     /// The link at `index`.
+    #[inline]
     pub(crate) fn get(&self, index: u64) -> Option<Link> {
         self.links.get(offset(index)).copied()
     }
 
     /// The entry at `index`.
+    #[inline]
     pub(crate) fn entry(&self, index: u64) -> Option<Entry> {
         self.get(index).map(|Link { term, payload, .. }| Entry { index, term, payload })
     }

@@ -113,6 +113,7 @@ impl Commitment {
         late.flat_map(|(voter, stored)| voter.entered.into_iter().chain([stored.witness]))
     }
 
+    #[inline(always)]
     pub(super) fn observe<P: Replicated>(&mut self, configurations: &Configurations, observed: &Observed<'_, P>) {
         let Some(slot) = self.nodes.iter().position(|voter| voter.id == observed.node) else { return };
         let voter = &mut self.nodes[slot];
@@ -193,7 +194,7 @@ impl Commitment {
         let support = self.support.get_or_insert_with(index, link.term, Nodes::default);
         support.insert(self.nodes[slot].id);
         let support = *support;
-        if configurations.uncommitted(index, link.term, support).is_none() {
+        if configurations.uncommitted(index, || link.term, support).is_none() {
             self.through = self.through.max(index);
             self.latest_term = self.latest_term.max(link.term);
         }
@@ -211,7 +212,7 @@ impl Commitment {
         for voter in &self.nodes {
             for (stored, index) in voter.disk.iter().zip(1..).skip(self.through as usize) {
                 let support = *self.support.get_or_insert_with(index, stored.link.term, Nodes::default);
-                if configurations.uncommitted(index, stored.link.term, support).is_none() {
+                if configurations.uncommitted(index, || stored.link.term, support).is_none() {
                     self.through = self.through.max(index);
                     self.latest_term = self.latest_term.max(stored.link.term);
                 }

@@ -111,10 +111,15 @@ impl Configurations {
     ///
     /// A leader counts by its latest configuration, which may come after the entry. A change of an earlier term comes
     /// after it in no log.
-    pub(crate) fn uncommitted(&self, index: u64, term: u64, holders: Nodes) -> Option<Nodes> {
+    #[inline]
+    pub(crate) fn uncommitted(&self, index: u64, term: impl FnOnce() -> u64, holders: Nodes) -> Option<Nodes> {
         if self.changes.is_empty() {
             return self.founders.without_majority(holders);
         }
+        self.uncommitted_with_changes(index, term(), holders)
+    }
+
+    fn uncommitted_with_changes(&self, index: u64, term: u64, holders: Nodes) -> Option<Nodes> {
         let later = self.changes.range((index.saturating_add(1), 0)..);
         let later = later.filter(|((_, of), _)| *of >= term).map(|(_, voters)| *voters);
         let mut possible = holders.iter().flat_map(|node| self.deciding(node, index)).chain(later);
@@ -128,7 +133,7 @@ impl Configurations {
         if self.changes.is_empty() {
             return decides(self.founders);
         }
-        let later = self.logs.iter().flat_map(|(_, log)| &log.list).filter(|(change, _)| *change > index);
+        let later = self.logs.values().flat_map(|log| &log.list).filter(|(change, _)| *change > index);
         holders.iter().all(|node| self.deciding(node, index).all(decides))
             && later.map(|(_, voters)| *voters).all(decides)
     }

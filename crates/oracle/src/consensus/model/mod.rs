@@ -38,7 +38,7 @@ impl Cluster {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn observe<P: Replicated>(&mut self, observed: &Observed<'_, P>) {
         // These are half of all facts, and change no model.
         if let Some(LogFact::Applied(_) | LogFact::Committed { .. } | LogFact::Matched { .. }) = log_fact(observed) {

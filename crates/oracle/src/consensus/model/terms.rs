@@ -11,6 +11,7 @@ pub(crate) struct Terms(Vec<u64>);
 
 impl Terms {
     /// Adds an entry. Ignores one with a wrong index, because another checker reports it.
+    #[inline]
     pub(crate) fn append(&mut self, entry: &Entry) {
         if entry.index == self.last() + 1 {
             self.0.push(entry.term);

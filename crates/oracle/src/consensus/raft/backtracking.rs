@@ -31,6 +31,7 @@ struct Search {
 }
 
 impl<P: Replicated> Checker<P> for Backtracking {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         let leader = observed.node;
         match log_fact(observed) {

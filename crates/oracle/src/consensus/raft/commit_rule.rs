@@ -17,6 +17,7 @@ pub(crate) struct CommitRule;
 impl Rule for CommitRule {
     const NAME: &str = "commit_rule";
 
+    #[inline(always)]
     fn judge<P: Replicated>(&mut self, cluster: &Cluster, observed: &Observed<'_, P>) -> Judgement {
         let Some(fact @ (LogFact::Committed { index } | LogFact::Applied(Entry { index, .. }))) = log_fact(observed)
         else {

@@ -23,6 +23,7 @@ struct Term {
 }
 
 impl<P: Replicated> Checker<P> for ElectionSafety {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         match log_fact(observed) {
             Some(LogFact::Voted { term, candidate }) => {

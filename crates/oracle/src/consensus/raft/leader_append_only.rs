@@ -20,6 +20,7 @@ struct State {
 }
 
 impl<P: Replicated> Checker<P> for LeaderAppendOnly {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         let node = observed.node;
         if observed.is_boot() {

@@ -29,6 +29,7 @@ pub(crate) struct LeaderCompleteness {
 impl Rule for LeaderCompleteness {
     const NAME: &str = "leader_completeness";
 
+    #[inline(always)]
     fn judge<P: Replicated>(&mut self, cluster: &Cluster, observed: &Observed<'_, P>) -> Judgement {
         if observed.is_boot() {
             self.logs.get_mut(observed.node).clear();

@@ -22,6 +22,7 @@ struct State {
 }
 
 impl<P: Replicated> Checker<P> for LeaderVote {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         let node = observed.node;
         match log_fact(observed) {

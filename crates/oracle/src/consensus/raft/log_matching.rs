@@ -18,6 +18,7 @@ pub struct LogMatching {
 }
 
 impl<P: Replicated> Checker<P> for LogMatching {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         if observed.is_boot() {
             self.logs.get_mut(observed.node).clear();

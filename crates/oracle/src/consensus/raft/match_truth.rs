@@ -45,6 +45,7 @@ struct Lost {
 }
 
 impl<P: Replicated> Checker<P> for MatchTruth {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         if observed.is_boot() {
             self.nodes.get_mut(observed.node).log.clear();

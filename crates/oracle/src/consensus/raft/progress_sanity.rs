@@ -22,6 +22,7 @@ struct Leadership {
 }
 
 impl<P: Replicated> Checker<P> for ProgressSanity {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         let (fact, term, follower, matched, next) = match log_fact(observed) {
             Some(fact @ LogFact::Matched { term, follower, matched, next }) => (fact, term, follower, matched, next),

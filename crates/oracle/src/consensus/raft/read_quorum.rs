@@ -35,6 +35,7 @@ impl<P: Replicated> Checker<P> for ReadQuorum {
         self.needed = case.nodes.len() / 2;
     }
 
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         let Some(fact) = log_fact(observed) else { return Judgement::Irrelevant };
         let (node, here) = (observed.node, || observed.witness(fact.subject()));
@@ -76,7 +77,9 @@ impl ReadQuorum {
 
 impl Term {
     fn followers_since(&self, first: u64) -> usize {
-        self.confirmed.iter().filter(|(node, step)| *node != self.leader && *step >= Some(first)).count()
+        let is_later = |step: &&Option<u64>| **step >= Some(first);
+        self.confirmed.values().filter(is_later).count()
+            - usize::from(self.confirmed.get(self.leader).filter(is_later).is_some())
     }
 }
 

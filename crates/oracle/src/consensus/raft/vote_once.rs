@@ -14,6 +14,7 @@ pub struct VoteOnce {
 }
 
 impl<P: Replicated> Checker<P> for VoteOnce {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         let voter = observed.node;
         match log_fact(observed) {

@@ -22,6 +22,7 @@ pub(crate) struct VoteQuorum {
 impl Rule for VoteQuorum {
     const NAME: &str = "vote_quorum";
 
+    #[inline(always)]
     fn judge<P: Replicated>(&mut self, cluster: &Cluster, observed: &Observed<'_, P>) -> Judgement {
         match log_fact(observed) {
             Some(LogFact::Voted { term, candidate }) => {

@@ -33,6 +33,7 @@ struct Choice {
 }
 
 impl<P: Replicated> Checker<P> for VoteUpToDate {
+    #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
         let node = self.nodes.get_mut(observed.node);
         if observed.is_boot() {

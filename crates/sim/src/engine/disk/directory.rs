@@ -3,7 +3,7 @@
 //! Changes of names are durable once the directory is synced. A crash keeps the first few unsynced changes and loses
 //! the rest, because a file system writes them to a journal in order.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 use super::inode::{METADATA, SectorFate};
 use super::marks::Marks;
@@ -19,8 +19,8 @@ pub(super) struct Directory {
     /// The names seen by the process.
     seen: BTreeMap<String, u16>,
     durable: BTreeMap<String, u16>,
-    /// The files with a durable name.
-    found: BTreeSet<u16>,
+    /// For each file, whether it has a durable name.
+    found: Vec<bool>,
     pending: VecDeque<(Request, NameChange)>,
     pub(super) marks: Marks,
 }
@@ -43,7 +43,7 @@ impl Directory {
 
     /// Whether a file has a durable name. Without one, no reader finds it after a crash.
     pub(super) fn finds(&self, file: u16) -> bool {
-        self.found.contains(&file)
+        self.found.get(usize::from(file)).is_some_and(|is_found| *is_found)
     }
 
     /// Whether the process sees a file with this number.
@@ -84,10 +84,11 @@ impl Directory {
 
     fn make_durable(&mut self, change: &NameChange) {
         if let Some(nameless) = apply(&mut self.durable, change) {
-            self.found.remove(&nameless);
+            self.found[usize::from(nameless)] = false;
         }
         if let NameChange::Create { file, .. } = change {
-            self.found.insert(*file);
+            self.found.resize(self.found.len().max(usize::from(*file) + 1), false);
+            self.found[usize::from(*file)] = true;
         }
     }
 

@@ -57,6 +57,12 @@ pub(super) struct Resolved {
 }
 
 impl Inode {
+    /// Returns an empty file with room for a sector. Otherwise each of its first writes would allocate.
+    pub(super) fn new() -> Inode {
+        let room = SECTOR_LEN as usize;
+        Inode { durable: Vec::with_capacity(room), cache: VecDeque::with_capacity(room), ..Inode::default() }
+    }
+
     pub(super) fn durable(&self) -> &[u8] {
         &self.durable
     }

@@ -145,7 +145,7 @@ impl<F> Disk<F> {
 
     /// Creates a file without a name.
     pub(crate) fn new_file(&mut self) -> File {
-        self.inodes.push(Inode::default());
+        self.inodes.push(Inode::new());
         let number = u16::try_from(self.inodes.len() - 1).ok().filter(|number| *number != DIRECTORY);
         File(number.expect("a disk has had fewer than 65535 files"))
     }
@@ -214,6 +214,7 @@ impl<F> Disk<F> {
     }
 
     /// Whether the effect of a request is durable, and a reader can find it.
+    #[inline]
     pub(crate) fn is_durable(&self, request: Request) -> bool {
         self.marks(request.file).is_durable(request) && !self.is_broken(request) && self.is_found(request.file)
     }

@@ -101,7 +101,7 @@ impl Network {
     }
 
     /// Decides what becomes of a message that is sent now.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn send(&mut self, mixer: &Mixer, now: Time, route: Route, message: &impl Payload) -> (Sent, Passage) {
         let (index, tag, channel) = (self.index(route), message.tag(), message.channel());
         let link = &mut self.links[index];

@@ -48,7 +48,7 @@ impl Weather {
     }
 
     /// Decides on a message with this address.
-    #[inline]
+    #[inline(always)]
     pub(super) fn decide(&self, mixer: &Mixer, address: Address, channel: Channel) -> Passage {
         let may_be_lost = channel == Channel::Datagram && !self.loss.is_zero();
         if may_be_lost && self.loss.hits(mixer.decide(Domain::Loss, address)) {

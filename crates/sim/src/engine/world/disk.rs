@@ -168,13 +168,7 @@ impl<S: Types> World<S> {
     /// Sends the messages held for a request, or discards them if it failed.
     fn release(&mut self, slot: Slot, waits: impl Fn(&Request) -> bool, result: Result<(), DiskError>) {
         let host = &mut self.hosts[slot];
-        let mut at = 0;
-        while at < host.withheld.len() {
-            if !waits(&host.withheld[at].0) {
-                at += 1;
-                continue;
-            }
-            let (waited, to, message) = host.withheld.remove(at);
+        for (waited, to, message) in host.withheld.extract_if(.., |(request, ..)| waits(request)) {
             match result {
                 Ok(()) if host.state.disk.failure_of(waited).is_none() => {
                     self.effects.list.push(Effect::Send { to, message, after: None })

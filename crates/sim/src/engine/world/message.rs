@@ -13,7 +13,7 @@ use crate::vocabulary::{Hex, NodeId, Payload, Time, content_hash};
 
 impl<S: Types> World<S> {
     /// Sends a message.
-    #[inline]
+    #[inline(never)]
     pub(super) fn send(&mut self, from: Slot, to: NodeId, index: u32) {
         // A shrunk case may lack the peer. A missing peer never answers.
         let Some(slot) = self.slot(to) else { return self.flights.discard(index) };

@@ -32,6 +32,7 @@ use crate::case::knobs::{ENGINE_KNOBS, ENGINE_RANGES};
 use crate::case::plan::{ItemOutcome, Target, When};
 use crate::case::spec::{Faults, Limits};
 use crate::case::{Case, CaseError};
+use crate::engine::by_name::ByName;
 use crate::engine::clock::Clock;
 use crate::engine::disk::{Condition, Disk};
 use crate::engine::features::Feature;
@@ -52,7 +53,7 @@ use crate::vocabulary::{
 };
 
 use self::disk::DiskChances;
-use self::strike::ItemState;
+use self::strike::{Armed, ItemState};
 pub(crate) use self::verdict::Stuck;
 
 /// The position of a process in a run: nodes first, then clients, each in the order of ids.
@@ -76,8 +77,8 @@ pub struct World<S: Types> {
     limits: Limits,
     faults: Faults,
     items: Vec<ItemState>,
-    /// The labels of trigger facts, each with the indices of the waiting items.
-    armed: Vec<(String, Vec<usize>)>,
+    /// The items that wait for a fact, by its label. It is empty after the heal.
+    armed: ByName<String, Armed>,
     case: Arc<Case>,
     phase: Phase,
     /// The healed nodes.
@@ -257,7 +258,7 @@ impl<S: Types> World<S> {
             limits: spec.limits,
             faults: spec.faults.clone(),
             items: case.plan.items.iter().map(|_| ItemState::default()).collect(),
-            armed: Vec::new(),
+            armed: ByName::default(),
             case: Arc::new(case.clone()),
             phase: Phase::Safety,
             core: None,
@@ -527,7 +528,7 @@ impl<S: Types> World<S> {
                     }
                 }
                 (When::At { at_ns }, _) => self.schedule(*at_ns, Due::Item(index as u32)),
-                (When::On { fact, .. }, _) => self.arm(fact, index),
+                (When::On { fact, from_ns, .. }, _) => self.armed.entry(fact.clone()).add(index, *from_ns),
             }
         }
         self.schedule(case.plan.heal.at_ns, Due::Heal);

@@ -2,7 +2,7 @@
 
 use std::mem;
 
-use super::{Due, Hosted, Input, Phase, Slot, Waiting, World};
+use super::{Due, FactOf, Hosted, Input, Phase, Slot, Waiting, World};
 use crate::engine::flight::Flights;
 use crate::engine::notes;
 use crate::engine::panics::{self, Panicked};
@@ -110,7 +110,7 @@ impl<S: Types> World<S> {
     }
 
     /// Carries out the effects of a call.
-    #[inline]
+    #[inline(always)]
     fn conclude(&mut self, slot: Slot, called: Called) {
         let is_tracing = self.observer.is_tracing();
         if is_tracing {
@@ -132,15 +132,20 @@ impl<S: Types> World<S> {
                 }
                 let deadline = host.deadline(self.observer.step.time);
                 self.set_deadline(slot, deadline);
-                self.perform(slot);
+                match self.effects.list[..] {
+                    [] => {}
+                    // Many steps only answer a message. The process has just run, and no item can strike without a fact.
+                    [Effect::Send { to, message, after: None }] => {
+                        self.effects.list.clear();
+                        self.send(slot, to, message);
+                    }
+                    _ => self.perform(slot),
+                }
                 if is_tracing {
                     self.emit_status(slot);
                 }
             }
-            Ok(Err(refusal)) => {
-                self.abandon();
-                self.refuse(slot, &refusal);
-            }
+            Ok(Err(refusal)) => self.refuse(slot, &refusal),
             Err(panicked) => {
                 self.abandon();
                 self.fail_by_panic(slot, &panicked);
@@ -178,7 +183,7 @@ impl<S: Types> World<S> {
         let host = &mut self.hosts[slot];
         let mut io = Io {
             now: host.clock.monotonic(self.observer.step.time),
-            wall: host.clock.wall(self.observer.step.time),
+            clock: (&host.clock, self.observer.step.time),
             host: &mut host.state,
             cluster: &self.cluster,
             effects: &mut self.effects,
@@ -200,14 +205,11 @@ impl<S: Types> World<S> {
     }
 
     /// Carries out the effects of a process in order, until a plan item strikes it.
-    #[inline]
+    #[inline(never)]
     pub(super) fn perform(&mut self, slot: Slot) {
         let mut list = mem::take(&mut self.effects.list);
-        if self.armed.is_empty() && self.hosts[slot].service == Service::Up {
-            for effect in &mut list {
-                self.carry_out(slot, effect);
-            }
-            list.clear();
+        if self.hosts[slot].service == Service::Up && !self.may_trigger(&list) {
+            list.drain(..).for_each(|effect| self.carry_out(slot, effect));
         } else {
             self.perform_watched(slot, &mut list);
         }
@@ -217,11 +219,12 @@ impl<S: Types> World<S> {
     }
 
     /// Carries out the effects of a process that a plan item may strike between two of them, or that no longer runs.
+    #[inline(never)]
     fn perform_watched(&mut self, slot: Slot, list: &mut Vec<Effect<S::Protocol>>) {
-        let mut strikes = if self.armed.is_empty() { Vec::new() } else { self.strikes_in(slot, list) };
+        let mut strikes = self.strikes_in(slot, list);
         let incarnation = self.hosts[slot].state.incarnation;
         let mut left = 0;
-        for mut effect in list.drain(..) {
+        for effect in list.drain(..) {
             if effect.leaves() {
                 while strikes.first().is_some_and(|(after, _)| *after <= left) {
                     let (_, item) = strikes.remove(0);
@@ -233,7 +236,7 @@ impl<S: Types> World<S> {
             let gone = host.state.incarnation != incarnation || host.service == Service::Down;
             // A fact describes the process's memory, and that had changed before the fault struck.
             if matches!(effect, Effect::Fact(_)) || (!gone && host.service == Service::Up) {
-                self.carry_out(slot, &mut effect);
+                self.carry_out(slot, effect);
             } else if !gone {
                 host.hold(effect, &self.effects.bytes);
             } else if let Some(message) = effect.message() {
@@ -245,45 +248,51 @@ impl<S: Types> World<S> {
         }
     }
 
-    /// Carries out one effect. It is borrowed, because moving it costs more than most effects.
-    #[inline]
-    fn carry_out(&mut self, slot: Slot, effect: &mut Effect<S::Protocol>) {
+    /// Carries out one effect. The two most frequent kinds have a short path.
+    #[inline(always)]
+    fn carry_out(&mut self, slot: Slot, effect: Effect<S::Protocol>) {
         match effect {
-            Effect::Send { to, message, after: None } => self.send(slot, *to, *message),
+            Effect::Send { to, message, after: None } => self.send(slot, to, message),
+            Effect::Fact(fact) => self.emit_fact(slot, &fact),
             other => self.carry_out_other(slot, other),
         }
     }
 
-    fn carry_out_other(&mut self, slot: Slot, effect: &mut Effect<S::Protocol>) {
+    #[inline(never)]
+    fn emit_fact(&mut self, slot: Slot, fact: &FactOf<S>) {
+        self.emit_plain(slot, Event::Fact(fact));
+    }
+
+    #[inline(never)]
+    fn carry_out_other(&mut self, slot: Slot, effect: Effect<S::Protocol>) {
         match effect {
-            Effect::Send { to, message, after } => match *after {
+            Effect::Send { to, message, after } => match after {
                 Some(request) if self.hosts[slot].state.disk.failure_of(request).is_some() => {
-                    self.flights.discard(*message);
+                    self.flights.discard(message);
                 }
                 Some(request) if !self.hosts[slot].state.disk.is_acknowledged(request) => {
-                    self.hosts[slot].withheld.push((request, *to, *message));
+                    self.hosts[slot].withheld.push((request, to, message));
                 }
-                _ => self.send(slot, *to, *message),
+                _ => self.send(slot, to, message),
             },
-            Effect::Write { request, at, bytes } => self.write(slot, *request, *at, *bytes),
-            Effect::Truncate { request, len } => self.truncate(slot, *request, *len),
-            Effect::Sync { request } => self.sync(slot, *request),
+            Effect::Write { request, at, bytes } => self.write(slot, request, at, bytes),
+            Effect::Truncate { request, len } => self.truncate(slot, request, len),
+            Effect::Sync { request } => self.sync(slot, request),
             Effect::WhenDurable { request, fact } => {
-                let Some(fact) = fact.take() else { return };
-                if self.hosts[slot].state.disk.is_durable(*request) {
-                    self.emit_plain(slot, Event::Fact(&fact));
+                if self.hosts[slot].state.disk.is_durable(request) {
+                    self.emit_fact(slot, &fact);
                 } else {
-                    self.hosts[slot].state.disk.state_when_durable(*request, fact);
+                    self.hosts[slot].state.disk.state_when_durable(request, fact);
                 }
             }
-            Effect::Fact(fact) => self.emit_plain(slot, Event::Fact(fact)),
-            Effect::Invoke(id, operation) => self.emit_plain(slot, Event::Invoked { id: *id, operation }),
-            Effect::Respond(id, reply) => self.emit_plain(slot, Event::Responded { id: *id, reply }),
+            Effect::Fact(fact) => self.emit_fact(slot, &fact),
+            Effect::Invoke(id, operation) => self.emit_plain(slot, Event::Invoked { id, operation: &operation }),
+            Effect::Respond(id, reply) => self.emit_plain(slot, Event::Responded { id, reply: &reply }),
             Effect::Reached(label) => self.emit_plain(slot, Event::Reached { label }),
-            Effect::Rare(rare) => match &mut **rare {
-                Rare::Names { request, change } => self.change_names(slot, *request, change.clone()),
-                Rare::Note(line) => self.emit(slot, &Event::Note { text: mem::take(line) }),
-                Rare::Stop(reason) => self.stop_itself(slot, reason),
+            Effect::Rare(rare) => match *rare {
+                Rare::Names { request, change } => self.change_names(slot, request, change),
+                Rare::Note(line) => self.emit(slot, &Event::Note { text: line }),
+                Rare::Stop(reason) => self.stop_itself(slot, &reason),
             },
         }
     }
@@ -310,7 +319,9 @@ impl<S: Types> World<S> {
         self.set_deadline(slot, deadline);
     }
 
+    #[cold]
     fn refuse(&mut self, slot: Slot, refusal: &Refusal) {
+        self.abandon();
         let host = &mut self.hosts[slot];
         host.process = Hosted::Gone;
         host.wanted = Time::MAX;
@@ -332,8 +343,11 @@ impl<S: Types> World<S> {
     /// Carries out the remaining effects of a paused process.
     pub(super) fn perform_held(&mut self, slot: Slot) {
         let host = &mut self.hosts[slot];
-        self.effects = Effects { list: mem::take(&mut host.held), bytes: mem::take(&mut host.held_bytes) };
-        self.perform(slot);
+        let mut list = mem::take(&mut host.held);
+        self.effects = Effects { list: Vec::new(), bytes: mem::take(&mut host.held_bytes) };
+        // The process may stop itself in the middle of these effects.
+        self.perform_watched(slot, &mut list);
+        self.effects.bytes.clear();
     }
 }
 

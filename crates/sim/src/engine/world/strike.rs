@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::{Due, Phase, Slot, World};
 use crate::case::fault::{Fault, FaultKind};
 use crate::case::plan::{Item, ItemOutcome, Plan, Point, Target, When};
+use crate::engine::by_name::ByName;
 use crate::engine::disk::Condition;
 use crate::engine::network::Route;
 use crate::engine::process::Effect;
@@ -35,21 +36,51 @@ impl Default for ItemState {
     }
 }
 
+/// The items that wait for facts with one label.
+#[derive(Clone)]
+pub(super) struct Armed {
+    items: Vec<usize>,
+    /// The time from which any of them counts facts.
+    from: Time,
+}
+
+impl Default for Armed {
+    fn default() -> Armed {
+        Armed { items: Vec::new(), from: Time::MAX }
+    }
+}
+
+impl Armed {
+    pub(super) fn add(&mut self, index: usize, from: Time) {
+        self.items.push(index);
+        self.from = self.from.min(from);
+    }
+}
+
 impl<S: Types> World<S> {
+    /// Whether a plan item may count one of the facts among these effects.
+    #[inline]
+    pub(super) fn may_trigger(&self, effects: &[Effect<S::Protocol>]) -> bool {
+        let is_awaited = |effect: &Effect<S::Protocol>| match effect {
+            Effect::Fact(fact) | Effect::WhenDurable { fact, .. } => {
+                self.armed.get(fact.label()).is_some_and(|armed| armed.from <= self.now())
+            }
+            _ => false,
+        };
+        effects.iter().any(is_awaited)
+    }
+
     /// Returns the items triggered by the facts of a step, each with the number of effects before it. Items with a
     /// delay are scheduled instead.
     #[cold]
     pub(super) fn strikes_in(&mut self, slot: Slot, effects: &[Effect<S::Protocol>]) -> Vec<(u32, usize)> {
         let mut strikes = Vec::new();
-        if self.phase != Phase::Safety {
-            return strikes;
-        }
         let case = std::sync::Arc::clone(&self.case);
         for effect in effects {
             let label = match effect {
                 Effect::Fact(fact) => fact.label(),
                 // The request is already durable, so this step states the fact too.
-                Effect::WhenDurable { request, fact: Some(fact) } if self.is_durable(slot, *request) => fact.label(),
+                Effect::WhenDurable { request, fact } if self.is_durable(slot, *request) => fact.label(),
                 _ => continue,
             };
             for (index, point) in self.set_off(&case.plan, label, slot) {
@@ -67,40 +98,28 @@ impl<S: Types> World<S> {
         self.hosts[slot].state.disk.is_durable(request)
     }
 
-    /// Makes an item wait for facts with this label.
-    pub(super) fn arm(&mut self, label: &str, index: usize) {
-        match self.armed.iter_mut().find(|(fact, _)| fact == label) {
-            Some((_, waiting)) => waiting.push(index),
-            None => self.armed.push((label.to_owned(), vec![index])),
-        }
-    }
-
     /// Disarms the items triggered by a fact with this label. Returns each with its point.
     fn set_off(&mut self, plan: &Plan, label: &str, slot: Slot) -> Vec<(usize, Point)> {
         let (id, now) = (self.id(slot), self.now());
         let mut set_off = Vec::new();
-        let Some(at) = self.armed.iter().position(|(fact, _)| fact == label) else { return set_off };
-        let (_, waiting) = &mut self.armed[at];
-        waiting.retain(|index| {
-            let state = &mut self.items[*index];
-            let point = due(&plan.items[*index], id, now, &mut state.seen);
+        let Some(armed) = self.armed.get_mut(label) else { return set_off };
+        armed.from = Time::MAX;
+        armed.items.retain(|index| {
+            let (item, state) = (&plan.items[*index], &mut self.items[*index]);
+            let point = due(item, id, now, &mut state.seen);
             if let Some(point) = point {
                 state.subject = Some(slot);
                 set_off.push((*index, point));
+            } else if let When::On { from_ns, .. } = item.when {
+                armed.from = armed.from.min(from_ns);
             }
             point.is_none()
         });
-        if waiting.is_empty() {
-            self.armed.remove(at);
-        }
         set_off
     }
 
     /// Triggers items by the facts that became true in a crash. They strike after the crash, regardless of their point.
     pub(super) fn set_off_by_crash(&mut self, slot: Slot, facts: &[<S::Protocol as Protocol>::Fact]) {
-        if self.phase != Phase::Safety || self.armed.is_empty() {
-            return;
-        }
         let case = std::sync::Arc::clone(&self.case);
         for fact in facts {
             for (index, point) in self.set_off(&case.plan, fact.label(), slot) {
@@ -173,6 +192,7 @@ impl<S: Types> World<S> {
             None => self.observer.survival.core(&self.damage(), draw),
         };
         self.phase = Phase::Healing;
+        self.armed = ByName::default();
         self.core = Some(core.clone());
         let healed: Vec<Slot> =
             core.iter().chain(&std::sync::Arc::clone(&self.cluster).clients).filter_map(|id| self.slot(*id)).collect();

@@ -8,40 +8,46 @@ use sim::{
     Process, Property, Protocol, Refusal, Salts, Spec, StaticMajority, System, Time, Workload, World,
 };
 
-use crate::workload::{self, Answer, Counts, Direction, HOSTS, Host, Packet, Runs, SCAN_EVERY_NS};
+use super::workload::{self, Answer, Counts, Direction, Host, Packet, Runs, SCAN_EVERY_NS};
 
 type PingPong = (Node, Idle<Words>, Property<Totals>, StaticMajority);
 
 /// The workload on our engine.
-pub struct Engine {
+pub(super) struct Engine {
     world: World<PingPong>,
+    hosts: u16,
+    #[cfg_attr(not(test), expect(dead_code, reason = "only tests compare the counts"))]
     totals: Totals,
 }
 
 impl Engine {
-    /// Returns the workload with `queue` slots, before its first event.
-    pub fn new(queue: u32, seed: u64) -> Engine {
+    /// Returns the workload with `queue` slots on this number of hosts, before its first event.
+    pub(super) fn new(hosts: u16, queue: u32, seed: u64) -> Engine {
         let totals = Totals::default();
         let checks = Property::new("no_more_stale_than_delivered", totals.clone());
         let system = System::<PingPong> { spec: spec(), checks, survival: StaticMajority };
-        let world = World::new(&system, &case(queue, seed)).expect("the case is made for this system");
-        Engine { world, totals }
+        let world = World::new(&system, &case(hosts, queue, seed)).expect("the case is made for this system");
+        Engine { world, hosts, totals }
     }
 }
 
 impl Runs for Engine {
-    fn fire(&mut self, events: u64) {
+    fn fire(&mut self, events: u64) -> u64 {
+        let start_ns = self.world.now().as_nanos();
         for _ in 0..events {
             let pending = self.world.earliest().expect("the scans never end");
             self.world.fire(pending);
             assert!(self.world.violation().is_none(), "{:?}", self.world.violation());
         }
+        events - workload::scans(self.hosts, start_ns..self.world.now().as_nanos())
     }
 
+    #[cfg(test)]
     fn now_ns(&self) -> u64 {
         self.world.now().as_nanos()
     }
 
+    #[cfg(test)]
     fn counts(&self) -> Counts {
         self.totals.get()
     }
@@ -60,16 +66,16 @@ fn spec() -> Spec {
 }
 
 /// Returns a case without service time, because the floor has none, and without a heal.
-fn case(queue: u32, seed: u64) -> Case {
+fn case(hosts: u16, queue: u32, seed: u64) -> Case {
     let engine_knobs = ["sim.service_ns", "sim.sync_ns", "sim.unsynced_kept_ppm"].map(|name| (name.to_owned(), 0));
     let mut knobs = BTreeMap::from(engine_knobs);
-    knobs.insert(KNOB_SLOTS.to_owned(), u64::from(queue / u32::from(HOSTS)));
+    knobs.insert(KNOB_SLOTS.to_owned(), u64::from(queue / u32::from(hosts)));
     Case {
         scenario: NAME.to_owned(),
         seed: Hex(seed),
         salts: Salts::new(),
         knobs,
-        nodes: (1..=HOSTS).map(NodeId::node).collect(),
+        nodes: (1..=hosts).map(NodeId::node).collect(),
         disks: Disks::default(),
         network: Network {
             loss_ppm: workload::LOSS_PPM,
@@ -119,6 +125,7 @@ impl Fact for Counted {
 #[derive(Clone, Default)]
 struct Totals(Arc<Mutex<Counts>>);
 
+#[cfg(test)]
 impl Totals {
     fn get(&self) -> Counts {
         *self.0.lock().expect("no thread panics while it counts")
@@ -181,8 +188,9 @@ impl Node {
     #[inline]
     fn ping(&mut self, slot: u32, io: &mut Io<'_, Words>) {
         let packet = self.host.ping(slot, io.now().as_nanos());
-        let ahead = 1 + sim::sample::below(io.draw("peer"), u64::from(HOSTS) - 1) as u16;
-        let peer = NodeId::node((io.id().number() - 1 + ahead) % HOSTS + 1);
+        // Any host except this one.
+        let other = sim::sample::below(io.draw("peer"), io.nodes().len() as u64 - 1) as u16 + 1;
+        let peer = NodeId::node(other + u16::from(other >= io.id().number()));
         io.send(peer, Message { direction: Direction::Ping, packet });
     }
 }

@@ -6,23 +6,24 @@
 //! the event queue.
 
 use std::array;
+use std::ops::Range;
 
 /// The number of hosts.
-pub const HOSTS: u16 = 5;
+pub(super) const HOSTS: u16 = 5;
 /// The shortest latency of a message.
-pub const LATENCY_MIN_NS: u64 = 1_000_000;
+pub(super) const LATENCY_MIN_NS: u64 = 1_000_000;
 /// The longest latency of a message.
-pub const LATENCY_MAX_NS: u64 = 9_999_999;
+pub(super) const LATENCY_MAX_NS: u64 = 9_999_999;
 /// The number of lost messages in a million.
-pub const LOSS_PPM: u32 = 10_000;
+pub(super) const LOSS_PPM: u32 = 10_000;
 /// The interval between two scans for unanswered pings.
-pub const SCAN_EVERY_NS: u64 = 10_000_000;
+pub(super) const SCAN_EVERY_NS: u64 = 10_000_000;
 /// The time allowed for a pong.
-pub const PATIENCE_NS: u64 = 20_000_000;
+pub(super) const PATIENCE_NS: u64 = 20_000_000;
 
 /// The direction of a packet.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub enum Direction {
+pub(super) enum Direction {
     /// From a slot to another host.
     Ping,
     /// Back to the slot.
@@ -31,18 +32,18 @@ pub enum Direction {
 
 /// The content of a message: 64 bytes.
 #[derive(Clone, Copy, Debug, Hash)]
-pub struct Packet {
+pub(super) struct Packet {
     /// The slot of the pinging host.
-    pub slot: u32,
+    pub(super) slot: u32,
     /// The number of the ping, counted for each slot.
-    pub sequence: u32,
+    pub(super) sequence: u32,
     /// Padding, for a size of 64 bytes.
-    pub filler: [u8; 56],
+    pub(super) filler: [u8; 56],
 }
 
 /// The state of one host.
 #[derive(Clone, Debug)]
-pub struct Host {
+pub(super) struct Host {
     slots: Vec<Slot>,
     counts: Counts,
 }
@@ -55,29 +56,29 @@ struct Slot {
 
 /// Counts for one host, or for all hosts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Hash)]
-pub struct Counts {
+pub(super) struct Counts {
     /// Messages delivered.
-    pub delivered: u64,
+    pub(super) delivered: u64,
     /// Late pongs among them.
-    pub stale: u64,
+    pub(super) stale: u64,
     /// Pings repeated after their deadline.
-    pub repeated: u64,
+    pub(super) repeated: u64,
 }
 
 impl Host {
     /// Returns a host without any ping so far.
-    pub fn new(slots: u32) -> Host {
+    pub(super) fn new(slots: u32) -> Host {
         Host { slots: vec![Slot { sequence: 0, deadline_ns: 0 }; slots as usize], counts: Counts::default() }
     }
 
     /// Returns the number of slots.
-    pub fn slots(&self) -> u32 {
+    pub(super) fn slots(&self) -> u32 {
         self.slots.len() as u32
     }
 
     /// Returns the next ping of a slot.
     #[inline]
-    pub fn ping(&mut self, slot: u32, now_ns: u64) -> Packet {
+    pub(super) fn ping(&mut self, slot: u32, now_ns: u64) -> Packet {
         let state = &mut self.slots[slot as usize];
         state.sequence += 1;
         state.deadline_ns = now_ns + PATIENCE_NS;
@@ -86,7 +87,7 @@ impl Host {
 
     /// Takes a packet, and returns the reaction to it.
     #[inline]
-    pub fn receive(&mut self, direction: Direction, packet: &Packet) -> Answer {
+    pub(super) fn receive(&mut self, direction: Direction, packet: &Packet) -> Answer {
         self.counts.delivered += 1;
         match direction {
             Direction::Ping => Answer::Pong,
@@ -100,21 +101,21 @@ impl Host {
 
     /// Whether the ping of a slot has waited too long. If so, counts a repetition.
     #[inline]
-    pub fn is_overdue(&mut self, slot: u32, now_ns: u64) -> bool {
+    pub(super) fn is_overdue(&mut self, slot: u32, now_ns: u64) -> bool {
         let overdue = self.slots[slot as usize].deadline_ns <= now_ns;
         self.counts.repeated += u64::from(overdue);
         overdue
     }
 
     /// Returns the counts since the last call.
-    pub fn take_counts(&mut self) -> Counts {
+    pub(super) fn take_counts(&mut self) -> Counts {
         std::mem::take(&mut self.counts)
     }
 }
 
 /// The reaction to a packet.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Answer {
+pub(super) enum Answer {
     /// The same packet goes back to its sender.
     Pong,
     /// The slot sends its next ping.
@@ -131,46 +132,21 @@ impl std::ops::AddAssign for Counts {
     }
 }
 
+/// Returns the number of scans of all hosts in a period.
+pub(super) fn scans(hosts: u16, period_ns: Range<u64>) -> u64 {
+    u64::from(hosts) * (period_ns.end / SCAN_EVERY_NS - period_ns.start / SCAN_EVERY_NS)
+}
+
 /// An implementation of the workload.
-pub trait Runs {
-    /// Fires this number of events: deliveries and scans.
-    fn fire(&mut self, events: u64);
+pub(super) trait Runs {
+    /// Fires about this number of events: deliveries and scans. Returns the number of deliveries.
+    fn fire(&mut self, events: u64) -> u64;
 
     /// Returns the elapsed virtual time.
+    #[cfg(test)]
     fn now_ns(&self) -> u64;
 
     /// Returns the counts of all hosts, up to their last scans.
+    #[cfg(test)]
     fn counts(&self) -> Counts;
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::engine::Engine;
-    use crate::floor::Floor;
-
-    /// Returns the counts for one second of virtual time, without the start of the run.
-    fn rates(mut runs: impl Runs) -> [u64; 3] {
-        const EVENTS: u64 = 400_000;
-        runs.fire(EVENTS);
-        let (from_ns, before) = (runs.now_ns(), runs.counts());
-        runs.fire(EVENTS);
-        let (span_ns, after) = (runs.now_ns() - from_ns, runs.counts());
-        [after.delivered - before.delivered, after.stale - before.stale, after.repeated - before.repeated]
-            .map(|count| count * 1_000_000_000 / span_ns)
-    }
-
-    /// A ratio is only meaningful if both sides do the same work: equal deliveries, losses and repetitions a second.
-    #[test]
-    fn the_engine_and_the_floor_do_the_same_work() {
-        for queue in [50, 1_000] {
-            let (ours, floor) = (rates(Engine::new(queue, 1)), rates(Floor::new(queue, 1)));
-            // A round trip takes 11 ms on average, so a slot has about 182 deliveries a second. Losses cost a tenth.
-            assert!(ours[0].abs_diff(u64::from(queue) * 150) < u64::from(queue) * 25, "{queue}: {ours:?}");
-            for ((ours, floor), tolerance_percent) in ours.into_iter().zip(floor).zip([2, 100, 6]) {
-                let apart = ours.abs_diff(floor) * 100;
-                assert!(apart <= floor.max(1) * tolerance_percent, "{queue} slots: ours {ours}, floor {floor}");
-            }
-        }
-    }
 }

@@ -1,5 +1,4 @@
-//! The queue of timed events: a wheel of buckets. Events are ordered by time, and equal times by the order of
-//! scheduling.
+//! A queue for many events: a wheel of buckets.
 //!
 //! A bucket is 2^13 ns wide and there are 4096 of them, so a push within the next 33 ms takes constant time. Later
 //! events wait in a heap. A bucket keeps its events in the order of scheduling, so they need no sequence number. When
@@ -17,7 +16,7 @@ const NO_LIST: u32 = u32::MAX;
 
 /// A queue of events, earliest first. Equal times come in the order of their pushes.
 #[derive(Clone)]
-pub(crate) struct Queue<E> {
+pub(super) struct Wheel<E> {
     /// The list of each bucket with events. Buckets share the lists, so allocations soon stop.
     buckets: Box<[u32; BUCKETS as usize]>,
     occupied: Occupied,
@@ -38,9 +37,9 @@ pub(crate) struct Queue<E> {
     pushed_far: u64,
 }
 
-impl<E: Copy> Queue<E> {
-    pub(crate) fn new() -> Queue<E> {
-        Queue {
+impl<E: Copy> Wheel<E> {
+    pub(super) fn new() -> Wheel<E> {
+        Wheel {
             buckets: Box::new([NO_LIST; BUCKETS as usize]),
             occupied: Occupied::default(),
             lists: Vec::new(),
@@ -56,7 +55,7 @@ impl<E: Copy> Queue<E> {
 
     /// Adds an event. Its time must not be before the last popped or peeked time.
     #[inline(always)]
-    pub(crate) fn push(&mut self, time: Time, event: E) {
+    pub(super) fn push(&mut self, time: Time, event: E) {
         let time = time.as_nanos();
         let bucket = time >> BUCKET_BITS;
         assert!(bucket >= self.current, "an event at {time} ns is scheduled in the past");
@@ -74,7 +73,7 @@ impl<E: Copy> Queue<E> {
 
     /// Returns the time of the earliest event, unless it is after `limit`.
     #[inline]
-    pub(crate) fn peek(&mut self, limit: Time) -> Option<Time> {
+    pub(super) fn peek(&mut self, limit: Time) -> Option<Time> {
         if self.ready.is_empty() && !self.advance(limit.as_nanos() >> BUCKET_BITS) {
             return None;
         }
@@ -83,7 +82,7 @@ impl<E: Copy> Queue<E> {
 
     /// Removes the peeked event.
     #[inline]
-    pub(crate) fn pop(&mut self) -> Option<(Time, E)> {
+    pub(super) fn pop(&mut self) -> Option<(Time, E)> {
         let key = self.ready.pop()?;
         let (_, event) = self.entered[position(key)];
         Some((self.time_of(key), event))
@@ -268,120 +267,3 @@ impl<E> PartialEq for Far<E> {
 }
 
 impl<E> Eq for Far<E> {}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeMap;
-    use std::iter::repeat_n;
-
-    use proptest::collection::vec;
-    use proptest::prelude::*;
-
-    use super::*;
-    use crate::vocabulary::mix;
-    use crate::vocabulary::sample::octaves;
-
-    /// A simple queue as the reference.
-    #[derive(Default)]
-    struct Plain(BTreeMap<(Time, u64), u64>);
-
-    fn next<E: Copy>(queue: &mut Queue<E>) -> Option<(Time, E)> {
-        queue.peek(Time::MAX)?;
-        queue.pop()
-    }
-
-    /// The queue grows and shrinks. Some calls of `peek` have a limit, and later events can start at this limit.
-    #[test]
-    fn agrees_with_a_sorted_map_from_nanoseconds_to_hours() {
-        for seed in 0..20 {
-            let (mut queue, mut plain) = (Queue::new(), Plain::default());
-            let mut now = Time::ZERO;
-            for step in 0..5_000u64 {
-                let word = mix(seed, step);
-                let span = [1 << 10, 1 << 20, 1 << 26, 1 << 42][(word >> 8) as usize % 4];
-                let time = now.plus_nanos(octaves(mix(word, 1), &(0..=span)));
-                let grows = if step / 1000 % 2 == 0 { 3 } else { 1 };
-                if word % 4 < grows {
-                    queue.push(time, step);
-                    plain.0.insert((time, step), step);
-                    continue;
-                }
-                let limit = if word >> 16 & 1 == 0 { time } else { Time::MAX };
-                let expected = plain.0.first_key_value().map(|((time, _), event)| (*time, *event));
-                let expected = expected.filter(|(time, _)| *time <= limit);
-                assert_eq!(queue.peek(limit), expected.map(|(time, _)| time), "seed {seed}, step {step}");
-                if let Some((time, event)) = expected {
-                    assert_eq!(queue.pop(), expected, "seed {seed}, step {step}");
-                    plain.0.remove(&(time, event));
-                    now = time;
-                } else if limit < Time::MAX {
-                    now = limit;
-                }
-            }
-            let rest: Vec<(Time, u64)> = std::iter::from_fn(|| next(&mut queue)).collect();
-            assert_eq!(rest, plain.0.into_keys().collect::<Vec<_>>(), "seed {seed}");
-        }
-    }
-
-    #[derive(Clone, Copy, Debug)]
-    enum Step {
-        /// Pushes an event this long after the last popped one.
-        Push(u64),
-        Pop,
-    }
-
-    /// Spans within a bucket, within the wheel, and beyond it. Some are 0, for events at the same time.
-    fn step() -> impl Strategy<Value = Step> {
-        let near = prop_oneof![Just(0), 0..1_u64 << 14, 0..1_u64 << 26, 0..1_u64 << 42];
-        let span = prop_oneof![100 => near, 1 => Just(u64::MAX)];
-        prop_oneof![3 => span.prop_map(Step::Push), 2 => Just(Step::Pop)]
-    }
-
-    proptest! {
-        #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
-
-        #[test]
-        fn agrees_with_a_sorted_map_for_random_steps(steps in vec(step(), 0..400)) {
-            let (mut queue, mut plain) = (Queue::new(), BTreeMap::new());
-            let mut now = Time::ZERO;
-            // The remaining events must come in order too.
-            let drain = repeat_n(Step::Pop, steps.len());
-            for (order, step) in steps.into_iter().chain(drain).enumerate() {
-                match step {
-                    Step::Push(span) => {
-                        queue.push(now.plus_nanos(span), order);
-                        plain.insert((now.plus_nanos(span), order), order);
-                    }
-                    Step::Pop => {
-                        let expected = plain.pop_first().map(|((time, _), event)| (time, event));
-                        prop_assert_eq!(queue.peek(Time::MAX), expected.map(|(time, _)| time));
-                        if expected.is_some() {
-                            prop_assert_eq!(queue.pop(), expected);
-                        }
-                        now = expected.map_or(now, |(time, _)| time);
-                    }
-                }
-            }
-        }
-    }
-
-    #[test]
-    fn equal_times_keep_the_order_of_scheduling_across_the_heap() {
-        let mut queue = Queue::new();
-        let far = Time::from_nanos(1 << 40);
-        queue.push(far, 1);
-        queue.push(Time::from_nanos((1 << 40) - 1), 0);
-        assert_eq!(next(&mut queue).map(|(_, event)| event), Some(0));
-        queue.push(far, 2);
-        assert_eq!([(); 3].map(|()| next(&mut queue).map(|(_, event)| event)), [Some(1), Some(2), None]);
-    }
-
-    #[test]
-    #[should_panic(expected = "scheduled in the past")]
-    fn scheduling_in_the_past_panics() {
-        let mut queue = Queue::new();
-        queue.push(Time::from_nanos(1 << 20), 0);
-        assert_eq!(next(&mut queue), Some((Time::from_nanos(1 << 20), 0)));
-        queue.push(Time::from_nanos(1 << 10), 1);
-    }
-}

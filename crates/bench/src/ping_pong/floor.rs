@@ -9,12 +9,13 @@ use std::collections::BinaryHeap;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
-use crate::workload::{
+use super::workload::{
     Answer, Counts, Direction, HOSTS, Host, LATENCY_MAX_NS, LATENCY_MIN_NS, LOSS_PPM, Packet, Runs, SCAN_EVERY_NS,
+    scans,
 };
 
 /// The workload on a bare heap.
-pub struct Floor {
+pub(super) struct Floor {
     network: Network,
     hosts: Vec<Host>,
     now_ns: u64,
@@ -23,7 +24,7 @@ pub struct Floor {
 
 impl Floor {
     /// Returns the workload with `queue` slots, before its first event.
-    pub fn new(queue: u32, seed: u64) -> Floor {
+    pub(super) fn new(queue: u32, seed: u64) -> Floor {
         let mut floor = Floor {
             network: Network { heap: BinaryHeap::new(), pushed: 0, random: ChaCha8Rng::seed_from_u64(seed) },
             hosts: vec![Host::new(queue / u32::from(HOSTS)); usize::from(HOSTS)],
@@ -59,7 +60,8 @@ impl Floor {
 }
 
 impl Runs for Floor {
-    fn fire(&mut self, events: u64) {
+    fn fire(&mut self, events: u64) -> u64 {
+        let start_ns = self.now_ns;
         for _ in 0..events {
             let event = self.network.heap.pop().expect("the scans never end");
             self.now_ns = event.time_ns;
@@ -73,12 +75,15 @@ impl Runs for Floor {
                 Answer::Nothing => {}
             }
         }
+        events - scans(HOSTS, start_ns..self.now_ns)
     }
 
+    #[cfg(test)]
     fn now_ns(&self) -> u64 {
         self.now_ns
     }
 
+    #[cfg(test)]
     fn counts(&self) -> Counts {
         self.counts
     }

@@ -1,0 +1,173 @@
+//! The commands that users run, in this checkout and in an earlier commit.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::thread;
+
+use campaign::Scenario;
+use serde::Deserialize;
+
+use crate::row::{Profile, Results, Row};
+use crate::turns::{Effort, timed, try_in_turns};
+use crate::{callgrind, shell};
+
+/// The last commit before the work on speed.
+pub(crate) const BEFORE: &str = "00afdf2";
+
+/// The highest acceptable ratio to the earlier commit.
+const GOAL: f64 = 0.5;
+
+/// The seeds of a profile. Callgrind is about 20 times slower than a plain run.
+const PROFILED_SEEDS: u64 = 30;
+
+/// Measures the time for one seed of each scenario, and divides the time of an event among the layers.
+pub(crate) fn fuzz(scenarios: &[Scenario], before: &str, effort: Effort) -> Result<Results, String> {
+    let (ours, earlier) = (Program::current()?, Program::of_commit(before)?);
+    let mut results = Results::default();
+    for name in scenarios.iter().map(Scenario::name) {
+        let campaign = Fuzz { scenario: name, seeds: seeds(effort), jobs: 1, folder: "one" };
+        let first = ours.fuzz(campaign)?;
+        let remark = if first.digest == earlier.fuzz(campaign)?.digest { "" } else { ", with other digests" };
+        let row =
+            try_in_turns(format!("a seed of `{name}`{remark}"), &[("before", Some(GOAL))], effort.rounds, || {
+                Ok([ours.fuzz(campaign)?.seed_ns(), earlier.fuzz(campaign)?.seed_ns()])
+            })?;
+        let event_ns = row.ours.median * first.seeds as f64 / first.events as f64;
+        results.profiles.push(ours.profile(Fuzz { seeds: PROFILED_SEEDS, ..campaign }, event_ns)?);
+        results.rows.push(row);
+    }
+    Ok(results)
+}
+
+/// Measures the time for shrinking a failure. A wiped disk causes it, so neither program needs a planted bug.
+pub(crate) fn shrink(before: &str, effort: Effort) -> Result<Results, String> {
+    let (ours, earlier) = (Program::current()?, Program::of_commit(before)?);
+    let row = |(scenario, seeds): (&str, [u64; 4])| {
+        let is_alike = ours.shrink(scenario, &seeds)? == earlier.shrink(scenario, &seeds)?;
+        let name = format!("a failure of `{scenario}`{}", if is_alike { "" } else { ", with other results" });
+        let failure_ns = |program: &Program| {
+            let (cases, total_ns) = timed(|| program.shrink(scenario, &seeds));
+            cases.map(|_| total_ns / seeds.len() as f64)
+        };
+        try_in_turns(name, &[("before", Some(GOAL))], effort.rounds, || Ok([failure_ns(&ours)?, failure_ns(&earlier)?]))
+    };
+    [("raft", [1, 2, 3, 4]), ("ring", [1, 3, 4, 5])].into_iter().map(row).collect()
+}
+
+/// Measures two workers beside one. Two processes share nothing, so they show the limit of the machine.
+pub(crate) fn workers_row(effort: Effort) -> Result<Row, String> {
+    let ours = Program::current()?;
+    let one = Fuzz { scenario: "raft", seeds: 2 * seeds(effort), jobs: 1, folder: "one" };
+    let two_processes_ns = || {
+        thread::scope(|scope| {
+            let other = scope.spawn(|| ours.fuzz(Fuzz { folder: "other", ..one }));
+            let first = ours.fuzz(one)?.seed_ns();
+            Ok::<f64, String>((first + other.join().expect("a campaign does not panic")?.seed_ns()) / 4.0)
+        })
+    };
+    let rivals = [("one worker", Some(1.0 / 1.9)), ("two processes", None)];
+    try_in_turns("a seed of `raft`, two workers".into(), &rivals, effort.rounds, || {
+        Ok([ours.fuzz(Fuzz { jobs: 2, ..one })?.seed_ns(), ours.fuzz(one)?.seed_ns(), two_processes_ns()?])
+    })
+}
+
+fn seeds(effort: Effort) -> u64 {
+    (effort.events / 5_000).max(1)
+}
+
+/// The program behind `cargo xtask`.
+struct Program(PathBuf);
+
+/// The arguments of a campaign.
+#[derive(Clone, Copy)]
+struct Fuzz<'a> {
+    scenario: &'a str,
+    seeds: u64,
+    jobs: u32,
+    /// Campaigns at the same time need different folders.
+    folder: &'a str,
+}
+
+/// The part of `fuzz --json` about one scenario.
+#[derive(Deserialize)]
+struct Fuzzed {
+    seeds: u64,
+    events: u64,
+    wall_ns: u64,
+    digest: String,
+}
+
+impl Fuzzed {
+    fn seed_ns(&self) -> f64 {
+        self.wall_ns as f64 / self.seeds as f64
+    }
+}
+
+impl Program {
+    fn current() -> Result<Program, String> {
+        Program::build(shell::root())
+    }
+
+    /// Builds a commit, unless an earlier run has. Neither the clone nor its list of worktrees changes.
+    fn of_commit(commit: &str) -> Result<Program, String> {
+        let sources = shell::folder("before")?.join(commit);
+        // A name such as `HEAD` can mean another commit by now.
+        if commit.bytes().all(|digit| digit.is_ascii_hexdigit()) && Program::within(&sources).0.is_file() {
+            return Ok(Program::within(&sources));
+        }
+        eprintln!("bench: building {commit}");
+        let sources = shell::folder(&format!("before/{commit}"))?;
+        let mut git = Command::new("git");
+        git.current_dir(shell::root()).env("GIT_INDEX_FILE", sources.join("index")).arg("--work-tree").arg(&sources);
+        shell::run(git.args(["read-tree", "--reset", "-u", commit]))?;
+        Program::build(&sources)
+    }
+
+    fn build(sources: &Path) -> Result<Program, String> {
+        let mut cargo = Command::new("cargo");
+        cargo.args(["build", "--release", "--locked", "--package", "xtask", "--target-dir", "target"]);
+        shell::run(cargo.current_dir(sources)).map(|()| Program::within(sources))
+    }
+
+    fn within(sources: &Path) -> Program {
+        Program(sources.join("target/release/xtask").with_extension(std::env::consts::EXE_EXTENSION))
+    }
+
+    fn fuzz(&self, campaign: Fuzz<'_>) -> Result<Fuzzed, String> {
+        #[derive(Deserialize)]
+        struct Report {
+            scenarios: [Fuzzed; 1],
+        }
+        let path = shell::folder(campaign.folder)?.join("report.json");
+        shell::run(self.command(campaign)?.arg("--json").arg(&path))?;
+        let report = serde_json::from_str(&shell::read(&path)?);
+        let Report { scenarios: [fuzzed] } = report.map_err(|error| format!("{}: {error}", path.display()))?;
+        Ok(fuzzed)
+    }
+
+    fn command(&self, Fuzz { scenario, seeds, jobs, folder }: Fuzz<'_>) -> Result<Command, String> {
+        let mut command = Command::new(&self.0);
+        command.args(["fuzz", scenario, "--base", "7", "--seeds", &seeds.to_string(), "--jobs", &jobs.to_string()]);
+        command.arg("--out").arg(shell::empty_folder(&format!("{folder}/cases"))?);
+        Ok(command)
+    }
+
+    fn profile(&self, campaign: Fuzz<'_>, event_ns: f64) -> Result<Profile, String> {
+        let counts = callgrind::count(&[], &self.command(campaign)?)?;
+        let instruction_ns = event_ns / counts.iter().sum::<u64>() as f64;
+        let layers_ns = callgrind::LAYERS.into_iter().zip(counts.map(|count| count as f64 * instruction_ns)).collect();
+        Ok(Profile { scenario: campaign.scenario.to_owned(), layers_ns })
+    }
+
+    /// Shrinks the failure of each seed on one thread. Returns the stored cases, with the number of runs for each.
+    fn shrink(&self, scenario: &str, seeds: &[u64]) -> Result<Vec<String>, String> {
+        let shrink = |seed: &u64| {
+            let case = shell::empty_folder("one/shrunk")?.join("case.json");
+            let mut command = Command::new(&self.0);
+            command.args(["shrink", "--scenario", scenario, "--seed", &seed.to_string(), "--jobs", "1", "--unbounded"]);
+            shell::run_to_exit(command.args(["--with", "at 1s wipe n2 for 100ms", "--save"]).arg(&case), 1)?;
+            shell::read(&case)
+        };
+        seeds.iter().map(shrink).collect()
+    }
+}
