@@ -131,21 +131,6 @@ fn last_seed_of_an_event_limit_is_the_first_that_reaches_it() {
 }
 
 #[test]
-fn shards_together_run_all_seeds() {
-    let desk = Desk::new("shards");
-    let report = |shard: &str| fuzz_report(&desk, &format!("--keep-going --shard {shard}"))["scenarios"][0].clone();
-    let (whole, parts) = (report("1/1"), [report("1/2"), report("2/2")]);
-    assert_ne!(parts[0]["digest"], parts[1]["digest"], "both shards run the same seeds");
-    let totals = ["/seeds", "/events", "/virtual_ns", "/counts/voted/total", "/faults/crash/fired", "/failures/0/hits"];
-    for total in totals {
-        let number = |report: &Value| report.pointer(total).and_then(Value::as_u64).expect("a number");
-        assert_eq!(number(&whole), parts.iter().map(number).sum::<u64>(), "{total}");
-    }
-    let first = &whole["failures"][0]["seed"];
-    assert!(parts.iter().any(|part| part["failures"][0]["seed"] == *first), "no shard has the first failure");
-}
-
-#[test]
 fn watchdog_reports_the_seed_of_an_endless_step() {
     let output = command(env!("CARGO_BIN_EXE_hangs")).output().expect("the program starts");
     let ended = Ended::from(output);

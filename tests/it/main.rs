@@ -18,9 +18,12 @@
 //! | `lifecycle` | stored cases: shrinking, comparison, migration and removal |
 //! | `logs` | the log of hosted code in a trace |
 //! | `models` | the workload of each client model, on a right server and on a forgetful one |
+//! | `nights` | new, known and fixed failures, and the jobs of `campaign` |
 //! | `properties` | property tests of samples, seeds and cases |
 //! | `raft` | the scenarios `raft` and `raft/partial` |
 //! | `ring` | the scenario `ring` |
+//! | `shards` | shards and their merge |
+//! | `silence` | the estimates for further seeds |
 //! | `story` | stories of failures |
 //! | `survival` | campaigns with a wrong survival budget |
 //! | `sources` | a helper for tests that read the repository's code |
@@ -43,9 +46,12 @@ mod known_failures;
 mod lifecycle;
 mod logs;
 mod models;
+mod nights;
 mod properties;
 mod raft;
 mod ring;
+mod shards;
+mod silence;
 mod sources;
 mod story;
 mod survival;

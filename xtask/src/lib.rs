@@ -15,6 +15,7 @@
 //! | [`history`] | `history` judges recorded operations of clients |
 //! | [`movement`] | `movement` counts the keys that move when a cluster grows |
 //! | [`mutants`] | `mutants` plants known bugs in a copy of the sources, and measures how fast campaigns find them |
+//! | [`novelty`] | `novelty` compares the predicted chance of a new behaviour with the observed one |
 
 pub mod against;
 mod arguments;
@@ -23,6 +24,7 @@ mod builder;
 pub mod history;
 pub mod movement;
 pub mod mutants;
+pub mod novelty;
 
 /// The variable with the command that started this program, for printed replay commands. `mutants --run` sets it.
 pub const PROGRAM_NAME: &str = "XTASK_PROGRAM_NAME";

@@ -21,7 +21,7 @@ struct Command {
     run: fn(Vec<OsString>) -> ExitCode,
 }
 
-const COMMANDS: [Command; 8] = [
+const COMMANDS: [Command; 9] = [
     Command {
         name: "against",
         purpose: "Run the same cases on another commit, and compare elections, messages and answers",
@@ -46,6 +46,11 @@ const COMMANDS: [Command; 8] = [
         name: "mutants",
         purpose: "Plant known bugs, and measure how fast campaigns find them",
         run: |arguments| xtask::mutants::main(&scenarios::registry(), arguments.into_iter()),
+    },
+    Command {
+        name: "novelty",
+        purpose: "Compare the predicted chance of a new behaviour with the observed one",
+        run: |arguments| xtask::novelty::main(&scenarios::registry(), arguments.into_iter()),
     },
     Command {
         name: "bench",

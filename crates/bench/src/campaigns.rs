@@ -27,7 +27,9 @@ pub(crate) fn fuzz(scenarios: &[Scenario], before: &str, effort: Effort) -> Resu
     for name in scenarios.iter().map(Scenario::name) {
         let campaign = Fuzz { scenario: name, seeds: seeds(effort), jobs: 1, folder: "one" };
         let first = ours.fuzz(campaign)?;
-        let remark = if first.digest == earlier.fuzz(campaign)?.digest { "" } else { ", with other digests" };
+        // Earlier commits add up the digests of runs in another way.
+        let work = |fuzzed: &Fuzzed| (fuzzed.events, fuzzed.virtual_ns);
+        let remark = if work(&first) == work(&earlier.fuzz(campaign)?) { "" } else { ", with other runs" };
         let row =
             try_in_turns(format!("a seed of `{name}`{remark}"), &[("before", Some(GOAL))], effort.rounds, || {
                 Ok([ours.fuzz(campaign)?.seed_ns(), earlier.fuzz(campaign)?.seed_ns()])
@@ -94,7 +96,7 @@ struct Fuzzed {
     seeds: u64,
     events: u64,
     wall_ns: u64,
-    digest: String,
+    virtual_ns: u64,
 }
 
 impl Fuzzed {

@@ -95,7 +95,7 @@
 //! | `view` | a page that shows one run |
 //! | `story` | the report of a failure |
 //! | `runner` | many seeds on several threads |
-//! | `report` | the merged results: coverage, health, recovery times |
+//! | `report` | the merged results: coverage, health, recovery times, behaviours |
 //! | `run` | one run: its case, its failure, and the shrinker |
 //! | `scenario` | a system under test with its expectations |
 //! | `environment` | variables, files, wall time |
@@ -116,8 +116,8 @@ mod view;
 
 pub use environment::{Base, DEFAULT_SEEDS, Only, Place, STEP_LIMIT, Settings, Watchdog, file, parse_seed};
 pub use quantity::Span;
+pub use report::{Behaviours, Report, ShardReport, Sought, Symptom, Undecided, Unrecoverable};
 pub use report::{Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries};
-pub use report::{Report, Sought, Symptom, Undecided, Unrecoverable};
 pub use run::{CASE_FORMAT, Expect, Failure, FailureClass, Found, RunError, StoredCase};
 pub use run::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
 pub use runner::{Campaign, Shard};

@@ -13,11 +13,11 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use sim::{Expansion, RunOptions, Seed};
+use sim::{Case, Expansion, RunOptions};
 
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Base, Watchdog};
-use crate::report::{HarnessError, Report, Run};
+use crate::report::{HarnessError, Report, Run, Sample, ShardReport};
 use crate::run::archive::{Archive, Explored, GENERATION};
 use crate::run::{Failure, Runs};
 use crate::scenario::{HealthCheck, Scenario};
@@ -53,7 +53,7 @@ pub struct Campaign {
 }
 
 /// One of several equal parts of the seeds.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Shard {
     first: u64,
     of: u64,
@@ -67,12 +67,27 @@ impl Shard {
     pub fn new(number: u64, of: u64) -> Option<Shard> {
         (1..=of).contains(&number).then(|| Shard { first: number - 1, of })
     }
+
+    /// Returns the number of this part, counted from 1.
+    pub fn number(self) -> u64 {
+        self.first + 1
+    }
+
+    /// Returns the number of all parts.
+    pub fn count(self) -> u64 {
+        self.of
+    }
+
+    /// Returns how many of the seeds of a campaign belong to this part.
+    pub fn share(self, seeds: u64) -> u64 {
+        seeds.saturating_sub(self.first).div_ceil(self.of)
+    }
 }
 
 /// For example `2/4`, counted from 1.
 impl fmt::Display for Shard {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.first + 1, self.of)
+        write!(f, "{}/{}", self.number(), self.of)
     }
 }
 
@@ -114,10 +129,7 @@ impl Campaign {
             failed_at: None,
             waiting: BTreeMap::new(),
             events_max: self.events.unwrap_or(u64::MAX),
-            report: Report {
-                ignored_properties: &scenario.spec().ignored_properties | &self.ignored_properties,
-                ..Report::new(scenario, &self.expansion, &self.allow)
-            },
+            report: self.empty_report(scenario),
         });
         let runs = Runs { scenario, watchdog };
         let started = Stopwatch::start();
@@ -134,7 +146,64 @@ impl Campaign {
             shared.end += GENERATION;
         }
         let shared = shared.into_inner().unwrap_or_else(PoisonError::into_inner);
-        Report { wall_time: started.elapsed(), ..shared.report }
+        let mut report = shared.report;
+        report.wall_time = started.elapsed();
+        report
+    }
+
+    /// Returns the report of a campaign with [`keep_going`](Self::keep_going) from the parts of its shards, in any order. Its wall time
+    /// is their sum. Give each shard at most once.
+    ///
+    /// This repeats a few runs of each shard. The report lists those that differ as [`divergences`](Report::divergences).
+    pub fn merge(&self, scenario: &Scenario, watchdog: &Watchdog, parts: &[&ShardReport]) -> Report {
+        let mut report = self.empty_report(scenario);
+        parts.iter().for_each(|part| report.add_totals(part));
+        report.missing_seeds = self.seeds.map_or(0, |seeds| seeds.saturating_sub(report.seeds));
+        let mut samples: Vec<&Sample> = parts.iter().flat_map(|part| &part.samples).collect();
+        samples.sort_by_key(|sample| sample.index);
+        for Sample { index, digest, failure } in samples {
+            let again = self.run_seed(Runs { scenario, watchdog }, &Archive::default(), *index);
+            let again = again.ok().filter(|again| again.outcome.digest.as_u64() == digest.0).map(|again| again.failure);
+            match (failure, again) {
+                (None, Some(None)) => {}
+                (Some((_, hits)), Some(Some(failure))) => report.take_failure(failure, *index, *hits),
+                _ => {
+                    let ended =
+                        failure.as_ref().map_or("passed".into(), |(signature, _)| format!("showed {signature}"));
+                    report.divergences.push(format!(
+                        "seed {} {ended} in its shard, and runs differently here",
+                        self.base.seed(*index)
+                    ));
+                }
+            }
+        }
+        report
+    }
+
+    fn empty_report(&self, scenario: &Scenario) -> Report {
+        let mut report = Report::new(scenario, &self.expansion, &self.allow);
+        report.ignored_properties = &scenario.spec().ignored_properties | &self.ignored_properties;
+        report
+    }
+
+    /// Returns the case with the options of this campaign.
+    pub(crate) fn with_options(&self, case: Case) -> Case {
+        Case { unbounded: self.unbounded, ignored_properties: self.ignored_properties.clone(), ..case }
+    }
+
+    fn run_seed(&self, runs: Runs<'_>, archive: &Archive, index: u64) -> Result<Run, String> {
+        let (spec, seed) = (runs.scenario.spec(), self.base.seed(index));
+        let variant = archive.variant(spec, &self.expansion, seed);
+        let is_fresh = variant.is_none();
+        let case = self.with_options(variant.unwrap_or_else(|| spec.expand(seed, &self.expansion)));
+        let outcome = runs.run_with(&case, RunOptions { features: self.guided, ..RunOptions::default() });
+        let outcome = outcome.map_err(|error| error.to_string())?;
+        let kinds = case.fault_kinds();
+        let stored = case.into();
+        let failure = Failure::of(runs.scenario, &stored, &outcome);
+        // Most variants of a failed run would show the same failure.
+        let explored = (self.guided && failure.is_none()).then(|| Explored::new(stored.case, &outcome));
+        Ok(Run { index, seed, is_fresh, kinds, outcome, failure, explored })
     }
 }
 
@@ -181,7 +250,7 @@ impl Worker<'_> {
     fn work(&self, progress: &(dyn Fn(&Report) + Sync)) {
         while let Some((position, index)) = self.next() {
             let seed = self.campaign.base.seed(index);
-            match self.run(index, seed) {
+            match self.campaign.run_seed(self.runs, self.archive, index) {
                 Ok(run) => self.finish(position, Ok(run), progress),
                 Err(reason) => {
                     let error = HarnessError { scenario: self.runs.scenario.name().to_owned(), seed, reason };
@@ -211,22 +280,6 @@ impl Worker<'_> {
         }
         shared.next += 1;
         Some((position, index))
-    }
-
-    fn run(&self, index: u64, seed: Seed) -> Result<Run, String> {
-        let Campaign { expansion, guided, .. } = self.campaign;
-        let spec = self.runs.scenario.spec();
-        let mut case = self.archive.variant(spec, expansion, seed).unwrap_or_else(|| spec.expand(seed, expansion));
-        case.unbounded = self.campaign.unbounded;
-        case.ignored_properties.clone_from(&self.campaign.ignored_properties);
-        let outcome = self.runs.run_with(&case, RunOptions { features: *guided, ..RunOptions::default() });
-        let outcome = outcome.map_err(|error| error.to_string())?;
-        let kinds = case.fault_kinds();
-        let stored = case.into();
-        let failure = Failure::of(self.runs.scenario, &stored, &outcome);
-        // Most variants of a failed run would show the same failure.
-        let explored = (*guided && failure.is_none()).then(|| Explored::new(stored.case, &outcome));
-        Ok(Run { index, seed, kinds, outcome, failure, explored })
     }
 
     fn finish(&self, position: u64, run: Result<Run, HarnessError>, progress: &(dyn Fn(&Report) + Sync)) {

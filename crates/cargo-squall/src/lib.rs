@@ -10,21 +10,21 @@
 //! | module | content |
 //! |---|---|
 //! | `merge_base` | the comparison with the merge base |
+//! | `bundle` | the programs that `campaign` ships to a cluster |
 //! | `session` | a command for all tests |
 //! | `finding` | the tests that call `check()` |
 //! | `test` | one test with a command |
 //! | `project` | the packages with simulations, and their test programs |
-//! | `report` | the results of all tests |
 //! | `options` | options that concern all tests |
 //! | `fake` | shell scripts in place of test programs, for this crate's tests |
 
+mod bundle;
 #[cfg(test)]
 mod fake;
 mod finding;
 mod merge_base;
 mod options;
 mod project;
-mod report;
 mod session;
 mod test;
 
@@ -35,10 +35,10 @@ use std::process::ExitCode;
 use std::sync::atomic::Ordering;
 
 use campaign::Base;
+use campaign::cli::results::Results;
 use campaign::cli::{Exit, interruption, refusal};
 
 use self::options::{CargoOptions, FuzzOptions};
-use self::report::Report;
 use self::session::Session;
 use self::test::{Output, Test};
 
@@ -95,7 +95,7 @@ fn run_or_refuse(arguments: Vec<String>) -> Exit {
 
 fn run(arguments: Vec<String>) -> Result<Exit, String> {
     let (cargo, arguments) = CargoOptions::split(arguments)?;
-    let is_fuzz = arguments.first().is_some_and(|command| command == "fuzz");
+    let is_fuzz = arguments.first().is_some_and(|command| command == "fuzz" || command == "merge");
     let (fuzzing, arguments) =
         if is_fuzz { FuzzOptions::split(arguments)? } else { (FuzzOptions::default(), arguments) };
     // The build can take minutes, so look for mistakes first.
@@ -103,9 +103,18 @@ fn run(arguments: Vec<String>) -> Result<Exit, String> {
         return Ok(exit);
     }
     fuzzing.check_files()?;
-    let session = Session::start(cargo.directory(), &cargo.variables()?, &cargo)?;
+    if fuzzing.against.is_some()
+        && (arguments[0] == "merge" || has(&arguments, "--shard") || has(&arguments, "--previous"))
+    {
+        return Err("--against: expected a campaign without shards and without --previous".into());
+    }
+    let session = match bundle::shipped()? {
+        Some(session) => session,
+        None => Session::start(cargo.directory(), &cargo.variables()?, &cargo)?,
+    };
     match arguments.first().map(String::as_str) {
-        Some("fuzz") => fuzz(&session, arguments, &fuzzing, &cargo),
+        Some("fuzz" | "merge") => fuzz(&session, arguments, &fuzzing, &cargo),
+        Some("campaign") => bundle::write(&session, &arguments),
         Some("list") if arguments.iter().any(|argument| argument == "--json") => list_json(&session, &arguments),
         Some("corpus") => Ok(run_all(&session, &arguments)?.and(print_unclaimed(&session, &cargo)?)),
         _ => run_all(&session, &arguments),
@@ -165,8 +174,7 @@ fn fuzz(
     print_unclaimed(session, cargo)?;
     let against = options.against.as_ref();
     let commit = against.map(|revision| merge_base::find(revision, &session.project)).transpose()?;
-    let has = |arguments: &[String], name: &str| arguments.iter().any(|word| word.split('=').next() == Some(name));
-    if !has(&arguments, "--base") {
+    if arguments[0] == "fuzz" && !["--base", "--night", "--shard"].iter().any(|name| has(&arguments, name)) {
         let base = Base::from_os().to_string();
         // A test that dies does not print it.
         eprintln!("squall: the seeds have the base {base}");
@@ -178,7 +186,7 @@ fn fuzz(
     }
     let out = options.out.iter().map(|out| format!("--out={out}"));
     let here: Vec<String> = arguments.iter().cloned().chain(out).collect();
-    let mut report = Report::default();
+    let mut report = Results::default();
     run_each(&tests, |test| session.fuzz(test, &here, tests.len(), Output::Shown, &mut report));
     if let Some(commit) = &commit {
         if !has(&arguments, "--no-shrink") {
@@ -187,6 +195,11 @@ fn fuzz(
         merge_base::compare(&mut report, session, commit, cargo, &arguments);
         report.excuse();
     }
-    report.write(options)?;
-    Ok(report.exit())
+    report.write(options.json.as_deref(), options.junit.as_deref(), options.markdown.as_deref())?;
+    let is_cut_short = has(&arguments, "--shard") && interruption().load(Ordering::Relaxed);
+    Ok(if is_cut_short { Exit::Interrupted } else { report.exit() })
+}
+
+fn has(arguments: &[String], name: &str) -> bool {
+    arguments.iter().any(|word| word.split('=').next() == Some(name))
 }

@@ -7,9 +7,9 @@ use std::process::Command;
 
 use crate::options::CargoOptions;
 use crate::project::Project;
-use crate::report::{Problem, Report, Verdict};
 use crate::session::Session;
 use crate::test::Output;
+use campaign::cli::results::{Problem, Results, Verdict};
 
 /// Returns the merge base of `HEAD` and a revision.
 pub fn find(revision: &str, project: &Project) -> Result<String, String> {
@@ -21,12 +21,12 @@ pub fn find(revision: &str, project: &Project) -> Result<String, String> {
 }
 
 /// Runs the new failures on the merge base too, and prints the differences. Their `campaign` has these arguments.
-pub fn compare(report: &mut Report, session: &Session, commit: &str, options: &CargoOptions, campaign: &[String]) {
+pub fn compare(report: &mut Results, session: &Session, commit: &str, options: &CargoOptions, campaign: &[String]) {
     // Most changes pass. They need no build of the merge base.
-    if report.problems.is_empty() && !report.failures().any(|(_, failure)| failure.is_new()) {
+    if report.problems.is_empty() && !report.failures().any(|(_, failure)| failure.counts()) {
         return;
     }
-    report.failures().filter(|(_, failure)| failure.is_new()).for_each(|(_, failure)| {
+    report.failures().filter(|(_, failure)| failure.counts()).for_each(|(_, failure)| {
         failure.on_merge_base = Some(Verdict::Unknown);
     });
     report.problems.iter_mut().for_each(|problem| problem.on_merge_base = Some(Verdict::Unknown));
@@ -40,7 +40,7 @@ pub fn compare(report: &mut Report, session: &Session, commit: &str, options: &C
     differences(report).iter().for_each(|line| eprintln!("squall: {line}"));
 }
 
-fn judge_cases(report: &mut Report, base: &Session, root: &Path) {
+fn judge_cases(report: &mut Results, base: &Session, root: &Path) {
     for (scenario, failure) in report.failures().filter(|(_, failure)| failure.on_merge_base.is_some()) {
         if let Some(case) = &failure.case {
             failure.on_merge_base = Some(base.judge(scenario, &root.join(case), Some(failure)));
@@ -53,14 +53,14 @@ fn judge_cases(report: &mut Report, base: &Session, root: &Path) {
 
 /// Looks for the unknown failures and the problems in the same seeds. An older commit can refuse a case, for example because of a
 /// new knob.
-fn repeat_campaigns(report: &mut Report, base: &Session, campaign: &[String]) {
+fn repeat_campaigns(report: &mut Results, base: &Session, campaign: &[String]) {
     let is_unknown = |verdict: Option<Verdict>| verdict == Some(Verdict::Unknown);
     let unknown = report.failures().filter(|(_, failure)| is_unknown(failure.on_merge_base));
     let mut scenarios: BTreeSet<String> = unknown.map(|(scenario, _)| scenario.to_owned()).collect();
     scenarios.extend(report.problems.iter().map(|problem| problem.scenario.clone()));
     let out = base.project.scratch.join("cases").display().to_string();
     let arguments = [campaign, &["--out".to_owned(), out]].concat();
-    let mut seen = Report::default();
+    let mut seen = Results::default();
     for test in scenarios.iter().filter_map(|scenario| base.test(scenario)) {
         // Without results, the failures stay unknown.
         let _ = base.fuzz(test, &arguments, scenarios.len(), Output::Hidden, &mut seen);
@@ -81,7 +81,7 @@ fn repeat_campaigns(report: &mut Report, base: &Session, campaign: &[String]) {
 }
 
 /// Returns one line for each case with a difference or a failure.
-fn differences(report: &mut Report) -> BTreeSet<String> {
+fn differences(report: &mut Results) -> BTreeSet<String> {
     let fixed = report.stored_cases.iter().filter(|stored| stored.fixed);
     let mut lines: BTreeSet<String> = fixed.map(|stored| format!("fixed here: {}", stored.case)).collect();
     for Problem { scenario, message, on_merge_base, .. } in &report.problems {
@@ -163,7 +163,7 @@ mod tests {
         );
         let fake = Fake::new(name, &commands);
         let base = Session::of(fake.project(), "cargo squall".to_owned()).expect("there is a test");
-        let mut found: Report = serde_json::from_str(&report()).expect("a report");
+        let mut found: Results = serde_json::from_str(&report()).expect("a report");
         found.failures().for_each(|(_, failure)| failure.on_merge_base = Some(Verdict::Unknown));
         judge_cases(&mut found, &base, Path::new("/"));
         repeat_campaigns(&mut found, &base, &["fuzz".to_owned()]);

@@ -10,9 +10,7 @@ pub const HELP: &str = "
 Only for `cargo squall`:
   -p, --package NAME         Use only the tests of this package; can be repeated
   --release, --features F…   Options before the command go to `cargo test`
-  fuzz --against REV         Report failures that the merge base with REV has too, but exit with 0
-  fuzz --junit FILE          Write the results as JUnit XML
-  fuzz --markdown FILE       Write the results as Markdown, for the summary of a pull request";
+  fuzz --against REV         Report failures that the merge base with REV has too, but exit with 0";
 
 /// Environment variables for cargo.
 pub type Variables = Vec<(&'static str, PathBuf)>;
@@ -124,6 +122,12 @@ impl CargoOptions {
     }
 }
 
+/// Returns the value of an option, in either form.
+pub fn value_of(arguments: &[String], option: &str) -> Option<String> {
+    let position = arguments.iter().position(|argument| parted(argument).0 == option)?;
+    parted(&arguments[position]).1.or_else(|| arguments.get(position + 1).cloned())
+}
+
 /// Splits `--name=value`.
 fn parted(argument: &str) -> (&str, Option<String>) {
     // Cargo accepts `-plock` too.
@@ -135,7 +139,7 @@ fn parted(argument: &str) -> (&str, Option<String>) {
     argument.split_once('=').map_or((argument, None), |(name, value)| (name, Some(value.to_owned())))
 }
 
-/// The options of `fuzz` that concern all tests together.
+/// The options of `fuzz` and `merge` that concern all tests together.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct FuzzOptions {
     /// `--against REV`: failures that the merge base has too do not count.

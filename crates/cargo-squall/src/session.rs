@@ -9,17 +9,17 @@ use campaign::cli::{Exit, Handover, Request};
 use crate::finding;
 use crate::options::{CargoOptions, Variables};
 use crate::project::Project;
-use crate::report::{Failure, Report, Verdict};
 use crate::test::{Output, Test};
+use campaign::cli::results::{Failure, Results, Verdict};
 
 /// A built project with its tests.
 pub struct Session {
     pub project: Project,
-    tests: Vec<Test>,
+    pub tests: Vec<Test>,
     /// The command that the user typed.
-    program: String,
+    pub program: String,
     /// The directory of the user.
-    directory: PathBuf,
+    pub directory: PathBuf,
 }
 
 impl Session {
@@ -79,7 +79,7 @@ impl Session {
         arguments: &[String],
         sharing: usize,
         output: Output<'_>,
-        report: &mut Report,
+        report: &mut Results,
     ) -> Result<Exit, String> {
         let file = self.project.scratch.join(format!("report-{}.json", process::id()));
         let arguments = [arguments, &["--json".to_owned(), file.display().to_string()]].concat();

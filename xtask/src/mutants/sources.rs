@@ -10,7 +10,7 @@ use super::catalogue::DIRECTORY;
 use super::mutant::Mutant;
 
 /// The input of a build with relative paths: Rust files, manifests, the lock file, the configuration of cargo, and the
-/// parts of the viewer's page.
+/// templates of the viewer and of the jobs.
 /// Nested workspaces are not included.
 pub(super) struct Sources(BTreeMap<PathBuf, String>);
 
@@ -107,6 +107,7 @@ fn is_entered(root: &Path, directory: &Path) -> bool {
 fn is_read(path: &Path) -> bool {
     const READ: [&str; 6] = ["rs", "toml", "lock", "html", "css", "js"];
     path.extension().is_some_and(|extension| READ.iter().any(|read| extension == *read))
+        || path.starts_with("crates/campaign/jobs")
 }
 
 fn is_test(path: &Path) -> bool {

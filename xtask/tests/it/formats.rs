@@ -50,6 +50,12 @@ fn report_and_stored_case_fit_their_schemas() {
     schema.refuse(&report, |report| report["format"] = json!(2));
     schema.refuse(&report, |report| report["scenarios"][0]["seeds"] = json!("many"));
 
+    for options in ["--shard=1/2", "--previous=report.json"] {
+        let line = format!("fuzz canary --night=2 --seeds=50 --json=next.json {options}");
+        xtask(&desk, &line.split(' ').collect::<Vec<_>>());
+        schema.accept(&parsed(&desk.read("next.json")));
+    }
+
     let (schema, case) = (Schema::named("case"), parsed(&desk.read(&desk.cases()[0])));
     schema.accept(&case);
     schema.refuse(&case, |case| case["format"] = json!(2));

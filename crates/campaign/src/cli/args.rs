@@ -4,7 +4,7 @@ use std::num::{NonZeroU32, NonZeroU64, NonZeroUsize};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use clap::{Args, FromArgMatches, Parser, Subcommand, ValueEnum};
 use sim::{FaultKind, Seed};
 
 use super::change::{Changes, fault_kind};
@@ -25,6 +25,10 @@ pub(super) struct CommandLine {
 pub(super) enum Command {
     /// Run the stored cases, then fresh seeds, of all or selected scenarios
     Fuzz(Fuzz),
+    /// Combine the files of `fuzz --shard` into the report of the whole campaign
+    Merge(Merge),
+    /// Write jobs that run a campaign in shards, on Slurm, Kubernetes or GitHub Actions
+    Campaign(Jobs),
     /// Run one stored case or seed
     Replay(Replay),
     /// Write a page that shows one run, and open it
@@ -49,33 +53,82 @@ pub(super) enum Command {
 
 #[derive(Args, Debug)]
 pub(super) struct Fuzz {
+    #[command(flatten)]
+    pub(super) definition: Definition,
+    /// Run range K of the seeds of the base; two ranges share no seed
+    #[arg(long, value_name = "K")]
+    pub(super) night: Option<u32>,
+    /// Number of events for each scenario; the last seed may exceed it [default: no limit]
+    #[arg(long, value_name = "N", value_parser = count::<NonZeroU64>)]
+    pub(super) events: Option<NonZeroU64>,
+    /// Time for all scenarios together [default: 30s, or no limit with --seeds or --events]
+    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    pub(super) time: Option<Duration>,
+    /// Run only part I of N of the seeds, counted from 1, and no stored case; `merge` combines the files of --json
+    #[arg(long, value_name = "I/N", value_parser = shard, conflicts_with_all = ["time", "events", "guided", "previous"])]
+    pub(super) shard: Option<Shard>,
+    /// Go on from runs that reached new combinations of states and events
+    #[arg(long, conflicts_with = "previous")]
+    pub(super) guided: bool,
+    /// Continue after a failure; --shard and --previous always do
+    #[arg(long)]
+    pub(super) keep_going: bool,
+    #[command(flatten)]
+    pub(super) handling: Handling,
+}
+
+#[derive(Args, Debug)]
+pub(super) struct Merge {
+    /// Files of `fuzz --shard I/N --json FILE`, in any order
+    #[arg(value_name = "FILE", required = true)]
+    pub(super) files: Vec<PathBuf>,
+    #[command(flatten)]
+    pub(super) handling: Handling,
+}
+
+#[derive(Args, Debug)]
+pub(super) struct Jobs {
+    pub(super) engine: Engine,
+    #[command(flatten)]
+    pub(super) definition: Definition,
+    /// Number of shards
+    #[arg(long, value_name = "N", value_parser = count::<NonZeroU64>, requires = "seeds")]
+    pub(super) shards: NonZeroU64,
+    /// Folder for the program, the scripts and the results
+    #[arg(long, value_name = "DIR", default_value = BUNDLE)]
+    pub(super) dir: PathBuf,
+    /// For Kubernetes: name of the container image, in a registry that the cluster can read
+    #[arg(long, value_name = "NAME", required_if_eq("engine", "kubernetes"))]
+    pub(super) image: Option<String>,
+}
+
+/// The default folder of the command `campaign`.
+pub const BUNDLE: &str = "sim-campaign";
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+pub(super) enum Engine {
+    /// A job array, and a merge that depends on it
+    Slurm,
+    /// An indexed Job, and a Job for the merge
+    Kubernetes,
+    /// A workflow with a matrix
+    Github,
+    /// Only the program with the scripts `shard` and `merge`, for any engine
+    Scripts,
+}
+
+// The options that all shards of a campaign and their merge share. Clap would show a doc comment as the help of the command.
+#[derive(Args, Clone, Debug)]
+pub(super) struct Definition {
     /// Names of scenarios; `*` matches any text. Scenarios with an expected failure need their exact name
     #[arg(value_name = "GLOB")]
     pub(super) scenarios: Vec<String>,
     /// Number of seeds for each scenario [default: no limit]
     #[arg(long, value_name = "N", value_parser = count::<NonZeroU64>)]
     pub(super) seeds: Option<NonZeroU64>,
-    /// Number of events for each scenario and shard; the last seed may exceed it [default: no limit]
-    #[arg(long, value_name = "N", value_parser = count::<NonZeroU64>)]
-    pub(super) events: Option<NonZeroU64>,
-    /// Time for all scenarios together [default: 30s, or no limit with --seeds or --events]
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
-    pub(super) time: Option<Duration>,
-    /// Number of threads [default: one for each core]
-    #[arg(long, value_name = "J", value_parser = count::<NonZeroUsize>)]
-    pub(super) jobs: Option<NonZeroUsize>,
-    /// Source of the seeds: 0x…, decimal, or a commit hash [default: random]
+    /// Source of the seeds: 0x…, decimal, or a commit hash [default: random, or 0 for a night]
     #[arg(long, value_name = "S", value_parser = Base::parse)]
     pub(super) base: Option<Base>,
-    /// Run only part I of N of the seeds, counted from 1
-    #[arg(long, value_name = "I/N", value_parser = shard, default_value = "1/1")]
-    pub(super) shard: Shard,
-    /// Go on from runs that reached new combinations of states and events
-    #[arg(long, conflicts_with = "shard")]
-    pub(super) guided: bool,
-    /// Continue after a failure
-    #[arg(long)]
-    pub(super) keep_going: bool,
     /// Store failing cases without shrinking them
     #[arg(long)]
     pub(super) no_shrink: bool,
@@ -93,19 +146,69 @@ pub(super) struct Fuzz {
     pub(super) unbounded: bool,
     #[command(flatten)]
     pub(super) ignored: Ignored,
+}
+
+impl Definition {
+    /// Reads the result of [`words`](Self::words).
+    pub(super) fn parse(words: &[String]) -> Option<Definition> {
+        let command = Definition::augment_args(clap::Command::new("fuzz").no_binary_name(true));
+        Definition::from_arg_matches(&command.try_get_matches_from(words).ok()?).ok()
+    }
+
+    /// Returns the options as words of a command line.
+    pub(super) fn words(&self) -> Vec<String> {
+        let mut words = self.scenarios.clone();
+        words.extend(self.seeds.map(|seeds| format!("--seeds={seeds}")));
+        words.extend(self.base.map(|base| format!("--base={}", base.number())));
+        words.extend(self.no_shrink.then(|| "--no-shrink".into()));
+        words.extend(self.deny_miss.then(|| "--deny-miss".into()));
+        words.extend(self.allow.iter().map(|check| format!("--allow={check}")));
+        words.extend(self.run_words());
+        words
+    }
+
+    /// Returns the words for the options that change the run of a seed.
+    pub(super) fn run_words(&self) -> Vec<String> {
+        let without = self.without.iter().map(|kind| format!("--without={kind}"));
+        let ignored = self.ignored.properties.iter().map(|name| format!("--ignore-property={name}"));
+        let mut words: Vec<String> =
+            without.chain(ignored).chain(self.unbounded.then(|| "--unbounded".into())).collect();
+        words.sort();
+        words
+    }
+}
+
+// The options of `fuzz` and `merge` for the handling of the results.
+#[derive(Args, Debug)]
+pub(super) struct Handling {
+    /// Number of threads [default: one for each core]
+    #[arg(long, value_name = "J", value_parser = count::<NonZeroUsize>)]
+    pub(super) jobs: Option<NonZeroUsize>,
+    /// Time for shrinking all failures together [default: 10s]
+    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    pub(super) shrink_time: Option<Duration>,
+    /// JSON file of the last campaign, to tell new, known and fixed failures apart
+    #[arg(long, value_name = "FILE")]
+    pub(super) previous: Option<PathBuf>,
     /// Write the results as JSON to this file
     #[arg(long, value_name = "FILE")]
     pub(super) json: Option<PathBuf>,
+    /// Write the results as JUnit XML to this file
+    #[arg(long, value_name = "FILE")]
+    pub(super) junit: Option<PathBuf>,
+    /// Write the results as Markdown to this file
+    #[arg(long, value_name = "FILE")]
+    pub(super) markdown: Option<PathBuf>,
     /// Write a report with a page for each failure to this folder
     #[arg(long, value_name = "DIR")]
     pub(super) html: Option<PathBuf>,
-    /// Folder for new cases [default: sim-seeds]
+    /// Folder for new cases [default: sim-seeds, or target/sim/cases for a shard]
     #[arg(long, value_name = "DIR")]
     pub(super) out: Option<PathBuf>,
 }
 
 /// Properties whose violations do not end a run.
-#[derive(Args, Debug)]
+#[derive(Args, Clone, Debug)]
 pub(super) struct Ignored {
     /// Ignore violations of this property, such as raft::log_matching; can be repeated
     #[arg(long = "ignore-property", value_name = "NAME", value_delimiter = ',')]
@@ -281,7 +384,7 @@ fn duration(text: &str) -> Result<Duration, String> {
     parsed.ok_or_else(|| "expected a time such as 90s, 5m, 500ms".to_owned())
 }
 
-fn shard(text: &str) -> Result<Shard, String> {
+pub(super) fn shard(text: &str) -> Result<Shard, String> {
     let parts = text.split_once('/').and_then(|(number, of)| Shard::new(number.parse().ok()?, of.parse().ok()?));
     parts.ok_or_else(|| "expected I/N with I from 1 to N, such as 2/4".to_owned())
 }
@@ -310,6 +413,15 @@ mod tests {
         for wrong in ["", "0", "soon", "-1s", "5 parsecs"] {
             assert!(duration(wrong).is_err(), "{wrong}");
         }
+    }
+
+    #[test]
+    fn definition_survives_as_words() {
+        let line = "raft kv/* --seeds 9 --base 7 --no-shrink --deny-miss --unbounded --without crash,loss --allow all_stuck \
+                    --ignore-property a::b";
+        let typed = Definition::parse(&line.split(' ').map(str::to_owned).collect::<Vec<_>>()).expect("valid options");
+        let read = Definition::parse(&typed.words()).expect("valid words");
+        assert_eq!(format!("{read:?}"), format!("{typed:?}"));
     }
 
     #[test]

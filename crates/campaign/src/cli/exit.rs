@@ -22,6 +22,8 @@ pub enum Exit {
     Undecided = 5,
     /// A stale or unreadable stored case.
     Corpus = 6,
+    /// A shard of the campaign is missing or incomplete.
+    Incomplete = 7,
     /// A wrong command line, or an unusable file on it.
     Usage = 64,
     /// The command names no scenario of this test.
@@ -35,12 +37,13 @@ pub enum Exit {
 }
 
 /// If several results apply, the first one in this order counts.
-const ORDER: [Exit; 12] = [
+const ORDER: [Exit; 13] = [
     Exit::Usage,
     Exit::Bug,
     Exit::Divergence,
     Exit::Safety,
     Exit::Liveness,
+    Exit::Incomplete,
     Exit::Corpus,
     Exit::Undecided,
     Exit::Untestable,

@@ -21,6 +21,7 @@ macro_rules! print_line {
 }
 
 mod args;
+mod bundle;
 mod change;
 mod columns;
 mod corpus;
@@ -31,6 +32,7 @@ mod handover;
 mod list;
 mod progress;
 mod replay;
+pub mod results;
 mod select;
 mod shrink;
 mod twin;
@@ -45,6 +47,7 @@ use std::thread;
 use clap::Parser;
 use clap::error::ErrorKind;
 
+pub use self::args::BUNDLE;
 use self::args::{Command, CommandLine};
 pub use self::exit::Exit;
 pub use self::fuzz::writable;
@@ -139,7 +142,10 @@ impl Context<'_> {
             (None, None) => true,
         };
         match command {
-            Command::Fuzz(fuzz) => self.select(&fuzz.scenarios).is_ok(),
+            Command::Fuzz(args::Fuzz { definition, .. }) | Command::Campaign(args::Jobs { definition, .. }) => {
+                self.select(&definition.scenarios).is_ok()
+            }
+            Command::Merge(merge) => self.merge_concerns(merge),
             Command::Twin(twin) => self.select(&twin.scenarios).is_ok(),
             Command::Replay(replay) => is_here(&replay.which),
             Command::Shrink(shrink) => is_here(&shrink.which),
@@ -152,7 +158,9 @@ impl Context<'_> {
 
     fn carry_out(&self, command: Command) -> CommandResult {
         match command {
-            Command::Fuzz(arguments) => self.fuzz(arguments),
+            Command::Fuzz(arguments) => self.fuzz(&arguments),
+            Command::Merge(arguments) => self.merge(&arguments),
+            Command::Campaign(arguments) => self.write_jobs(&arguments),
             Command::Replay(arguments) => self.replay(arguments),
             Command::Shrink(arguments) => self.shrink(&arguments),
             Command::View(arguments) => self.view(&arguments),
@@ -173,6 +181,11 @@ impl Context<'_> {
 /// Returns the requested number of threads, or one for each core.
 fn jobs(asked: Option<NonZeroUsize>) -> NonZeroUsize {
     asked.or_else(|| thread::available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN)
+}
+
+/// Joins words for a shell.
+fn shell_line(words: &[String]) -> String {
+    words.iter().map(|word| shell_quoted(word.as_ref())).collect::<Vec<_>>().join(" ")
 }
 
 /// Prints a message of clap: help in full, errors in one line.

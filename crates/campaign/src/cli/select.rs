@@ -7,7 +7,7 @@ use sim::Expansion;
 use wildmatch::WildMatch;
 
 use super::Context;
-use super::args::{Command, Corpus, Ignored, WhichCase};
+use super::args::{Command, Corpus, Fuzz, Ignored, Jobs, WhichCase};
 use crate::corpus;
 use crate::run::StoredCase;
 use crate::scenario::{Scenario, named};
@@ -51,7 +51,9 @@ impl Context<'_> {
     /// Returns a line for each name in the command that matches nothing here. A name without a match in any test is a mistake.
     pub(super) fn complaints(&self, command: &Command) -> Vec<String> {
         let (globs, ignored): (&[String], Option<&Ignored>) = match command {
-            Command::Fuzz(fuzz) => (&fuzz.scenarios, Some(&fuzz.ignored)),
+            Command::Fuzz(Fuzz { definition, .. }) | Command::Campaign(Jobs { definition, .. }) => {
+                (&definition.scenarios, Some(&definition.ignored))
+            }
             Command::Twin(twin) => (&twin.scenarios, None),
             Command::Corpus(Corpus::Check(ignored)) => (&[], Some(ignored)),
             _ => (&[], None),

@@ -6,12 +6,23 @@ use sim::{Hex, Seed};
 
 /// The source of a campaign's seeds. Seed *i* is `mix(base, i)`, for all scenarios, threads and shards.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Base(u64);
+pub struct Base {
+    number: u64,
+    night: u32,
+}
 
 impl Base {
+    /// The number of seeds from the beginning of one night to that of the next one.
+    pub const NIGHT_SEEDS: u64 = 1 << 32;
+
+    /// Returns the base with this number.
+    pub const fn new(number: u64) -> Base {
+        Base { number, night: 0 }
+    }
+
     /// Returns a random base from the OS.
     pub fn from_os() -> Base {
-        Base(getrandom::u64().expect("the OS provides random numbers"))
+        Base::new(getrandom::u64().expect("the OS provides random numbers"))
     }
 
     /// Parses `0x…`, a decimal number, or a commit hash of 40 hex digits. Only the first 16 digits of a hash count.
@@ -20,21 +31,41 @@ impl Base {
     /// Returns one line with the expected and the received text.
     pub fn parse(text: &str) -> Result<Base, String> {
         if text.len() == 40 && text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-            return u64::from_str_radix(&text[..16], 16).map(Base).map_err(|error| error.to_string());
+            return u64::from_str_radix(&text[..16], 16).map(Base::new).map_err(|error| error.to_string());
         }
         let refused = || format!("expected 0x… or decimal, or a commit hash of 40 hex digits; received `{text}`");
-        number(text).map(Base).ok_or_else(refused)
+        number(text).map(Base::new).ok_or_else(refused)
+    }
+
+    /// Returns the same base, with the seeds from `night` times [`NIGHT_SEEDS`](Self::NIGHT_SEEDS) on.
+    #[must_use]
+    pub const fn in_night(self, night: u32) -> Base {
+        Base { night, ..self }
+    }
+
+    /// Returns the number of the base, which all its nights share.
+    pub const fn number(self) -> Hex {
+        Hex(self.number)
+    }
+
+    /// Returns the night. It is 0 by default.
+    pub const fn night(self) -> u32 {
+        self.night
     }
 
     /// Returns the seed at `index`, counted from 0.
     pub fn seed(self, index: u64) -> Seed {
-        Hex(sim::mix(self.0, index))
+        Hex(sim::mix(self.number, index.wrapping_add(u64::from(self.night) * Base::NIGHT_SEEDS)))
     }
 }
 
+/// The number, and the night unless it is 0.
 impl fmt::Display for Base {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", Hex(self.0))
+        match self.night {
+            0 => write!(f, "{}", self.number()),
+            night => write!(f, "{}, night {night}", self.number()),
+        }
     }
 }
 
@@ -67,6 +98,13 @@ mod tests {
         for wrong in ["", "0x", "+1", "-1", " 1", "0x1_0", "2a", "18446744073709551616", "seven"] {
             assert!(parse_seed(wrong).is_err(), "{wrong}");
         }
+    }
+
+    #[test]
+    fn nights_are_consecutive_ranges_of_one_base() {
+        let base = Base::new(7);
+        assert_eq!(base.in_night(3).seed(5), base.seed(3 * Base::NIGHT_SEEDS + 5));
+        assert_eq!(base.in_night(3).to_string(), "0x0000000000000007, night 3");
     }
 
     #[test]

@@ -1,7 +1,9 @@
 //! Coverage goals: the events and fault kinds that a campaign must see.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
 use sim::{Expansion, FaultKind, Outcome, Spec};
 
 use crate::scenario::{CoverageGoal, Exemption, Expectations};
@@ -57,6 +59,14 @@ pub(crate) struct Coverage {
     uses_disks: bool,
 }
 
+/// The coverage of one shard.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Reached {
+    /// The hits and seeds of each goal.
+    goals: BTreeMap<String, (u64, u64)>,
+    uses_disks: bool,
+}
+
 impl Coverage {
     pub(crate) fn new(spec: &Spec, expected: &Expectations, expansion: &Expansion) -> Coverage {
         let kinds = spec.fault_kinds(expansion);
@@ -91,6 +101,19 @@ impl Coverage {
         self.uses_disks |= outcome.activity.disk_requests > 0;
         self.goals.iter_mut().for_each(|goal| goal.take(outcome, seeds));
     }
+
+    pub(super) fn reached(&self) -> Reached {
+        let goals = self.goals.iter().map(|goal| (goal.sought.to_string(), (goal.hits, goal.seeds)));
+        Reached { goals: goals.collect(), uses_disks: self.uses_disks }
+    }
+
+    /// Adds a shard. `seeds` is the number of runs so far, including those of the shard.
+    pub(super) fn merge(&mut self, reached: &Reached, seeds: u64) {
+        self.uses_disks |= reached.uses_disks;
+        for goal in &mut self.goals {
+            goal.add(reached.goals.get(&goal.sought.to_string()).copied().unwrap_or_default(), seeds);
+        }
+    }
 }
 
 impl GoalTotal {
@@ -105,8 +128,12 @@ impl GoalTotal {
             }
             Sought::Fault(kind) => outcome.faults.get(&kind).map_or(0, |count| count.fired),
         };
+        self.add((hits, u64::from(hits > 0)), seeds);
+    }
+
+    fn add(&mut self, (hits, in_seeds): (u64, u64), seeds: u64) {
         self.hits += hits;
-        self.seeds += u64::from(hits > 0);
+        self.seeds += in_seeds;
         self.state = match (self.exempt, self.hits) {
             (None, 1..) => GoalState::Hit,
             (None, 0) if seeds >= self.needs_seeds => GoalState::Missed,

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
 use sim::{Expansion, FaultKind, Outcome};
 
 use crate::quantity::Quantity;
@@ -30,13 +31,7 @@ pub struct Symptom {
 /// Additional data for the health checks.
 #[derive(Clone, Debug)]
 pub(crate) struct HealthData {
-    /// The number of runs with fewer than [`EVENTS_MIN`] events.
-    short: u64,
-    messages: u64,
-    overlapping: u64,
-    all_runs: Judged,
-    /// The runs in which an operation had no answer.
-    with_timeouts: Judged,
+    pub(super) signs: Signs,
     /// The possible fault kinds.
     kinds: Vec<FaultKind>,
     clients_max: u16,
@@ -48,42 +43,60 @@ impl HealthData {
     pub(crate) fn new(scenario: &Scenario, expansion: &Expansion, allowed: &[HealthCheck]) -> HealthData {
         let spec = scenario.spec();
         HealthData {
-            short: 0,
-            messages: 0,
-            overlapping: 0,
-            all_runs: Judged::default(),
-            with_timeouts: Judged::default(),
+            signs: Signs::default(),
             kinds: spec.fault_kinds(expansion),
             clients_max: *spec.clients.end(),
             processes_max: spec.nodes.end().saturating_add(*spec.clients.end()),
             allowed: scenario.expected.allow.iter().chain(allowed).copied().collect(),
         }
     }
+}
 
-    pub(crate) fn take(&mut self, outcome: &Outcome) {
-        self.short += u64::from(outcome.events < EVENTS_MIN);
-        self.messages += outcome.activity.messages;
-        self.overlapping += outcome.activity.overlapping;
+/// The totals of some runs that only health checks need.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Signs {
+    /// The number of runs with fewer than [`EVENTS_MIN`] events.
+    short: u64,
+    messages: u64,
+    overlapping: u64,
+    all_runs: Judged,
+    /// The runs in which an operation had no answer.
+    with_timeouts: Judged,
+}
+
+impl Signs {
+    pub(super) fn of(outcome: &Outcome) -> Signs {
         let extents = || outcome.properties.iter().map(|evaluated| evaluated.extent);
-        let is_unjudged = extents().any(|extent| extent.unjudged);
-        self.all_runs.take(is_unjudged);
-        if extents().any(|extent| extent.timeouts) {
-            self.with_timeouts.take(is_unjudged);
+        let run = Judged { runs: 1, unjudged: extents().any(|extent| extent.unjudged).into() };
+        Signs {
+            short: u64::from(outcome.events < EVENTS_MIN),
+            messages: outcome.activity.messages,
+            overlapping: outcome.activity.overlapping,
+            all_runs: run,
+            with_timeouts: if extents().any(|extent| extent.timeouts) { run } else { Judged::default() },
         }
+    }
+
+    pub(super) fn merge(&mut self, Signs { short, messages, overlapping, all_runs, with_timeouts }: Signs) {
+        self.short += short;
+        self.messages += messages;
+        self.overlapping += overlapping;
+        self.all_runs.merge(all_runs);
+        self.with_timeouts.merge(with_timeouts);
     }
 }
 
 /// The number of runs in which a checker gave up.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 struct Judged {
     runs: u64,
     unjudged: u64,
 }
 
 impl Judged {
-    fn take(&mut self, is_unjudged: bool) {
-        self.runs += 1;
-        self.unjudged += u64::from(is_unjudged);
+    fn merge(&mut self, Judged { runs, unjudged }: Judged) {
+        self.runs += runs;
+        self.unjudged += unjudged;
     }
 
     /// Returns a finding above 1 %.
@@ -106,7 +119,8 @@ impl Report {
     fn seen(&self, check: HealthCheck) -> Option<String> {
         let seeds = self.seeds;
         let total = |name: &str| self.counts.get(name).map_or(0, |count| count.total);
-        let HealthData { short, messages, overlapping, kinds, clients_max, processes_max, .. } = &self.health_data;
+        let HealthData { signs, kinds, clients_max, processes_max, .. } = &self.health_data;
+        let Signs { short, messages, overlapping, all_runs, with_timeouts } = signs;
         match check {
             HealthCheck::NothingHappened if short * 2 > seeds => {
                 Some(format!("{short} of {seeds} runs ended within {EVENTS_MIN} events"))
@@ -144,7 +158,6 @@ impl Report {
             HealthCheck::TooMuchWithheld => withheld(&self.faults),
             HealthCheck::BeyondHelp => self.unrecoverable_runs(),
             HealthCheck::Unjudged => {
-                let HealthData { all_runs, with_timeouts, .. } = &self.health_data;
                 all_runs.finding("runs").or_else(|| with_timeouts.finding("runs with unanswered operations"))
             }
         }
@@ -155,7 +168,7 @@ impl Report {
     /// rightly answers `No`. Runs without a budget are never classified as unrecoverable.
     fn unrecoverable_runs(&self) -> Option<String> {
         let withheld: u64 = self.faults.values().map(|total| total.withheld).sum();
-        let Unrecoverable { runs, seed, reason } = self.unrecoverable.filter(|_| withheld > 0)?;
+        let Unrecoverable { runs, seed, reason, .. } = self.unrecoverable.filter(|_| withheld > 0)?;
         let seeds = self.seeds;
         Some(format!(
             "{runs} of {seeds} runs were unrecoverable, although faults were withheld; the first is {seed}: {reason}"

@@ -1,19 +1,26 @@
 //! The merged results of one scenario. Runs are added in the order of their seeds, so the report does not depend on the
 //! number of threads.
 
+mod behaviours;
 mod coverage;
 mod health;
+mod part;
 pub(crate) mod recovery;
+pub(crate) mod silence;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use sim::{Digest, End, Expansion, FaultKind, Outcome, Seed};
+use serde::{Deserialize, Serialize};
+use sim::{Digest, End, Expansion, FaultKind, Hex, Outcome, Seed, mix};
 
+pub use self::behaviours::Behaviours;
 use self::coverage::Coverage;
 pub use self::coverage::{GoalState, GoalTotal, Sought};
-use self::health::HealthData;
 pub use self::health::{HEALTH_SEEDS, Symptom};
+use self::health::{HealthData, Signs};
+pub(crate) use self::part::Sample;
+pub use self::part::ShardReport;
 pub use self::recovery::{Closest, Recoveries};
 use crate::run::archive::Explored;
 use crate::run::{Failure, FailureKey};
@@ -32,7 +39,7 @@ pub struct Report {
     pub virtual_time: Duration,
     /// The wall time of the campaign.
     pub wall_time: Duration,
-    /// The hash of all runs, in the order of the seeds.
+    /// The hash of all runs. It is a sum, so the digests of shards add up to it.
     pub digest: Digest,
     /// Facts, operations and reached labels, by name.
     pub counts: BTreeMap<&'static str, Count>,
@@ -52,12 +59,19 @@ pub struct Report {
     pub unrecoverable: Option<Unrecoverable>,
     /// An error of the harness. The report ends with the seed before it.
     pub error: Option<HarnessError>,
+    /// The behaviours of the fresh seeds.
+    pub behaviours: Behaviours,
+    /// One sentence for each run of a shard that differed in the merge.
+    pub divergences: Vec<String>,
+    /// The number of seeds that no shard of a merge has.
+    pub missing_seeds: u64,
+    first_passed: Option<Sample>,
     pub(crate) coverage: Coverage,
     pub(crate) health_data: HealthData,
 }
 
 /// The number of occurrences of a fact, operation or label.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Count {
     /// The total over all seeds.
     pub total: u64,
@@ -68,7 +82,7 @@ pub struct Count {
 }
 
 /// The numbers of one fault kind.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct FaultTotal {
     /// The number of faults that struck.
     pub fired: u64,
@@ -94,7 +108,7 @@ pub struct Failed {
 }
 
 /// An error of the harness that ended a campaign.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct HarnessError {
     /// The scenario.
     pub scenario: String,
@@ -105,12 +119,14 @@ pub struct HarnessError {
 }
 
 /// Runs for which it is unknown whether progress was possible.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Undecided {
     /// The number of runs.
     pub runs: u64,
     /// The seed of the first one.
     pub seed: Seed,
+    /// The index of this seed in the campaign.
+    pub index: u64,
     /// The reason of the first one.
     pub reason: String,
 }
@@ -122,6 +138,8 @@ pub struct Unrecoverable {
     pub runs: u64,
     /// The seed of the first one.
     pub seed: Seed,
+    /// The index of this seed in the campaign.
+    pub index: u64,
     /// The reason of the first one.
     pub reason: &'static str,
 }
@@ -130,6 +148,8 @@ pub struct Unrecoverable {
 pub(crate) struct Run {
     pub(crate) index: u64,
     pub(crate) seed: Seed,
+    /// Whether the case is that of the seed, and no variant of a guided search.
+    pub(crate) is_fresh: bool,
     /// The possible fault kinds of this seed.
     pub(crate) kinds: Vec<FaultKind>,
     pub(crate) outcome: Outcome,
@@ -147,7 +167,7 @@ impl Report {
             events: 0,
             virtual_time: Duration::ZERO,
             wall_time: Duration::ZERO,
-            digest: Digest::START,
+            digest: Digest::from_u64(0),
             counts: BTreeMap::new(),
             faults: BTreeMap::new(),
             properties: BTreeMap::new(),
@@ -157,6 +177,10 @@ impl Report {
             undecided: None,
             unrecoverable: None,
             error: None,
+            behaviours: Behaviours::default(),
+            divergences: Vec::new(),
+            missing_seeds: 0,
+            first_passed: None,
             coverage: Coverage::new(scenario.spec(), &scenario.expected, expansion),
             health_data: HealthData::new(scenario, expansion, allowed),
         }
@@ -198,49 +222,71 @@ impl Report {
 
     /// Adds the next run.
     pub(crate) fn take(&mut self, run: Run) {
-        let Run { index, seed, kinds, outcome, failure, explored: _ } = run;
+        let Run { index, seed, is_fresh, kinds, outcome, failure, explored: _ } = run;
         self.seeds += 1;
         self.events += outcome.events;
         self.virtual_time += outcome.time.as_duration();
-        self.digest.roll(outcome.digest.as_u64());
+        self.digest = Digest::from_u64(self.digest.as_u64().wrapping_add(mix(outcome.digest.as_u64(), index)));
         for (label, times) in outcome.counts.iter().chain(&outcome.reached) {
             self.counts.entry(label).or_default().add(*times);
         }
         for (kind, count) in &outcome.faults {
-            let total = self.faults.entry(*kind).or_default();
-            total.fired += count.fired;
-            total.withheld += count.withheld;
-            total.seeds += u64::from(count.fired > 0);
-            total.off += u64::from(!kinds.contains(kind));
+            let (seeds, off) = (u64::from(count.fired > 0), u64::from(!kinds.contains(kind)));
+            self.faults.entry(*kind).or_default().add(FaultTotal {
+                fired: count.fired,
+                withheld: count.withheld,
+                seeds,
+                off,
+            });
         }
         for evaluated in &outcome.properties {
             *self.properties.entry(evaluated.property).or_default() += evaluated.times;
         }
         for recovery in &outcome.recoveries {
-            Recoveries::take(&mut self.recoveries, recovery, seed);
+            Recoveries::take(&mut self.recoveries, recovery, seed, index);
         }
         self.coverage.take(&outcome, self.seeds);
-        self.health_data.take(&outcome);
+        self.health_data.signs.merge(Signs::of(&outcome));
+        if is_fresh {
+            self.behaviours.add(index, &outcome);
+        }
         match outcome.end {
             End::Unrecoverable(reason) => {
-                self.unrecoverable.get_or_insert(Unrecoverable { runs: 0, seed, reason }).runs += 1;
+                self.unrecoverable.get_or_insert(Unrecoverable { runs: 0, seed, index, reason }).runs += 1;
             }
             End::Undecided(reason) => {
-                self.undecided.get_or_insert(Undecided { runs: 0, seed, reason }).runs += 1;
+                self.undecided.get_or_insert(Undecided { runs: 0, seed, index, reason }).runs += 1;
             }
             End::Passed | End::Failed(_) => {}
         }
-        if let Some(failure) = failure {
-            self.take_failure(failure, index);
+        match failure {
+            Some(failure) => self.take_failure(failure, index, 1),
+            None => {
+                _ = self.first_passed.get_or_insert(Sample {
+                    index,
+                    digest: Hex(outcome.digest.as_u64()),
+                    failure: None,
+                })
+            }
         }
     }
 
-    fn take_failure(&mut self, failure: Failure, index: u64) {
+    /// Adds a failure of `hits` seeds. Call this in the order of the indexes.
+    pub(crate) fn take_failure(&mut self, failure: Failure, index: u64, hits: u64) {
         let fault = FailureKey::of(&failure);
         match self.failures.iter_mut().find(|known| FailureKey::of(&known.failure) == fault) {
-            Some(known) => known.hits += 1,
-            None => self.failures.push(Failed { seed: failure.seed(), failure, index, hits: 1 }),
+            Some(known) => known.hits += hits,
+            None => self.failures.push(Failed { seed: failure.seed(), failure, index, hits }),
         }
+    }
+}
+
+impl FaultTotal {
+    fn add(&mut self, FaultTotal { fired, withheld, seeds, off }: FaultTotal) {
+        self.fired += fired;
+        self.withheld += withheld;
+        self.seeds += seeds;
+        self.off += off;
     }
 }
 
@@ -251,6 +297,12 @@ impl Count {
             self.seeds += 1;
             *self.by_count.entry(times).or_default() += 1;
         }
+    }
+
+    fn merge(&mut self, Count { total, seeds, by_count }: &Count) {
+        self.total += total;
+        self.seeds += seeds;
+        by_count.iter().for_each(|(count, seeds)| *self.by_count.entry(*count).or_default() += seeds);
     }
 
     /// Returns the lower median over `seeds` seeds, including those with a count of zero.

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use sim::{Recovery, Seed};
 
 /// The recovery times of one liveness property.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Recoveries {
     /// The number of runs with this progress.
     pub runs: u64,
@@ -17,7 +18,7 @@ pub struct Recoveries {
 }
 
 /// The run closest to its bound.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Closest {
     /// Its recovery time.
     pub took: Duration,
@@ -25,13 +26,15 @@ pub struct Closest {
     pub bound: Duration,
     /// Its seed, or the first one if several are equally close.
     pub seed: Seed,
+    /// The index of this seed in the campaign.
+    pub index: u64,
 }
 
 impl Recoveries {
     /// Adds the recovery of one run.
-    pub(crate) fn take(known: &mut BTreeMap<&'static str, Recoveries>, recovery: &Recovery, seed: Seed) {
+    pub(crate) fn take(known: &mut BTreeMap<&'static str, Recoveries>, recovery: &Recovery, seed: Seed, index: u64) {
         let Recovery { property, took, bound } = *recovery;
-        let closest = Closest { took, bound, seed };
+        let closest = Closest { took, bound, seed, index };
         let none = || Recoveries { runs: 0, closest, by_nanos: BTreeMap::new() };
         let recoveries = known.entry(property).or_insert_with(none);
         recoveries.runs += 1;
@@ -39,6 +42,15 @@ impl Recoveries {
             recoveries.closest = closest;
         }
         *recoveries.by_nanos.entry(rounded(took)).or_default() += 1;
+    }
+
+    /// Adds the recoveries of other seeds.
+    pub(super) fn merge(&mut self, Recoveries { runs, closest, by_nanos }: &Recoveries) {
+        self.runs += runs;
+        if closest.is_closer_than(&self.closest) {
+            self.closest = *closest;
+        }
+        by_nanos.iter().for_each(|(nanos, runs)| *self.by_nanos.entry(*nanos).or_default() += runs);
     }
 
     /// Returns a percentile, such as 50 for the median. The result is rounded down by less than 1/64.
@@ -56,7 +68,7 @@ impl Recoveries {
 impl Closest {
     fn is_closer_than(&self, other: &Closest) -> bool {
         let product = |one: Duration, other: Duration| u128::from(nanos(one)) * u128::from(nanos(other));
-        product(self.took, other.bound) > product(other.took, self.bound)
+        (product(self.took, other.bound), other.index) > (product(other.took, self.bound), self.index)
     }
 }
 
@@ -84,7 +96,7 @@ mod tests {
         let mut known = BTreeMap::new();
         for ((took, bound), seed) in runs.iter().zip(1..) {
             let [took, bound] = [*took, *bound].map(Duration::from_millis);
-            Recoveries::take(&mut known, &Recovery { property: "progress", took, bound }, Hex(seed));
+            Recoveries::take(&mut known, &Recovery { property: "progress", took, bound }, Hex(seed), seed);
         }
         known.remove("progress").expect("at least one run")
     }
@@ -106,7 +118,7 @@ mod tests {
     #[test]
     fn closest_run_has_the_largest_share_of_its_bound() {
         let closest = |runs| {
-            let Closest { took, bound, seed } = of(runs).closest;
+            let Closest { took, bound, seed, .. } = of(runs).closest;
             (took.as_millis(), bound.as_millis(), seed)
         };
         assert_eq!(closest(&[(3, 60), (11, 60), (11, 60), (2, 60)]), (11, 60, Hex(2)));

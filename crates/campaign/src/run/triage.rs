@@ -1,9 +1,11 @@
 //! Groups failures with the same cause, as far as signature and explanation show it.
 
+use serde::{Deserialize, Serialize};
+
 use super::failure::Failure;
 
 /// The parts that equal failures have in common. Names, times and numbers in the texts are replaced.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct FailureKey {
     signature: String,
     identity: String,
@@ -23,6 +25,18 @@ impl FailureKey {
     #[cfg(test)]
     pub(crate) fn of_explanation(explanation: &str) -> FailureKey {
         FailureKey { signature: String::new(), identity: String::new(), explanation: normalized(explanation) }
+    }
+}
+
+#[cfg(feature = "cli")]
+impl FailureKey {
+    pub(crate) fn signature(&self) -> &str {
+        &self.signature
+    }
+
+    /// Whether a failure has the same signature and identity. Its explanation may differ, like that of a shrunk case.
+    pub(crate) fn is_shown_by(&self, failure: &Failure) -> bool {
+        failure.shows(&self.signature, &self.identity)
     }
 }
 

@@ -110,6 +110,26 @@ fn workspace_with_two_tests_prints_hints_that_work() {
 }
 
 #[test]
+fn bundle_of_two_tests_runs_without_cargo() {
+    let project = Project::with_test("bundle", &flawed_counter("flawed"));
+    project.0.write("tests/sound.rs", &counter("sound"));
+    project.must_run("SECRET=hunter2 cargo squall campaign scripts --seeds 60 --shards 2");
+    assert!(!project.0.read("sim-campaign/bin/squall-tests.json").contains("hunter2"));
+    let merged =
+        project.run("PATH=/usr/bin:/bin; sim-campaign/shard 7 1 && sim-campaign/shard 7 2 && sim-campaign/merge 7");
+    assert_eq!(merged.exit, Some(1), "{merged:?}");
+    assert_eq!(project.run(&Block::within(&merged.stderr).replay).exit, Some(1));
+
+    project.run("cargo squall fuzz --seeds 60 --night 7 --keep-going --json whole.json");
+    let [merged, whole] = ["sim-campaign/nights/7/report.json", "whole.json"].map(|file| {
+        let report: Value = serde_json::from_str(&project.0.read(file)).expect("the report is JSON");
+        Schema::named("report").accept(&report);
+        [0, 1].map(|index| report["scenarios"][index]["digest"].as_str().expect("a digest").to_owned())
+    });
+    assert_eq!(merged, whole);
+}
+
+#[test]
 fn only_failures_that_the_merge_base_lacks_count() {
     // The merge base is built below the target directory, which belongs to the workspace of the tutorial.
     let manifest = package("merge-base", &format!("{PROFILES}\n[workspace]\n"));

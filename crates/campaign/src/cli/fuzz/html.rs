@@ -2,12 +2,14 @@
 //!
 //! `cargo squall` runs each scenario in a process of its own. So the index lists all reports in the folder, and not only those of this run.
 
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
+use std::{fs, io, slice};
 
-use super::handle::HandledFailure;
-use super::{Fuzzing, table};
-use crate::report::Report;
+use super::super::results::escaped;
+use super::handle::{Fixed, HandledFailure, Standing};
+use super::{Fuzzing, ScenarioResult, table};
 use crate::scenario::Scenario;
 use crate::view;
 
@@ -20,16 +22,37 @@ impl Fuzzing<'_> {
     /// # Errors
     /// Returns one line with the file.
     pub(super) fn write_html(&self, directory: &Path, selected: &[&Scenario]) -> Result<(), String> {
-        for (report, handled) in self.reports.iter().zip(&self.handled) {
-            let scenario = selected.iter().find(|scenario| scenario.name() == report.scenario).expect("it was run");
-            let links = handled.iter().map(|failure| self.write_failure(directory, scenario, failure));
-            let links = links.collect::<Result<Vec<String>, String>>()?.concat();
-            self.write_report(directory, report, handled, &links)?;
+        for scenario in selected {
+            let result = self.scenarios.iter().find(|result| result.report.scenario == scenario.name());
+            let failures = self.distinct_failures(scenario);
+            if result.is_none() && failures.is_empty() {
+                continue;
+            }
+            let fixed = result.map_or(&[][..], |result| &result.fixed);
+            let problems = self.problems.iter().filter(|problem| problem.scenario == scenario.name());
+            let problems: Vec<String> =
+                problems.map(|problem| format!("<li>{}</li>\n", escaped(&problem.message))).collect();
+            let title = title(scenario.name(), &failures, fixed.len(), problems.len());
+            let items = failures.iter().map(|failure| self.write_failure(directory, scenario, failure));
+            let items = items.chain(problems.into_iter().chain(fixed.iter().map(fixed_item)).map(Ok));
+            let items = items.collect::<Result<String, String>>()?;
+            let content =
+                format!("<ul>\n{items}</ul>\n{}", result.map(|result| self.details(result)).unwrap_or_default());
+            view::write(&directory.join(file_name(scenario.name())), &page(&title, &content))?;
         }
         write_index(directory).map_err(|error| format!("{}: {error}", directory.display()))
     }
 
-    /// Writes the page of a failure, and returns a link to it.
+    /// Returns the failures of a scenario, new ones first. A seed can lead to a stored case that has failed already.
+    fn distinct_failures(&self, scenario: &Scenario) -> Vec<&HandledFailure> {
+        let mut commands = BTreeSet::new();
+        let own = self.failures().filter(|handled| handled.failure.stored.case.scenario == scenario.name());
+        let mut failures: Vec<&HandledFailure> = own.filter(|handled| commands.insert(&handled.replay)).collect();
+        failures.sort_by_key(|handled| Reverse(handled.standing));
+        failures
+    }
+
+    /// Writes the page of a failure, and returns an item with a link to it.
     fn write_failure(&self, directory: &Path, scenario: &Scenario, handled: &HandledFailure) -> Result<String, String> {
         let HandledFailure { failure, replay, .. } = handled;
         // Two scenarios can fail with the same signature at the same seed.
@@ -39,28 +62,39 @@ impl Fuzzing<'_> {
         let (page, _) = page.map_err(|error| error.to_string())?;
         view::write(&directory.join(&name), &page)?;
         let (signature, explanation) = (escaped(&failure.signature), escaped(&failure.explanation));
-        Ok(format!("<li><a href=\"{name}\">{signature}</a><br>{explanation}</li>\n"))
+        let (state, replay) = (escaped(&handled.state()), escaped(replay));
+        Ok(format!("<li><a href=\"{name}\">{signature}</a> <b>{state}</b><br>{explanation}<pre>{replay}</pre></li>\n"))
     }
 
-    fn write_report(
-        &self,
-        directory: &Path,
-        report: &Report,
-        handled: &[HandledFailure],
-        links: &str,
-    ) -> Result<(), String> {
+    fn details(&self, result: &ScenarioResult) -> String {
         let mut printed = Vec::new();
-        let base = self.campaign.base.to_string();
-        let (reports, handled) = (std::slice::from_ref(report), [handled]);
-        table::print(&mut printed, &base, reports, &handled).expect("memory has no errors");
-        let title = match handled[0].len() {
-            0 => format!("{}: passed", report.scenario),
-            1 => format!("{}: 1 failure", report.scenario),
-            count => format!("{}: {count} failures", report.scenario),
-        };
-        let content = format!("<ul>\n{links}</ul>\n<pre>{}</pre>", escaped(&String::from_utf8_lossy(&printed)));
-        view::write(&directory.join(file_name(&report.scenario)), &page(&title, &content))
+        table::print(&mut printed, self.campaign.base, slice::from_ref(result)).expect("memory has no errors");
+        let again = self
+            .command()
+            .map(|command| format!("<p>One process runs the same seeds with</p>\n<pre>{}</pre>", escaped(&command)));
+        format!("<pre>{}</pre>\n{}", escaped(&String::from_utf8_lossy(&printed)), again.unwrap_or_default())
     }
+}
+
+/// For example `raft: 3 failures (1 new), 1 fixed`.
+fn title(scenario: &str, failures: &[&HandledFailure], fixed: usize, problems: usize) -> String {
+    let counted = |count: usize, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
+    let new = failures.iter().filter(|handled| handled.standing == Standing::New).count();
+    let mut parts = Vec::new();
+    match failures.len() {
+        0 if problems == 0 => parts.push("passed".to_owned()),
+        0 => {}
+        all if all == new => parts.push(counted(all, "failure")),
+        all => parts.push(format!("{} ({new} new)", counted(all, "failure"))),
+    }
+    parts.extend((problems > 0).then(|| counted(problems, "problem")));
+    parts.extend((fixed > 0).then(|| format!("{fixed} fixed")));
+    format!("{scenario}: {}", parts.join(", "))
+}
+
+fn fixed_item(Fixed { history, replay }: &Fixed) -> String {
+    let [signature, message, replay] = [history.key.signature(), &history.message, replay].map(escaped);
+    format!("<li>{signature} <b>fixed</b><br>{message}<pre>{replay}</pre></li>\n")
 }
 
 fn write_index(directory: &Path) -> io::Result<()> {
@@ -84,8 +118,4 @@ fn page(title: &str, content: &str) -> String {
 
 fn file_name(name: &str) -> String {
     format!("{}.html", name.replace('/', "-"))
-}
-
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }

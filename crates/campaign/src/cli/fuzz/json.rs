@@ -1,18 +1,21 @@
-//! The file written by `fuzz --json`.
+//! The file written by `fuzz --json`. The files of `--junit` and `--markdown` follow from it.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::path::Path;
 
 use serde::Serialize;
-use sim::{Seed, Shrunk, Size};
+use sim::{Hex, Shrunk, Size};
 
-use super::super::Exit;
-use super::handle::HandledFailure;
-use super::{Problem, StoredResult};
+use super::super::args::Handling;
+use super::super::results::Results;
+use super::super::{Exit, shell_line};
+use super::handle::{Fixed, HandledFailure, Standing};
+use super::history::History;
+use super::stored::StoredResult;
+use super::{Fuzzing, Problem, ScenarioResult};
 use crate::environment::file;
 use crate::report::recovery::nanos;
-use crate::report::{Closest, GoalTotal, Recoveries, Report};
+use crate::report::{Closest, GoalTotal, Recoveries, ShardReport};
 use crate::run::{Failure, normalized};
 
 /// The format number of the file.
@@ -21,9 +24,15 @@ const FORMAT: u32 = 1;
 #[derive(Serialize)]
 struct Document<'a> {
     format: u32,
-    base: &'a str,
+    base: Hex,
+    night: u32,
+    /// The options that all shards share.
+    arguments: Vec<String>,
+    /// The command that runs the same seeds in one process. Absent without `--seeds`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    command: Option<String>,
     jobs: usize,
-    shard: &'a str,
+    shard: String,
     exit: u8,
     /// The exit code if all failures were known.
     exit_otherwise: u8,
@@ -47,6 +56,9 @@ struct StoredCaseDocument<'a> {
     /// Absent if the case passes.
     #[serde(skip_serializing_if = "Option::is_none")]
     failure: Option<FailureDocument<'a>>,
+    /// Whether it passes, and failed in the last campaign.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    fixed: bool,
 }
 
 #[derive(Serialize)]
@@ -69,6 +81,31 @@ struct ScenarioDocument<'a> {
     beyond_help: Option<StuckDocument<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     undecided: Option<StuckDocument<'a>>,
+    silence: SilenceDocument,
+    fixed: Vec<FixedDocument<'a>>,
+    /// The data for `--previous`.
+    histories: Vec<&'a History>,
+    /// The data for `merge`. Only shards have it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    part: Option<ShardReport>,
+}
+
+#[derive(Serialize)]
+struct SilenceDocument {
+    fresh_seeds: u64,
+    unique_seeds: u64,
+    lines: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct FixedDocument<'a> {
+    signature: &'a str,
+    message: &'a str,
+    replay: &'a str,
+    first_seen: &'a str,
+    clean_seeds: u64,
+    owed_seeds: u64,
+    evidence: String,
 }
 
 /// Unrecoverable or undecided runs.
@@ -141,6 +178,9 @@ struct FailureDocument<'a> {
     replay: &'a str,
     hits: u64,
     known: bool,
+    /// `new`, or `known` if a document or an earlier campaign has it.
+    state: &'static str,
+    first_seen: &'a str,
     message: &'a str,
     /// `None` for an unshrunk case.
     shrunk: Option<ShrunkDocument>,
@@ -156,69 +196,100 @@ struct ShrunkDocument {
     wall_ns: u64,
 }
 
-/// The data of the whole command.
-pub(super) struct Heading<'a> {
-    pub(super) base: String,
-    pub(super) jobs: usize,
-    pub(super) shard: String,
-    pub(super) exit: Exit,
-    /// The exit code if all failures were known.
-    pub(super) exit_otherwise: Exit,
-    pub(super) problems: &'a [Problem],
-}
+impl Fuzzing<'_> {
+    /// Writes the files of `--json`, `--junit` and `--markdown`.
+    ///
+    /// # Errors
+    /// Returns one line with the file.
+    pub(super) fn write_files(&self, exit: Exit) -> Result<(), String> {
+        let Handling { json, junit, markdown, .. } = self.handling;
+        let text =
+            || serde_json::to_string_pretty(&self.document(exit)).map_err(|error| format!("the report: {error}"));
+        if let Some(path) = json {
+            file::write(path, &(text()? + "\n")).map_err(|error| format!("--json {}: {error}", path.display()))?;
+        }
+        if junit.is_none() && markdown.is_none() {
+            return Ok(());
+        }
+        let results: Results = serde_json::from_str(&text()?).expect("the results have the fields of the document");
+        results.write(None, junit.as_deref(), markdown.as_deref())
+    }
 
-/// Writes the document atomically. `handled` contains the handled failures of each report.
-///
-/// # Errors
-/// Returns the error of the file system.
-pub(super) fn write(
-    path: &Path,
-    heading: &Heading<'_>,
-    reports: &[Report],
-    handled: &[Vec<HandledFailure>],
-    stored: &[StoredResult],
-) -> io::Result<()> {
-    let document = Document {
-        format: FORMAT,
-        base: &heading.base,
-        jobs: heading.jobs,
-        shard: &heading.shard,
-        exit: heading.exit as u8,
-        exit_otherwise: heading.exit_otherwise as u8,
-        problems: heading.problems.iter().map(problem).collect(),
-        scenarios: reports.iter().zip(handled).map(|(report, handled)| scenario(report, handled)).collect(),
-        stored_cases: stored.iter().map(stored_case).collect(),
-    };
-    let mut text = serde_json::to_string_pretty(&document).expect("a report is plain data");
-    text.push('\n');
-    file::write(path, &text)
+    /// Returns the command that runs the same seeds in one process, if the campaign has a number of seeds.
+    pub(super) fn command(&self) -> Option<String> {
+        self.definition.seeds?;
+        let (mut words, night) = (self.definition.words(), self.campaign.base.night());
+        words.extend((night > 0).then(|| format!("--night={night}")));
+        words.extend(self.campaign.guided.then(|| "--guided".into()));
+        words.extend(self.campaign.keep_going.then(|| "--keep-going".into()));
+        Some(format!("{} fuzz {}", self.context.program.name, shell_line(&words)))
+    }
+
+    fn document(&self, exit: Exit) -> Document<'_> {
+        Document {
+            format: FORMAT,
+            base: self.campaign.base.number(),
+            night: self.campaign.base.night(),
+            arguments: self.definition.words(),
+            command: self.command(),
+            jobs: self.campaign.jobs.get(),
+            shard: self.campaign.shard.to_string(),
+            exit: exit as u8,
+            exit_otherwise: self.exit_otherwise() as u8,
+            problems: self.problems.iter().map(problem).collect(),
+            scenarios: self
+                .scenarios
+                .iter()
+                .map(|result| scenario(result, self.shard.map(|_| result.report.part())))
+                .collect(),
+            stored_cases: self.stored.iter().map(|stored| self.stored_case(stored)).collect(),
+        }
+    }
+
+    fn stored_case<'a>(&self, StoredResult { scenario, path, failure }: &'a StoredResult) -> StoredCaseDocument<'a> {
+        let fixed = failure.is_none() && self.previous.first_seen(scenario, path).is_some();
+        StoredCaseDocument { scenario, case: path, failure: failure.as_ref().map(failure_document), fixed }
+    }
 }
 
 fn problem(Problem { scenario, exit, message }: &Problem) -> ProblemDocument<'_> {
     ProblemDocument { scenario, exit: *exit as u8, message }
 }
 
-fn stored_case(StoredResult { scenario, path, failure }: &StoredResult) -> StoredCaseDocument<'_> {
-    let failure = failure.as_ref().map(|handled| failure_document(handled, handled.failure.seed(), 1));
-    StoredCaseDocument { scenario, case: path, failure }
+fn fixed_document(fixed: &Fixed) -> FixedDocument<'_> {
+    let Fixed { history, replay } = fixed;
+    FixedDocument {
+        signature: history.key.signature(),
+        message: &history.message,
+        replay,
+        first_seen: &history.first_seen,
+        clean_seeds: history.clean_seeds(),
+        owed_seeds: history.owed_seeds(),
+        evidence: fixed.to_string(),
+    }
 }
 
-fn failure_document(handled: &HandledFailure, seed: Seed, hits: u64) -> FailureDocument<'_> {
-    let HandledFailure { failure, case, replay } = handled;
+fn failure_document(handled: &HandledFailure) -> FailureDocument<'_> {
+    let HandledFailure { failure, case, replay, seed, hits, standing, first_seen, .. } = handled;
     FailureDocument {
         signature: &failure.signature,
         identity: normalized(&failure.identity),
         seed: seed.to_string(),
         case: case.as_deref(),
         replay,
-        hits,
-        known: handled.finding().is_some(),
+        hits: *hits,
+        known: failure.finding().is_some(),
+        state: if *standing == Standing::New { "new" } else { "known" },
+        first_seen,
         message: &failure.explanation,
         shrunk: shrunk(failure),
     }
 }
 
-fn scenario<'a>(report: &'a Report, handled: &'a [HandledFailure]) -> ScenarioDocument<'a> {
+fn scenario(
+    ScenarioResult { report, failures, fixed, unchecked }: &ScenarioResult,
+    part: Option<ShardReport>,
+) -> ScenarioDocument<'_> {
     let counts = report.counts.iter().map(|(name, count)| {
         let document = CountDocument { total: count.total, seeds: count.seeds, median: report.median(name) };
         (*name, document)
@@ -237,8 +308,9 @@ fn scenario<'a>(report: &'a Report, handled: &'a [HandledFailure]) -> ScenarioDo
         let advice = symptom.advice();
         SymptomDocument { check: symptom.check.name(), seen: symptom.seen, advice }
     });
-    let failures = report.failures.iter().zip(handled);
-    let failures = failures.map(|(failed, handled)| failure_document(handled, failed.seed, failed.hits));
+    let histories =
+        failures.iter().flat_map(|handled| &handled.histories).chain(fixed.iter().map(|fixed| &fixed.history));
+    let (fresh_seeds, unique_seeds) = (report.behaviours.seeds(), report.behaviours.unique_seeds());
     ScenarioDocument {
         name: &report.scenario,
         seeds: report.seeds,
@@ -252,7 +324,7 @@ fn scenario<'a>(report: &'a Report, handled: &'a [HandledFailure]) -> ScenarioDo
         reach: reach.collect(),
         health: health.collect(),
         properties: &report.properties,
-        failures: failures.collect(),
+        failures: failures.iter().map(failure_document).collect(),
         beyond_help: report.unrecoverable.as_ref().map(|stuck| StuckDocument {
             seeds: stuck.runs,
             seed: stuck.seed.to_string(),
@@ -263,12 +335,16 @@ fn scenario<'a>(report: &'a Report, handled: &'a [HandledFailure]) -> ScenarioDo
             seed: stuck.seed.to_string(),
             reason: &stuck.reason,
         }),
+        silence: SilenceDocument { fresh_seeds, unique_seeds, lines: report.silence() },
+        fixed: fixed.iter().map(fixed_document).collect(),
+        histories: histories.chain(unchecked).collect(),
+        part,
     }
 }
 
 fn recovery(recoveries: &Recoveries) -> RecoveryDocument {
     let [median_ns, p99_ns] = [50, 99].map(|percent| nanos(recoveries.percentile(percent)));
-    let Closest { took, bound, seed } = recoveries.closest;
+    let Closest { took, bound, seed, .. } = recoveries.closest;
     let closest = ClosestDocument { took_ns: nanos(took), bound_ns: nanos(bound), seed: seed.to_string() };
     RecoveryDocument { seeds: recoveries.runs, median_ns, p99_ns, closest }
 }

@@ -2,26 +2,23 @@
 
 use std::io::{self, Write};
 
-use super::handle::HandledFailure;
+use super::ScenarioResult;
+use super::handle::{HandledFailure, Standing};
+use crate::environment::Base;
 use crate::quantity::{Quantity, ShortSpan, Span};
-use crate::report::{Closest, Failed, GoalState, GoalTotal, Report, Sought, Unrecoverable};
+use crate::report::{Closest, GoalState, GoalTotal, Report, Sought, Unrecoverable};
 
-/// Prints one line per scenario, then the details of each one. `handled` contains the handled failures of each report.
+/// Prints one line per scenario, then the details of each one.
 ///
 /// # Errors
 /// Returns the error of the stream.
-pub(super) fn print(
-    out: &mut dyn Write,
-    base: &str,
-    reports: &[Report],
-    handled: &[impl AsRef<[HandledFailure]>],
-) -> io::Result<()> {
+pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult]) -> io::Result<()> {
     writeln!(
         out,
         "{:<20} {:>8} {:>9} {:>9} {:>8} {:>8} {:>7}  digest",
         "scenario", "seeds", "events", "virtual", "wall", "seeds/s", "failed"
     )?;
-    for report in reports {
+    for ScenarioResult { report, .. } in results {
         let failed: u64 = report.failures.iter().map(|failed| failed.hits).sum();
         let millis = u64::try_from(report.wall_time.as_millis()).unwrap_or(u64::MAX).max(1);
         writeln!(
@@ -37,16 +34,18 @@ pub(super) fn print(
             report.digest
         )?;
     }
-    for (report, handled) in reports.iter().zip(handled).filter(|(report, _)| report.seeds > 0) {
+    for ScenarioResult { report, failures, fixed, .. } in results.iter().filter(|result| result.report.seeds > 0) {
         writeln!(out, "\n{}, base {base}", report.scenario)?;
         faults(out, report)?;
         counts(out, report)?;
         recoveries(out, report)?;
         properties_and_goals(out, report)?;
-        failures(out, report, handled.as_ref())?;
+        failures.iter().try_for_each(|handled| failure(out, report, handled))?;
         for symptom in report.symptoms() {
             writeln!(out, "  health: {symptom}")?;
         }
+        report.silence().iter().try_for_each(|line| writeln!(out, "  {line}"))?;
+        fixed.iter().try_for_each(|fixed| writeln!(out, "  {fixed}"))?;
     }
     Ok(())
 }
@@ -85,7 +84,7 @@ fn recoveries(out: &mut dyn Write, report: &Report) -> io::Result<()> {
     writeln!(out, "  {progress:<30} {median:>9} {most:>9} {in_seeds:>9}  {worst}")?;
     for (property, recoveries) in &report.recoveries {
         let [median, most] = [50, 99].map(|percent| ShortSpan(recoveries.percentile(percent)));
-        let Closest { took, bound, seed } = recoveries.closest;
+        let Closest { took, bound, seed, .. } = recoveries.closest;
         let (seeds, took, bound) = (share(recoveries.runs, report.seeds), ShortSpan(took), ShortSpan(bound));
         writeln!(out, "  {property:<30} {median:>9} {most:>9} {seeds:>9}  {took} of {bound}, seed {seed}")?;
     }
@@ -104,7 +103,7 @@ fn properties_and_goals(out: &mut dyn Write, report: &Report) -> io::Result<()> 
         let (runs, seed, reason) = (undecided.runs, undecided.seed, &undecided.reason);
         writeln!(out, "  {runs} seeds were undecided, the first {seed}: {reason}")?;
     }
-    if let Some(Unrecoverable { runs, seed, reason }) = report.unrecoverable {
+    if let Some(Unrecoverable { runs, seed, reason, .. }) = report.unrecoverable {
         writeln!(out, "  {runs} seeds were unrecoverable, the first {seed}: {reason}")?;
     }
     Ok(())
@@ -135,14 +134,16 @@ fn goals(out: &mut dyn Write, report: &Report) -> io::Result<()> {
     Ok(())
 }
 
-/// Prints each failure once.
-fn failures(out: &mut dyn Write, report: &Report, handled: &[HandledFailure]) -> io::Result<()> {
-    report.failures.iter().zip(handled).try_for_each(|(Failed { failure, seed, hits, .. }, handled)| {
-        let seeds = report.seeds;
-        write!(out, "  {} failed {hits} of {seeds} seeds, the first {seed}", failure.signature)?;
-        handled.finding().map_or(Ok(()), |finding| write!(out, ", known: {finding}"))?;
-        writeln!(out)
-    })
+fn failure(out: &mut dyn Write, report: &Report, handled: &HandledFailure) -> io::Result<()> {
+    let HandledFailure { failure, seed, hits, standing, .. } = handled;
+    match hits {
+        0 => write!(out, "  {} failed only in its case", failure.signature)?,
+        _ => write!(out, "  {} failed {hits} of {} seeds, the first {seed}", failure.signature, report.seeds)?,
+    }
+    if *standing != Standing::New || failure.finding().is_some() {
+        write!(out, ", {}", handled.state())?;
+    }
+    writeln!(out)
 }
 
 fn list<'a>(out: &mut dyn Write, heading: &str, names: impl Iterator<Item = &'a str>) -> io::Result<()> {

@@ -1,34 +1,40 @@
-//! The results of all tests together, as JSON, JUnit XML and Markdown.
+//! The results of a campaign, read from its JSON. `cargo squall` adds up those of all tests. They can be written as JUnit XML and Markdown.
 
-use std::fmt::Write;
+mod junit;
+mod markdown;
+
+use std::fs;
 use std::path::Path;
-use std::{fs, io};
 
-use campaign::cli::Exit;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::options::FuzzOptions;
+use super::Exit;
+use crate::environment::file;
 
 /// The JSON file of `fuzz`. Unlisted fields stay as they are.
 #[derive(Serialize, Deserialize, Default)]
-pub struct Report {
+pub struct Results {
     #[serde(flatten)]
     heading: Map<String, Value>,
     /// The combined exit code of the tests with a report.
     pub exit: u8,
     /// The exit code without the failures.
     exit_otherwise: u8,
+    /// The other reasons than failures for the exit code.
     pub problems: Vec<Problem>,
     scenarios: Vec<Scenario>,
-    pub stored_cases: Vec<StoredCase>,
+    /// The stored cases that should pass.
+    pub stored_cases: Vec<StoredResult>,
 }
 
 /// Another reason than a failure for an exit code, such as a stale case.
 #[derive(Serialize, Deserialize)]
 pub struct Problem {
+    /// The name of the scenario.
     pub scenario: String,
     exit: u8,
+    /// One line about it.
     pub message: String,
     /// Whether the merge base has the same problem, if it was compared.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -41,18 +47,51 @@ struct Scenario {
     seeds: u64,
     wall_ns: u64,
     failures: Vec<Failure>,
+    #[serde(default)]
+    fixed: Vec<Fixed>,
+    #[serde(default)]
+    silence: Silence,
     #[serde(flatten)]
     rest: Map<String, Value>,
 }
 
+/// A failure of an earlier campaign that is gone.
+#[derive(Serialize, Deserialize)]
+struct Fixed {
+    signature: String,
+    message: String,
+    replay: String,
+    evidence: String,
+    #[serde(flatten)]
+    rest: Map<String, Value>,
+}
+
+#[derive(Serialize, Deserialize, Default)]
+struct Silence {
+    lines: Vec<String>,
+    #[serde(flatten)]
+    rest: Map<String, Value>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum State {
+    #[default]
+    New,
+    Known,
+}
+
 /// A stored case that should pass.
 #[derive(Serialize, Deserialize)]
-pub struct StoredCase {
+pub struct StoredResult {
+    /// The name of the scenario.
     pub scenario: String,
+    /// The file.
     pub case: String,
+    /// The failure, unless it passes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<Failure>,
-    /// Whether it passes here, and fails on the merge base.
+    /// Whether it passes here, and fails on the merge base or in the last campaign.
     #[serde(default, skip_serializing_if = "is_false")]
     pub fixed: bool,
 }
@@ -60,15 +99,22 @@ pub struct StoredCase {
 /// A failure with its stored case.
 #[derive(Serialize, Deserialize)]
 pub struct Failure {
+    /// The violated property.
     pub signature: String,
     /// Separates failures of one signature, such as two different panics.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub identity: String,
+    /// The first seed with it.
     pub seed: String,
     /// The file of the case.
     pub case: Option<String>,
     /// Whether a document of the project describes it.
     known: bool,
+    #[serde(default)]
+    state: State,
+    /// The range of the first campaign with it.
+    #[serde(default)]
+    first_seen: String,
     message: String,
     /// The command that replays the failure.
     replay: String,
@@ -83,6 +129,7 @@ pub struct Failure {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
+    /// It does not fail.
     Passes,
     /// It fails in the same way.
     Fails,
@@ -98,13 +145,15 @@ struct Simulation<'a> {
     wall_ms: u64,
     failures: Vec<&'a Failure>,
     problems: Vec<&'a Problem>,
+    fixed: &'a [Fixed],
+    silence: &'a [String],
 }
 
-impl Report {
+impl Results {
     /// Adds the file of one test, or the reason why there is none. Paths of cases become relative to `root`.
     pub fn add(&mut self, scenario: &str, ended: &Result<Exit, String>, file: &Path, root: &Path) {
-        let written = fs::read(file).ok().and_then(|text| serde_json::from_slice::<Report>(&text).ok());
-        let mut added = written.unwrap_or_else(|| Report::without_results(scenario, ended));
+        let written = fs::read(file).ok().and_then(|text| serde_json::from_slice::<Results>(&text).ok());
+        let mut added = written.unwrap_or_else(|| Results::without_results(scenario, ended));
         let files = added.scenarios.iter_mut().flat_map(|scenario| &mut scenario.failures);
         let files = files.filter_map(|failure| failure.case.as_mut());
         let stored = added.stored_cases.iter_mut().flat_map(|stored| {
@@ -124,13 +173,13 @@ impl Report {
         self.stored_cases.extend(added.stored_cases);
     }
 
-    fn without_results(scenario: &str, ended: &Result<Exit, String>) -> Report {
+    fn without_results(scenario: &str, ended: &Result<Exit, String>) -> Results {
         let (exit, message) = match ended {
             Ok(exit) => (*exit as u8, format!("no results, exit code {}", *exit as u8)),
             Err(line) => (Exit::Bug as u8, line.clone()),
         };
         let problem = Problem { scenario: scenario.to_owned(), exit, message, on_merge_base: None };
-        Report { exit, exit_otherwise: exit, problems: vec![problem], ..Report::default() }
+        Results { exit, exit_otherwise: exit, problems: vec![problem], ..Results::default() }
     }
 
     /// Returns all failures, each with its scenario.
@@ -145,10 +194,10 @@ impl Report {
     pub fn excuse(&mut self) {
         // Without a known reason, such as after Ctrl-C, the exit code stays.
         if !self.problems.is_empty() {
-            let own = self.problems.iter().filter(|problem| problem.is_new());
+            let own = self.problems.iter().filter(|problem| problem.counts());
             self.exit_otherwise = own.fold(Exit::Clean as u8, |exit, problem| combined(exit, problem.exit));
         }
-        if !self.failures().any(|(_, failure)| failure.is_new()) {
+        if !self.failures().any(|(_, failure)| failure.counts()) {
             self.exit = self.exit_otherwise;
         }
     }
@@ -164,22 +213,36 @@ impl Report {
     }
 
     /// Writes the requested files.
-    pub fn write(&self, options: &FuzzOptions) -> Result<(), String> {
-        let json = || serde_json::to_string_pretty(self).expect("a report is plain data") + "\n";
-        write(options.json.as_deref(), json)?;
-        write(options.junit.as_deref(), || self.junit())?;
-        write(options.markdown.as_deref(), || self.markdown())
+    ///
+    /// # Errors
+    /// Returns one line with the file.
+    pub fn write(&self, json: Option<&Path>, junit: Option<&Path>, markdown: Option<&Path>) -> Result<(), String> {
+        write(json, || serde_json::to_string_pretty(self).expect("a report is plain data") + "\n")?;
+        write(junit, || self.junit())?;
+        write(markdown, || self.markdown())
     }
 
     fn simulations(&self) -> Vec<Simulation<'_>> {
         let mut simulations: Vec<Simulation<'_>> = Vec::new();
-        for Scenario { name, seeds, wall_ns, failures, .. } in &self.scenarios {
+        for Scenario { name, seeds, wall_ns, failures, fixed, silence, .. } in &self.scenarios {
             let (seeds, wall_ms, failures) = (*seeds, wall_ns / 1_000_000, failures.iter().collect());
-            simulations.push(Simulation { name, seeds, wall_ms, failures, problems: Vec::new() });
+            simulations.push(Simulation {
+                name,
+                seeds,
+                wall_ms,
+                failures,
+                problems: Vec::new(),
+                fixed,
+                silence: &silence.lines,
+            });
         }
         for stored in &self.stored_cases {
             if let Some(failure) = &stored.failure {
-                simulation(&mut simulations, &stored.scenario).failures.push(failure);
+                // A seed can lead to the same case.
+                let failures = &mut simulation(&mut simulations, &stored.scenario).failures;
+                if failures.iter().all(|other| other.replay != failure.replay) {
+                    failures.push(failure);
+                }
             }
         }
         for problem in &self.problems {
@@ -187,91 +250,33 @@ impl Report {
         }
         simulations
     }
-
-    fn junit(&self) -> String {
-        let simulations = self.simulations();
-        let failed = simulations.iter().filter(|simulation| simulation.new_failures().next().is_some()).count();
-        let errors = simulations.iter().filter(|simulation| simulation.new_problems().next().is_some()).count();
-        let tests = simulations.len();
-        let mut text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n".to_owned();
-        let _ = writeln!(
-            text,
-            "<testsuite name=\"simulations\" tests=\"{tests}\" failures=\"{failed}\" errors=\"{errors}\">"
-        );
-        for simulation in &simulations {
-            let _ = writeln!(
-                text,
-                "  <testcase name=\"{}\" classname=\"simulations\" time=\"{}.{:03}\">",
-                escaped(simulation.name),
-                simulation.wall_ms / 1_000,
-                simulation.wall_ms % 1_000
-            );
-            for failure in simulation.new_failures() {
-                let [signature, message, replay] =
-                    [&failure.signature, &failure.message, &failure.replay].map(|it| escaped(it));
-                let _ = writeln!(text, "    <failure type=\"{signature}\" message=\"{message}\">{replay}</failure>");
-            }
-            for problem in simulation.new_problems() {
-                let _ = writeln!(text, "    <error message=\"{}\"/>", escaped(&problem.message));
-            }
-            text.push_str("  </testcase>\n");
-        }
-        text + "</testsuite>\n"
-    }
-
-    fn markdown(&self) -> String {
-        let mut text = String::from("| simulation | seeds | result |\n|---|--:|---|\n");
-        let simulations = self.simulations();
-        for simulation in &simulations {
-            let failed = match simulation.failures.len() {
-                0 => None,
-                count => Some(format!("{count} failed, {} new", simulation.new_failures().count())),
-            };
-            let results: Vec<String> =
-                failed.into_iter().chain(simulation.problems.iter().map(|it| it.text())).collect();
-            let result = if results.is_empty() { "passed".to_owned() } else { results.join("; ") };
-            let _ = writeln!(text, "| {} | {} | {result} |", simulation.name, simulation.seeds);
-        }
-        for failure in simulations.iter().flat_map(|simulation| &simulation.failures) {
-            let state = match failure.on_merge_base {
-                Some(Verdict::Unknown) => "unknown on the merge base",
-                _ if failure.is_new() => "new",
-                _ => "not new",
-            };
-            let _ = write!(text, "\n**{}** ({state})\n\n{}\n", failure.signature, failure.message);
-            let _ = write!(text, "\n```console\n$ {}\n```\n", failure.replay);
-        }
-        for stored in self.stored_cases.iter().filter(|stored| stored.fixed) {
-            let _ = write!(text, "\nFixed: `{}`\n", stored.case);
-        }
-        text
-    }
-}
-
-impl<'a> Simulation<'a> {
-    fn new_failures(&self) -> impl Iterator<Item = &'a Failure> {
-        self.failures.iter().copied().filter(|failure| failure.is_new())
-    }
-
-    fn new_problems(&self) -> impl Iterator<Item = &'a Problem> {
-        self.problems.iter().copied().filter(|problem| problem.is_new())
-    }
 }
 
 impl Problem {
-    fn is_new(&self) -> bool {
+    fn counts(&self) -> bool {
         self.on_merge_base != Some(Verdict::Fails)
-    }
-
-    fn text(&self) -> String {
-        format!("{}{}", self.message, if self.is_new() { "" } else { " (not new)" })
     }
 }
 
 impl Failure {
-    /// Whether the failure counts against this change.
-    pub fn is_new(&self) -> bool {
+    /// Whether the failure counts for the exit code. One of the last campaign does.
+    pub fn counts(&self) -> bool {
         !self.known && self.on_merge_base != Some(Verdict::Fails)
+    }
+
+    fn is_new(&self) -> bool {
+        self.counts() && self.state == State::New
+    }
+
+    /// Describes the age of the failure in a few words.
+    fn age(&self) -> String {
+        match self.on_merge_base {
+            Some(Verdict::Unknown) => "unknown on the merge base".to_owned(),
+            Some(Verdict::Fails) => "not new".to_owned(),
+            _ if self.known => "known".to_owned(),
+            _ if self.is_new() => "new".to_owned(),
+            _ => format!("known since base {}", self.first_seen),
+        }
     }
 
     /// Whether another failure has the same signature and identity.
@@ -301,11 +306,14 @@ fn is_false(value: &bool) -> bool {
 
 fn write(path: Option<&Path>, text: impl FnOnce() -> String) -> Result<(), String> {
     let Some(path) = path else { return Ok(()) };
-    let written: io::Result<()> = fs::write(path, text());
+    // A rename would replace a link, or a device such as `/dev/stdout`.
+    let is_plain = fs::symlink_metadata(path).map_or(true, |metadata| metadata.is_file());
+    let written = if is_plain { file::write(path, &text()) } else { fs::write(path, text()) };
     written.map_err(|error| format!("{}: {error}", path.display()))
 }
 
-fn escaped(text: &str) -> String {
+/// Escapes text for HTML and XML.
+pub(super) fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
@@ -315,7 +323,7 @@ mod tests {
 
     const PROBLEMS: &str = r#""problems":[{"scenario":"b","exit":6,"message":"STALE c.json"}]"#;
 
-    fn report() -> Report {
+    fn report() -> Results {
         let failure = r#"{"signature":"a::b","seed":"0x1","case":"sim-seeds/a/b.json","replay":"cargo squall replay 'a b'",
             "known":false,"message":"1 < 2","hits":1}"#;
         let scenario = format!(r#"{{"name":"a","seeds":5,"wall_ns":1500000000,"failures":[{failure}],"events":7}}"#);

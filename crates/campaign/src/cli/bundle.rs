@@ -1,0 +1,136 @@
+//! The command `campaign` writes the jobs of a sharded campaign for an engine.
+//!
+//! All engines run the same *bundle*: a folder with the program, the stored cases, and the scripts `shard` and `merge`. The templates are in
+//! the folder `jobs` of this crate.
+
+use std::path::{Path, PathBuf};
+use std::{env, fs, io};
+
+use super::args::{BUNDLE, Engine, Jobs};
+use super::{CommandResult, Context, Exit, shell_line, shell_quoted};
+use crate::corpus;
+use crate::environment::Base;
+
+/// The name of a file, and its text with places such as `@SHARDS@`.
+type Template = (&'static str, &'static str);
+
+const SCRIPTS: &[Template] = &[
+    ("shard", include_str!("../../jobs/shard")),
+    ("merge", include_str!("../../jobs/merge")),
+    ("common.sh", include_str!("../../jobs/common.sh")),
+    (".gitignore", "*\n"),
+];
+const SLURM: &[Template] = &[
+    ("submit", include_str!("../../jobs/slurm/submit")),
+    ("shards.sbatch", include_str!("../../jobs/slurm/shards.sbatch")),
+    ("merge.sbatch", include_str!("../../jobs/slurm/merge.sbatch")),
+];
+const KUBERNETES: &[Template] = &[
+    ("submit", include_str!("../../jobs/kubernetes/submit")),
+    ("Dockerfile", include_str!("../../jobs/kubernetes/Dockerfile")),
+    ("volume.yaml", include_str!("../../jobs/kubernetes/volume.yaml")),
+    ("shards.yaml", include_str!("../../jobs/kubernetes/shards.yaml")),
+    ("merge.yaml", include_str!("../../jobs/kubernetes/merge.yaml")),
+];
+const WORKFLOW: Template = (".github/workflows/campaign.yml", include_str!("../../jobs/github/campaign.yml"));
+
+/// GitHub refuses a larger matrix.
+const MATRIX_MAX: u64 = 256;
+
+impl Context<'_> {
+    pub(super) fn write_jobs(&self, jobs: &Jobs) -> CommandResult {
+        self.ignored(&jobs.definition.ignored, &self.select_for_campaign(&jobs.definition)?)?;
+        check(jobs)?;
+        let (directory, shown) = (self.program.path(&jobs.dir), shell_quoted(&jobs.dir));
+        let (own, next): (&[Template], String) = match jobs.engine {
+            Engine::Github => {
+                self.write_template(&self.place.root, WORKFLOW, jobs)?;
+                print_line!("wrote {}: commit it, and it runs each night", WORKFLOW.0);
+                return Ok(Exit::Clean);
+            }
+            Engine::Slurm => (SLURM, format!("{shown}/submit [NIGHT]")),
+            Engine::Kubernetes => {
+                let image = jobs.image.as_deref().unwrap_or_default();
+                (
+                    KUBERNETES,
+                    format!("docker build --tag {image} {shown}\n  docker push {image}\n  {shown}/submit [NIGHT]"),
+                )
+            }
+            Engine::Scripts => {
+                (&[], format!("{shown}/shard NIGHT I    # for I from 1 to {}\n  {shown}/merge NIGHT", jobs.shards))
+            }
+        };
+        // The bundle replaces its `sim-seeds`. With `--dir .` that would be the corpus.
+        let is_empty = fs::read_dir(&directory).map_or(true, |mut entries| entries.next().is_none());
+        let is_bundle = directory.join("common.sh").is_file() && directory.join("shard").is_file();
+        if !is_empty && !is_bundle {
+            return Err(format!("--dir {shown}: expected a new folder, or that of an earlier `campaign`"));
+        }
+        SCRIPTS.iter().chain(own).try_for_each(|template| self.write_template(&directory, *template, jobs))?;
+        self.copy_inputs(&directory).map_err(|error| format!("--dir {shown}: {error}"))?;
+        print_line!("wrote {shown}; to run the campaign:\n  {next}");
+        Ok(Exit::Clean)
+    }
+
+    fn write_template(&self, directory: &Path, (name, template): Template, jobs: &Jobs) -> Result<(), String> {
+        let numbers: Vec<String> = (1..=jobs.shards.get().min(MATRIX_MAX)).map(|number| number.to_string()).collect();
+        let install =
+            if self.program.host.is_some() { "      - run: cargo install --locked cargo-squall\n" } else { "" };
+        let text = template
+            .replace("@INSTALL@\n", install)
+            .replace("@BUNDLE@", BUNDLE)
+            .replace("@SHARDS@", &jobs.shards.to_string())
+            .replace("@NUMBERS@", &numbers.join(", "))
+            .replace("@IMAGE@", jobs.image.as_deref().unwrap_or_default())
+            .replace("@PROGRAM@", self.program.name)
+            .replace("@ARGUMENTS@", &shell_line(&jobs.definition.words()));
+        let path = directory.join(name);
+        write(&path, &text).map_err(|error| format!("{}: {error}", path.display()))
+    }
+
+    /// Replaces the program and the stored cases. The results of earlier nights stay.
+    fn copy_inputs(&self, directory: &Path) -> io::Result<()> {
+        let [programs, cases] = ["bin", "sim-seeds"].map(|name| directory.join(name));
+        for folder in [&programs, &cases] {
+            if folder.exists() {
+                fs::remove_dir_all(folder)?;
+            }
+            fs::create_dir_all(folder)?;
+        }
+        // `cargo squall` adds its own programs.
+        if self.program.host.is_none() {
+            fs::copy(env::current_exe()?, programs.join("sim"))?;
+        }
+        for case in corpus::list_all(&self.place.corpus)? {
+            let copy: PathBuf = cases.join(case.strip_prefix(&self.place.corpus).expect("it is in the corpus"));
+            fs::create_dir_all(copy.parent().expect("it is in a folder"))?;
+            fs::copy(case, copy)?;
+        }
+        Ok(())
+    }
+}
+
+fn check(Jobs { engine, definition, shards, dir, .. }: &Jobs) -> Result<(), String> {
+    let seeds = definition.seeds.map_or(0, |seeds| seeds.get());
+    let shards_max = if *engine == Engine::Github { seeds.min(MATRIX_MAX) } else { seeds };
+    if seeds > Base::NIGHT_SEEDS {
+        Err(format!("--seeds: expected at most {}; received {seeds}", Base::NIGHT_SEEDS))
+    } else if shards.get() > shards_max {
+        Err(format!("--shards: expected at most {shards_max}; received {shards}"))
+    } else if *engine == Engine::Github && dir != Path::new(BUNDLE) {
+        Err(format!("--dir: the workflow always uses {BUNDLE}"))
+    } else {
+        Ok(())
+    }
+}
+
+/// Writes a file, and makes it executable if it is a script.
+fn write(path: &Path, text: &str) -> io::Result<()> {
+    fs::create_dir_all(path.parent().expect("a file is in a folder"))?;
+    fs::write(path, text)?;
+    #[cfg(unix)]
+    if text.starts_with("#!") {
+        fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o755))?;
+    }
+    Ok(())
+}

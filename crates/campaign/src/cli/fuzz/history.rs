@@ -1,0 +1,150 @@
+//! The history of one failure over several campaigns, and the clean seeds that its fix owes.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use sim::Seed;
+
+use crate::report::silence::RULE_OF_THREE;
+use crate::run::{Expect, Failure, FailureKey, StoredCase};
+
+/// The history of a failure. Each report passes it on to the next campaign.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct History {
+    pub(super) key: FailureKey,
+    /// The range of the first campaign with this failure.
+    pub(super) first_seen: String,
+    /// A seed with this failure, and its explanation.
+    pub(super) seed: Seed,
+    pub(super) message: String,
+    /// The smallest case so far, and its failure. Shrinking can change the explanation.
+    pub(super) case: StoredCase,
+    pub(super) case_key: FailureKey,
+    /// The options for which the numbers below hold.
+    options: Vec<String>,
+    /// The failed seeds and all seeds of each range before the fix. A range that runs again replaces its entry.
+    failing: BTreeMap<String, (u64, u64)>,
+    /// The clean seeds of each range after the fix.
+    clean: BTreeMap<String, u64>,
+}
+
+/// The fresh seeds of one scenario in one campaign.
+pub(super) struct Evidence {
+    /// The base with its night. Two campaigns with the same range share their first seeds.
+    pub(super) range: String,
+    /// The options that change runs. Clean seeds without crashes say nothing about a bug that needs one.
+    pub(super) options: Vec<String>,
+    pub(super) seeds: u64,
+    pub(super) clean: u64,
+}
+
+impl History {
+    /// Begins the history of a new failure.
+    pub(super) fn new(failure: &Failure, evidence: &Evidence) -> History {
+        History {
+            key: FailureKey::of(failure),
+            first_seen: evidence.range.clone(),
+            seed: failure.seed(),
+            message: failure.explanation.clone(),
+            case: unmarked(failure),
+            case_key: FailureKey::of(failure),
+            options: evidence.options.clone(),
+            failing: BTreeMap::new(),
+            clean: BTreeMap::new(),
+        }
+    }
+
+    /// Replaces the case by that of this failure.
+    pub(super) fn keep(&mut self, failure: &Failure) {
+        (self.case, self.case_key) = (unmarked(failure), FailureKey::of(failure));
+    }
+
+    /// Adds a campaign with the bug, in which this number of seeds showed it.
+    pub(super) fn add_failing(&mut self, evidence: &Evidence, hits: u64) {
+        if self.options != evidence.options && hits > 0 {
+            self.options.clone_from(&evidence.options);
+            self.failing.clear();
+            self.clean.clear();
+        }
+        // The fix did not work, so its clean seeds only show that the failure is rarer.
+        for (range, seeds) in std::mem::take(&mut self.clean) {
+            self.failing.entry(range).or_insert((0, seeds));
+        }
+        if self.options == evidence.options {
+            // A range that runs again with fewer seeds may lose its hits, but they remain true.
+            let known = self.failing.entry(evidence.range.clone()).or_default();
+            *known = (hits.max(known.0), evidence.seeds.max(known.1));
+        }
+    }
+
+    /// Adds a campaign after the fix.
+    pub(super) fn add_clean(&mut self, evidence: &Evidence) {
+        let clean = if self.options == evidence.options { evidence.clean } else { 0 };
+        let known = self.clean.entry(evidence.range.clone()).or_default();
+        *known = clean.max(*known);
+    }
+
+    /// Whether other ranges have proven the fix. A night that is merged again must report it again.
+    pub(super) fn is_closed(&self, evidence: &Evidence) -> bool {
+        self.owed_seeds() == 0 && !self.clean.contains_key(&evidence.range)
+    }
+
+    /// Returns the failed seeds and all seeds before the fix.
+    pub(super) fn rate(&self) -> (u64, u64) {
+        self.failing.values().fold((0, 0), |(all_hits, all_seeds), (hits, seeds)| (all_hits + hits, all_seeds + seeds))
+    }
+
+    pub(super) fn clean_seeds(&self) -> u64 {
+        self.clean.values().sum()
+    }
+
+    pub(super) fn owed_seeds(&self) -> u64 {
+        let (hits, seeds) = self.rate();
+        needed_seeds(hits, seeds).saturating_sub(self.clean_seeds())
+    }
+}
+
+/// Returns the case without the mark of a documented failure. Only the corpus may excuse a failure, because a person can remove the mark there.
+fn unmarked(failure: &Failure) -> StoredCase {
+    let stored = (*failure.stored).clone();
+    StoredCase { expect: if failure.finding().is_some() { Expect::Pass } else { stored.expect }, ..stored }
+}
+
+/// The unit of the fixed-point numbers below.
+const ONE: u128 = 1_000_000;
+
+/// Returns the clean seeds that rule out the lowest plausible rate of a failure that hit some of these seeds.
+fn needed_seeds(hits: u64, seeds: u64) -> u64 {
+    let needed = (u128::from(RULE_OF_THREE) * u128::from(seeds) * ONE).div_ceil(lowest_mean(hits.into()));
+    u64::try_from(needed).unwrap_or(u64::MAX)
+}
+
+/// Returns the lower bound, at 95 %, on the mean of a Poisson distribution that gave `hits`.
+fn lowest_mean(hits: u128) -> u128 {
+    if hits <= 1 {
+        // This is -ln(0.95). The approximation below is a quarter too low here, and at most 3 % for more hits.
+        return 51_293;
+    }
+    // Wilson and Hilferty: k (1 - 1/9k - z/3√k)³, with z = 1.645.
+    let root = ONE - ONE / (9 * hits) - 1_644_854 * ONE / (3 * (hits * ONE * ONE).isqrt());
+    hits * root.pow(3) / (ONE * ONE)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lowest_mean_is_at_most_three_percent_below_the_tables() {
+        // Half of the 5 % quantile of chi-square with 2k degrees of freedom.
+        for (hits, exact) in [(1, 51_293), (2, 355_362), (5, 1_970_150), (20, 13_254_652), (50, 38_964_733)] {
+            let bound = lowest_mean(hits);
+            assert!(bound <= exact + exact / 10_000 && bound >= exact * 97 / 100, "{hits}: {bound}");
+        }
+    }
+
+    #[test]
+    fn single_hit_owes_many_times_its_campaign() {
+        assert_eq!([needed_seeds(1, 1_000), needed_seeds(1_000, 1_000)], [58_488, 4]);
+    }
+}

@@ -1,0 +1,124 @@
+//! The results of one shard as data, and their sum.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use sim::{Digest, FaultKind, Hex};
+
+use super::coverage::Reached;
+use super::health::Signs;
+use super::{Behaviours, Count, FaultTotal, HarnessError, Recoveries, Report, Undecided, Unrecoverable};
+
+/// The results of one shard for one scenario. [`Campaign::merge`](crate::Campaign::merge) adds them up. Only the same version of this crate
+/// can read the serialized form.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ShardReport {
+    /// The number of seeds.
+    pub seeds: u64,
+    /// The hash of all runs.
+    pub digest: Hex,
+    events: u64,
+    virtual_time: Duration,
+    wall_time: Duration,
+    counts: BTreeMap<String, Count>,
+    faults: BTreeMap<FaultKind, FaultTotal>,
+    properties: BTreeMap<String, u64>,
+    recoveries: BTreeMap<String, Recoveries>,
+    undecided: Option<Undecided>,
+    /// [`Unrecoverable`] has a static reason, so it cannot be read from a file.
+    unrecoverable: Option<Undecided>,
+    error: Option<HarnessError>,
+    reached: Reached,
+    signs: Signs,
+    behaviours: Behaviours,
+    /// The first run without a failure, and the first run of each failure.
+    pub(crate) samples: Vec<Sample>,
+}
+
+/// A run that the merge repeats. This gives it the case of a failure, and shows whether it has the same code as the shard.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Sample {
+    pub(crate) index: u64,
+    pub(crate) digest: Hex,
+    /// The signature of a failure, and the number of seeds with this failure.
+    pub(crate) failure: Option<(String, u64)>,
+}
+
+impl Report {
+    /// Returns the results as the part of a larger campaign.
+    pub fn part(&self) -> ShardReport {
+        let failures = self.failures.iter().map(|failed| Sample {
+            index: failed.index,
+            digest: Hex(failed.failure.digest.as_u64()),
+            failure: Some((failed.failure.signature.clone(), failed.hits)),
+        });
+        let unrecoverable =
+            |Unrecoverable { runs, seed, index, reason }| Undecided { runs, seed, index, reason: reason.into() };
+        ShardReport {
+            seeds: self.seeds,
+            digest: Hex(self.digest.as_u64()),
+            events: self.events,
+            virtual_time: self.virtual_time,
+            wall_time: self.wall_time,
+            counts: owned(&self.counts),
+            faults: self.faults.clone(),
+            properties: owned(&self.properties),
+            recoveries: owned(&self.recoveries),
+            undecided: self.undecided.clone(),
+            unrecoverable: self.unrecoverable.map(unrecoverable),
+            error: self.error.clone(),
+            reached: self.coverage.reached(),
+            signs: self.health_data.signs,
+            behaviours: self.behaviours.clone(),
+            samples: self.first_passed.iter().cloned().chain(failures).collect(),
+        }
+    }
+
+    /// Adds all results of a part except its failures.
+    pub(crate) fn add_totals(&mut self, part: &ShardReport) {
+        self.seeds += part.seeds;
+        self.events += part.events;
+        self.virtual_time += part.virtual_time;
+        self.wall_time += part.wall_time;
+        self.digest = Digest::from_u64(self.digest.as_u64().wrapping_add(part.digest.0));
+        add_all(&mut self.counts, &part.counts, Count::merge);
+        add_all(&mut self.properties, &part.properties, |sum, times| *sum += times);
+        add_all(&mut self.recoveries, &part.recoveries, Recoveries::merge);
+        part.faults.iter().for_each(|(kind, total)| self.faults.entry(*kind).or_default().add(*total));
+        self.coverage.merge(&part.reached, self.seeds);
+        self.health_data.signs.merge(part.signs);
+        self.behaviours.merge(&part.behaviours);
+        self.error = self.error.take().into_iter().chain(part.error.clone()).min_by_key(|error| error.seed);
+        self.add_stuck(part);
+    }
+
+    /// Adds the undecided and the unrecoverable runs. The lowest seed of each stays.
+    fn add_stuck(&mut self, part: &ShardReport) {
+        if let Some(added) = &part.undecided {
+            let runs = added.runs + self.undecided.as_ref().map_or(0, |own| own.runs);
+            let first = self.undecided.take().filter(|own| own.index < added.index).unwrap_or_else(|| added.clone());
+            self.undecided = Some(Undecided { runs, ..first });
+        }
+        if let Some(Undecided { runs, seed, index, reason }) = &part.unrecoverable {
+            let runs = runs + self.unrecoverable.map_or(0, |own| own.runs);
+            let added = || Unrecoverable { runs, seed: *seed, index: *index, reason: reason.clone().leak() };
+            let first = self.unrecoverable.filter(|own| own.index < *index).unwrap_or_else(added);
+            self.unrecoverable = Some(Unrecoverable { runs, ..first });
+        }
+    }
+}
+
+fn owned<T: Clone>(values: &BTreeMap<&'static str, T>) -> BTreeMap<String, T> {
+    values.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect()
+}
+
+/// Adds values by their names. The names in a report are static, so each one leaks once.
+fn add_all<T: Clone>(sums: &mut BTreeMap<&'static str, T>, values: &BTreeMap<String, T>, add: impl Fn(&mut T, &T)) {
+    for (name, value) in values {
+        match sums.get_mut(name.as_str()) {
+            Some(sum) => add(sum, value),
+            None => drop(sums.insert(name.clone().leak(), value.clone())),
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! The conclusions that a campaign allows about the seeds that it did not run.
+
+use super::Report;
+
+/// A failure with the rate 3/n stays away from n seeds with a chance of e^-3, just under 5 %.
+pub(crate) const RULE_OF_THREE: u64 = 3;
+
+impl Report {
+    /// Returns the number of fresh seeds that ended without a failure and without doubt.
+    pub(crate) fn clean_seeds(&self) -> u64 {
+        // The report lacks the failures that the merge could not repeat. A shard may be missing because a seed hung.
+        if !self.divergences.is_empty() || self.missing_seeds > 0 {
+            return 0;
+        }
+        let failed: u64 = self.failures.iter().map(|failed| failed.hits).sum();
+        let undecided = self.undecided.as_ref().map_or(0, |undecided| undecided.runs);
+        self.behaviours.seeds().saturating_sub(failed + undecided)
+    }
+
+    /// Returns sentences about further seeds: the chance of a new behaviour, and a bound on the rate of failures if there was none.
+    /// Variants of a guided search are not random, so they do not count.
+    pub fn silence(&self) -> Vec<String> {
+        let (seeds, clean) = (self.behaviours.seeds(), self.clean_seeds());
+        if seeds <= RULE_OF_THREE {
+            return Vec::new();
+        }
+        let novelty = match self.behaviours.unique_seeds() {
+            0 => format!(
+                "one more seed will hardly show a new behaviour: none of {seeds} fresh seeds had one of its own"
+            ),
+            unique => format!(
+                "one more seed shows a new behaviour with a chance of {}: {unique} of {seeds} fresh seeds had one of their own",
+                chance(unique, seeds)
+            ),
+        };
+        let is_silent = self.failures.is_empty() && self.error.is_none();
+        let bound = (is_silent && clean > RULE_OF_THREE).then(|| {
+            format!(
+                "no failure in {clean} fresh seeds means a rate below 1 in {}, at 95 % confidence",
+                clean / RULE_OF_THREE
+            )
+        });
+        [novelty].into_iter().chain(bound).collect()
+    }
+}
+
+/// Formats a chance as `40 %`, or as `1 in 250` if it is small.
+fn chance(part: u64, whole: u64) -> String {
+    match (whole + part / 2) / part {
+        ..10 => format!("{} %", 100 * part / whole),
+        one_in => format!("1 in {one_in}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn large_chances_are_percentages() {
+        assert_eq!(
+            [chance(7, 7), chance(2, 5), chance(1, 10), chance(3, 2_000)],
+            ["100 %", "40 %", "1 in 10", "1 in 667"]
+        );
+    }
+}

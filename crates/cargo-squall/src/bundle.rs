@@ -1,0 +1,73 @@
+//! The programs in the bundle of `campaign`: this one, and the tests. They run on machines without cargo and sources.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::{env, fs, io};
+
+use campaign::cli::{BUNDLE, Exit};
+use serde::{Deserialize, Serialize};
+
+use crate::options::value_of;
+use crate::project::{Program, Project};
+use crate::session::Session;
+use crate::test::{Output, Test};
+
+/// The file beside the programs that lists the tests.
+const LIST: &str = "squall-tests.json";
+
+/// The list has no variables of cargo, because they include all secrets of the environment.
+#[derive(Serialize, Deserialize)]
+struct List {
+    /// The command that the user typed.
+    program: String,
+    tests: Vec<Listed>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Listed {
+    scenario: String,
+    name: String,
+    package: String,
+    file: PathBuf,
+}
+
+/// Runs the command `campaign` in one test, and adds the programs to its bundle.
+pub fn write(session: &Session, arguments: &[String]) -> Result<Exit, String> {
+    let exit = session.run(session.concerned(arguments)?[0], arguments, 1, Output::Shown)?;
+    let programs = Path::new(&value_of(arguments, "--dir").unwrap_or(BUNDLE.to_owned())).join("bin");
+    // The command has emptied the folder, unless it wrote only a workflow.
+    if exit == Exit::Clean && fs::read_dir(&programs).is_ok_and(|mut entries| entries.next().is_none()) {
+        copy(session, &programs).map_err(|error| format!("{}: {error}", programs.display()))?;
+    }
+    Ok(exit)
+}
+
+/// Returns the tests beside this program, if it is part of a bundle.
+pub fn shipped() -> Result<Option<Session>, String> {
+    let Ok(path) = env::current_exe().map(|program| program.with_file_name(LIST)) else { return Ok(None) };
+    let Ok(text) = fs::read(&path) else { return Ok(None) };
+    let List { program, tests } =
+        serde_json::from_slice(&text).map_err(|error| format!("{}: {error}", path.display()))?;
+    let directory = env::current_dir().map_err(|error| format!("the current directory: {error}"))?;
+    let test = |Listed { scenario, name, package, file }| {
+        let (path, directory) = (path.with_file_name(file), directory.clone());
+        Test { scenario, name, program: Program { path, package, directory, variables: BTreeMap::new() } }
+    };
+    let tests = tests.into_iter().map(test).collect();
+    // Nodes share the bundle, and two of their processes can have the same id.
+    let project = Project { root: directory.clone(), scratch: env::temp_dir(), programs: Vec::new() };
+    Ok(Some(Session { project, tests, program, directory }))
+}
+
+fn copy(session: &Session, programs: &Path) -> io::Result<()> {
+    fs::copy(env::current_exe()?, programs.join("sim"))?;
+    let mut tests = Vec::new();
+    for Test { scenario, name, program } in session.tests.iter().cloned() {
+        let file = PathBuf::from(program.path.file_name().expect("a program is a file"));
+        if !programs.join(&file).exists() {
+            fs::copy(&program.path, programs.join(&file))?;
+        }
+        tests.push(Listed { scenario, name, package: program.package, file });
+    }
+    fs::write(programs.join(LIST), serde_json::to_vec(&List { program: session.program.clone(), tests })?)
+}
