@@ -12,7 +12,7 @@ use sim::{Expansion, RunOptions};
 
 use crate::arguments::{self, print_status};
 
-/// Compare the chance of a new behaviour that `fuzz` predicts with the share of further seeds that show one
+/// Compare the predicted chance of a new behaviour with its rate in further seeds
 #[derive(Parser, Debug)]
 #[command(name = "cargo xtask novelty", max_term_width = 100)]
 struct Arguments {

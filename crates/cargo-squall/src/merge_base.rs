@@ -154,7 +154,7 @@ mod tests {
         format!(r#"{{"exit":1,"exit_otherwise":6,"problems":[{problem}],"scenarios":[{scenario}],"stored_cases":[]}}"#)
     }
 
-    /// Returns the verdict of a merge base that refuses the case, and whose campaign ends with these commands.
+    /// Returns the verdict of a fake merge base. It refuses the case, and ends its campaign with these commands.
     fn verdict(name: &str, campaign: &str) -> [Option<Verdict>; 2] {
         let commands = format!(
             "file=$(order | sed 's/.*\"--json\",\"\\([^\"]*\\).*/\\1/')\ncase \"$(order)\" in\n\

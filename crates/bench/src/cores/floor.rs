@@ -1,4 +1,4 @@
-//! The least code that replicates a log: no elections, no disk, no limits, and no checks except that of the previous entry.
+//! A minimal replicated log. It has no elections, disk or limits, and checks only the previous entry.
 
 use std::sync::Arc;
 

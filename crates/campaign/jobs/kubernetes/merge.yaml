@@ -22,7 +22,7 @@ spec:
               memory: 512Mi
           volumeMounts:
             - name: nights
-              mountPath: /work/@BUNDLE@/nights
+              mountPath: /srv/@BUNDLE@/nights
       volumes:
         - name: nights
           persistentVolumeClaim:

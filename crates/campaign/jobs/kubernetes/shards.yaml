@@ -25,7 +25,7 @@ spec:
               memory: 512Mi
           volumeMounts:
             - name: nights
-              mountPath: /work/@BUNDLE@/nights
+              mountPath: /srv/@BUNDLE@/nights
       volumes:
         - name: nights
           persistentVolumeClaim:

@@ -1,4 +1,4 @@
-//! The conclusions that a campaign allows about the seeds that it did not run.
+//! Estimates for further seeds: the chance of a new behaviour, and the rate of failures.
 
 use super::Report;
 

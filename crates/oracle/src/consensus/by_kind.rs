@@ -36,7 +36,7 @@ fn kind<P: Replicated>(fact: &P::Fact) -> Option<u8> {
 }
 
 impl<C> ByKind<C> {
-    /// `fact` is an argument of its own, so that the compiler knows that no checker changes it.
+    /// `fact` is a separate argument. The compiler can then treat it as constant across all checkers.
     #[inline(never)]
     fn observe_kind<const KIND: u8, P: Replicated>(
         &mut self,

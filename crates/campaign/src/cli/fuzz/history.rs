@@ -32,7 +32,7 @@ pub(super) struct History {
 pub(super) struct Evidence {
     /// The base with its night. Two campaigns with the same range share their first seeds.
     pub(super) range: String,
-    /// The options that change runs. Clean seeds without crashes say nothing about a bug that needs one.
+    /// The options for faults and properties. Clean seeds without crashes say nothing about a bug that needs one.
     pub(super) options: Vec<String>,
     pub(super) seeds: u64,
     pub(super) clean: u64,
@@ -113,7 +113,7 @@ fn unmarked(failure: &Failure) -> StoredCase {
 /// The unit of the fixed-point numbers below.
 const ONE: u128 = 1_000_000;
 
-/// Returns the clean seeds that rule out the lowest plausible rate of a failure that hit some of these seeds.
+/// Returns the number of clean seeds for a proof. They rule out the lowest plausible rate for `hits` in `seeds`.
 fn needed_seeds(hits: u64, seeds: u64) -> u64 {
     let needed = (u128::from(RULE_OF_THREE) * u128::from(seeds) * ONE).div_ceil(lowest_mean(hits.into()));
     u64::try_from(needed).unwrap_or(u64::MAX)

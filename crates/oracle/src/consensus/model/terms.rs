@@ -1,7 +1,7 @@
 //! A log reduced to the terms of its entries.
 //!
-//! An index and its term identify an entry and everything before it, by the log matching property. Another checker verifies
-//! that property.
+//! An index and its term identify an entry and everything before it, by the log matching property. The checker `log_matching`
+//! verifies it.
 
 use crate::consensus::fact::Entry;
 

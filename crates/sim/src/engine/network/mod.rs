@@ -100,7 +100,7 @@ impl Network {
         self.planned.insert((self.index(route), tag, occurrence), (item as u32, fate));
     }
 
-    /// Decides what becomes of a message that is sent now.
+    /// Decides the fate of a new message.
     #[inline(always)]
     pub(crate) fn send(&mut self, mixer: &Mixer, now: Time, route: Route, message: &impl Payload) -> (Sent, Passage) {
         let (index, tag, channel) = (self.index(route), message.tag(), message.channel());

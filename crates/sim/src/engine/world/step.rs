@@ -218,7 +218,7 @@ impl<S: Types> World<S> {
         self.effects.bytes.clear();
     }
 
-    /// Carries out the effects of a process that a plan item may strike between two of them, or that no longer runs.
+    /// Carries out effects one by one. A plan item may strike between two of them, and the process may be paused or down.
     #[inline(never)]
     fn perform_watched(&mut self, slot: Slot, list: &mut Vec<Effect<S::Protocol>>) {
         let mut strikes = self.strikes_in(slot, list);
