@@ -1,4 +1,4 @@
-//! Compares the public interface of the published libraries with `docs/api.txt`, and with the last release.
+//! Compares the public interface of the published libraries with `crates/api/released.txt`, and with the last release.
 //!
 //! `--write` updates the file.
 
@@ -11,7 +11,7 @@ use public_api::Builder;
 use serde_json::Value;
 
 /// The public items, one a line. The file is part of each release.
-const LIST: &str = "docs/api.txt";
+const LIST: &str = "crates/api/released.txt";
 
 fn main() -> ExitCode {
     let writes = env::args().nth(1).is_some_and(|argument| argument == "--write");
