@@ -108,9 +108,7 @@ fn crates_have_only_allowed_dependencies() {
 fn crates_with_third_party_systems_are_outside_of_the_workspace() {
     let manifests: Vec<String> = packages().iter().map(|package| text(&package["manifest_path"]).to_owned()).collect();
     assert!(manifests.iter().any(|manifest| manifest.ends_with("crates/sim/Cargo.toml")), "{manifests:?}");
-    for outsider in ["crates/api", "crates/bench", "crates/comparison", "crates/foreign", "crates/foreign-async"] {
-        assert!(!manifests.iter().any(|manifest| manifest.contains(outsider)), "{outsider}: {manifests:?}");
-    }
+    assert!(!manifests.iter().any(|manifest| manifest.contains("crates/lab")), "{manifests:?}");
 }
 
 #[test]

@@ -55,17 +55,17 @@ const COMMANDS: [Command; 9] = [
     Command {
         name: "bench",
         purpose: "Measure campaigns, the engine and the cores beside other code, and write docs/performance.md",
-        run: |arguments| run_workspace("crates/bench", &arguments),
+        run: |arguments| run_workspace("crates/lab/bench", &arguments),
     },
     Command {
         name: "compare",
         purpose: "Measure Raft, Multi-Paxos, Zab and omnipaxos side by side, and write docs/comparison.md",
-        run: |arguments| run_workspace("crates/comparison", &arguments),
+        run: |arguments| run_workspace("crates/lab/comparison", &arguments),
     },
     Command {
         name: "foreign",
         purpose: "Run a command for the scenarios of third-party crates, such as `foreign list`",
-        run: |arguments| run_workspace("crates/foreign", &arguments),
+        run: |arguments| run_workspace("crates/lab/foreign", &arguments),
     },
 ];
 
@@ -81,7 +81,7 @@ fn main() -> ExitCode {
         return (command.run)(arguments.split_off(1));
     }
     if arguments.iter().any(|argument| names_foreign(&argument.to_string_lossy())) {
-        return run_workspace("crates/foreign", &arguments);
+        return run_workspace("crates/lab/foreign", &arguments);
     }
     let asks_for_help = arguments.first().is_some_and(|first| first == "--help" || first == "-h");
     #[expect(clippy::disallowed_methods, reason = "only `mutants --run` sets it, and any text is valid")]

@@ -44,7 +44,7 @@ impl Folder {
 
     /// Creates the empty directory of the tutorial about a replicated log.
     pub fn empty_for_a_log() -> Folder {
-        Folder::named("replicated-log", "crates/foreign/Cargo.lock", &BTreeMap::new())
+        Folder::named("replicated-log", "crates/lab/Cargo.lock", &BTreeMap::new())
     }
 
     /// Creates the empty directory of the tutorial about an async service.
