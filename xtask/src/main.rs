@@ -54,12 +54,12 @@ const COMMANDS: [Command; 9] = [
     },
     Command {
         name: "bench",
-        purpose: "Measure campaigns, the engine and the cores beside other code, and write docs/performance.md",
+        purpose: "Measure campaigns, the engine and the cores beside other code, and write docs/results/performance.md",
         run: |arguments| run_workspace("crates/lab/bench", &arguments),
     },
     Command {
         name: "compare",
-        purpose: "Measure Raft, Multi-Paxos, Zab and omnipaxos side by side, and write docs/comparison.md",
+        purpose: "Measure Raft, Multi-Paxos, Zab and omnipaxos side by side, and write docs/results/comparison.md",
         run: |arguments| run_workspace("crates/lab/comparison", &arguments),
     },
     Command {

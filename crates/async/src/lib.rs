@@ -24,7 +24,7 @@
 //! .check();
 //! ```
 //!
-//! The tutorial `docs/hosting-async.md` tests a service with clients and a disk.
+//! The tutorial `docs/tutorials/hosting-async.md` tests a service with clients and a disk.
 //!
 //! # Map
 //!

@@ -1,4 +1,4 @@
-//! The API for clients and operators. `docs/store.md` lists its requests.
+//! The API for clients and operators. `docs/systems/store.md` lists its requests.
 
 use std::fmt::Display;
 use std::num::NonZeroU32;

@@ -1,4 +1,4 @@
-//! A node of the sharded [`store`] on real sockets and files. `docs/store.md` describes its use.
+//! A node of the sharded [`store`] on real sockets and files. `docs/systems/store.md` describes its use.
 //!
 //! ```no_run
 //! # async fn serve() -> Result<(), node::Error> {

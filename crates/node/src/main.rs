@@ -34,7 +34,7 @@ enum Command {
     },
     /// Run one node of a cluster
     Serve {
-        /// Settings in TOML, as described in docs/store.md
+        /// Settings in TOML, as described in docs/systems/store.md
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
     },

@@ -43,7 +43,7 @@
 //!   reorder the others. So a preference list changes by at most one node.
 //! - **Exact plans**: a key changes its owner if and only if it lies in a range of the plan.
 //!
-//! A *scheme* maps names and keys to positions. The default is [`V1`]. The file `docs/ring-v1.md` in the repository
+//! A *scheme* maps names and keys to positions. The default is [`V1`]. The file `docs/systems/ring-v1.md` in the repository
 //! specifies it for other languages, with test vectors.
 //!
 //! # Scope

@@ -1,4 +1,4 @@
-//! A sharded, replicated key-value store that does no I/O. `docs/store.md` describes its behaviour.
+//! A sharded, replicated key-value store that does no I/O. `docs/systems/store.md` describes its behaviour.
 //!
 //! A [`Store`] is one node. The host passes it any number of [`Input`]s, and then carries out the [`Effect`]s of all of
 //! them. A [`Client`] finds the right node for an [`Operation`], and repeats its request until it has an answer.

@@ -202,9 +202,9 @@ fn table() -> String {
 
 #[test]
 fn table_in_the_document_is_up_to_date() {
-    let document = include_str!("../../../docs/partial-connectivity.md");
+    let document = include_str!("../../../docs/systems/partial-connectivity.md");
     let table = table();
-    assert!(document.contains(&table), "docs/partial-connectivity.md should have this table:\n\n{table}");
+    assert!(document.contains(&table), "docs/systems/partial-connectivity.md should have this table:\n\n{table}");
 }
 
 /// With many unrecoverable runs, the scenario would test little.

@@ -23,7 +23,7 @@ use self::trial::{Service, Trial};
 use self::trouble::TROUBLES;
 use crate::arguments::{self, print_status};
 
-/// Measure the service of the simulated store during each kind of fault. docs/store-results.md explains the table.
+/// Measure the service of the simulated store during each kind of fault. docs/results/store-results.md explains the table.
 #[derive(Parser, Debug)]
 #[command(name = "cargo xtask availability", max_term_width = 100)]
 struct Arguments {

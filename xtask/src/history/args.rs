@@ -6,7 +6,7 @@ use clap::{Parser, ValueEnum};
 
 /// Judge recorded operations of clients: is there an order of operations that explains all answers (linearizability)?
 ///
-/// A file contains one event a line: JSON as described in docs/client-histories.md, or the log of a Jepsen test.
+/// A file contains one event a line: JSON as described in docs/guides/client-histories.md, or the log of a Jepsen test.
 #[derive(Parser, Debug)]
 #[command(name = "cargo xtask history", max_term_width = 100)]
 pub(super) struct Arguments {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use clap::Parser;
 
-/// The default number of events for each base. `docs/mutants.md` has the results with this number.
+/// The default number of events for each base. `docs/results/mutants.md` has the results with this number.
 pub(super) const EVENTS: u64 = 20_000_000;
 
 /// Plant known bugs in a copy of the sources, and measure how fast campaigns find each one.

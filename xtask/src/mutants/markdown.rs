@@ -1,4 +1,4 @@
-//! The document `docs/mutants.md`. It contains no wall time and no machine. The same sources give the same text, except for
+//! The document `docs/results/mutants.md`. It contains no wall time and no machine. The same sources give the same text, except for
 //! the sizes of shrunk cases: a slow machine ends the search earlier.
 
 use super::control::Control;
@@ -7,7 +7,7 @@ use super::score::{Score, slowest};
 use super::table::shrinkage;
 
 /// The path of the document, relative to the root of the workspace.
-pub(super) const PATH: &str = "docs/mutants.md";
+pub(super) const PATH: &str = "docs/results/mutants.md";
 
 const HEADING: &str = "\
 # Known bugs, and the time to find them

@@ -16,7 +16,7 @@
 //! | `median` | medians with missing values |
 //! | `sample` | random changes to the cores, and the reviews of the survivors |
 //! | `score` | the number of found mutants, and the slowest ones |
-//! | `table`, `document`, `markdown` | the results on stdout, as JSON, and as `docs/mutants.md` |
+//! | `table`, `document`, `markdown` | the results on stdout, as JSON, and as `docs/results/mutants.md` |
 
 mod args;
 mod cache;

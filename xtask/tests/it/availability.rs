@@ -10,7 +10,7 @@ fn documented_table_is_up_to_date_and_has_all_kinds_of_fault() {
     let ended = xtask(&Desk::new("availability"), &["availability"]);
     assert_eq!(ended.exit, Some(0), "{ended:?}");
     assert!(
-        include_str!("../../../docs/store-results.md").contains(&ended.stdout),
+        include_str!("../../../docs/results/store-results.md").contains(&ended.stdout),
         "copy this table:\n{}",
         ended.stdout
     );

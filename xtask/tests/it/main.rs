@@ -5,10 +5,10 @@
 //! | `formats` | files of the commands, and the schemas in `docs/schemas` |
 //! | `help` | the list of commands |
 //! | `history` | recorded histories of clients |
-//! | `movement` | the comparison of hashes in `docs/key-movement.md` |
+//! | `movement` | the comparison of hashes in `docs/results/key-movement.md` |
 //! | `mutants` | the repository's mutants, and the command on a small workspace |
 //! | `project` | `cargo squall` in made-up projects |
-//! | `tutorial` | `docs/hosting.md`, followed in an empty directory |
+//! | `tutorial` | `docs/tutorials/hosting.md`, followed in an empty directory |
 //! | `viewer` | the page of `view`, in a browser |
 
 mod availability;

@@ -10,7 +10,7 @@ fn document_and_picture_are_up_to_date() {
     let ended = xtask(&desk, &["movement", "--out", "new"]);
     assert_eq!(ended.exit, Some(0), "{ended:?}");
     let advice = "run `cargo xtask movement`";
-    assert_eq!(desk.read("new/key-movement.md"), include_str!("../../../docs/key-movement.md"), "{advice}");
+    assert_eq!(desk.read("new/key-movement.md"), include_str!("../../../docs/results/key-movement.md"), "{advice}");
     assert_eq!(
         desk.read("new/images/key-movement.svg"),
         include_str!("../../../docs/images/key-movement.svg"),

@@ -37,7 +37,7 @@ fn detected_mutant_is_measured_again_only_after_a_change() {
     );
     let seeds: Vec<u64> = (0..5).filter_map(|base| found["bases"][base]["seeds"].as_u64()).collect();
     assert_eq!(seeds, [2, 4, 6, 8, 10]);
-    assert!(desk.read("docs/mutants.md").contains("| P01 | It shows. | - | `raft::vote_once` | 6 | 10 |"));
+    assert!(desk.read("docs/results/mutants.md").contains("| P01 | It shows. | - | `raft::vote_once` | 6 | 10 |"));
     assert_eq!(desk.read("target/mutants/source/xtask/src/shows.rs"), SHOWS, "the mutant is removed from the copy");
     assert!(runs(&desk)[0].starts_with("fuzz raft --base 1 --events 20000000 --jobs 1 --json "), "{:?}", runs(&desk));
     assert_eq!(runs(&desk).len(), 6, "five bases and the control");
@@ -80,7 +80,7 @@ fn mutant_without_the_expected_violation_is_missed() {
     ] {
         assert!(ended.stdout.contains(row), "{row} is not in: {}", ended.stdout);
     }
-    assert!(desk.read("docs/mutants.md").contains(" Not run: 1. Its row gives the reason.\n"));
+    assert!(desk.read("docs/results/mutants.md").contains(" Not run: 1. Its row gives the reason.\n"));
     assert_eq!(xtask(&desk, &["mutants", "P01", "P04"]).exit, Some(0), "an impossible mutant is not missed");
 
     let before = runs(&desk).len();
@@ -118,7 +118,7 @@ fn compiler_error_of_a_mutant_is_reported_and_the_others_are_measured() {
     assert!(ended.stderr.contains("sim: P01: the mutant does not compile\n"), "{}", ended.stderr);
     assert!(ended.stderr.contains("mismatched types"), "{}", ended.stderr);
     assert!(ended.stdout.contains("P02  found ") && !ended.stdout.contains("P01"), "{}", ended.stdout);
-    assert!(!desk.path.join("docs/mutants.md").exists(), "the document needs all results");
+    assert!(!desk.path.join("docs/results/mutants.md").exists(), "the document needs all results");
 }
 
 #[test]
@@ -180,7 +180,7 @@ fn sample_reports_the_verdict_of_each_change() {
     );
     let ended = xtask(&desk, &["mutants", "--sample", "list.json"]);
     assert_eq!(ended.exit, Some(1), "a survivor has no review: {ended:?}");
-    let document = desk.read("docs/mutants-sample.md");
+    let document = desk.read("docs/results/mutants-sample.md");
     for expected in [
         "5 of 5 changes ran, with at most 20000000 events for each.",
         "| caught | 2 |",

@@ -13,7 +13,7 @@ use crate::suite::Bench;
 use crate::turns::Effort;
 use crate::{campaigns, heartbeats, instructions, shell};
 
-/// Measures this project's code beside other code, as ratios. Without arguments, it also writes docs/performance.md.
+/// Measures this project's code beside other code, as ratios. Without arguments, it also writes docs/results/performance.md.
 #[derive(Parser)]
 #[command(name = "bench", bin_name = "cargo xtask bench")]
 struct Arguments {

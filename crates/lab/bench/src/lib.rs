@@ -10,7 +10,7 @@
 //! |---|---|
 //! | `command` | the command line |
 //! | `suite` | the benchmarks by name |
-//! | `report` | the results as a table, as JSON, and as `docs/performance.md` |
+//! | `report` | the results as a table, as JSON, and as `docs/results/performance.md` |
 //! | `campaigns` | `cargo xtask fuzz` and `shrink`, beside an earlier commit |
 //! | `ping_pong` | our engine beside a bare heap and `turmoil` |
 //! | `cores` | our Raft core beside two others and a bare loop |

@@ -1,7 +1,7 @@
 //! Published protocol crates under the harness: unmodified, from the registry, and hosted as by their users.
 //!
 //! The documentation of each crate defines its promises. A violation can be a bug of the crate, of the adapter or of
-//! the checker. `docs/findings` describes the bugs of the crates.
+//! the checker. `docs/results/findings` describes the bugs of the crates.
 //!
 //! The stored cases are in `sim-seeds/foreign` of the repository. The `sim-seeds` beside this crate's lock file is a
 //! link to `sim-seeds`.

@@ -81,7 +81,8 @@ async fn new_node_takes_the_data_of_a_removed_one() {
 #[test]
 fn documented_settings_are_valid_and_show_the_defaults() {
     let path = Site::new("documented").file(1, ".toml");
-    let blocks = include_str!("../../../../docs/store.md").split("```").filter_map(|block| block.strip_prefix("toml"));
+    let blocks =
+        include_str!("../../../../docs/systems/store.md").split("```").filter_map(|block| block.strip_prefix("toml"));
     fs::write(&path, blocks.collect::<String>()).expect("the folder is writable");
     let settings = node::Settings::read(&path).expect("the settings are valid");
     assert_eq!(format!("{:?}", settings.tuning), format!("{:?}", node::Tuning::default()));

@@ -1,6 +1,6 @@
 //! Replicated logs with terms and elected leaders: Raft, Paxos, Zab and similar protocols.
 //!
-//! `docs/raft-invariants.md` in the repository describes each property.
+//! `docs/reference/raft-invariants.md` in the repository describes each property.
 //!
 //! | protocol | checks |
 //! |---|---|

@@ -1,4 +1,4 @@
-//! Scheme V1 against the test vectors in `docs/ring-v1.md`, its specification.
+//! Scheme V1 against the test vectors in `docs/systems/ring-v1.md`, its specification.
 //!
 //! An independent program computed the vectors. It uses another language and another SHA-1 implementation, and finds
 //! owners by scanning for the smallest clockwise distance. A shell can recompute single vectors:
@@ -15,7 +15,7 @@ use std::fmt::Write as _;
 
 use ring::{Member, NodeId, Position, Ring, Scheme, V1};
 
-const SPECIFICATION: &str = include_str!("../../../../docs/ring-v1.md");
+const SPECIFICATION: &str = include_str!("../../../../docs/systems/ring-v1.md");
 
 /// Returns the lines of the named code block.
 fn block(name: &str) -> impl Iterator<Item = &'static str> {

@@ -3,7 +3,7 @@
 //! The links break at some time in the safety phase. They leave a [`Topology`] in which at least one node reaches a
 //! majority. Other faults strike as in `raft`, and end at the heal. Afterwards the scenario demands progress. PreVote
 //! and CheckQuorum are both on, and together they promise progress while some node can be elected ([`Electable`]).
-//! `docs/partial-connectivity.md` compares the same topologies without these extensions.
+//! `docs/systems/partial-connectivity.md` compares the same topologies without these extensions.
 
 use campaign::{Builder, HealthCheck};
 use oracle::consensus::{self, Entry, LogFact, Progress};

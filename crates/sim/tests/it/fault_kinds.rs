@@ -71,10 +71,10 @@ fn faults(mut system: System<impl Types>, seed: u64) -> BTreeMap<FaultKind, Faul
 
 #[test]
 fn every_fault_kind_is_documented() {
-    let document = include_str!("../../../../docs/faults.md");
+    let document = include_str!("../../../../docs/reference/faults.md");
     for kind in FaultKind::ALL {
         let family = format!("{:?}", kind.family()).to_lowercase();
         let row = format!("| `{kind}` | {family} |");
-        assert!(document.contains(&row), "docs/faults.md has no row that begins with {row}");
+        assert!(document.contains(&row), "docs/reference/faults.md has no row that begins with {row}");
     }
 }

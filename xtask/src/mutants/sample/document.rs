@@ -1,10 +1,10 @@
-//! The document `docs/mutants-sample.md`.
+//! The document `docs/results/mutants-sample.md`.
 
 use super::review::{Review, Reviews, Verdict};
 use super::{Outcome, Tried};
 
 /// The path of the document, relative to the root of the workspace.
-pub(in super::super) const PATH: &str = "docs/mutants-sample.md";
+pub(in super::super) const PATH: &str = "docs/results/mutants-sample.md";
 
 const HEADING: &str = "\
 # A random sample of small changes

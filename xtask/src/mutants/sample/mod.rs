@@ -5,7 +5,7 @@
 //! | `list` | the listed changes as mutants, and the choice of the sample |
 //! | `outcome` | the result of one change |
 //! | `review` | the reviews of the survivors |
-//! | `document` | the results as `docs/mutants-sample.md` |
+//! | `document` | the results as `docs/results/mutants-sample.md` |
 
 mod document;
 mod list;

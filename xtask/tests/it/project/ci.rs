@@ -1,4 +1,4 @@
-//! The examples in `docs/ci.md`.
+//! The examples in `docs/guides/ci.md`.
 
 use yaml_rust2::{Yaml, YamlLoader};
 
@@ -22,7 +22,7 @@ fn examples_for_ci_are_yaml_with_valid_commands() {
     project.commit("Test the counter");
     project.must_run("git update-ref refs/remotes/origin/main HEAD");
 
-    let document = read(&root().join("docs/ci.md"));
+    let document = read(&root().join("docs/guides/ci.md"));
     let mut commands = Vec::new();
     for example in document.split("```yaml\n").skip(1).filter_map(|rest| rest.split("\n```").next()) {
         let parsed = YamlLoader::load_from_str(example).unwrap_or_else(|error| panic!("{error}: {example}"));

@@ -1,5 +1,5 @@
-//! The tutorials `docs/hosting.md`, `docs/hosting-a-log.md` and `docs/hosting-async.md`, followed in empty directories, and the behavior of the first
-//! test of `docs/hosting.md`.
+//! The tutorials `docs/tutorials/hosting.md`, `docs/tutorials/hosting-a-log.md` and `docs/tutorials/hosting-async.md`, followed in empty directories, and the behavior of the first
+//! test of `docs/tutorials/hosting.md`.
 
 mod folder;
 mod steps;
@@ -14,7 +14,7 @@ pub use self::folder::clone;
 use tests::program::Block;
 
 /// The tutorial with a lock service.
-const LOCK_SERVICE: &str = "docs/hosting.md";
+const LOCK_SERVICE: &str = "docs/tutorials/hosting.md";
 
 /// The compiled dependencies of the lock service, below the directory for files of tests.
 pub const LOCK_SERVICE_TARGET: &str = "tutorial/lock-service/target";
@@ -35,7 +35,7 @@ fn commands_of_the_tutorial_print_the_documented_output() {
 #[test]
 fn commands_of_the_log_tutorial_print_the_documented_output() {
     let folder = Folder::empty_for_a_log();
-    let steps = steps::steps("docs/hosting-a-log.md");
+    let steps = steps::steps("docs/tutorials/hosting-a-log.md");
     assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
     steps.iter().for_each(|step| folder.follow(step));
 }
@@ -43,7 +43,7 @@ fn commands_of_the_log_tutorial_print_the_documented_output() {
 #[test]
 fn commands_of_the_async_tutorial_print_the_documented_output() {
     let folder = Folder::empty_for_a_service();
-    let steps = steps::steps("docs/hosting-async.md");
+    let steps = steps::steps("docs/tutorials/hosting-async.md");
     assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
     steps.iter().for_each(|step| folder.follow(step));
 }

@@ -1,4 +1,4 @@
-//! The results as a table, as JSON, and as `docs/performance.md`.
+//! The results as a table, as JSON, and as `docs/results/performance.md`.
 
 mod chart;
 

@@ -105,7 +105,7 @@ pub struct LeftAlone;
 impl Usage for LeftAlone {
     const SCENARIO: &'static str = "foreign/foca/left-alone";
     const ABOUT: &'static str =
-        "foca, without help to find the way back after the first join: fails by docs/findings/foca-idle.md";
+        "foca, without help to find the way back after the first join: fails by docs/results/findings/foca-idle.md";
     const ENTRY: Entry = Entry::AtStart;
     const MUST_FAIL: Option<&'static str> = Some("foreign::accuracy");
 }
@@ -116,7 +116,8 @@ pub struct WellKnown;
 
 impl Usage for WellKnown {
     const SCENARIO: &'static str = "foreign/foca/well-known";
-    const ABOUT: &'static str = "foca, given all addresses as in its example: fails by docs/findings/foca-idle.md";
+    const ABOUT: &'static str =
+        "foca, given all addresses as in its example: fails by docs/results/findings/foca-idle.md";
     const ENTRY: Entry = Entry::Taught;
     const MUST_FAIL: Option<&'static str> = Some("foreign::accuracy");
 }
@@ -128,7 +129,7 @@ pub struct Lingers;
 impl Usage for Lingers {
     const SCENARIO: &'static str = "foreign/foca/lingers";
     const ABOUT: &'static str =
-        "foca, with instances kept after they have left: fails by docs/findings/foca-left-refutes.md";
+        "foca, with instances kept after they have left: fails by docs/results/findings/foca-left-refutes.md";
     const LEAVING: Leaving = Leaving::Stays;
     const MUST_FAIL: Option<&'static str> = Some("foreign::detection");
 }
@@ -140,7 +141,7 @@ pub struct FromSelf;
 impl Usage for FromSelf {
     const SCENARIO: &'static str = "foreign/foca/from-itself";
     const ABOUT: &'static str =
-        "foca, which sends announcements to its own address: fails by docs/findings/foca-from-itself.md";
+        "foca, which sends announcements to its own address: fails by docs/results/findings/foca-from-itself.md";
     const FROM_ITSELF: FromItself = FromItself::Fails;
     const MUST_FAIL: Option<&'static str> = Some("foreign::unfailing");
 }
@@ -178,7 +179,7 @@ pub struct Undead;
 impl Usage for Undead {
     const SCENARIO: &'static str = "foreign/foca/undead";
     const ABOUT: &'static str =
-        "foca, with fixed names and notices to down members: fails by docs/findings/foca-undead.md";
+        "foca, with fixed names and notices to down members: fails by docs/results/findings/foca-undead.md";
     const NODES: RangeInclusive<u16> = 2..=2;
     const NAMING: Naming = Naming::AddressAlone;
     const CLIENTS: RangeInclusive<u16> = 0..=0;

@@ -72,7 +72,7 @@ impl Usage for Careful {
 ///
 /// A node synchronizes another one with a `Complete` snapshot if it has compacted at least as much as the other has
 /// decided. Otherwise it sends a `Delta` of the newer entries (`InternalStorage::create_diff_snapshot`). Deltas [lose
-/// entries](../../../../../docs/findings/omnipaxos-delta-snapshot.md), so a node may only send a snapshot while it has
+/// entries](../../../../../docs/results/findings/omnipaxos-delta-snapshot.md), so a node may only send a snapshot while it has
 /// compacted all its decided entries. Here, each node takes a snapshot at the end of each step.
 ///
 /// There is one exception within a step: `SequencePaxos::handle_majority_promises` adopts the decided entries of the
@@ -82,7 +82,7 @@ impl Usage for Careful {
 ///
 /// A scenario with trims cannot use snapshots too. `Snapshot::use_snapshots` has no `self`, so the choice belongs to
 /// the program and not to the run. Without snapshots, a node gets a log with a hole if it lacks entries from the
-/// snapshots of others, as [after a trim](../../../../../docs/findings/omnipaxos-trim.md).
+/// snapshots of others, as [after a trim](../../../../../docs/results/findings/omnipaxos-trim.md).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
 pub struct WholeSnapshots;
 
@@ -100,7 +100,8 @@ pub struct Trims;
 
 impl Usage for Trims {
     const SCENARIO: &'static str = "foreign/omnipaxos/trims";
-    const ABOUT: &'static str = "omnipaxos, trimmed as far as it allows: fails by docs/findings/omnipaxos-trim.md";
+    const ABOUT: &'static str =
+        "omnipaxos, trimmed as far as it allows: fails by docs/results/findings/omnipaxos-trim.md";
     const COMPACTION: Compaction = Compaction::TrimAccepted;
     const MUST_FAIL: Option<&'static str> = Some("foreign::commit_bounds");
 }
@@ -112,7 +113,7 @@ pub struct Snapshots;
 impl Usage for Snapshots {
     const SCENARIO: &'static str = "foreign/omnipaxos/snapshots";
     const ABOUT: &'static str =
-        "omnipaxos, its log compacted into snapshots: fails by docs/findings/omnipaxos-delta-snapshot.md";
+        "omnipaxos, its log compacted into snapshots: fails by docs/results/findings/omnipaxos-delta-snapshot.md";
     const COMPACTION: Compaction = Compaction::Snapshot;
     const MUST_FAIL: Option<&'static str> = Some("foreign::snapshot_content");
 }
@@ -123,8 +124,7 @@ pub struct CatchUp;
 
 impl Usage for CatchUp {
     const SCENARIO: &'static str = "foreign/omnipaxos/catch-up";
-    const ABOUT: &'static str =
-        "omnipaxos, and every node must catch up after the heal: fails by docs/findings/omnipaxos-left-behind.md";
+    const ABOUT: &'static str = "omnipaxos, and every node must catch up after the heal: fails by docs/results/findings/omnipaxos-left-behind.md";
     const CATCH_UP: bool = true;
     const MUST_FAIL: Option<&'static str> = Some("foreign::liveness");
 }

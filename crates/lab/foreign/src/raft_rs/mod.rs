@@ -53,12 +53,14 @@ pub fn scenarios() -> Vec<Scenario> {
             .knob("pre_vote", 1..=1)
             .build(),
         changing("foreign/raft-rs/old-terms")
-            .about("raft, with changing members and without PreVote: fails by docs/findings/raft-rs-old-terms.md")
+            .about(
+                "raft, with changing members and without PreVote: fails by docs/results/findings/raft-rs-old-terms.md",
+            )
             .knob("pre_vote", 0..=0)
             .must_fail("foreign::liveness")
             .build(),
         cluster("foreign/raft-rs/lease-reads")
-            .about("raft, reads by the lease of the leader: fails by docs/findings/raft-rs-lease-reads.md")
+            .about("raft, reads by the lease of the leader: fails by docs/results/findings/raft-rs-lease-reads.md")
             .knob("lease_reads", 1..=1)
             .knob("check_quorum", 1..=1)
             .arrange(isolate_in_turn)
@@ -67,12 +69,14 @@ pub fn scenarios() -> Vec<Scenario> {
             .must_fail("foreign::linearizability")
             .build(),
         cluster("foreign/raft-rs/next-index")
-            .about("raft, which sends known entries again: fails by docs/findings/raft-rs-next-index.md")
+            .about("raft, which sends known entries again: fails by docs/results/findings/raft-rs-next-index.md")
             .knob("exact_next_index", 1..=1)
             .must_fail("foreign::progress_sanity")
             .build(),
         cluster("foreign/raft-rs/snapshot")
-            .about("raft, with elections while a snapshot is written: fails by docs/findings/raft-rs-snapshot.md")
+            .about(
+                "raft, with elections while a snapshot is written: fails by docs/results/findings/raft-rs-snapshot.md",
+            )
             .knob("tick_during_snapshots", 1..=1)
             .knob_octaves("compact_every", 1..=8)
             .must_fail("sim::panic")

@@ -87,7 +87,7 @@ impl Process for Node {
 
     fn on_deadline(&mut self, io: &mut Io<'_, Protocol>) {
         self.next_tick = io.now() + io.knob_ms("tick_ms");
-        // The crate panics if an election starts before a snapshot is on the disk: docs/findings/raft-rs-snapshot.md.
+        // The crate panics if an election starts before a snapshot is on the disk: docs/results/findings/raft-rs-snapshot.md.
         if self.applied >= self.node.store().compacted || io.knob("tick_during_snapshots") > 0 {
             self.node.tick();
         }
@@ -208,7 +208,7 @@ impl Node {
     fn state_progress(&mut self, io: &mut Io<'_, Protocol>) {
         let peers = self.node.raft.prs();
         // The crate sometimes sends entries again that are known to match. Only one scenario reports this, because it
-        // would hide all other bugs: docs/findings/raft-rs-next-index.md.
+        // would hide all other bugs: docs/results/findings/raft-rs-next-index.md.
         let exact = io.knob("exact_next_index") > 0;
         let followers = io.nodes().iter().filter(|node| **node != io.id()).filter_map(|node| {
             let peer = peers.get(raft_id(*node))?;

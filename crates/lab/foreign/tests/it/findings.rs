@@ -28,7 +28,7 @@ fn stored_cases_of_findings_still_show_their_bugs() {
     }
     findings.sort();
     findings.dedup();
-    let written = fs::read_dir(root.join("docs/findings")).expect("docs/findings exists").count();
+    let written = fs::read_dir(root.join("docs/results/findings")).expect("docs/results/findings exists").count();
     assert_eq!(findings.len(), written, "each finding needs a stored case, found {findings:?}");
 }
 
