@@ -8,6 +8,7 @@
 //! | `coverage` | coverage goals and health checks |
 //! | `cycles` | sibling modules do not import each other in a cycle |
 //! | `determinism` | two processes compute the same digests |
+//! | `documents` | links, the index of the manual, and the size of `ARCHITECTURE.md` |
 //! | `fresh_seeds` | every scenario under `check()` |
 //! | `guided` | the guided search |
 //! | `histories` | shrinking of violations in client histories |
@@ -36,6 +37,7 @@ mod commands;
 mod coverage;
 mod cycles;
 mod determinism;
+mod documents;
 mod fresh_seeds;
 mod guided;
 mod histories;

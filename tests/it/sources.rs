@@ -12,20 +12,25 @@ pub struct Source {
 
 /// Returns all Rust files below a directory of the repository.
 pub fn sources(directory: &str) -> Vec<Source> {
+    let read = |path| Source { text: fs::read_to_string(&path).expect("a source is text"), path };
+    files(directory, "rs").into_iter().map(read).collect()
+}
+
+/// Returns all files with an extension below a directory of the repository, except for those of git and of builds.
+pub fn files(directory: &str, extension: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut directories = vec![root().join(directory)];
     while let Some(directory) = directories.pop() {
         for entry in fs::read_dir(&directory).unwrap_or_else(|error| panic!("{}: {error}", directory.display())) {
             let path = entry.expect("an entry can be read").path();
-            if path.is_dir() && !path.ends_with("target") {
+            if path.is_dir() && !path.ends_with("target") && !path.ends_with(".git") {
                 directories.push(path);
-            } else if path.extension().is_some_and(|extension| extension == "rs") {
-                let text = fs::read_to_string(&path).expect("a source is text");
-                found.push(Source { path, text });
+            } else if path.extension().is_some_and(|found| found == extension) {
+                found.push(path);
             }
         }
     }
-    assert!(!found.is_empty(), "{directory} has sources");
+    assert!(!found.is_empty(), "{directory} has files that end with .{extension}");
     found
 }
 

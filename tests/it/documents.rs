@@ -1,0 +1,91 @@
+//! The Markdown files of this repository: their links, the index of the manual, and the size of `ARCHITECTURE.md`.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use crate::sources::{files, root};
+
+#[test]
+fn each_relative_link_leads_to_its_file_and_heading() {
+    let mut broken = Vec::new();
+    let mut links_count = 0;
+    for document in files("", "md") {
+        for link in links(&read(&document)).into_iter().filter(|link| !link.contains("://")) {
+            links_count += 1;
+            let (file, anchor) = link.split_once('#').map_or((&*link, None), |(file, anchor)| (file, Some(anchor)));
+            let target = if file.is_empty() { document.clone() } else { folder_of(&document).join(file) };
+            let has_heading = |anchor| anchors(&read(&target)).iter().any(|heading| heading == anchor);
+            if !target.exists() || !anchor.is_none_or(has_heading) {
+                broken.push(format!("{}: {link}", document.display()));
+            }
+        }
+    }
+    assert!(links_count > 100, "expected hundreds of links, found {links_count}");
+    assert!(broken.is_empty(), "these links lead nowhere:\n{}", broken.join("\n"));
+}
+
+#[test]
+fn index_lists_each_page_of_the_manual() {
+    let docs = root().join("docs");
+    let index = docs.join("README.md");
+    let listed: Vec<PathBuf> = links(&read(&index)).iter().map(|link| docs.join(link)).collect();
+    // A link to a folder, such as that of the findings, stands for its pages.
+    let is_listed = |page: &PathBuf| listed.iter().any(|entry| entry == page || page.parent() == Some(entry));
+    let missing: Vec<PathBuf> =
+        files("docs", "md").into_iter().filter(|page| *page != index && !is_listed(page)).collect();
+    assert!(missing.is_empty(), "add these pages to docs/README.md: {missing:?}");
+}
+
+#[test]
+fn architecture_is_short_enough_to_read_at_once() {
+    let size = read(&root().join("ARCHITECTURE.md")).len();
+    assert!(size <= 20_000, "expected at most 20000 bytes, found {size}: move a subject to a page of the manual");
+}
+
+#[test]
+fn links_and_headings_are_found_outside_of_code() {
+    let text =
+        "# The report of `fuzz`, part 2\n[a](a.md#b) and ![c](c.svg), `[d](d)`\n```\n# e\n[f](f)\n```\n[g]: g.md\n";
+    assert_eq!(links(text), ["a.md#b", "c.svg", "g.md"]);
+    assert_eq!(anchors(text), ["the-report-of-fuzz-part-2"]);
+}
+
+/// Returns the folder in which the links of a document start. A `document.md` is the template of a page with results.
+fn folder_of(document: &Path) -> PathBuf {
+    if document.ends_with("document.md") {
+        return root().join("docs/results");
+    }
+    document.parent().expect("a file is in a folder").to_owned()
+}
+
+fn links(text: &str) -> Vec<String> {
+    let mut links = Vec::new();
+    for line in prose(text) {
+        let line: String = line.split('`').step_by(2).collect();
+        let inline = line.split("](").skip(1).filter_map(|rest| Some(rest.split_once(')')?.0));
+        let defined = line.strip_prefix('[').and_then(|rest| Some(rest.split_once("]: ")?.1));
+        links.extend(inline.chain(defined).map(str::to_owned));
+    }
+    links
+}
+
+/// Returns the anchors of the headings, as GitHub forms them.
+fn anchors(text: &str) -> Vec<String> {
+    let titles = prose(text).filter_map(|line| line.strip_prefix('#')?.trim_start_matches('#').strip_prefix(' '));
+    let is_dropped = |character: char| !character.is_alphanumeric() && !"-_ ".contains(character);
+    titles.map(|title| title.to_lowercase().replace(is_dropped, "").replace(' ', "-")).collect()
+}
+
+/// Returns the lines outside of code blocks.
+fn prose(text: &str) -> impl Iterator<Item = &str> {
+    let mut is_code = false;
+    text.lines().filter(move |line| {
+        let is_fence = line.trim_start().starts_with("```");
+        is_code ^= is_fence;
+        !is_code && !is_fence
+    })
+}
+
+fn read(path: &Path) -> String {
+    fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
