@@ -7,8 +7,9 @@
 //! | `history` | recorded histories of clients |
 //! | `movement` | the comparison of hashes in `docs/results/key-movement.md` |
 //! | `mutants` | the repository's mutants, and the command on a small workspace |
+//! | `outside` | the async tutorial outside of the checkout, from packages and from git |
 //! | `project` | `cargo squall` in made-up projects |
-//! | `tutorial` | `docs/tutorials/hosting.md`, followed in an empty directory |
+//! | `tutorial` | the tutorials and the example of the README, followed in empty directories |
 //! | `viewer` | the page of `view`, in a browser |
 
 mod availability;
@@ -17,6 +18,7 @@ mod help;
 mod history;
 mod movement;
 mod mutants;
+mod outside;
 mod project;
 mod tutorial;
 mod viewer;

@@ -8,7 +8,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use self::place::{PROFILES, Project, counter, flawed_counter, package, run};
+use self::place::{Project, counter, flawed_counter, package, profile, run};
 use crate::formats::Schema;
 use tests::program::{Block, Ended};
 
@@ -64,7 +64,7 @@ fn workspace_with_two_tests_prints_hints_that_work() {
         "workspace",
         &[
             (".cargo/config.toml", "[env]\nCOUNTER = \"set\"\n"),
-            ("Cargo.toml", &format!("{members}{PROFILES}")),
+            ("Cargo.toml", &format!("{members}{}", profile(&["workspace-one", "workspace-two"]))),
             ("plain/Cargo.toml", plain),
             ("plain/src/lib.rs", ""),
             ("one/Cargo.toml", &package("workspace-one", "")),
@@ -131,8 +131,7 @@ fn bundle_of_two_tests_runs_without_cargo() {
 
 #[test]
 fn only_failures_that_the_merge_base_lacks_count() {
-    // The merge base is built below the target directory, which belongs to the workspace of the tutorial.
-    let manifest = package("merge-base", &format!("{PROFILES}\n[workspace]\n"));
+    let manifest = package("merge-base", &profile(&["merge-base"]));
     let project = Project::new(
         "merge-base",
         &[
@@ -150,7 +149,7 @@ fn only_failures_that_the_merge_base_lacks_count() {
     project.init();
     assert_eq!(project.run("cargo squall fuzz --seeds 50 --base 1 --keep-going").exit, Some(1));
     // The merge base shares no compiled dependencies, and optimising them would take minutes.
-    project.0.write("Cargo.toml", &manifest.replace(PROFILES, ""));
+    project.0.write("Cargo.toml", &package("merge-base", ""));
     project.commit("Fail in two ways");
     project.0.write("Cargo.toml", &manifest);
 
@@ -192,7 +191,7 @@ fn only_failures_that_the_merge_base_lacks_count() {
 fn bisection_finds_the_commit_with_the_bug() {
     let project = Project::with_test("bisection", &counter("counter"));
     project.init();
-    let manifest = package("bisection", PROFILES);
+    let manifest = package("bisection", &profile(&["bisection"]));
     let before = manifest.replace("squall = ", "# squall = ");
     let (safe, flawed) = (counter("counter"), flawed_counter("counter"));
     let commits = [
@@ -247,7 +246,7 @@ fn refusals_say_what_to_do() {
     project.0.write("tests/second.rs", "");
     assert_refused(&project.run("cargo squall fuzz clock"), "no scenario matches `clock`; the tests have counter");
     assert_refused(&project.run("cargo squall replay absent.json"), "absent.json: No such file");
-    project.0.write("Cargo.toml", &package("refusals", PROFILES).replace("squall = ", "# squall = "));
+    project.0.write("Cargo.toml", &package("refusals", "").replace("squall = ", "# squall = "));
     assert_refused(&project.run("cargo squall fuzz"), "no package here depends on `squall`");
 }
 

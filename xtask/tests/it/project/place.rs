@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
-use crate::tutorial::{LOCK_SERVICE_TARGET, clone, read, root};
-use tests::program::{Desk, Ended, command, programs, temporary_directory};
+use crate::tutorial::cargo::{PROFILE, lock_file, shell};
+use crate::tutorial::root;
+use tests::program::{Desk, Ended};
 
 /// A scenario without a bug.
 const COUNTER: &str = include_str!("counter.rs");
@@ -26,7 +27,7 @@ pub fn flawed_counter(scenario: &str) -> String {
 
 /// Returns the manifest of a package. `manifest` follows its dependency on `squall`.
 pub fn package(name: &str, manifest: &str) -> String {
-    let squall = clone().join("crates/squall");
+    let squall = root().join("crates/squall");
     format!(
         "[package]\nname = \"{name}\"\nversion = \"0.1.0\"\nedition = \"2024\"\n\n[lib]\ntest = false\n\n\
          [dev-dependencies]\nsquall = {{ path = \"{}\" }}\n{manifest}",
@@ -34,8 +35,11 @@ pub fn package(name: &str, manifest: &str) -> String {
     )
 }
 
-/// The profile of the dependencies in the tutorial. With another one, cargo would compile them again.
-pub const PROFILES: &str = "\n[profile.dev.package.\"*\"]\nopt-level = 2\n";
+/// Returns the profile of the tutorials. These packages are not optimised, because tests compile them again and again.
+pub fn profile(packages: &[&str]) -> String {
+    let add = |profile, package| format!("{profile}\n[profile.dev.package.{package}]\nopt-level = 0\n");
+    packages.iter().fold(format!("\n{PROFILE}"), add)
+}
 
 /// A project in a directory of its own.
 pub struct Project(pub Desk);
@@ -44,7 +48,7 @@ impl Project {
     /// Creates a project with these files. Its packages need names of their own, because all projects share a target directory.
     pub fn new(name: &str, files: &[(&str, &str)]) -> Project {
         let desk = Desk::new(&format!("projects/{name}"));
-        desk.write("Cargo.lock", &read(&root().join("Cargo.lock")));
+        desk.write("Cargo.lock", lock_file());
         desk.write(".gitignore", "/target\n");
         for (file, text) in files {
             desk.write(file, text);
@@ -54,7 +58,10 @@ impl Project {
 
     /// Creates a project with one package and one test, `tests/counter.rs`.
     pub fn with_test(name: &str, test: &str) -> Project {
-        Project::new(name, &[("Cargo.toml", &package(name, PROFILES)), ("src/lib.rs", ""), ("tests/counter.rs", test)])
+        Project::new(
+            name,
+            &[("Cargo.toml", &package(name, &profile(&[name]))), ("src/lib.rs", ""), ("tests/counter.rs", test)],
+        )
     }
 
     /// Runs a line in a shell.
@@ -86,15 +93,7 @@ impl Project {
     }
 }
 
-/// Runs a line in a shell. `cargo squall` is the program of this repository.
+/// Runs a line in a shell.
 pub fn run(directory: &Path, variables: &[(&str, &str)], line: &str) -> Ended {
-    let target = temporary_directory().join(LOCK_SERVICE_TARGET);
-    let path = format!("PATH='{}:'\"$PATH\"; {line}", programs().join("examples").display());
-    let mut shell = command("sh");
-    shell.args(["-c", &path]).current_dir(directory).env("CARGO_TARGET_DIR", target).env("CARGO_NET_OFFLINE", "true");
-    for role in ["AUTHOR", "COMMITTER"] {
-        shell.env(format!("GIT_{role}_NAME"), "A tester").env(format!("GIT_{role}_EMAIL"), "tester@example.com");
-    }
-    shell.env("GIT_CONFIG_GLOBAL", "/dev/null").envs(variables.iter().copied());
-    shell.output().expect("there is a shell").into()
+    shell(directory, line).envs(variables.iter().copied()).output().expect("there is a shell").into()
 }

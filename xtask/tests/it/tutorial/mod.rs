@@ -1,8 +1,8 @@
-//! The tutorials `docs/tutorials/hosting.md`, `docs/tutorials/hosting-a-log.md` and `docs/tutorials/hosting-async.md`, followed in empty directories, and the behavior of the first
-//! test of `docs/tutorials/hosting.md`.
+//! The tutorials and the example of the README, followed in empty directories, and the behavior of the test of the lock service.
 
-mod folder;
-mod steps;
+pub mod cargo;
+pub mod folder;
+pub mod steps;
 
 use std::fs;
 use std::path::Path;
@@ -10,18 +10,32 @@ use std::path::Path;
 use serde_json::Value;
 
 use self::folder::Folder;
-pub use self::folder::clone;
+use self::steps::Step;
 use tests::program::Block;
 
-/// The tutorial with a lock service.
 const LOCK_SERVICE: &str = "docs/tutorials/hosting.md";
+const REPLICATED_LOG: &str = "docs/tutorials/hosting-a-log.md";
+pub const ASYNC_SERVICE: &str = "docs/tutorials/hosting-async.md";
 
-/// The compiled dependencies of the lock service, below the directory for files of tests.
-pub const LOCK_SERVICE_TARGET: &str = "tutorial/lock-service/target";
+#[test]
+fn all_documents_recommend_the_same_profile() {
+    for document in [LOCK_SERVICE, REPLICATED_LOG, ASYNC_SERVICE, "README.md"] {
+        let text = read(&root().join(document));
+        assert!(text.contains(&format!("{}```", cargo::PROFILE)), "{document} lacks this:\n{}", cargo::PROFILE);
+    }
+}
+
+#[test]
+fn commands_of_the_readme_print_the_documented_output() {
+    let folder = Folder::empty("tickets");
+    let steps = steps::steps_of_section("README.md", "Test your own system");
+    assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
+    steps.iter().for_each(|step| folder.follow(step));
+}
 
 #[test]
 fn commands_of_the_tutorial_print_the_documented_output() {
-    let folder = Folder::empty();
+    let folder = Folder::empty("lock-service");
     let steps = steps::steps(LOCK_SERVICE);
     assert_eq!(
         steps.iter().filter(|step| step.fails()).count(),
@@ -34,18 +48,33 @@ fn commands_of_the_tutorial_print_the_documented_output() {
 
 #[test]
 fn commands_of_the_log_tutorial_print_the_documented_output() {
-    let folder = Folder::empty_for_a_log();
-    let steps = steps::steps("docs/tutorials/hosting-a-log.md");
+    let folder = Folder::empty("replicated-log");
+    let steps = steps::steps(REPLICATED_LOG);
     assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
     steps.iter().for_each(|step| folder.follow(step));
 }
 
 #[test]
 fn commands_of_the_async_tutorial_print_the_documented_output() {
-    let folder = Folder::empty_for_a_service();
-    let steps = steps::steps("docs/tutorials/hosting-async.md");
+    let folder = Folder::empty("votes");
+    let steps = steps::steps(ASYNC_SERVICE);
     assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
-    steps.iter().for_each(|step| folder.follow(step));
+    let (flawed, fix) = steps.split_at(steps.iter().position(Step::fails).expect("a command fails") + 1);
+    flawed.iter().for_each(|step| folder.follow(step));
+
+    // The release stored this case for the same bug.
+    folder.write("released/votes/votes.json", &read(&root().join("tests/released/cases/votes.json")));
+    for line in ["cargo squall replay released/votes/votes.json", "SIM_DIR=\"$PWD/released\" cargo squall corpus check"]
+    {
+        let ended = folder.run(line);
+        assert_eq!(ended.exit, Some(1), "{ended:?}");
+        let Block { heading, replay } = Block::within(&ended.stderr);
+        assert!(heading.starts_with("sim: FAILED votes  votes::linearizability  "), "{heading}");
+        assert!(replay.contains("votes/votes.json"), "{replay}");
+        assert!(!ended.stdout.contains("STALE") && !ended.stderr.contains("STALE"), "{ended:?}");
+    }
+
+    fix.iter().for_each(|step| folder.follow(step));
 }
 
 #[test]

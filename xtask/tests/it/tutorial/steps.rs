@@ -25,7 +25,24 @@ pub fn steps(document: &str) -> Vec<Step> {
     parse(&read(&root().join(document)))
 }
 
+/// Reads the steps of one section of a document.
+///
+/// # Panics
+/// If another section has Rust code, because no test would compile it.
+pub fn steps_of_section(document: &str, title: &str) -> Vec<Step> {
+    let text = read(&root().join(document));
+    let (sections, others): (Vec<&str>, Vec<&str>) =
+        text.split("\n## ").partition(|section| section.starts_with(title));
+    assert!(others.iter().all(|section| !section.contains("```rust")), "{document} has Rust outside of `{title}`");
+    parse(&sections.concat())
+}
+
 impl Step {
+    /// Whether this is a command that adds a dependency.
+    pub fn adds_dependency(&self) -> bool {
+        matches!(self, Step::Run { command, .. } if command.starts_with("cargo add "))
+    }
+
     /// Whether this is a command that must fail.
     pub fn fails(&self) -> bool {
         matches!(self, Step::Run { sample: Some(sample), .. } if sample.contains("sim: FAILED "))
@@ -83,7 +100,7 @@ fn side(block: &[&str], other: char) -> String {
 }
 
 /// Compares the words of a sample with a printed text, line by line and in order. It ignores numbers, names and times. It
-/// also ignores plans, traces, and the lines of a story without a witness. All these change with the simulator.
+/// also ignores plans, traces, and the lines of a causal trace without a witness. All these change with the simulator.
 ///
 /// # Panics
 /// If a line of the sample is missing.
