@@ -1,7 +1,7 @@
 //! `chitchat`: cluster membership by gossip over UDP.
 //!
 //! Version 0.10.0 panics if a reset, computed from a stale digest, arrives after newer data. Version 0.10.1 does not. To see the panic,
-//! run `cargo update -p chitchat --precise 0.10.0` in this folder, and then the test.
+//! run `crates/lab/with-version chitchat 0.10.0 test -p foreign-async --test it chitchat`.
 
 mod lists;
 

@@ -1,5 +1,8 @@
 //! Published async systems under the harness: unmodified, from the registry, and run as by their users.
 //!
+//! `docs/results/hosted-programs.md` has the results. The stored cases are in `sim-seeds/foreign-async` of the repository.
+//! Tests find them through the link `crates/lab/sim-seeds`, beside the lock file.
+//!
 //! # Map
 //!
 //! | module | content |
@@ -8,6 +11,8 @@
 //! | [`openraft`](mod@openraft) | a replicated store with `openraft` |
 //! | [`sqlite`] | a web service with `axum`, and SQLite behind it |
 //! | `operations` | the operations of clients that save texts |
+
+#![forbid(unsafe_code)]
 
 pub mod chitchat;
 pub mod openraft;
