@@ -3,8 +3,8 @@
 //! The documentation of each crate defines its promises. A violation can be a bug of the crate, of the adapter or of
 //! the checker. `docs/results/findings` describes the bugs of the crates.
 //!
-//! The stored cases are in `sim-seeds/foreign` of the repository. The `sim-seeds` beside this crate's lock file is a
-//! link to `sim-seeds`.
+//! The stored cases are in `sim-seeds/foreign` of the repository. Tests find them through the link
+//! `crates/lab/sim-seeds`, beside the lock file.
 //!
 //! ```
 //! let names: Vec<String> = foreign::registry().iter().map(|scenario| scenario.name().to_owned()).collect();
@@ -19,6 +19,9 @@
 //! | [`omnipaxos`](mod@omnipaxos) | a replicated log by Sequence Paxos and Ballot Leader Election: correct use, uses with known bugs, and misuse |
 //! | [`raft_rs`] | a map of texts, replicated by `raft` |
 
+#![forbid(unsafe_code)]
+#![deny(clippy::float_arithmetic)]
+
 #[cfg(feature = "registry")]
 pub mod foca;
 pub mod omnipaxos;
@@ -28,26 +31,6 @@ pub mod raft_rs;
 /// Returns every scenario of this crate, in the order of lists and campaigns.
 #[cfg(feature = "registry")]
 pub fn registry() -> Vec<campaign::Scenario> {
-    let mut scenarios = vec![
-        omnipaxos::hosted(omnipaxos::Careful),
-        omnipaxos::hosted(omnipaxos::WholeSnapshots),
-        omnipaxos::hosted(omnipaxos::Trims),
-        omnipaxos::hosted(omnipaxos::Snapshots),
-        omnipaxos::hosted(omnipaxos::CatchUp),
-        omnipaxos::hosted(omnipaxos::EarlyPromise),
-        omnipaxos::hosted(omnipaxos::EarlyAccepted),
-        omnipaxos::hosted(omnipaxos::Unrecovered),
-        omnipaxos::hosted(omnipaxos::UndecidedRead),
-        foca::hosted(foca::Careful),
-        foca::hosted(foca::LeftAlone),
-        foca::hosted(foca::WellKnown),
-        foca::hosted(foca::Lingers),
-        foca::hosted(foca::FromSelf),
-        foca::hosted(foca::Undead),
-        foca::hosted(foca::WallClock),
-        foca::hosted(foca::Unrenewed),
-        foca::hosted(foca::LostTimers),
-    ];
-    scenarios.extend(raft_rs::scenarios());
-    scenarios
+    let omnipaxos = omnipaxos::USAGES.into_iter().map(omnipaxos::hosted);
+    omnipaxos.chain(foca::USAGES.map(foca::hosted)).chain(raft_rs::scenarios()).collect()
 }

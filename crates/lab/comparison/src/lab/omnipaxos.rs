@@ -9,7 +9,7 @@ use std::rc::Rc;
 use std::time::Duration;
 use std::{fmt, mem};
 
-use foreign::omnipaxos::{Careful, Command, Record, Shared, Storage};
+use foreign::omnipaxos::{Command, Record, Shared, Storage};
 use omnipaxos::messages::Message;
 use omnipaxos::messages::sequence_paxos::PaxosMsg;
 use omnipaxos::util::LogEntry;
@@ -21,10 +21,13 @@ use sim::{Channel, Epoch, Io, Link, NodeId, Protocol, Refusal};
 use super::client::{command, name};
 use super::meter::Measured;
 
+/// No log is compacted.
+const SNAPSHOTS: bool = false;
+
 const TICKS_PER_ROUND: u32 = 5;
 
 pub(crate) struct Omnipaxos {
-    paxos: OmniPaxos<Command<Careful>, Storage<Careful>>,
+    paxos: OmniPaxos<Command<SNAPSHOTS>, Storage<SNAPSHOTS>>,
     shared: Rc<RefCell<Shared>>,
     tick: Duration,
     next_tick: Duration,
@@ -37,7 +40,7 @@ pub(crate) struct Omnipaxos {
 }
 
 #[derive(Clone, Serialize)]
-pub(crate) struct Wire(Message<Command<Careful>>);
+pub(crate) struct Wire(Message<Command<SNAPSHOTS>>);
 
 /// One call of the storage.
 pub(crate) struct Call(Record);

@@ -12,7 +12,7 @@ use super::message::Protocol;
 use super::usage::{Down, Usage};
 
 /// Returns a configuration like `Config::new_lan`, with every extension, and with the values of the knobs.
-pub fn config<U: Usage>(io: &Io<'_, Protocol>) -> Config {
+pub fn config(usage: &Usage, io: &Io<'_, Protocol>) -> Config {
     let settings = Settings::of(|name| io.knob(name));
     let every = |frequency, num_members| Some(PeriodicParams { frequency, num_members });
     let (one, three) = (NonZeroUsize::MIN, NonZeroUsize::new(3).expect("3"));
@@ -26,7 +26,7 @@ pub fn config<U: Usage>(io: &Io<'_, Protocol>) -> Config {
         // "It's recommended to use `None` or using a high value here."
         remove_down_after: None,
         max_packet_size: NonZeroUsize::new(1_400).expect("1400"),
-        notify_down_members: U::DOWN == Down::IsTold,
+        notify_down_members: usage.down == Down::IsTold,
         periodic_announce: every(settings.announce, one),
         periodic_announce_to_down_members: every(settings.announce_to_down, count("announce_to")),
         periodic_gossip: every(settings.period * io.knob("gossip_tenths") as u32 / 10, three),

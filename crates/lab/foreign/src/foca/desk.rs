@@ -60,12 +60,12 @@ pub(super) enum Due {
 }
 
 impl Desk {
-    pub(super) fn new<U: Usage>() -> Desk {
+    pub(super) fn new(usage: &Usage) -> Desk {
         Desk {
             timers: Timers::default(),
             submitted: 0,
-            keeping: U::TIMERS,
-            entry: U::ENTRY,
+            keeping: usage.timers,
+            entry: usage.entry,
             stage: Stage::Joining,
             stated: Vec::new(),
             unsettled: Unsettled::Nothing,

@@ -51,16 +51,16 @@ pub use message::{Leave, Message, Packet, Protocol};
 pub use node::Node;
 pub use survival::Anybody;
 pub use usage::{
-    Careful, Down, Entry, FromItself, FromSelf, Keeping, Leaving, LeftAlone, Lingers, LostTimers, Naming, Undead,
-    Unrenewed, Usage, WallClock, WellKnown,
+    CAREFUL, Down, Entry, FROM_SELF, FromItself, Keeping, LEFT_ALONE, LINGERS, LOST_TIMERS, Leaving, Naming, UNDEAD,
+    UNRENEWED, USAGES, Usage, WALL_CLOCK, WELL_KNOWN,
 };
 
 /// Returns the scenario for a usage of the crate.
-pub fn hosted<U: Usage>(_: U) -> Scenario {
-    campaign::scenario::<Node<U>>(U::SCENARIO)
-        .about(U::ABOUT)
-        .nodes(U::NODES)
-        .clients::<Client>(U::CLIENTS)
+pub fn hosted(usage: &Usage) -> Scenario {
+    campaign::scenario::<Node>(usage.scenario)
+        .about(usage.about)
+        .nodes(usage.nodes.clone())
+        .clients::<Client>(usage.clients.clone())
         .operations(1..=6)
         .safety(Duration::from_secs(5)..=Duration::from_secs(20))
         // The network is faster than in the crate's presets, and all other times are in proportion. Without faults, a
@@ -98,7 +98,7 @@ pub fn hosted<U: Usage>(_: U) -> Scenario {
         .limits(Limits { messages_in_flight: 10_000, ..Limits::default() })
         .survival(Anybody)
         .checks(checks())
-        .must_fail(U::MUST_FAIL)
+        .must_fail(usage.must_fail)
         .build()
 }
 

@@ -1,7 +1,5 @@
 //! The adapter: names the crate's instance, hands it messages and timers, and makes it join, leave and return.
 
-use std::marker::PhantomData;
-
 use foca::{Foca, Identity, Member, PostcardCodec};
 use hosting::{Found, Journal};
 use oracle::membership::MembershipFact;
@@ -15,14 +13,14 @@ use super::message::{self, Leave, Message, Protocol};
 use super::usage::{Entry, FromItself, Leaving, Naming, Usage};
 
 /// A node: an instance of the crate, and its surroundings.
-pub struct Node<U> {
+pub struct Node {
     group: Group,
     dice: Dice,
     desk: Desk,
     journal: Journal,
     /// Whether the name of this life is durable. Until then the node sends nothing.
     named: Named,
-    usage: PhantomData<fn() -> U>,
+    usage: &'static Usage,
 }
 
 /// Whether the node may use its name.
@@ -32,15 +30,16 @@ enum Named {
     Yes,
 }
 
-impl<U: Usage> Process for Node<U> {
+impl Process for Node {
     type Protocol = Protocol;
 
-    fn boot(io: &mut Io<'_, Protocol>) -> Result<Node<U>, Refusal> {
+    fn boot(io: &mut Io<'_, Protocol>) -> Result<Node, Refusal> {
+        let usage = Usage::of(io.scenario());
         // Each start writes its number, counted from 1.
         let decode = |bytes: &[u8]| bytes.try_into().ok().map(u32::from_le_bytes);
         let (mut journal, Found { records, .. }) = Journal::open(decode, io)?;
         let start = records.last().map_or(1, |last| last + 1);
-        let (name, named) = match U::NAMING {
+        let (name, named) = match usage.naming {
             Naming::CountedStarts => {
                 let request = journal.append(&start.to_le_bytes(), io);
                 journal.sync(io);
@@ -51,12 +50,12 @@ impl<U: Usage> Process for Node<U> {
         };
         let dice = Dice::default();
         let mut node = Node {
-            group: Foca::new(name, config::config::<U>(io), dice.clone(), PostcardCodec),
+            group: Foca::new(name, config::config(usage, io), dice.clone(), PostcardCodec),
             dice,
-            desk: Desk::new::<U>(),
+            desk: Desk::new(usage),
             journal,
             named,
-            usage: PhantomData,
+            usage,
         };
         if node.named == Named::Yes {
             node.begin(io);
@@ -113,18 +112,18 @@ impl<U: Usage> Process for Node<U> {
     }
 }
 
-impl<U: Usage> Node<U> {
+impl Node {
     /// Joins the group, as the name may be used now.
     fn begin(&mut self, io: &mut Io<'_, Protocol>) {
         self.desk.report_name(*self.group.identity(), io);
         self.desk.timers.set(Due::Interval, io.now() + config::interval(io));
-        if U::NAMING != Naming::AddressAlone {
+        if self.usage.naming != Naming::AddressAlone {
             // The others begin as down, so that the crate tries to find them. Otherwise two groups could stay apart
             // forever: n1 announces itself to n3, and n2 to n4, and no node has a reason to ask any other.
             let down = others(io).into_iter().map(|node| Member::down(Name::address(node)));
             self.call("taught", io, |group, hands| group.apply_many(down, false, hands));
         }
-        if U::ENTRY != Entry::Taught {
+        if self.usage.entry != Entry::Taught {
             self.announce(io);
         }
     }
@@ -151,7 +150,7 @@ impl<U: Usage> Node<U> {
                 self.desk.timers.set(Due::Return, io.now() + std::time::Duration::from_millis(away_ms));
             }
             self.call("leave", io, |group, hands| group.leave_cluster(hands));
-            if U::LEAVING == Leaving::Ends {
+            if self.usage.leaving == Leaving::Ends {
                 self.desk.clear(io);
             }
         }
@@ -162,7 +161,7 @@ impl<U: Usage> Node<U> {
     fn come_back(&mut self, io: &mut Io<'_, Protocol>) {
         self.desk.stage = Stage::Joining;
         match self.group.identity().renew() {
-            Some(name) if U::LEAVING == Leaving::Stays => {
+            Some(name) if self.usage.leaving == Leaving::Stays => {
                 self.desk.own = None;
                 self.desk.report_name(name, io);
                 self.call("return", io, |group, hands| group.change_identity(name, hands));
@@ -175,7 +174,7 @@ impl<U: Usage> Node<U> {
     /// Whether the instance has active members, but probes none of them, because no node is known to know its new name.
     /// If the last of these members is gone, the instance would keep it forever.
     fn is_deaf(&self) -> bool {
-        self.desk.stage == Stage::Joining && self.group.num_members() > 0 && U::LEAVING == Leaving::Ends
+        self.desk.stage == Stage::Joining && self.group.num_members() > 0 && self.usage.leaving == Leaving::Ends
     }
 
     fn start_over(&mut self, io: &mut Io<'_, Protocol>) {
@@ -189,13 +188,13 @@ impl<U: Usage> Node<U> {
         let own = *self.group.identity();
         let name = own.renew().unwrap_or(own);
         self.desk.own = None;
-        self.group = Foca::new(name, config::config::<U>(io), self.dice.clone(), PostcardCodec);
+        self.group = Foca::new(name, config::config(self.usage, io), self.dice.clone(), PostcardCodec);
         self.begin(io);
     }
 
     /// Whether the node has left and has no instance to receive messages.
     fn is_out(&self) -> bool {
-        self.desk.stage == Stage::Away && U::LEAVING == Leaving::Ends
+        self.desk.stage == Stage::Away && self.usage.leaving == Leaving::Ends
     }
 
     /// Calls the crate, and reports the result.
@@ -209,7 +208,9 @@ impl<U: Usage> Node<U> {
         let mut hands = Hands { io, desk: &mut self.desk };
         let result = call(&mut self.group, &mut hands);
         match result {
-            Err(foca::Error::DataFromOurselves) if U::FROM_ITSELF == FromItself::Ignored => io.reached("from_itself"),
+            Err(foca::Error::DataFromOurselves) if self.usage.from_itself == FromItself::Ignored => {
+                io.reached("from_itself")
+            }
             Err(error) => io.fact(MembershipFact::Failed(reason(&error))),
             Ok(()) => {}
         }

@@ -3,29 +3,41 @@
 use std::ops::RangeInclusive;
 
 /// One way to use the crate. Each way is a scenario.
-pub trait Usage: Send + Sync + 'static {
+#[derive(Debug)]
+pub struct Usage {
     /// The name of the scenario.
-    const SCENARIO: &'static str;
+    pub(super) scenario: &'static str,
     /// A description of the scenario.
-    const ABOUT: &'static str;
+    pub(super) about: &'static str,
     /// The number of nodes.
-    const NODES: RangeInclusive<u16> = 2..=7;
+    pub(super) nodes: RangeInclusive<u16>,
     /// The source of a node's name at a start.
-    const NAMING: Naming = Naming::CountedStarts;
+    pub(super) naming: Naming,
     /// The way to find the other nodes.
-    const ENTRY: Entry = Entry::UntilActive;
+    pub(super) entry: Entry,
     /// The treatment of an instance after it has left.
-    const LEAVING: Leaving = Leaving::Ends;
+    pub(super) leaving: Leaving,
     /// The treatment of packets from the node itself.
-    const FROM_ITSELF: FromItself = FromItself::Ignored;
+    pub(super) from_itself: FromItself,
     /// The reaction to a message from a member that is down.
-    const DOWN: Down = Down::IsTold;
+    pub(super) down: Down,
     /// The number of clients. They tell nodes to leave.
-    const CLIENTS: RangeInclusive<u16> = 0..=1;
+    pub(super) clients: RangeInclusive<u16>,
     /// The treatment of timers.
-    const TIMERS: Keeping = Keeping::All;
+    pub(super) timers: Keeping,
     /// The signature of the violation that the scenario must show, if there is one.
-    const MUST_FAIL: Option<&'static str> = None;
+    pub(super) must_fail: Option<&'static str>,
+}
+
+/// All ways, in the order of lists and campaigns.
+pub const USAGES: [&Usage; 9] =
+    [&CAREFUL, &LEFT_ALONE, &WELL_KNOWN, &LINGERS, &FROM_SELF, &UNDEAD, &WALL_CLOCK, &UNRENEWED, &LOST_TIMERS];
+
+impl Usage {
+    /// Returns the usage of the scenario with this name. Unlike a knob, it is no part of a case, so the shrinker cannot change it.
+    pub(super) fn of(scenario: &str) -> &'static Usage {
+        USAGES.into_iter().find(|usage| usage.scenario == scenario).expect("each scenario is made of a listed usage")
+    }
 }
 
 /// The source of a node's name at a start.
@@ -89,113 +101,97 @@ pub enum Keeping {
 }
 
 /// Correct use.
-#[derive(Clone, Copy, Debug)]
-pub struct Careful;
-
-impl Usage for Careful {
-    const SCENARIO: &'static str = "foreign/foca";
-    const ABOUT: &'static str =
-        "foca, with all its extensions: members join, are suspected, refute, go down, come back; some leave on purpose";
-}
+pub const CAREFUL: Usage = Usage {
+    scenario: "foreign/foca",
+    about: "foca, with all its extensions: members join, are suspected, refute, go down, come back; some leave on purpose",
+    nodes: 2..=7,
+    naming: Naming::CountedStarts,
+    entry: Entry::UntilActive,
+    leaving: Leaving::Ends,
+    from_itself: FromItself::Ignored,
+    down: Down::IsTold,
+    clients: 0..=1,
+    timers: Keeping::All,
+    must_fail: None,
+};
 
 /// After the first join, the crate must find the way back by itself.
-#[derive(Clone, Copy, Debug)]
-pub struct LeftAlone;
-
-impl Usage for LeftAlone {
-    const SCENARIO: &'static str = "foreign/foca/left-alone";
-    const ABOUT: &'static str =
-        "foca, without help to find the way back after the first join: fails by docs/results/findings/foca-idle.md";
-    const ENTRY: Entry = Entry::AtStart;
-    const MUST_FAIL: Option<&'static str> = Some("foreign::accuracy");
-}
+pub const LEFT_ALONE: Usage = Usage {
+    scenario: "foreign/foca/left-alone",
+    about: "foca, without help to find the way back after the first join: fails by docs/results/findings/foca-idle.md",
+    entry: Entry::AtStart,
+    must_fail: Some("foreign::accuracy"),
+    ..CAREFUL
+};
 
 /// Nodes only get all addresses, as in the crate's example.
-#[derive(Clone, Copy, Debug)]
-pub struct WellKnown;
-
-impl Usage for WellKnown {
-    const SCENARIO: &'static str = "foreign/foca/well-known";
-    const ABOUT: &'static str =
-        "foca, given all addresses as in its example: fails by docs/results/findings/foca-idle.md";
-    const ENTRY: Entry = Entry::Taught;
-    const MUST_FAIL: Option<&'static str> = Some("foreign::accuracy");
-}
+pub const WELL_KNOWN: Usage = Usage {
+    scenario: "foreign/foca/well-known",
+    about: "foca, given all addresses as in its example: fails by docs/results/findings/foca-idle.md",
+    entry: Entry::Taught,
+    must_fail: Some("foreign::accuracy"),
+    ..CAREFUL
+};
 
 /// Nodes keep an instance after it has left.
-#[derive(Clone, Copy, Debug)]
-pub struct Lingers;
-
-impl Usage for Lingers {
-    const SCENARIO: &'static str = "foreign/foca/lingers";
-    const ABOUT: &'static str =
-        "foca, with instances kept after they have left: fails by docs/results/findings/foca-left-refutes.md";
-    const LEAVING: Leaving = Leaving::Stays;
-    const MUST_FAIL: Option<&'static str> = Some("foreign::detection");
-}
+pub const LINGERS: Usage = Usage {
+    scenario: "foreign/foca/lingers",
+    about: "foca, with instances kept after they have left: fails by docs/results/findings/foca-left-refutes.md",
+    leaving: Leaving::Stays,
+    must_fail: Some("foreign::detection"),
+    ..CAREFUL
+};
 
 /// Errors for packets from the node itself count as failures.
-#[derive(Clone, Copy, Debug)]
-pub struct FromSelf;
-
-impl Usage for FromSelf {
-    const SCENARIO: &'static str = "foreign/foca/from-itself";
-    const ABOUT: &'static str =
-        "foca, which sends announcements to its own address: fails by docs/results/findings/foca-from-itself.md";
-    const FROM_ITSELF: FromItself = FromItself::Fails;
-    const MUST_FAIL: Option<&'static str> = Some("foreign::unfailing");
-}
+pub const FROM_SELF: Usage = Usage {
+    scenario: "foreign/foca/from-itself",
+    about: "foca, which sends announcements to its own address: fails by docs/results/findings/foca-from-itself.md",
+    from_itself: FromItself::Fails,
+    must_fail: Some("foreign::unfailing"),
+    ..CAREFUL
+};
 
 /// Names come from the wall clock, as in the crate's example.
-#[derive(Clone, Copy, Debug)]
-pub struct WallClock;
-
-impl Usage for WallClock {
-    const SCENARIO: &'static str = "foreign/foca/wall-clock";
-    const ABOUT: &'static str = "must fail: names come from a wall clock, and it sometimes goes back";
-    const NODES: RangeInclusive<u16> = 2..=2;
-    const NAMING: Naming = Naming::WallSeconds;
-    const MUST_FAIL: Option<&'static str> = Some("foreign::accuracy");
-}
+pub const WALL_CLOCK: Usage = Usage {
+    scenario: "foreign/foca/wall-clock",
+    about: "must fail: names come from a wall clock, and it sometimes goes back",
+    nodes: 2..=2,
+    naming: Naming::WallSeconds,
+    must_fail: Some("foreign::accuracy"),
+    ..CAREFUL
+};
 
 /// Nodes have the same name after each start.
-#[derive(Clone, Copy, Debug)]
-pub struct Unrenewed;
+pub const UNRENEWED: Usage = Usage {
+    scenario: "foreign/foca/unrenewed",
+    about: "must fail: a node has the same name after each start",
+    nodes: 2..=2,
+    naming: Naming::AddressAlone,
+    clients: 0..=0,
+    down: Down::IsIgnored,
+    must_fail: Some("foreign::accuracy"),
+    ..CAREFUL
+};
 
-impl Usage for Unrenewed {
-    const SCENARIO: &'static str = "foreign/foca/unrenewed";
-    const ABOUT: &'static str = "must fail: a node has the same name after each start";
-    const NODES: RangeInclusive<u16> = 2..=2;
-    const NAMING: Naming = Naming::AddressAlone;
-    const CLIENTS: RangeInclusive<u16> = 0..=0;
-    const DOWN: Down = Down::IsIgnored;
-    const MUST_FAIL: Option<&'static str> = Some("foreign::accuracy");
-}
-
-/// Like [`Unrenewed`], but members that are down are told so.
-#[derive(Clone, Copy, Debug)]
-pub struct Undead;
-
-impl Usage for Undead {
-    const SCENARIO: &'static str = "foreign/foca/undead";
-    const ABOUT: &'static str =
-        "foca, with fixed names and notices to down members: fails by docs/results/findings/foca-undead.md";
-    const NODES: RangeInclusive<u16> = 2..=2;
-    const NAMING: Naming = Naming::AddressAlone;
-    const CLIENTS: RangeInclusive<u16> = 0..=0;
-    const MUST_FAIL: Option<&'static str> = Some("sim::message_storm");
-}
+/// Like [`UNRENEWED`], but members that are down are told so.
+pub const UNDEAD: Usage = Usage {
+    scenario: "foreign/foca/undead",
+    about: "foca, with fixed names and notices to down members: fails by docs/results/findings/foca-undead.md",
+    nodes: 2..=2,
+    naming: Naming::AddressAlone,
+    clients: 0..=0,
+    must_fail: Some("sim::message_storm"),
+    ..CAREFUL
+};
 
 /// New timers replace earlier ones.
-#[derive(Clone, Copy, Debug)]
-pub struct LostTimers;
-
-impl Usage for LostTimers {
-    const SCENARIO: &'static str = "foreign/foca/lost-timers";
-    const ABOUT: &'static str = "must fail: a new timer replaces the earlier one of the same kind";
-    /// A timer is lost if one member suspects two others at once. In a larger group, another member would keep its
-    /// timer and spread the news.
-    const NODES: RangeInclusive<u16> = 3..=3;
-    const TIMERS: Keeping = Keeping::OneOfAKind;
-    const MUST_FAIL: Option<&'static str> = Some("foreign::detection");
-}
+pub const LOST_TIMERS: Usage = Usage {
+    scenario: "foreign/foca/lost-timers",
+    about: "must fail: a new timer replaces the earlier one of the same kind",
+    // A timer is lost if one member suspects two others at once. In a larger group, another member would keep its
+    // timer and spread the news.
+    nodes: 3..=3,
+    timers: Keeping::OneOfAKind,
+    must_fail: Some("foreign::detection"),
+    ..CAREFUL
+};

@@ -1,38 +1,28 @@
 //! The workload of a client: it appends one command after the other, until each is decided, and reads what is decided.
 
-use std::marker::PhantomData;
-
 use hosting::{Next, Pending, Workload, any_node};
 use oracle::consensus::{Acknowledged, Read};
 use sim::{Io, NodeId, OperationId, content_hash, sample};
 
 use super::command::Command;
 use super::message::{Answer, Message, Operation, Protocol, Reply, Stretch, Wanted};
-use super::usage::Usage;
 
 /// A client with at most one operation at a time.
-pub type Client<U> = hosting::Client<AppendsAndReads<U>>;
+pub type Client<const S: bool> = hosting::Client<AppendsAndReads<S>>;
 
 /// Commands for the log, and reads of it.
-#[derive(Clone)]
-pub struct AppendsAndReads<U> {
+#[derive(Clone, Default)]
+pub struct AppendsAndReads<const S: bool> {
     /// The node for appends. Any node will do, as it forwards commands to the leader.
     appender: Option<NodeId>,
     /// The highest index known to be decided.
     known: u64,
-    usage: PhantomData<fn() -> U>,
 }
 
-impl<U> Default for AppendsAndReads<U> {
-    fn default() -> AppendsAndReads<U> {
-        AppendsAndReads { appender: None, known: 0, usage: PhantomData }
-    }
-}
+impl<const S: bool> Workload for AppendsAndReads<S> {
+    type Protocol = Protocol<S>;
 
-impl<U: Usage> Workload for AppendsAndReads<U> {
-    type Protocol = Protocol<U>;
-
-    fn operation(id: OperationId, io: &Io<'_, Protocol<U>>) -> Operation {
+    fn operation(id: OperationId, io: &Io<'_, Protocol<S>>) -> Operation {
         if sample::below(io.operation_draw(id, "read"), 100) >= io.knob("reads_percent") {
             return Operation::Append(id.number());
         }
@@ -42,7 +32,7 @@ impl<U: Usage> Workload for AppendsAndReads<U> {
         }
     }
 
-    fn request(&mut self, id: OperationId, operation: &Operation) -> Message<U> {
+    fn request(&mut self, id: OperationId, operation: &Operation) -> Message<S> {
         let first = match operation {
             Operation::Append(name) => return Message::Append(Command::new(*name)),
             Operation::ReadAll => 1,
@@ -54,9 +44,9 @@ impl<U: Usage> Workload for AppendsAndReads<U> {
     fn read(
         &mut self,
         from: NodeId,
-        message: Message<U>,
+        message: Message<S>,
         pending: Pending<'_, Operation>,
-        io: &mut Io<'_, Protocol<U>>,
+        io: &mut Io<'_, Protocol<S>>,
     ) -> Option<(u32, Next<Reply>)> {
         match message {
             Message::Answer(Answer { name, index }) => {
@@ -85,7 +75,7 @@ impl<U: Usage> Workload for AppendsAndReads<U> {
         _: OperationId,
         operation: &Operation,
         known: Option<NodeId>,
-        io: &mut Io<'_, Protocol<U>>,
+        io: &mut Io<'_, Protocol<S>>,
     ) -> NodeId {
         let Operation::Append(_) = operation else { return any_node(io.draw("reader"), io) };
         let appender = self.appender.filter(|_| known.is_some());

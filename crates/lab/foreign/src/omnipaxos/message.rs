@@ -2,7 +2,6 @@
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
-use std::marker::PhantomData;
 
 use omnipaxos::messages::ballot_leader_election::HeartbeatMsg;
 use omnipaxos::messages::sequence_paxos::PaxosMsg;
@@ -10,13 +9,12 @@ use oracle::consensus::{Acknowledged, LogFact, Read, Replicated};
 use sim::{Channel, Payload, content_hash, hash_printed};
 
 use super::command::Command;
-use super::usage::Usage;
 
 /// The vocabulary of a cluster and its clients.
-pub struct Protocol<U>(PhantomData<fn() -> U>);
+pub struct Protocol<const S: bool>;
 
-impl<U: Usage> sim::Protocol for Protocol<U> {
-    type Message = Message<U>;
+impl<const S: bool> sim::Protocol for Protocol<S> {
+    type Message = Message<S>;
     type Fact = LogFact;
     type Operation = Operation;
     type Reply = Reply;
@@ -66,7 +64,7 @@ impl fmt::Debug for Reply {
     }
 }
 
-impl<U: Usage> Replicated for Protocol<U> {
+impl<const S: bool> Replicated for Protocol<S> {
     fn log_fact(fact: &LogFact) -> Option<&LogFact> {
         Some(fact)
     }
@@ -88,13 +86,13 @@ impl<U: Usage> Replicated for Protocol<U> {
 
 /// A message between processes.
 #[derive(Clone)]
-pub enum Message<U: Usage> {
+pub enum Message<const S: bool> {
     /// A message of the crate, between nodes.
-    Peer(omnipaxos::messages::Message<Command<U>>),
+    Peer(omnipaxos::messages::Message<Command<S>>),
     /// The number of decided entries on the sender's disk. Nodes exchange it to learn how far they may trim.
     Decided(u64),
     /// A client's command for the log.
-    Append(Command<U>),
+    Append(Command<S>),
     /// The answer to an append.
     Answer(Answer),
     /// A client's request for decided entries.
@@ -136,7 +134,7 @@ pub struct Stretch {
 }
 
 /// Hashes the messages of the crate by their printed form, because they do not implement `Hash`.
-impl<U: Usage> Hash for Message<U> {
+impl<const S: bool> Hash for Message<S> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         std::mem::discriminant(self).hash(state);
         match self {
@@ -150,7 +148,7 @@ impl<U: Usage> Hash for Message<U> {
     }
 }
 
-impl<U: Usage> fmt::Debug for Message<U> {
+impl<const S: bool> fmt::Debug for Message<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Message::Peer(omnipaxos::messages::Message::SequencePaxos(message)) => write!(f, "{:?}", message.msg),
@@ -158,18 +156,18 @@ impl<U: Usage> fmt::Debug for Message<U> {
             Message::Decided(index) => write!(f, "has decided through entry {index}"),
             Message::Append(command) => write!(f, "wants {command:?} in the log"),
             Message::Answer(Answer { name, index }) => {
-                write!(f, "{:?} was decided as entry {index}", Command::<U>::new(*name))
+                write!(f, "{:?} was decided as entry {index}", Command::<S>::new(*name))
             }
             Message::Read(Wanted { first, .. }) => write!(f, "wants to know what is decided from entry {first} on"),
             Message::Stretch(Stretch { through, first, commands, .. }) => {
-                let commands: Vec<Command<U>> = commands.iter().copied().map(Command::new).collect();
+                let commands: Vec<Command<S>> = commands.iter().copied().map(Command::new).collect();
                 write!(f, "has decided {through} entries, and from entry {first} on these are {commands:?}")
             }
         }
     }
 }
 
-impl<U: Usage> Payload for Message<U> {
+impl<const S: bool> Payload for Message<S> {
     const CHANNELS: &'static [Channel] = &[Channel::Stream];
 
     /// Returns a hash of the kind and the identifying fields: the ballot, and the place in the sequence of this ballot.
@@ -189,7 +187,7 @@ impl<U: Usage> Payload for Message<U> {
     }
 }
 
-fn tag<U: Usage>(message: &PaxosMsg<Command<U>>) -> u64 {
+fn tag<const S: bool>(message: &PaxosMsg<Command<S>>) -> u64 {
     let under = |kind: &str, ballot: omnipaxos::ballot_leader_election::Ballot, place: u64| {
         content_hash(&(kind, ballot.n, ballot.priority, ballot.pid, place))
     };

@@ -6,7 +6,6 @@ use oracle::consensus::{Entry, LogFact, prefix};
 use sim::content_hash;
 
 use super::command::Command;
-use super::usage::Usage;
 
 /// The complete log, and the promise.
 ///
@@ -33,14 +32,14 @@ impl Mirror {
     }
 
     /// Applies one operation, and adds the resulting facts.
-    pub(crate) fn apply<U: Usage>(&mut self, operation: &StorageOp<Command<U>>, facts: &mut Vec<LogFact>) {
+    pub(crate) fn apply<const S: bool>(&mut self, operation: &StorageOp<Command<S>>, facts: &mut Vec<LogFact>) {
         match operation {
             StorageOp::AppendEntry(command) => self.replace(self.slots.len(), &slots([command.0]), facts),
             StorageOp::AppendEntries(commands) => self.replace(self.slots.len(), &slots(names(commands)), facts),
             StorageOp::AppendOnPrefix(from, commands) => self.replace(*from, &slots(names(commands)), facts),
             StorageOp::SetCompactedIdx(index) => {
                 self.compacted = *index;
-                if !U::COMPACTION.is_by_snapshot() {
+                if !S {
                     // The user has applied the trimmed entries, and keeps the resulting state.
                     let kept = self.entries().take(*index).map(|entry| entry.payload);
                     facts.push(LogFact::Snapshotted { index: *index as u64, prefix: prefix(kept) });
@@ -93,7 +92,7 @@ impl Mirror {
     }
 }
 
-fn names<U>(commands: &[Command<U>]) -> impl Iterator<Item = u64> {
+fn names<const S: bool>(commands: &[Command<S>]) -> impl Iterator<Item = u64> {
     commands.iter().map(|command| command.0)
 }
 
@@ -124,14 +123,13 @@ pub(crate) fn term(ballot: Ballot) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::super::command::Snapshot;
-    use super::super::usage::Snapshots;
     use super::*;
 
-    fn commands(names: &[u64]) -> Vec<Command<Snapshots>> {
+    fn commands(names: &[u64]) -> Vec<Command<true>> {
         names.iter().copied().map(Command::new).collect()
     }
 
-    fn facts_of(mirror: &mut Mirror, operation: &StorageOp<Command<Snapshots>>) -> Vec<String> {
+    fn facts_of(mirror: &mut Mirror, operation: &StorageOp<Command<true>>) -> Vec<String> {
         let mut facts = Vec::new();
         mirror.apply(operation, &mut facts);
         facts.iter().map(|fact| format!("{} {}", sim::Fact::label(fact), sim::Fact::subject(fact) & 0xff)).collect()

@@ -51,19 +51,24 @@ pub use node::Node;
 pub use record::Record;
 pub use storage::{Call, Shared, Storage};
 pub use usage::{
-    Careful, CatchUp, Compaction, EarlyAccepted, EarlyPromise, Misuse, Snapshots, Trims, UndecidedRead, Unrecovered,
-    Usage, WholeSnapshots,
+    CAREFUL, CATCH_UP, Compaction, EARLY_ACCEPTED, EARLY_PROMISE, Misuse, SNAPSHOTS, TRIMS, UNDECIDED_READ,
+    UNRECOVERED, USAGES, Usage, WHOLE_SNAPSHOTS,
 };
 
 /// The time allowed for progress after the heal.
 const PROGRESS_BOUND: Duration = Duration::from_secs(60);
 
 /// Returns the scenario for a usage of the crate.
-pub fn hosted<U: Usage>(_: U) -> Scenario {
-    campaign::scenario::<Node<U>>(U::SCENARIO)
-        .about(U::ABOUT)
-        .nodes(U::NODES)
-        .clients::<Client<U>>(1..=4)
+pub fn hosted(usage: &Usage) -> Scenario {
+    if usage.compaction.is_by_snapshot() { scenario::<true>(usage) } else { scenario::<false>(usage) }
+}
+
+/// `S` says whether the log has snapshots, as in all types of this module. The crate takes that from the type of its entries.
+fn scenario<const S: bool>(usage: &Usage) -> Scenario {
+    campaign::scenario::<Node<S>>(usage.scenario)
+        .about(usage.about)
+        .nodes(usage.nodes.clone())
+        .clients::<Client<S>>(1..=4)
         // Clients still have operations left after the heal, so each of them can be required to make progress.
         .operations(2_000..=2_000)
         // An election timeout is longer than the round trip of a heartbeat.
@@ -80,15 +85,15 @@ pub fn hosted<U: Usage>(_: U) -> Scenario {
         .knob("reads_percent", 0..=60)
         .knob_octaves("client_timeout_ms", 50..=2_000)
         .knob_octaves("think_ms", 5..=1_000)
-        .triggers(U::TRIGGERS)
-        .goals(&goals::<U>())
-        .checks(checks::<U>())
-        .must_fail(U::MUST_FAIL)
+        .triggers(usage.triggers)
+        .goals(&goals(usage))
+        .checks(checks::<S>(usage))
+        .must_fail(usage.must_fail)
         .build()
 }
 
 /// Returns the checks, causes before their consequences.
-fn checks<U: Usage>() -> impl Checks<Protocol<U>> {
+fn checks<const S: bool>(usage: &Usage) -> impl Checks<Protocol<S>> + use<S> {
     let contents = (
         Property::new("snapshot_content", SnapshotContent::default()),
         Property::new("integrity", Integrity::default()),
@@ -97,18 +102,18 @@ fn checks<U: Usage>() -> impl Checks<Protocol<U>> {
         Property::new("read_content", ReadContent::default()),
         Property::new("read_monotonic", ReadMonotonic::default()),
     );
-    let progress = if U::CATCH_UP { Progress::default() } else { Progress::of_clients() };
+    let progress = if usage.catch_up { Progress::default() } else { Progress::of_clients() };
     (contents, log_safety(), reads, LivenessProperty::new("liveness", PROGRESS_BOUND, progress))
 }
 
 /// Returns the coverage goals. An elected leader and an applied entry are no goals, because without them many others
 /// fail too.
-fn goals<U: Usage>() -> Vec<&'static str> {
+fn goals(usage: &Usage) -> Vec<&'static str> {
     let mut goals = vec!["deposed", "truncated", "reconnected", "forwarded", "read", "read_stale"];
-    if U::MISUSE != Some(Misuse::Unrecovered) {
+    if usage.misuse != Some(Misuse::Unrecovered) {
         goals.push("recovered");
     }
-    goals.extend_from_slice(if U::COMPACTION.is_by_snapshot() {
+    goals.extend_from_slice(if usage.compaction.is_by_snapshot() {
         &["snapshotted", "restored", "installed", "read_snapshot"]
     } else {
         &["trimmed", "read_trimmed"]

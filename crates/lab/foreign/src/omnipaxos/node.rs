@@ -30,11 +30,12 @@ use super::record::Record;
 use super::storage::{Call, Shared, Storage};
 use super::usage::{Misuse, Usage};
 
-type Outgoing<U> = omnipaxos::messages::Message<Command<U>>;
+type Outgoing<const S: bool> = omnipaxos::messages::Message<Command<S>>;
 
 /// A node: the crate and its journal.
-pub struct Node<U: Usage> {
-    paxos: OmniPaxos<Command<U>, Storage<U>>,
+pub struct Node<const S: bool> {
+    paxos: OmniPaxos<Command<S>, Storage<S>>,
+    usage: &'static Usage,
     shared: Rc<RefCell<Shared>>,
     journal: Journal,
     /// The last write of this life. Answers and facts wait for it.
@@ -49,7 +50,7 @@ pub struct Node<U: Usage> {
     decided: BTreeMap<NodeId, u64>,
     /// Peers with a lost session in this life.
     lost: BTreeSet<NodeId>,
-    outgoing: Vec<Outgoing<U>>,
+    outgoing: Vec<Outgoing<S>>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -70,15 +71,16 @@ struct Stated {
     compacted: usize,
 }
 
-impl<U: Usage> Process for Node<U> {
-    type Protocol = Protocol<U>;
+impl<const S: bool> Process for Node<S> {
+    type Protocol = Protocol<S>;
 
-    fn boot(io: &mut Io<'_, Protocol<U>>) -> Result<Node<U>, Refusal> {
+    fn boot(io: &mut Io<'_, Protocol<S>>) -> Result<Node<S>, Refusal> {
         let (journal, Found { mut records, tail }) = Journal::open(|bytes| Some(Record::read(bytes)), io)?;
         if tail == Tail::Torn {
             io.reached("torn_tail");
         }
-        if U::MISUSE == Some(Misuse::Unrecovered) {
+        let usage = Usage::of(io.scenario());
+        if usage.misuse == Some(Misuse::Unrecovered) {
             records.clear();
         }
         let recovered = Storage::recover(&records);
@@ -90,6 +92,7 @@ impl<U: Usage> Process for Node<U> {
         let stated = Stated { shown: term, compacted: paxos.get_compacted_idx(), ..Stated::default() };
         let mut node = Node {
             paxos,
+            usage,
             shared,
             journal,
             last: None,
@@ -107,7 +110,7 @@ impl<U: Usage> Process for Node<U> {
         Ok(node)
     }
 
-    fn on_message(&mut self, from: NodeId, message: Message<U>, io: &mut Io<'_, Protocol<U>>) {
+    fn on_message(&mut self, from: NodeId, message: Message<S>, io: &mut Io<'_, Protocol<S>>) {
         match message {
             Message::Peer(message) => self.paxos.handle_incoming(message),
             Message::Decided(index) => _ = self.decided.insert(from, index),
@@ -118,7 +121,7 @@ impl<U: Usage> Process for Node<U> {
         self.settle(io);
     }
 
-    fn on_deadline(&mut self, io: &mut Io<'_, Protocol<U>>) {
+    fn on_deadline(&mut self, io: &mut Io<'_, Protocol<S>>) {
         while let Some(timer) = self.timers.pop_due(io.now()) {
             match timer {
                 Timer::Tick => {
@@ -143,12 +146,12 @@ impl<U: Usage> Process for Node<U> {
         self.timers.next_deadline()
     }
 
-    fn on_disk(&mut self, request: Request, result: Result<(), DiskError>, io: &mut Io<'_, Protocol<U>>) {
+    fn on_disk(&mut self, request: Request, result: Result<(), DiskError>, io: &mut Io<'_, Protocol<S>>) {
         result.expect("this scenario excludes requests that fail");
         self.journal.synced(request, io);
     }
 
-    fn on_link(&mut self, peer: NodeId, link: Link, io: &mut Io<'_, Protocol<U>>) {
+    fn on_link(&mut self, peer: NodeId, link: Link, io: &mut Io<'_, Protocol<S>>) {
         if peer.is_client() {
             return;
         }
@@ -165,9 +168,9 @@ impl<U: Usage> Process for Node<U> {
     }
 }
 
-impl<U: Usage> Node<U> {
+impl<const S: bool> Node<S> {
     /// Carries out the effects of a step.
-    fn settle(&mut self, io: &mut Io<'_, Protocol<U>>) {
+    fn settle(&mut self, io: &mut Io<'_, Protocol<S>>) {
         self.write(io);
         self.state_leadership(io);
         self.state_decided(io);
@@ -178,7 +181,7 @@ impl<U: Usage> Node<U> {
         }
     }
 
-    fn write(&mut self, io: &mut Io<'_, Protocol<U>>) {
+    fn write(&mut self, io: &mut Io<'_, Protocol<S>>) {
         let calls = std::mem::take(&mut self.shared.borrow_mut().calls);
         if calls.is_empty() {
             return;
@@ -186,7 +189,7 @@ impl<U: Usage> Node<U> {
         for call in calls {
             let request = self.journal.append(call.record.bytes(), io);
             self.last = Some(request);
-            if is_awaited::<U>(&call) {
+            if is_awaited(&call, self.usage) {
                 self.awaited = Some(request);
             }
             for fact in call.facts {
@@ -199,7 +202,7 @@ impl<U: Usage> Node<U> {
         self.journal.sync(io);
     }
 
-    fn state_leadership(&mut self, io: &mut Io<'_, Protocol<U>>) {
+    fn state_leadership(&mut self, io: &mut Io<'_, Protocol<S>>) {
         let leads = self.paxos.get_current_leader() == Some((self.paxos.get_pid(), true));
         let leads = leads.then(|| mirror::term(self.paxos.get_promise()));
         let led = std::mem::replace(&mut self.stated.leads, leads);
@@ -213,7 +216,7 @@ impl<U: Usage> Node<U> {
         }
     }
 
-    fn let_out(&mut self, io: &mut Io<'_, Protocol<U>>) {
+    fn let_out(&mut self, io: &mut Io<'_, Protocol<S>>) {
         let mut outgoing = std::mem::take(&mut self.outgoing);
         self.paxos.take_outgoing_messages(&mut outgoing);
         for message in outgoing.drain(..) {
@@ -230,7 +233,7 @@ impl<U: Usage> Node<U> {
     }
 
     /// Reports the ballot that a message of Sequence Paxos shows to its receiver.
-    fn state_shown(&mut self, io: &mut Io<'_, Protocol<U>>) {
+    fn state_shown(&mut self, io: &mut Io<'_, Protocol<S>>) {
         let term = mirror::term(self.paxos.get_promise());
         if term > self.stated.shown {
             self.stated.shown = term;
@@ -239,21 +242,21 @@ impl<U: Usage> Node<U> {
     }
 
     /// Reports a fact of this step.
-    fn state(&self, fact: LogFact, io: &mut Io<'_, Protocol<U>>) {
+    fn state(&self, fact: LogFact, io: &mut Io<'_, Protocol<S>>) {
         io.when_durable(self.last, fact);
     }
 }
 
 /// Whether messages wait until this call is durable, as they must.
-fn is_awaited<U: Usage>(call: &Call) -> bool {
-    match U::MISUSE {
+fn is_awaited(call: &Call, usage: &Usage) -> bool {
+    match usage.misuse {
         Some(Misuse::EarlyPromise) => !call.facts.iter().any(|fact| matches!(fact, LogFact::Entered { .. })),
         Some(Misuse::EarlyAccepted) => !call.facts.iter().any(|fact| matches!(fact, LogFact::Durable(_))),
         Some(Misuse::Unrecovered | Misuse::UndecidedRead) | None => true,
     }
 }
 
-fn config<U: Usage>(io: &Io<'_, Protocol<U>>) -> OmniPaxosConfig {
+fn config<const S: bool>(io: &Io<'_, Protocol<S>>) -> OmniPaxosConfig {
     OmniPaxosConfig {
         cluster_config: ClusterConfig {
             configuration_id: 1,

@@ -4,7 +4,6 @@ use omnipaxos::ballot_leader_election::Ballot;
 use omnipaxos::storage::StorageOp;
 
 use super::command::{Command, Snapshot};
-use super::usage::Usage;
 
 /// One call of the storage.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -15,7 +14,7 @@ impl Record {
     ///
     /// # Panics
     /// If an operation sets a stop sign. The cluster is never reconfigured.
-    pub(crate) fn new<U: Usage>(operations: &[StorageOp<Command<U>>]) -> Record {
+    pub(crate) fn new<const S: bool>(operations: &[StorageOp<Command<S>>]) -> Record {
         let mut bytes = Vec::new();
         operations.iter().for_each(|operation| encode(operation, &mut bytes));
         Record(bytes)
@@ -37,7 +36,7 @@ impl Record {
     }
 
     /// Returns the operations, if the bytes can be decoded.
-    pub(crate) fn operations<U: Usage>(&self) -> Option<Vec<StorageOp<Command<U>>>> {
+    pub(crate) fn operations<const S: bool>(&self) -> Option<Vec<StorageOp<Command<S>>>> {
         let mut bytes = &self.0[..];
         let mut operations = Vec::new();
         while !bytes.is_empty() {
@@ -56,8 +55,8 @@ const COMPACTED: u8 = 6;
 const TRIM: u8 = 7;
 const SNAPSHOT: u8 = 8;
 
-fn encode<U: Usage>(operation: &StorageOp<Command<U>>, bytes: &mut Vec<u8>) {
-    let names = |commands: &[Command<U>]| commands.iter().map(|command| command.0).collect::<Vec<u64>>();
+fn encode<const S: bool>(operation: &StorageOp<Command<S>>, bytes: &mut Vec<u8>) {
+    let names = |commands: &[Command<S>]| commands.iter().map(|command| command.0).collect::<Vec<u64>>();
     match operation {
         StorageOp::AppendEntry(command) => list(bytes, APPEND, &[], &[command.0]),
         StorageOp::AppendEntries(commands) => list(bytes, APPEND, &[], &names(commands)),
@@ -90,7 +89,7 @@ fn ballot_words(ballot: Ballot) -> [u64; 4] {
     [u64::from(ballot.config_id), u64::from(ballot.n), u64::from(ballot.priority), ballot.pid]
 }
 
-fn decode<U: Usage>(bytes: &mut &[u8]) -> Option<StorageOp<Command<U>>> {
+fn decode<const S: bool>(bytes: &mut &[u8]) -> Option<StorageOp<Command<S>>> {
     let kind = *bytes.split_off_first()?;
     let commands = |bytes: &mut &[u8]| {
         let names = names(bytes)?;
@@ -131,12 +130,11 @@ fn ballot(bytes: &mut &[u8]) -> Option<Ballot> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::usage::Snapshots;
     use super::*;
 
     #[test]
     fn operations_are_read_back_and_cut_or_unknown_ones_are_refused() {
-        let commands = |names: &[u64]| names.iter().copied().map(Command::<Snapshots>::new).collect::<Vec<_>>();
+        let commands = |names: &[u64]| names.iter().copied().map(Command::<true>::new).collect::<Vec<_>>();
         let operations = [
             StorageOp::AppendEntries(commands(&[1, 2])),
             StorageOp::AppendOnPrefix(7, commands(&[])),
@@ -148,12 +146,12 @@ mod tests {
             StorageOp::SetSnapshot(Some(Snapshot::new(vec![11, 12, 13]))),
         ];
         let record = Record::new(&operations);
-        let read = record.operations::<Snapshots>().expect("the record can be decoded");
+        let read = record.operations::<true>().expect("the record can be decoded");
         assert_eq!(format!("{read:?}"), format!("{operations:?}"));
         for at in 1..record.0.len() {
-            let cut = Record(record.0[..at].to_vec()).operations::<Snapshots>();
+            let cut = Record(record.0[..at].to_vec()).operations::<true>();
             assert!(cut.is_none_or(|cut| cut.len() < operations.len()), "cut at {at}");
         }
-        assert!(Record(vec![99]).operations::<Snapshots>().is_none());
+        assert!(Record(vec![99]).operations::<true>().is_none());
     }
 }

@@ -11,11 +11,10 @@ use oracle::consensus::LogFact;
 use super::command::{Command, Snapshot};
 use super::mirror::Mirror;
 use super::record::Record;
-use super::usage::Usage;
 
 /// The storage of the crate. The crate owns it and gives no access to it, so the node shares the recorded calls.
-pub struct Storage<U: Usage> {
-    memory: MemoryStorage<Command<U>>,
+pub struct Storage<const S: bool> {
+    memory: MemoryStorage<Command<S>>,
     shared: Rc<RefCell<Shared>>,
 }
 
@@ -36,9 +35,9 @@ pub struct Call {
     pub(crate) facts: Vec<LogFact>,
 }
 
-impl<U: Usage> Storage<U> {
+impl<const S: bool> Storage<S> {
     /// Returns the storage after these calls. `None` if a record cannot be decoded.
-    pub fn recover(records: &[Record]) -> Option<(Storage<U>, Rc<RefCell<Shared>>)> {
+    pub fn recover(records: &[Record]) -> Option<(Storage<S>, Rc<RefCell<Shared>>)> {
         let shared = Rc::new(RefCell::new(Shared::default()));
         let mut storage = Storage { memory: MemoryStorage::default(), shared: Rc::clone(&shared) };
         for record in records {
@@ -48,7 +47,7 @@ impl<U: Usage> Storage<U> {
         Some((storage, shared))
     }
 
-    fn carry_out(&mut self, operations: Vec<StorageOp<Command<U>>>) -> StorageResult<()> {
+    fn carry_out(&mut self, operations: Vec<StorageOp<Command<S>>>) -> StorageResult<()> {
         let mut shared = self.shared.borrow_mut();
         let mut facts = Vec::new();
         operations.iter().for_each(|operation| shared.mirror.apply(operation, &mut facts));
@@ -60,21 +59,21 @@ impl<U: Usage> Storage<U> {
     }
 }
 
-impl<U: Usage> omnipaxos::storage::Storage<Command<U>> for Storage<U> {
-    fn write_atomically(&mut self, operations: Vec<StorageOp<Command<U>>>) -> StorageResult<()> {
+impl<const S: bool> omnipaxos::storage::Storage<Command<S>> for Storage<S> {
+    fn write_atomically(&mut self, operations: Vec<StorageOp<Command<S>>>) -> StorageResult<()> {
         self.carry_out(operations)
     }
 
-    fn append_entry(&mut self, entry: Command<U>) -> StorageResult<()> {
+    fn append_entry(&mut self, entry: Command<S>) -> StorageResult<()> {
         self.carry_out(vec![StorageOp::AppendEntry(entry)])
     }
 
-    fn append_entries(&mut self, entries: Vec<Command<U>>) -> StorageResult<()> {
+    fn append_entries(&mut self, entries: Vec<Command<S>>) -> StorageResult<()> {
         // The crate also flushes empty batches.
         if entries.is_empty() { Ok(()) } else { self.carry_out(vec![StorageOp::AppendEntries(entries)]) }
     }
 
-    fn append_on_prefix(&mut self, from: usize, entries: Vec<Command<U>>) -> StorageResult<()> {
+    fn append_on_prefix(&mut self, from: usize, entries: Vec<Command<S>>) -> StorageResult<()> {
         self.carry_out(vec![StorageOp::AppendOnPrefix(from, entries)])
     }
 
@@ -98,7 +97,7 @@ impl<U: Usage> omnipaxos::storage::Storage<Command<U>> for Storage<U> {
         self.memory.get_accepted_round()
     }
 
-    fn get_entries(&self, from: usize, to: usize) -> StorageResult<Vec<Command<U>>> {
+    fn get_entries(&self, from: usize, to: usize) -> StorageResult<Vec<Command<S>>> {
         self.memory.get_entries(from, to)
     }
 
@@ -106,7 +105,7 @@ impl<U: Usage> omnipaxos::storage::Storage<Command<U>> for Storage<U> {
         self.memory.get_log_len()
     }
 
-    fn get_suffix(&self, from: usize) -> StorageResult<Vec<Command<U>>> {
+    fn get_suffix(&self, from: usize) -> StorageResult<Vec<Command<S>>> {
         self.memory.get_suffix(from)
     }
 
@@ -134,11 +133,11 @@ impl<U: Usage> omnipaxos::storage::Storage<Command<U>> for Storage<U> {
         self.memory.get_compacted_idx()
     }
 
-    fn set_snapshot(&mut self, snapshot: Option<Snapshot<U>>) -> StorageResult<()> {
+    fn set_snapshot(&mut self, snapshot: Option<Snapshot<S>>) -> StorageResult<()> {
         self.carry_out(vec![StorageOp::SetSnapshot(snapshot)])
     }
 
-    fn get_snapshot(&self) -> StorageResult<Option<Snapshot<U>>> {
+    fn get_snapshot(&self) -> StorageResult<Option<Snapshot<S>>> {
         self.memory.get_snapshot()
     }
 }

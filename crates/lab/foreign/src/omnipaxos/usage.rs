@@ -1,28 +1,46 @@
 //! The ways to use the crate: correctly, and in ways forbidden by its documentation.
 
-use std::fmt::Debug;
-use std::hash::Hash;
 use std::ops::RangeInclusive;
 
 /// One way to use the crate. Each way is a scenario.
-pub trait Usage: Copy + Debug + Hash + Send + Sync + 'static {
+#[derive(Debug)]
+pub struct Usage {
     /// The name of the scenario.
-    const SCENARIO: &'static str;
+    pub(super) scenario: &'static str,
     /// A description of the scenario.
-    const ABOUT: &'static str;
+    pub(super) about: &'static str,
     /// The number of nodes.
-    const NODES: RangeInclusive<u16> = 3..=5;
+    pub(super) nodes: RangeInclusive<u16>,
     /// The way to keep the log from growing forever.
-    const COMPACTION: Compaction = Compaction::TrimDecided;
+    pub(super) compaction: Compaction,
     /// Whether every node must catch up after the heal. Otherwise only clients must get answers.
-    const CATCH_UP: bool = false;
+    pub(super) catch_up: bool,
     /// The misuse, if there is one.
-    const MISUSE: Option<Misuse> = None;
+    pub(super) misuse: Option<Misuse>,
     /// The signature of the violation that the scenario must show, if there is one.
-    const MUST_FAIL: Option<&'static str> = None;
+    pub(super) must_fail: Option<&'static str>,
     /// The facts that trigger faults.
-    const TRIGGERS: &'static [&'static str] =
-        &["proposed", "term_entered", "elected", "appended", "truncated", "snapshotted"];
+    pub(super) triggers: &'static [&'static str],
+}
+
+/// All ways, in the order of lists and campaigns.
+pub const USAGES: [&Usage; 9] = [
+    &CAREFUL,
+    &WHOLE_SNAPSHOTS,
+    &TRIMS,
+    &SNAPSHOTS,
+    &CATCH_UP,
+    &EARLY_PROMISE,
+    &EARLY_ACCEPTED,
+    &UNRECOVERED,
+    &UNDECIDED_READ,
+];
+
+impl Usage {
+    /// Returns the usage of the scenario with this name. Unlike a knob, it is no part of a case, so the shrinker cannot change it.
+    pub(super) fn of(scenario: &str) -> &'static Usage {
+        USAGES.into_iter().find(|usage| usage.scenario == scenario).expect("each scenario is made of a listed usage")
+    }
 }
 
 /// A way to compact the log.
@@ -59,14 +77,16 @@ pub enum Misuse {
 }
 
 /// Correct use.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Careful;
-
-impl Usage for Careful {
-    const SCENARIO: &'static str = "foreign/omnipaxos";
-    const ABOUT: &'static str =
-        "omnipaxos, with trims of entries decided by all: ballots, replication, restarts; clients that append and read";
-}
+pub const CAREFUL: Usage = Usage {
+    scenario: "foreign/omnipaxos",
+    about: "omnipaxos, with trims of entries decided by all: ballots, replication, restarts; clients that append and read",
+    nodes: 3..=5,
+    compaction: Compaction::TrimDecided,
+    catch_up: false,
+    misuse: None,
+    must_fail: None,
+    triggers: &["proposed", "term_entered", "elected", "appended", "truncated", "snapshotted"],
+};
 
 /// Snapshots that are always complete. The crate merges all others into the wrong snapshot.
 ///
@@ -83,94 +103,75 @@ impl Usage for Careful {
 /// A scenario with trims cannot use snapshots too. `Snapshot::use_snapshots` has no `self`, so the choice belongs to
 /// the program and not to the run. Without snapshots, a node gets a log with a hole if it lacks entries from the
 /// snapshots of others, as [after a trim](../../../../../docs/results/findings/omnipaxos-trim.md).
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct WholeSnapshots;
-
-impl Usage for WholeSnapshots {
-    const SCENARIO: &'static str = "foreign/omnipaxos/whole-snapshots";
-    const ABOUT: &'static str =
-        "omnipaxos, three nodes, with snapshots of all decided entries: restarts and synchronization by snapshot";
-    const NODES: RangeInclusive<u16> = 3..=3;
-    const COMPACTION: Compaction = Compaction::SnapshotAtOnce;
-}
+pub const WHOLE_SNAPSHOTS: Usage = Usage {
+    scenario: "foreign/omnipaxos/whole-snapshots",
+    about: "omnipaxos, three nodes, with snapshots of all decided entries: restarts and synchronization by snapshot",
+    nodes: 3..=3,
+    compaction: Compaction::SnapshotAtOnce,
+    ..CAREFUL
+};
 
 /// Trims as far as the crate allows.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Trims;
-
-impl Usage for Trims {
-    const SCENARIO: &'static str = "foreign/omnipaxos/trims";
-    const ABOUT: &'static str =
-        "omnipaxos, trimmed as far as it allows: fails by docs/results/findings/omnipaxos-trim.md";
-    const COMPACTION: Compaction = Compaction::TrimAccepted;
-    const MUST_FAIL: Option<&'static str> = Some("foreign::commit_bounds");
-}
+pub const TRIMS: Usage = Usage {
+    scenario: "foreign/omnipaxos/trims",
+    about: "omnipaxos, trimmed as far as it allows: fails by docs/results/findings/omnipaxos-trim.md",
+    compaction: Compaction::TrimAccepted,
+    must_fail: Some("foreign::commit_bounds"),
+    ..CAREFUL
+};
 
 /// Snapshots of decided entries.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Snapshots;
-
-impl Usage for Snapshots {
-    const SCENARIO: &'static str = "foreign/omnipaxos/snapshots";
-    const ABOUT: &'static str =
-        "omnipaxos, its log compacted into snapshots: fails by docs/results/findings/omnipaxos-delta-snapshot.md";
-    const COMPACTION: Compaction = Compaction::Snapshot;
-    const MUST_FAIL: Option<&'static str> = Some("foreign::snapshot_content");
-}
+pub const SNAPSHOTS: Usage = Usage {
+    scenario: "foreign/omnipaxos/snapshots",
+    about: "omnipaxos, its log compacted into snapshots: fails by docs/results/findings/omnipaxos-delta-snapshot.md",
+    compaction: Compaction::Snapshot,
+    must_fail: Some("foreign::snapshot_content"),
+    ..CAREFUL
+};
 
 /// Every node must catch up.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct CatchUp;
-
-impl Usage for CatchUp {
-    const SCENARIO: &'static str = "foreign/omnipaxos/catch-up";
-    const ABOUT: &'static str = "omnipaxos, and every node must catch up after the heal: fails by docs/results/findings/omnipaxos-left-behind.md";
-    const CATCH_UP: bool = true;
-    const MUST_FAIL: Option<&'static str> = Some("foreign::liveness");
-}
+pub const CATCH_UP: Usage = Usage {
+    scenario: "foreign/omnipaxos/catch-up",
+    about: "omnipaxos, and every node must catch up after the heal: fails by docs/results/findings/omnipaxos-left-behind.md",
+    catch_up: true,
+    must_fail: Some("foreign::liveness"),
+    ..CAREFUL
+};
 
 /// Promises leave before they are durable.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct EarlyPromise;
-
-impl Usage for EarlyPromise {
-    const SCENARIO: &'static str = "foreign/omnipaxos/early-promise";
-    const ABOUT: &'static str = "must fail: a promise is sent before it is durable";
-    const MISUSE: Option<Misuse> = Some(Misuse::EarlyPromise);
-    const MUST_FAIL: Option<&'static str> = Some("foreign::term_monotonic");
-    /// The time from a promise to the end of its sync is short, so faults must strike exactly there.
-    const TRIGGERS: &'static [&'static str] = &["term_entered"];
-}
+pub const EARLY_PROMISE: Usage = Usage {
+    scenario: "foreign/omnipaxos/early-promise",
+    about: "must fail: a promise is sent before it is durable",
+    misuse: Some(Misuse::EarlyPromise),
+    must_fail: Some("foreign::term_monotonic"),
+    // The time from a promise to the end of its sync is short, so faults must strike exactly there.
+    triggers: &["term_entered"],
+    ..CAREFUL
+};
 
 /// Acknowledgements leave before the entries are durable.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct EarlyAccepted;
-
-impl Usage for EarlyAccepted {
-    const SCENARIO: &'static str = "foreign/omnipaxos/early-accepted";
-    const ABOUT: &'static str = "must fail: entries are acknowledged before they are durable";
-    const MISUSE: Option<Misuse> = Some(Misuse::EarlyAccepted);
-    const MUST_FAIL: Option<&'static str> = Some("foreign::acked_is_durable");
-}
+pub const EARLY_ACCEPTED: Usage = Usage {
+    scenario: "foreign/omnipaxos/early-accepted",
+    about: "must fail: entries are acknowledged before they are durable",
+    misuse: Some(Misuse::EarlyAccepted),
+    must_fail: Some("foreign::acked_is_durable"),
+    ..CAREFUL
+};
 
 /// Nodes restart without their storage.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Unrecovered;
-
-impl Usage for Unrecovered {
-    const SCENARIO: &'static str = "foreign/omnipaxos/unrecovered";
-    const ABOUT: &'static str = "must fail: after a crash, a node restarts with an empty storage";
-    const MISUSE: Option<Misuse> = Some(Misuse::Unrecovered);
-    const MUST_FAIL: Option<&'static str> = Some("foreign::term_monotonic");
-}
+pub const UNRECOVERED: Usage = Usage {
+    scenario: "foreign/omnipaxos/unrecovered",
+    about: "must fail: after a crash, a node restarts with an empty storage",
+    misuse: Some(Misuse::Unrecovered),
+    must_fail: Some("foreign::term_monotonic"),
+    ..CAREFUL
+};
 
 /// Clients read undecided entries.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct UndecidedRead;
-
-impl Usage for UndecidedRead {
-    const SCENARIO: &'static str = "foreign/omnipaxos/undecided-read";
-    const ABOUT: &'static str = "must fail: clients can read undecided entries";
-    const MISUSE: Option<Misuse> = Some(Misuse::UndecidedRead);
-    const MUST_FAIL: Option<&'static str> = Some("foreign::read_content");
-}
+pub const UNDECIDED_READ: Usage = Usage {
+    scenario: "foreign/omnipaxos/undecided-read",
+    about: "must fail: clients can read undecided entries",
+    misuse: Some(Misuse::UndecidedRead),
+    must_fail: Some("foreign::read_content"),
+    ..CAREFUL
+};

@@ -4,20 +4,20 @@ use foreign::foca;
 
 #[test]
 fn careful_use_passes_fresh_seeds() {
-    foca::hosted(foca::Careful).check();
+    foca::hosted(&foca::CAREFUL).check();
 }
 
 #[test]
 fn group_with_all_addresses_stays_silent_as_documented() {
-    foca::hosted(foca::WellKnown).check();
+    foca::hosted(&foca::WELL_KNOWN).check();
 }
 
 #[test]
 fn name_without_renewal_stays_down() {
-    foca::hosted(foca::Unrenewed).check();
+    foca::hosted(&foca::UNRENEWED).check();
 }
 
 #[test]
 fn replaced_timers_leave_dead_members_undetected() {
-    foca::hosted(foca::LostTimers).check();
+    foca::hosted(&foca::LOST_TIMERS).check();
 }

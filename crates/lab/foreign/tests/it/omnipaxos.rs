@@ -4,35 +4,35 @@ use foreign::omnipaxos;
 
 #[test]
 fn careful_use_passes_fresh_seeds() {
-    omnipaxos::hosted(omnipaxos::Careful).check();
+    omnipaxos::hosted(&omnipaxos::CAREFUL).check();
 }
 
 #[test]
 fn complete_snapshots_pass_fresh_seeds() {
-    omnipaxos::hosted(omnipaxos::WholeSnapshots).check();
+    omnipaxos::hosted(&omnipaxos::WHOLE_SNAPSHOTS).check();
 }
 
 #[test]
 fn early_promise_is_found() {
-    omnipaxos::hosted(omnipaxos::EarlyPromise).check();
+    omnipaxos::hosted(&omnipaxos::EARLY_PROMISE).check();
 }
 
 #[test]
 fn early_acknowledgement_is_found() {
-    omnipaxos::hosted(omnipaxos::EarlyAccepted).check();
+    omnipaxos::hosted(&omnipaxos::EARLY_ACCEPTED).check();
 }
 
 #[test]
 fn skipped_recovery_is_found() {
-    omnipaxos::hosted(omnipaxos::Unrecovered).check();
+    omnipaxos::hosted(&omnipaxos::UNRECOVERED).check();
 }
 
 #[test]
 fn delta_snapshot_loses_entries_as_documented() {
-    omnipaxos::hosted(omnipaxos::Snapshots).check();
+    omnipaxos::hosted(&omnipaxos::SNAPSHOTS).check();
 }
 
 #[test]
 fn undecided_read_is_found() {
-    omnipaxos::hosted(omnipaxos::UndecidedRead).check();
+    omnipaxos::hosted(&omnipaxos::UNDECIDED_READ).check();
 }

@@ -4,15 +4,15 @@ use omnipaxos::CompactionErr;
 use sim::{Io, NodeId};
 
 use super::super::message::{Message, Protocol};
-use super::super::usage::{Compaction, Usage};
+use super::super::usage::Compaction;
 use super::Node;
 
-impl<U: Usage> Node<U> {
+impl<const S: bool> Node<S> {
     /// Compacts the log if enough entries are decided.
-    pub(super) fn compact(&mut self, io: &mut Io<'_, Protocol<U>>) {
+    pub(super) fn compact(&mut self, io: &mut Io<'_, Protocol<S>>) {
         let (decided, compacted) = (self.paxos.get_decided_idx(), self.paxos.get_compacted_idx());
         let enough = |through: usize| through - compacted >= io.knob("compact_every") as usize;
-        match U::COMPACTION {
+        match self.usage.compaction {
             Compaction::TrimDecided => {
                 let through = self.decided_by_all(io).min(decided).max(compacted);
                 if enough(through) {
@@ -36,8 +36,9 @@ impl<U: Usage> Node<U> {
 
     /// Takes a snapshot at the end of each step. Decided entries are applied by then, and the crate has no further
     /// input yet.
-    pub(super) fn compact_at_once(&mut self, io: &mut Io<'_, Protocol<U>>) {
-        if U::COMPACTION == Compaction::SnapshotAtOnce && self.paxos.get_decided_idx() > self.paxos.get_compacted_idx()
+    pub(super) fn compact_at_once(&mut self, io: &mut Io<'_, Protocol<S>>) {
+        if self.usage.compaction == Compaction::SnapshotAtOnce
+            && self.paxos.get_decided_idx() > self.paxos.get_compacted_idx()
         {
             // The other nodes take their snapshots themselves, so a request to them is rare and changes nothing.
             let local_only = !io.draw("everywhere").is_multiple_of(8);
@@ -46,19 +47,19 @@ impl<U: Usage> Node<U> {
         }
     }
 
-    pub(super) fn state_compacted(&mut self, io: &mut Io<'_, Protocol<U>>) {
+    pub(super) fn state_compacted(&mut self, io: &mut Io<'_, Protocol<S>>) {
         let compacted = self.paxos.get_compacted_idx();
         if compacted > self.stated.compacted {
             self.stated.compacted = compacted;
-            if !U::COMPACTION.is_by_snapshot() {
+            if !self.usage.compaction.is_by_snapshot() {
                 io.reached("trimmed");
             }
         }
     }
 
     /// Sends the decided index to the peers, if they need it for trims.
-    pub(super) fn send_decided(&self, io: &mut Io<'_, Protocol<U>>) {
-        if U::COMPACTION != Compaction::TrimDecided {
+    pub(super) fn send_decided(&self, io: &mut Io<'_, Protocol<S>>) {
+        if self.usage.compaction != Compaction::TrimDecided {
             return;
         }
         let decided = self.paxos.get_decided_idx() as u64;
@@ -70,7 +71,7 @@ impl<U: Usage> Node<U> {
         }
     }
 
-    fn decided_by_all(&self, io: &Io<'_, Protocol<U>>) -> usize {
+    fn decided_by_all(&self, io: &Io<'_, Protocol<S>>) -> usize {
         let peers = io.nodes().iter().filter(|node: &&NodeId| **node != io.id());
         let decided = peers.map(|peer| self.decided.get(peer).copied().unwrap_or_default());
         decided.min().unwrap_or_default() as usize

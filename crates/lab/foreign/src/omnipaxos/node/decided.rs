@@ -9,20 +9,20 @@ use sim::{Io, NodeId, content_hash};
 use super::super::command::Command;
 use super::super::message::{Answer, Message, Protocol, Stretch, Wanted};
 use super::super::mirror;
-use super::super::usage::{Misuse, Usage};
+use super::super::usage::Misuse;
 use super::Node;
 
 /// The most commands in one read.
 const STRETCH_MAX: usize = 16;
 
-impl<U: Usage> Node<U> {
-    pub(super) fn append(&mut self, client: NodeId, command: Command<U>, io: &mut Io<'_, Protocol<U>>) {
+impl<const S: bool> Node<S> {
+    pub(super) fn append(&mut self, client: NodeId, command: Command<S>, io: &mut Io<'_, Protocol<S>>) {
         io.fact(LogFact::Proposed { payload: content_hash(&command.0) });
         self.waiting.insert(command.0, client);
         self.paxos.append(command).expect("the cluster is never reconfigured");
     }
 
-    pub(super) fn state_decided(&mut self, io: &mut Io<'_, Protocol<U>>) {
+    pub(super) fn state_decided(&mut self, io: &mut Io<'_, Protocol<S>>) {
         let decided = self.paxos.get_decided_idx() as u64;
         if decided != self.stated.decided {
             self.stated.decided = decided;
@@ -50,7 +50,7 @@ impl<U: Usage> Node<U> {
     }
 
     /// Applies trimmed entries. The user had applied them before the trim, and had stored the result.
-    fn apply_trimmed(&mut self, through: usize, io: &mut Io<'_, Protocol<U>>) {
+    fn apply_trimmed(&mut self, through: usize, io: &mut Io<'_, Protocol<S>>) {
         let shared = Rc::clone(&self.shared);
         let applied = self.stated.applied as usize;
         for entry in shared.borrow().mirror.entries().take(through).skip(applied) {
@@ -59,7 +59,7 @@ impl<U: Usage> Node<U> {
         }
     }
 
-    fn apply(&mut self, name: u64, io: &mut Io<'_, Protocol<U>>) {
+    fn apply(&mut self, name: u64, io: &mut Io<'_, Protocol<S>>) {
         self.stated.applied += 1;
         let index = self.stated.applied;
         self.state(LogFact::Applied(mirror::applied(index, name)), io);
@@ -72,8 +72,8 @@ impl<U: Usage> Node<U> {
     ///
     /// The crate has no linearizable read. A user would append a read as a command. This read is as old as the state of
     /// the node, but as durable as an answer to an append: a crash does not reduce the number of decided entries.
-    pub(super) fn show(&self, client: NodeId, Wanted { name, first }: Wanted, io: &mut Io<'_, Protocol<U>>) {
-        let through = match U::MISUSE {
+    pub(super) fn show(&self, client: NodeId, Wanted { name, first }: Wanted, io: &mut Io<'_, Protocol<S>>) {
+        let through = match self.usage.misuse {
             Some(Misuse::UndecidedRead) => self.paxos.get_accepted_idx(),
             _ => self.paxos.get_decided_idx(),
         };
@@ -84,7 +84,7 @@ impl<U: Usage> Node<U> {
         for read in read.unwrap_or_default() {
             match read {
                 LogEntry::Decided(command) => stretch.commands.push(command.0),
-                LogEntry::Undecided(command) if U::MISUSE == Some(Misuse::UndecidedRead) => {
+                LogEntry::Undecided(command) if self.usage.misuse == Some(Misuse::UndecidedRead) => {
                     stretch.commands.push(command.0);
                 }
                 LogEntry::Undecided(command) => panic!("{command:?} is not decided"),
