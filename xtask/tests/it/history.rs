@@ -1,31 +1,55 @@
-//! `cargo xtask history`: recorded histories with known verdicts, and invalid ones.
+//! `cargo xtask history`: histories with known verdicts, and invalid ones.
 
-use std::fs;
-use std::path::Path;
+#[path = "../../../crates/lab/bench/src/logs.rs"]
+mod logs;
 
 use tests::program::Desk;
 
+use self::logs::Log;
 use crate::xtask;
 
-/// The recorded histories of the repository.
-fn recorded() -> std::path::PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/histories")
+#[test]
+fn generated_and_recorded_histories_have_their_known_verdicts() {
+    let desk = Desk::new("verdicts");
+    let (generated, recorded) = (logs::generated(), logs::recorded().unwrap_or_else(|reason| panic!("{reason}")));
+    for Log { name, text, is_linearizable, operations } in generated.iter().chain(&recorded) {
+        desk.write("history.log", text);
+        let ended = xtask(&desk, &["history", "--model", "register", "history.log"]);
+        let (exit, verdict) = if *is_linearizable { (0, "linearizable") } else { (1, "not linearizable") };
+        let expected = format!("history.log: {verdict} ({operations} operations, ");
+        assert!(ended.exit == Some(exit) && ended.stdout.starts_with(&expected), "{name}: {ended:?}");
+    }
+    println!("{} generated and {} recorded histories", generated.len(), recorded.len());
 }
 
 #[test]
-fn recorded_histories_have_the_verdicts_of_their_index() {
-    let desk = Desk::new("recorded");
-    let index = fs::read_to_string(recorded().join("index.tsv")).expect("the index");
-    let rows: Vec<Vec<&str>> = index.lines().skip(1).map(|line| line.split('\t').collect()).collect();
-    assert_eq!(rows.len(), 21);
-    for row in rows {
-        let file = recorded().join(row[0]);
-        let ended = xtask(&desk, &["history", "--model", "register", &file.to_string_lossy()]);
-        let (exit, verdict) =
-            if row[1] == "linearizable" { (0, ": linearizable (") } else { (1, ": not linearizable (") };
-        assert!(ended.exit == Some(exit) && ended.stdout.contains(verdict), "{row:?}: {ended:?}");
-        assert!(ended.stdout.contains(&format!("({} operations, ", row[2])), "{ended:?}");
+fn generated_histories_have_concurrency_and_timeouts_and_differ_only_in_forged_answers() {
+    for pair in logs::generated().chunks(2) {
+        let [honest, forged] = pair else { panic!("expected pairs") };
+        assert!(honest.is_linearizable && !forged.is_linearizable);
+        let lines: Vec<&str> = honest.text.lines().collect();
+        assert!(lines.windows(2).any(|two| two.iter().all(|line| line.contains(":invoke"))), "{}", honest.name);
+        assert!(honest.text.contains(":info"), "{}", honest.name);
+        let changed = lines.iter().zip(forged.text.lines()).filter(|(one, other)| *one != other).count();
+        assert!((1..=2).contains(&changed), "{}: {changed}", forged.name);
     }
+}
+
+#[test]
+fn folder_without_histories_is_an_error() {
+    let desk = Desk::new("folder");
+    let refusal = || logs::read_folder(&desk.path).expect_err("the folder is not usable");
+    assert!(refusal().contains("index.tsv: "), "{}", refusal());
+    for (rows, expected) in [
+        ("", "expected at least one history"),
+        ("a.log\tperhaps\t0\n", "expected a file, a verdict and a number of operations"),
+        ("a.log\tlinearizable\t0\n", "a.log: "),
+    ] {
+        desk.write("porcupine/index.tsv", &format!("file\tverdict\toperations\n{rows}"));
+        assert!(refusal().contains(expected), "{}", refusal());
+    }
+    desk.write("porcupine/a.log", "");
+    assert_eq!(logs::read_folder(&desk.path).map(|logs| logs.len()), Ok(1));
 }
 
 #[test]

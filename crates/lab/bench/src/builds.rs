@@ -38,7 +38,7 @@ fn runs() {
 /// Measures both builds once, because each takes about a minute.
 pub(crate) fn measure() -> Result<Results, String> {
     let squall = format!("squall = {{ path = {:?}, default-features = false }}", shell::root().join("crates/squall"));
-    let row = try_in_turns("a clean build of one test".into(), &[("turmoil", Some(0.5))], 1, || {
+    let row = try_in_turns("a clean build of one test".into(), &["turmoil"], 1, || {
         Ok([build_ns(&squall, ON_SQUALL)?, build_ns(r#"turmoil = "=0.7.2""#, ON_TURMOIL)?])
     });
     [row].into_iter().collect()

@@ -1,4 +1,4 @@
-//! The commands that users run, in this checkout and in an earlier commit.
+//! The commands that users run, in this checkout and, on request, in another commit.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -11,29 +11,23 @@ use crate::row::{Profile, Results, Row};
 use crate::turns::{Effort, timed, try_in_turns};
 use crate::{callgrind, shell};
 
-/// The last commit before the work on speed.
-pub(crate) const BEFORE: &str = "00afdf2";
-
-/// The highest acceptable ratio to the earlier commit.
-const GOAL: f64 = 0.5;
-
 /// The seeds of a profile. Callgrind is about 20 times slower than a plain run.
 const PROFILED_SEEDS: u64 = 30;
 
 /// Measures the time for one seed of each scenario, and divides the time of an event among the layers.
-pub(crate) fn fuzz(scenarios: &[Scenario], before: &str, effort: Effort) -> Result<Results, String> {
-    let (ours, earlier) = (Program::current()?, Program::of_commit(before)?);
+pub(crate) fn fuzz(scenarios: &[Scenario], before: Option<&str>, effort: Effort) -> Result<Results, String> {
+    let (ours, earlier) = (Program::current()?, before.map(Program::of_commit).transpose()?);
     let mut results = Results::default();
     for name in scenarios.iter().map(Scenario::name) {
         let campaign = Fuzz { scenario: name, seeds: seeds(effort), jobs: 1, folder: "one" };
         let first = ours.fuzz(campaign)?;
         // Earlier commits add up the digests of runs in another way.
         let work = |fuzzed: &Fuzzed| (fuzzed.events, fuzzed.virtual_ns);
-        let remark = if work(&first) == work(&earlier.fuzz(campaign)?) { "" } else { ", with other runs" };
-        let row =
-            try_in_turns(format!("a seed of `{name}`{remark}"), &[("before", Some(GOAL))], effort.rounds, || {
-                Ok([ours.fuzz(campaign)?.seed_ns(), earlier.fuzz(campaign)?.seed_ns()])
-            })?;
+        let other = earlier.as_ref().map(|earlier| earlier.fuzz(campaign)).transpose()?;
+        let remark = if other.is_none_or(|other| work(&other) == work(&first)) { "" } else { ", with other runs" };
+        let row = row(format!("a seed of `{name}`{remark}"), &ours, before.zip(earlier.as_ref()), effort, |program| {
+            Ok(program.fuzz(campaign)?.seed_ns())
+        })?;
         let event_ns = row.ours.median * first.seeds as f64 / first.events as f64;
         results.profiles.push(ours.profile(Fuzz { seeds: PROFILED_SEEDS, ..campaign }, event_ns)?);
         results.rows.push(row);
@@ -41,19 +35,35 @@ pub(crate) fn fuzz(scenarios: &[Scenario], before: &str, effort: Effort) -> Resu
     Ok(results)
 }
 
-/// Measures the time for shrinking a failure. A wiped disk causes it, so neither program needs a planted bug.
-pub(crate) fn shrink(before: &str, effort: Effort) -> Result<Results, String> {
-    let (ours, earlier) = (Program::current()?, Program::of_commit(before)?);
-    let row = |(scenario, seeds): (&str, [u64; 4])| {
-        let is_alike = ours.shrink(scenario, &seeds)? == earlier.shrink(scenario, &seeds)?;
+/// Measures the time for shrinking a failure. A wiped disk causes it, so no program needs a planted bug.
+pub(crate) fn shrink(before: Option<&str>, effort: Effort) -> Result<Results, String> {
+    let (ours, earlier) = (Program::current()?, before.map(Program::of_commit).transpose()?);
+    let measure = |(scenario, seeds): (&str, [u64; 4])| {
+        let is_alike = match &earlier {
+            Some(earlier) => ours.shrink(scenario, &seeds)? == earlier.shrink(scenario, &seeds)?,
+            None => true,
+        };
         let name = format!("a failure of `{scenario}`{}", if is_alike { "" } else { ", with other results" });
-        let failure_ns = |program: &Program| {
+        row(name, &ours, before.zip(earlier.as_ref()), effort, |program| {
             let (cases, total_ns) = timed(|| program.shrink(scenario, &seeds));
             cases.map(|_| total_ns / seeds.len() as f64)
-        };
-        try_in_turns(name, &[("before", Some(GOAL))], effort.rounds, || Ok([failure_ns(&ours)?, failure_ns(&earlier)?]))
+        })
     };
-    [("raft", [1, 2, 3, 4]), ("ring", [1, 3, 4, 5])].into_iter().map(row).collect()
+    [("raft", [1, 2, 3, 4]), ("ring", [1, 3, 4, 5])].into_iter().map(measure).collect()
+}
+
+/// Measures our program, alone or in turns with that of another commit.
+fn row(
+    name: String,
+    ours: &Program,
+    earlier: Option<(&str, &Program)>,
+    Effort { rounds, .. }: Effort,
+    cost_ns: impl Fn(&Program) -> Result<f64, String>,
+) -> Result<Row, String> {
+    match earlier {
+        Some((commit, earlier)) => try_in_turns(name, &[commit], rounds, || Ok([cost_ns(ours)?, cost_ns(earlier)?])),
+        None => try_in_turns(name, &[], rounds, || Ok([cost_ns(ours)?])),
+    }
 }
 
 /// Measures two workers beside one. Two processes share nothing, so they show the limit of the machine.
@@ -67,7 +77,7 @@ pub(crate) fn workers_row(effort: Effort) -> Result<Row, String> {
             Ok::<f64, String>((first + other.join().expect("a campaign does not panic")?.seed_ns()) / 4.0)
         })
     };
-    let rivals = [("one worker", Some(1.0 / 1.9)), ("two processes", None)];
+    let rivals = ["one worker", "two processes"];
     try_in_turns("a seed of `raft`, two workers".into(), &rivals, effort.rounds, || {
         Ok([ours.fuzz(Fuzz { jobs: 2, ..one })?.seed_ns(), ours.fuzz(one)?.seed_ns(), two_processes_ns()?])
     })

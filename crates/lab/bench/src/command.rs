@@ -11,7 +11,7 @@ use clap::{Parser, ValueEnum};
 use crate::report::{self, Report};
 use crate::suite::Bench;
 use crate::turns::Effort;
-use crate::{campaigns, heartbeats, instructions, shell};
+use crate::{heartbeats, instructions, shell};
 
 /// Measures this project's code beside other code, as ratios. Without arguments, it also writes docs/results/performance.md.
 #[derive(Parser)]
@@ -29,9 +29,9 @@ struct Arguments {
     /// The number of rounds
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
-    /// The commit that campaigns and shrinking are compared with
-    #[arg(long, value_name = "COMMIT", default_value = campaigns::BEFORE)]
-    before: String,
+    /// Compare campaigns and shrinking with this commit
+    #[arg(long, value_name = "COMMIT")]
+    before: Option<String>,
     /// Count the instructions of fixed work instead; needs valgrind
     #[arg(long, value_enum, value_name = "ACTION", exclusive = true)]
     instructions: Option<Instructions>,
@@ -52,7 +52,7 @@ const EXIT_GROWN: u8 = 1;
 const EXIT_USAGE: u8 = 64;
 const EXIT_FAILED: u8 = 70;
 
-/// Runs the command line. A missed goal does not change the exit code.
+/// Runs the command line.
 pub fn run(scenarios: &[Scenario], arguments: Vec<OsString>) -> ExitCode {
     // The nodes of hosted programs run in copies of this process. A copy does not get past this line.
     drop(heartbeats::hosted());
@@ -95,7 +95,7 @@ fn measure(scenarios: &[Scenario], arguments: &Arguments) -> Result<Report, Stri
     let effort = Effort { events: arguments.events, rounds: arguments.rounds };
     let mut report = Report::default();
     for bench in benches {
-        let results = bench.measure(scenarios, &arguments.before, effort)?;
+        let results = bench.measure(scenarios, arguments.before.as_deref(), effort)?;
         println!("{}\n\n{}", bench.name(), report::table(&results.rows));
         report.add(bench.name(), results);
     }

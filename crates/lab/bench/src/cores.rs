@@ -34,8 +34,10 @@ trait Cluster {
     fn applied(&self) -> u64;
 }
 
-/// The commands that are proposed before the next delivery, and the highest acceptable ratios to raft-rs and to omnipaxos.
-const GOALS: [(u64, f64, f64); 2] = [(1, 1.0 / 8.0, 1.0 / 2.5), (256, 1.0 / 6.0, 1.0 / 1.5)];
+/// The commands that are proposed before the next delivery.
+const BURSTS: [u64; 2] = [1, 256];
+
+const RIVALS: [&str; 3] = ["raft-rs", "omnipaxos", "bare loop"];
 
 /// The commands for the rows about memory.
 const COUNTED: u64 = 50_000;
@@ -43,9 +45,8 @@ const COUNTED: u64 = 50_000;
 /// Measures the time and the memory for one command.
 pub(crate) fn measure(Effort { events, rounds }: Effort) -> Results {
     let commands = (events / 20).max(1);
-    let time = |(burst, tikv, omni)| {
-        let rivals = [("raft-rs", Some(tikv)), ("omnipaxos", Some(omni)), ("bare loop", None)];
-        in_turns(format!("a command, {burst} in flight"), &rivals, rounds, || {
+    let time = |burst| {
+        in_turns(format!("a command, {burst} in flight"), &RIVALS, rounds, || {
             [
                 command_ns::<ours::Nodes>,
                 command_ns::<raft_rs::Nodes>,
@@ -55,26 +56,20 @@ pub(crate) fn measure(Effort { events, rounds }: Effort) -> Results {
             .map(|measure| measure(burst, commands))
         })
     };
-    GOALS.into_iter().map(time).chain([memory_row()]).collect()
+    BURSTS.into_iter().map(time).chain([memory_row()]).collect()
 }
 
 fn memory_row() -> Row {
     let bytes = [used::<ours::Nodes>(), used::<raft_rs::Nodes>(), used::<omnipaxos::Nodes>(), used::<floor::Nodes>()]
         .map(|used| used.live_bytes as f64 / (NODES * COUNTED) as f64);
-    let rivals = [("raft-rs", None), ("omnipaxos", Some(0.9)), ("bare loop", None)];
-    Row { unit: Unit::Bytes, ..in_turns("live bytes for an entry on a node".into(), &rivals, 1, || bytes) }
+    Row { unit: Unit::Bytes, ..in_turns("live bytes for an entry on a node".into(), &RIVALS, 1, || bytes) }
 }
 
 /// Counts the allocations of all nodes for one command, without that of the command itself.
 pub(crate) fn allocations_row() -> Row {
     // A log doubles a few times in all.
     let allocations = (100.0 * used::<ours::Nodes>().allocations as f64 / COUNTED as f64).round() / 100.0 - 1.0;
-    Row::exact(
-        "allocations of the Raft core for a command, without its own".into(),
-        Unit::Count,
-        allocations,
-        Some(1.0),
-    )
+    Row::exact("allocations of the Raft core for a command, without its own".into(), Unit::Count, allocations)
 }
 
 /// Returns a function that replicates this number of commands with our core.

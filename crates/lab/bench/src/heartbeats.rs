@@ -17,9 +17,6 @@ const INTERVAL: Duration = Duration::from_millis(100);
 /// Heartbeats in a virtual second: five programs send to four others, ten times.
 const BEATS: u64 = 5 * 4 * 10;
 
-/// The highest acceptable ratio.
-const GOAL: f64 = 1.0;
-
 /// The program, once with each type of socket.
 macro_rules! heartbeats {
     ($name:ident, $socket:ty) => {
@@ -65,7 +62,7 @@ pub(crate) fn measure(Effort { events, rounds }: Effort) -> Results {
         let outcome = hosted.run(&case, &mut RunOptions::default()).expect("the case belongs to the scenario");
         assert!(outcome.activity.messages >= BEATS * seconds, "heartbeats are missing: {outcome:?}");
     };
-    let row = in_turns("a virtual second of five programs".into(), &[("turmoil", Some(GOAL))], rounds, || {
+    let row = in_turns("a virtual second of five programs".into(), &["turmoil"], rounds, || {
         [unit_ns(seconds, run_hosted), unit_ns(seconds, || run_turmoil(seconds))]
     });
     [row].into_iter().collect()

@@ -7,6 +7,9 @@ use oracle::linearizability::model::register::Operation;
 
 use crate::recording::{Call, Recording};
 
+/// The most operations of a history. Each is one bit in a set.
+pub(crate) const CALLS_MAX: usize = u128::BITS as usize;
+
 /// Whether an order of operations explains all answers. An operation without an answer ends after all others.
 pub(crate) fn is_linearizable(Recording { calls, events }: &Recording) -> bool {
     // A list of all events that are not in the order yet. Event 0 is its head, and the last one its end.

@@ -2,7 +2,7 @@
 //!
 //! An absolute time says more about the machine and its other users than about the code: on a shared machine it varies
 //! by a third within minutes. So each benchmark runs in turns with *peers*, which are published crates, and with a *floor*, the
-//! simplest code for the same work. The report shows the median of the ratios, and compares it with a goal.
+//! simplest code for the same work. The report shows the median of the ratios.
 //!
 //! # Map
 //!
@@ -11,13 +11,14 @@
 //! | `command` | the command line |
 //! | `suite` | the benchmarks by name |
 //! | `report` | the results as a table, as JSON, and as `docs/results/performance.md` |
-//! | `campaigns` | `cargo xtask fuzz` and `shrink`, beside an earlier commit |
+//! | `campaigns` | `cargo xtask fuzz` and `shrink` |
 //! | `ping_pong` | our engine beside a bare heap and `turmoil` |
 //! | `cores` | our Raft core beside two others and a bare loop |
 //! | `rings`, `ring_floor` | our ring beside sorted points with an index, and how evenly it spreads keys |
 //! | `steady` | long runs without faults: their allocations, and the cost of late events |
 //! | `builds` | the clean build of a small project |
-//! | `histories`, `history_floor`, `recording` | our search for linearizability beside a plain one, on recorded histories |
+//! | `histories`, `history_floor`, `recording` | our search for linearizability beside a plain one |
+//! | `logs` | histories with known verdicts: generated ones, and those of other projects |
 //! | `heartbeats` | async programs under our simulation, beside `turmoil` |
 //! | `instructions` | the recorded instruction counts that CI checks |
 //! | `callgrind` | the instructions of a program, in total and by layer |
@@ -34,6 +35,7 @@ mod heartbeats;
 mod histories;
 mod history_floor;
 mod instructions;
+mod logs;
 mod ping_pong;
 mod recording;
 mod report;

@@ -1,8 +1,5 @@
 //! Recorded histories of one register, as events.
 
-use std::path::Path;
-use std::{fs, io};
-
 use oracle::linearizability::Output;
 use oracle::linearizability::model::register::Operation;
 
@@ -22,43 +19,37 @@ pub(crate) struct Call {
     pub(crate) output: Option<Output<u8>>,
 }
 
-/// Reads all recorded histories of this repository.
-pub(crate) fn read_all() -> io::Result<Vec<Recording>> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../tests/histories");
-    let mut logs: Vec<_> = fs::read_dir(folder)?.collect::<io::Result<Vec<_>>>()?.iter().map(|it| it.path()).collect();
-    logs.retain(|path| path.extension().is_some_and(|extension| extension == "log"));
-    logs.sort();
-    logs.iter().map(|path| fs::read_to_string(path).map(|text| parse(&text))).collect()
-}
-
 /// Parses lines such as `INFO  jepsen.util - 3 :invoke :cas [3 0]`.
-fn parse(text: &str) -> Recording {
+pub(crate) fn parse(text: &str) -> Result<Recording, String> {
     let mut recording = Recording { calls: Vec::new(), events: Vec::new() };
     let mut open: Vec<(&str, usize)> = Vec::new();
-    for line in text.lines() {
+    for (line_number, line) in (1..).zip(text.lines()) {
+        let invalid = || format!("line {line_number}: expected an event of a register, received `{line}`");
         let words: Vec<&str> = line.split_whitespace().skip(3).collect();
-        let [client, kind, operation, value @ ..] = &words[..] else { panic!("a cut line: {line}") };
-        let number = |at: usize| value[at].trim_matches(['[', ']']).parse().expect("a small number");
+        let [client, kind, operation, value @ ..] = &words[..] else { return Err(invalid()) };
+        let number =
+            |at: usize| value.get(at).and_then(|word| word.trim_matches(['[', ']']).parse().ok()).ok_or_else(invalid);
         if *kind == ":invoke" {
             let operation = match *operation {
                 ":read" => Operation::Read,
-                ":write" => Operation::Write(number(0)),
-                _ => Operation::Swap { from: number(0), to: number(1) },
+                ":write" => Operation::Write(number(0)?),
+                _ => Operation::Swap { from: number(0)?, to: number(1)? },
             };
             open.push((client, recording.calls.len()));
             recording.events.push(recording.calls.len());
             recording.calls.push(Call { operation, output: None });
         } else {
-            let at = open.iter().position(|(open, _)| open == client).expect("the client has an open operation");
+            let at = open.iter().position(|(open, _)| open == client).ok_or_else(invalid)?;
             let id = open.remove(at).1;
             recording.events.push(id);
             recording.calls[id].output = match (*kind, *operation) {
-                (":ok", ":read") => Some(Output::Found((value[0] != "nil").then(|| number(0)))),
+                (":ok", ":read") if value == ["nil"] => Some(Output::Found(None)),
+                (":ok", ":read") => Some(Output::Found(Some(number(0)?))),
                 (":ok", ":write") => Some(Output::Done),
                 (":ok" | ":fail", ":cas") => Some(Output::Held(*kind == ":ok")),
                 _ => None,
             };
         }
     }
-    recording
+    Ok(recording)
 }

@@ -13,13 +13,6 @@ pub(crate) const VNODES: u32 = 150;
 
 /// The measured numbers of nodes.
 const NODES: [u32; 3] = [10, 100, 1_000];
-/// The highest acceptable ratio for a look-up. Unlike the floor, the ring returns a name, and handles crowded tokens.
-const LOOK_UP_GOAL: f64 = 1.25;
-/// The highest acceptable ratio for construction. Unlike the floor, the ring sorts, checks and shares its members.
-const BUILD_GOAL: f64 = 1.5;
-
-/// The highest acceptable time for a join.
-const JOIN_NS_MAX: f64 = 200_000.0;
 
 /// Measures the ring, and how evenly it spreads keys.
 ///
@@ -81,12 +74,12 @@ impl Pair {
     fn balance_row(&self, keys: &[Key]) -> Row {
         let mean = keys.len() as f64 / f64::from(self.node_count());
         let fullest = self.loads(keys).into_iter().max().unwrap_or(0) as f64;
-        Row::exact(format!("most keys over the mean, {} nodes", self.node_count()), Unit::Count, fullest / mean, None)
+        Row::exact(format!("most keys over the mean, {} nodes", self.node_count()), Unit::Count, fullest / mean)
     }
 
     fn look_up_row(&self, keys: &[Key], rounds: u32) -> Row {
         let name = format!("a look-up, {} nodes", self.node_count());
-        in_turns(name, &[("sorted points", Some(LOOK_UP_GOAL))], rounds, || {
+        in_turns(name, &["sorted points"], rounds, || {
             [key_ns(keys, |key| self.ring.owner(key)), key_ns(keys, |key| self.floor.owner(key))]
         })
     }
@@ -94,18 +87,15 @@ impl Pair {
     fn batch_row(&self, keys: &[Key], rounds: u32) -> Row {
         let name = format!("a look-up in a batch, {} nodes", self.node_count());
         let batch = || self.ring.owners(keys).for_each(|owner| _ = black_box(owner));
-        in_turns(name, &[("SHA-1 alone", Some(LOOK_UP_GOAL))], rounds, || {
+        in_turns(name, &["SHA-1 alone"], rounds, || {
             [unit_ns(keys.len() as u64, batch), key_ns(keys, |key| position_of(key))]
         })
     }
 
     fn build_row(&self, rounds: u32) -> Row {
-        in_turns(
-            format!("a new ring, {} nodes", self.node_count()),
-            &[("sorted points", Some(BUILD_GOAL))],
-            rounds,
-            || [unit_ns(1, || ring_of(&self.names)), unit_ns(1, || Floor::new(&self.names, VNODES))],
-        )
+        in_turns(format!("a new ring, {} nodes", self.node_count()), &["sorted points"], rounds, || {
+            [unit_ns(1, || ring_of(&self.names)), unit_ns(1, || Floor::new(&self.names, VNODES))]
+        })
     }
 
     fn join_row(&self, rounds: u32) -> Row {
@@ -113,14 +103,12 @@ impl Pair {
         let joining = node_id(&name(self.node_count()));
         let join = || self.ring.with_node(joining.clone(), VNODES).expect("the name is new");
         let tokens: Vec<[u64; 2]> = self.ring.tokens().map(|token| [token.position.0, token.vnode.into()]).collect();
-        let row =
-            in_turns(format!("a join, {} nodes", self.node_count()), &[("a copy of the tokens", None)], rounds, || {
-                [
-                    unit_ns(JOINS, || (0..JOINS).for_each(|_| drop(black_box(join())))),
-                    unit_ns(JOINS, || (0..JOINS).for_each(|_| drop(black_box(tokens.clone())))),
-                ]
-            });
-        Row { limit: Some(JOIN_NS_MAX), ..row }
+        in_turns(format!("a join, {} nodes", self.node_count()), &["a copy of the tokens"], rounds, || {
+            [
+                unit_ns(JOINS, || (0..JOINS).for_each(|_| drop(black_box(join())))),
+                unit_ns(JOINS, || (0..JOINS).for_each(|_| drop(black_box(tokens.clone())))),
+            ]
+        })
     }
 }
 

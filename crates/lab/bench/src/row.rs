@@ -10,20 +10,16 @@ pub(crate) struct Row {
     pub(crate) name: String,
     pub(crate) unit: Unit,
     pub(crate) ours: Sample,
-    /// The highest acceptable cost, if the goal is not a ratio.
-    pub(crate) limit: Option<f64>,
     pub(crate) others: Vec<Other>,
 }
 
 /// A peer or a floor with the same work.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub(crate) struct Other {
-    pub(crate) name: &'static str,
+    pub(crate) name: String,
     pub(crate) cost: Sample,
     /// Our cost divided by this one, in each round. A disturbance of both sides does not change it.
     pub(crate) ratio: Sample,
-    /// The highest acceptable ratio.
-    pub(crate) goal: Option<f64>,
 }
 
 /// The values of all rounds.
@@ -66,8 +62,8 @@ impl FromIterator<Row> for Results {
 
 impl Row {
     /// Returns a row with a value that is the same in every round, and without others.
-    pub(crate) fn exact(name: String, unit: Unit, value: f64, limit: Option<f64>) -> Row {
-        Row { name, unit, ours: Sample::of([value]), limit, others: Vec::new() }
+    pub(crate) fn exact(name: String, unit: Unit, value: f64) -> Row {
+        Row { name, unit, ours: Sample::of([value]), others: Vec::new() }
     }
 }
 

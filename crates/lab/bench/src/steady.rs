@@ -17,7 +17,7 @@ pub(crate) fn allocations_row(scenario: &Scenario) -> Row {
     let [(early_events, early), (events, late)] =
         [WARM_SECONDS, 2 * WARM_SECONDS].map(|seconds| heap::usage(|| run(scenario, seconds)));
     let allocations = (late.allocations - early.allocations) as f64 / (events - early_events) as f64;
-    Row::exact(format!("allocations for an event of `{}`", scenario.name()), Unit::Count, allocations, None)
+    Row::exact(format!("allocations for an event of `{}`", scenario.name()), Unit::Count, allocations)
 }
 
 /// Measures the mean time of an event in long runs, beside short ones.
@@ -27,7 +27,7 @@ pub(crate) fn length_row(scenario: &Scenario, effort: Effort) -> Row {
         total_ns / events as f64
     };
     let name = format!("an event of `{}`, runs of {} s", scenario.name(), 10 * WARM_SECONDS);
-    let rivals = [("a tenth of the length", Some(1.1))];
+    let rivals = ["a tenth of the length"];
     in_turns(name, &rivals, effort.rounds, || [event_ns(10 * WARM_SECONDS), event_ns(WARM_SECONDS)])
 }
 

@@ -10,9 +10,9 @@ use crate::{builds, campaigns, cores, heartbeats, histories, ping_pong, rings, s
 /// A benchmark.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub(crate) enum Bench {
-    /// Campaigns beside an earlier commit, and the layers of an event; needs valgrind
+    /// Campaigns, and the layers of an event; needs valgrind
     Campaigns,
-    /// Shrinking beside an earlier commit
+    /// Shrinking
     Shrinking,
     /// Our engine beside a bare heap and turmoil
     Engine,
@@ -37,8 +37,13 @@ impl Bench {
         self.to_possible_value().expect("no benchmark is hidden").get_name().to_owned()
     }
 
-    /// Runs the benchmark. `before` is the earlier commit.
-    pub(crate) fn measure(self, scenarios: &[Scenario], before: &str, effort: Effort) -> Result<Results, String> {
+    /// Runs the benchmark. Campaigns and shrinking also run the commit `before`, if there is one.
+    pub(crate) fn measure(
+        self,
+        scenarios: &[Scenario],
+        before: Option<&str>,
+        effort: Effort,
+    ) -> Result<Results, String> {
         Ok(match self {
             Bench::Campaigns => campaigns::fuzz(scenarios, before, effort)?,
             Bench::Shrinking => campaigns::shrink(before, effort)?,
@@ -56,7 +61,7 @@ impl Bench {
                 parts.into_iter().chain(scenarios.iter().map(steady::allocations_row)).collect()
             }
             Bench::Builds => builds::measure()?,
-            Bench::History => histories::measure(effort),
+            Bench::History => histories::measure(effort)?,
             Bench::Async => heartbeats::measure(effort),
         })
     }

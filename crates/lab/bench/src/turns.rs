@@ -13,13 +13,10 @@ pub(crate) struct Effort {
     pub(crate) rounds: u32,
 }
 
-/// The name of another side, and the highest acceptable ratio of our cost to its cost.
-pub(crate) type Rival = (&'static str, Option<f64>);
-
 /// Runs the rounds, and returns a row of times. Each round returns our time, and then that of each rival.
 pub(crate) fn in_turns<const SIDES: usize>(
     name: String,
-    rivals: &[Rival],
+    rivals: &[&str],
     rounds: u32,
     mut round: impl FnMut() -> [f64; SIDES],
 ) -> Row {
@@ -29,23 +26,22 @@ pub(crate) fn in_turns<const SIDES: usize>(
 /// Like [`in_turns`], for rounds that can fail.
 pub(crate) fn try_in_turns<const SIDES: usize>(
     name: String,
-    rivals: &[Rival],
+    rivals: &[&str],
     rounds: u32,
     mut round: impl FnMut() -> Result<[f64; SIDES], String>,
 ) -> Result<Row, String> {
     Ok(row(name, rivals, &(0..rounds).map(|_| round()).collect::<Result<Vec<_>, _>>()?))
 }
 
-fn row<const SIDES: usize>(name: String, rivals: &[Rival], rounds: &[[f64; SIDES]]) -> Row {
+fn row<const SIDES: usize>(name: String, rivals: &[&str], rounds: &[[f64; SIDES]]) -> Row {
     assert_eq!(rivals.len() + 1, SIDES, "each side has a cost");
-    let other = |(side, &(name, goal)): (usize, &Rival)| Other {
-        name,
+    let other = |(side, name): (usize, &&str)| Other {
+        name: (*name).to_owned(),
         cost: Sample::of(rounds.iter().map(|round| round[side])),
         ratio: Sample::of(rounds.iter().map(|round| round[0] / round[side])),
-        goal,
     };
     let ours = Sample::of(rounds.iter().map(|round| round[0]));
-    Row { name, unit: Unit::Nanoseconds, ours, limit: None, others: (1..).zip(rivals).map(other).collect() }
+    Row { name, unit: Unit::Nanoseconds, ours, others: (1..).zip(rivals).map(other).collect() }
 }
 
 /// Returns the time for one unit of work, in nanoseconds. The product of the work is dropped after the clock has
@@ -69,7 +65,7 @@ mod tests {
     /// In one round, the machine was slow for both sides.
     #[test]
     fn ratio_is_the_median_of_ratios_and_no_ratio_of_medians() {
-        let row = row(String::new(), &[("floor", None)], &[[10.0, 5.0], [90.0, 45.0], [30.0, 40.0]]);
+        let row = row(String::new(), &["floor"], &[[10.0, 5.0], [90.0, 45.0], [30.0, 40.0]]);
         assert_eq!((row.ours.median, row.others[0].cost.median), (30.0, 40.0));
         assert_eq!(row.others[0].ratio, Sample { median: 2.0, min: 0.75, max: 2.0 });
     }

@@ -160,7 +160,7 @@ impl Eq for Event {}
 mod tests {
     use super::*;
 
-    /// Larger events would slow down the floor, and make the goals too easy.
+    /// Larger events would slow down the floor, and flatter our ratios.
     #[test]
     fn event_has_only_sixteen_bytes_besides_its_packet() {
         assert_eq!(size_of::<Event>(), 64 + 16);

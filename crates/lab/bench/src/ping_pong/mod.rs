@@ -20,23 +20,22 @@ use crate::turns::{Effort, in_turns, timed};
 
 const SEED: u64 = 1;
 
-/// The messages in flight, and the highest acceptable ratios to the heap and to `turmoil`.
-const GOALS: [(u32, f64, f64); 3] = [(50, 1.1, 1.0 / 10.0), (1_000, 0.7, 1.0 / 7.0), (100_000, 0.5, 1.0 / 10.0)];
+/// The messages in flight.
+const QUEUES: [u32; 3] = [50, 1_000, 100_000];
 
 /// Measures the time for one message.
 pub(crate) fn measure(effort: Effort) -> Results {
-    GOALS.into_iter().map(|goals| row(goals, effort)).collect()
+    QUEUES.into_iter().map(|queue| row(queue, effort)).collect()
 }
 
-fn row((queue, heap_goal, turmoil_goal): (u32, f64, f64), Effort { events, rounds }: Effort) -> Row {
+fn row(queue: u32, Effort { events, rounds }: Effort) -> Row {
     let (mut ours, mut floor, mut peer) =
         (Engine::new(HOSTS, queue, SEED), Floor::new(queue, SEED), Turmoil::new(queue, SEED));
     // Each send of turmoil scans the messages on its link.
     let few = events / if queue > 1_000 { 100 } else { 10 };
     let mut round = || [message_ns(&mut ours, events), message_ns(&mut floor, events), message_ns(&mut peer, few)];
     round();
-    let rivals = [("bare heap", Some(heap_goal)), ("turmoil", Some(turmoil_goal))];
-    in_turns(format!("a message, {queue} in flight"), &rivals, rounds, round)
+    in_turns(format!("a message, {queue} in flight"), &["bare heap", "turmoil"], rounds, round)
 }
 
 /// Measures a large cluster beside a small one, with ten messages in flight for each node.
@@ -44,14 +43,14 @@ pub(crate) fn nodes_row(Effort { events, rounds }: Effort) -> Row {
     let mut clusters = [101, 5].map(|hosts| Engine::new(hosts, 10 * u32::from(hosts), SEED));
     let mut round = || clusters.each_mut().map(|cluster| message_ns(cluster, events));
     round();
-    in_turns("a message of the engine alone, 101 nodes".into(), &[("5 nodes", Some(3.0))], rounds, round)
+    in_turns("a message of the engine alone, 101 nodes".into(), &["5 nodes"], rounds, round)
 }
 
 /// Measures a run after many events beside a new one.
 pub(crate) fn length_row(Effort { events, rounds }: Effort) -> Row {
     let mut old = Engine::new(HOSTS, 50, SEED);
     old.fire(10 * events);
-    in_turns(format!("a message after {} others", 10 * events), &[("a new run", Some(1.1))], rounds, || {
+    in_turns(format!("a message after {} others", 10 * events), &["a new run"], rounds, || {
         [message_ns(&mut old, events), message_ns(&mut Engine::new(HOSTS, 50, SEED), events)]
     })
 }
@@ -63,7 +62,7 @@ pub(crate) fn allocations_row() -> Row {
     engine.fire(EVENTS);
     let (_, used) = heap::usage(|| engine.fire(EVENTS));
     let allocations = used.allocations as f64 / EVENTS as f64;
-    Row::exact("allocations for an event of the engine alone".into(), Unit::Count, allocations, Some(0.0))
+    Row::exact("allocations for an event of the engine alone".into(), Unit::Count, allocations)
 }
 
 /// Returns a function that fires this number of events.

@@ -19,7 +19,7 @@ pub(super) fn costs(rows: &[&Row]) -> String {
     for row in rows {
         y += LINE + 8.0;
         _ = writeln!(body, r#"<text x="12" y="{y}" font-weight="bold">{}</text>"#, row.name.replace('`', ""));
-        let others = row.others.iter().map(|other| (other.name, other.cost.median, COLOURS[7]));
+        let others = row.others.iter().map(|other| (other.name.as_str(), other.cost.median, COLOURS[7]));
         let sides: Vec<_> = [("ours", row.ours.median, COLOURS[0])].into_iter().chain(others).collect();
         let highest = sides.iter().map(|(_, cost, _)| *cost).fold(0.0, f64::max);
         for (name, cost, colour) in sides {
