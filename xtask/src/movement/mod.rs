@@ -30,7 +30,7 @@ const GROWTHS: [Growth; 4] =
 #[derive(Parser, Debug)]
 #[command(name = "cargo xtask movement", max_term_width = 100)]
 struct Arguments {
-    /// Folder for the document and its picture [default: `docs` of this repository]
+    /// Folder for the document and its picture [default: `docs/results` and `docs/images` of this repository]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }
@@ -42,14 +42,16 @@ struct Arguments {
 /// | 0 | both files are written |
 /// | 64 | the command line is invalid, or the folder is not writable |
 pub fn main(arguments: impl Iterator<Item = OsString>) -> ExitCode {
-    let folder = match arguments::read::<Arguments>(arguments) {
-        Ok(Arguments { out }) => {
-            out.unwrap_or_else(|| PathBuf::from(env!("CARGO_MANIFEST_DIR")).with_file_name("docs"))
+    let (folder, document, to_root) = match arguments::read::<Arguments>(arguments) {
+        Ok(Arguments { out: Some(folder) }) => (folder, report::DOCUMENT.to_owned(), ""),
+        Ok(Arguments { out: None }) => {
+            let docs = PathBuf::from(env!("CARGO_MANIFEST_DIR")).with_file_name("docs");
+            (docs, format!("results/{}", report::DOCUMENT), "../")
         }
         Err(ended) => return ended.into(),
     };
     let report = Report::measure(&GROWTHS);
-    for (name, text) in [(report::DOCUMENT, report.document()), (report::PICTURE, report.picture())] {
+    for (name, text) in [(document.as_str(), report.document(to_root)), (report::PICTURE, report.picture())] {
         let path = folder.join(name);
         if let Err(error) = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| file::write(&path, &text)) {
             print_status(&format!("{}: {error}", path.display()));

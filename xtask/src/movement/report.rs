@@ -40,7 +40,8 @@ impl Report {
         Report { rows: growths.iter().map(row).collect() }
     }
 
-    pub(super) fn document(&self) -> String {
+    /// `to_root` is the way from the folder of the document to the one that contains `images`.
+    pub(super) fn document(&self, to_root: &str) -> String {
         let names = Method::ALL.map(Method::name).join(" | ");
         let alignment = "--:|".repeat(Method::ALL.len());
         let rows: String = self.rows.iter().map(Row::markdown).collect();
@@ -54,7 +55,7 @@ Each cell shows the share of {KEY_COUNT} keys that moved, with the expected shar
 | nodes | {names} |
 |---|{alignment}
 {rows}
-![The table as bars]({PICTURE})
+![The table as bars]({to_root}{PICTURE})
 
 A cluster grows from N to M nodes. The new nodes need (M − N) / M of the keys, so no balanced method moves fewer.
 

@@ -12,6 +12,9 @@
 //! | `contender` | the protocols with their settings |
 //! | `lab` | the nodes and clients of all protocols, and the events of a run |
 
+#![forbid(unsafe_code)]
+#![deny(clippy::float_arithmetic)]
+
 mod contender;
 mod experiments;
 mod lab;
@@ -27,7 +30,7 @@ pub use self::report::Report;
 /// The base of the document in the repository.
 pub const DEFAULT_BASE: &str = "1";
 
-/// Returns the folder of the document in the repository.
+/// Returns the folder `docs` of the repository.
 pub fn docs() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(3).expect("this package is in `crates/lab`").join("docs")
 }

@@ -15,7 +15,7 @@ struct Arguments {
     /// Source of the seeds: 0x…, decimal, or a commit hash
     #[arg(long, value_name = "S", default_value = DEFAULT_BASE, value_parser = Base::parse)]
     base: Base,
-    /// Folder for the document and its charts [default: `docs` of this repository]
+    /// Folder for the document and its charts [default: `docs/results` and `docs/images` of this repository]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }
@@ -31,10 +31,11 @@ fn main() -> ExitCode {
             return if error.use_stderr() { USAGE.into() } else { ExitCode::SUCCESS };
         }
     };
-    let folder = out.unwrap_or_else(comparison::docs);
+    let folder = out.clone().unwrap_or_else(comparison::docs);
     let images = folder.join("images");
     let written = fs::create_dir_all(&images).map_err(|error| described(&images, &error)).and_then(|()| {
         let report = Report::measure(base, |experiment| eprintln!("sim: measuring {experiment}"));
+        let report = if out.is_some() { report.standalone() } else { report };
         write(&report, &folder).map(|()| report.doubts)
     });
     match written {

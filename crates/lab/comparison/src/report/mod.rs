@@ -17,12 +17,26 @@ pub(crate) use self::chart::{Line, Panel};
 pub(crate) use self::figure::{Figure, percentile};
 pub(crate) use self::rows::{Rows, table};
 
+/// The path of the document below `docs`.
+pub(crate) const DOCUMENT: &str = "results/comparison.md";
+
 /// The results of all experiments.
 pub struct Report {
     /// The document and its charts, each with its path below `docs`.
     pub files: Vec<(String, String)>,
     /// The claims of the text that the figures contradict. The document lists them too.
     pub doubts: Vec<&'static str>,
+}
+
+impl Report {
+    /// Moves the document beside the folder `images`, for a folder other than `docs`.
+    #[must_use]
+    pub fn standalone(mut self) -> Report {
+        for (path, text) in self.files.iter_mut().filter(|(path, _)| path == DOCUMENT) {
+            (*path, *text) = ("comparison.md".into(), text.replace("](../images/", "](images/"));
+        }
+        self
+    }
 }
 
 /// A report with open places. `{{name}}` marks a place in the text.
@@ -48,7 +62,7 @@ impl Draft {
     /// Fills the place `name_chart` with a chart.
     pub(crate) fn draw(&mut self, name: &str, title: &str, panels: &[Panel]) {
         let path = format!("images/comparison-{name}.svg");
-        self.fill(&format!("{name}_chart"), format!("![{title}]({path})"));
+        self.fill(&format!("{name}_chart"), format!("![{title}](../{path})"));
         self.report.files.push((path, chart::render(title, panels)));
     }
 
@@ -75,7 +89,7 @@ impl Draft {
             ),
         }
         assert_eq!(self.text.lines().find(|line| line.contains("{{")), None, "expected a value for each place");
-        self.report.files.push(("comparison.md".into(), self.text));
+        self.report.files.push((DOCUMENT.into(), self.text));
         self.report
     }
 }
@@ -92,5 +106,19 @@ mod tests {
         let Report { files, doubts } = draft.finish();
         assert_eq!(doubts, ["Raft wins."]);
         assert!(files[0].1.ends_with("of the text:**\n\n- Raft wins."), "{files:?}");
+    }
+
+    #[test]
+    fn document_links_to_its_chart_in_docs_and_in_another_folder() {
+        let report = Report { files: Vec::new(), doubts: Vec::new() };
+        let mut draft = Draft { text: "{{cost_chart}}{{doubts}}".into(), report };
+        draft.draw("cost", "Cost", &[]);
+        let report = draft.finish();
+        let places = |Report { files, .. }: &Report| {
+            [files[0].0.as_str(), &files[1].0, files[1].1.split(['(', ')']).nth(1).expect("a link")].map(str::to_owned)
+        };
+        let chart = "images/comparison-cost.svg";
+        assert_eq!(places(&report), [chart, "results/comparison.md", "../images/comparison-cost.svg"]);
+        assert_eq!(places(&report.standalone()), [chart, "comparison.md", chart]);
     }
 }
