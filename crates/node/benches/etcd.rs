@@ -25,7 +25,7 @@ const VALUE_BYTES: usize = 96;
 
 #[derive(Clone, Copy, Debug)]
 enum System {
-    Squall,
+    Store,
     Etcd,
 }
 
@@ -44,7 +44,7 @@ struct Cluster {
 #[tokio::main(flavor = "current_thread")]
 async fn main() {
     let clusters =
-        [System::Squall, System::Etcd].map(|system| Cluster { system, site: Site::new(&format!("{system:?}")) });
+        [System::Store, System::Etcd].map(|system| Cluster { system, site: Site::new(&format!("{system:?}")) });
     let mut nodes =
         clusters.each_ref().map(|cluster| BTreeMap::from([1, 2, 3].map(|node| (node, cluster.start(node)))));
     for cluster in &clusters {
@@ -85,7 +85,7 @@ async fn in_turns(
 impl Cluster {
     fn start(&self, node: u16) -> Process {
         let site = &self.site;
-        if let System::Squall = self.system {
+        if let System::Store = self.system {
             site.configure(node, 3, "");
             return site.serve(node);
         }
@@ -135,7 +135,7 @@ impl Cluster {
     }
 
     async fn leader(&self) -> Option<u16> {
-        if let System::Squall = self.system {
+        if let System::Store = self.system {
             return Some(Overview::fetch(&self.site.http(1)).await.ok()?.leader_of("00000000")?.0);
         }
         for node in 1..=3 {
@@ -153,8 +153,8 @@ impl Cluster {
         // etcd expects Base64. Eight digits are valid there, and `eHh4` stands for `xxx`.
         let key = format!("{key:08}");
         let (method, path, body) = match (self.system, verb) {
-            (System::Squall, Verb::Put) => ("PUT", format!("kv/{key}/k"), "x".repeat(VALUE_BYTES)),
-            (System::Squall, Verb::Get) => ("GET", format!("kv/{key}/k"), String::new()),
+            (System::Store, Verb::Put) => ("PUT", format!("kv/{key}/k"), "x".repeat(VALUE_BYTES)),
+            (System::Store, Verb::Get) => ("GET", format!("kv/{key}/k"), String::new()),
             (System::Etcd, Verb::Put) => {
                 ("POST", "v3/kv/put".into(), json!({"key": key, "value": "eHh4".repeat(VALUE_BYTES / 3)}).to_string())
             }

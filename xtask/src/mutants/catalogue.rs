@@ -37,8 +37,6 @@ pub struct Catalogue {
 pub(super) struct Selected<'a> {
     pub(super) mutants: Vec<&'a Mutant>,
     pub(super) control: bool,
-    /// Whether it contains all mutants and the control.
-    pub(super) is_all: bool,
 }
 
 impl Selected<'_> {
@@ -48,7 +46,6 @@ impl Selected<'_> {
     /// Returns one line if nothing remains.
     pub(super) fn remove_held_out(&mut self) -> Result<(), String> {
         self.mutants.retain(|mutant| !mutant.is_held_out());
-        self.is_all = false;
         match self.mutants.is_empty() && !self.control {
             true => Err("--tuning leaves out all selected mutants".to_owned()),
             false => Ok(()),
@@ -116,7 +113,7 @@ impl Catalogue {
         let selected = self.mutants.iter().filter(|mutant| names.iter().any(|glob| matches(glob, mutant)));
         let mutants: Vec<&Mutant> = selected.collect();
         let control = names.iter().any(|glob| matches_control(glob));
-        Ok(Selected { is_all: control && mutants.len() == self.mutants.len(), mutants, control })
+        Ok(Selected { mutants, control })
     }
 
     /// Returns the mutant with this id.
@@ -218,22 +215,22 @@ mod tests {
         Catalogue { mutants: vec![named("raft", "P01"), named("raft", "P12"), named("ring", "M01")] }
     }
 
-    fn selected(names: &[&str]) -> (Vec<String>, bool, bool) {
+    fn selected(names: &[&str]) -> (Vec<String>, bool) {
         let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
         let catalogue = catalogue();
         let selected = catalogue.select(&names).expect("each name matches");
         let ids = selected.mutants.iter().map(|mutant| mutant.id.clone()).collect();
-        (ids, selected.control, selected.is_all)
+        (ids, selected.control)
     }
 
     #[test]
     fn names_match_ids_with_and_without_suite_and_the_control() {
         let ids = |ids: &[&str]| ids.iter().map(|id| (*id).to_owned()).collect::<Vec<String>>();
-        assert_eq!(selected(&[]), (ids(&["P01", "P12", "M01"]), true, true));
-        assert_eq!(selected(&["P*"]), (ids(&["P01", "P12"]), false, false));
-        assert_eq!(selected(&["ring/*", "P12", "P1*"]), (ids(&["P12", "M01"]), false, false));
-        assert_eq!(selected(&["control"]), (ids(&[]), true, false));
-        assert_eq!(selected(&["raft/*", "M01"]), (ids(&["P01", "P12", "M01"]), false, false));
+        assert_eq!(selected(&[]), (ids(&["P01", "P12", "M01"]), true));
+        assert_eq!(selected(&["P*"]), (ids(&["P01", "P12"]), false));
+        assert_eq!(selected(&["ring/*", "P12", "P1*"]), (ids(&["P12", "M01"]), false));
+        assert_eq!(selected(&["control"]), (ids(&[]), true));
+        assert_eq!(selected(&["raft/*", "M01"]), (ids(&["P01", "P12", "M01"]), false));
     }
 
     #[test]

@@ -130,7 +130,7 @@ fn mutant<'a>(row: &'a Row<'_>) -> MutantDocument<'a> {
 }
 
 /// Returns the current commit. It does not include uncommitted changes.
-fn commit(root: &Path) -> String {
+pub(super) fn commit(root: &Path) -> String {
     let output = Command::new("git").args(["rev-parse", "HEAD"]).current_dir(root).output().ok();
     let output = output.filter(|output| output.status.success());
     output.map_or("unknown".into(), |output| String::from_utf8_lossy(&output.stdout).trim().to_owned())

@@ -1,8 +1,9 @@
-//! The document `docs/results/mutants.md`. It contains no wall time and no machine. The same sources give the same text, except for
-//! the sizes of shrunk cases: a slow machine ends the search earlier.
+//! The document `docs/results/mutants.md`. It has a section for each suite, so a run of some suites keeps the results of the others.
 
+use super::catalogue::DIRECTORY;
 use super::control::Control;
 use super::measure::{Row, Verdict, median_and_worst};
+use super::mutant::Mutant;
 use super::score::{Score, slowest};
 use super::table::shrinkage;
 
@@ -12,14 +13,22 @@ pub(super) const PATH: &str = "docs/results/mutants.md";
 const HEADING: &str = "\
 # Known bugs, and the time to find them
 
-`cargo xtask mutants` writes this file after it has run all mutants and the control. Do not edit it.
+`cargo xtask mutants` writes this file. Do not edit it. Each section is a suite, and names the commit that it was measured at.
+A run replaces the section of each suite that it measures completely, with the control. The other sections stay.
 
-Each row is a bug. The last column names its origin, or a similar bug. The command plants it in a copy of the sources and
+```console
+$ cargo xtask mutants                     # all suites
+$ cargo xtask mutants 'paxos/*' control   # one suite
+```
+
+Each row is a bug, chosen by a model. The last column names its origin, or a similar bug. The command plants it in a copy of the sources and
 runs five campaigns with fresh seeds, for the bases 1 to 5. A bug is *found* if each campaign violates one of its expected
-properties within its number of events, by default 20 million.
+properties within 20 million events. The figures are counts, so they do not depend on the machine. Only shrinking ends earlier on a slow one.
 
 A third of the bugs is *held out*, chosen by a hash of the id. Changes to workloads and checkers must ignore these bugs, so
 their score shows whether campaigns became better, or only fit the known bugs.
+
+The *control* runs the sources without a bug. Each scenario runs ten times the median number of seeds of its slowest bug.
 
 | column | content |
 |---|---|
@@ -31,41 +40,62 @@ their score shows whether campaigns became better, or only fit the known bugs.
 | source | the implementation or paper |
 ";
 
-/// Returns the text of the document.
-pub(super) fn render(rows: &[Row<'_>], control: Option<&Control>) -> String {
+/// The start of a section, before the name of its suite.
+const SECTION: &str = "\n## ";
+
+/// Returns the document with new sections for the suites that `rows` cover completely, or `None` if there is no such suite.
+///
+/// `all` are the mutants of the repository, sorted by suite. `earlier` is the present text of the document.
+pub(super) fn update(
+    earlier: &str,
+    all: &[Mutant],
+    rows: &[Row<'_>],
+    control: &Control,
+    commit: &str,
+) -> Option<String> {
+    let (mut text, mut is_updated) = (HEADING.to_owned(), false);
+    for mutants in all.chunk_by(|one, other| one.suite == other.suite) {
+        let suite = &mutants[0].suite;
+        let start = rows.iter().position(|row| row.mutant.suite == *suite).unwrap_or(0);
+        let own = &rows[start..][..rows.iter().filter(|row| row.mutant.suite == *suite).count()];
+        let heading = format!("{suite}\n");
+        text += SECTION;
+        if own.len() == mutants.len() {
+            text += &(heading + &results(own, control, commit));
+            is_updated = true;
+        } else if let Some(kept) = earlier.split(SECTION).find(|section| section.starts_with(&heading)) {
+            text += kept;
+        } else {
+            text += &format!("{heading}\nThe bugs in `{DIRECTORY}/{suite}` have no results here.\n");
+        }
+    }
+    is_updated.then_some(text)
+}
+
+/// Returns the results of one suite.
+fn results(rows: &[Row<'_>], control: &Control, commit: &str) -> String {
     let [held_out, others] = Score::held_out_and_others(rows);
     let left_out = match rows.iter().filter(|row| row.measured.is_none()).count() {
         0 => String::new(),
         1 => " Not run: 1. Its row gives the reason.".to_owned(),
         count => format!(" Not run: {count}. Each row gives the reason."),
     };
-    let slowest: Vec<String> = slowest(rows, 5).iter().map(|(id, events)| format!("{id} ({events})")).collect();
-    let mut text = format!("{HEADING}\nHeld out: {held_out} are found. Others: {others} are found.{left_out}\n");
-    text += &format!("\nThe slowest, with the median number of events: {}.\n", slowest.join(", "));
-    let suites: Vec<&str> = rows.iter().map(|row| row.mutant.suite.as_str()).collect();
-    for suite in unique(&suites) {
-        text +=
-            &format!("\n## {suite}\n\n| id | bug | needs | found by | seeds | worst | events | shrunk | source |\n");
-        text += "|---|---|---|---|--:|--:|--:|---|---|\n";
-        rows.iter().filter(|row| row.mutant.suite == suite).for_each(|row| text += &line(row));
+    let mut text = format!(
+        "\nMeasured at commit {commit:.7}. Held out: {held_out} are found. Others: {others} are found.{left_out}\n"
+    );
+    let slowest: Vec<String> = slowest(rows, 3).iter().map(|(id, events)| format!("{id} ({events})")).collect();
+    if !slowest.is_empty() {
+        text += &format!("The slowest, with the median number of events: {}.\n", slowest.join(", "));
     }
-    if let Some(control) = control {
-        text += "\n## Control\n\nThese campaigns run the sources without a bug. ";
-        text += "Each scenario runs ten times the median number of seeds of its slowest bug.\n\n";
-        text += "| scenario | seeds | events | violation |\n|---|--:|--:|---|\n";
-        for run in &control.scenarios {
-            let violation = run.signature.as_ref().map_or("none".into(), |signature| format!("`{signature}`"));
-            text += &format!("| `{}` | {} | {} | {violation} |\n", run.name, run.seeds, run.events);
-        }
+    text += "\n| id | bug | needs | found by | seeds | worst | events | shrunk | source |\n";
+    text += "|---|---|---|---|--:|--:|--:|---|---|\n";
+    rows.iter().for_each(|row| text += &line(row));
+    text += "\n| control | seeds | events | violation |\n|---|--:|--:|---|\n";
+    for run in control.scenarios.iter().filter(|run| rows.iter().any(|row| row.mutant.scenarios.contains(&run.name))) {
+        let violation = run.signature.as_ref().map_or("none".into(), |signature| format!("`{signature}`"));
+        text += &format!("| `{}` | {} | {} | {violation} |\n", run.name, run.seeds, run.events);
     }
     text
-}
-
-/// Removes duplicates and keeps the order.
-fn unique<'a>(names: &[&'a str]) -> Vec<&'a str> {
-    let mut unique: Vec<&str> = Vec::new();
-    names.iter().for_each(|name| unique.extend(Some(*name).filter(|name| !unique.contains(name))));
-    unique
 }
 
 fn line(row: &Row<'_>) -> String {
@@ -103,23 +133,47 @@ mod tests {
     use crate::mutants::measure::tests::measured;
     use crate::mutants::mutant::tests::mutant;
 
+    fn of_suite(suite: &str, id: &str) -> Mutant {
+        Mutant { suite: suite.into(), id: id.into(), scenarios: vec![suite.into()], ..mutant() }
+    }
+
+    fn found(mutant: &Mutant) -> Row<'_> {
+        Row { mutant, measured: Some(measured([Some("raft::log_matching"); 5])) }
+    }
+
+    fn control() -> Control {
+        Control { scenarios: vec![ControlRun { name: "raft".into(), seeds: 30, events: 9, signature: None }] }
+    }
+
     #[test]
-    fn each_suite_lists_its_mutants() {
-        let mutant = mutant();
-        let other = super::super::Mutant { suite: "ring".into(), breaks: "a | b".into(), ..mutant.clone() };
-        let rows = [
-            Row { mutant: &mutant, measured: Some(measured([Some("raft::log_matching"); 5])) },
-            Row { mutant: &other, measured: Some(measured([None; 5])) },
-        ];
-        let run = ControlRun { name: "raft".into(), seeds: 30, events: 9, signature: None };
-        let text = render(&rows, Some(&Control { scenarios: vec![run] }));
+    fn each_suite_lists_its_commit_its_mutants_and_its_control() {
+        let all = [of_suite("raft", "P99"), Mutant { breaks: "a | b".into(), ..of_suite("ring", "P99") }];
+        let rows = [found(&all[0]), Row { mutant: &all[1], measured: Some(measured([None; 5])) }];
+        let text = update("", &all, &rows, &control(), "c0ffee123").expect("both suites are complete");
         for expected in [
-            "\nHeld out: 0 of 0 are found. Others: 1 of 2 are found.\n\nThe slowest, with the median number of events: P99 (30).\n\n## raft\n",
-            "\n| P99 | the letter | - | `raft::log_matching` | 3 | 5 | 30 | - | a primer |\n\n## ring\n",
-            "\n| P99 | a \\| b | - | **missed: 5 silent** | - | - | - | - | a primer |\n\n## Control\n",
-            "\n| `raft` | 30 | 9 | none |\n",
+            "\n## raft\n\nMeasured at commit c0ffee1. Held out: 0 of 0 are found. Others: 1 of 1 are found.\n",
+            "\nThe slowest, with the median number of events: P99 (30).\n",
+            "\n| P99 | the letter | - | `raft::log_matching` | 3 | 5 | 30 | - | a primer |\n",
+            "\n| `raft` | 30 | 9 | none |\n\n## ring\n",
+            "\n| P99 | a \\| b | - | **missed: 5 silent** | - | - | - | - | a primer |\n",
         ] {
-            assert!(text.contains(expected), "{text}");
+            assert_eq!(text.matches(expected).count(), 1, "{expected} in {text}");
         }
+        assert_eq!(text.matches("| `raft` |").count(), 1, "{text}");
+    }
+
+    #[test]
+    fn only_complete_suites_are_replaced() {
+        let all = [of_suite("raft", "P1"), of_suite("raft", "P2"), of_suite("ring", "M1"), of_suite("wal", "W1")];
+        let run = |earlier: &str, selected: &[Mutant], commit: &str| {
+            update(earlier, &all, &selected.iter().map(found).collect::<Vec<_>>(), &control(), commit)
+        };
+        assert_eq!(run("", &all[..1], "first"), None);
+        let first = run("", &all[..2], "first").expect("`raft` is complete");
+        let second = run(&first, &all[1..3], "second").expect("`ring` is complete");
+        let [first, second] = [&first, &second].map(|text| text.split(SECTION).collect::<Vec<&str>>());
+        assert_eq!(first[2], "ring\n\nThe bugs in `tests/mutants/ring` have no results here.\n");
+        assert!(second[2].starts_with("ring\n\nMeasured at commit second."), "{second:?}");
+        assert_eq!((second.len(), second[1], second[3]), (4, first[1], first[3]));
     }
 }

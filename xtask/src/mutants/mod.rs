@@ -113,9 +113,7 @@ fn run(scenarios: &[Scenario], arguments: &Arguments) -> Result<Exit, String> {
     }
     let rows: Vec<Row<'_>> = selected.mutants.iter().filter_map(|mutant| runner.row(mutant)).collect();
     let control = if selected.control { runner.control(&catalogue) } else { None };
-    let is_complete = selected.is_all && control.is_some() && rows.len() == selected.mutants.len();
-    let is_complete = is_complete && arguments.events.get() == args::EVENTS;
-    runner.finish(&rows, control.as_ref(), is_complete)
+    runner.finish(&catalogue, &rows, control.as_ref())
 }
 
 /// Measures the mutants one after the other.
@@ -170,7 +168,8 @@ impl Runner<'_> {
             sample::draw(&text, &self.sources).map_err(|reason| format!("--sample {}: {reason}", list.display()))?;
         let outcomes = mutants.iter().map_while(|mutant| Some(Tried { mutant, outcome: self.outcome(mutant)? }));
         let tried: Vec<Tried<'_>> = outcomes.collect();
-        self.write(sample::PATH, &sample::render(&tried, mutants.len(), self.arguments.events.get(), &reviews))?;
+        let (events, commit) = (self.arguments.events.get(), document::commit(&self.place.root));
+        self.write(sample::PATH, &sample::render(&tried, mutants.len(), events, &reviews, &commit))?;
         let is_open = |tried: &Tried<'_>| tried.outcome.survived() && !reviews.excuse(&tried.mutant.breaks);
         Ok(if tried.iter().any(is_open) { self.exit.and(MISSED) } else { self.exit })
     }
@@ -265,7 +264,7 @@ impl Runner<'_> {
     }
 
     /// Writes the results in all requested formats.
-    fn finish(mut self, rows: &[Row<'_>], control: Option<&Control>, is_complete: bool) -> Result<Exit, String> {
+    fn finish(mut self, catalogue: &Catalogue, rows: &[Row<'_>], control: Option<&Control>) -> Result<Exit, String> {
         // Remove the last mutant from the copy.
         if let Err(error) = self.sources.copy_to(&self.place.copy, None) {
             print_status(&format!("{}: {error}", self.place.copy.display()));
@@ -277,8 +276,15 @@ impl Runner<'_> {
         if let Some(path) = &self.arguments.json {
             document::write(path, &self.place.root, rows, control)?;
         }
-        if is_complete {
-            self.write(markdown::PATH, &markdown::render(rows, control))?;
+        if let Some(control) = control.filter(|_| self.arguments.events.get() == args::EVENTS) {
+            let earlier = match fs::read_to_string(self.place.root.join(markdown::PATH)) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
+                earlier => earlier.map_err(|error| format!("{}: {error}", markdown::PATH))?,
+            };
+            let commit = document::commit(&self.place.root);
+            if let Some(text) = markdown::update(&earlier, catalogue.mutants(), rows, control, &commit) {
+                self.write(markdown::PATH, &text)?;
+            }
         }
         Ok(self.exit)
     }

@@ -93,6 +93,22 @@ fn mutant_without_the_expected_violation_is_missed() {
 }
 
 #[test]
+fn run_of_one_suite_keeps_the_sections_of_the_others() {
+    let desk = desk("mutants_suites");
+    desk.write("tests/mutants/raft/P01.toml", &mutant("raft::vote_once"));
+    desk.write("tests/mutants/ring/M01.toml", &mutant("ring::agreement"));
+    let earlier = "\n## ring\n\nMeasured at commit c0ffee1.\n";
+    desk.write("docs/results/mutants.md", earlier);
+    for arguments in [&["mutants", "raft/*"][..], &["mutants", "raft/*", "control", "--events", "90"]] {
+        assert_eq!(xtask(&desk, arguments).exit, Some(0));
+        assert_eq!(desk.read("docs/results/mutants.md"), earlier, "a section needs the control and the usual limit");
+    }
+    assert_eq!(xtask(&desk, &["mutants", "raft/*", "control"]).exit, Some(0));
+    let document = desk.read("docs/results/mutants.md");
+    assert!(document.contains("\n| P01 | It shows. |") && document.ends_with(earlier), "{document}");
+}
+
+#[test]
 fn violation_without_a_mutant_fails_the_control() {
     let desk = desk("mutants_loud");
     desk.write("xtask/src/shows.rs", &SHOWS.replace("nothing", "raft::log_matching"));
@@ -118,7 +134,7 @@ fn compiler_error_of_a_mutant_is_reported_and_the_others_are_measured() {
     assert!(ended.stderr.contains("sim: P01: the mutant does not compile\n"), "{}", ended.stderr);
     assert!(ended.stderr.contains("mismatched types"), "{}", ended.stderr);
     assert!(ended.stdout.contains("P02  found ") && !ended.stdout.contains("P01"), "{}", ended.stdout);
-    assert!(!desk.path.join("docs/results/mutants.md").exists(), "the document needs all results");
+    assert!(!desk.path.join("docs/results/mutants.md").exists(), "a section needs all results of its suite");
 }
 
 #[test]
@@ -311,7 +327,7 @@ fn desk(name: &str) -> Desk {
     desk.write("xtask/Cargo.toml", "[package]\nname = \"xtask\"\nversion = \"0.0.0\"\nedition = \"2024\"\n");
     desk.write("xtask/src/main.rs", PROGRAM);
     desk.write("xtask/src/shows.rs", SHOWS);
-    desk.write("docs/README.md", "");
+    desk.write("docs/results/README.md", "");
     desk
 }
 

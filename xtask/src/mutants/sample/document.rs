@@ -11,9 +11,11 @@ const HEADING: &str = "\
 
 `cargo xtask mutants --sample FILE` writes this file. Do not edit it.
 
-[Known bugs](mutants.md) are chosen by people. These changes are not: [cargo-mutants](https://mutants.rs) lists all small
+A model chose the [known bugs](mutants.md). Chance chooses these changes: [cargo-mutants](https://mutants.rs) lists all small
 changes to the cores `raft`, `ring` and `wal`, and a hash of the name draws 100 of them. The command plants each one in a copy
-of the sources. Campaigns judge it, and no unit test.
+of the sources. Campaigns judge it, and no unit test. The results are counts, so they do not depend on the machine.
+
+The reviews of the survivors are model-labelled. They are in `tests/survivors.toml`.
 
 | review of a survivor | meaning |
 |---|---|
@@ -24,7 +26,13 @@ of the sources. Campaigns judge it, and no unit test.
 ";
 
 /// Returns the text of the document, for a sample of `size` changes with at most this number of events for each.
-pub(in super::super) fn render(tried: &[Tried<'_>], size: usize, events: u64, reviews: &Reviews) -> String {
+pub(in super::super) fn render(
+    tried: &[Tried<'_>],
+    size: usize,
+    events: u64,
+    reviews: &Reviews,
+    commit: &str,
+) -> String {
     let (survivors, others): (Vec<&Tried<'_>>, Vec<&Tried<'_>>) =
         tried.iter().partition(|tried| tried.outcome.survived());
     let (unbuildable, caught): (Vec<&Tried<'_>>, Vec<&Tried<'_>>) =
@@ -33,8 +41,10 @@ pub(in super::super) fn render(tried: &[Tried<'_>], size: usize, events: u64, re
     let count = |verdict: Option<Verdict>| {
         survivors.iter().filter(|tried| review(tried).map(|review| review.verdict) == verdict).count()
     };
-    let mut text =
-        format!("{HEADING}\n{} of {size} changes ran, with at most {events} events for each.\n", tried.len());
+    let mut text = format!(
+        "{HEADING}\n{} of {size} changes ran, with at most {events} events for each.\nMeasured at commit {commit:.7}, so the sample covers no later code.\n",
+        tried.len()
+    );
     text += "\n| result | changes |\n|---|--:|\n";
     for (name, count) in [
         ("caught", caught.len()),
