@@ -3,11 +3,11 @@
 //! ```no_run
 //! use std::time::Duration;
 //!
-//! use squall_async::{Place, program, reached};
+//! use squall_async::{ProgramContext, program, reached};
 //! use tokio::net::UdpSocket;
 //!
 //! // In a project, put this into a `#[test]`.
-//! program("greetings", async |node: Place| -> std::io::Result<()> {
+//! program("greetings", async |node: ProgramContext| -> std::io::Result<()> {
 //!     let socket = UdpSocket::bind("0.0.0.0:9000").await?;
 //!     loop {
 //!         for peer in node.peers() {
@@ -25,6 +25,40 @@
 //! ```
 //!
 //! The tutorial `docs/tutorials/hosting-async.md` tests a service with clients and a disk.
+//!
+//! # Names by task
+//!
+//! | task | names |
+//! |---|---|
+//! | build a scenario and check it | [`program`], [`blocking_program`], [`Program`], [`Builder`], [`Scenario`], [`Limits`], [`HealthCheck`] |
+//! | write a program | [`ProgramContext`], [`Host`], [`ClientCall`], [`fact`], [`reached`] |
+//! | check a property | [`Linearizable`], [`Checker`], [`Liveness`], [`Checks`], [`Steady`], [`Judgement`], [`Flaw`], [`Witness`] |
+//! | read the events of a run | [`Observed`], [`LiveEvent`], [`Event`], [`PlanEvent`], [`NodeId`], [`OperationId`], [`Time`], [`ProgramFact`], [`Recorded`] |
+//! | read the packets of a run | [`Packet`], [`Content`], [`Segment`], [`Connection`], [`Bytes`] |
+//! | name the protocol and the process of a program | [`Vocabulary`], [`Hosted`] |
+//! | choose the faults | [`Faults`], [`FaultKind`], [`FaultClass`], [`Fault`] |
+//! | limit the damage | [`Survival`], [`AllReturn`], [`StaticMajority`], [`DurableMajority`], [`Damage`], [`Strike`], [`Permission`], [`Recoverable`] |
+//! | run a case from your own tool | [`Case`], [`RunOptions`], [`Outcome`] |
+//! | use a ready-made model | [`oracle::linearizability`] |
+//!
+//! # Other names
+//!
+//! This crate also exports all other names of [`sim`] and [`campaign`], where they are documented. These types have a
+//! second name, because the first one has two meanings. Both names work, and signatures show the first one.
+//!
+//! | name | first name | meaning |
+//! |---|---|---|
+//! | [`ProgramContext`] | `Place` | what a program knows about the cluster |
+//! | [`ProgramFact`] | `Stated` | a fact that a program has stated |
+//! | [`ClientCall`] | `Call` | one operation of a client |
+//! | [`PlannedFault`] | `Item` | a fault in the plan of a case |
+//! | [`CaseWorkload`] | `Workload` | the operations of the clients in a case |
+//! | [`CaseOrigin`] | `Found` | where and when a stored case was found |
+//! | [`PendingEvent`] | `Pending` | an event that can fire now |
+//! | [`TracedFact`] | `sim::Stated` | a fact as a trace holds it |
+//! | [`RunFailure`] | `Failure` | the failure of one run |
+//! | `ReportedFailure` | `cli::results::Failure` | a failure in the report of a campaign |
+//! | [`WorkspaceFolders`] | `campaign::Place` | the folders of a workspace and of its stored cases |
 //!
 //! # Map
 //!
@@ -48,12 +82,39 @@ mod program;
 mod record;
 mod tcp;
 
-pub use campaign::*;
+#[cfg(feature = "cli")]
+#[doc(no_inline)]
+pub use campaign::cli;
+#[doc(inline)]
+pub use campaign::{Builder, HealthCheck, Scenario};
 pub use host::{Hosted, Vocabulary};
 pub use linearizability::Linearizable;
 pub use oracle;
 pub use packet::{Bytes, Connection, Content, Packet, Segment};
-pub use place::{Call, Host, Place};
+pub use place::{Call as ClientCall, Host, Place as ProgramContext};
 pub use program::{Program, blocking_program, program};
-pub use record::{Recorded, Stated, fact, reached};
+pub use record::{Recorded, Stated as ProgramFact, fact, reached};
+#[doc(inline)]
+pub use sim::{
+    AllReturn, Case, Checker, Checks, Damage, DurableMajority, Event, Fault, FaultClass, FaultKind, Faults, Flaw,
+    Judgement, Limits, LiveEvent, Liveness, NodeId, Observed, OperationId, Outcome, Permission, PlanEvent, Recoverable,
+    RunOptions, StaticMajority, Steady, Strike, Survival, Time, Witness,
+};
+
+// The first names of these types also mean something else, in this crate or in one that it works with.
+#[cfg(feature = "cli")]
+#[doc(inline)]
+pub use campaign::cli::results::Failure as ReportedFailure;
+#[doc(inline)]
+pub use campaign::{Failure as RunFailure, Found as CaseOrigin, Place as WorkspaceFolders};
+#[doc(inline)]
+pub use sim::{Item as PlannedFault, Pending as PendingEvent, Stated as TracedFact, Workload as CaseWorkload};
+
+#[doc(hidden)]
+pub use campaign::*;
+#[doc(hidden)]
+pub use place::{Call, Place};
+#[doc(hidden)]
+pub use record::Stated;
+#[doc(hidden)]
 pub use sim::*;

@@ -3,14 +3,24 @@
 //! A whole cluster runs in one thread on virtual time. A seed decides the faults. Checkers watch every step, and a failing
 //! seed shrinks to its few decisive faults.
 //!
-//! This crate re-exports everything for a test:
+//! # Names by task
 //!
-//! | name | content |
+//! | task | names |
 //! |---|---|
-//! | [`scenario`] | builds a system under test, for `check()` in a `#[test]` |
-//! | items of `sim` | processes and their [`Io`], checkers, faults |
-//! | [`oracle`] | ready-made checkers: linearizability, replicated logs, rings, group membership |
-//! | [`hosting`] | a client that retries, workloads, and a journal on disk |
+//! | build a scenario and check it | [`scenario`], [`Builder`], [`Scenario`], [`Limits`], [`HealthCheck`] |
+//! | define the messages and facts | [`Protocol`], [`Payload`], [`Channel`], [`Fact`], [`NoFact`] |
+//! | write a process | [`Process`], [`Io`], [`NodeId`], [`OperationId`], [`Time`], [`Timers`], [`Status`], [`Refusal`], [`note`] |
+//! | use the disk | [`File`], [`Request`], [`DiskError`] |
+//! | hash values and draw numbers | [`content_hash`], [`hash_printed`], [`sample`] |
+//! | check a property | [`Checker`], [`Liveness`], [`Checks`], [`Steady`], [`Judgement`], [`Flaw`], [`Witness`] |
+//! | read the events of a run | [`Observed`], [`LiveEvent`], [`Event`], [`PlanEvent`] |
+//! | choose the faults | [`Faults`], [`FaultKind`], [`FaultClass`], [`Fault`] |
+//! | limit the damage | [`Survival`], [`AllReturn`], [`StaticMajority`], [`DurableMajority`], [`Damage`], [`Strike`], [`Permission`], [`Recoverable`] |
+//! | run a case from your own tool | [`Case`], [`RunOptions`], [`Outcome`] |
+//! | use a ready-made checker | [`oracle`]: linearizability, replicated logs, rings, group membership |
+//! | use a ready-made part | [`hosting`]: a client that retries, workloads, a journal on disk, loggers |
+//!
+//! # Example
 //!
 //! ```
 //! use std::time::Duration;
@@ -78,8 +88,55 @@
 //!     .checker("never_itself", NeverItself)
 //!     .check();
 //! ```
+//!
+//! # Features
+//!
+//! | feature | turns on |
+//! |---|---|
+//! | `cli` (default) | the module `cli`, with the commands of `cargo squall` |
+//! | `log`, `slog`, `tracing` | a logger in [`hosting::logs`] that writes the log of hosted code into the trace |
+//!
+//! # Other names
+//!
+//! This crate also exports all other names of [`sim`] and [`campaign`], where they are documented. These types have a
+//! second name, because the first one has two meanings. Both names work, and signatures show the first one.
+//!
+//! | name | first name | meaning |
+//! |---|---|---|
+//! | [`PlannedFault`] | `Item` | a fault in the plan of a case |
+//! | [`CaseWorkload`] | `Workload` | the operations of the clients in a case |
+//! | [`CaseOrigin`] | `Found` | where and when a stored case was found |
+//! | [`PendingEvent`] | `Pending` | an event that can fire now |
+//! | [`TracedFact`] | `Stated` | a fact as a trace holds it |
+//! | [`RunFailure`] | `Failure` | the failure of one run |
+//! | `ReportedFailure` | `cli::results::Failure` | a failure in the report of a campaign |
+//! | [`WorkspaceFolders`] | `Place` | the folders of a workspace and of its stored cases |
 
-pub use campaign::*;
+#[cfg(feature = "cli")]
+#[doc(no_inline)]
+pub use campaign::cli;
+#[doc(inline)]
+pub use campaign::{Builder, HealthCheck, Scenario, scenario};
 pub use hosting;
 pub use oracle;
+#[doc(inline)]
+pub use sim::{
+    AllReturn, Case, Channel, Checker, Checks, Damage, DiskError, DurableMajority, Event, Fact, Fault, FaultClass,
+    FaultKind, Faults, File, Flaw, Io, Judgement, Limits, LiveEvent, Liveness, NoFact, NodeId, Observed, OperationId,
+    Outcome, Payload, Permission, PlanEvent, Process, Protocol, Recoverable, Refusal, Request, RunOptions,
+    StaticMajority, Status, Steady, Strike, Survival, Time, Timers, Witness, content_hash, hash_printed, note, sample,
+};
+
+// The first names of these types also mean something else, in this crate or in one that it works with.
+#[cfg(feature = "cli")]
+#[doc(inline)]
+pub use campaign::cli::results::Failure as ReportedFailure;
+#[doc(inline)]
+pub use campaign::{Failure as RunFailure, Found as CaseOrigin, Place as WorkspaceFolders};
+#[doc(inline)]
+pub use sim::{Item as PlannedFault, Pending as PendingEvent, Stated as TracedFact, Workload as CaseWorkload};
+
+#[doc(hidden)]
+pub use campaign::*;
+#[doc(hidden)]
 pub use sim::*;
