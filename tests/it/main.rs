@@ -22,6 +22,7 @@
 //! | `nights` | new, known and fixed failures, and the jobs of `campaign` |
 //! | `properties` | property tests of samples, seeds and cases |
 //! | `raft` | the scenarios `raft` and `raft/partial` |
+//! | `released` | the cases and the report of release 0.1.0 |
 //! | `ring` | the scenario `ring` |
 //! | `shards` | shards and their merge |
 //! | `silence` | the estimates for further seeds |
@@ -51,6 +52,7 @@ mod models;
 mod nights;
 mod properties;
 mod raft;
+mod released;
 mod ring;
 mod shards;
 mod silence;

@@ -9,6 +9,7 @@
 //! | `mutants` | the repository's mutants, and the command on a small workspace |
 //! | `outside` | the async tutorial outside of the checkout, from packages and from git |
 //! | `project` | `cargo squall` in made-up projects |
+//! | `released` | the history of release 0.1.0 |
 //! | `tutorial` | the tutorials and the example of the README, followed in empty directories |
 //! | `viewer` | the page of `view`, in a browser |
 
@@ -20,6 +21,7 @@ mod movement;
 mod mutants;
 mod outside;
 mod project;
+mod released;
 mod tutorial;
 mod viewer;
 

@@ -6,7 +6,8 @@ use std::process::Command;
 use crate::operations::send;
 use crate::processes::{PROGRAM, Process, Site, eventually};
 
-async fn dev(site: &Site, log: &str) -> Process {
+/// Runs `dev` on the folder `new/data` of a site, and waits until it serves.
+pub async fn dev(site: &Site, log: &str) -> Process {
     let mut command = Command::new(PROGRAM);
     command.args(["dev", "--port", &(site.port + 1).to_string(), "--data"]).arg(site.folder.join("new/data"));
     let process = Process::start(&mut command, site.folder.join(log));

@@ -9,3 +9,4 @@ mod hosted;
 mod operations;
 mod processes;
 mod proxy;
+mod released;
