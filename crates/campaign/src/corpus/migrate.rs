@@ -24,7 +24,7 @@ pub(crate) enum Migration {
     Unchanged(CaseStatus),
 }
 
-/// Updates a case. New knobs get their value from the case's seed, and removed knobs are dropped. The new case must
+/// Updates a case. New knobs of the system get their value from the case's seed, and removed knobs are dropped. The new case must
 /// still have the expected result, or the original failure with all recorded items and labels.
 pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase) -> Migration {
     let mut updated = stored.clone();
@@ -58,7 +58,8 @@ fn adopt_knobs(knobs: &mut BTreeMap<String, u64>, today: &BTreeMap<String, u64>)
         }
         stays
     });
-    for (name, value) in today {
+    // A missing knob of the harness is off. A value from the seed would add a fault to the case.
+    for (name, value) in today.iter().filter(|(name, _)| !name.starts_with("sim.")) {
         knobs.entry(name.clone()).or_insert_with(|| {
             changes.push(format!("added knob `{name}` ({value})"));
             *value
@@ -92,7 +93,7 @@ mod tests {
             knobs.iter().map(|(name, value)| ((*name).to_owned(), *value)).collect()
         };
         let mut old = knobs(&[("batch", 3), ("gone", 7)]);
-        let changes = adopt_knobs(&mut old, &knobs(&[("batch", 9), ("window", 4)]));
+        let changes = adopt_knobs(&mut old, &knobs(&[("batch", 9), ("sim.new", 1), ("window", 4)]));
         assert_eq!(old, knobs(&[("batch", 3), ("window", 4)]));
         assert_eq!(changes, ["removed knob `gone` (was 7)", "added knob `window` (4)"]);
     }

@@ -1,12 +1,74 @@
-//! The engine's own knobs; they are part of every case.
+//! The knobs of the harness. Their names begin with `sim.`, and a case may lack them.
+//!
+//! A missing one has the value that turns its fault or choice off. So a new knob leaves each stored case as it was.
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
+use crate::case::spec::Spec;
 use crate::vocabulary::PPM;
 
-/// The names of the engine's own knobs.
-pub(crate) const ENGINE_KNOBS: [&str; 3] = ["sim.service_ns", "sim.sync_ns", UNSYNCED_KEPT_PPM];
-/// The ranges of the engine's own knobs: up to a minute, and a chance. Expansion draws from far narrower ranges.
-pub(crate) const ENGINE_RANGES: [RangeInclusive<u64>; 3] = [0..=60_000_000_000, 0..=60_000_000_000, 0..=PPM as u64];
+const PREFIX: &str = "sim.";
+const MINUTE_NS: u64 = 60_000_000_000;
+
 /// The chance of an unsynced write to survive a crash.
 pub(crate) const UNSYNCED_KEPT_PPM: &str = "sim.unsynced_kept_ppm";
+
+/// The engine's own knobs. Expansion draws from far narrower ranges.
+pub(crate) const ENGINE_KNOBS: [Declared<'static>; 3] = [
+    Declared { name: "sim.service_ns", values: 0..=MINUTE_NS, off: Some(0) },
+    Declared { name: "sim.sync_ns", values: 0..=MINUTE_NS, off: Some(0) },
+    Declared { name: UNSYNCED_KEPT_PPM, values: 0..=PPM as u64, off: Some(PPM as u64) },
+];
+
+/// A knob that the cases of a scenario have.
+pub(crate) struct Declared<'a> {
+    pub(crate) name: &'a str,
+    pub(crate) values: RangeInclusive<u64>,
+    /// Its value in a case without it. A knob of the tested system has none.
+    pub(crate) off: Option<u64>,
+}
+
+/// The knobs of one scenario.
+pub(crate) struct Knobs<'a>(Vec<Declared<'a>>);
+
+impl<'a> Knobs<'a> {
+    /// Layers above the engine declare their knobs in the `Spec`. 0 turns each of them off.
+    pub(crate) fn of(spec: &'a Spec) -> Knobs<'a> {
+        let own = spec.knobs.iter().map(|knob| Declared {
+            name: &knob.name,
+            values: knob.values.clone(),
+            off: knob.name.starts_with(PREFIX).then_some(0),
+        });
+        Knobs(own.chain(ENGINE_KNOBS).collect())
+    }
+
+    /// Returns the reason why these values do not fit.
+    pub(crate) fn refusal(&self, values: &BTreeMap<String, u64>) -> Option<String> {
+        let mut absent = self.absent(values).peekable();
+        // The search is slow, and shrinking validates thousands of short runs.
+        let is_suspect = absent.peek().is_some() || values.len() > self.0.len();
+        let unknown = values.keys().find(|name| is_suspect && self.0.iter().all(|knob| knob.name != *name));
+        let outside = |Declared { name, values: range, off }: &Declared<'_>| {
+            let value = values.get(*name).filter(|value| !range.contains(value) && Some(**value) != *off)?;
+            Some(format!("knob `{name}` is {value}: expected {} to {}", range.start(), range.end()))
+        };
+        unknown
+            .map(|name| format!("unknown knob `{name}`"))
+            .or_else(|| absent.find(|knob| knob.off.is_none()).map(|knob| format!("knob `{}` is missing", knob.name)))
+            .or_else(|| self.0.iter().find_map(outside))
+    }
+
+    /// Returns these values, which must fit, and those of the missing knobs.
+    pub(crate) fn completed(&self, values: &BTreeMap<String, u64>) -> Vec<(String, u64)> {
+        let mut all: Vec<(String, u64)> = values.iter().map(|(name, value)| (name.clone(), *value)).collect();
+        if all.len() < self.0.len() {
+            all.extend(self.absent(values).filter_map(|knob| Some((knob.name.to_owned(), knob.off?))));
+        }
+        all
+    }
+
+    fn absent(&self, values: &BTreeMap<String, u64>) -> impl Iterator<Item = &Declared<'a>> {
+        self.0.iter().filter(|knob| !values.contains_key(knob.name))
+    }
+}

@@ -14,7 +14,7 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 
 use crate::case::fault::{FaultKind, Harm};
-use crate::case::knobs::UNSYNCED_KEPT_PPM;
+use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM};
 use crate::case::plan::{Item, Plan};
 use crate::vocabulary::{NodeId, PPM, Salts, Seed, Time};
 
@@ -241,7 +241,7 @@ impl Case {
     ///
     /// # Errors
     /// Returns a [`CaseError`] with the first mismatch.
-    pub(crate) fn validate(&self, scenario: &str, ranges: &[(&str, RangeInclusive<u64>)]) -> Result<(), CaseError> {
+    pub(crate) fn validate(&self, scenario: &str, knobs: &Knobs<'_>) -> Result<(), CaseError> {
         if self.scenario != scenario {
             let (expected, received) = (scenario.to_owned(), self.scenario.clone());
             return Err(CaseError::OtherScenario { expected, received });
@@ -253,26 +253,11 @@ impl Case {
             .or_else(|| self.nodes.is_empty().then(|| "nodes: expected at least one".into()))
             .or_else(|| (!sorted(&self.nodes)).then(|| "nodes: expected increasing ids, each once".into()))
             .or_else(|| (!sorted(&clients)).then(|| "workload.clients: expected increasing ids, each once".into()))
-            .or_else(|| self.knob_refusal(ranges))
+            .or_else(|| knobs.refusal(&self.knobs))
             .or_else(|| self.network.refusal())
             .or_else(|| self.disks.refusal())
             .or_else(|| self.plan.refusal(&self.nodes, &clients));
         misfit.map_or(Ok(()), |reason| Err(CaseError::Misfit(reason)))
-    }
-
-    fn knob_refusal(&self, ranges: &[(&str, RangeInclusive<u64>)]) -> Option<String> {
-        let missing = ranges.iter().find(|(name, _)| !self.knobs.contains_key(*name));
-        // The search is slow, and shrinking validates thousands of short runs.
-        let mut suspects = self.knobs.keys().filter(|_| missing.is_some() || self.knobs.len() > ranges.len());
-        let unknown = suspects.find(|name| ranges.iter().all(|(known, _)| known != name));
-        let outside = |(name, range): &(&str, RangeInclusive<u64>)| {
-            let value = self.knobs.get(*name).filter(|value| !range.contains(value))?;
-            Some(format!("knob `{name}` is {value}: expected {} to {}", range.start(), range.end()))
-        };
-        unknown
-            .map(|name| format!("unknown knob `{name}`"))
-            .or_else(|| missing.map(|(name, _)| format!("knob `{name}` is missing")))
-            .or_else(|| ranges.iter().find_map(outside))
     }
 }
 

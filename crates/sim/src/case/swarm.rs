@@ -13,7 +13,7 @@ use crate::case::plan::{Heal, Item, Plan, Point, Target, When};
 use crate::case::spec::{Expansion, Knob, Scale, Spec};
 use crate::case::stream::Stream;
 use crate::case::{Case, ClientLoad, Disks, Network, Workload};
-use crate::vocabulary::{Channel, NodeId, PPM, Salts, Seed, Time, nanos};
+use crate::vocabulary::{Channel, NodeId, PPM, Salts, Seed, Time, map_of, nanos};
 
 /// The share of seeds without a given fault kind.
 const OFF_PPM: u32 = 300_000;
@@ -78,7 +78,7 @@ fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion) -> Case {
         scenario: spec.name.clone(),
         seed,
         salts: Salts::new(),
-        knobs: spec.knobs.iter().map(|knob| draw.knob(knob)).chain(draw.engine_knobs()).collect(),
+        knobs: map_of(spec.knobs.iter().map(|knob| draw.knob(knob)).chain(draw.engine_knobs())),
         network: draw.network(),
         disks: draw.disks(),
         workload: Workload { clients: clients.iter().map(|id| draw.load(*id)).collect() },
@@ -119,7 +119,7 @@ impl Draw<'_> {
     }
 
     fn engine_knobs(&self) -> [(String, u64); ENGINE_KNOBS.len()] {
-        let [service, sync, kept] = ENGINE_KNOBS;
+        let [service, sync, kept] = ENGINE_KNOBS.map(|knob| knob.name);
         // In half of the seeds with this fault, a crash loses all unsynced writes, like a power failure.
         let kept_ppm = self.stream_if_on(FaultKind::UnsyncedLoss).map_or(u64::from(PPM), |mut stream| {
             if stream.chance(PPM / 2) { stream.between(&(0..=u64::from(PPM))) } else { 0 }

@@ -15,5 +15,6 @@ pub(crate) mod queue;
 pub(crate) mod run;
 pub(crate) mod system;
 pub(crate) mod tally;
+pub(crate) mod tickets;
 pub(crate) mod timers;
 pub(crate) mod world;

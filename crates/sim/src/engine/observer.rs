@@ -1,33 +1,32 @@
-//! The observer receives every event of a run once. It feeds digest, counters, trace, survival and checkers.
+//! The observer receives every event of a run once. It feeds digest, counters and trace, and keeps the violation.
 
 use std::collections::BTreeSet;
-use std::marker::PhantomData;
+use std::fmt::Debug;
+use std::hash::Hash;
 use std::mem;
 use std::sync::Arc;
 
 use crate::engine::features::{Feature, Features};
 use crate::engine::process::HostState;
 use crate::engine::tally::Tally;
-use crate::event::{Causes, Event, LiveEvent, PlanEvent, Record};
-use crate::judge::check::{Class, Observed, Violation};
-use crate::judge::property::{Checks, Finding};
-use crate::judge::survival::Survival;
-use crate::vocabulary::{Digest, NodeId, Protocol, Time};
+use crate::event::{Causes, Event, PlanEvent, Record, TracedEvent};
+use crate::judge::check::{Class, Violation};
+use crate::judge::property::Finding;
+use crate::vocabulary::{Digest, Fact, NodeId, Payload, Time};
 
-/// Observes a run, and judges it.
-pub(crate) struct Observer<P, K, V> {
+/// Observes a run.
+#[derive(Clone)]
+pub(crate) struct Observer {
     pub(crate) step: Step,
     pub(crate) digest: Digest,
     pub(crate) tally: Tally,
-    pub(crate) checks: K,
-    pub(crate) survival: V,
     pub(crate) violation: Option<Box<Violation>>,
     recording: Option<Recording>,
-    findings: Vec<Finding>,
+    /// The violations of the current event.
+    pub(crate) findings: Vec<Finding>,
     suite: Arc<str>,
     /// The signatures of the ignored properties.
     ignored: Arc<BTreeSet<String>>,
-    protocol: PhantomData<fn() -> P>,
 }
 
 /// The optional record of a run.
@@ -55,44 +54,35 @@ pub(crate) struct Step {
     pub(crate) scheduled: u64,
 }
 
-impl<P: Protocol, K: Checks<P>, V: Survival<P>> Observer<P, K, V> {
-    pub(crate) fn new(suite: &str, checks: K, survival: V, ignored: BTreeSet<String>) -> Observer<P, K, V> {
+impl Observer {
+    pub(crate) fn new(suite: &str, ignored: BTreeSet<String>) -> Observer {
         Observer {
             step: Step::default(),
             digest: Digest::START,
             tally: Tally::default(),
-            checks,
-            survival,
             violation: None,
             recording: None,
             findings: Vec::new(),
             suite: suite.into(),
             ignored: Arc::new(ignored),
-            protocol: PhantomData,
         }
     }
 
     /// Takes an event of a process into digest, counters and trace.
     #[inline(always)]
-    pub(crate) fn note(&mut self, host: &HostState<P>, event: &LiveEvent<'_, P>) {
+    pub(crate) fn note<M, F, O, R>(&mut self, host: &HostState, event: &Event<&M, &F, &O, &R>)
+    where
+        M: Payload,
+        F: Fact,
+        O: Debug + Hash,
+        R: Debug + Hash,
+    {
         if let Some(fingerprint) = event.fingerprint() {
             self.digest.roll(fingerprint ^ self.step.time.as_nanos().rotate_left(24) ^ host.id.key() << 8);
         }
         self.tally.count(event);
         if self.recording.is_some() {
             self.record(host, event);
-        }
-    }
-
-    /// Shows an event of a process to survival and checkers.
-    #[inline(never)]
-    pub(crate) fn judge(&mut self, host: &HostState<P>, event: &LiveEvent<'_, P>) {
-        let Step { time, number, .. } = self.step;
-        let observed = Observed::new(time, number, host.id, host.incarnation, event);
-        self.survival.observe(&observed);
-        self.checks.observe(&observed, &mut self.findings);
-        if !self.findings.is_empty() {
-            self.fail_by_findings(host.id);
         }
     }
 
@@ -153,7 +143,7 @@ impl<P: Protocol, K: Checks<P>, V: Survival<P>> Observer<P, K, V> {
     }
 
     #[cold]
-    fn fail_by_findings(&mut self, node: NodeId) {
+    pub(crate) fn fail_by_findings(&mut self, node: NodeId) {
         let findings = mem::take(&mut self.findings);
         if let Some(first) = findings.into_iter().find(|finding| !self.ignores(finding.property)) {
             self.fail(Violation { node: Some(node), ..self.violation_of(Class::Safety, first) });
@@ -162,41 +152,33 @@ impl<P: Protocol, K: Checks<P>, V: Survival<P>> Observer<P, K, V> {
 
     #[cold]
     #[inline(never)]
-    fn record(&mut self, host: &HostState<P>, event: &LiveEvent<'_, P>) {
-        let Step { time, number, scheduled } = self.step;
-        let trace = match &mut self.recording {
-            Some(Recording::Trace(trace)) => trace,
-            Some(Recording::Features(features)) => return features.observe(time, host.id, event),
-            None => return,
-        };
-        let node = match event {
+    fn record<M, F, O, R>(&mut self, host: &HostState, event: &Event<&M, &F, &O, &R>)
+    where
+        M: Payload,
+        F: Fact,
+        O: Debug + Hash,
+        R: Debug + Hash,
+    {
+        match &mut self.recording {
+            Some(Recording::Trace(trace)) => trace.push(self.step, self.digest, host, event.to_text()),
+            Some(Recording::Features(features)) => features.observe(self.step.time, host.id, event),
+            None => {}
+        }
+    }
+}
+
+impl Trace {
+    fn push(&mut self, step: Step, digest: Digest, host: &HostState, what: TracedEvent) {
+        let Step { time, number, scheduled } = step;
+        let node = match &what {
             Event::Plan(PlanEvent::Struck { nodes, .. }) if let [node] = nodes[..] => Some(node),
             Event::Plan(_) => None,
             _ => Some(host.id),
         };
         let has_previous = node.is_some() && host.last_step > 0 && host.last_step != scheduled;
         let causes = Causes { scheduled, previous: has_previous.then_some(host.last_step) };
-        let causes = (trace.recorded != number).then_some(causes);
-        trace.recorded = number;
-        trace.records.push(Record { event: number, time, node, causes, what: event.to_text(), digest: self.digest });
-    }
-}
-
-// A derived implementation would require `P: Clone`.
-impl<P, K: Clone, V: Clone> Clone for Observer<P, K, V> {
-    fn clone(&self) -> Self {
-        Observer {
-            step: self.step,
-            digest: self.digest,
-            tally: self.tally.clone(),
-            checks: self.checks.clone(),
-            survival: self.survival.clone(),
-            violation: self.violation.clone(),
-            recording: self.recording.clone(),
-            findings: self.findings.clone(),
-            suite: Arc::clone(&self.suite),
-            ignored: Arc::clone(&self.ignored),
-            protocol: PhantomData,
-        }
+        let causes = (self.recorded != number).then_some(causes);
+        self.recorded = number;
+        self.records.push(Record { event: number, time, node, causes, what, digest });
     }
 }

@@ -10,6 +10,7 @@ use crate::engine::by_name::ByName;
 use crate::engine::clock::Clock;
 use crate::engine::disk::{DIRECTORY, Disk, File};
 use crate::engine::flight::Flights;
+use crate::engine::tickets::Ticket;
 use crate::event::NameChange;
 use crate::vocabulary::{
     Address, DiskError, Domain, Link, Mixer, NodeId, OperationId, Protocol, Refusal, Request, Seed, Status, Time,
@@ -92,7 +93,7 @@ impl<P: Protocol> Process for Idle<P> {
 
 /// The interface of a process to the engine. All actions take effect in order, after the current call has returned.
 pub struct Io<'a, P: Protocol> {
-    pub(crate) host: &'a mut HostState<P>,
+    pub(crate) host: &'a mut HostState,
     pub(crate) cluster: &'a Cluster,
     pub(crate) effects: &'a mut Effects<P>,
     pub(crate) flights: &'a mut Flights<P::Message>,
@@ -107,12 +108,13 @@ pub struct Io<'a, P: Protocol> {
 }
 
 /// The state of a process that survives its restarts.
-pub(crate) struct HostState<P: Protocol> {
+#[derive(Clone)]
+pub(crate) struct HostState {
     pub(crate) id: NodeId,
     pub(crate) incarnation: u32,
     /// The last step with a call to the process; 0 for none.
     pub(crate) last_step: u64,
-    pub(crate) disk: Disk<P::Fact>,
+    pub(crate) disk: Disk<Ticket>,
     /// Each drawn label with its hash, and the number of its draws in this incarnation.
     pub(crate) draws: Vec<(&'static str, u64, u32)>,
     pub(crate) load: Load,
@@ -596,21 +598,6 @@ fn assert_fits(len: u64) {
 }
 
 // Derived implementations would require `P: Clone`.
-
-impl<P: Protocol> Clone for HostState<P> {
-    fn clone(&self) -> Self {
-        HostState {
-            id: self.id,
-            incarnation: self.incarnation,
-            last_step: self.last_step,
-            disk: self.disk.clone(),
-            draws: self.draws.clone(),
-            load: self.load.clone(),
-            stopping: self.stopping.clone(),
-            syncs_surviving: self.syncs_surviving,
-        }
-    }
-}
 
 impl<P: Protocol> Clone for Effect<P> {
     fn clone(&self) -> Self {

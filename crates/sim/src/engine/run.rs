@@ -1,16 +1,16 @@
 //! One run, from the first event to the outcome.
 
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::case::fault::FaultKind;
 use crate::case::{Case, CaseError};
-use crate::engine::outcome::{End, Outcome};
+use crate::engine::outcome::{Activity, End, Outcome};
 use crate::engine::panics;
 use crate::engine::system::{System, Types};
-use crate::engine::world::{Phase, Stuck, World};
+use crate::engine::world::{Phase, Shell, State, Stuck, World};
 use crate::event::Record;
 use crate::judge::property::{Checks, Evaluated};
+use crate::vocabulary::map_of;
 
 /// Options for a run. They do not change its events.
 #[derive(Default)]
@@ -47,78 +47,90 @@ impl<T: Types> System<T> {
     pub fn run(&self, case: &Case, options: &mut RunOptions<'_>) -> Result<Outcome, CaseError> {
         panics::watch(options.backtrace.is_some());
         let mut world = World::new(self, case)?;
-        if options.trace.is_some() {
-            world = world.traced();
-        } else if options.features {
-            world = world.with_features();
-        }
-        if options.fates {
-            world = world.with_fates();
-        }
-        world = world.breaking_at(options.break_at);
+        prepare(world.state_mut(), options);
         drive(&mut world, options);
-        if world.breaks() {
-            crate::sim_break(world.events());
-        }
-        if let Some(backtrace) = &mut options.backtrace {
-            **backtrace = panics::take_backtrace();
-        }
-        Ok(outcome(&mut world))
+        Ok(finish(&mut world, options))
     }
+}
+
+fn prepare(state: &mut State, options: &RunOptions<'_>) {
+    if options.trace.is_some() {
+        state.observer.start_trace();
+    } else if options.features {
+        state.observer.start_features();
+    }
+    if options.fates {
+        state.keep_fates();
+    }
+    state.break_at = options.break_at.unwrap_or(u64::MAX);
 }
 
 /// The timed driver: fires the earliest event until the run is over.
 fn drive<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>) {
     let is_over = |phase| phase == Phase::Over || options.until_heal && phase != Phase::Safety;
-    while world.violation().is_none() && !is_over(world.phase()) {
+    while world.violation().is_none() && !is_over(world.state().phase()) {
         match world.earliest() {
             Some(pending) => world.fire(pending),
-            None => {
-                world.demand_now();
-                break;
-            }
+            None => return <dyn Shell>::demand_now(world),
         }
         if let Some(pulse) = options.pulse {
             pulse.store(world.events(), Ordering::Relaxed);
         }
         if let Some(trace) = &mut options.trace {
-            world.take_records().iter().for_each(&mut *trace);
+            pass_records(world.state_mut(), trace);
         }
     }
 }
 
-fn outcome<T: Types>(world: &mut World<T>) -> Outcome {
-    let (fates, features) = (world.take_fates(), world.take_features());
-    let tally = world.tally();
-    let end = match (world.violation(), world.stuck()) {
-        (Some(violation), _) => End::Failed(Box::new(violation.clone())),
+fn pass_records(state: &mut State, trace: &mut dyn FnMut(&Record)) {
+    state.observer.take_records().iter().for_each(trace);
+}
+
+fn finish(world: &mut (dyn Shell + 'static), options: &mut RunOptions<'_>) -> Outcome {
+    if world.breaks() {
+        crate::sim_break(world.observer.step.number);
+    }
+    if let Some(backtrace) = &mut options.backtrace {
+        **backtrace = panics::take_backtrace();
+    }
+    let (fates, features) = (world.take_fates(), world.observer.take_features());
+    let (observer, tally) = (&world.observer, &world.observer.tally);
+    let end = match (&observer.violation, world.stuck()) {
+        (Some(violation), _) => End::Failed(violation.clone()),
         (None, Some(Stuck::Unrecoverable(reason))) => End::Unrecoverable(reason),
         (None, Some(Stuck::Unknown(reason))) => End::Undecided(reason.clone()),
         (None, None) => End::Passed,
     };
-    let mut counts: BTreeMap<&'static str, u64> = tally.facts.entries().iter().copied().collect();
+    let mut counts = map_of(tally.facts.entries().iter().copied());
     counts.extend([("invoked", tally.invoked), ("responded", tally.responded)]);
-    let mut reached = tally.reached.entries().iter().copied().collect();
-    world.checks().reached(&mut reached);
+    let mut reached = map_of(tally.reached.entries().iter().copied());
+    world.reached(&mut reached);
     let mut recoveries = Vec::new();
-    if end == End::Passed && world.checks().met() {
-        world.checks().recoveries(&mut recoveries);
+    if end == End::Passed && world.met() {
+        world.recoveries(&mut recoveries);
     }
+    let mut properties = Vec::new();
+    world.properties(&mut properties);
+    properties.retain(|evaluated| !observer.ignores(evaluated.property));
     Outcome {
         end,
-        digest: world.digest(),
-        events: world.events(),
+        digest: observer.digest,
+        events: observer.step.number,
         time: world.now(),
         items: world.item_outcomes().collect(),
         subjects: world.item_subjects().collect(),
         fates,
         features,
         starts: world.starts(),
-        faults: FaultKind::ALL.map(|kind| (kind, tally.fault(kind))).into_iter().collect(),
+        faults: map_of(FaultKind::ALL.map(|kind| (kind, tally.fault(kind)))),
         counts,
-        activity: world.activity(),
+        activity: Activity {
+            messages: world.messages(),
+            disk_requests: world.disk_requests(),
+            overlapping: tally.overlapping(),
+        },
         reached,
-        properties: world.properties(),
+        properties,
         recoveries,
         core: world.core().map(<[_]>::to_vec),
     }

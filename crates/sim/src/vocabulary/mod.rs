@@ -1,5 +1,7 @@
 //! Basic types for all other modules: time, ids, messages, facts, hashes and keyed randomness.
 
+use std::collections::BTreeMap;
+
 mod decision;
 mod hash;
 mod id;
@@ -20,3 +22,10 @@ pub(crate) use self::sample::{Chance, PPM, below, exponential};
 pub use self::status::{Epoch, Status};
 pub use self::time::Time;
 pub(crate) use self::time::{Span, nanos};
+
+/// Collects a map by insertion. `collect` would compile a sort for each iterator.
+pub(crate) fn map_of<K: Ord, V>(entries: impl IntoIterator<Item = (K, V)>) -> BTreeMap<K, V> {
+    let mut map = BTreeMap::new();
+    map.extend(entries);
+    map
+}

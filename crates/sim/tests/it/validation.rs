@@ -1,6 +1,6 @@
 //! Invalid cases. Each is rejected with one line about the mistake.
 
-use sim::{Case, Fault, Io, NodeId, Point, Refusal, RunOptions, Target, Time, When};
+use sim::{Case, End, Fault, Io, Knob, NodeId, Point, Refusal, RunOptions, Target, Time, When};
 
 use crate::rig::{Actor, MS, Numbers, at, calm, n, rig, with_items};
 
@@ -59,11 +59,42 @@ fn core_with_unknown_nodes_is_rejected() {
 }
 
 #[test]
-fn missing_unknown_and_invalid_knobs_are_rejected() {
+fn unknown_and_invalid_knobs_are_rejected() {
     assert_eq!(rejection(|case| _ = case.knobs.insert("speed".into(), 1)), "unknown knob `speed`");
-    assert_eq!(rejection(|case| _ = case.knobs.remove("sim.sync_ns")), "knob `sim.sync_ns` is missing");
+    assert_eq!(rejection(|case| _ = case.knobs.insert("sim.later".into(), 1)), "unknown knob `sim.later`");
     let kept = rejection(|case| _ = case.knobs.insert("sim.unsynced_kept_ppm".into(), 1_000_001));
     assert_eq!(kept, "knob `sim.unsynced_kept_ppm` is 1000001: expected 0 to 1000000");
+}
+
+#[test]
+fn missing_knob_of_the_system_is_rejected() {
+    let mut system = rig::<Inert>();
+    system.spec.knobs.push(Knob::linear("speed", 1..=9));
+    let refused = system.run(&calm(3), &mut RunOptions::default()).expect_err("the case is stale");
+    assert_eq!(refused.to_string(), "knob `speed` is missing");
+}
+
+#[test]
+fn missing_knob_of_the_harness_is_off() {
+    struct Reader;
+
+    impl Actor for Reader {
+        fn boot(io: &mut Io<'_, Numbers>) -> Result<Reader, Refusal> {
+            let names = ["sim.later", "sim.service_ns", "sim.sync_ns", "sim.unsynced_kept_ppm"];
+            assert_eq!(names.map(|name| io.knob(name)), [0, 0, 0, 1_000_000]);
+            Ok(Reader)
+        }
+    }
+
+    let mut system = rig::<Reader>();
+    system.spec.knobs.push(Knob::linear("sim.later", 1..=9));
+    let mut case = calm(3);
+    case.knobs.retain(|name, _| !name.starts_with("sim."));
+    let run = |case: &Case| system.run(case, &mut RunOptions::default()).expect("the case fits");
+    let missing = run(&case);
+    assert_eq!(missing.end, End::Passed);
+    case.knobs.insert("sim.later".into(), 0);
+    assert_eq!(run(&case).digest, missing.digest, "a case may also name the value for off");
 }
 
 #[test]

@@ -1,22 +1,14 @@
-//! Disk requests and their results, the end of a process, and the repair of disks.
+//! Disk requests and their results, and the repair of disks.
 
 use std::mem;
 
-use super::{Due, Hosted, Input, Slot, World};
-use crate::case::fault::FaultKind;
+use super::{Due, Input, Shell, Slot, State};
 use crate::engine::disk::{Condition, CrashLosses, Misread, Place, SectorFate};
-use crate::engine::process::{Bytes, Effect, HostState};
-use crate::engine::system::Types;
-use crate::event::{Death, DiskEvent, Event, NameChange, ProcessEvent};
+use crate::engine::process::HostState;
+use crate::engine::tickets::Ticket;
+use crate::event::{DiskEvent, Event, NameChange};
 use crate::judge::survival::Service;
-use crate::vocabulary::{
-    Address, Chance, DiskError, Domain, Mixer, Protocol, Request, Time, below, content_hash, exponential, mix,
-};
-
-/// The time until a stopped process restarts, in nanoseconds.
-const SUPERVISOR_NS: u64 = 100_000_000;
-
-type FactOf<S> = <<S as Types>::Protocol as Protocol>::Fact;
+use crate::vocabulary::{Address, Chance, DiskError, Domain, Mixer, Request, below, content_hash, exponential, mix};
 
 /// The chances of faults in disk requests.
 #[derive(Clone, Copy)]
@@ -46,9 +38,8 @@ impl DiskChances {
     }
 }
 
-impl<S: Types> World<S> {
-    pub(super) fn write(&mut self, slot: Slot, request: Request, at: u64, bytes: Bytes) {
-        let bytes = bytes.of(&self.effects.bytes);
+impl State {
+    pub(super) fn write(&mut self, slot: Slot, request: Request, at: u64, bytes: &[u8]) {
         let (len, content) = (bytes.len() as u64, content_hash(bytes));
         let written = self.hosts[slot].state.disk.write(request, at, bytes);
         self.emit_plain(slot, Event::Disk(DiskEvent::Wrote { request, at, len, content }));
@@ -62,7 +53,7 @@ impl<S: Types> World<S> {
     }
 
     pub(super) fn change_names(&mut self, slot: Slot, request: Request, change: NameChange) {
-        self.emit(slot, &Event::Disk(DiskEvent::Renamed { request, change: change.clone() }));
+        self.note(slot, &Event::Disk(DiskEvent::Renamed { request, change: change.clone() }));
         let changed = self.hosts[slot].state.disk.change_names(request, change);
         self.answer(slot, request, changed);
     }
@@ -96,39 +87,8 @@ impl<S: Types> World<S> {
         self.schedule(completes, Due::Synced(slot as u16, request));
     }
 
-    /// Completes a sync. The order is: the disk, the facts that became true, the held messages, the process.
-    pub(super) fn synced(&mut self, slot: Slot, request: Request) {
-        let host = &mut self.hosts[slot];
-        if host.is_gone() || host.state.incarnation != request.incarnation {
-            return;
-        }
-        if host.state.disk.condition() == Condition::Stalled {
-            // These syncs complete after the stall, in the same order.
-            return host.stalled.push(request);
-        }
-        let mut facts = mem::take(&mut self.facts);
-        let result = self.sync_now(slot, request, &mut facts);
-        self.effects.list.extend(facts.drain(..).map(Effect::Fact));
-        self.facts = facts;
-        let waits = |waiting: &Request| waiting.file == request.file && *waiting <= request;
-        self.release(slot, waits, result);
-        self.report_result(slot, request, result);
-    }
-
-    /// Syncs the surviving files, if a boot has asked for it. If the disk does not work, the boot has no effects, and the process
-    /// stops.
-    pub(super) fn settle_boot(&mut self, slot: Slot) {
-        if self.hosts[slot].state.syncs_surviving
-            && let Err(error) = self.sync_surviving(slot)
-        {
-            let host = &mut self.hosts[slot];
-            host.failed_requests += 1;
-            host.state.stopping = Some(format!("the sync at boot: {error}"));
-            self.abandon();
-        }
-    }
-
-    fn sync_surviving(&mut self, slot: Slot) -> Result<(), DiskError> {
+    /// Syncs the files that a boot has found.
+    pub(super) fn sync_surviving(&mut self, slot: Slot) -> Result<(), DiskError> {
         let HostState { incarnation, disk, .. } = &self.hosts[slot].state;
         let (incarnation, condition) = (*incarnation, disk.condition());
         for file in disk.unsynced() {
@@ -137,15 +97,15 @@ impl<S: Types> World<S> {
                 return Err(DiskError::Io);
             }
             // The number 0 precedes all requests of this boot. Their effects follow later. No facts wait yet.
-            self.sync_now(slot, Request { incarnation, number: 0, file }, &mut Vec::new())?;
+            self.sync_now(slot, Request { incarnation, number: 0, file })?;
         }
         Ok(())
     }
 
-    /// Carries out a sync, and adds the facts that became true to `facts`.
-    fn sync_now(&mut self, slot: Slot, request: Request, facts: &mut Vec<FactOf<S>>) -> Result<(), DiskError> {
+    /// Carries out a sync, and adds the facts that became true to `self.facts`.
+    fn sync_now(&mut self, slot: Slot, request: Request) -> Result<(), DiskError> {
         let HostState { id, disk, .. } = &mut self.hosts[slot].state;
-        let result = disk.synced(request, facts, self.disk_chances.fate_of(&self.cluster.mixer, id.key()));
+        let result = disk.synced(request, &mut self.facts, self.disk_chances.fate_of(&self.cluster.mixer, id.key()));
         let event = match result {
             Ok(()) => DiskEvent::Synced { request },
             Err(error) => DiskEvent::Failed { request, error },
@@ -154,135 +114,60 @@ impl<S: Types> World<S> {
         result
     }
 
-    /// Handles the failure of a request other than a sync.
-    pub(super) fn request_failed(&mut self, slot: Slot, request: Request, error: DiskError) {
-        let host = &self.hosts[slot];
-        let is_canceled = host.is_gone() || host.state.incarnation != request.incarnation;
-        self.emit(slot, &Event::Disk(DiskEvent::Failed { request, error }));
-        if !is_canceled {
-            self.release(slot, |waiting| *waiting == request, Err(error));
-            self.report_result(slot, request, Err(error));
-        }
-    }
-
-    /// Sends the messages held for a request, or discards them if it failed.
-    fn release(&mut self, slot: Slot, waits: impl Fn(&Request) -> bool, result: Result<(), DiskError>) {
-        let host = &mut self.hosts[slot];
-        for (waited, to, message) in host.withheld.extract_if(.., |(request, ..)| waits(request)) {
-            match result {
-                Ok(()) if host.state.disk.failure_of(waited).is_none() => {
-                    self.effects.list.push(Effect::Send { to, message, after: None })
-                }
-                _ => self.flights.discard(message),
-            }
-        }
-    }
-
-    /// Carries out the consequences of a request, and reports its result to the process.
-    fn report_result(&mut self, slot: Slot, request: Request, result: Result<(), DiskError>) {
-        let incarnation = self.hosts[slot].state.incarnation;
-        self.hosts[slot].failed_requests += u32::from(result.is_err());
-        self.perform(slot);
-        let host = &self.hosts[slot];
-        // A durable fact can trigger a plan item, so the process may be dead by now.
-        if host.state.incarnation != incarnation || host.service == Service::Down {
-            return;
-        }
-        let input = Input::Disk(request, result);
-        if host.service == Service::Up && host.busy_until <= self.now() && host.inbox.is_empty() {
-            self.call(slot, input);
-        } else {
-            self.wait(slot, input);
-        }
-    }
-
-    pub(super) fn crash(&mut self, slot: Slot) {
-        let mixer = self.cluster.mixer.clone();
-        let fate = self.disk_chances.fate_of(&mixer, self.hosts[slot].state.id.key());
-        let losses = self.hosts[slot].state.disk.crash(fate);
-        self.end_machine(slot, losses);
-    }
-
-    /// Ends the process. Its machine keeps running, with all unsynced data in the page cache.
-    pub(super) fn stop(&mut self, slot: Slot) {
-        let facts = self.hosts[slot].state.disk.lose_process();
-        self.end_process(slot, Death::Process, &facts);
-    }
-
-    /// Kills the machine. It will restart under its old name with an empty disk.
-    pub(super) fn wipe(&mut self, slot: Slot) {
-        // Wipe the disk first. Otherwise the crash would state facts about writes that are gone with the disk.
-        self.hosts[slot].state.disk.wipe();
-        let losses = self.hosts[slot].state.disk.crash(|_| SectorFate::Old(0));
-        self.end_machine(slot, losses);
-        self.hosts[slot].suffered.insert(FaultKind::Wipe);
-    }
-
-    fn end_machine(&mut self, slot: Slot, losses: CrashLosses<FactOf<S>>) {
-        let CrashLosses { kept, dropped, torn, facts } = losses;
-        for (kind, count) in [(FaultKind::UnsyncedLoss, dropped), (FaultKind::TornWrite, torn)] {
-            if count > 0 {
-                self.hosts[slot].suffered.insert(kind);
-            }
-        }
-        self.end_process(slot, Death::Machine { kept, dropped, torn }, &facts);
-    }
-
-    /// Stops a process at its own request. Its supervisor will restart it.
-    pub(super) fn stop_itself(&mut self, slot: Slot, reason: &str) {
-        self.emit(slot, &Event::Process(ProcessEvent::Stopped { reason: reason.to_owned() }));
-        let failed_requests = self.hosts[slot].failed_requests;
-        self.stop(slot);
-        if failed_requests == 0 {
-            return self.fail_by_stop(slot, reason);
-        }
-        let incarnation = self.hosts[slot].state.incarnation;
-        self.schedule(self.now().plus_nanos(SUPERVISOR_NS), Due::Supervised(slot as u16, incarnation));
-    }
-
-    /// Restarts a process that stopped itself, unless it has already restarted.
-    pub(super) fn supervised(&mut self, slot: Slot, incarnation: u32) {
-        let host = &self.hosts[slot];
-        let is_down = host.service == Service::Down && host.state.incarnation == incarnation;
-        self.emit(slot, &Event::Process(ProcessEvent::Supervised { restarts: is_down }));
-        if is_down {
-            self.restart(slot);
-        }
-    }
-
-    /// Ends a process. Only its disk remains. `facts` became true with its death.
-    fn end_process(&mut self, slot: Slot, death: Death, facts: &[FactOf<S>]) {
-        let host = &mut self.hosts[slot];
-        host.process = Hosted::Gone;
-        host.wanted = Time::MAX;
-        host.service = Service::Down;
-        host.failed_requests = 0;
-        host.ready_queued = false;
-        host.stalled.clear();
-        host.withheld.drain(..).for_each(|(_, _, message)| self.flights.discard(message));
-        host.held.drain(..).filter_map(|effect| effect.message()).for_each(|message| self.flights.discard(message));
-        host.held_bytes.clear();
-        for waiting in mem::take(&mut host.inbox) {
-            if let Input::Message(index) = waiting.input {
-                drop(self.flights.take(index));
-            }
-        }
-        self.set_deadline(slot, Time::MAX);
-        self.disconnect(slot);
-        let died = Event::Process(ProcessEvent::Died(death));
-        self.observer.note(&self.hosts[slot].state, &died);
-        // Checkers receive the facts about kept writes before the death. Otherwise they would reject them as facts of a
-        // dead process.
-        facts.iter().for_each(|fact| self.emit(slot, &Event::Fact(fact)));
-        self.set_off_by_crash(slot, facts);
-        self.observer.judge(&self.hosts[slot].state, &died);
-        self.look_for_progress();
+    /// Decides the fate of all unsynced data of a machine that loses its power.
+    pub(super) fn crash_disk(&mut self, slot: Slot) -> CrashLosses<Ticket> {
+        let HostState { id, disk, .. } = &mut self.hosts[slot].state;
+        disk.crash(self.disk_chances.fate_of(&self.cluster.mixer, id.key()))
     }
 
     /// Ends the reads of a boot, and emits its misread, if there was one.
     pub(super) fn end_reading(&mut self, slot: Slot) {
         if let Some(Misread { name: file, sector, from }) = self.hosts[slot].state.disk.end_reading() {
-            self.emit(slot, &Event::Disk(DiskEvent::Misread { file, sector, from }));
+            self.note(slot, &Event::Disk(DiskEvent::Misread { file, sector, from }));
+        }
+    }
+}
+
+impl dyn Shell {
+    /// Completes a sync. The order is: the disk, the facts that became true, the held messages, the process.
+    pub(super) fn synced(&mut self, slot: Slot, request: Request) {
+        let state = self.state_mut();
+        let host = &mut state.hosts[slot];
+        if host.is_gone() || host.state.incarnation != request.incarnation {
+            return;
+        }
+        if host.state.disk.condition() == Condition::Stalled {
+            // These syncs complete after the stall, in the same order.
+            return host.stalled.push(request);
+        }
+        let result = state.sync_now(slot, request);
+        self.report_result(slot, Request { incarnation: 0, number: 0, ..request }, request, result);
+    }
+
+    /// Handles the failure of a request other than a sync.
+    pub(super) fn request_failed(&mut self, slot: Slot, request: Request, error: DiskError) {
+        let host = &self.hosts[slot];
+        let is_canceled = host.is_gone() || host.state.incarnation != request.incarnation;
+        self.emit(slot, Event::Disk(DiskEvent::Failed { request, error }));
+        if !is_canceled {
+            self.report_result(slot, request, request, Err(error));
+        }
+    }
+
+    /// Carries out the consequences of the requests from `first` to `request` on one file, and reports the result to the process.
+    fn report_result(&mut self, slot: Slot, first: Request, request: Request, result: Result<(), DiskError>) {
+        self.release(slot, first..=request, result);
+        let state = self.state();
+        let host = &state.hosts[slot];
+        // A durable fact can trigger a plan item, so the process may be dead by now.
+        if host.state.incarnation != request.incarnation || host.service == Service::Down {
+            return;
+        }
+        let input = Input::Disk(request, result);
+        if host.service == Service::Up && host.busy_until <= state.now() && host.inbox.is_empty() {
+            self.call(slot, input);
+        } else {
+            self.wait(slot, input);
         }
     }
 

@@ -4,36 +4,32 @@
 //! when an end dies, or when a plan item resets it. Both ends learn of that after the longest latency. The next session begins
 //! when nothing prevents it any more, and after that.
 
-use super::{Due, Input, Slot, World};
+use super::{Due, Input, Shell, Slot, State};
 use crate::engine::network::{Consequence, Consequences, Route};
-use crate::engine::system::Types;
 use crate::event::{Event, SessionEvent};
 use crate::judge::survival::Service;
 use crate::vocabulary::Link;
 
-impl<S: Types> World<S> {
+impl dyn Shell {
     /// Heals the links among these processes. Permanent partitions stay.
     pub(super) fn heal_links(&mut self, healed: &[Slot]) {
         let cut_for_good: Vec<Route> = self.cut_for_good().collect();
-        let consequences = self.network.heal(self.now(), healed, &cut_for_good);
+        let now = self.now();
+        let consequences = self.network.heal(now, healed, &cut_for_good);
         self.follow(consequences);
-    }
-
-    /// The links that stay cut beyond the heal, as far as their items have struck.
-    pub(super) fn cut_for_good(&self) -> impl Iterator<Item = Route> + '_ {
-        let outlasting = self.case.plan.items.iter().zip(&self.items).filter(|(item, _)| item.outlasts_heal);
-        outlasting.flat_map(|(_, state)| state.links.iter().copied())
     }
 
     /// Ends every session of a process that died or refuses to serve.
     pub(super) fn disconnect(&mut self, slot: Slot) {
-        let consequences = self.network.disconnect(self.now(), slot);
+        let now = self.now();
+        let consequences = self.network.disconnect(now, slot);
         self.follow(consequences);
     }
 
     /// Lets the sessions of a process begin that lives again.
     pub(super) fn connect(&mut self, slot: Slot) {
-        let consequences = self.network.connect(self.now(), slot);
+        let now = self.now();
+        let consequences = self.network.connect(now, slot);
         self.follow(consequences);
     }
 
@@ -56,8 +52,10 @@ impl<S: Types> World<S> {
 
     /// A session begins, unless something has come in its way meanwhile, or another attempt was first.
     pub(super) fn session_begins(&mut self, one: Slot, other: Slot) {
-        let begins = self.can_connect(one, other) && self.network.begin_session(self.now(), one, other);
-        self.emit(one, &Event::Session(SessionEvent::SessionBegins { with: self.id(other), begins }));
+        let now = self.now();
+        let begins = self.can_connect(one, other) && self.network.begin_session(now, one, other);
+        let with = self.id(other);
+        self.emit(one, Event::Session(SessionEvent::SessionBegins { with, begins }));
         if begins {
             self.tell_of_link(one, other, Link::Up);
             self.tell_of_link(other, one, Link::Up);
@@ -66,7 +64,8 @@ impl<S: Types> World<S> {
 
     /// Tells a process that its session ended, unless it has restarted since.
     pub(super) fn session_ended(&mut self, slot: Slot, peer: Slot, incarnation: u32) {
-        self.emit(slot, &Event::Session(SessionEvent::SessionEnded { with: self.id(peer) }));
+        let with = self.id(peer);
+        self.emit(slot, Event::Session(SessionEvent::SessionEnded { with }));
         if self.hosts[slot].state.incarnation == incarnation {
             self.tell_of_link(slot, peer, Link::Down);
         }
@@ -85,5 +84,13 @@ impl<S: Types> World<S> {
     /// Whether both processes live.
     fn can_connect(&self, one: Slot, other: Slot) -> bool {
         !self.hosts[one].is_gone() && !self.hosts[other].is_gone()
+    }
+}
+
+impl State {
+    /// The links that stay cut beyond the heal, as far as their items have struck.
+    pub(super) fn cut_for_good(&self) -> impl Iterator<Item = Route> + '_ {
+        let outlasting = self.case.plan.items.iter().zip(&self.items).filter(|(item, _)| item.outlasts_heal);
+        outlasting.flat_map(|(_, state)| state.links.iter().copied())
     }
 }

@@ -2,7 +2,7 @@
 
 use std::mem::ManuallyDrop;
 
-use super::{Due, Input, Slot, World};
+use super::{Due, Input, PlainEvent, Slot, World};
 use crate::case::fault::FaultKind;
 use crate::case::plan::ItemOutcome;
 use crate::engine::network::{Passage, Route, Sent};
@@ -16,16 +16,17 @@ impl<S: Types> World<S> {
     #[inline(never)]
     pub(super) fn send(&mut self, from: Slot, to: NodeId, index: u32) {
         // A shrunk case may lack the peer. A missing peer never answers.
-        let Some(slot) = self.slot(to) else { return self.flights.discard(index) };
+        let Some(slot) = self.state.slot(to) else { return self.flights.discard(index) };
         let message = &self.flights.get(index).message;
-        let (sent, passage) = self.network.send(&self.cluster.mixer, self.now(), (from, slot), message);
+        let (sent, passage) =
+            self.state.network.send(&self.state.cluster.mixer, self.state.now(), (from, slot), message);
         let Some(latency_ns) = passage.undisturbed() else {
             return self.send_struck((from, slot), index, sent, passage);
         };
         let event = sending(to, sent, Passage::after(latency_ns), message);
-        self.observer.note(&self.hosts[from].state, &event);
+        self.state.observer.note(&self.state.hosts[from].state, &event);
         self.flights.launch(index, slot as u16, sent);
-        self.schedule(self.now().plus_nanos(latency_ns), Due::Arrive(index));
+        self.state.schedule(self.state.now().plus_nanos(latency_ns), Due::Arrive(index));
     }
 
     /// Sends a message that met a fault or a plan item.
@@ -38,23 +39,23 @@ impl<S: Types> World<S> {
             // Nobody could read it.
             passage.latency_ns = None;
         }
-        let event = sending(self.hosts[to].state.id, sent, passage, message);
-        self.observer.note(&self.hosts[from].state, &event);
+        let event = sending(self.state.hosts[to].state.id, sent, passage, message);
+        self.state.observer.note(&self.state.hosts[from].state, &event);
         if let Some(item) = passage.item {
-            self.items[item as usize].outcome = ItemOutcome::Fired(self.now());
+            self.state.items[item as usize].outcome = ItemOutcome::Fired(self.state.now());
         }
         let Some(latency_ns) = passage.latency_ns else { return self.flights.discard(index) };
         if let Some(damaged) = damaged {
             // The event has the message as it was sent.
-            self.observer.digest.roll(content_hash(&damaged));
+            self.state.observer.digest.roll(content_hash(&damaged));
             self.flights.replace(index, damaged);
         }
         self.flights.launch(index, to as u16, sent);
         if passage.struck.contains(FaultKind::Clog) {
             let len = self.flights.get(index).message.len();
-            self.network.hold(route, sent, passage, index, len);
+            self.state.network.hold(route, sent, passage, index, len);
         } else {
-            self.depart(index, self.now().plus_nanos(latency_ns), passage.again_after_ns);
+            self.depart(index, self.state.now().plus_nanos(latency_ns), passage.again_after_ns);
         }
     }
 
@@ -66,9 +67,9 @@ impl<S: Types> World<S> {
             let (from, to, sent, again) = (flight.from, flight.to, flight.sent, flight.message.clone());
             let again = self.flights.store(from, again);
             self.flights.launch(again, to, sent);
-            self.schedule(arrives.plus_nanos(gap_ns), Due::Arrive(again));
+            self.state.schedule(arrives.plus_nanos(gap_ns), Due::Arrive(again));
         }
-        self.schedule(arrives, Due::Arrive(index));
+        self.state.schedule(arrives, Due::Arrive(index));
     }
 
     /// A message arrives.
@@ -76,19 +77,25 @@ impl<S: Types> World<S> {
     pub(super) fn arrive(&mut self, index: u32) {
         let flight = self.flights.get(index);
         let (from, slot, sent) = (flight.from as Slot, flight.to as Slot, flight.sent);
-        let host = &self.hosts[slot];
+        let host = &self.state.hosts[slot];
         let taken = match host.service {
-            _ if self.network.is_over((from, slot), sent) => Taken::Reset,
+            _ if self.state.network.is_over((from, slot), sent) => Taken::Reset,
             Service::Down | Service::Refused => Taken::Nobody,
-            Service::Up if host.busy_until <= self.now() && host.inbox.is_empty() => Taken::Handled,
+            Service::Up if host.busy_until <= self.state.now() && host.inbox.is_empty() => Taken::Handled,
             Service::Up | Service::Paused => Taken::Waits,
         };
-        let (from, tag, occurrence) = (self.id(from), Hex(sent.tag), sent.occurrence);
-        let arrived = ManuallyDrop::new(Event::Arrived { from, tag, occurrence, taken, message: &flight.message });
-        self.observer.note(&host.state, &arrived);
+        let (from, tag, occurrence) = (self.state.id(from), Hex(sent.tag), sent.occurrence);
+        let arrived = ManuallyDrop::<PlainEvent<'_, _>>::new(Event::Arrived {
+            from,
+            tag,
+            occurrence,
+            taken,
+            message: &flight.message,
+        });
+        self.state.observer.note(&host.state, &arrived);
         match taken {
             Taken::Handled => self.call_with_message(slot, index),
-            Taken::Waits => self.wait(slot, Input::Message(index)),
+            Taken::Waits => self.state.wait(slot, Input::Message(index)),
             Taken::Nobody | Taken::Reset => drop(self.flights.take(index)),
         }
     }
@@ -96,7 +103,7 @@ impl<S: Types> World<S> {
 
 /// The event of a message that is sent. It owns nothing, so there is nothing to drop.
 #[inline(always)]
-fn sending<M, F, O, R>(to: NodeId, sent: Sent, passage: Passage, message: M) -> ManuallyDrop<Event<M, F, O, R>> {
+fn sending<M>(to: NodeId, sent: Sent, passage: Passage, message: &M) -> ManuallyDrop<PlainEvent<'_, M>> {
     let Passage { latency_ns, again_after_ns, struck, item, .. } = passage;
     let (tag, occurrence, is_planned) = (Hex(sent.tag), sent.occurrence, item.is_some());
     ManuallyDrop::new(Event::Sent { to, tag, occurrence, latency_ns, again_after_ns, struck, is_planned, message })

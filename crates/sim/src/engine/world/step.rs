@@ -2,172 +2,139 @@
 
 use std::mem;
 
-use super::{Due, FactOf, Hosted, Input, Phase, Slot, Waiting, World};
+use super::{Called, FactOf, Hosted, Input, Phase, PlainEvent, Slot, World};
 use crate::engine::flight::Flights;
 use crate::engine::notes;
-use crate::engine::panics::{self, Panicked};
+use crate::engine::panics;
 use crate::engine::process::{Bytes, Cluster, Effect, Effects, Io, Load, Process, Rare};
 use crate::engine::system::Types;
-use crate::event::{self, Event, ProcessEvent};
+use crate::event::{self, Event};
 use crate::judge::survival::Service;
-use crate::vocabulary::{DiskError, Link, NodeId, Refusal, Request, Status, Time};
-
-/// The result of a call: the process's next deadline, its refusal to serve, or its panic.
-type Called = Result<Result<Time, Refusal>, Box<Panicked>>;
+use crate::vocabulary::{DiskError, Link, NodeId, Protocol, Refusal, Request, Status, Time};
 
 impl<S: Types> World<S> {
     /// Gives a free process its oldest input. A due deadline counts as one.
     pub(super) fn ready(&mut self, slot: Slot) {
-        let host = &mut self.hosts[slot];
+        let host = &mut self.state.hosts[slot];
         host.ready_queued = false;
         let Some(front) = host.inbox.front().copied() else { return };
         if host.service != Service::Up {
             return;
         }
-        if host.busy_until <= self.observer.step.time {
+        if host.busy_until <= self.state.observer.step.time {
             // Otherwise a full inbox could delay a deadline for ever.
             let input = if host.clock.when_shown(host.wanted) < front.since {
                 Input::Deadline
             } else {
                 host.inbox.pop_front();
-                self.observer.step.scheduled = front.event;
+                self.state.observer.step.scheduled = front.event;
                 front.input
             };
-            let took = Event::Took(described(input, &self.flights, &self.cluster));
-            self.observer.note(&self.hosts[slot].state, &took);
+            let took: PlainEvent<'_, _> = Event::Took(described(input, &self.flights, &self.state.cluster));
+            self.state.observer.note(&self.state.hosts[slot].state, &took);
             self.call(slot, input);
         }
-        self.queue_ready(slot);
+        self.state.queue_ready(slot);
     }
 
     /// Calls a process at its deadline.
     #[inline]
     pub(super) fn fire_deadline(&mut self, slot: Slot) {
-        self.observer.step.scheduled = self.hosts[slot].state.last_step;
-        self.emit_plain(slot, Event::Deadline);
+        self.state.emit_deadline(slot);
         self.call(slot, Input::Deadline);
     }
 
-    /// Boots the process of a slot.
-    pub(super) fn start(&mut self, slot: Slot) {
-        let now = self.now();
-        let host = &mut self.hosts[slot];
-        host.state.incarnation += 1;
-        host.state.draws.clear();
-        host.state.stopping = None;
-        host.state.syncs_surviving = false;
-        host.service = Service::Up;
-        host.clock.boot(now);
-        host.busy_until = now;
-        host.disk_busy_until = now;
-        let incarnation = host.state.incarnation;
-        self.emit(slot, &Event::Process(ProcessEvent::Booted { incarnation }));
-        self.hosts[slot].state.disk.begin_reading();
+    /// Gives a process an input, and carries out its effects.
+    pub(super) fn call(&mut self, slot: Slot, input: Input) {
+        if let Input::Message(index) = input {
+            return self.call_with_message(slot, index);
+        }
         let called = self.call_hosted(slot, |hosted, io| {
+            match input {
+                Input::Message(_) => unreachable!("a message has a path of its own"),
+                Input::Deadline => hosted.on_deadline(io),
+                Input::Disk(request, result) => {
+                    if result.is_err() {
+                        io.host.disk.tell_of_failure(request);
+                    }
+                    hosted.on_disk(request, result, io);
+                }
+                Input::Link(peer, link) => hosted.on_link(io.cluster.id(peer), link, io),
+            }
+            Ok(())
+        });
+        self.conclude_other(slot, called);
+    }
+
+    /// A fast path, because nearly every input is a message.
+    #[inline]
+    pub(super) fn call_with_message(&mut self, slot: Slot, index: u32) {
+        let called = self.call_hosted(slot, |hosted, io| {
+            hosted.on_message(index, io);
+            Ok(())
+        });
+        self.conclude(slot, called);
+    }
+
+    /// Creates the process of a slot. Its effects wait.
+    pub(super) fn call_boot(&mut self, slot: Slot) -> Called {
+        self.call_hosted(slot, |hosted, io| {
             *hosted = if io.id().is_client() {
                 Hosted::Client(S::Client::boot(io)?)
             } else {
                 Hosted::Node(S::Node::boot(io)?)
             };
             Ok(())
-        });
-        // Misreads are known only after the boot. Their events come before the effects of the boot.
-        self.end_reading(slot);
-        if let Ok(Ok(_)) = called {
-            self.settle_boot(slot);
-        }
-        self.conclude(slot, called);
+        })
     }
 
-    pub(super) fn call(&mut self, slot: Slot, input: Input) {
-        match input {
-            Input::Message(index) => self.call_with_message(slot, index),
-            Input::Deadline => self.step(slot, Hosted::on_deadline),
-            Input::Disk(request, result) => {
-                if result.is_err() {
-                    self.hosts[slot].state.disk.tell_of_failure(request);
-                }
-                self.step(slot, |hosted, io| hosted.on_disk(request, result, io));
-            }
-            Input::Link(peer, link) => self.step(slot, |hosted, io| hosted.on_link(io.cluster.id(peer), link, io)),
-        }
-    }
-
-    /// A fast path, because nearly every input is a message.
-    #[inline]
-    pub(super) fn call_with_message(&mut self, slot: Slot, index: u32) {
-        self.step(slot, |hosted, io| hosted.on_message(index, io));
-    }
-
-    /// Calls a process and carries out its effects.
-    #[inline]
-    fn step(&mut self, slot: Slot, input: impl FnOnce(&mut Hosted<S>, &mut Io<'_, S::Protocol>)) {
-        let called = self.call_hosted(slot, |hosted, io| {
-            input(hosted, io);
-            Ok(())
-        });
+    #[inline(never)]
+    pub(super) fn conclude_other(&mut self, slot: Slot, called: Called) {
         self.conclude(slot, called);
     }
 
     /// Carries out the effects of a call.
     #[inline(always)]
     fn conclude(&mut self, slot: Slot, called: Called) {
-        let is_tracing = self.observer.is_tracing();
+        let is_tracing = self.state.observer.is_tracing();
         if is_tracing {
-            self.emit_notes(slot);
+            self.state.emit_notes(slot);
         }
-        let host = &mut self.hosts[slot];
-        host.state.last_step = self.observer.step.number;
-        let service_ns = self.tuning.service_ns.saturating_add(host.slowed_by_ns);
+        let host = &mut self.state.hosts[slot];
+        host.state.last_step = self.state.observer.step.number;
+        let service_ns = self.state.tuning.service_ns.saturating_add(host.slowed_by_ns);
         if service_ns > 0 {
-            host.busy_until = self.observer.step.time.plus_nanos(service_ns);
+            host.busy_until = self.state.observer.step.time.plus_nanos(service_ns);
         }
-        match called {
-            Ok(Ok(wanted)) => {
-                host.wanted = wanted;
-                // Stops are rare, and a check is cheaper than `take`.
-                if host.state.stopping.is_some() {
-                    let stop = host.state.stopping.take().map(Rare::Stop);
-                    self.effects.list.extend(stop.map(Box::new).map(Effect::Rare));
-                }
-                let deadline = host.deadline(self.observer.step.time);
-                self.set_deadline(slot, deadline);
-                match self.effects.list[..] {
-                    [] => {}
-                    // Many steps only answer a message. The process has just run, and no item can strike without a fact.
-                    [Effect::Send { to, message, after: None }] => {
-                        self.effects.list.clear();
-                        self.send(slot, to, message);
-                    }
-                    _ => self.perform(slot),
-                }
-                if is_tracing {
-                    self.emit_status(slot);
-                }
+        let wanted = match called {
+            Ok(Ok(wanted)) => wanted,
+            Ok(Err(refusal)) => return self.body().refuse(slot, refusal),
+            Err(panicked) => return self.body().fail_by_panic(slot, *panicked),
+        };
+        host.wanted = wanted;
+        // Stops are rare, and a check is cheaper than `take`.
+        if host.state.stopping.is_some() {
+            push_stop(&mut self.effects, &mut host.state.stopping);
+        }
+        let deadline = host.deadline(self.state.observer.step.time);
+        self.state.set_deadline(slot, deadline);
+        match self.effects.list[..] {
+            [] => {}
+            // Many steps only answer a message. The process has just run, and no item can strike without a fact.
+            [Effect::Send { to, message, after: None }] => {
+                self.effects.list.clear();
+                self.send(slot, to, message);
             }
-            Ok(Err(refusal)) => self.refuse(slot, &refusal),
-            Err(panicked) => {
-                self.abandon();
-                self.fail_by_panic(slot, &panicked);
-            }
+            _ => self.perform(slot),
+        }
+        if is_tracing {
+            self.emit_status(slot);
         }
     }
 
-    /// Emits the notes of a call. Even a panicking call has them, in contrast to its effects.
-    #[cold]
-    fn emit_notes(&mut self, slot: Slot) {
-        notes::finish().into_iter().for_each(|text| self.emit(slot, &Event::Note { text }));
-    }
-
-    /// Emits the status of a process if it has changed.
     #[cold]
     fn emit_status(&mut self, slot: Slot) {
-        let host = &mut self.hosts[slot];
-        let status = host.process.status();
-        if status != host.status {
-            host.status = status.clone();
-            status.into_iter().for_each(|status| self.emit(slot, &Event::Status(status)));
-        }
+        self.state.emit_status(slot, self.residents[slot].process.status());
     }
 
     #[inline]
@@ -176,24 +143,23 @@ impl<S: Types> World<S> {
         slot: Slot,
         input: impl FnOnce(&mut Hosted<S>, &mut Io<'_, S::Protocol>) -> Result<(), Refusal>,
     ) -> Called {
-        if self.observer.is_tracing() {
+        if self.state.observer.is_tracing() {
             notes::start();
         }
-        let (event, breaks) = (self.observer.step.number, self.breaks());
-        let host = &mut self.hosts[slot];
+        let (event, breaks) = (self.state.observer.step.number, self.state.breaks());
+        let (host, process) = (&mut self.state.hosts[slot], &mut self.residents[slot].process);
         let mut io = Io {
-            now: host.clock.monotonic(self.observer.step.time),
-            clock: (&host.clock, self.observer.step.time),
+            now: host.clock.monotonic(self.state.observer.step.time),
+            clock: (&host.clock, self.state.observer.step.time),
             host: &mut host.state,
-            cluster: &self.cluster,
+            cluster: &self.state.cluster,
             effects: &mut self.effects,
             flights: &mut self.flights,
             slot: slot as u16,
-            booting: matches!(host.process, Hosted::Gone),
-            healed: self.phase != Phase::Safety,
-            tracing: self.observer.is_tracing(),
+            booting: matches!(process, Hosted::Gone),
+            healed: self.state.phase != Phase::Safety,
+            tracing: self.state.observer.is_tracing(),
         };
-        let process = &mut host.process;
         panics::catch(move || {
             // This close to the call, a few steps lead into the code of the process.
             if breaks {
@@ -208,7 +174,7 @@ impl<S: Types> World<S> {
     #[inline(never)]
     pub(super) fn perform(&mut self, slot: Slot) {
         let mut list = mem::take(&mut self.effects.list);
-        if self.hosts[slot].service == Service::Up && !self.may_trigger(&list) {
+        if self.state.hosts[slot].service == Service::Up && !self.may_trigger(&list) {
             list.drain(..).for_each(|effect| self.carry_out(slot, effect));
         } else {
             self.perform_watched(slot, &mut list);
@@ -222,29 +188,29 @@ impl<S: Types> World<S> {
     #[inline(never)]
     fn perform_watched(&mut self, slot: Slot, list: &mut Vec<Effect<S::Protocol>>) {
         let mut strikes = self.strikes_in(slot, list);
-        let incarnation = self.hosts[slot].state.incarnation;
+        let incarnation = self.state.hosts[slot].state.incarnation;
         let mut left = 0;
         for effect in list.drain(..) {
             if effect.leaves() {
                 while strikes.first().is_some_and(|(after, _)| *after <= left) {
                     let (_, item) = strikes.remove(0);
-                    self.strike(item, Some(slot));
+                    self.body().strike(item, Some(slot));
                 }
                 left += 1;
             }
-            let host = &mut self.hosts[slot];
+            let host = &self.state.hosts[slot];
             let gone = host.state.incarnation != incarnation || host.service == Service::Down;
             // A fact describes the process's memory, and that had changed before the fault struck.
             if matches!(effect, Effect::Fact(_)) || (!gone && host.service == Service::Up) {
                 self.carry_out(slot, effect);
             } else if !gone {
-                host.hold(effect, &self.effects.bytes);
+                self.residents[slot].held.hold(effect, &self.effects.bytes);
             } else if let Some(message) = effect.message() {
                 self.flights.discard(message);
             }
         }
         for (_, item) in strikes {
-            self.strike(item, Some(slot));
+            self.body().strike(item, Some(slot));
         }
     }
 
@@ -259,92 +225,45 @@ impl<S: Types> World<S> {
     }
 
     #[inline(never)]
-    fn emit_fact(&mut self, slot: Slot, fact: &FactOf<S>) {
-        self.emit_plain(slot, Event::Fact(fact));
+    pub(super) fn emit_fact(&mut self, slot: Slot, fact: &FactOf<S>) {
+        self.emit_judged(slot, Event::Fact(fact));
     }
 
     #[inline(never)]
     fn carry_out_other(&mut self, slot: Slot, effect: Effect<S::Protocol>) {
         match effect {
             Effect::Send { to, message, after } => match after {
-                Some(request) if self.hosts[slot].state.disk.failure_of(request).is_some() => {
+                Some(request) if self.state.hosts[slot].state.disk.failure_of(request).is_some() => {
                     self.flights.discard(message);
                 }
-                Some(request) if !self.hosts[slot].state.disk.is_acknowledged(request) => {
-                    self.hosts[slot].withheld.push((request, to, message));
+                Some(request) if !self.state.hosts[slot].state.disk.is_acknowledged(request) => {
+                    self.state.hosts[slot].withheld.push((request, to, message));
                 }
                 _ => self.send(slot, to, message),
             },
-            Effect::Write { request, at, bytes } => self.write(slot, request, at, bytes),
-            Effect::Truncate { request, len } => self.truncate(slot, request, len),
-            Effect::Sync { request } => self.sync(slot, request),
+            Effect::Write { request, at, bytes } => self.state.write(slot, request, at, bytes.of(&self.effects.bytes)),
+            Effect::Truncate { request, len } => self.state.truncate(slot, request, len),
+            Effect::Sync { request } => self.state.sync(slot, request),
             Effect::WhenDurable { request, fact } => {
-                if self.hosts[slot].state.disk.is_durable(request) {
+                if self.state.hosts[slot].state.disk.is_durable(request) {
                     self.emit_fact(slot, &fact);
                 } else {
-                    self.hosts[slot].state.disk.state_when_durable(request, fact);
+                    let ticket = self.residents[slot].waiting.store(fact);
+                    self.state.hosts[slot].state.disk.state_when_durable(request, ticket);
                 }
             }
             Effect::Fact(fact) => self.emit_fact(slot, &fact),
-            Effect::Invoke(id, operation) => self.emit_plain(slot, Event::Invoked { id, operation: &operation }),
-            Effect::Respond(id, reply) => self.emit_plain(slot, Event::Responded { id, reply: &reply }),
-            Effect::Reached(label) => self.emit_plain(slot, Event::Reached { label }),
-            Effect::Rare(rare) => match *rare {
-                Rare::Names { request, change } => self.change_names(slot, request, change),
-                Rare::Note(line) => self.emit(slot, &Event::Note { text: line }),
-                Rare::Stop(reason) => self.stop_itself(slot, &reason),
-            },
+            Effect::Invoke(id, operation) => self.emit_judged(slot, Event::Invoked { id, operation: &operation }),
+            Effect::Respond(id, reply) => self.emit_judged(slot, Event::Responded { id, reply: &reply }),
+            Effect::Reached(label) => self.state.emit_reached(slot, label),
+            Effect::Rare(rare) => self.body().carry_out_rare(slot, *rare),
         }
-    }
-
-    pub(super) fn wait(&mut self, slot: Slot, input: Input) {
-        let (since, event) = (self.now(), self.observer.step.number);
-        self.hosts[slot].inbox.push_back(Waiting { since, event, input });
-        self.queue_ready(slot);
-    }
-
-    pub(super) fn queue_ready(&mut self, slot: Slot) {
-        let host = &mut self.hosts[slot];
-        if host.service == Service::Up && !host.ready_queued && !host.inbox.is_empty() {
-            host.ready_queued = true;
-            let free_at = host.busy_until.max(self.now());
-            self.schedule(free_at, Due::Ready(slot as u16));
-        }
-    }
-
-    /// Schedules the present deadline of a process.
-    #[inline]
-    pub(super) fn renew_deadline(&mut self, slot: Slot) {
-        let deadline = self.hosts[slot].deadline(self.now());
-        self.set_deadline(slot, deadline);
-    }
-
-    #[cold]
-    fn refuse(&mut self, slot: Slot, refusal: &Refusal) {
-        self.abandon();
-        let host = &mut self.hosts[slot];
-        host.process = Hosted::Gone;
-        host.wanted = Time::MAX;
-        host.service = Service::Refused;
-        self.set_deadline(slot, Time::MAX);
-        self.emit(slot, &Event::Process(ProcessEvent::Refused { reason: refusal.0.clone() }));
-        self.disconnect(slot);
-        self.judge_refusal(slot, refusal);
-    }
-
-    /// Drops the effects of an unfinished call.
-    #[cold]
-    pub(super) fn abandon(&mut self) {
-        let messages = self.effects.list.drain(..).filter_map(|effect| effect.message());
-        messages.for_each(|message| self.flights.discard(message));
-        self.effects.bytes.clear();
     }
 
     /// Carries out the remaining effects of a paused process.
     pub(super) fn perform_held(&mut self, slot: Slot) {
-        let host = &mut self.hosts[slot];
-        let mut list = mem::take(&mut host.held);
-        self.effects = Effects { list: Vec::new(), bytes: mem::take(&mut host.held_bytes) };
+        let Effects { mut list, bytes } = mem::replace(&mut self.residents[slot].held, Effects::new());
+        self.effects = Effects { list: Vec::new(), bytes };
         // The process may stop itself in the middle of these effects.
         self.perform_watched(slot, &mut list);
         self.effects.bytes.clear();
@@ -364,29 +283,27 @@ fn described<'a, M>(input: Input, flights: &'a Flights<M>, cluster: &Cluster) ->
     }
 }
 
-impl<S: Types> super::Host<S> {
-    /// The time at which the process can handle its deadline; never before `now`.
-    #[inline]
-    fn deadline(&self, now: Time) -> Time {
-        match self.service {
-            Service::Up if self.wanted < Time::MAX => match self.clock.when_shown(self.wanted) {
-                Time::MAX => Time::MAX,
-                due => due.max(self.busy_until).max(now),
-            },
-            _ => Time::MAX,
-        }
+#[cold]
+fn push_stop<P: Protocol>(effects: &mut Effects<P>, reason: &mut Option<String>) {
+    effects.list.extend(reason.take().map(|reason| Effect::Rare(Box::new(Rare::Stop(reason)))));
+}
+
+impl<P: Protocol> Effects<P> {
+    /// Drops all effects, and the messages that they would send.
+    pub(super) fn discard(&mut self, flights: &mut Flights<P::Message>) {
+        self.list.drain(..).filter_map(|effect| effect.message()).for_each(|message| flights.discard(message));
+        self.bytes.clear();
     }
 
     /// Keeps an effect of a paused process for later, with the bytes that it writes.
-    fn hold(&mut self, effect: Effect<S::Protocol>, bytes: &[u8]) {
+    fn hold(&mut self, effect: Effect<P>, bytes: &[u8]) {
         let effect = match effect {
             Effect::Write { request, at, bytes: written } => {
-                let bytes = Bytes::appended(&mut self.held_bytes, written.of(bytes));
-                Effect::Write { request, at, bytes }
+                Effect::Write { request, at, bytes: Bytes::appended(&mut self.bytes, written.of(bytes)) }
             }
             other => other,
         };
-        self.held.push(effect);
+        self.list.push(effect);
     }
 }
 

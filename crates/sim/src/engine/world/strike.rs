@@ -3,18 +3,18 @@
 use std::mem;
 use std::time::Duration;
 
-use super::{Due, Phase, Slot, World};
+use super::{Due, Phase, Shell, Slot, State, World};
 use crate::case::fault::{Fault, FaultKind};
-use crate::case::plan::{Item, ItemOutcome, Plan, Point, Target, When};
+use crate::case::plan::{Item, ItemOutcome, Point, Target, When};
 use crate::engine::by_name::ByName;
 use crate::engine::disk::Condition;
 use crate::engine::network::Route;
 use crate::engine::process::Effect;
 use crate::engine::system::Types;
 use crate::event::{Event, PlanEvent};
-use crate::judge::property::{Checks, Finding};
-use crate::judge::survival::{Permission, Service, Strike, Survival};
-use crate::vocabulary::{Address, Domain, Fact, Hex, NodeId, Protocol, Request, Time};
+use crate::judge::property::Finding;
+use crate::judge::survival::{Permission, Service, Strike};
+use crate::vocabulary::{Address, Domain, Fact, Hex, NodeId, Request, Time};
 
 /// The state of one plan item.
 #[derive(Clone)]
@@ -63,7 +63,7 @@ impl<S: Types> World<S> {
     pub(super) fn may_trigger(&self, effects: &[Effect<S::Protocol>]) -> bool {
         let is_awaited = |effect: &Effect<S::Protocol>| match effect {
             Effect::Fact(fact) | Effect::WhenDurable { fact, .. } => {
-                self.armed.get(fact.label()).is_some_and(|armed| armed.from <= self.now())
+                self.state.armed.get(fact.label()).is_some_and(|armed| armed.from <= self.state.now())
             }
             _ => false,
         };
@@ -75,37 +75,45 @@ impl<S: Types> World<S> {
     #[cold]
     pub(super) fn strikes_in(&mut self, slot: Slot, effects: &[Effect<S::Protocol>]) -> Vec<(u32, usize)> {
         let mut strikes = Vec::new();
-        let case = std::sync::Arc::clone(&self.case);
         for effect in effects {
             let label = match effect {
                 Effect::Fact(fact) => fact.label(),
                 // The request is already durable, so this step states the fact too.
-                Effect::WhenDurable { request, fact } if self.is_durable(slot, *request) => fact.label(),
+                Effect::WhenDurable { request, fact } if self.state.is_durable(slot, *request) => fact.label(),
                 _ => continue,
             };
-            for (index, point) in self.set_off(&case.plan, label, slot) {
-                match point {
-                    Point::Effects(count) => strikes.push((count, index)),
-                    Point::AfterNs(nanos) => self.schedule(self.now().plus_nanos(nanos), Due::Item(index as u32)),
-                }
-            }
+            self.state.set_off_in_step(label, slot, &mut strikes);
         }
-        strikes.sort_unstable();
         strikes
     }
+}
 
+impl State {
+    /// Adds the items that a fact of a step triggers to the sorted `strikes`.
+    fn set_off_in_step(&mut self, label: &str, slot: Slot, strikes: &mut Vec<(u32, usize)>) {
+        for (index, point) in self.set_off(label, slot) {
+            match point {
+                Point::Effects(count) => {
+                    strikes.insert(strikes.partition_point(|earlier| *earlier < (count, index)), (count, index))
+                }
+                Point::AfterNs(nanos) => self.schedule_after(nanos, Due::Item(index as u32)),
+            }
+        }
+    }
+
+    #[inline]
     fn is_durable(&self, slot: Slot, request: Request) -> bool {
         self.hosts[slot].state.disk.is_durable(request)
     }
 
     /// Disarms the items triggered by a fact with this label. Returns each with its point.
-    fn set_off(&mut self, plan: &Plan, label: &str, slot: Slot) -> Vec<(usize, Point)> {
+    fn set_off(&mut self, label: &str, slot: Slot) -> Vec<(usize, Point)> {
         let (id, now) = (self.id(slot), self.now());
         let mut set_off = Vec::new();
         let Some(armed) = self.armed.get_mut(label) else { return set_off };
         armed.from = Time::MAX;
         armed.items.retain(|index| {
-            let (item, state) = (&plan.items[*index], &mut self.items[*index]);
+            let (item, state) = (&self.case.plan.items[*index], &mut self.items[*index]);
             let point = due(item, id, now, &mut state.seen);
             if let Some(point) = point {
                 state.subject = Some(slot);
@@ -119,20 +127,38 @@ impl<S: Types> World<S> {
     }
 
     /// Triggers items by the facts that became true in a crash. They strike after the crash, regardless of their point.
-    pub(super) fn set_off_by_crash(&mut self, slot: Slot, facts: &[<S::Protocol as Protocol>::Fact]) {
-        let case = std::sync::Arc::clone(&self.case);
-        for fact in facts {
-            for (index, point) in self.set_off(&case.plan, fact.label(), slot) {
+    pub(super) fn set_off_by_crash(&mut self, slot: Slot, labels: &[&str]) {
+        for label in labels {
+            for (index, point) in self.set_off(label, slot) {
                 let nanos = if let Point::AfterNs(nanos) = point { nanos } else { 0 };
-                self.schedule(self.now().plus_nanos(nanos), Due::Item(index as u32));
+                self.schedule_after(nanos, Due::Item(index as u32));
             }
         }
     }
 
+    fn targets(&self, item: &Item, subject: Option<Slot>) -> Vec<Slot> {
+        let nodes = 0..self.cluster.nodes.len();
+        match &item.target {
+            Target::Node(id) => self.slot(*id).into_iter().collect(),
+            Target::Nodes(ids) => ids.iter().filter_map(|id| self.slot(*id)).collect(),
+            Target::Between { one, other } => one.iter().chain(other).filter_map(|id| self.slot(*id)).collect(),
+            Target::AllBut(ids) => nodes.filter(|slot| !ids.contains(&self.id(*slot))).collect(),
+            Target::Subject => subject.into_iter().collect(),
+            Target::All => nodes.collect(),
+            Target::Link { from, to } if self.network.has_sessions() || item.fault == Fault::Clog => {
+                [from, to].into_iter().filter_map(|id| self.slot(*id)).collect()
+            }
+            Target::Link { .. } | Target::Message { .. } => Vec::new(),
+        }
+    }
+}
+
+impl dyn Shell {
     /// Handles a scheduled item.
     pub(super) fn item_due(&mut self, index: usize) {
-        self.emit(0, &Event::Plan(PlanEvent::ItemDue { item: self.case.plan.items[index].clone() }));
-        self.strike(index, self.items[index].subject);
+        let (item, subject) = (self.case.plan.items[index].clone(), self.items[index].subject);
+        self.emit(0, Event::Plan(PlanEvent::ItemDue { item }));
+        self.strike(index, subject);
     }
 
     /// Carries out an item, unless it is withheld.
@@ -165,13 +191,14 @@ impl<S: Types> World<S> {
         self.strike_all(index, item, &slots);
         self.items[index].struck = slots.iter().map(|slot| (*slot, self.hosts[*slot].state.incarnation)).collect();
         if let Some(lasts_ns) = item.lasts_ns.filter(|_| item.fault.lasts()) {
-            self.schedule(self.now().plus_nanos(lasts_ns), Due::ItemEnd(index as u32));
+            self.schedule_after(lasts_ns, Due::ItemEnd(index as u32));
         }
     }
 
     /// Ends the effect of an item. After the heal no effect ends: all nodes outside the core stay as they are.
     pub(super) fn item_ends(&mut self, index: usize) {
-        self.emit(0, &Event::Plan(PlanEvent::ItemEnded { id: self.case.plan.items[index].id }));
+        let id = self.case.plan.items[index].id;
+        self.emit(0, Event::Plan(PlanEvent::ItemEnded { id }));
         if self.phase != Phase::Safety {
             return;
         }
@@ -189,7 +216,7 @@ impl<S: Types> World<S> {
         let draw = self.cluster.mixer.decide(Domain::Heal, address);
         let core = match &self.case.plan.heal.core {
             Some(core) => core.clone(),
-            None => self.observer.survival.core(&self.damage(), draw),
+            None => self.heal_core(&self.damage(), draw),
         };
         self.phase = Phase::Healing;
         self.armed = ByName::default();
@@ -198,7 +225,7 @@ impl<S: Types> World<S> {
             core.iter().chain(&std::sync::Arc::clone(&self.cluster).clients).filter_map(|id| self.slot(*id)).collect();
         // Checkers see the heal before its consequences. Otherwise they would count the first facts of a restarted
         // process as progress of the safety phase.
-        self.emit(0, &Event::Plan(PlanEvent::Healed { core }));
+        self.emit(0, Event::Plan(PlanEvent::Healed { core }));
         self.disk_chances.calm();
         self.heal_links(&healed);
         self.unblock_all();
@@ -233,7 +260,7 @@ impl<S: Types> World<S> {
 
     /// Checks the liveness properties when a bound has passed.
     pub(super) fn demand(&mut self) {
-        self.emit(0, &Event::Plan(PlanEvent::Demanded));
+        self.emit(0, Event::Plan(PlanEvent::Demanded));
         let Some(since_heal) = self.since_heal() else { return };
         self.fail_if_overdue(since_heal);
     }
@@ -259,15 +286,16 @@ impl<S: Types> World<S> {
     /// other.
     fn overdue(&self, since_heal: Duration) -> (Vec<Finding>, Vec<Finding>) {
         let mut overdue = Vec::new();
-        self.observer.checks.overdue(since_heal, &mut overdue);
+        self.find_overdue(since_heal, &mut overdue);
         overdue.into_iter().partition(|finding| self.observer.ignores(finding.property))
     }
 
     fn schedule_demands(&mut self) {
         let mut bounds = Vec::new();
-        self.observer.checks.bounds(&mut bounds);
+        self.bounds(&mut bounds);
+        let now = self.now();
         for bound in bounds {
-            self.schedule(self.now() + bound, Due::Demand);
+            self.schedule(now + bound, Due::Demand);
         }
         self.look_for_progress();
     }
@@ -277,23 +305,7 @@ impl<S: Types> World<S> {
             return Permission::Fire;
         }
         let nodes: Vec<NodeId> = slots.iter().map(|slot| self.id(*slot)).filter(|id| !id.is_client()).collect();
-        self.observer.survival.allows(&self.damage(), &Strike { kind, nodes: &nodes })
-    }
-
-    fn targets(&self, item: &Item, subject: Option<Slot>) -> Vec<Slot> {
-        let nodes = 0..self.cluster.nodes.len();
-        match &item.target {
-            Target::Node(id) => self.slot(*id).into_iter().collect(),
-            Target::Nodes(ids) => ids.iter().filter_map(|id| self.slot(*id)).collect(),
-            Target::Between { one, other } => one.iter().chain(other).filter_map(|id| self.slot(*id)).collect(),
-            Target::AllBut(ids) => nodes.filter(|slot| !ids.contains(&self.id(*slot))).collect(),
-            Target::Subject => subject.into_iter().collect(),
-            Target::All => nodes.collect(),
-            Target::Link { from, to } if self.network.has_sessions() || item.fault == Fault::Clog => {
-                [from, to].into_iter().filter_map(|id| self.slot(*id)).collect()
-            }
-            Target::Link { .. } | Target::Message { .. } => Vec::new(),
-        }
+        self.allows(&self.damage(), &Strike { kind, nodes: &nodes })
     }
 
     pub(super) fn restart(&mut self, slot: Slot) {
@@ -306,13 +318,14 @@ impl<S: Types> World<S> {
         let withheld = if let ItemOutcome::Withheld(reason) = outcome { Some(reason) } else { None };
         let nodes: Vec<NodeId> = slots.iter().map(|slot| self.id(*slot)).collect();
         let at = slots.first().copied().unwrap_or_default();
-        self.emit(at, &Event::Plan(PlanEvent::Struck { item: item.clone(), nodes, withheld }));
+        self.emit(at, Event::Plan(PlanEvent::Struck { item: item.clone(), nodes, withheld }));
     }
 
     fn reseed(&mut self, index: usize, domain: Domain, salt: Hex) {
-        self.items[index].outcome = ItemOutcome::Fired(self.now());
+        let outcome = ItemOutcome::Fired(self.now());
+        self.items[index].outcome = outcome;
         let case = std::sync::Arc::clone(&self.case);
-        self.emit_strike(&case.plan.items[index], &[], self.items[index].outcome);
+        self.emit_strike(&case.plan.items[index], &[], outcome);
         let cluster = std::sync::Arc::make_mut(&mut self.cluster);
         cluster.mixer.reseed(cluster.seed, domain, salt.0);
     }

@@ -1,12 +1,11 @@
 //! Failures that the engine itself finds: limits, panics, refusals, stops, and missing progress.
 
-use super::{Phase, Slot, World};
+use super::{Phase, Shell, Slot, State};
 use crate::case::spec::FaultClass;
 use crate::engine::panics::Panicked;
-use crate::engine::system::Types;
 use crate::judge::check::{Class, Violation};
-use crate::judge::property::{Checks, Finding};
-use crate::judge::survival::{Recoverable, Service, Survival};
+use crate::judge::property::Finding;
+use crate::judge::survival::{Recoverable, Service};
 use crate::vocabulary::Refusal;
 
 /// The reason for a run without progress that is not a failure.
@@ -18,42 +17,30 @@ pub(crate) enum Stuck {
     Unknown(String),
 }
 
-impl<S: Types> World<S> {
+impl State {
     /// Fails the run if it passed a limit.
     #[inline]
-    pub(super) fn check_limits(&mut self) {
+    pub(super) fn check_limits(&mut self, in_flight: usize) {
         let limits = self.limits;
         if self.observer.step.number >= limits.events
             || self.events_now >= limits.events_at_once
-            || self.flights.launched() >= limits.messages_in_flight
+            || in_flight >= limits.messages_in_flight
         {
-            self.fail_by_limit();
+            self.fail_by_limit(in_flight);
         }
     }
 
     #[cold]
-    fn fail_by_limit(&mut self) {
+    fn fail_by_limit(&mut self, in_flight: usize) {
         let limits = self.limits;
         let (property, explanation) = if self.events_now >= limits.events_at_once {
             ("no_progress", format!("{} events at one moment of virtual time", self.events_now))
-        } else if self.flights.launched() >= limits.messages_in_flight {
-            ("message_storm", format!("{} messages are in flight", self.flights.launched()))
+        } else if in_flight >= limits.messages_in_flight {
+            ("message_storm", format!("{in_flight} messages are in flight"))
         } else {
             ("too_many_events", format!("the run has not ended after {} events", self.observer.step.number))
         };
         self.observer.fail(self.observer.violation(Class::Limit, &format!("sim::{property}"), explanation));
-    }
-
-    #[cold]
-    pub(super) fn fail_by_panic(&mut self, slot: Slot, panicked: &Panicked) {
-        let Panicked { file, line, message } = panicked;
-        let explanation = format!("{} panicked at {file}:{line}: {message}", self.id(slot));
-        let violation = self.observer.violation(Class::Panic, "sim::panic", explanation);
-        self.observer.fail(Violation {
-            identity: format!("{file}: {message}"),
-            node: Some(self.id(slot)),
-            ..violation
-        });
     }
 
     /// A process may refuse to serve only after a fault that its scenario classes as detected.
@@ -76,11 +63,28 @@ impl<S: Types> World<S> {
         self.observer.fail(Violation { identity: reason.to_owned(), node: Some(self.id(slot)), ..violation });
     }
 
+    fn core_is_refused(&self) -> bool {
+        let mut core = self.core.iter().flatten().filter_map(|id| self.slot(*id));
+        core.any(|slot| self.hosts[slot].service == Service::Refused)
+    }
+}
+
+impl dyn Shell {
+    #[cold]
+    pub(super) fn fail_by_panic(&mut self, slot: Slot, panicked: Panicked) {
+        self.abandon();
+        let Panicked { file, line, message } = panicked;
+        let explanation = format!("{} panicked at {file}:{line}: {message}", self.id(slot));
+        let violation = self.observer.violation(Class::Panic, "sim::panic", explanation);
+        let node = Some(self.id(slot));
+        self.observer.fail(Violation { identity: format!("{file}: {message}"), node, ..violation });
+    }
+
     /// Handles overdue progress. It is a failure only if the healed core could have made it.
     #[cold]
     pub(super) fn fail_by_progress(&mut self, finding: Finding) {
         self.phase = Phase::Over;
-        match self.observer.survival.recoverable(&self.damage()) {
+        match self.recoverable(&self.damage()) {
             // Without a survival budget, the system does not promise progress.
             _ if !self.bounded => {}
             // The core of a stored case was sound at first. After an edit of the case it can be damaged.
@@ -88,22 +92,17 @@ impl<S: Types> World<S> {
                 self.stuck = Some(Stuck::Unrecoverable("a node of the healed core refused to serve"));
             }
             Recoverable::Yes => {
-                self.observer.fail(self.observer.violation_of(Class::Liveness, finding));
+                let violation = self.observer.violation_of(Class::Liveness, finding);
+                self.observer.fail(violation);
             }
             Recoverable::No(reason) => self.stuck = Some(Stuck::Unrecoverable(reason)),
             Recoverable::Unknown => self.stuck = Some(Stuck::Unknown(finding.flaw.explanation)),
         }
     }
 
-    fn core_is_refused(&self) -> bool {
-        let mut core = self.core.iter().flatten().filter_map(|id| self.slot(*id));
-        core.any(|slot| self.hosts[slot].service == Service::Refused)
-    }
-
     /// Ends the run once all demanded progress was made.
-    #[inline]
     pub(super) fn look_for_progress(&mut self) {
-        if matches!(self.phase, Phase::Liveness(_)) && self.observer.checks.met() {
+        if matches!(self.phase, Phase::Liveness(_)) && self.met() {
             self.phase = Phase::Over;
         }
     }

@@ -3,8 +3,7 @@
 use std::fmt;
 
 use crate::case::fault::{Fault, FaultKind};
-use crate::engine::system::Types;
-use crate::engine::world::{Slot, World};
+use crate::engine::world::{Slot, State};
 use crate::event::{ClockEvent, Event};
 use crate::vocabulary::Span;
 
@@ -44,7 +43,7 @@ pub(super) fn resized(fault: Fault, size: u64) -> Fault {
     }
 }
 
-impl<S: Types> World<S> {
+impl State {
     pub(super) fn can_strike_clock(&self, kind: FaultKind, slot: Slot) -> bool {
         kind != FaultKind::ClockRate || self.hosts[slot].clock.rate_error_ppm() == 0
     }
@@ -54,7 +53,7 @@ impl<S: Types> World<S> {
             Fault::ClockRate { error_ppm } => self.set_clock_rate(slot, error_ppm),
             Fault::WallJump { by_ns } => {
                 self.hosts[slot].clock.jump_wall(by_ns);
-                self.emit(slot, &Event::Clock(ClockEvent::Jump { by_ns }));
+                self.note(slot, &Event::Clock(ClockEvent::Jump { by_ns }));
             }
             _ => unreachable!("{NOT_A_CLOCK_FAULT}: {fault:?}"),
         }
@@ -68,7 +67,7 @@ impl<S: Types> World<S> {
     /// The process's deadline is a time of its own clock, so a new rate moves it in the world's time.
     pub(in crate::engine::world) fn set_clock_rate(&mut self, slot: Slot, error_ppm: i32) {
         self.hosts[slot].clock.set_rate(self.observer.step.time, error_ppm);
-        self.emit(slot, &Event::Clock(ClockEvent::Rate { error_ppm }));
+        self.note(slot, &Event::Clock(ClockEvent::Rate { error_ppm }));
         self.renew_deadline(slot);
     }
 }

@@ -4,8 +4,7 @@ use std::fmt;
 
 use crate::case::fault::{Fault, FaultKind};
 use crate::engine::disk::{Condition, ReadTrap, WriteTrap};
-use crate::engine::system::Types;
-use crate::engine::world::{Slot, World};
+use crate::engine::world::{Slot, State};
 use crate::event::{DiskEvent, Event};
 use crate::vocabulary::{Address, Domain};
 
@@ -26,7 +25,7 @@ pub(super) fn write(fault: Fault, f: &mut fmt::Formatter<'_>, target: &dyn fmt::
     }
 }
 
-impl<S: Types> World<S> {
+impl State {
     pub(super) fn can_strike_disk(&self, kind: FaultKind, slot: Slot) -> bool {
         let disk = &self.hosts[slot].state.disk;
         match kind {
@@ -53,7 +52,7 @@ impl<S: Types> World<S> {
             Fault::MisdirectedRead => disk.set_read_trap(ReadTrap::Misdirected(draw)),
             Fault::BitRot => {
                 if let Some((file, at)) = disk.rot(draw) {
-                    self.emit(slot, &Event::Disk(DiskEvent::Rotted { file, at }));
+                    self.note(slot, &Event::Disk(DiskEvent::Rotted { file, at }));
                 }
             }
             _ => unreachable!("{NOT_A_DISK_FAULT}: {fault:?}"),

@@ -6,8 +6,7 @@ use std::mem;
 use crate::case::fault::{Fate, Fault};
 use crate::case::plan::{Item, Target};
 use crate::engine::network::Route;
-use crate::engine::system::Types;
-use crate::engine::world::{Slot, World};
+use crate::engine::world::{Shell, Slot, State};
 use crate::vocabulary::Span;
 
 const NOT_A_LINK_FAULT: &str = "not a link fault";
@@ -54,20 +53,21 @@ fn latency(fault: &mut Fault) -> Option<&mut u64> {
     }
 }
 
-impl<S: Types> World<S> {
+impl dyn Shell {
     pub(super) fn strike_links(&mut self, index: usize, item: &Item, struck: &[Slot]) {
+        let state = self.state_mut();
         let consequences = match item.fault {
             Fault::Partition | Fault::OneWayPartition | Fault::PartialPartition => {
-                self.items[index].links = self.links_to_cut(item, struck);
-                self.network.cut(self.now(), &self.items[index].links)
+                state.items[index].links = state.links_to_cut(item, struck);
+                state.network.cut(state.now(), &state.items[index].links)
             }
             Fault::Clog => {
-                self.items[index].links = self.links_to_clog(item, struck);
-                self.network.clog(&self.items[index].links);
+                state.items[index].links = state.links_to_clog(item, struck);
+                state.network.clog(&state.items[index].links);
                 Vec::new()
             }
             Fault::SessionReset => match *struck {
-                [one, other] => self.network.reset(self.now(), one, other),
+                [one, other] => state.network.reset(state.now(), one, other),
                 _ => Vec::new(),
             },
             fault => unreachable!("{NOT_A_LINK_FAULT}: {fault:?}"),
@@ -76,14 +76,16 @@ impl<S: Types> World<S> {
     }
 
     pub(in crate::engine::world) fn end_link_fault(&mut self, index: usize, fault: Fault) {
-        let links = mem::take(&mut self.items[index].links);
+        let (now, links) = (self.now(), mem::take(&mut self.items[index].links));
         let consequences = match fault {
-            Fault::Clog => self.network.unclog(self.now(), &links),
-            _ => self.network.mend(self.now(), &links),
+            Fault::Clog => self.network.unclog(now, &links),
+            _ => self.network.mend(now, &links),
         };
         self.follow(consequences);
     }
+}
 
+impl State {
     /// Returns the links of a partition, each once.
     fn links_to_cut(&self, item: &Item, struck: &[Slot]) -> Vec<Route> {
         let (one, other): (Vec<Slot>, Vec<Slot>) = match &item.target {

@@ -9,13 +9,12 @@ mod process;
 
 use std::fmt;
 
-use super::{Slot, World};
+use super::{Shell, Slot};
 use crate::case::fault::{Family, Fault, FaultKind};
 use crate::case::plan::{Item, Point, Target, When};
-use crate::engine::system::Types;
 use crate::vocabulary::{Span, Time};
 
-impl<S: Types> World<S> {
+impl dyn Shell {
     /// Whether a fault can strike a process. It cannot if another item already causes the same fault: the first item to
     /// end would end both.
     pub(super) fn can_strike(&self, kind: FaultKind, slot: Slot) -> bool {

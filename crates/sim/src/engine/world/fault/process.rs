@@ -3,8 +3,7 @@
 use std::fmt;
 
 use crate::case::fault::{Fault, FaultKind};
-use crate::engine::system::Types;
-use crate::engine::world::{Slot, World};
+use crate::engine::world::{Shell, Slot};
 use crate::event::{Event, ProcessEvent};
 use crate::judge::survival::Service;
 use crate::vocabulary::{Span, Time};
@@ -31,7 +30,7 @@ pub(super) fn resized(fault: Fault, size: u64) -> Fault {
     if let Fault::Slow { .. } = fault { Fault::Slow { service_ns: size } } else { fault }
 }
 
-impl<S: Types> World<S> {
+impl dyn Shell {
     pub(super) fn can_strike_process(&self, kind: FaultKind, slot: Slot) -> bool {
         let host = &self.hosts[slot];
         match kind {
@@ -66,12 +65,12 @@ impl<S: Types> World<S> {
     fn pause(&mut self, slot: Slot) {
         self.hosts[slot].service = Service::Paused;
         self.set_deadline(slot, Time::MAX);
-        self.emit(slot, &Event::Process(ProcessEvent::Paused));
+        self.emit(slot, Event::Process(ProcessEvent::Paused));
     }
 
     pub(in crate::engine::world) fn resume(&mut self, slot: Slot) {
         self.hosts[slot].service = Service::Up;
-        self.emit(slot, &Event::Process(ProcessEvent::Resumed));
+        self.emit(slot, Event::Process(ProcessEvent::Resumed));
         self.perform_held(slot);
         self.renew_deadline(slot);
         self.queue_ready(slot);

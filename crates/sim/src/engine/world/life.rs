@@ -1,0 +1,155 @@
+//! The boot and the end of a process.
+
+use std::mem;
+
+use super::{Due, Input, Shell, Slot};
+use crate::case::fault::FaultKind;
+use crate::engine::disk::{CrashLosses, SectorFate};
+use crate::engine::process::Rare;
+use crate::engine::tickets::Ticket;
+use crate::event::{Death, Event, ProcessEvent};
+use crate::judge::survival::Service;
+use crate::vocabulary::{Refusal, Time};
+
+/// The time until a stopped process restarts, in nanoseconds.
+const SUPERVISOR_NS: u64 = 100_000_000;
+
+impl dyn Shell {
+    /// Boots the process of a slot.
+    pub(super) fn start(&mut self, slot: Slot) {
+        let now = self.now();
+        let host = &mut self.hosts[slot];
+        host.state.incarnation += 1;
+        host.state.draws.clear();
+        host.state.stopping = None;
+        host.state.syncs_surviving = false;
+        host.service = Service::Up;
+        host.clock.boot(now);
+        host.busy_until = now;
+        host.disk_busy_until = now;
+        let incarnation = host.state.incarnation;
+        self.emit(slot, Event::Process(ProcessEvent::Booted { incarnation }));
+        self.hosts[slot].state.disk.begin_reading();
+        let called = self.call_boot(slot);
+        // Misreads are known only after the boot. Their events come before the effects of the boot.
+        self.end_reading(slot);
+        if let Ok(Ok(_)) = called {
+            self.settle_boot(slot);
+        }
+        self.conclude(slot, called);
+    }
+
+    /// Syncs the surviving files, if a boot has asked for it. If the disk does not work, the boot has no effects, and the process
+    /// stops.
+    fn settle_boot(&mut self, slot: Slot) {
+        if self.hosts[slot].state.syncs_surviving
+            && let Err(error) = self.sync_surviving(slot)
+        {
+            let host = &mut self.hosts[slot];
+            host.failed_requests += 1;
+            host.state.stopping = Some(format!("the sync at boot: {error}"));
+            self.abandon();
+        }
+    }
+
+    #[cold]
+    pub(super) fn refuse(&mut self, slot: Slot, refusal: Refusal) {
+        self.abandon();
+        self.drop_process(slot);
+        let host = &mut self.hosts[slot];
+        host.wanted = Time::MAX;
+        host.service = Service::Refused;
+        self.set_deadline(slot, Time::MAX);
+        self.emit(slot, Event::Process(ProcessEvent::Refused { reason: refusal.0.clone() }));
+        self.disconnect(slot);
+        self.judge_refusal(slot, &refusal);
+    }
+
+    /// Carries out an effect that few steps have.
+    pub(super) fn carry_out_rare(&mut self, slot: Slot, rare: Rare) {
+        match rare {
+            Rare::Names { request, change } => self.change_names(slot, request, change),
+            Rare::Note(line) => self.emit(slot, Event::Note { text: line }),
+            Rare::Stop(reason) => self.stop_itself(slot, &reason),
+        }
+    }
+
+    pub(super) fn crash(&mut self, slot: Slot) {
+        let losses = self.crash_disk(slot);
+        self.end_machine(slot, losses);
+    }
+
+    /// Ends the process. Its machine keeps running, with all unsynced data in the page cache.
+    pub(super) fn stop(&mut self, slot: Slot) {
+        let facts = self.hosts[slot].state.disk.lose_process();
+        self.end_process(slot, Death::Process, &facts);
+    }
+
+    /// Kills the machine. It will restart under its old name with an empty disk.
+    pub(super) fn wipe(&mut self, slot: Slot) {
+        // Wipe the disk first. Otherwise the crash would state facts about writes that are gone with the disk.
+        self.hosts[slot].state.disk.wipe();
+        let losses = self.hosts[slot].state.disk.crash(|_| SectorFate::Old(0));
+        self.end_machine(slot, losses);
+        self.hosts[slot].suffered.insert(FaultKind::Wipe);
+    }
+
+    fn end_machine(&mut self, slot: Slot, losses: CrashLosses<Ticket>) {
+        let CrashLosses { kept, dropped, torn, facts } = losses;
+        for (kind, count) in [(FaultKind::UnsyncedLoss, dropped), (FaultKind::TornWrite, torn)] {
+            if count > 0 {
+                self.hosts[slot].suffered.insert(kind);
+            }
+        }
+        self.end_process(slot, Death::Machine { kept, dropped, torn }, &facts);
+    }
+
+    /// Stops a process at its own request. Its supervisor will restart it.
+    fn stop_itself(&mut self, slot: Slot, reason: &str) {
+        self.emit(slot, Event::Process(ProcessEvent::Stopped { reason: reason.to_owned() }));
+        let failed_requests = self.hosts[slot].failed_requests;
+        self.stop(slot);
+        if failed_requests == 0 {
+            return self.fail_by_stop(slot, reason);
+        }
+        let incarnation = self.hosts[slot].state.incarnation;
+        self.schedule_after(SUPERVISOR_NS, Due::Supervised(slot as u16, incarnation));
+    }
+
+    /// Restarts a process that stopped itself, unless it has already restarted.
+    pub(super) fn supervised(&mut self, slot: Slot, incarnation: u32) {
+        let host = &self.hosts[slot];
+        let is_down = host.service == Service::Down && host.state.incarnation == incarnation;
+        self.emit(slot, Event::Process(ProcessEvent::Supervised { restarts: is_down }));
+        if is_down {
+            self.restart(slot);
+        }
+    }
+
+    /// Ends a process. Only its disk remains. `facts` became true with its death.
+    fn end_process(&mut self, slot: Slot, death: Death, facts: &[Ticket]) {
+        self.drop_process(slot);
+        let host = &mut self.hosts[slot];
+        host.wanted = Time::MAX;
+        host.service = Service::Down;
+        host.failed_requests = 0;
+        host.ready_queued = false;
+        host.stalled.clear();
+        let (withheld, inbox) = (mem::take(&mut host.withheld), mem::take(&mut host.inbox));
+        withheld.into_iter().for_each(|(_, _, message)| self.discard(message));
+        for waiting in inbox {
+            if let Input::Message(message) = waiting.input {
+                self.lose(message);
+            }
+        }
+        self.set_deadline(slot, Time::MAX);
+        self.disconnect(slot);
+        let died = Event::Process(ProcessEvent::Died(death));
+        self.note(slot, &died);
+        // Checkers receive the facts about kept writes before the death. Otherwise they would reject them as facts of a
+        // dead process.
+        let labels = self.emit_last_facts(slot, facts);
+        self.set_off_by_crash(slot, &labels);
+        self.judge(slot, died);
+    }
+}

@@ -1,0 +1,213 @@
+//! The operations on a world that need the types of its system.
+//!
+//! Code for `dyn Shell` is compiled once, however many systems a program has. It reaches the [`State`] through `Deref`.
+
+use std::collections::BTreeMap;
+use std::ops::{Deref, DerefMut, RangeInclusive};
+use std::time::Duration;
+
+use super::{Called, Hosted, Input, PlainEvent, Slot, State, World};
+use crate::engine::process::Effect;
+use crate::engine::system::Types;
+use crate::engine::tickets::Ticket;
+use crate::event::Event;
+use crate::judge::property::{Checks, Evaluated, Finding, Recovery};
+use crate::judge::survival::{Damage, Permission, Recoverable, Strike, Survival};
+use crate::vocabulary::{DiskError, Fact, NodeId, Request, Time};
+
+/// A [`World`] of any system. Each method is compiled for each system, so each is short.
+pub(crate) trait Shell {
+    fn state(&self) -> &State;
+    fn state_mut(&mut self) -> &mut State;
+
+    /// Creates a process. Its effects wait for [`conclude`](Self::conclude).
+    fn call_boot(&mut self, slot: Slot) -> Called;
+    /// Carries out the effects of a call.
+    fn conclude(&mut self, slot: Slot, called: Called);
+    /// Drops the effects of an unfinished call.
+    fn abandon(&mut self);
+    /// Gives a process an input, and carries out its effects.
+    fn call(&mut self, slot: Slot, input: Input);
+    /// Carries out the remaining effects of a paused process.
+    fn perform_held(&mut self, slot: Slot);
+    /// Drops a process and its remaining effects.
+    fn drop_process(&mut self, slot: Slot);
+
+    /// States the facts of the current sync. Then it sends the messages held for these requests on one file, or discards them.
+    fn release(&mut self, slot: Slot, requests: RangeInclusive<Request>, result: Result<(), DiskError>);
+    /// Emits the facts that became true with the death of a process, and drops its other ones. Returns their labels.
+    fn emit_last_facts(&mut self, slot: Slot, facts: &[Ticket]) -> Vec<&'static str>;
+
+    /// Schedules the arrival of a message, and the arrival of its duplicate.
+    fn depart(&mut self, message: u32, arrives: Time, again_after_ns: Option<u64>);
+    /// Removes a message that was never in flight.
+    fn discard(&mut self, message: u32);
+    /// Removes a message that has arrived.
+    fn lose(&mut self, message: u32);
+    /// The number of messages so far.
+    fn messages(&self) -> u64;
+
+    /// Shows an event to survival and checkers.
+    fn judge(&mut self, slot: Slot, event: PlainEvent<'_>);
+
+    // Those of `Checks`.
+    fn met(&self) -> bool;
+    fn bounds(&self, bounds: &mut Vec<Duration>);
+    fn find_overdue(&self, since_heal: Duration, found: &mut Vec<Finding>);
+    fn recoveries(&self, recoveries: &mut Vec<Recovery>);
+    fn properties(&self, properties: &mut Vec<Evaluated>);
+    fn reached(&self, goals: &mut BTreeMap<&'static str, u64>);
+
+    // Those of `Survival`.
+    fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission;
+    fn heal_core(&self, damage: &Damage, draw: u64) -> Vec<NodeId>;
+    fn recoverable(&self, damage: &Damage) -> Recoverable;
+}
+
+impl dyn Shell {
+    /// Emits an event of a process.
+    pub(super) fn emit(&mut self, slot: Slot, event: PlainEvent<'_>) {
+        self.note(slot, &event);
+        if event.concerns_checkers() {
+            self.judge(slot, event);
+        }
+    }
+}
+
+impl Deref for dyn Shell {
+    type Target = State;
+
+    fn deref(&self) -> &State {
+        self.state()
+    }
+}
+
+impl DerefMut for dyn Shell {
+    fn deref_mut(&mut self) -> &mut State {
+        self.state_mut()
+    }
+}
+
+impl<S: Types> Shell for World<S> {
+    fn state(&self) -> &State {
+        &self.state
+    }
+
+    fn state_mut(&mut self) -> &mut State {
+        &mut self.state
+    }
+
+    fn call_boot(&mut self, slot: Slot) -> Called {
+        World::call_boot(self, slot)
+    }
+
+    fn conclude(&mut self, slot: Slot, called: Called) {
+        self.conclude_other(slot, called);
+    }
+
+    fn abandon(&mut self) {
+        self.effects.discard(&mut self.flights);
+    }
+
+    fn call(&mut self, slot: Slot, input: Input) {
+        World::call(self, slot, input);
+    }
+
+    fn perform_held(&mut self, slot: Slot) {
+        World::perform_held(self, slot);
+    }
+
+    fn drop_process(&mut self, slot: Slot) {
+        let resident = &mut self.residents[slot];
+        resident.process = Hosted::Gone;
+        resident.held.discard(&mut self.flights);
+    }
+
+    fn release(&mut self, slot: Slot, requests: RangeInclusive<Request>, result: Result<(), DiskError>) {
+        let (host, waiting) = (&mut self.state.hosts[slot], &mut self.residents[slot].waiting);
+        self.effects.list.extend(self.state.facts.drain(..).map(|ticket| Effect::Fact(waiting.take(ticket))));
+        let waits = |request: &Request| request.file == requests.end().file && requests.contains(request);
+        for (waited, to, message) in host.withheld.extract_if(.., |(request, ..)| waits(request)) {
+            match result {
+                Ok(()) if host.state.disk.failure_of(waited).is_none() => {
+                    self.effects.list.push(Effect::Send { to, message, after: None })
+                }
+                _ => self.flights.discard(message),
+            }
+        }
+        host.failed_requests += u32::from(result.is_err());
+        self.perform(slot);
+    }
+
+    fn emit_last_facts(&mut self, slot: Slot, facts: &[Ticket]) -> Vec<&'static str> {
+        let mut labels = Vec::with_capacity(facts.len());
+        for ticket in facts {
+            let fact = self.residents[slot].waiting.take(*ticket);
+            self.emit_fact(slot, &fact);
+            labels.push(fact.label());
+        }
+        self.residents[slot].waiting.clear();
+        labels
+    }
+
+    fn depart(&mut self, message: u32, arrives: Time, again_after_ns: Option<u64>) {
+        World::depart(self, message, arrives, again_after_ns);
+    }
+
+    fn discard(&mut self, message: u32) {
+        self.flights.discard(message);
+    }
+
+    fn lose(&mut self, message: u32) {
+        self.flights.take(message);
+    }
+
+    fn messages(&self) -> u64 {
+        self.flights.stored()
+    }
+
+    fn judge(&mut self, slot: Slot, event: PlainEvent<'_>) {
+        let event = match event {
+            Event::Process(event) => Event::Process(event),
+            Event::Plan(event) => Event::Plan(event),
+            _ => unreachable!("no other event of the engine concerns checkers"),
+        };
+        World::judge(self, slot, &event);
+    }
+
+    fn met(&self) -> bool {
+        self.checks.met()
+    }
+
+    fn bounds(&self, bounds: &mut Vec<Duration>) {
+        self.checks.bounds(bounds);
+    }
+
+    fn find_overdue(&self, since_heal: Duration, found: &mut Vec<Finding>) {
+        self.checks.overdue(since_heal, found);
+    }
+
+    fn recoveries(&self, recoveries: &mut Vec<Recovery>) {
+        self.checks.recoveries(recoveries);
+    }
+
+    fn properties(&self, properties: &mut Vec<Evaluated>) {
+        self.checks.properties(properties);
+    }
+
+    fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
+        self.checks.reached(goals);
+    }
+
+    fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission {
+        self.survival.allows(damage, strike)
+    }
+
+    fn heal_core(&self, damage: &Damage, draw: u64) -> Vec<NodeId> {
+        self.survival.core(damage, draw)
+    }
+
+    fn recoverable(&self, damage: &Damage) -> Recoverable {
+        self.survival.recoverable(damage)
+    }
+}

@@ -1,0 +1,365 @@
+//! The creation of a run, its next event, and the deadlines and inboxes of its processes.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::mem::ManuallyDrop;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::disk::DiskChances;
+use super::strike::ItemState;
+use super::{Due, Host, Input, Pending, Phase, PlainEvent, Queued, Slot, State, Stuck, Tuning, Waiting, Which};
+use crate::case::fault::{FaultKind, FaultKinds, Harm};
+use crate::case::knobs::{ENGINE_KNOBS, Knobs};
+use crate::case::plan::{ItemOutcome, Target, When};
+use crate::case::spec::Spec;
+use crate::case::{Case, CaseError};
+use crate::engine::by_name::ByName;
+use crate::engine::clock::Clock;
+use crate::engine::disk::{Condition, Disk};
+use crate::engine::network::Network;
+use crate::engine::notes;
+use crate::engine::observer::Observer;
+use crate::engine::outcome::Fates;
+use crate::engine::process::{Cluster, HostState, Load};
+use crate::engine::queue::Queue;
+use crate::event::Event;
+use crate::judge::survival::{Damage, NodeDamage, Service};
+use crate::vocabulary::{Chance, Mixer, NodeId, OperationId, Status, Time, map_of};
+
+impl State {
+    pub(super) fn new(spec: &Spec, case: &Case, has_streams: bool) -> Result<State, CaseError> {
+        let declared = Knobs::of(spec);
+        case.validate(&spec.name, &declared)?;
+        let knobs: ByName<String, u64> = declared.completed(&case.knobs).into_iter().collect();
+        let [service_ns, sync_ns, kept_ppm] = ENGINE_KNOBS.map(|knob| *knobs.get(knob.name).expect("it is declared"));
+        let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
+        let ids: Vec<NodeId> = case.nodes.iter().chain(&clients).copied().collect();
+        let ignored = &spec.ignored_properties | &case.ignored_properties;
+        let mut state = State {
+            observer: Observer::new(spec.suite(), ignored),
+            queue: Queue::new(),
+            hosts: ids.iter().map(|id| Host::new(*id, case)).collect(),
+            deadlines: vec![Time::MAX; ids.len()],
+            network: Network::new(ids, &case.network, has_streams),
+            earliest_deadline: None,
+            cluster: Arc::new(Cluster {
+                scenario: case.scenario.clone(),
+                seed: case.seed,
+                mixer: Mixer::new(case.seed, &case.salts),
+                nodes: case.nodes.clone(),
+                clients,
+                knobs,
+            }),
+            tuning: Tuning { service_ns, sync_ns },
+            disk_chances: DiskChances {
+                kept: Chance::from_ppm(u32::try_from(kept_ppm).expect("a knob in its range")),
+                torn: Chance::from_ppm(case.disks.torn_ppm),
+                delay: Chance::from_ppm(case.disks.delay_ppm),
+                delay_mean_ns: case.disks.delay_mean_ns,
+            },
+            limits: spec.limits,
+            faults: spec.faults.clone(),
+            items: case.plan.items.iter().map(|_| ItemState::default()).collect(),
+            armed: ByName::default(),
+            case: Arc::new(case.clone()),
+            phase: Phase::Safety,
+            core: None,
+            stuck: None,
+            facts: Vec::new(),
+            events_now: 0,
+            bounded: !case.unbounded,
+            break_at: u64::MAX,
+        };
+        state.schedule_start();
+        Ok(state)
+    }
+
+    /// Records the fates of messages and the starts of operations.
+    pub(crate) fn keep_fates(&mut self) {
+        self.network.keep_fates();
+        self.hosts.iter_mut().for_each(|host| host.state.load.started = Some(Vec::new()));
+    }
+
+    #[inline]
+    pub(crate) fn now(&self) -> Time {
+        self.observer.step.time
+    }
+
+    pub(crate) fn item_outcomes(&self) -> impl Iterator<Item = ItemOutcome> + '_ {
+        self.items.iter().map(|item| item.outcome)
+    }
+
+    pub(crate) fn disk_requests(&self) -> u64 {
+        self.hosts.iter().map(|host| host.state.disk.requests()).sum()
+    }
+
+    #[inline]
+    pub(super) fn earliest(&mut self) -> Option<Pending> {
+        let (deadline, slot) = match self.earliest_deadline {
+            Some(known) => known,
+            None => self.find_earliest_deadline(),
+        };
+        match self.queue.peek(deadline) {
+            Some(time) => Some(Pending { time, which: Which::Queued }),
+            None if deadline < Time::MAX => Some(Pending { time: deadline, which: Which::Deadline(slot) }),
+            None => None,
+        }
+    }
+
+    /// Emits an event that does not concern the checkers.
+    #[inline(never)]
+    pub(super) fn note(&mut self, slot: Slot, event: &PlainEvent<'_>) {
+        self.observer.note(&self.hosts[slot].state, event);
+    }
+
+    /// The same for a frequent event without owned memory. The compiler then keeps only the code for its kind.
+    #[inline(always)]
+    pub(super) fn emit_plain(&mut self, slot: Slot, event: PlainEvent<'_>) {
+        self.observer.note(&self.hosts[slot].state, &ManuallyDrop::new(event));
+    }
+
+    pub(super) fn emit_deadline(&mut self, slot: Slot) {
+        self.observer.step.scheduled = self.hosts[slot].state.last_step;
+        self.emit_plain(slot, Event::Deadline);
+    }
+
+    pub(super) fn emit_reached(&mut self, slot: Slot, label: &'static str) {
+        self.emit_plain(slot, Event::Reached { label });
+    }
+
+    /// Emits the notes of a call. Even a panicking call has them, in contrast to its effects.
+    #[cold]
+    pub(super) fn emit_notes(&mut self, slot: Slot) {
+        notes::finish().into_iter().for_each(|text| self.note(slot, &Event::Note { text }));
+    }
+
+    /// Emits the status of a process if it has changed.
+    pub(super) fn emit_status(&mut self, slot: Slot, status: Option<Status>) {
+        let host = &mut self.hosts[slot];
+        if status != host.status {
+            host.status = status.clone();
+            status.into_iter().for_each(|status| self.note(slot, &Event::Status(status)));
+        }
+    }
+
+    pub(super) fn wait(&mut self, slot: Slot, input: Input) {
+        let (since, event) = (self.now(), self.observer.step.number);
+        self.hosts[slot].inbox.push_back(Waiting { since, event, input });
+        self.queue_ready(slot);
+    }
+
+    pub(super) fn queue_ready(&mut self, slot: Slot) {
+        let host = &mut self.hosts[slot];
+        if host.service == Service::Up && !host.ready_queued && !host.inbox.is_empty() {
+            host.ready_queued = true;
+            let free_at = host.busy_until.max(self.now());
+            self.schedule(free_at, Due::Ready(slot as u16));
+        }
+    }
+
+    /// Schedules the present deadline of a process.
+    #[inline]
+    pub(super) fn renew_deadline(&mut self, slot: Slot) {
+        let deadline = self.hosts[slot].deadline(self.now());
+        self.set_deadline(slot, deadline);
+    }
+
+    /// The recorded starts of operations, by their client's clock.
+    pub(crate) fn starts(&self) -> BTreeMap<OperationId, Time> {
+        let of = |host: &Host| {
+            let client = host.state.id;
+            let started = host.state.load.started.clone().unwrap_or_default();
+            started.into_iter().map(move |(ordinal, time)| (OperationId { client, ordinal }, time))
+        };
+        map_of(self.hosts.iter().flat_map(of))
+    }
+
+    /// Whether a debugger should stop now. It stops once.
+    #[inline]
+    pub(crate) fn breaks(&mut self) -> bool {
+        let breaks = self.observer.step.number >= self.break_at;
+        if breaks {
+            self.break_at = u64::MAX;
+        }
+        breaks
+    }
+
+    /// Takes the recorded fates of messages.
+    pub(crate) fn take_fates(&mut self) -> Option<Fates> {
+        self.network.take_fates()
+    }
+
+    /// For each plan item the process of its trigger fact, in the order of the plan.
+    pub(crate) fn item_subjects(&self) -> impl Iterator<Item = Option<NodeId>> + '_ {
+        self.items.iter().map(|item| item.subject.map(|slot| self.id(slot)))
+    }
+
+    #[inline]
+    pub(crate) fn phase(&self) -> Phase {
+        self.phase
+    }
+
+    /// The healed nodes.
+    pub(crate) fn core(&self) -> Option<&[NodeId]> {
+        self.core.as_deref()
+    }
+
+    /// The reason why a run without progress is not a failure.
+    pub(crate) fn stuck(&self) -> Option<&Stuck> {
+        self.stuck.as_ref()
+    }
+
+    #[inline(always)]
+    pub(super) fn schedule(&mut self, time: Time, due: Due) {
+        self.queue.push(time, Queued { due, cause: self.observer.step.number });
+    }
+
+    pub(super) fn schedule_after(&mut self, nanos: u64, due: Due) {
+        self.schedule(self.now().plus_nanos(nanos), due);
+    }
+
+    #[cold]
+    fn find_earliest_deadline(&mut self) -> (Time, Slot) {
+        let (slot, time) =
+            self.deadlines.iter().enumerate().min_by_key(|(_, time)| **time).expect("a cluster has processes");
+        let found = (*time, slot);
+        self.earliest_deadline = Some(found);
+        found
+    }
+
+    #[inline]
+    pub(super) fn set_deadline(&mut self, slot: Slot, time: Time) {
+        // Most steps do not change the deadline.
+        if self.deadlines[slot] == time {
+            return;
+        }
+        self.deadlines[slot] = time;
+        match self.earliest_deadline {
+            Some((earliest, _)) if time < earliest => self.earliest_deadline = Some((time, slot)),
+            Some((earliest, of)) if of == slot && time > earliest => self.earliest_deadline = None,
+            // At equal times, the lower position fires first.
+            Some((earliest, of)) if time == earliest && slot < of => self.earliest_deadline = Some((time, slot)),
+            _ => {}
+        }
+    }
+
+    #[inline]
+    pub(super) fn slot(&self, id: NodeId) -> Option<Slot> {
+        if id.is_client() {
+            position(&self.cluster.clients, id).map(|index| self.cluster.nodes.len() + index)
+        } else {
+            position(&self.cluster.nodes, id)
+        }
+    }
+
+    #[inline]
+    pub(super) fn id(&self, slot: Slot) -> NodeId {
+        self.hosts[slot].state.id
+    }
+
+    pub(super) fn damage(&self) -> Damage {
+        let node = |host: &Host| NodeDamage {
+            id: host.state.id,
+            service: host.service,
+            lost_unsynced: host.suffered.contains(FaultKind::UnsyncedLoss),
+            is_failing: matches!(host.state.disk.condition(), Condition::Failing | Condition::Full),
+            is_damaged: host.suffered.iter().any(|kind| kind.harm() == Harm::Damage),
+            clock_rate_error_ppm: host.clock.rate_error_ppm(),
+        };
+        let nodes = self.hosts[..self.cluster.nodes.len()].iter().map(node).collect();
+        let are_nodes = |(from, to): &(Slot, Slot)| (*from).max(*to) < self.cluster.nodes.len();
+        let cut = self.cut_for_good().filter(are_nodes).map(|(from, to)| (self.id(from), self.id(to)));
+        Damage { nodes, cut_for_good: cut.collect() }
+    }
+
+    /// The virtual time since the heal, during the liveness phase.
+    pub(super) fn since_heal(&self) -> Option<Duration> {
+        match self.phase {
+            Phase::Liveness(healed_at) => Some(self.now() - healed_at),
+            Phase::Safety | Phase::Healing | Phase::Over => None,
+        }
+    }
+
+    /// Schedules the boots, the first sessions, the timed items and the heal.
+    fn schedule_start(&mut self) {
+        for slot in 0..self.hosts.len() {
+            self.schedule(Time::ZERO, Due::Boot(slot as u16));
+        }
+        if let Some(begins) = self.network.first_sessions_at() {
+            for one in 0..self.hosts.len() {
+                for other in one + 1..self.hosts.len() {
+                    self.schedule(begins, Due::SessionBegins(one as u16, other as u16));
+                }
+            }
+        }
+        let case = Arc::clone(&self.case);
+        for (index, item) in case.plan.items.iter().enumerate() {
+            match (&item.when, &item.target) {
+                (_, Target::Message { from, to, tag, occurrence }) => {
+                    let (Some(from), Some(to)) = (self.slot(*from), self.slot(*to)) else { continue };
+                    if let crate::case::fault::Fault::Message(fate) = item.fault {
+                        self.network.plan((from, to), tag.0, *occurrence, index, fate);
+                    }
+                }
+                (When::At { at_ns }, _) => self.schedule(*at_ns, Due::Item(index as u32)),
+                (When::On { fact, from_ns, .. }, _) => self.armed.entry(fact.clone()).add(index, *from_ns),
+            }
+        }
+        self.schedule(case.plan.heal.at_ns, Due::Heal);
+    }
+}
+
+/// Finds an id in a sorted list. Most lists have no gaps, so it first tries the position of the id's number.
+#[inline]
+fn position(ids: &[NodeId], id: NodeId) -> Option<usize> {
+    let guess = usize::from(id.number()) - 1;
+    if ids.get(guess) == Some(&id) { Some(guess) } else { ids.binary_search(&id).ok() }
+}
+
+impl Host {
+    /// Whether no process runs here. A paused process does.
+    pub(super) fn is_gone(&self) -> bool {
+        matches!(self.service, Service::Down | Service::Refused)
+    }
+
+    /// The time at which the process can handle its deadline; never before `now`.
+    #[inline]
+    pub(super) fn deadline(&self, now: Time) -> Time {
+        match self.service {
+            Service::Up if self.wanted < Time::MAX => match self.clock.when_shown(self.wanted) {
+                Time::MAX => Time::MAX,
+                due => due.max(self.busy_until).max(now),
+            },
+            _ => Time::MAX,
+        }
+    }
+
+    fn new(id: NodeId, case: &Case) -> Host {
+        let load = case.workload.clients.iter().find(|load| load.id == id);
+        Host {
+            state: HostState {
+                id,
+                incarnation: 0,
+                last_step: 0,
+                disk: Disk::new(),
+                draws: Vec::new(),
+                load: load.map(Load::new).unwrap_or_default(),
+                stopping: None,
+                syncs_surviving: false,
+            },
+            wanted: Time::MAX,
+            service: Service::Down,
+            clock: Clock::RIGHT,
+            busy_until: Time::ZERO,
+            inbox: VecDeque::new(),
+            ready_queued: false,
+            disk_busy_until: Time::ZERO,
+            withheld: Vec::new(),
+            stalled: Vec::new(),
+            failed_requests: 0,
+            slowed_by_ns: 0,
+            suffered: FaultKinds::default(),
+            status: None,
+        }
+    }
+}
