@@ -81,7 +81,11 @@ impl Stall {
 /// Clients with the same kind of stall come one after the other. Without that order, "c1 is idle, c2 got no answer" and "c1
 /// got no answer, c2 is idle" would count as two different failures.
 pub(crate) fn explain_stalls(clients: impl Iterator<Item = (NodeId, Stall)>) -> Vec<String> {
-    let mut clients: Vec<(NodeId, Stall)> = clients.collect();
+    explain_all(clients.collect())
+}
+
+/// A sort is much code, so it is compiled once, and not for each iterator.
+fn explain_all(mut clients: Vec<(NodeId, Stall)>) -> Vec<String> {
     clients.sort_by_key(|(_, stall)| match stall {
         Stall::NoAnswer { .. } => 0,
         Stall::NoAcknowledgement { .. } => 1,

@@ -49,7 +49,7 @@ pub(super) fn explain<M: Model, T: Clone>(
     let past = Past { starts, steps, last };
     let mut others = past.smallest();
     others.extend(past.last_write().filter(|at| !others.contains(at)));
-    others.sort_by_key(|at| steps[*at].ended);
+    sort_steps(&mut others, &|at| steps[at].ended);
     let possible = past.possible(&others);
     let call = |at: usize| {
         let output = if let Expected::Only(output) = &steps[at].output { Some(output.clone()) } else { None };
@@ -71,7 +71,7 @@ impl<M: Model> Past<'_, M> {
     fn smallest(&self) -> Vec<usize> {
         let mut steps: Vec<usize> =
             (0..self.steps.len()).filter(|at| *at != self.last && self.steps[*at].ended != OPEN).collect();
-        steps.sort_by_key(|at| self.steps[*at].ended);
+        sort_steps(&mut steps, &|at| self.steps[at].ended);
         let mut visits = 0;
         // The reason is mostly recent.
         let mut recent = 4;
@@ -163,4 +163,9 @@ impl<M: Model> Step<M> {
         // Reads without an output say nothing.
         self.output = if M::writes(&self.operation, None) { Expected::Not(Vec::new()) } else { Expected::Nothing };
     }
+}
+
+/// A sort is much code, so it is compiled once, and not for each model.
+fn sort_steps(steps: &mut [usize], key: &dyn Fn(usize) -> u64) {
+    steps.sort_by_key(|at| key(*at));
 }

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::WriteTrap;
 use super::marks::Marks;
-use crate::vocabulary::{Request, below, mix};
+use crate::vocabulary::{Request, below, map_of, mix};
 
 /// The length of a sector in bytes. A disk writes or loses a sector as a whole, unless it is torn.
 pub(crate) const SECTOR_LEN: u64 = 512;
@@ -196,10 +196,11 @@ impl Inode {
         for (request, dirty) in &changes {
             dirty.sectors().for_each(|sector| _ = last_change.insert(sector, *request));
         }
-        let found: BTreeMap<u64, Found> = last_change
-            .into_iter()
-            .map(|(sector, last)| (sector, Found::of(sector, &changes, &self.durable, fate(sector, last))))
-            .collect();
+        let found: BTreeMap<u64, Found> = map_of(
+            last_change
+                .into_iter()
+                .map(|(sector, last)| (sector, Found::of(sector, &changes, &self.durable, fate(sector, last)))),
+        );
         let mut len = self.durable.len() as u64;
         let mut resolved = Vec::with_capacity(changes.len());
         for (index, (request, dirty)) in changes.iter().enumerate() {

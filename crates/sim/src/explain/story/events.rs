@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use crate::event::{DiskEvent, Event, Record, Taken};
+use crate::vocabulary::map_of;
 use crate::vocabulary::{Hex, NodeId, OperationId};
 
 /// The maximum number of messages in a link. A reader could not follow more.
@@ -130,8 +131,9 @@ impl Events {
     /// Prefers fewer messages, then fewer steps. So an immediate reply wins over a later message.
     pub(super) fn links(&self, event: u64, ends: &[u64]) -> Vec<Vec<u64>> {
         let mut found = Vec::new();
-        let mut links: BTreeMap<u64, Link> = BTreeMap::from([(event, Link { cost: (0, 0), via: None })]);
-        let mut open = BTreeSet::from([((0, 0), Reverse(event))]);
+        let mut links: BTreeMap<u64, Link> = map_of([(event, Link { cost: (0, 0), via: None })]);
+        let mut open = BTreeSet::new();
+        open.insert(((0, 0), Reverse(event)));
         while let Some((cost, Reverse(at))) = open.pop_first() {
             if links.len() > SEARCH_MAX || links[&at].cost < cost {
                 continue;

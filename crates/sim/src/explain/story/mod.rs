@@ -25,6 +25,7 @@ mod phrase;
 mod slice;
 mod stuck;
 
+use std::cmp::Ordering;
 use std::fmt;
 
 use crate::event::Record;
@@ -140,25 +141,29 @@ impl Rank {
     }
 }
 
+/// A stable sort is much code, so all orders share one.
+fn sort(drafts: &mut [Draft], order: fn(&Draft, &Draft) -> Ordering) {
+    drafts.sort_by(order);
+}
+
 impl Story {
     fn of(mut drafts: Vec<Draft>) -> Story {
-        drafts.sort_by_key(|draft| (draft.rank, draft.distance, draft.line.record));
+        sort(&mut drafts, |one, other| {
+            (one.rank, one.distance, one.line.record).cmp(&(other.rank, other.distance, other.line.record))
+        });
         let mut taken = [0; Rank::Rest as usize + 1];
         // Lines beyond the share of their rank come after all others.
-        let mut by_turn: Vec<(bool, Draft)> = drafts
-            .into_iter()
-            .map(|draft| {
-                let of_rank = &mut taken[draft.rank as usize];
-                *of_rank += 1;
-                (*of_rank > draft.rank.share() && draft.rank != Rank::Evidence, draft)
-            })
-            .collect();
-        by_turn.sort_by_key(|(beyond, _)| *beyond);
+        let (beyond, mut drafts): (Vec<Draft>, Vec<Draft>) = drafts.into_iter().partition(|draft| {
+            let of_rank = &mut taken[draft.rank as usize];
+            *of_rank += 1;
+            *of_rank > draft.rank.share() && draft.rank != Rank::Evidence
+        });
+        drafts.extend(beyond);
         let room = STORY_LINES_MAX - FRAME_LINES;
-        let left_out = by_turn.len().saturating_sub(room);
-        by_turn.truncate(room);
-        by_turn.sort_by_key(|(_, draft)| draft.line.record);
-        Story { lines: by_turn.into_iter().map(|(_, draft)| draft.line).collect(), left_out }
+        let left_out = drafts.len().saturating_sub(room);
+        drafts.truncate(room);
+        sort(&mut drafts, |one, other| one.line.record.cmp(&other.line.record));
+        Story { lines: drafts.into_iter().map(|draft| draft.line).collect(), left_out }
     }
 }
 

@@ -7,7 +7,7 @@ use super::events::Events;
 use super::gather::Gathered;
 use super::phrase::{describe, phrase, phrase_text};
 use super::slice::{blocks_messages, phrase_alone};
-use super::{Draft, Part, Rank, StoryLine};
+use super::{Draft, Part, Rank, StoryLine, sort};
 use crate::event::{Event, PlanEvent, ProcessEvent, Record};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::NodeId;
@@ -53,7 +53,7 @@ pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> Vec<Draft> {
         let text = format!("{:<9} {}", "*", violation.explanation);
         drafts.push(draft(ordinal, record, Rank::Evidence, 0, text));
     }
-    drafts.sort_by_key(|draft| (draft.line.record, draft.rank));
+    sort(&mut drafts, |one, other| (one.line.record, one.rank).cmp(&(other.line.record, other.rank)));
     drafts.dedup_by_key(|draft| draft.line.record);
     drafts
 }
