@@ -1,24 +1,28 @@
-//! `Scenario::check`: runs a scenario inside an ordinary `#[test]`.
+//! `Scenario::check`: runs the pipeline inside an ordinary `#[test]`, and prints one line or one failure.
 
 use std::any::Any;
-use std::num::NonZeroU64;
+use std::collections::BTreeSet;
+use std::fmt::Write;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
-use std::{env, fmt, panic, thread};
+use std::{env, panic, thread};
 
-use sim::{End, Expansion, Seed};
+use sim::{Case, End, Expansion, Seed};
 
-use crate::corpus::store::CaseStore;
-use crate::corpus::{self, CaseStatus};
 use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog, replay_command, shell_quoted};
+use crate::pipeline::previous::Previous;
+use crate::pipeline::{
+    Cause, Error, Findings, HandledFailure, Pipeline, Printer, Problem, Rules, ScenarioResult, Seeds, Warning,
+    catches_panics,
+};
 use crate::quantity::{Quantity, Span};
-use crate::report::Report;
-use crate::run::{Failure, FailureClass, Runs, SHRINK_TIME, Shrinking, StoredCase, catches_panics};
+use crate::report::{Failed, Report};
+use crate::run::{Failure, RunError, SHRINK_TIME, StoredCase};
 use crate::runner::Campaign;
 use crate::scenario::Scenario;
 use crate::story::FailureReport;
-use crate::view;
+use crate::{corpus, view};
 
 impl Scenario {
     /// Runs the stored cases, then 200 fresh seeds, on the calling thread.
@@ -30,13 +34,14 @@ impl Scenario {
     /// Panics if a property is violated. The message describes the failure, and its last line is a command to replay
     /// it.
     pub fn check(&self) {
+        let test = thread::current().name().filter(|name| *name != "main").map(str::to_owned);
         #[cfg(feature = "cli")]
-        if crate::cli::take_over(self, TestName::of_this_thread().test.as_deref()) {
+        if crate::cli::take_over(self, test.as_deref()) {
             return;
         }
-        match self.check_result() {
+        match check(self, test) {
             Ok(line) => println!("{line}"),
-            Err(message) => {
+            Err(Red(message)) => {
                 // `panic!` would print a line of its own and a hint about backtraces around the message.
                 eprintln!("{message}");
                 let payload: Box<dyn Any + Send> = Box::new(message);
@@ -44,316 +49,199 @@ impl Scenario {
             }
         }
     }
+}
 
-    fn check_result(&self) -> CheckResult {
-        let refused = |problem| format!("sim: {problem}");
-        let settings = Settings::from_env().map_err(refused)?;
-        let place = Place::find(settings.dir.as_deref()).map_err(refused)?;
-        let (test, watchdog) = (TestName::of_this_thread(), Watchdog::new(STEP_LIMIT));
-        Check { scenario: self, settings, place, test, watchdog }.run()
+/// The panic message of a failed test.
+struct Red(String);
+
+impl From<Error> for Red {
+    fn from(error: Error) -> Red {
+        Red(format!("sim: {error}"))
     }
+}
+
+impl From<&Problem> for Red {
+    fn from(problem: &Problem) -> Red {
+        Red(format!("sim: {problem}"))
+    }
+}
+
+/// Returns the line of a passed test.
+#[expect(clippy::disallowed_methods, reason = "cargo passes the name of the tested package in a variable")]
+fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
+    let settings = &Settings::from_env().map_err(Error::Line)?;
+    let place = &Place::find(settings.dir.as_deref()).map_err(Error::Line)?;
+    catches_panics()?;
+    let test = &Test { scenario, place, package: env::var("CARGO_PKG_NAME").ok(), name };
+    let base = settings.base.unwrap_or_else(Base::from_os);
+    let pipeline = &Pipeline {
+        rules: Rules::Test { shrinks_stored: settings.shrink.is_some() },
+        printer: test,
+        place,
+        watchdog: &Watchdog::new(STEP_LIMIT),
+        stop: &AtomicBool::new(false),
+        campaign: Campaign { jobs: settings.jobs, ..Campaign::new(base, settings.seeds) },
+        directory: if settings.persist { &place.corpus } else { &place.scratch }.clone(),
+        finder: test.name.as_ref().map_or_else(|| "a test".to_owned(), |name| format!("test {name}")),
+        shrink_time: Some(settings.shrink.map_or(SHRINK_TIME, |seconds| Duration::from_secs(seconds.get()))),
+        previous: Previous::default(),
+        options: Vec::new(),
+    };
+    let check = Check { scenario, settings, test, pipeline };
+    let line = match &settings.only {
+        Only::Everything => check.run_everything(),
+        Only::Case(path) => check.run_case(&place.resolve(path)),
+        Only::Seed(seed) => check.run_seed(*seed),
+    };
+    Ok(format!("{}: {}", scenario.name(), line?))
 }
 
 struct Check<'a> {
     scenario: &'a Scenario,
-    settings: Settings,
-    place: Place,
-    test: TestName,
-    watchdog: Watchdog,
-}
-
-/// The summary line of a passed check, or the message of a failed one.
-type CheckResult = Result<String, String>;
-
-/// The summary of passed fresh seeds.
-struct FreshSeeds {
-    line: String,
-    /// The failed health checks, one line each.
-    symptoms: String,
+    settings: &'a Settings,
+    test: &'a Test<'a>,
+    pipeline: &'a Pipeline<'a>,
 }
 
 impl Check<'_> {
-    fn run(&self) -> CheckResult {
-        catches_panics()?;
-        match &self.settings.only {
-            Only::Case(path) => self.run_case(&self.place.resolve(path)),
-            Only::Seed(seed) => self.run_seed(*seed),
-            Only::Everything => {
-                let stored = self.run_corpus()?;
-                let fresh = match self.scenario.expected.must_fail {
-                    Some(_) => FreshSeeds { line: self.expect_failure()?, symptoms: String::new() },
-                    None => self.run_fresh(stored.known > 0)?,
-                };
-                Ok(format!("{}: {}{stored}{}", self.scenario.name(), fresh.line, fresh.symptoms))
-            }
-        }
-    }
-
-    fn run_case(&self, path: &Path) -> CheckResult {
-        let name = self.scenario.name();
-        let stored = corpus::read(path).map_err(|unreadable| format!("sim: SIM_CASE: {unreadable}"))?;
-        if stored.case.scenario != name {
-            return Ok(format!("{name}: skipped, because SIM_CASE is a case of scenario `{}`", stored.case.scenario));
-        }
-        if let Some(event) = self.settings.break_at {
-            return self.run_to_break(&stored, event);
-        }
-        self.write_page(&stored, &self.replay_case(path))?;
-        self.judge(path, &stored)?;
-        Ok(format!("{name}: {} passed", self.place.shown(path).display()))
-    }
-
-    fn run_seed(&self, seed: Seed) -> CheckResult {
-        let case = self.scenario.spec().expand(seed, &Expansion::default());
-        if let Some(event) = self.settings.break_at {
-            return self.run_to_break(&case.into(), event);
-        }
-        self.write_page(&case.clone().into(), &self.test.replay(&format!("SIM_SEED={seed}")))?;
-        let outcome = self.runs().run(&case).map_err(|error| self.harness_error(seed, &error.to_string()))?;
-        let (name, events) = (self.scenario.name(), outcome.events);
-        match (Failure::of(self.scenario, &case.into(), &outcome), &outcome.end) {
-            (Some(failure), _) => Err(self.report(failure, None).message()),
-            (None, End::Undecided(reason)) => Err(format!("sim: UNDECIDED {name}  seed {seed}: {reason}")),
-            (None, End::Unrecoverable(reason)) => Ok(format!("{name}: seed {seed} was unrecoverable: {reason}")),
-            (None, End::Passed | End::Failed(_)) => Ok(format!("{name}: seed {seed} passed, {events} events")),
-        }
-    }
-
-    /// Writes the page of `SIM_VIEW`.
-    fn write_page(&self, stored: &StoredCase, replay: &str) -> Result<(), String> {
-        let Some(path) = &self.settings.view else { return Ok(()) };
-        let path = self.place.root.join(path);
-        let page = view::page(&self.runs(), stored, replay, None);
-        let (page, _) = page.map_err(|error| self.harness_error(stored.case.seed, &error.to_string()))?;
-        view::write(&path, &page).map_err(|problem| format!("sim: SIM_VIEW: {problem}"))?;
-        eprintln!("sim: {} shows the run", path.display());
-        Ok(())
-    }
-
-    /// Runs a case once for a debugger. Shrinking and storing would only disturb.
-    fn run_to_break(&self, stored: &StoredCase, event: NonZeroU64) -> CheckResult {
-        let (name, seed) = (self.scenario.name(), stored.case.seed);
-        let ran = self.runs().run_to_break(&stored.case, event);
-        let outcome = ran.map_err(|error| self.harness_error(seed, &error.to_string()))?;
-        match Failure::of(self.scenario, stored, &outcome) {
-            Some(failure) => Err(failure.to_string()),
-            None => Ok(format!("{name}: seed {seed} did not fail, {} events", outcome.events)),
-        }
-    }
-
-    fn run_corpus(&self) -> Result<Stored, String> {
-        let name = self.scenario.name();
-        let paths = corpus::list(&self.place.corpus, name)
-            .map_err(|error| format!("sim: {}: {error}", self.place.corpus.join(name).display()))?;
-        let mut count = Stored { cases: paths.len(), known: 0 };
-        for path in &paths {
-            let stored = corpus::read(path).map_err(|unreadable| format!("sim: {unreadable}"))?;
-            count.known += usize::from(self.judge(path, &stored)?);
-        }
-        Ok(count)
-    }
-
-    /// Runs a stored case. Returns whether it shows a known failure.
-    fn judge(&self, path: &Path, stored: &StoredCase) -> Result<bool, String> {
-        let shown = self.place.shown(path).display();
-        match corpus::judge(&self.runs(), stored) {
-            CaseStatus::AsExpected { known } => Ok(known),
-            CaseStatus::Failed(failure) if self.settings.shrink.is_some() => {
-                Err(self.report(*failure, Some(corpus::history(stored))).message())
-            }
-            CaseStatus::Failed(failure) => {
-                let found = Some(corpus::history(stored));
-                Err(print_story(self.failure_report(&failure.confirmed(&self.runs()), found, &self.replay_case(path))))
-            }
-            CaseStatus::Stale(reason) => Err(format!("sim: STALE {shown}: {reason}")),
-            CaseStatus::Undecided(reason) => Err(format!("sim: UNDECIDED {shown}: {reason}")),
-            CaseStatus::Bug(message) => Err(format!("sim: {shown}: {message}")),
-        }
-    }
-
-    /// Runs the fresh seeds. If the stored cases contain a known failure, fresh seeds with the same failure are counted
-    /// and the campaign continues.
-    fn run_fresh(&self, has_known: bool) -> Result<FreshSeeds, String> {
-        let (base, report) = self.campaign(has_known)?;
-        let vacuous = report.vacuous();
-        let symptoms: String = report.symptoms().map(|symptom| format!("\n  health: {symptom}")).collect();
-        let Report { seeds, events, virtual_time, wall_time, .. } = report;
-        let mut known = String::new();
-        for failed in report.failures {
-            let found = format!("seed {} of base {base}", failed.index + 1);
-            let reported = self.report(failed.failure, Some(found));
-            let Some(finding) = &reported.finding else { return Err(reported.message()) };
-            known += &format!(", {} known failures ({finding})", failed.hits);
-        }
-        if let Some(undecided) = report.undecided {
-            let (runs, seed, reason) = (undecided.runs, undecided.seed, undecided.reason);
-            return Err(format!(
-                "sim: UNDECIDED {}  seed {seed}: {reason} ({runs} of {seeds} seeds)",
-                self.scenario.name()
-            ));
-        }
-        if let Some(vacuous) = vacuous {
-            return Err(format!("sim: VACUOUS {}, {seeds} seeds of base {base}: {vacuous}", self.scenario.name()));
-        }
-        let (events, spent, wall) = (Quantity(events), Span(virtual_time), Span(wall_time));
-        let line = format!("{seeds} seeds, {events} events, {spent} virtual, {wall}{known}");
-        Ok(FreshSeeds { line, symptoms })
-    }
-
-    fn expect_failure(&self) -> CheckResult {
-        let expected = self.scenario.expected.must_fail.unwrap_or_default();
+    fn run_everything(&self) -> Result<String, Red> {
         if self.scenario.expected.must_diverge() {
-            return Err(format!(
-                "sim: {} differs only between two processes: use the command `twin`",
-                self.scenario.name()
-            ));
+            return Err(Error::NeedsTwin { scenario: self.scenario.name().to_owned(), program: None }.into());
         }
-        let (base, report) = self.campaign(false)?;
-        match report.failures.into_iter().next() {
-            Some(failed) if failed.failure.signature == expected => {
-                let confirmed = failed.failure.confirmed(&self.runs());
-                match confirmed.class {
-                    FailureClass::Divergence => Err(self.report(confirmed, None).message()),
-                    _ => Ok(format!("seed {} of base {base} failed with {expected}, as expected", failed.index + 1)),
-                }
+        let findings = self.pipeline.run(&[self.scenario], Seeds::All);
+        self.passed(&findings)?;
+        let ScenarioResult { report, failures, warnings, .. } = &findings.scenarios[0];
+        let cases = match findings.stored.len() {
+            0 => String::new(),
+            1 => ", 1 stored case".to_owned(),
+            count => format!(", {count} stored cases"),
+        };
+        if let Some(expected) = self.scenario.expected.must_fail {
+            let (number, base) = (report.failures[0].index + 1, self.pipeline.campaign.base);
+            return Ok(format!("seed {number} of base {base} failed with {expected}, as expected{cases}"));
+        }
+        let (events, spent, wall) = (Quantity(report.events), Span(report.virtual_time), Span(report.wall_time));
+        let mut line = format!("{} seeds, {events} events, {spent} virtual, {wall}", report.seeds);
+        for HandledFailure { failure, hits, .. } in failures {
+            let _ = write!(line, ", {hits} known failures ({})", failure.finding().unwrap_or_default());
+        }
+        line += &cases;
+        for warning in warnings.iter().filter(|warning| matches!(warning, Warning::Health(_))) {
+            let _ = write!(line, "\n  health: {warning}");
+        }
+        Ok(line)
+    }
+
+    fn run_case(&self, path: &Path) -> Result<String, Red> {
+        let stored = corpus::read(path).map_err(|unreadable| Error::Case(unreadable).of("SIM_CASE"))?;
+        if stored.case.scenario != self.scenario.name() {
+            return Ok(format!("skipped, because SIM_CASE is a case of scenario `{}`", stored.case.scenario));
+        }
+        if let Some(line) = self.inspect(&stored, &self.test.replay_case(path, &BTreeSet::new()))? {
+            return Ok(line);
+        }
+        let mut findings = Findings::default();
+        self.pipeline.run_stored(self.scenario, path, stored, &mut findings);
+        self.passed(&findings)?;
+        Ok(format!("{} passed", self.pipeline.place.shown(path).display()))
+    }
+
+    fn run_seed(&self, seed: Seed) -> Result<String, Red> {
+        let (scenario, pipeline) = (self.scenario, self.pipeline);
+        let stored = StoredCase::from(scenario.spec().expand(seed, &Expansion::default()));
+        if let Some(line) = self.inspect(&stored, &self.test.replay_seed(&stored.case))? {
+            return Ok(line);
+        }
+        let outcome = pipeline.runs(scenario).run(&stored.case).map_err(|error| self.bug(seed, &error))?;
+        match (Failure::of(scenario, &stored, &outcome), &outcome.end) {
+            (Some(failure), _) => Err(self.failed(&pipeline.store(scenario, failure, None, pipeline.shrink_time))),
+            (None, End::Undecided(reason)) => {
+                Err(Red(format!("sim: UNDECIDED {}  seed {seed}: {reason}", scenario.name())))
             }
-            Some(failed) => Err(self.report(failed.failure, None).message()),
-            None => Err(format!(
-                "sim: {}: expected {expected}; received {} seeds of base {base} without it",
-                self.scenario.name(),
-                report.seeds
-            )),
+            (None, End::Unrecoverable(reason)) => Ok(format!("seed {seed} was unrecoverable: {reason}")),
+            (None, End::Passed | End::Failed(_)) => Ok(format!("seed {seed} passed, {} events", outcome.events)),
         }
     }
 
-    fn campaign(&self, keep_going: bool) -> Result<(Base, Report), String> {
-        let base = self.settings.base.unwrap_or_else(Base::from_os);
-        let campaign = Campaign { jobs: self.settings.jobs, keep_going, ..Campaign::new(base, self.settings.seeds) };
-        let report = campaign.run(self.scenario, &self.watchdog, &AtomicBool::new(false), &|_| {});
-        match (&report.error, report.failures.is_empty()) {
-            // A violation found before the harness error is more important.
-            (Some(error), true) => Err(self.harness_error(error.seed, &error.reason)),
-            _ => Ok((base, report)),
+    /// Serves `SIM_BREAK` or `SIM_VIEW`. Returns a line if that ends the test.
+    fn inspect(&self, stored: &StoredCase, replay: &str) -> Result<Option<String>, Red> {
+        let (runs, seed) = (self.pipeline.runs(self.scenario), stored.case.seed);
+        if let Some(event) = self.settings.break_at {
+            // The case runs once. Shrinking and storing would only disturb the debugger.
+            let outcome = runs.run_to_break(&stored.case, event).map_err(|error| self.bug(seed, &error))?;
+            return match Failure::of(self.scenario, stored, &outcome) {
+                Some(failure) => Err(Red(failure.to_string())),
+                None => Ok(Some(format!("seed {seed} did not fail, {} events", outcome.events))),
+            };
+        }
+        if let Some(path) = &self.settings.view {
+            let path = self.pipeline.place.root.join(path);
+            let (page, _) = view::page(&runs, stored, replay, None).map_err(|error| self.bug(seed, &error))?;
+            view::write(&path, &page).map_err(|error| Error::io(&path, error).of("SIM_VIEW"))?;
+            eprintln!("sim: {} shows the run", path.display());
+        }
+        Ok(None)
+    }
+
+    /// Refuses findings with a failure, or else with a problem.
+    fn passed(&self, findings: &Findings<'_>) -> Result<(), Red> {
+        match (findings.failures().find(|handled| handled.counts()), findings.problems.first()) {
+            (Some(handled), _) => Err(self.failed(handled)),
+            (None, Some(problem)) => Err(problem.into()),
+            (None, None) => Ok(()),
         }
     }
 
-    fn runs(&self) -> Runs<'_> {
-        Runs { scenario: self.scenario, watchdog: &self.watchdog }
+    /// Prints story and backtrace to stdout, because test runners show the stdout of a failed test. The message is only the block.
+    fn failed(&self, handled: &HandledFailure) -> Red {
+        let FailureReport { story, backtrace, block } = &handled.report;
+        story.iter().for_each(|story| println!("{story}\n"));
+        backtrace.iter().for_each(|backtrace| println!("{backtrace}\n"));
+        let Err(error) = &handled.case else { return Red(block.clone()) };
+        let (directory, case) = (self.pipeline.directory.display(), handled.case_text(&self.pipeline.finder));
+        Red(format!("sim: cannot write a case to {directory}: {error}\n{case}{block}"))
     }
 
-    fn harness_error(&self, seed: Seed, reason: &str) -> String {
-        format!("sim: {}  seed {seed}: {reason}", self.scenario.name())
+    fn bug(&self, seed: Seed, error: &RunError) -> Red {
+        Red::from(&Problem::of(self.scenario, Cause::Bug { seed, reason: error.to_string() }))
     }
+}
 
-    /// Shrinks and stores the case of a failure.
-    fn report(&self, failure: Failure, found: Option<String>) -> Reported {
-        let directory = if self.settings.persist { &self.place.corpus } else { &self.place.scratch };
-        let by = self.test.finder();
-        let store = CaseStore { directory, corpus: &self.place.corpus, runs: self.runs(), by: &by };
-        let time = self.settings.shrink.map_or(SHRINK_TIME, |seconds| Duration::from_secs(seconds.get()));
-        let shrinking = Shrinking { time, ..Shrinking::new(self.settings.jobs) };
-        match store.shrink_and_store(failure, Some(&shrinking), &AtomicBool::new(false), &|_| {}) {
-            Ok(stored) => {
-                let found = match &stored.earlier {
-                    Some(earlier) => Some(corpus::same_failure(found.as_deref(), earlier)),
-                    None => found,
-                };
-                let report = self.failure_report(&stored.failure, found, &self.replay_case(&stored.path));
-                store.write_report(&stored, &report);
-                Reported { finding: stored.failure.finding().map(str::to_owned), above: String::new(), report }
-            }
-            Err(store_error) => {
-                let failure = store_error.failure;
-                let replay = self.test.replay(&format!("SIM_SEED={}", failure.seed()));
-                let case = corpus::render(&corpus::with_origin(&failure, &by));
-                let above =
-                    format!("sim: cannot write a case to {}: {}\n{case}", directory.display(), store_error.error);
-                Reported { finding: None, above, report: self.failure_report(&failure, found, &replay) }
-            }
+/// The printer of a test. Its commands run this test again.
+struct Test<'a> {
+    scenario: &'a Scenario,
+    place: &'a Place,
+    package: Option<String>,
+    /// `None` if the test does not run in its own thread.
+    name: Option<String>,
+}
+
+impl Test<'_> {
+    fn replay(&self, variable: &str) -> String {
+        let package = self.package.as_ref().map_or(String::new(), |package| format!(" -p {package}"));
+        match &self.name {
+            Some(name) => format!("{variable} cargo test{package} {name} -- --exact"),
+            None => format!("{variable} cargo test{package}"),
         }
     }
+}
 
-    fn failure_report(&self, failure: &Failure, found: Option<String>, replay: &str) -> FailureReport {
-        FailureReport::of(&self.runs(), failure, found, replay)
-    }
-
-    fn replay_case(&self, path: &Path) -> String {
+impl Printer for Test<'_> {
+    fn replay_case(&self, path: &Path, _: &BTreeSet<String>) -> String {
         let case = shell_quoted(self.place.shown(path));
         match replay_command() {
             // `cargo squall` finds only tests, and no examples in documentation.
-            Some(command) if self.test.test.is_some() => format!("{command} {case}"),
-            _ => self.test.replay(&format!("SIM_CASE={case}")),
+            Some(command) if self.name.is_some() => format!("{command} {case}"),
+            _ => self.replay(&format!("SIM_CASE={case}")),
         }
     }
-}
 
-/// The number of stored cases.
-struct Stored {
-    cases: usize,
-    /// The number of cases with a known failure.
-    known: usize,
-}
-
-impl fmt::Display for Stored {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.cases {
-            0 => Ok(()),
-            1 => f.write_str(", 1 stored case"),
-            count => write!(f, ", {count} stored cases"),
-        }
-    }
-}
-
-/// A reported failure.
-struct Reported {
-    /// The document of a known failure.
-    finding: Option<String>,
-    /// The case as text, if no file could be written.
-    above: String,
-    report: FailureReport,
-}
-
-impl Reported {
-    /// Prints the story and returns the panic message.
-    fn message(self) -> String {
-        format!("{}{}", self.above, print_story(self.report))
-    }
-}
-
-/// Prints story and backtrace to stdout, because test runners show the stdout of a failed test. The message is only the
-/// block.
-fn print_story(FailureReport { story, backtrace, block }: FailureReport) -> String {
-    for part in story.map(|story| story.to_string()).into_iter().chain(backtrace) {
-        println!("{part}\n");
-    }
-    block
-}
-
-/// The name of the running test, for commands that run it again.
-struct TestName {
-    package: Option<String>,
-    /// `None` if the test does not run in its own thread.
-    test: Option<String>,
-}
-
-impl TestName {
-    #[expect(clippy::disallowed_methods, reason = "cargo passes the name of the tested package in a variable")]
-    fn of_this_thread() -> TestName {
-        let thread = thread::current();
-        let test = thread.name().filter(|name| *name != "main").map(str::to_owned);
-        TestName { package: env::var("CARGO_PKG_NAME").ok(), test }
+    fn replay_seed(&self, case: &Case) -> String {
+        self.replay(&format!("SIM_SEED={}", case.seed))
     }
 
-    /// The finder recorded in stored cases.
-    fn finder(&self) -> String {
-        self.test.as_ref().map_or_else(|| "a test".to_owned(), |test| format!("test {test}"))
-    }
-
-    fn replay(&self, variable: &str) -> String {
-        let package = self.package.as_ref().map_or(String::new(), |package| format!(" -p {package}"));
-        match &self.test {
-            Some(test) => format!("{variable} cargo test{package} {test} -- --exact"),
-            None => format!("{variable} cargo test{package}"),
-        }
+    fn origin(&self, campaign: &Campaign, _: &Report, failed: &Failed) -> Option<String> {
+        let origin = format!("seed {} of base {}", failed.index + 1, campaign.base);
+        self.scenario.expected.must_fail.is_none().then_some(origin)
     }
 }

@@ -89,8 +89,9 @@
 //!
 //! | module | holds |
 //! |---|---|
+//! | `check` | `check()` for tests; `cargo squall` can hand it a command |
 //! | `cli` | feature `cli`: the commands |
-//! | `check` | `check()` for tests |
+//! | `pipeline` | the way of `check()`, `fuzz` and `merge` through stored cases, fresh seeds and their failures |
 //! | `corpus` | the stored cases |
 //! | `view` | a page that shows one run |
 //! | `story` | the report of a failure |
@@ -106,6 +107,7 @@ mod check;
 pub mod cli;
 mod corpus;
 mod environment;
+mod pipeline;
 mod quantity;
 mod report;
 mod run;

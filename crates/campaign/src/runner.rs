@@ -19,7 +19,7 @@ use crate::environment::wall::Stopwatch;
 use crate::environment::{Base, Watchdog};
 use crate::report::{HarnessError, Report, Run, Sample, ShardReport};
 use crate::run::archive::{Archive, Explored, GENERATION};
-use crate::run::{Failure, Runs};
+use crate::run::{Failure, RunError, Runs};
 use crate::scenario::{HealthCheck, Scenario};
 
 /// The settings of a campaign for one scenario.
@@ -191,13 +191,12 @@ impl Campaign {
         Case { unbounded: self.unbounded, ignored_properties: self.ignored_properties.clone(), ..case }
     }
 
-    fn run_seed(&self, runs: Runs<'_>, archive: &Archive, index: u64) -> Result<Run, String> {
+    fn run_seed(&self, runs: Runs<'_>, archive: &Archive, index: u64) -> Result<Run, RunError> {
         let (spec, seed) = (runs.scenario.spec(), self.base.seed(index));
         let variant = archive.variant(spec, &self.expansion, seed);
         let is_fresh = variant.is_none();
         let case = self.with_options(variant.unwrap_or_else(|| spec.expand(seed, &self.expansion)));
-        let outcome = runs.run_with(&case, RunOptions { features: self.guided, ..RunOptions::default() });
-        let outcome = outcome.map_err(|error| error.to_string())?;
+        let outcome = runs.run_with(&case, RunOptions { features: self.guided, ..RunOptions::default() })?;
         let kinds = case.fault_kinds();
         let stored = case.into();
         let failure = Failure::of(runs.scenario, &stored, &outcome);
@@ -252,8 +251,9 @@ impl Worker<'_> {
             let seed = self.campaign.base.seed(index);
             match self.campaign.run_seed(self.runs, self.archive, index) {
                 Ok(run) => self.finish(position, Ok(run), progress),
-                Err(reason) => {
-                    let error = HarnessError { scenario: self.runs.scenario.name().to_owned(), seed, reason };
+                Err(error) => {
+                    let (scenario, reason) = (self.runs.scenario.name().to_owned(), error.to_string());
+                    let error = HarnessError { scenario, seed, reason };
                     self.finish(position, Err(error), progress);
                 }
             }

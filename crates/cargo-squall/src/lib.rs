@@ -188,12 +188,19 @@ fn fuzz(
     let here: Vec<String> = arguments.iter().cloned().chain(out).collect();
     let mut report = Results::default();
     run_each(&tests, |test| session.fuzz(test, &here, tests.len(), Output::Shown, &mut report));
+    let is_verbose = has(&arguments, "--verbose");
     if let Some(commit) = &commit {
+        // Nobody sees the output of the merge base, and its release may lack the option.
+        arguments.retain(|argument| argument != "--verbose");
         if !has(&arguments, "--no-shrink") {
             arguments.push("--no-shrink".to_owned());
         }
         merge_base::compare(&mut report, session, commit, cargo, &arguments);
         report.excuse();
+    }
+    // A wrong command line has its one line already.
+    if !is_verbose && report.exit() != Exit::Usage {
+        drop(write!(io::stdout(), "{}", report.summary()));
     }
     report.write(options.json.as_deref(), options.junit.as_deref(), options.markdown.as_deref())?;
     let is_cut_short = has(&arguments, "--shard") && interruption().load(Ordering::Relaxed);

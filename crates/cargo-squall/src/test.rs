@@ -3,7 +3,7 @@
 use std::io::{self, BufRead, BufReader, Write};
 use std::process::{Command, Stdio};
 
-use campaign::cli::{Exit, Handover, MARKER};
+use campaign::cli::{Exit, Handover, MARKER, SUMMARY_VARIABLE};
 
 use crate::project::Program;
 
@@ -32,7 +32,8 @@ pub fn command(program: &Program, test: Option<&str>, handover: &Handover) -> Co
         .current_dir(&program.directory)
         .env("CARGO_MANIFEST_DIR", &program.directory)
         .env("CARGO_PKG_NAME", &program.package)
-        .envs(&program.variables);
+        .envs(&program.variables)
+        .env(SUMMARY_VARIABLE, "1");
     handover.give(&mut command, test);
     command
 }

@@ -181,6 +181,9 @@ impl Definition {
 // The options of `fuzz` and `merge` for the handling of the results.
 #[derive(Args, Debug)]
 pub(super) struct Handling {
+    /// Print the tables of faults, facts, recovery times and goals for each scenario
+    #[arg(long)]
+    pub(super) verbose: bool,
     /// Number of threads [default: one for each core]
     #[arg(long, value_name = "J", value_parser = count::<NonZeroUsize>)]
     pub(super) jobs: Option<NonZeroUsize>,

@@ -2,6 +2,8 @@
 
 use std::process::ExitCode;
 
+use crate::pipeline::shards::ShardFault;
+use crate::pipeline::{Cause, Problem};
 use crate::run::FailureClass;
 
 /// The result of a command. Its number is the exit code.
@@ -63,6 +65,18 @@ impl Exit {
     #[must_use]
     pub fn and(self, other: Exit) -> Exit {
         ORDER.into_iter().find(|exit| *exit == self || *exit == other).unwrap_or(self)
+    }
+
+    pub(super) fn of_problem(problem: &Problem) -> Exit {
+        match problem.cause {
+            Cause::Unlisted { .. } | Cause::Unreadable(_) | Cause::Stale { .. } => Exit::Corpus,
+            Cause::UndecidedCase { .. } | Cause::Undecided { .. } => Exit::Undecided,
+            Cause::BugInCase { .. } | Cause::Bug { .. } => Exit::Bug,
+            Cause::Unfailed { .. } | Cause::Untested { .. } => Exit::Missed,
+            Cause::Shards(ShardFault::Missing { .. } | ShardFault::Short { .. }) => Exit::Incomplete,
+            Cause::Shards(ShardFault::Conflicting { .. }) | Cause::Divergence { .. } => Exit::Divergence,
+            Cause::Shards(ShardFault::Repeated { .. }) => Exit::Clean,
+        }
     }
 }
 

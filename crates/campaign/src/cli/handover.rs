@@ -21,6 +21,9 @@ const VARIABLE: &str = "SIM_COMMAND";
 /// that can call `check()`.
 pub const MARKER: &str = "-- output of cargo squall --";
 
+/// The variable with which `cargo squall` announces that it prints one summary for all tests. Without it, each test prints its own.
+pub const SUMMARY_VARIABLE: &str = "SIM_COMMAND_SUMMARY";
+
 /// An order for `check()`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Handover {
@@ -62,7 +65,7 @@ impl Handover {
 
     #[expect(clippy::disallowed_methods, reason = "the order is for the process, and not for its simulations")]
     fn received() -> Option<Handover> {
-        env::var(VARIABLE).ok().and_then(|text| serde_json::from_str(&text).ok())
+        env::var(VARIABLE).ok().and_then(|text| serde_json::from_slice(text.as_bytes()).ok())
     }
 }
 
@@ -100,6 +103,12 @@ impl Program<'_> {
     /// Returns a path of the command line. In a test it starts in the directory of the user, and not in that of the package.
     pub(super) fn path(self, typed: &Path) -> PathBuf {
         self.host.map_or_else(|| typed.to_owned(), |host| host.request.directory.join(typed))
+    }
+
+    /// Whether the caller prints the summary of a campaign.
+    #[expect(clippy::disallowed_methods, reason = "the variable belongs to the order")]
+    pub(super) fn has_summary_elsewhere(self) -> bool {
+        self.host.is_some() && env::var_os(SUMMARY_VARIABLE).is_some()
     }
 
     /// Returns a command that starts this program again with other arguments.

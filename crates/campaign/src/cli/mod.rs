@@ -53,11 +53,11 @@ pub use self::exit::Exit;
 pub use self::fuzz::writable;
 use self::handover::Host;
 pub(crate) use self::handover::take_over;
-pub use self::handover::{Handover, MARKER, Request};
+pub use self::handover::{Handover, MARKER, Request, SUMMARY_VARIABLE};
 pub use self::progress::interruption;
 pub use crate::environment::shell_quoted;
 use crate::environment::{Place, STEP_LIMIT, Settings, Watchdog};
-use crate::run::catches_panics;
+use crate::pipeline::{Error, catches_panics};
 use crate::scenario::Scenario;
 
 /// The inputs of all commands.
@@ -77,8 +77,8 @@ struct Program<'a> {
     host: Option<&'a Host>,
 }
 
-/// The exit code of a command, or one line about a wrong command line.
-type CommandResult = Result<Exit, String>;
+/// The exit code of a command, or the reason why it cannot run.
+type CommandResult = Result<Exit, Error>;
 
 /// Runs one command with these scenarios. `program` is the command that starts this program, such as `cargo xtask`.
 pub fn main(program: &str, scenarios: &[Scenario], arguments: impl Iterator<Item = OsString>) -> ExitCode {
@@ -87,8 +87,8 @@ pub fn main(program: &str, scenarios: &[Scenario], arguments: impl Iterator<Item
 
 /// Runs a command, or only `asks` whether it concerns one of these scenarios.
 fn run(program: Program<'_>, scenarios: &[Scenario], arguments: impl Iterator<Item = OsString>, asks: bool) -> Exit {
-    if let Err(refusal) = catches_panics() {
-        eprintln!("{refusal}");
+    if let Err(error) = catches_panics() {
+        eprintln!("sim: {error}");
         return Exit::Usage;
     }
     let command = match parse(program.name, arguments) {
@@ -104,8 +104,8 @@ fn run(program: Program<'_>, scenarios: &[Scenario], arguments: impl Iterator<It
     match carried_out {
         Ok(exit) => exit,
         Err(_) if asks => Exit::Clean,
-        Err(line) => {
-            eprintln!("sim: {line}");
+        Err(error) => {
+            eprintln!("sim: {error}");
             Exit::Usage
         }
     }
@@ -120,7 +120,7 @@ fn parse(program: &str, arguments: impl Iterator<Item = OsString>) -> Result<Com
     CommandLine::try_parse_from([OsString::from(program)].into_iter().chain(arguments)).map(|line| line.command)
 }
 
-fn context<'a>(program: Program<'a>, scenarios: &'a [Scenario]) -> Result<Context<'a>, String> {
+fn context<'a>(program: Program<'a>, scenarios: &'a [Scenario]) -> Result<Context<'a>, Error> {
     let settings = Settings::from_env()?;
     let place = Place::find(settings.dir.as_deref())?;
     Ok(Context { program, scenarios, place, watchdog: Watchdog::new(STEP_LIMIT) })

@@ -34,7 +34,7 @@ impl Context<'_> {
         };
         let outcome = match ran {
             Ok(outcome) => outcome,
-            Err(RunError::Case(error)) => return Err(format!("{name}: {error}")),
+            Err(RunError::Case(error)) => return Err(format!("{name}: {error}").into()),
             Err(RunError::Bug(message)) => {
                 eprintln!("sim: {}  seed {}: {message}", case.scenario, case.seed);
                 return Ok(Exit::Bug);

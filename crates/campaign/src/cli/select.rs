@@ -9,6 +9,7 @@ use wildmatch::WildMatch;
 use super::Context;
 use super::args::{Command, Corpus, Fuzz, Ignored, Jobs, WhichCase};
 use crate::corpus;
+use crate::pipeline::Error;
 use crate::run::StoredCase;
 use crate::scenario::{Scenario, named};
 
@@ -19,8 +20,8 @@ impl Context<'_> {
     /// Returns the matching scenarios. Without a glob, these are all scenarios without an expected failure.
     ///
     /// # Errors
-    /// Returns one line if a glob matches nothing. A test has only one scenario, so there another glob may match.
-    pub(super) fn select(&self, globs: &[String]) -> Result<Vec<&Scenario>, String> {
+    /// Returns an error if a glob matches nothing. A test has only one scenario, so there another glob may match.
+    pub(super) fn select(&self, globs: &[String]) -> Result<Vec<&Scenario>, Error> {
         let everything = [String::from("*")];
         let globs = if globs.is_empty() { &everything[..] } else { globs };
         let idle: Vec<&String> = self.idle(globs).collect();
@@ -41,8 +42,8 @@ impl Context<'_> {
     /// Returns the signatures of the ignored properties.
     ///
     /// # Errors
-    /// Returns one line if none of the scenarios has a property of this name. In a test, another scenario may have it.
-    pub(super) fn ignored(&self, ignored: &Ignored, scenarios: &[&Scenario]) -> Result<BTreeSet<String>, String> {
+    /// Returns an error if none of the scenarios has a property of this name. In a test, another scenario may have it.
+    pub(super) fn ignored(&self, ignored: &Ignored, scenarios: &[&Scenario]) -> Result<BTreeSet<String>, Error> {
         let unknown = if self.program.host.is_some() { ignored.unknown(scenarios) } else { Vec::new() };
         let known = ignored.properties.iter().filter(|name| !unknown.contains(name)).cloned();
         Ignored { properties: known.collect() }.of(scenarios)
@@ -69,20 +70,16 @@ impl Context<'_> {
     /// Returns the scenario with this name.
     ///
     /// # Errors
-    /// Returns one line if there is none.
-    pub(super) fn scenario(&self, name: &str) -> Result<&Scenario, String> {
+    /// Returns an error if there is none.
+    pub(super) fn scenario(&self, name: &str) -> Result<&Scenario, Error> {
         self.scenarios.iter().find(|scenario| scenario.name() == name).ok_or_else(|| self.no_match(name))
     }
 
-    fn no_match(&self, name: &str) -> String {
+    fn no_match(&self, name: &str) -> Error {
         let names = self.scenarios.iter().map(Scenario::name);
         let near = names.map(|known| (strsim::damerau_levenshtein(name, known), known)).min();
-        match near {
-            Some((distance, known)) if distance <= SLIP_MAX => {
-                format!("no scenario matches `{name}`: did you mean `{known}`? (see `list`)")
-            }
-            _ => format!("no scenario matches `{name}` (see `list`)"),
-        }
+        let similar = near.filter(|(distance, _)| *distance <= SLIP_MAX).map(|(_, known)| known.to_owned());
+        Error::NoScenario { name: name.to_owned(), similar }
     }
 }
 
@@ -96,19 +93,19 @@ impl Context<'_> {
     /// Returns the selected case, a stored one or that of a seed, and its scenario.
     ///
     /// # Errors
-    /// Returns one line if it cannot be read or is not specified.
-    pub(super) fn case(&self, command: &str, which: &WhichCase) -> Result<(StoredCase, &Scenario), String> {
+    /// Returns an error if it cannot be read or is not specified.
+    pub(super) fn case(&self, command: &str, which: &WhichCase) -> Result<(StoredCase, &Scenario), Error> {
         let (mut stored, scenario) = match (&which.case, &which.scenario, which.seed) {
             (Some(path), ..) => {
-                let stored = corpus::read(&self.resolve(path)).map_err(|unreadable| unreadable.to_string())?;
+                let stored = corpus::read(&self.resolve(path))?;
                 let scenario = self.scenario(&stored.case.scenario);
-                (stored, scenario.map_err(|problem| format!("{}: {problem}", path.display()))?)
+                (stored, scenario.map_err(|error| Error::Content { path: path.clone(), problem: error.to_string() })?)
             }
             (None, Some(name), Some(seed)) => {
                 let scenario = self.scenario(name)?;
                 (scenario.spec().expand(seed, &Expansion { without: which.changes.without.clone() }).into(), scenario)
             }
-            _ => return Err(format!("{command}: expected a case, or --scenario and --seed")),
+            _ => return Err(format!("{command}: expected a case, or --scenario and --seed").into()),
         };
         stored.case.ignored_properties.append(&mut which.ignored.of(&[scenario])?);
         stored.case.unbounded |= which.changes.unbounded;
@@ -131,9 +128,10 @@ impl Ignored {
     /// Returns the signatures of the ignored properties.
     ///
     /// # Errors
-    /// Returns one line if none of the scenarios has a property of this name.
-    pub(super) fn of(&self, scenarios: &[&Scenario]) -> Result<BTreeSet<String>, String> {
-        named(&self.properties, &signatures(scenarios)).map_err(|problem| format!("--ignore-property: {problem}"))
+    /// Returns an error if none of the scenarios has a property of this name.
+    pub(super) fn of(&self, scenarios: &[&Scenario]) -> Result<BTreeSet<String>, Error> {
+        named(&self.properties, &signatures(scenarios))
+            .map_err(|problem| Error::Argument { option: "--ignore-property", problem })
     }
 
     /// Returns the names that no property of the scenarios has.

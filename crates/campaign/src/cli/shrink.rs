@@ -23,7 +23,7 @@ impl Context<'_> {
         let runs = Runs { scenario, watchdog: &self.watchdog };
         let outcome = match runs.run(case) {
             Ok(outcome) => outcome,
-            Err(RunError::Case(error)) => return Err(format!("{name}: {error}")),
+            Err(RunError::Case(error)) => return Err(format!("{name}: {error}").into()),
             Err(RunError::Bug(message)) => {
                 eprintln!("sim: {}  seed {}: {message}", case.scenario, case.seed);
                 return Ok(Exit::Bug);

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use super::args::{BRANCHES, View as Arguments};
 use super::{CommandResult, Context, Exit, jobs};
+use crate::pipeline::Error;
 use crate::run::branches::Search;
 use crate::run::{Runs, StoredCase};
 use crate::view;
@@ -18,7 +19,7 @@ impl Context<'_> {
         let (page, outcome) =
             view::page(&runs, &stored, &replay, why).map_err(|error| format!("{}: {error}", which.name()))?;
         let path = arguments.out.as_ref().map_or_else(|| self.page_path(&stored), |path| self.program.path(path));
-        view::write(&path, &page)?;
+        view::write(&path, &page).map_err(|error| Error::io(&path, error))?;
         print_line!("{} shows {} events", self.place.shown(&path).display(), outcome.events);
         if !arguments.no_open && open::that_detached(&path).is_err() {
             eprintln!("sim: no browser can be started here: open the file yourself");

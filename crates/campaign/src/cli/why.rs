@@ -21,7 +21,7 @@ impl Context<'_> {
         let mut records = Vec::new();
         let traced = runs.run_traced(case, &mut |record| records.push(record.clone()));
         let outcome = traced.map_err(|error| format!("{name}: {error}"))?;
-        let Some(violation) = outcome.violation() else { return Err(format!("{name}: this run does not fail")) };
+        let Some(violation) = outcome.violation() else { return Err(format!("{name}: this run does not fail").into()) };
         let search = Search { branches: arguments.branches.get(), jobs: jobs(arguments.jobs) };
         let branches = Branches { runs, case, violation, outcome: &outcome, search };
         let times = records.iter().map(|record| record.time);

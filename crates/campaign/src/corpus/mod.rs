@@ -72,12 +72,13 @@ fn parse(text: &str) -> Result<StoredCase, (Option<usize>, String)> {
         (Some(error.line()), format!("not a case: {}", reason.strip_suffix(&place).unwrap_or(&reason)))
     };
     // Check the format first: fields of a newer format would cause misleading errors.
-    let header: Header = serde_json::from_str(text).map_err(broken)?;
+    // All JSON of this crate is read from bytes, because `from_str` would compile each deserializer a second time.
+    let header: Header = serde_json::from_slice(text.as_bytes()).map_err(broken)?;
     if header.format > CASE_FORMAT {
         let newer = format!("format {} is too new: expected at most {CASE_FORMAT}", header.format);
         return Err((None, newer));
     }
-    serde_json::from_str(text).map_err(broken)
+    serde_json::from_slice(text.as_bytes()).map_err(broken)
 }
 
 /// Formats a case as the text of its file.

@@ -201,12 +201,6 @@ impl Report {
         self.goals().filter(|goal| goal.state.is_miss())
     }
 
-    /// Returns the first reason why the campaign proves nothing, if there is one. `check()` fails with it.
-    pub(crate) fn vacuous(&self) -> Option<String> {
-        let symptom = self.symptoms().find(Symptom::is_vacuous).map(|symptom| symptom.to_string());
-        symptom.or_else(|| self.misses().next().map(|goal| self.describe(goal)))
-    }
-
     /// Describes a goal. For a missed fault kind it adds the number of withheld faults.
     pub(crate) fn describe(&self, goal: &GoalTotal) -> String {
         let total = goal.sought.fault().and_then(|kind| self.faults.get(&kind));

@@ -21,19 +21,6 @@ pub(crate) use self::triage::{FailureKey, normalized};
 use crate::environment::{Watchdog, debugger};
 use crate::scenario::Scenario;
 
-/// Checks that a panic of hosted code does not end the program.
-///
-/// # Errors
-/// Returns one line about the profile.
-pub(crate) fn catches_panics() -> Result<(), String> {
-    if cfg!(panic = "abort") {
-        return Err(
-            "sim: this profile has panic = \"abort\": use \"unwind\", because the harness must catch panics".into()
-        );
-    }
-    Ok(())
-}
-
 /// Runs cases of one scenario.
 #[derive(Clone, Copy)]
 pub(crate) struct Runs<'a> {

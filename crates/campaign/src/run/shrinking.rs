@@ -84,13 +84,11 @@ impl Shrinking {
 }
 
 /// The time for shrinking all failures of one campaign.
-#[cfg(feature = "cli")]
 pub(crate) struct ShrinkBudget {
     started: Stopwatch,
     time: Duration,
 }
 
-#[cfg(feature = "cli")]
 impl ShrinkBudget {
     /// Starts the budget now.
     pub(crate) fn of(time: Duration) -> ShrinkBudget {

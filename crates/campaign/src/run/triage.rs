@@ -28,7 +28,6 @@ impl FailureKey {
     }
 }
 
-#[cfg(feature = "cli")]
 impl FailureKey {
     pub(crate) fn signature(&self) -> &str {
         &self.signature
@@ -40,7 +39,6 @@ impl FailureKey {
     }
 }
 
-#[cfg(feature = "cli")]
 impl Failure {
     /// Whether the failure has this signature and identity. Numbers in the identity do not matter.
     pub(crate) fn shows(&self, signature: &str, identity: &str) -> bool {

@@ -52,7 +52,6 @@ impl Scenario {
     }
 
     /// Returns those of the signatures that belong to this scenario.
-    #[cfg(feature = "cli")]
     pub(crate) fn own(&self, signatures: &BTreeSet<String>) -> BTreeSet<String> {
         signatures.iter().filter(|signature| self.signatures.contains(signature)).cloned().collect()
     }

@@ -10,8 +10,8 @@
 mod disks;
 mod recording;
 
-use std::fs;
 use std::path::Path;
+use std::{fs, io};
 
 use serde::Serialize;
 use sim::{Outcome, Part, Seed, Story, StoryLine, Time, Violation};
@@ -63,9 +63,9 @@ pub(crate) fn page(
 }
 
 /// Writes a page, and creates its folder.
-pub(crate) fn write(path: &Path, page: &str) -> Result<(), String> {
-    let directory = path.parent().map_or(Ok(()), fs::create_dir_all);
-    directory.and_then(|()| fs::write(path, page)).map_err(|error| format!("{}: {error}", path.display()))
+pub(crate) fn write(path: &Path, page: &str) -> io::Result<()> {
+    path.parent().map_or(Ok(()), fs::create_dir_all)?;
+    fs::write(path, page)
 }
 
 /// The content of a page.

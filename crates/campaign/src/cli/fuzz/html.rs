@@ -8,67 +8,67 @@ use std::path::{Path, PathBuf};
 use std::{fs, io, slice};
 
 use super::super::results::escaped;
-use super::handle::{Fixed, HandledFailure, Standing};
-use super::{Fuzzing, ScenarioResult, table};
+use super::terminal::message;
+use super::{Fuzzed, table};
+use crate::pipeline::history::Fixed;
+use crate::pipeline::{Error, HandledFailure, ScenarioResult, Standing};
 use crate::scenario::Scenario;
 use crate::view;
 
 const PAGE: &str = include_str!("../../../viewer/report.html");
 const INDEX: &str = "index.html";
 
-impl Fuzzing<'_> {
+impl Fuzzed<'_> {
     /// Writes the pages of all scenarios.
-    ///
-    /// # Errors
-    /// Returns one line with the file.
-    pub(super) fn write_html(&self, directory: &Path, selected: &[&Scenario]) -> Result<(), String> {
-        for scenario in selected {
-            let result = self.scenarios.iter().find(|result| result.report.scenario == scenario.name());
+    pub(super) fn write_html(&self, directory: &Path) -> Result<(), Error> {
+        for scenario in self.selected {
+            let result = self.findings.scenarios.iter().find(|result| result.report.scenario == scenario.name());
             let failures = self.distinct_failures(scenario);
             if result.is_none() && failures.is_empty() {
                 continue;
             }
             let fixed = result.map_or(&[][..], |result| &result.fixed);
-            let problems = self.problems.iter().filter(|problem| problem.scenario == scenario.name());
-            let problems: Vec<String> =
-                problems.map(|problem| format!("<li>{}</li>\n", escaped(&problem.message))).collect();
+            let problems = self.findings.problems.iter().filter(|problem| problem.scenario == scenario.name());
+            let problems: Vec<String> = problems
+                .map(|problem| format!("<li>{}</li>\n", escaped(&message(problem, &self.context.place))))
+                .collect();
             let title = title(scenario.name(), &failures, fixed.len(), problems.len());
             let items = failures.iter().map(|failure| self.write_failure(directory, scenario, failure));
             let items = items.chain(problems.into_iter().chain(fixed.iter().map(fixed_item)).map(Ok));
-            let items = items.collect::<Result<String, String>>()?;
+            let items = items.collect::<Result<String, Error>>()?;
             let content =
                 format!("<ul>\n{items}</ul>\n{}", result.map(|result| self.details(result)).unwrap_or_default());
-            view::write(&directory.join(file_name(scenario.name())), &page(&title, &content))?;
+            write(&directory.join(file_name(scenario.name())), &page(&title, &content))?;
         }
-        write_index(directory).map_err(|error| format!("{}: {error}", directory.display()))
+        write_index(directory).map_err(|error| Error::io(directory, error))
     }
 
     /// Returns the failures of a scenario, new ones first. A seed can lead to a stored case that has failed already.
     fn distinct_failures(&self, scenario: &Scenario) -> Vec<&HandledFailure> {
         let mut commands = BTreeSet::new();
-        let own = self.failures().filter(|handled| handled.failure.stored.case.scenario == scenario.name());
+        let own = self.findings.failures().filter(|handled| handled.failure.stored.case.scenario == scenario.name());
         let mut failures: Vec<&HandledFailure> = own.filter(|handled| commands.insert(&handled.replay)).collect();
         failures.sort_by_key(|handled| Reverse(handled.standing));
         failures
     }
 
     /// Writes the page of a failure, and returns an item with a link to it.
-    fn write_failure(&self, directory: &Path, scenario: &Scenario, handled: &HandledFailure) -> Result<String, String> {
+    fn write_failure(&self, directory: &Path, scenario: &Scenario, handled: &HandledFailure) -> Result<String, Error> {
         let HandledFailure { failure, replay, .. } = handled;
         // Two scenarios can fail with the same signature at the same seed.
         let name = format!("{}-{}-{}", scenario.name(), failure.signature.replace("::", "-"), failure.seed());
         let name = file_name(&name);
-        let page = view::page(&self.runs(scenario), &failure.stored, replay, None);
-        let (page, _) = page.map_err(|error| error.to_string())?;
-        view::write(&directory.join(&name), &page)?;
+        let page = view::page(&self.pipeline.runs(scenario), &failure.stored, replay, None);
+        let (page, _) = page.map_err(Error::Run)?;
+        write(&directory.join(&name), &page)?;
         let (signature, explanation) = (escaped(&failure.signature), escaped(&failure.explanation));
         let (state, replay) = (escaped(&handled.state()), escaped(replay));
         Ok(format!("<li><a href=\"{name}\">{signature}</a> <b>{state}</b><br>{explanation}<pre>{replay}</pre></li>\n"))
     }
 
-    fn details(&self, result: &ScenarioResult) -> String {
+    fn details(&self, result: &ScenarioResult<'_>) -> String {
         let mut printed = Vec::new();
-        table::print(&mut printed, self.campaign.base, slice::from_ref(result)).expect("memory has no errors");
+        table::print(&mut printed, self.pipeline.campaign.base, slice::from_ref(result)).expect("memory has no errors");
         let again = self
             .command()
             .map(|command| format!("<p>One process runs the same seeds with</p>\n<pre>{}</pre>", escaped(&command)));
@@ -95,6 +95,10 @@ fn title(scenario: &str, failures: &[&HandledFailure], fixed: usize, problems: u
 fn fixed_item(Fixed { history, replay }: &Fixed) -> String {
     let [signature, message, replay] = [history.key.signature(), &history.message, replay].map(escaped);
     format!("<li>{signature} <b>fixed</b><br>{message}<pre>{replay}</pre></li>\n")
+}
+
+fn write(path: &Path, page: &str) -> Result<(), Error> {
+    view::write(path, page).map_err(|error| Error::io(path, error))
 }
 
 fn write_index(directory: &Path) -> io::Result<()> {

@@ -1,4 +1,4 @@
-//! The file written by `fuzz --json`. The files of `--junit` and `--markdown` follow from it.
+//! The file written by `fuzz --json`. The summary and the files of `--junit` and `--markdown` follow from it.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -9,11 +9,11 @@ use sim::{Hex, Shrunk, Size};
 use super::super::args::Handling;
 use super::super::results::Results;
 use super::super::{Exit, shell_line};
-use super::handle::{Fixed, HandledFailure, Standing};
-use super::history::History;
-use super::stored::StoredResult;
-use super::{Fuzzing, Problem, ScenarioResult};
+use super::Fuzzed;
+use super::terminal::message;
 use crate::environment::file;
+use crate::pipeline::history::{Fixed, History};
+use crate::pipeline::{Error, Findings, HandledFailure, Problem, ScenarioResult, Standing, StoredResult};
 use crate::report::recovery::nanos;
 use crate::report::{Closest, GoalTotal, Recoveries, ShardReport};
 use crate::run::{Failure, normalized};
@@ -46,7 +46,7 @@ struct Document<'a> {
 struct ProblemDocument<'a> {
     scenario: &'a str,
     exit: u8,
-    message: &'a str,
+    message: String,
 }
 
 #[derive(Serialize)]
@@ -64,6 +64,8 @@ struct StoredCaseDocument<'a> {
 #[derive(Serialize)]
 struct ScenarioDocument<'a> {
     name: &'a str,
+    /// The number of stored cases that ran.
+    cases: usize,
     seeds: u64,
     events: u64,
     virtual_ns: u64,
@@ -74,6 +76,7 @@ struct ScenarioDocument<'a> {
     recovery: BTreeMap<&'a str, RecoveryDocument>,
     reach: BTreeMap<String, GoalDocument>,
     health: Vec<SymptomDocument>,
+    warnings: Vec<WarningDocument>,
     properties: &'a BTreeMap<&'static str, u64>,
     failures: Vec<FailureDocument<'a>>,
     /// Absent without such runs.
@@ -168,6 +171,13 @@ struct SymptomDocument {
 }
 
 #[derive(Serialize)]
+struct WarningDocument {
+    kind: &'static str,
+    seen: String,
+    advice: &'static str,
+}
+
+#[derive(Serialize)]
 struct FailureDocument<'a> {
     signature: &'a str,
     /// Separates failures of one signature, such as two different panics. Without the numbers, which differ between seeds.
@@ -196,64 +206,73 @@ struct ShrunkDocument {
     wall_ns: u64,
 }
 
-impl Fuzzing<'_> {
+impl Fuzzed<'_> {
     /// Writes the files of `--json`, `--junit` and `--markdown`.
-    ///
-    /// # Errors
-    /// Returns one line with the file.
-    pub(super) fn write_files(&self, exit: Exit) -> Result<(), String> {
+    pub(super) fn write_files(&self, exit: Exit) -> Result<(), Error> {
         let Handling { json, junit, markdown, .. } = self.handling;
-        let text =
-            || serde_json::to_string_pretty(&self.document(exit)).map_err(|error| format!("the report: {error}"));
         if let Some(path) = json {
-            file::write(path, &(text()? + "\n")).map_err(|error| format!("--json {}: {error}", path.display()))?;
+            file::write(path, &(self.json(exit)? + "\n")).map_err(|error| Error::io(path, error).of("--json"))?;
         }
-        if junit.is_none() && markdown.is_none() {
-            return Ok(());
+        if junit.is_some() || markdown.is_some() {
+            self.results(exit)?.write(None, junit.as_deref(), markdown.as_deref())?;
         }
-        let results: Results = serde_json::from_str(&text()?).expect("the results have the fields of the document");
-        results.write(None, junit.as_deref(), markdown.as_deref())
+        Ok(())
+    }
+
+    pub(super) fn results(&self, exit: Exit) -> Result<Results, Error> {
+        Ok(serde_json::from_slice(self.json(exit)?.as_bytes()).expect("the results have the fields of the document"))
+    }
+
+    fn json(&self, exit: Exit) -> Result<String, Error> {
+        serde_json::to_string_pretty(&self.document(exit)).map_err(Error::Json)
     }
 
     /// Returns the command that runs the same seeds in one process, if the campaign has a number of seeds.
     pub(super) fn command(&self) -> Option<String> {
         self.definition.seeds?;
-        let (mut words, night) = (self.definition.words(), self.campaign.base.night());
+        let (mut words, night) = (self.definition.words(), self.pipeline.campaign.base.night());
         words.extend((night > 0).then(|| format!("--night={night}")));
-        words.extend(self.campaign.guided.then(|| "--guided".into()));
-        words.extend(self.campaign.keep_going.then(|| "--keep-going".into()));
+        words.extend(self.pipeline.campaign.guided.then(|| "--guided".into()));
+        words.extend(self.pipeline.campaign.keep_going.then(|| "--keep-going".into()));
         Some(format!("{} fuzz {}", self.context.program.name, shell_line(&words)))
     }
 
     fn document(&self, exit: Exit) -> Document<'_> {
+        let Findings { stored, scenarios, problems } = &self.findings;
+        let should_pass = stored.iter().filter(|stored| stored.should_pass || stored.failure.is_some());
         Document {
             format: FORMAT,
-            base: self.campaign.base.number(),
-            night: self.campaign.base.night(),
+            base: self.pipeline.campaign.base.number(),
+            night: self.pipeline.campaign.base.night(),
             arguments: self.definition.words(),
             command: self.command(),
-            jobs: self.campaign.jobs.get(),
-            shard: self.campaign.shard.to_string(),
+            jobs: self.pipeline.campaign.jobs.get(),
+            shard: self.pipeline.campaign.shard.to_string(),
             exit: exit as u8,
             exit_otherwise: self.exit_otherwise() as u8,
-            problems: self.problems.iter().map(problem).collect(),
-            scenarios: self
-                .scenarios
-                .iter()
-                .map(|result| scenario(result, self.shard.map(|_| result.report.part())))
-                .collect(),
-            stored_cases: self.stored.iter().map(|stored| self.stored_case(stored)).collect(),
+            problems: problems.iter().map(|problem| self.problem(problem)).collect(),
+            scenarios: scenarios.iter().map(|result| self.scenario(result)).collect(),
+            stored_cases: should_pass.map(|stored| self.stored_case(stored)).collect(),
         }
     }
 
-    fn stored_case<'a>(&self, StoredResult { scenario, path, failure }: &'a StoredResult) -> StoredCaseDocument<'a> {
-        let fixed = failure.is_none() && self.previous.first_seen(scenario, path).is_some();
+    fn stored_case<'a>(
+        &self,
+        StoredResult { scenario, path, failure, .. }: &'a StoredResult,
+    ) -> StoredCaseDocument<'a> {
+        let fixed = failure.is_none() && self.pipeline.previous.first_seen(scenario, path).is_some();
         StoredCaseDocument { scenario, case: path, failure: failure.as_ref().map(failure_document), fixed }
     }
-}
 
-fn problem(Problem { scenario, exit, message }: &Problem) -> ProblemDocument<'_> {
-    ProblemDocument { scenario, exit: *exit as u8, message }
+    fn problem<'a>(&self, problem: &'a Problem) -> ProblemDocument<'a> {
+        let (exit, message) = (Exit::of_problem(problem) as u8, message(problem, &self.context.place));
+        ProblemDocument { scenario: &problem.scenario, exit, message }
+    }
+
+    fn scenario<'a>(&self, result: &'a ScenarioResult<'_>) -> ScenarioDocument<'a> {
+        let cases = self.findings.cases_of(result.scenario).count();
+        scenario(result, cases, self.is_shard.then(|| result.report.part()))
+    }
 }
 
 fn fixed_document(fixed: &Fixed) -> FixedDocument<'_> {
@@ -270,12 +289,12 @@ fn fixed_document(fixed: &Fixed) -> FixedDocument<'_> {
 }
 
 fn failure_document(handled: &HandledFailure) -> FailureDocument<'_> {
-    let HandledFailure { failure, case, replay, seed, hits, standing, first_seen, .. } = handled;
+    let HandledFailure { failure, replay, seed, hits, standing, first_seen, .. } = handled;
     FailureDocument {
         signature: &failure.signature,
         identity: normalized(&failure.identity),
         seed: seed.to_string(),
-        case: case.as_deref(),
+        case: handled.path(),
         replay,
         hits: *hits,
         known: failure.finding().is_some(),
@@ -286,10 +305,8 @@ fn failure_document(handled: &HandledFailure) -> FailureDocument<'_> {
     }
 }
 
-fn scenario(
-    ScenarioResult { report, failures, fixed, unchecked }: &ScenarioResult,
-    part: Option<ShardReport>,
-) -> ScenarioDocument<'_> {
+fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<ShardReport>) -> ScenarioDocument<'a> {
+    let ScenarioResult { report, warnings, failures, fixed, unchecked, .. } = result;
     let counts = report.counts.iter().map(|(name, count)| {
         let document = CountDocument { total: count.total, seeds: count.seeds, median: report.median(name) };
         (*name, document)
@@ -308,11 +325,13 @@ fn scenario(
         let advice = symptom.advice();
         SymptomDocument { check: symptom.check.name(), seen: symptom.seen, advice }
     });
+    let warnings = warnings.iter().map(|it| WarningDocument { kind: it.kind(), seen: it.seen(), advice: it.advice() });
     let histories =
         failures.iter().flat_map(|handled| &handled.histories).chain(fixed.iter().map(|fixed| &fixed.history));
     let (fresh_seeds, unique_seeds) = (report.behaviours.seeds(), report.behaviours.unique_seeds());
     ScenarioDocument {
         name: &report.scenario,
+        cases,
         seeds: report.seeds,
         events: report.events,
         virtual_ns: nanos(report.virtual_time),
@@ -323,6 +342,7 @@ fn scenario(
         recovery: recovery.collect(),
         reach: reach.collect(),
         health: health.collect(),
+        warnings: warnings.collect(),
         properties: &report.properties,
         failures: failures.iter().map(failure_document).collect(),
         beyond_help: report.unrecoverable.as_ref().map(|stuck| StuckDocument {

@@ -1,59 +1,82 @@
-//! The command `merge`.
+//! The command `merge`, and the files that it reads.
 
-use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
 
-use super::super::args::Merge;
-use super::super::{CommandResult, Context, Exit};
-use super::Fuzzing;
-use super::shards::{Remark, Shards};
-use crate::report::Report;
+use serde::Deserialize;
+
+use super::super::args::{Definition, Merge, shard};
+use super::super::{CommandResult, Context, shell_line};
+use crate::environment::Base;
+use crate::pipeline::shards::Shards;
+use crate::pipeline::{Error, Seeds};
+use crate::report::ShardReport;
+use crate::runner::Shard;
+
+/// The parts of `fuzz --json` that the merge needs.
+#[derive(Deserialize)]
+struct File {
+    arguments: Vec<String>,
+    night: u32,
+    shard: String,
+    scenarios: Vec<Scenario>,
+}
+
+#[derive(Deserialize)]
+struct Scenario {
+    name: String,
+    part: ShardReport,
+}
 
 impl Context<'_> {
     pub(in crate::cli) fn merge(&self, arguments: &Merge) -> CommandResult {
-        let shards = self.shards(arguments)?;
-        let selected = self.select_for_campaign(&shards.definition)?;
+        let (definition, base, shards) = self.shards(arguments)?;
+        let selected = self.select_for_campaign(&definition)?;
         // A test has only one of the scenarios.
         if self.program.host.is_none() {
-            shards.scenarios().try_for_each(|name| self.scenario(name).map(drop))?;
+            shards.parts.iter().try_for_each(|(name, ..)| self.scenario(name).map(drop))?;
         }
-        let mut fuzzing = Fuzzing::new(self, &shards.definition, shards.base, None, &arguments.handling, &selected)?;
-        selected.iter().for_each(|scenario| fuzzing.run_corpus(scenario));
-        // A missing shard is missing in each scenario.
-        let mut printed = BTreeSet::new();
-        for scenario in &selected {
-            let (parts, remarks) = shards.parts(scenario.name());
-            let report = fuzzing.campaign_of(scenario).merge(scenario, &self.watchdog, &parts);
-            for (exit, message) in remarks.into_iter().chain(divergence(&report)) {
-                if printed.insert(message.clone()) {
-                    eprintln!("sim: {message}");
-                }
-                if exit != Exit::Clean {
-                    fuzzing.add_problem(scenario.name(), exit, message);
-                }
-            }
-            fuzzing.add_report(report);
-        }
-        fuzzing.handle_failures(&selected);
-        Ok(fuzzing.conclude(&selected))
+        let campaign = self.campaign(&definition, base, &arguments.handling, &selected)?;
+        self.run_pipeline(&selected, campaign, Seeds::Merged(&shards), &definition, &arguments.handling)
     }
 
     /// Whether the campaign has a scenario of this program. With an unusable file, the merge must run to report it.
     pub(in crate::cli) fn merge_concerns(&self, arguments: &Merge) -> bool {
-        self.shards(arguments).map_or(true, |shards| self.select(&shards.definition.scenarios).is_ok())
+        self.shards(arguments).map_or(true, |(definition, ..)| self.select(&definition.scenarios).is_ok())
     }
 
-    fn shards(&self, arguments: &Merge) -> Result<Shards, String> {
-        Shards::read(&arguments.files.iter().map(|path| self.program.path(path)).collect::<Vec<_>>())
+    /// Reads the files, which must all belong to the campaign of the first one.
+    fn shards(&self, arguments: &Merge) -> Result<(Definition, Base, Shards), Error> {
+        let paths: Vec<PathBuf> = arguments.files.iter().map(|path| self.program.path(path)).collect();
+        let files: Vec<(Shard, File)> = paths.iter().map(|path| read(path)).collect::<Result<_, _>>()?;
+        let campaign = |(shard, file): &(Shard, File)| {
+            format!("`{} --night={}` in {} shards", shell_line(&file.arguments), file.night, shard.count())
+        };
+        let (first, expected) = (paths[0].display(), campaign(&files[0]));
+        if let Some((path, received)) = paths.iter().zip(files.iter().map(campaign)).find(|(_, it)| *it != expected) {
+            let problem = format!("expected the campaign of {first}, {expected}; received {received}");
+            return Err(Error::Content { path: path.clone(), problem });
+        }
+        let (count, File { arguments, night, .. }) = (files[0].0.count(), &files[0].1);
+        let Some(definition @ Definition { base: Some(base), seeds: Some(_), .. }) = Definition::parse(arguments)
+        else {
+            let problem = format!("expected a campaign of this version; received {expected}");
+            return Err(Error::Content { path: paths[0].clone(), problem });
+        };
+        let (base, mut parts) = (base.in_night(*night), Vec::new());
+        for (shard, file) in files {
+            parts.extend(file.scenarios.into_iter().map(|Scenario { name, part }| (name, shard, part)));
+        }
+        Ok((definition, base, Shards { count, parts }))
     }
 }
 
-fn divergence(Report { scenario, divergences, .. }: &Report) -> Option<Remark> {
-    let (first, others) = divergences.split_first()?;
-    let others = if others.is_empty() { String::new() } else { format!(", like {} more", others.len()) };
-    Some((
-        Exit::Divergence,
-        format!(
-            "{scenario}: {first}{others}: merge with the program of the shards, or look for a breach of determinism with `twin`"
-        ),
-    ))
+fn read(path: &Path) -> Result<(Shard, File), Error> {
+    let text = fs::read(path).map_err(|error| Error::io(path, error))?;
+    let refuse = |problem: String| {
+        let problem = format!("expected the file of `fuzz --shard I/N --json FILE`: {problem}");
+        Error::Content { path: path.to_owned(), problem }
+    };
+    let file: File = serde_json::from_slice(&text).map_err(|error| refuse(error.to_string()))?;
+    Ok((shard(&file.shard).map_err(refuse)?, file))
 }

@@ -1,10 +1,9 @@
-//! The readable results of a campaign.
+//! The tables of `--verbose`.
 
 use std::io::{self, Write};
 
-use super::ScenarioResult;
-use super::handle::{HandledFailure, Standing};
 use crate::environment::Base;
+use crate::pipeline::{HandledFailure, ScenarioResult, Standing};
 use crate::quantity::{Quantity, ShortSpan, Span};
 use crate::report::{Closest, GoalState, GoalTotal, Report, Sought, Unrecoverable};
 
@@ -12,7 +11,7 @@ use crate::report::{Closest, GoalState, GoalTotal, Report, Sought, Unrecoverable
 ///
 /// # Errors
 /// Returns the error of the stream.
-pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult]) -> io::Result<()> {
+pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult<'_>]) -> io::Result<()> {
     writeln!(
         out,
         "{:<20} {:>8} {:>9} {:>9} {:>8} {:>8} {:>7}  digest",
@@ -34,20 +33,29 @@ pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult])
             report.digest
         )?;
     }
-    for ScenarioResult { report, failures, fixed, .. } in results.iter().filter(|result| result.report.seeds > 0) {
-        writeln!(out, "\n{}, base {base}", report.scenario)?;
-        faults(out, report)?;
-        counts(out, report)?;
-        recoveries(out, report)?;
-        properties_and_goals(out, report)?;
-        failures.iter().try_for_each(|handled| failure(out, report, handled))?;
-        for symptom in report.symptoms() {
-            writeln!(out, "  health: {symptom}")?;
-        }
-        report.silence().iter().try_for_each(|line| writeln!(out, "  {line}"))?;
-        fixed.iter().try_for_each(|fixed| writeln!(out, "  {fixed}"))?;
+    results.iter().try_for_each(|result| details(out, base, result))
+}
+
+/// Prints the tables of one scenario.
+///
+/// # Errors
+/// Returns the error of the stream.
+pub(super) fn details(out: &mut dyn Write, base: Base, result: &ScenarioResult<'_>) -> io::Result<()> {
+    let ScenarioResult { report, failures, fixed, .. } = result;
+    if report.seeds == 0 {
+        return Ok(());
     }
-    Ok(())
+    writeln!(out, "\n{}, base {base}", report.scenario)?;
+    faults(out, report)?;
+    counts(out, report)?;
+    recoveries(out, report)?;
+    properties_and_goals(out, report)?;
+    failures.iter().try_for_each(|handled| failure(out, report, handled))?;
+    for symptom in report.symptoms() {
+        writeln!(out, "  health: {symptom}")?;
+    }
+    report.silence().iter().try_for_each(|line| writeln!(out, "  {line}"))?;
+    fixed.iter().try_for_each(|fixed| writeln!(out, "  {fixed}"))
 }
 
 fn faults(out: &mut dyn Write, report: &Report) -> io::Result<()> {

@@ -1,7 +1,8 @@
-//! The results of a campaign, read from its JSON. `cargo squall` adds up those of all tests. They can be written as JUnit XML and Markdown.
+//! The results of a campaign, read from its JSON. `cargo squall` adds up those of all tests. They can be written as a summary, as JUnit XML and as Markdown.
 
 mod junit;
 mod markdown;
+mod summary;
 
 use std::fs;
 use std::path::Path;

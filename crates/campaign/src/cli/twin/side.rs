@@ -53,7 +53,7 @@ impl Context<'_> {
             compare(&mut block);
             match outcome {
                 Ok(outcome) => println!("{}", ended(&outcome)),
-                Err(error) => return Err(format!("{}  seed {seed}: {error}", scenario.name())),
+                Err(error) => return Err(format!("{}  seed {seed}: {error}", scenario.name()).into()),
             }
         }
         println!("over");

@@ -1,6 +1,7 @@
 //! The history of one failure over several campaigns, and the clean seeds that its fix owes.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use sim::Seed;
@@ -10,16 +11,16 @@ use crate::run::{Expect, Failure, FailureKey, StoredCase};
 
 /// The history of a failure. Each report passes it on to the next campaign.
 #[derive(Clone, Serialize, Deserialize)]
-pub(super) struct History {
-    pub(super) key: FailureKey,
+pub(crate) struct History {
+    pub(crate) key: FailureKey,
     /// The range of the first campaign with this failure.
-    pub(super) first_seen: String,
+    pub(crate) first_seen: String,
     /// A seed with this failure, and its explanation.
-    pub(super) seed: Seed,
-    pub(super) message: String,
+    pub(crate) seed: Seed,
+    pub(crate) message: String,
     /// The smallest case so far, and its failure. Shrinking can change the explanation.
-    pub(super) case: StoredCase,
-    pub(super) case_key: FailureKey,
+    pub(crate) case: StoredCase,
+    pub(crate) case_key: FailureKey,
     /// The options for which the numbers below hold.
     options: Vec<String>,
     /// The failed seeds and all seeds of each range before the fix. A range that runs again replaces its entry.
@@ -29,18 +30,24 @@ pub(super) struct History {
 }
 
 /// The fresh seeds of one scenario in one campaign.
-pub(super) struct Evidence {
+pub(crate) struct Evidence {
     /// The base with its night. Two campaigns with the same range share their first seeds.
-    pub(super) range: String,
+    pub(crate) range: String,
     /// The options for faults and properties. Clean seeds without crashes say nothing about a bug that needs one.
-    pub(super) options: Vec<String>,
-    pub(super) seeds: u64,
-    pub(super) clean: u64,
+    pub(crate) options: Vec<String>,
+    pub(crate) seeds: u64,
+    pub(crate) clean: u64,
+}
+
+/// A failure of an earlier campaign that neither its case nor a fresh seed shows now.
+pub(crate) struct Fixed {
+    pub(crate) history: History,
+    pub(crate) replay: String,
 }
 
 impl History {
     /// Begins the history of a new failure.
-    pub(super) fn new(failure: &Failure, evidence: &Evidence) -> History {
+    pub(crate) fn new(failure: &Failure, evidence: &Evidence) -> History {
         History {
             key: FailureKey::of(failure),
             first_seen: evidence.range.clone(),
@@ -55,12 +62,12 @@ impl History {
     }
 
     /// Replaces the case by that of this failure.
-    pub(super) fn keep(&mut self, failure: &Failure) {
+    pub(crate) fn keep(&mut self, failure: &Failure) {
         (self.case, self.case_key) = (unmarked(failure), FailureKey::of(failure));
     }
 
     /// Adds a campaign with the bug, in which this number of seeds showed it.
-    pub(super) fn add_failing(&mut self, evidence: &Evidence, hits: u64) {
+    pub(crate) fn add_failing(&mut self, evidence: &Evidence, hits: u64) {
         if self.options != evidence.options && hits > 0 {
             self.options.clone_from(&evidence.options);
             self.failing.clear();
@@ -78,29 +85,41 @@ impl History {
     }
 
     /// Adds a campaign after the fix.
-    pub(super) fn add_clean(&mut self, evidence: &Evidence) {
+    pub(crate) fn add_clean(&mut self, evidence: &Evidence) {
         let clean = if self.options == evidence.options { evidence.clean } else { 0 };
         let known = self.clean.entry(evidence.range.clone()).or_default();
         *known = clean.max(*known);
     }
 
     /// Whether other ranges have proven the fix. A night that is merged again must report it again.
-    pub(super) fn is_closed(&self, evidence: &Evidence) -> bool {
+    pub(crate) fn is_closed(&self, evidence: &Evidence) -> bool {
         self.owed_seeds() == 0 && !self.clean.contains_key(&evidence.range)
     }
 
     /// Returns the failed seeds and all seeds before the fix.
-    pub(super) fn rate(&self) -> (u64, u64) {
+    pub(crate) fn rate(&self) -> (u64, u64) {
         self.failing.values().fold((0, 0), |(all_hits, all_seeds), (hits, seeds)| (all_hits + hits, all_seeds + seeds))
     }
 
-    pub(super) fn clean_seeds(&self) -> u64 {
+    pub(crate) fn clean_seeds(&self) -> u64 {
         self.clean.values().sum()
     }
 
-    pub(super) fn owed_seeds(&self) -> u64 {
+    pub(crate) fn owed_seeds(&self) -> u64 {
         let (hits, seeds) = self.rate();
         needed_seeds(hits, seeds).saturating_sub(self.clean_seeds())
+    }
+}
+
+/// The evidence for the fix, in one sentence.
+impl fmt::Display for Fixed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let ((hits, seeds), clean) = (self.history.rate(), self.history.clean_seeds());
+        match self.history.owed_seeds() {
+            0 => write!(f, "the fix of {} owes no more seeds", self.history.key.signature())?,
+            owed => write!(f, "the fix of {} still owes {owed} clean seeds", self.history.key.signature())?,
+        }
+        write!(f, ": {hits} of {seeds} seeds failed before it, and {clean} have passed since")
     }
 }
 

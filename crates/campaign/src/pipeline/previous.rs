@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
+use super::Error;
 use super::history::History;
 
 /// The parts of the last report that concern the next campaign.
 #[derive(Default, Deserialize)]
-pub(super) struct Previous {
+pub(crate) struct Previous {
     scenarios: Vec<Scenario>,
     stored_cases: Vec<Stored>,
 }
@@ -34,19 +35,20 @@ struct Failure {
 }
 
 impl Previous {
-    pub(super) fn read(path: &Path) -> Result<Previous, String> {
-        let refuse = |problem: String| format!("--previous {}: {problem}", path.display());
-        let text = fs::read(path).map_err(|error| refuse(error.to_string()))?;
-        serde_json::from_slice(&text)
-            .map_err(|error| refuse(format!("expected the file of `fuzz --json` or `merge --json`: {error}")))
+    pub(crate) fn read(path: &Path) -> Result<Previous, Error> {
+        let text = fs::read(path).map_err(|error| Error::io(path, error))?;
+        serde_json::from_slice(&text).map_err(|error| {
+            let problem = format!("expected the file of `fuzz --json` or `merge --json`: {error}");
+            Error::Content { path: path.to_owned(), problem }
+        })
     }
 
-    pub(super) fn histories(&self, scenario: &str) -> impl Iterator<Item = &History> {
+    pub(crate) fn histories(&self, scenario: &str) -> impl Iterator<Item = &History> {
         self.scenarios.iter().filter(move |it| it.name == scenario).flat_map(|it| &it.histories)
     }
 
     /// Returns the range in which the failure of this case was new, if the case failed in the last campaign. It may have been in another folder.
-    pub(super) fn first_seen(&self, scenario: &str, case: &Path) -> Option<&str> {
+    pub(crate) fn first_seen(&self, scenario: &str, case: &Path) -> Option<&str> {
         let fresh = self.scenarios.iter().filter(|it| it.name == scenario).flat_map(|it| &it.failures);
         let stored = self.stored_cases.iter().filter(|it| it.scenario == scenario).filter_map(|it| it.failure.as_ref());
         let has_case =

@@ -1,0 +1,152 @@
+//! The printer of the command line. Results go to stdout; progress, problems and failures go to stderr.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::io::{self, Write};
+use std::path::Path;
+
+use sim::{Case, FaultKind};
+
+use super::super::progress::ProgressLine;
+use super::super::replay::ignoring;
+use super::super::{Context, Exit};
+use super::{Fuzzed, table};
+use crate::corpus::Unreadable;
+use crate::environment::Place;
+use crate::pipeline::{Cause, HandledFailure, Printer, Problem, Progress, ScenarioResult, Standing, Warning};
+use crate::report::{Failed, Report};
+use crate::runner::Campaign;
+
+pub(super) struct Terminal<'a> {
+    context: &'a Context<'a>,
+    without: Vec<FaultKind>,
+    guided: bool,
+    /// The lines about problems. A missing shard is missing in each scenario.
+    printed: RefCell<BTreeSet<String>>,
+}
+
+impl<'a> Terminal<'a> {
+    pub(super) fn new(context: &'a Context<'a>, campaign: &Campaign) -> Terminal<'a> {
+        let without = campaign.expansion.without.clone();
+        Terminal { context, without, guided: campaign.guided, printed: RefCell::default() }
+    }
+}
+
+impl Printer for Terminal<'_> {
+    fn replay_case(&self, path: &Path, ignored: &BTreeSet<String>) -> String {
+        self.context.replay_line(path) + &ignoring(ignored)
+    }
+
+    fn replay_seed(&self, case: &Case) -> String {
+        // No seed expands to the case of a guided run.
+        match self.guided {
+            true => self.context.replay_line(Path::new("case.json")),
+            false => self.context.replay_seed_line(case, &self.without),
+        }
+    }
+
+    fn origin(&self, campaign: &Campaign, report: &Report, failed: &Failed) -> Option<String> {
+        let expected = if failed.failure.is_expected() { ", as expected" } else { "" };
+        let run = if campaign.guided { "guided run" } else { "seed" };
+        let seen = match failed.hits {
+            1 => String::new(),
+            hits => format!("; seen in {hits} of {} {run}s", report.seeds),
+        };
+        Some(format!("{run} {} of base {}{expected}{seen}", failed.index + 1, campaign.base))
+    }
+
+    fn problem(&self, problem: &Problem) {
+        let line = match problem.cause {
+            // The tables show them.
+            Cause::Undecided { .. } | Cause::Untested { .. } => return,
+            Cause::Bug { .. } => problem.to_string(),
+            _ => message(problem, &self.context.place),
+        };
+        if self.printed.borrow_mut().insert(line.clone()) {
+            eprintln!("sim: {line}");
+        }
+    }
+
+    fn progress(&self) -> Box<dyn Fn(Progress<'_>) + Sync> {
+        let line = ProgressLine::new();
+        Box::new(move |progress| match progress {
+            Progress::Seeds(report) => line.campaign(report),
+            Progress::Shrinking { scenario, signature, shrunk } => line.shrinking(scenario, signature, shrunk),
+        })
+    }
+}
+
+/// Returns the text of a problem for reports. The same text on another commit means the same problem, so it has no seed and no
+/// path of the machine.
+pub(super) fn message(problem: &Problem, place: &Place) -> String {
+    match &problem.cause {
+        Cause::Unlisted { error, .. } => format!("{}: {error}", problem.scenario),
+        Cause::Unreadable(it) => Unreadable { path: place.shown(&it.path).to_owned(), ..it.clone() }.to_string(),
+        Cause::Bug { reason, .. } => reason.clone(),
+        Cause::Undecided { undecided, .. } => format!("undecided seeds: {}", undecided.reason),
+        Cause::Untested { warning: Warning::Goal(goal, _), .. } => {
+            format!("goal `{}`: {}", goal.sought, goal.state.name())
+        }
+        Cause::Untested { warning, .. } => format!("health check `{}` failed", warning.kind()),
+        _ => problem.to_string(),
+    }
+}
+
+impl Fuzzed<'_> {
+    /// Prints the summary, and the tables of the scenarios that did not pass. `--verbose` prints all tables instead.
+    pub(super) fn print_results(&self, exit: Exit) {
+        let (base, all) = (self.pipeline.campaign.base, &self.findings.scenarios);
+        let has_passed = |result: &ScenarioResult<'_>| {
+            let has_problem = self.findings.problems.iter().any(|problem| problem.scenario == result.report.scenario);
+            !has_problem && !result.failures.iter().any(HandledFailure::counts)
+        };
+        let mut out = Vec::new();
+        match self.results(exit) {
+            Ok(results) if !self.handling.verbose => {
+                if !self.context.program.has_summary_elsewhere() {
+                    out.extend(results.summary().bytes());
+                }
+                all.iter().filter(|it| !has_passed(it)).try_for_each(|result| table::details(&mut out, base, result))
+            }
+            _ => table::print(&mut out, base, all),
+        }
+        .expect("memory has no errors");
+        // A closed pipe, such as that of `head`, does not fail the campaign.
+        let _ = io::stdout().write_all(&out).and_then(|()| io::stdout().flush());
+    }
+
+    /// Prints the cases that could not be written.
+    pub(super) fn print_unstored(&self) {
+        let directory = self.context.place.shown(&self.pipeline.directory).display();
+        for handled in self.findings.failures() {
+            let Err(error) = &handled.case else { continue };
+            eprint!("sim: cannot write a case to {directory}: {error}\n{}", handled.case_text(&self.pipeline.finder));
+            if self.pipeline.campaign.guided {
+                eprintln!("sim: to replay this case, save it as case.json");
+            }
+        }
+    }
+
+    /// Prints the failures, the most urgent ones last.
+    pub(super) fn print_failures(&self) {
+        for standing in [Standing::Documented, Standing::Old, Standing::New] {
+            for handled in self.findings.failures().filter(|handled| handled.standing == standing) {
+                eprintln!("{}", self.failure_text(handled));
+            }
+        }
+    }
+
+    /// Only a new failure gets its story, because the others would hide it.
+    fn failure_text(&self, handled: &HandledFailure) -> String {
+        let HandledFailure { failure, replay, found, report, first_seen, .. } = handled;
+        let known = format!("sim: KNOWN {}  {}", failure.stored.case.scenario, failure.signature);
+        match (handled.standing, handled.path()) {
+            (Standing::Documented, Some(path)) => {
+                let (finding, found) = (failure.finding().unwrap_or_default(), found.as_deref().unwrap_or_default());
+                format!("{known}  {finding}  {found}; same failure as {}", self.context.place.shown(path).display())
+            }
+            (Standing::Old, _) => format!("{known}  since base {first_seen}\n  replay: {replay}"),
+            _ => format!("\n{report}"),
+        }
+    }
+}

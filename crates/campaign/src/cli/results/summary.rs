@@ -1,0 +1,205 @@
+//! The results on one screen: a row for each scenario, their total, the warnings, and the verdict.
+
+use std::fmt::Write;
+use std::time::Duration;
+
+use serde_json::{Map, Value};
+
+use super::super::Exit;
+use super::{Failure, Results, Scenario};
+use crate::quantity::{Quantity, Span};
+
+/// The limit for the summary together with the lines about known failures. It leaves two of 40 lines to `cargo squall`.
+const LINES_MAX: usize = 38;
+
+/// The figures of a scenario, or their sum.
+#[derive(Default)]
+struct Row {
+    cases: u64,
+    seeds: u64,
+    events: u64,
+    faults: u64,
+    goals_hit: u64,
+    goals: u64,
+    failed: u64,
+    virtual_ns: u64,
+    wall_ns: u64,
+}
+
+/// The warnings of one kind, or the fixed failures.
+struct Group<'a> {
+    /// For example `warning: unjudged`.
+    heading: String,
+    advice: &'a str,
+    /// Each scenario with its details.
+    items: Vec<(&'a str, &'a str)>,
+    /// Whether it takes one line, without the details.
+    is_folded: bool,
+}
+
+impl Results {
+    /// Returns the summary for a terminal. Warnings of one kind share a line if it would be longer than a screen.
+    pub fn summary(&self) -> String {
+        let width = self.scenarios.iter().map(|scenario| scenario.name.chars().count()).fold(8, usize::max);
+        let mut text = format!(
+            "{:width$}  cases   seeds   events   faults     goals  failed   virtual      wall  digest\n",
+            "scenario"
+        );
+        let mut total = Row::default();
+        for scenario in &self.scenarios {
+            let mut row = Row::default();
+            row.add(scenario);
+            total.add(scenario);
+            let _ = writeln!(text, "{:width$}{}  {}", scenario.name, row.text(), string(scenario.rest.get("digest")));
+        }
+        if self.scenarios.len() > 1 {
+            let _ = writeln!(text, "{:width$}{}", "total", total.text());
+        }
+        let known = self.scenarios.iter().flat_map(|scenario| &scenario.failures).filter(|it| it.known).count();
+        let mut groups = self.groups();
+        fold(&mut groups, LINES_MAX.saturating_sub(text.lines().count() + known + 2));
+        text.push('\n');
+        groups.iter().for_each(|group| group.write(&mut text));
+        text + &self.verdict(known)
+    }
+
+    fn groups(&self) -> Vec<Group<'_>> {
+        let mut groups: Vec<Group<'_>> = Vec::new();
+        let mut add = |heading: String, advice, item: (_, _)| match groups.iter_mut().find(|it| it.heading == heading) {
+            Some(group) => group.items.push(item),
+            None => groups.push(Group { heading, advice, items: vec![item], is_folded: str::is_empty(item.1) }),
+        };
+        for Scenario { name, fixed, rest, .. } in &self.scenarios {
+            for warning in rest.get("warnings").and_then(Value::as_array).into_iter().flatten() {
+                let [kind, seen, advice] = ["kind", "seen", "advice"].map(|field| string(warning.get(field)));
+                add(format!("warning: {kind}"), advice, (name.as_str(), seen));
+            }
+            fixed.iter().for_each(|fixed| add("fixed: failure".to_owned(), "", (name, &fixed.evidence)));
+        }
+        groups
+    }
+
+    /// Returns the last line.
+    fn verdict(&self, known: usize) -> String {
+        let mut text = match self.exit() {
+            Exit::Clean => "passed".to_owned(),
+            Exit::Interrupted => "interrupted".to_owned(),
+            exit => format!("failed with exit code {}", exit as u8),
+        };
+        if known > 0 {
+            let _ = write!(text, ", with {known} known {}", if known == 1 { "failure" } else { "failures" });
+        }
+        // A test that dies leaves no base.
+        if let Some(base) = self.heading.get("base").and_then(Value::as_str) {
+            let _ = write!(text, "; base {base}");
+        }
+        if let night @ 1.. = number(self.heading.get("night")) {
+            let _ = write!(text, ", night {night}");
+        }
+        text + "; --verbose shows the faults, facts and goals of each scenario\n"
+    }
+}
+
+impl Row {
+    fn add(&mut self, Scenario { seeds, wall_ns, failures, rest, .. }: &Scenario) {
+        let entries = |name: &str| rest.get(name).and_then(Value::as_object).into_iter().flat_map(Map::values);
+        self.cases += number(rest.get("cases"));
+        self.seeds += seeds;
+        self.events += number(rest.get("events"));
+        self.faults += entries("faults").map(|kind| number(kind.get("fired"))).sum::<u64>();
+        for goal in entries("reach").filter(|goal| goal.get("exempt").is_none()) {
+            self.goals_hit += u64::from(string(goal.get("state")) == "hit");
+            self.goals += 1;
+        }
+        self.failed += failures.iter().map(|Failure { rest, .. }| number(rest.get("hits"))).sum::<u64>();
+        // A night on a cluster simulates centuries.
+        self.virtual_ns = self.virtual_ns.saturating_add(number(rest.get("virtual_ns")));
+        self.wall_ns += wall_ns;
+    }
+
+    fn text(&self) -> String {
+        let Row { cases, failed, .. } = self;
+        let [seeds, events, faults] = [self.seeds, self.events, self.faults].map(Quantity);
+        let [spent, wall] = [self.virtual_ns, self.wall_ns].map(|nanos| Span(Duration::from_nanos(nanos)));
+        let goals = format!("{}/{}", self.goals_hit, self.goals);
+        format!(" {cases:>6} {seeds:>7} {events:>8} {faults:>8} {goals:>9} {failed:>7} {spent:>9} {wall:>9}")
+    }
+}
+
+impl Group<'_> {
+    fn line_count(&self) -> usize {
+        if self.is_folded { 1 } else { self.items.len() }
+    }
+
+    /// The advice is the same for all items, so only the last line has it.
+    fn write(&self, text: &mut String) {
+        let Group { heading, advice, items, is_folded } = self;
+        let lines: Vec<String> = if *is_folded {
+            let mut names: Vec<&str> = items.iter().map(|(name, _)| *name).collect();
+            names.dedup();
+            vec![format!("{heading} in {}", names.join(", "))]
+        } else {
+            items.iter().map(|(name, seen)| format!("{heading} in {name}: {seen}")).collect()
+        };
+        let _ = writeln!(text, "{}{}{advice}", lines.join("\n"), if advice.is_empty() { "" } else { "; " });
+    }
+}
+
+/// Folds the longest groups until all fit into this number of lines, or until all are folded.
+fn fold(groups: &mut [Group<'_>], room: usize) {
+    while groups.iter().map(Group::line_count).sum::<usize>() > room {
+        match groups.iter_mut().max_by_key(|group| group.line_count()) {
+            Some(longest) if longest.line_count() > 1 => longest.is_folded = true,
+            _ => break,
+        }
+    }
+}
+
+/// The tests of a project can have an older release than `cargo squall`, so a field can be absent.
+fn number(field: Option<&Value>) -> u64 {
+    field.and_then(Value::as_u64).unwrap_or_default()
+}
+
+fn string(field: Option<&Value>) -> &str {
+    field.and_then(Value::as_str).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// Returns the summary of scenarios that each miss two goals. The first one also fails a health check.
+    fn summary(scenario_count: usize) -> String {
+        let scenario = |index: usize| {
+            let missed = |goal: &str| json!({ "kind": "missed_goal", "seen": goal, "advice": "try" });
+            let mut warnings = vec![missed("one"), missed("two")];
+            warnings.extend((index == 0).then(|| json!({ "kind": "unjudged", "seen": "often", "advice": "help" })));
+            json!({ "name": format!("s{index}"), "seeds": 5, "wall_ns": 1, "failures": [], "warnings": warnings })
+        };
+        let scenarios: Vec<Value> = (0..scenario_count).map(scenario).collect();
+        let results =
+            json!({ "exit": 0, "exit_otherwise": 0, "problems": [], "scenarios": scenarios, "stored_cases": [] });
+        serde_json::from_str::<Results>(&results.to_string()).expect("a report").summary()
+    }
+
+    #[test]
+    fn warnings_keep_their_details_while_they_fit() {
+        let lines = "warning: missed_goal in s10: one\nwarning: missed_goal in s10: two; try\n";
+        assert!(summary(11).contains(lines), "{}", summary(11));
+        assert_eq!(summary(11).lines().count(), LINES_MAX);
+    }
+
+    #[test]
+    fn longest_kind_of_warning_is_folded_first() {
+        let names = "s0, s1, s2, s3, s4, s5, s6, s7, s8, s9, s10, s11";
+        let lines = format!("\n\nwarning: missed_goal in {names}; try\nwarning: unjudged in s0: often; help\npassed; ");
+        assert!(summary(12).contains(&lines), "{}", summary(12));
+    }
+
+    #[test]
+    fn rows_and_kinds_of_warning_are_never_left_out() {
+        assert_eq!(summary(50).lines().count(), 50 + 2 + 4);
+    }
+}

@@ -1,0 +1,271 @@
+//! Handles the failures of a campaign: compares them with the last campaign, and confirms, shrinks and stores them.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use std::{io, mem};
+
+use sim::{Case, End, Seed, Shrunk};
+
+use super::history::{Evidence, Fixed, History};
+use super::{Pipeline, Progress, ScenarioResult};
+use crate::corpus;
+use crate::corpus::store::{CaseStore, StoreError};
+use crate::report::Report;
+use crate::run::shrinking::ShrinkBudget;
+use crate::run::{Failure, FailureClass, FailureKey, Shrinking, StoredCase};
+use crate::scenario::Scenario;
+use crate::story::FailureReport;
+
+/// A failure and its stored case.
+pub(crate) struct HandledFailure {
+    /// The failure of the stored case.
+    pub(crate) failure: Failure,
+    /// The file of the case, or the reason why there is none.
+    pub(crate) case: io::Result<PathBuf>,
+    /// The command that replays the failure.
+    pub(crate) replay: String,
+    /// Describes its origin and frequency.
+    pub(crate) found: Option<String>,
+    pub(crate) report: FailureReport,
+    /// The first seed with the failure.
+    pub(crate) seed: Seed,
+    /// The number of seeds with it. It is 0 if only the case of the last campaign showed it.
+    pub(crate) hits: u64,
+    pub(crate) standing: Standing,
+    /// The range of the first campaign with it.
+    pub(crate) first_seen: String,
+    /// One history for each explanation. Seeds with different explanations can shrink to the same case.
+    pub(crate) histories: Vec<History>,
+}
+
+/// The standing of a failure. Later variants are more urgent.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Standing {
+    /// A document describes it, so it does not change the exit code.
+    Documented,
+    /// An earlier campaign had it.
+    Old,
+    New,
+}
+
+/// A failure before it is shrunk and stored.
+struct Pending {
+    failure: Failure,
+    seed: Seed,
+    hits: u64,
+    found: Option<String>,
+    history: History,
+}
+
+/// The failures of this campaign and of the last one.
+#[derive(Default)]
+struct Compared {
+    pending: Vec<Pending>,
+    fixed: Vec<Fixed>,
+    unchecked: Vec<History>,
+}
+
+impl Pipeline<'_> {
+    /// Handles the failures of these scenarios, and takes what they need from the time for shrinking.
+    pub(super) fn handle_failures(&self, results: &mut [ScenarioResult<'_>], shrink_time: &mut Option<Duration>) {
+        let mut all = Vec::new();
+        for (index, result) in results.iter_mut().enumerate() {
+            let Compared { pending, fixed, unchecked } = self.compare(result.scenario, &result.report);
+            (result.fixed, result.unchecked) = (fixed, unchecked);
+            all.extend(pending.into_iter().map(|pending| (index, pending)));
+        }
+        let budget = shrink_time.map(ShrinkBudget::of);
+        for (left, (index, pending)) in (1..=all.len()).rev().zip(all) {
+            let ScenarioResult { scenario, failures, .. } = &mut results[index];
+            let time = if self.is_test() { self.shrink_time } else { budget.as_ref().map(|it| it.share(left)) };
+            let handled = self.handle_failure(scenario, pending, time);
+            let is_last = self.is_test() && handled.counts();
+            match failures.iter_mut().find(|earlier| earlier.is_replaced_by(&handled)) {
+                Some(earlier) => earlier.join(handled),
+                None => failures.push(handled),
+            }
+            if is_last {
+                break;
+            }
+        }
+        *shrink_time = budget.map(|budget| budget.left());
+    }
+
+    /// Compares the failures of a report with those of the last campaign.
+    fn compare(&self, scenario: &Scenario, report: &Report) -> Compared {
+        let (range, options) = (self.campaign.base.to_string(), self.options.clone());
+        let evidence = Evidence { range, options, seeds: report.seeds, clean: report.clean_seeds() };
+        let open = self.previous.histories(scenario.name()).filter(|old| !old.is_closed(&evidence));
+        let (mut earlier, mut compared): (Vec<History>, _) = (open.cloned().collect(), Compared::default());
+        for failed in &report.failures {
+            let Some(fresh) = self.unless_awaited(scenario, &failed.failure) else { continue };
+            let key = FailureKey::of(&fresh);
+            let old = earlier.extract_if(.., |old| old.key == key).next();
+            // The old case is small already, and keeps its name from night to night.
+            let again =
+                |old: &History| self.runs(scenario).today(&old.case).filter(|it| FailureKey::of(it) == old.case_key);
+            let failure = old.as_ref().and_then(again).unwrap_or(fresh);
+            let mut history = old.unwrap_or_else(|| History::new(&failed.failure, &evidence));
+            history.add_failing(&evidence, failed.hits);
+            let found = self.printer.origin(&self.campaign, report, failed);
+            compared.pending.push(Pending { failure, seed: failed.seed, hits: failed.hits, found, history });
+        }
+        for history in earlier {
+            if report.ignored_properties.contains(history.key.signature()) {
+                compared.unchecked.push(history);
+            } else {
+                self.repeat(scenario, history, &evidence, &mut compared);
+            }
+        }
+        compared
+    }
+
+    /// Returns the failure, unless a test waits for it and a second run shows it too.
+    fn unless_awaited(&self, scenario: &Scenario, failure: &Failure) -> Option<Failure> {
+        if self.awaited(scenario) != Some(&failure.signature) {
+            return Some(failure.clone());
+        }
+        Some(failure.clone().confirmed(&self.runs(scenario))).filter(|it| it.class == FailureClass::Divergence)
+    }
+
+    /// Runs the case and the seed of an earlier failure that no fresh seed has shown.
+    fn repeat(&self, scenario: &Scenario, mut history: History, evidence: &Evidence, compared: &mut Compared) {
+        let of_seed = StoredCase::from(self.case_of(scenario, history.seed));
+        // After a change of the knobs, the scenario may refuse the old case. The seed decides alone then.
+        let run = |stored: &StoredCase| {
+            self.runs(scenario).run(&stored.case).ok().map(|it| (Failure::of(scenario, stored, &it), it.end))
+        };
+        let (failures, ends): (Vec<_>, Vec<_>) = [&history.case, &of_seed].into_iter().filter_map(run).unzip();
+        if let Some(failure) = failures.into_iter().flatten().find(|failure| history.key.is_shown_by(failure)) {
+            history.add_failing(evidence, 0);
+            let found = Some("only by the case of the last campaign".to_owned());
+            compared.pending.push(Pending { failure, seed: history.seed, hits: 0, found, history });
+        } else if !ends.is_empty() && ends.iter().all(|end| matches!(end, End::Passed | End::Unrecoverable(_))) {
+            history.add_clean(evidence);
+            let replay = self.printer.replay_seed(&of_seed.case);
+            compared.fixed.push(Fixed { history, replay });
+        } else {
+            // A new panic at the boot would otherwise fix every old failure.
+            compared.unchecked.push(history);
+        }
+    }
+
+    fn case_of(&self, scenario: &Scenario, seed: Seed) -> Case {
+        self.campaign_of(scenario).with_options(scenario.spec().expand(seed, &self.campaign.expansion))
+    }
+
+    fn handle_failure(&self, scenario: &Scenario, pending: Pending, time: Option<Duration>) -> HandledFailure {
+        let Pending { failure, seed, hits, found, mut history } = pending;
+        let is_small = failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
+        let mut handled =
+            HandledFailure { seed, hits, ..self.store(scenario, failure, found, time.filter(|_| !is_small)) };
+        handled.date_back(&history.first_seen);
+        history.keep(&handled.failure);
+        // No seed repeats the variant of a guided search, and its hits are no rate.
+        handled.histories.extend((!self.campaign.guided).then_some(history));
+        handled
+    }
+
+    /// Confirms a failure, shrinks its case for this time, and stores it with its report.
+    pub(crate) fn store(
+        &self,
+        scenario: &Scenario,
+        failure: Failure,
+        found: Option<String>,
+        time: Option<Duration>,
+    ) -> HandledFailure {
+        let runs = self.runs(scenario);
+        let store = CaseStore { directory: &self.directory, corpus: &self.place.corpus, runs, by: &self.finder };
+        let shrinking = time.map(|time| Shrinking { time, ..Shrinking::new(self.campaign.jobs) });
+        let stored = {
+            let (show, signature) = (self.printer.progress(), &failure.signature.clone());
+            let show = |shrunk: &Shrunk| show(Progress::Shrinking { scenario: scenario.name(), signature, shrunk });
+            store.shrink_and_store(failure, shrinking.as_ref(), self.stop, &show)
+        };
+        let stored = match stored {
+            Ok(stored) => stored,
+            Err(unstored) => {
+                let StoreError { failure, error } = *unstored;
+                let replay = self.printer.replay_seed(&failure.stored.case);
+                let report = FailureReport::of(&runs, &failure, found.clone(), &replay);
+                return self.handled(failure, Err(error), replay, found, report);
+            }
+        };
+        let replay = self.printer.replay_case(&stored.path, &BTreeSet::new());
+        let same = stored.earlier.as_ref().map(|earlier| corpus::same_failure(found.as_deref(), earlier));
+        let report = FailureReport::of(&runs, &stored.failure, same.or_else(|| found.clone()), &replay);
+        // A scenario with an expected failure must report it, even if it is known.
+        let is_documented = stored.failure.finding().is_some() && scenario.expected.must_fail.is_none();
+        if !is_documented {
+            store.write_report(&stored, &report);
+        }
+        let standing = if is_documented { Standing::Documented } else { Standing::New };
+        HandledFailure { standing, ..self.handled(stored.failure, Ok(stored.path), replay, found, report) }
+    }
+
+    /// Returns a new failure of one run.
+    pub(super) fn handled(
+        &self,
+        failure: Failure,
+        case: io::Result<PathBuf>,
+        replay: String,
+        found: Option<String>,
+        report: FailureReport,
+    ) -> HandledFailure {
+        let (seed, first_seen, histories) = (failure.seed(), self.campaign.base.to_string(), Vec::new());
+        let standing = Standing::New;
+        HandledFailure { failure, case, replay, found, report, seed, hits: 1, standing, first_seen, histories }
+    }
+}
+
+impl HandledFailure {
+    /// Whether it fails the campaign.
+    pub(crate) fn counts(&self) -> bool {
+        self.standing != Standing::Documented
+    }
+
+    pub(crate) fn path(&self) -> Option<&Path> {
+        self.case.as_deref().ok()
+    }
+
+    /// Returns the text of its case, for the terminal if no file has it.
+    pub(crate) fn case_text(&self, finder: &str) -> String {
+        corpus::render(&corpus::with_origin(&self.failure, finder))
+    }
+
+    /// Describes the standing, such as `known since base 0x…, night 3`.
+    pub(crate) fn state(&self) -> String {
+        match (self.failure.finding(), self.standing) {
+            (Some(finding), _) => format!("known: {finding}"),
+            (None, Standing::New) => "new".to_owned(),
+            (None, _) => format!("known since base {}", self.first_seen),
+        }
+    }
+
+    /// Makes the failure an old one if it was first seen in another range. So a night that runs again has the same new failures.
+    pub(super) fn date_back(&mut self, first_seen: &str) {
+        if self.first_seen != first_seen {
+            first_seen.clone_into(&mut self.first_seen);
+            self.standing = self.standing.min(Standing::Old);
+        }
+    }
+
+    /// Whether a later failure has the same file, or has removed it as a worse copy.
+    fn is_replaced_by(&self, later: &HandledFailure) -> bool {
+        let is_gone = |case: &Path| Some(case) == later.path() || !case.exists();
+        self.path().is_some_and(is_gone) && FailureKey::of(&self.failure) == FailureKey::of(&later.failure)
+    }
+
+    /// Takes the case of a later failure, and adds its seeds.
+    fn join(&mut self, later: HandledFailure) {
+        let earlier = mem::replace(self, later);
+        if (earlier.standing, self.standing) == (Standing::Old, Standing::New) {
+            self.date_back(&earlier.first_seen);
+        }
+        self.seed = earlier.seed;
+        self.hits += earlier.hits;
+        self.histories.splice(..0, earlier.histories);
+        self.histories.iter_mut().for_each(|history| history.keep(&self.failure));
+    }
+}

@@ -1,0 +1,235 @@
+//! The way from scenarios to their [`Findings`]. `check()`, `fuzz` and `merge` all take it, in four stages:
+//!
+//! | stage | module | does |
+//! |---|---|---|
+//! | 1 | `stored` | runs the stored cases |
+//! | 2 | here, `shards` | runs the fresh seeds, or merges the shards that ran them |
+//! | 3 | `warning` | judges whether the seeds tested enough |
+//! | 4 | `failures`, `history`, `previous` | compares each failure with the last campaign, then shrinks and stores it |
+//!
+//! The pipeline prints nothing. A test and the command line each bring a [`Printer`], and put the findings into words.
+//! An [`Error`] means that they cannot do what the user asked for. A [`Problem`] is a finding, like a failure.
+
+#![cfg_attr(not(feature = "cli"), expect(dead_code, reason = "tests have no shards and no last campaign"))]
+
+mod error;
+pub(crate) mod failures;
+pub(crate) mod history;
+pub(crate) mod previous;
+mod problem;
+pub(crate) mod shards;
+mod stored;
+mod warning;
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::slice;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use sim::{Case, Shrunk};
+
+pub(crate) use self::error::{Error, catches_panics};
+pub(crate) use self::failures::{HandledFailure, Standing};
+use self::history::{Fixed, History};
+use self::previous::Previous;
+pub(crate) use self::problem::{Cause, Problem};
+use self::shards::Shards;
+pub(crate) use self::stored::StoredResult;
+pub(crate) use self::warning::Warning;
+use crate::environment::{Place, Watchdog};
+use crate::report::{Failed, HarnessError, Report};
+use crate::run::Runs;
+use crate::runner::Campaign;
+use crate::scenario::Scenario;
+
+/// The settings of a campaign over several scenarios.
+pub(crate) struct Pipeline<'a> {
+    pub(crate) rules: Rules,
+    pub(crate) printer: &'a dyn Printer,
+    pub(crate) place: &'a Place,
+    pub(crate) watchdog: &'a Watchdog,
+    /// Ends the campaign early, with the findings so far.
+    pub(crate) stop: &'a AtomicBool,
+    /// All scenarios share its time. Its other limits hold for each of them.
+    pub(crate) campaign: Campaign,
+    /// The folder for new cases.
+    pub(crate) directory: PathBuf,
+    /// The finder that new cases record.
+    pub(crate) finder: String,
+    /// `None` stores failures as they were found.
+    pub(crate) shrink_time: Option<Duration>,
+    pub(crate) previous: Previous,
+    /// The options that change the run of a seed. Two campaigns are comparable only if these are equal.
+    pub(crate) options: Vec<String>,
+}
+
+/// All differences between the campaign of a test and that of a command.
+#[derive(Clone, Copy)]
+pub(crate) enum Rules {
+    /// The first failure or problem ends the campaign, so each failure gets the whole time for shrinking. An expected failure is
+    /// a success. Seeds that tested nothing are a problem.
+    Test { shrinks_stored: bool },
+    /// All stored cases run, and all failures share the time for shrinking. Warnings are problems only on request.
+    Command { deny_miss: bool },
+}
+
+/// The source of the results of fresh seeds.
+#[derive(Clone, Copy)]
+pub(crate) enum Seeds<'a> {
+    /// This process runs all of them.
+    All,
+    /// This process runs a part. The merge runs the stored cases and judges the coverage, once for all shards.
+    Shard,
+    /// Shards have run them.
+    Merged(&'a Shards),
+}
+
+/// The words that the pipeline needs while it runs, and the news that should not wait for its end.
+pub(crate) trait Printer {
+    /// Returns the command that replays a stored case without these properties.
+    fn replay_case(&self, path: &Path, ignored: &BTreeSet<String>) -> String;
+
+    /// Returns the command that replays a case without a file.
+    fn replay_seed(&self, case: &Case) -> String;
+
+    /// Describes where a campaign found a failure.
+    fn origin(&self, campaign: &Campaign, report: &Report, failed: &Failed) -> Option<String>;
+
+    /// Announces a problem.
+    fn problem(&self, _: &Problem) {}
+
+    /// Returns a display for a long step. It is dropped after the step.
+    fn progress(&self) -> Box<dyn Fn(Progress<'_>) + Sync> {
+        Box::new(|_| {})
+    }
+}
+
+/// The state of a long step.
+#[derive(Clone, Copy)]
+pub(crate) enum Progress<'a> {
+    Seeds(&'a Report),
+    Shrinking { scenario: &'a str, signature: &'a str, shrunk: &'a Shrunk },
+}
+
+/// Everything that a campaign has found.
+#[derive(Default)]
+pub(crate) struct Findings<'a> {
+    /// The stored cases that ran to a result.
+    pub(crate) stored: Vec<StoredResult>,
+    /// The scenarios whose seeds began.
+    pub(crate) scenarios: Vec<ScenarioResult<'a>>,
+    pub(crate) problems: Vec<Problem>,
+}
+
+/// The results of the fresh seeds of one scenario.
+pub(crate) struct ScenarioResult<'a> {
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) report: Report,
+    pub(crate) warnings: Vec<Warning>,
+    pub(crate) failures: Vec<HandledFailure>,
+    pub(crate) fixed: Vec<Fixed>,
+    /// Earlier failures that this campaign cannot judge, because they are ignored or hidden by another one.
+    pub(crate) unchecked: Vec<History>,
+}
+
+impl Pipeline<'_> {
+    /// Runs all stages.
+    pub(crate) fn run<'a>(&self, scenarios: &[&'a Scenario], seeds: Seeds<'_>) -> Findings<'a> {
+        let mut findings = Findings::default();
+        if !matches!(seeds, Seeds::Shard) {
+            scenarios.iter().for_each(|scenario| self.run_corpus(scenario, &mut findings));
+        }
+        let mut shrink_time = self.shrink_time;
+        for (left, scenario) in (1..=scenarios.len()).rev().zip(scenarios) {
+            let report = match seeds {
+                Seeds::Merged(shards) => self.merge(scenario, shards, &mut findings),
+                Seeds::All | Seeds::Shard if self.is_over(&findings) => break,
+                Seeds::All | Seeds::Shard => self.run_seeds(scenario, left, &findings),
+            };
+            let warnings = if matches!(seeds, Seeds::Shard) { Vec::new() } else { Warning::all(&report) };
+            self.add_problems(scenario, &report, &mut findings);
+            let (failures, fixed, unchecked) = (Vec::new(), Vec::new(), Vec::new());
+            let mut result = ScenarioResult { scenario, report, warnings, failures, fixed, unchecked };
+            // Only a new failure ends the campaign, so find out now whether it is known.
+            if !self.campaign.keep_going {
+                self.handle_failures(slice::from_mut(&mut result), &mut shrink_time);
+            }
+            findings.scenarios.push(result);
+        }
+        if self.campaign.keep_going {
+            self.handle_failures(&mut findings.scenarios, &mut shrink_time);
+        }
+        let untested: Vec<Problem> = findings.scenarios.iter().flat_map(|result| self.denied(result)).collect();
+        untested.into_iter().for_each(|problem| self.add(problem, &mut findings));
+        findings
+    }
+
+    pub(crate) fn runs<'b>(&'b self, scenario: &'b Scenario) -> Runs<'b> {
+        Runs { scenario, watchdog: self.watchdog }
+    }
+
+    fn is_over(&self, findings: &Findings<'_>) -> bool {
+        let has_failed = findings.failures().any(HandledFailure::counts) && !self.campaign.keep_going;
+        let ends = |problem: &Problem| self.is_test() || problem.is_bug();
+        has_failed || findings.problems.iter().any(ends) || self.stop.load(Ordering::Relaxed)
+    }
+
+    /// Runs the seeds of one of the scenarios that are `left`.
+    fn run_seeds(&self, scenario: &Scenario, left: usize, findings: &Findings<'_>) -> Report {
+        // Scenarios that finish early leave their time to the later ones.
+        let spent = findings.scenarios.iter().map(|result| result.report.wall_time).sum();
+        let time = self.campaign.time.map(|time| time.saturating_sub(spent) / u32::try_from(left).unwrap_or(u32::MAX));
+        // Known failures must not hide new ones, so continue after them.
+        let has_known = findings.cases_of(scenario).any(|stored| stored.is_known);
+        let keep_going = self.campaign.keep_going || (has_known && scenario.expected.must_fail.is_none());
+        let show = self.printer.progress();
+        let campaign = Campaign { time, keep_going, ..self.campaign_of(scenario) };
+        campaign.run(scenario, self.watchdog, self.stop, &|report| show(Progress::Seeds(report)))
+    }
+
+    /// Adds the problems of the seeds.
+    fn add_problems(&self, scenario: &Scenario, report: &Report, findings: &mut Findings<'_>) {
+        let (seeds, base) = (report.seeds, self.campaign.base);
+        // A test has only one result, and a violation before the harness error is more important.
+        let error = report.error.clone().filter(|_| !self.is_test() || report.failures.is_empty());
+        let bug = error.map(|HarnessError { seed, reason, .. }| Cause::Bug { seed, reason });
+        let unsettled = match self.awaited(scenario) {
+            Some(expected) => report.failures.is_empty().then_some(Cause::Unfailed { expected, seeds, base }),
+            None => report.undecided.clone().map(|undecided| Cause::Undecided { undecided, seeds }),
+        };
+        bug.into_iter().chain(unsettled).for_each(|cause| self.add(Problem::of(scenario, cause), findings));
+    }
+
+    fn add(&self, problem: Problem, findings: &mut Findings<'_>) {
+        self.printer.problem(&problem);
+        if problem.counts() {
+            findings.problems.push(problem);
+        }
+    }
+
+    fn campaign_of(&self, scenario: &Scenario) -> Campaign {
+        Campaign { ignored_properties: scenario.own(&self.campaign.ignored_properties), ..self.campaign.clone() }
+    }
+
+    /// Returns the signature that the seeds of a test must show.
+    fn awaited(&self, scenario: &Scenario) -> Option<&'static str> {
+        scenario.expected.must_fail.filter(|_| self.is_test())
+    }
+
+    fn is_test(&self) -> bool {
+        matches!(self.rules, Rules::Test { .. })
+    }
+}
+
+impl Findings<'_> {
+    /// Returns the failures of the stored cases, then those of the seeds.
+    pub(crate) fn failures(&self) -> impl Iterator<Item = &HandledFailure> {
+        let stored = self.stored.iter().filter_map(|stored| stored.failure.as_ref());
+        stored.chain(self.scenarios.iter().flat_map(|result| &result.failures))
+    }
+
+    pub(crate) fn cases_of(&self, scenario: &Scenario) -> impl Iterator<Item = &StoredResult> {
+        self.stored.iter().filter(|stored| stored.scenario == scenario.name())
+    }
+}

@@ -1,0 +1,91 @@
+//! The findings that fail a campaign although no property was violated.
+
+use std::path::PathBuf;
+use std::{fmt, io};
+
+use sim::Seed;
+
+use super::Warning;
+use super::shards::ShardFault;
+use crate::corpus::Unreadable;
+use crate::environment::Base;
+use crate::report::Undecided;
+use crate::scenario::Scenario;
+
+/// Another reason than a failure why a scenario has not passed, such as a stale case.
+pub(crate) struct Problem {
+    pub(crate) scenario: String,
+    pub(crate) cause: Cause,
+}
+
+/// The kind of a problem. Each `case` is a path for messages.
+pub(crate) enum Cause {
+    /// The folder of the stored cases cannot be read.
+    Unlisted { folder: PathBuf, error: io::Error },
+    /// A stored file is not a case.
+    Unreadable(Unreadable),
+    /// A case no longer tests its original failure.
+    Stale { case: PathBuf, reason: String },
+    /// It is unknown whether progress was possible in a case.
+    UndecidedCase { case: PathBuf, reason: String },
+    /// The harness failed in a case.
+    BugInCase { case: PathBuf, reason: String },
+    /// The harness failed in a seed.
+    Bug { seed: Seed, reason: String },
+    /// It is unknown whether progress was possible in some of the seeds.
+    Undecided { undecided: Undecided, seeds: u64 },
+    /// No seed showed the expected failure.
+    Unfailed { expected: &'static str, seeds: u64, base: Base },
+    /// The rules do not accept this warning.
+    Untested { warning: Warning, seeds: u64, base: Base },
+    /// The shards do not add up to the campaign.
+    Shards(ShardFault),
+    /// A run of a shard was different in the merge, and so were `more`.
+    Divergence { first: String, more: usize },
+}
+
+impl Problem {
+    pub(crate) fn of(scenario: &Scenario, cause: Cause) -> Problem {
+        Problem { scenario: scenario.name().to_owned(), cause }
+    }
+
+    /// Whether the harness failed. Later runs prove nothing then.
+    pub(super) fn is_bug(&self) -> bool {
+        matches!(self.cause, Cause::Bug { .. } | Cause::BugInCase { .. })
+    }
+
+    /// Whether it fails the campaign. Engines run a shard twice if they lose sight of it, and that does no harm.
+    pub(super) fn counts(&self) -> bool {
+        !matches!(self.cause, Cause::Shards(ShardFault::Repeated { .. }))
+    }
+}
+
+/// One line.
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Problem { scenario, cause } = self;
+        match cause {
+            Cause::Unlisted { folder, error } => write!(f, "{}: {error}", folder.display()),
+            Cause::Unreadable(unreadable) => unreadable.fmt(f),
+            Cause::Stale { case, reason } => write!(f, "STALE {}: {reason}", case.display()),
+            Cause::UndecidedCase { case, reason } => write!(f, "UNDECIDED {}: {reason}", case.display()),
+            Cause::BugInCase { case, reason } => write!(f, "{}: {reason}", case.display()),
+            Cause::Bug { seed, reason } => write!(f, "{scenario}  seed {seed}: {reason}"),
+            Cause::Undecided { undecided: Undecided { runs, seed, reason, .. }, seeds } => {
+                write!(f, "UNDECIDED {scenario}  seed {seed}: {reason} ({runs} of {seeds} seeds)")
+            }
+            Cause::Unfailed { expected, seeds, base } => {
+                write!(f, "{scenario}: expected {expected}; received {seeds} seeds of base {base} without it")
+            }
+            Cause::Untested { warning, seeds, base } => {
+                write!(f, "VACUOUS {scenario}, {seeds} seeds of base {base}: {warning}")
+            }
+            Cause::Shards(fault) => fault.fmt(f),
+            Cause::Divergence { first, more } => {
+                let more = if *more == 0 { String::new() } else { format!(", like {more} more") };
+                let advice = "merge with the program of the shards, or look for a breach of determinism with `twin`";
+                write!(f, "{scenario}: {first}{more}: {advice}")
+            }
+        }
+    }
+}

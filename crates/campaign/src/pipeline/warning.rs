@@ -1,0 +1,101 @@
+//! Judges whether the seeds of a scenario tested enough.
+
+use std::fmt;
+
+use super::{Cause, Pipeline, Problem, Rules, ScenarioResult};
+use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Symptom};
+
+/// A sign that a campaign tested less than it seems to.
+#[derive(Clone)]
+pub(crate) enum Warning {
+    /// A missed goal or an outdated exemption, with a sentence about it.
+    Goal(GoalTotal, String),
+    /// A failed health check.
+    Health(Symptom),
+    /// No progress was possible in some `runs`, so they did not test liveness.
+    Unrecoverable { runs: u64, seeds: u64 },
+    /// The health checks or a goal need more seeds for a decision.
+    FewSeeds,
+}
+
+impl Warning {
+    pub(super) fn all(report: &Report) -> Vec<Warning> {
+        let seeds = report.seeds;
+        let mut all: Vec<Warning> =
+            report.misses().map(|goal| Warning::Goal(goal.clone(), report.describe(goal))).collect();
+        all.extend(report.symptoms().map(Warning::Health));
+        all.extend(report.unrecoverable.map(|stuck| Warning::Unrecoverable { runs: stuck.runs, seeds }));
+        if seeds < HEALTH_SEEDS || report.goals().any(|goal| goal.state == GoalState::Undetermined) {
+            all.push(Warning::FewSeeds);
+        }
+        all
+    }
+
+    /// Returns the name that similar warnings share.
+    pub(crate) fn kind(&self) -> &'static str {
+        match self {
+            Warning::Goal(goal, _) if goal.state == GoalState::Missed => "missed_goal",
+            Warning::Goal(..) => "outdated_exemption",
+            Warning::Health(symptom) => symptom.check.name(),
+            Warning::Unrecoverable { .. } => "unrecoverable",
+            Warning::FewSeeds => "few_seeds",
+        }
+    }
+
+    /// Returns the details, if there are any.
+    pub(crate) fn seen(&self) -> String {
+        match self {
+            Warning::Goal(_, seen) | Warning::Health(Symptom { seen, .. }) => seen.clone(),
+            Warning::Unrecoverable { runs, seeds } => format!("{runs} of {seeds} seeds"),
+            Warning::FewSeeds => String::new(),
+        }
+    }
+
+    /// Returns the advice for all warnings of this kind.
+    pub(crate) fn advice(&self) -> &'static str {
+        match self {
+            Warning::Goal(goal, _) if goal.state == GoalState::Missed => "make it more likely, or mark it as rare",
+            Warning::Goal(..) => "remove the exemption",
+            Warning::Health(symptom) => symptom.advice(),
+            Warning::Unrecoverable { .. } => "no progress was possible in these seeds, so they tested only safety",
+            Warning::FewSeeds => "some goals or health checks need more seeds: raise --time or --seeds",
+        }
+    }
+}
+
+impl fmt::Display for Warning {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Warning::Goal(_, sentence) => f.write_str(sentence),
+            Warning::Health(symptom) => symptom.fmt(f),
+            Warning::Unrecoverable { .. } | Warning::FewSeeds => write!(f, "{}: {}", self.kind(), self.advice()),
+        }
+    }
+}
+
+impl Pipeline<'_> {
+    /// Returns a problem for each warning that the rules do not accept.
+    pub(super) fn denied(
+        &self,
+        ScenarioResult { scenario, report, warnings, .. }: &ScenarioResult<'_>,
+    ) -> Vec<Problem> {
+        let is_goal = |warning: &&Warning| matches!(warning, Warning::Goal(..));
+        let denied: Vec<&Warning> = match self.rules {
+            // The expected failure ends the seeds early.
+            Rules::Test { .. } if self.awaited(scenario).is_some() => Vec::new(),
+            // A campaign that tested nothing misses goals too, so its symptom is the better explanation.
+            Rules::Test { .. } => {
+                let vacuous = warnings.iter().find(|it| matches!(it, Warning::Health(symptom) if symptom.is_vacuous()));
+                vacuous.or_else(|| warnings.iter().find(is_goal)).into_iter().collect()
+            }
+            Rules::Command { deny_miss: true } => {
+                warnings.iter().filter(|it| is_goal(it) || matches!(it, Warning::Health(_))).collect()
+            }
+            Rules::Command { deny_miss: false } => Vec::new(),
+        };
+        let (seeds, base) = (report.seeds, self.campaign.base);
+        let problem =
+            |warning: &Warning| Problem::of(scenario, Cause::Untested { warning: warning.clone(), seeds, base });
+        denied.into_iter().map(problem).collect()
+    }
+}
