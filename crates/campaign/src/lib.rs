@@ -101,6 +101,7 @@
 //! | `scenario` | a system under test with its expectations |
 //! | `environment` | variables, files, wall time |
 //! | `quantity` | readable numbers and times |
+//! | `sorting` | one sort for all cold code |
 
 mod check;
 #[cfg(feature = "cli")]
@@ -113,6 +114,7 @@ mod report;
 mod run;
 mod runner;
 mod scenario;
+mod sorting;
 mod story;
 mod view;
 

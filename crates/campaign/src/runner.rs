@@ -21,6 +21,7 @@ use crate::report::{HarnessError, Report, Run, Sample, ShardReport};
 use crate::run::archive::{Archive, Explored, GENERATION};
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::{HealthCheck, Scenario};
+use crate::sorting::sort_by_key;
 
 /// The settings of a campaign for one scenario.
 #[derive(Clone, Debug)]
@@ -160,7 +161,7 @@ impl Campaign {
         parts.iter().for_each(|part| report.add_totals(part));
         report.missing_seeds = self.seeds.map_or(0, |seeds| seeds.saturating_sub(report.seeds));
         let mut samples: Vec<&Sample> = parts.iter().flat_map(|part| &part.samples).collect();
-        samples.sort_by_key(|sample| sample.index);
+        sort_by_key(&mut samples, |sample| sample.index);
         for Sample { index, digest, failure } in samples {
             let again = self.run_seed(Runs { scenario, watchdog }, &Archive::default(), *index);
             let again = again.ok().filter(|again| again.outcome.digest.as_u64() == digest.0).map(|again| again.failure);

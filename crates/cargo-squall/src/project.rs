@@ -81,14 +81,14 @@ impl Project {
         metadata.args(["metadata", "--no-deps", "--format-version=1"]);
         let metadata = output(&mut metadata)?.ok_or("found no project here: see the error of cargo above")?;
         let Metadata { packages, target_directory, workspace_root } =
-            serde_json::from_str(&metadata).map_err(|error| format!("cargo metadata: {error}"))?;
+            serde_json::from_slice(metadata.as_bytes()).map_err(|error| format!("cargo metadata: {error}"))?;
         let packages = users(packages, &options.packages)?;
 
         let mut test = cargo();
         test.args(["test", "--no-run", "--message-format=json-render-diagnostics"]).args(&options.others);
         test.args(packages.iter().flat_map(|package| ["--package", &package.name]));
         let messages = output(&mut test)?.ok_or("the tests do not build: see the errors above")?;
-        let artifacts = messages.lines().filter_map(|line| serde_json::from_str::<Artifact>(line).ok());
+        let artifacts = messages.lines().filter_map(|line| serde_json::from_slice::<Artifact>(line.as_bytes()).ok());
         let mut programs: Vec<Program> = artifacts.filter_map(|artifact| program(artifact, &packages)).collect();
         // Cargo reports them in the order of the compilation.
         programs.sort_by(|one, other| one.path.cmp(&other.path));
@@ -130,7 +130,7 @@ fn started(
     test.stdout(Stdio::null()).stderr(Stdio::null()).status().map_err(describe)?;
     let text = fs::read_to_string(&file).map_err(describe)?;
     fs::remove_file(&file).map_err(describe)?;
-    Ok(text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect())
+    Ok(text.lines().filter_map(|line| serde_json::from_slice(line.as_bytes()).ok()).collect())
 }
 
 /// Writes the variables of this process to a file, if cargo started it in place of a test program.

@@ -5,6 +5,7 @@ use sim::{Case, Disks, Expansion, FaultKind, Item, Network, When};
 use super::args::Explain;
 use super::{CommandResult, Context, Exit};
 use crate::quantity::Percent;
+use crate::sorting::sort_by_key;
 
 impl Context<'_> {
     pub(super) fn explain(&self, arguments: &Explain) -> CommandResult {
@@ -35,7 +36,7 @@ fn print(case: &Case) {
     let (timed, triggered): (Vec<&Item>, Vec<&Item>) =
         case.plan.items.iter().partition(|item| matches!(item.when, When::At { .. }));
     let mut timed = timed;
-    timed.sort_by_key(|item| match item.when {
+    sort_by_key(&mut timed, |item| match item.when {
         When::At { at_ns } => at_ns,
         When::On { .. } => sim::Time::MAX,
     });

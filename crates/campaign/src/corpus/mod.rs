@@ -28,6 +28,7 @@ pub use self::status::CaseStatus;
 pub(crate) use self::status::judge;
 use crate::environment::{file, wall};
 use crate::run::{CASE_FORMAT, Failure, Found, StoredCase};
+use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
 
 /// The reason why a file cannot be used as a case.
@@ -198,7 +199,7 @@ pub fn list(directory: &Path, scenario: &str) -> io::Result<Vec<PathBuf>> {
             paths.push(path);
         }
     }
-    paths.sort_unstable();
+    sort_by_key(&mut paths, PathBuf::clone);
     Ok(paths)
 }
 
@@ -217,6 +218,6 @@ pub(crate) fn list_all(directory: &Path) -> io::Result<Vec<PathBuf>> {
             }
         }
     }
-    paths.sort_unstable();
+    sort_by_key(&mut paths, PathBuf::clone);
     Ok(paths)
 }

@@ -3,6 +3,7 @@
 use sim::{FaultKind, Item, Point, Seed, When};
 
 use crate::run::{StoredCase, normalized};
+use crate::sorting::sort_by_key;
 
 /// The parts of a case that similar cases have in common. Times, knobs and the affected nodes do not matter.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -41,7 +42,7 @@ impl SimilarityKey {
         let StoredCase { case, .. } = stored;
         let found = stored.found.as_ref()?;
         let mut items: Vec<_> = case.plan.items.iter().map(|item| (item.fault.kind(), trigger(item))).collect();
-        items.sort_unstable();
+        sort_by_key(&mut items, Clone::clone);
         Some(SimilarityKey {
             scenario: case.scenario.clone(),
             signature: found.signature.clone(),

@@ -99,7 +99,7 @@ struct Change(u32, i32, u32, u32);
 /// The state between two records.
 #[derive(Default)]
 struct Open {
-    lanes: BTreeMap<NodeId, i32>,
+    lanes: Vec<NodeId>,
     texts: BTreeMap<String, u32>,
     /// The messages that may still arrive, by sender, receiver, tag and occurrence.
     messages: BTreeMap<(NodeId, NodeId, Hex, u32), Arrow>,
@@ -142,7 +142,7 @@ impl Recording {
             spans: Vec::new(),
             changes: Vec::new(),
             texts: Vec::new(),
-            open: Open { lanes: ids.into_iter().zip(0..).collect(), ..Open::default() },
+            open: Open { lanes: ids, ..Open::default() },
         }
     }
 
@@ -182,7 +182,7 @@ impl Recording {
     }
 
     fn lane(&self, node: NodeId) -> i32 {
-        self.open.lanes.get(&node).copied().unwrap_or(-1)
+        self.open.lanes.iter().position(|id| *id == node).map_or(-1, |lane| lane as i32)
     }
 
     /// Returns the number of a text. Most texts occur many times.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 use sim::{Hex, Shrunk, Size};
 
 use super::super::args::Handling;
@@ -17,6 +17,7 @@ use crate::pipeline::{Error, Findings, HandledFailure, Problem, ScenarioResult, 
 use crate::report::recovery::nanos;
 use crate::report::{Closest, GoalTotal, Recoveries, ShardReport};
 use crate::run::{Failure, normalized};
+use crate::sorting::sort_by_key;
 
 /// The format number of the file.
 const FORMAT: u32 = 1;
@@ -71,10 +72,10 @@ struct ScenarioDocument<'a> {
     virtual_ns: u64,
     wall_ns: u64,
     digest: String,
-    counts: BTreeMap<&'a str, CountDocument>,
-    faults: BTreeMap<&'a str, FaultDocument>,
-    recovery: BTreeMap<&'a str, RecoveryDocument>,
-    reach: BTreeMap<String, GoalDocument>,
+    counts: Object<CountDocument>,
+    faults: Object<FaultDocument>,
+    recovery: Object<RecoveryDocument>,
+    reach: Object<GoalDocument>,
     health: Vec<SymptomDocument>,
     warnings: Vec<WarningDocument>,
     properties: &'a BTreeMap<&'static str, u64>,
@@ -206,6 +207,22 @@ struct ShrunkDocument {
     wall_ns: u64,
 }
 
+/// A JSON object with sorted keys. A `BTreeMap` for each type of value takes much longer to compile.
+struct Object<V>(Vec<(String, V)>);
+
+impl<V> Object<V> {
+    fn of(mut entries: Vec<(String, V)>) -> Object<V> {
+        sort_by_key(&mut entries, |(key, _)| key.clone());
+        Object(entries)
+    }
+}
+
+impl<V: Serialize> Serialize for Object<V> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self.0.iter().map(|(key, value)| (key, value)))
+    }
+}
+
 impl Fuzzed<'_> {
     /// Writes the files of `--json`, `--junit` and `--markdown`.
     pub(super) fn write_files(&self, exit: Exit) -> Result<(), Error> {
@@ -309,14 +326,14 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
     let ScenarioResult { report, warnings, failures, fixed, unchecked, .. } = result;
     let counts = report.counts.iter().map(|(name, count)| {
         let document = CountDocument { total: count.total, seeds: count.seeds, median: report.median(name) };
-        (*name, document)
+        (name.to_string(), document)
     });
     let faults = report.faults.iter().map(|(kind, total)| {
         let document =
             FaultDocument { fired: total.fired, withheld: total.withheld, seeds: total.seeds, off: total.off };
-        (kind.name(), document)
+        (kind.name().to_owned(), document)
     });
-    let recovery = report.recoveries.iter().map(|(property, recoveries)| (*property, recovery(recoveries)));
+    let recovery = report.recoveries.iter().map(|(property, recoveries)| (property.to_string(), recovery(recoveries)));
     let reach = report.goals().map(|goal| {
         let GoalTotal { sought, hits, seeds, needs_seeds, exempt, state } = *goal;
         (sought.to_string(), GoalDocument { hits, seeds, state: state.name(), needs_seeds, exempt })
@@ -337,10 +354,10 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         virtual_ns: nanos(report.virtual_time),
         wall_ns: nanos(report.wall_time),
         digest: report.digest.to_string(),
-        counts: counts.collect(),
-        faults: faults.collect(),
-        recovery: recovery.collect(),
-        reach: reach.collect(),
+        counts: Object::of(counts.collect()),
+        faults: Object::of(faults.collect()),
+        recovery: Object::of(recovery.collect()),
+        reach: Object::of(reach.collect()),
         health: health.collect(),
         warnings: warnings.collect(),
         properties: &report.properties,

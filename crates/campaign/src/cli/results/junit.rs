@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use super::{Results, Simulation, escaped};
+use crate::sorting::sort_by_key;
 
 impl Results {
     pub(super) fn junit(&self) -> String {
@@ -22,7 +23,7 @@ fn test_case(Simulation { name, wall_ms, failures, problems, fixed, silence, .. 
     let mut text = format!("  <testcase name=\"{name}\" classname=\"simulations\" time=\"{seconds}.{millis:03}\">\n");
     // Many servers show only the first failure of a test.
     let mut failures: Vec<_> = failures.iter().filter(|failure| failure.counts()).collect();
-    failures.sort_by_key(|failure| !failure.is_new());
+    sort_by_key(&mut failures, |failure| !failure.is_new());
     for failure in failures {
         let [signature, message, age, replay] =
             [&failure.signature, &failure.message, &failure.age(), &failure.replay].map(|it| escaped(it));

@@ -5,6 +5,7 @@ use std::fmt::Write;
 use serde_json::Value;
 
 use super::{Results, Simulation};
+use crate::sorting::sort_by_key;
 
 impl Results {
     pub(super) fn markdown(&self) -> String {
@@ -15,7 +16,7 @@ impl Results {
         }
         let failures = simulations.iter().flat_map(|it| it.failures.iter().map(|failure| (it.name, failure)));
         let mut failures: Vec<_> = failures.collect();
-        failures.sort_by_key(|(_, failure)| !failure.is_new());
+        sort_by_key(&mut failures, |(_, failure)| !failure.is_new());
         for (name, failure) in failures {
             text += &section(name, &failure.signature, &failure.age(), &failure.message, &failure.replay);
         }
