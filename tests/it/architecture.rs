@@ -210,6 +210,21 @@ fn library_docs_list_all_modules() {
     }
 }
 
+#[test]
+fn modules_of_campaign_use_only_those_below_them_in_the_map() {
+    let folder = root().join("crates/campaign/src");
+    let library = fs::read_to_string(folder.join("lib.rs")).expect("the crate has a library");
+    let (_, map) = library.split_once("//! # Map\n").expect("the library has a map");
+    let modules: Vec<&str> = map.lines().filter_map(|line| line.strip_prefix("//! | `")?.split('`').next()).collect();
+    for Source { path, text } in sources("crates/campaign/src") {
+        let is_here = |module: &&str| path.with_extension("").starts_with(folder.join(module));
+        let above = &modules[..modules.iter().position(is_here).unwrap_or(0)];
+        let code = without_comments(&text);
+        let used = above.iter().find(|module| code.contains(&format!("crate::{module}")));
+        assert_eq!(used, None, "{} uses a module above its own", path.display());
+    }
+}
+
 /// Returns the parts of an identifier in lower case: `leader`, `of` and `terms` for `leader_OfTerms`.
 fn parts(word: &str) -> Vec<String> {
     let mut parts = vec![String::new()];

@@ -73,7 +73,7 @@ fn canary_without_crashes_does_not_fail() {
     let ended = Desk::new("calm_canary").sim(&["fuzz", "canary", "--seeds", "200", "--without", "crash"]);
     assert_eq!((ended.exit, ended.stderr.as_str()), (Some(0), ""));
     let line = ended.stdout.lines().nth(1).unwrap_or_default();
-    assert_eq!(line.split_whitespace().take(2).collect::<Vec<_>>(), ["canary", "200"], "{line}");
+    assert_eq!(line.split_whitespace().take(3).collect::<Vec<_>>(), ["canary", "0", "200"], "{line}");
 }
 
 #[test]
@@ -110,6 +110,8 @@ fn report_does_not_depend_on_the_number_of_threads() {
             assert_eq!(report["jobs"].to_string(), jobs);
             report["jobs"] = Value::Null;
             report["scenarios"][0]["wall_ns"] = Value::Null;
+            // The first campaign can store a case.
+            report["scenarios"][0]["cases"] = Value::Null;
             if let Some(shrunk) = report.pointer_mut("/scenarios/0/failures/0/shrunk") {
                 shrunk["wall_ns"] = Value::Null;
             }

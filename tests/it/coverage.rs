@@ -163,7 +163,7 @@ fn list_shows_goals_exemptions_and_accepted_findings() {
 }
 
 fn fuzz(desk: &Desk, scenario: &str, seeds: u64, arguments: &str) -> Ended {
-    let all = format!("fuzz {scenario} --seeds {seeds} --base 1 --jobs 1 --json report.json {arguments}");
+    let all = format!("fuzz {scenario} --seeds {seeds} --base 1 --jobs 1 --json report.json --verbose {arguments}");
     desk.run(SHAMS, &all.split_whitespace().collect::<Vec<&str>>())
 }
 

@@ -61,8 +61,9 @@ fn known_failures_are_counted_and_new_failures_fail_the_campaign() {
     let green = green(&desk);
     assert!(!green.is_empty(), "expected a campaign with only known failures");
     for (base, elsewhere) in &green {
+        assert!(elsewhere.stdout.contains("\npassed, with 1 known failure; "), "{}", elsewhere.stdout);
         let files = cases(&desk);
-        let ended = theirs(&desk, &["--seeds", "400", "--base", base]);
+        let ended = theirs(&desk, &["--seeds", "400", "--base", base, "--verbose"]);
         assert_eq!(
             (ended.exit, &ended.stderr),
             (Some(0), &elsewhere.stderr),

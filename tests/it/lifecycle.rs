@@ -290,7 +290,8 @@ fn unrelated_changes_do_not_change_the_failure_of_a_case() {
     }
     let pauses = |which: &str| {
         let desk = Desk::new("unrelated_kind");
-        let ended = desk.run(variants, &[which, "fuzz", "canary", "--base", "1", "--seeds", "20", "--keep-going"]);
+        let ended =
+            desk.run(variants, &[which, "fuzz", "canary", "--base", "1", "--seeds", "20", "--keep-going", "--verbose"]);
         ended.stdout.lines().any(|line| line.trim_start().starts_with("pause "))
     };
     assert_eq!((pauses("then"), pauses("now")), (false, true));

@@ -58,6 +58,7 @@ mod shards;
 mod silence;
 mod sources;
 mod story;
+mod summary;
 mod survival;
 
 use tests::program;

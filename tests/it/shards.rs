@@ -14,7 +14,7 @@ fn merge_in_any_order_equals_one_process() {
         ("shams", "torn goals overwhelmed withheld unanswered --seeds 160 --base 1 --deny-miss --allow unjudged"),
     ] {
         let [whole, sharded] = ["whole", "sharded"].map(|name| Desk::new(&format!("merge/{name}")));
-        let files = "--json report.json --markdown report.md --shrink-time 1h";
+        let files = "--json report.json --markdown report.md --shrink-time 1h --verbose";
         let expected = whole.paste(&format!("{program} fuzz {campaign} --keep-going {files}"));
         for number in 1..=3 {
             sharded.paste(&format!("{program} fuzz {campaign} --shard {number}/3 --json {number}.json"));

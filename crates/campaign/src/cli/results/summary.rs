@@ -38,7 +38,7 @@ struct Group<'a> {
 }
 
 impl Results {
-    /// Returns the summary for a terminal. Warnings of one kind share a line if it would be longer than a screen.
+    /// Returns the summary for a terminal. Warnings of one kind share a line if the text would not fit on a screen.
     pub fn summary(&self) -> String {
         let width = self.scenarios.iter().map(|scenario| scenario.name.chars().count()).fold(8, usize::max);
         let mut text = format!(
@@ -59,7 +59,7 @@ impl Results {
         let mut groups = self.groups();
         fold(&mut groups, LINES_MAX.saturating_sub(text.lines().count() + known + 2));
         text.push('\n');
-        groups.iter().for_each(|group| group.write(&mut text));
+        groups.iter().for_each(|group| group.write(&mut text, self.scenarios.len()));
         text + &self.verdict(known)
     }
 
@@ -132,12 +132,13 @@ impl Group<'_> {
     }
 
     /// The advice is the same for all items, so only the last line has it.
-    fn write(&self, text: &mut String) {
+    fn write(&self, text: &mut String, scenario_count: usize) {
         let Group { heading, advice, items, is_folded } = self;
         let lines: Vec<String> = if *is_folded {
             let mut names: Vec<&str> = items.iter().map(|(name, _)| *name).collect();
             names.dedup();
-            vec![format!("{heading} in {}", names.join(", "))]
+            let is_everywhere = scenario_count > 1 && names.len() == scenario_count;
+            vec![format!("{heading} in {}", if is_everywhere { "all scenarios".to_owned() } else { names.join(", ") })]
         } else {
             items.iter().map(|(name, seen)| format!("{heading} in {name}: {seen}")).collect()
         };
@@ -193,9 +194,8 @@ mod tests {
 
     #[test]
     fn longest_kind_of_warning_is_folded_first() {
-        let names = "s0, s1, s2, s3, s4, s5, s6, s7, s8, s9, s10, s11";
-        let lines = format!("\n\nwarning: missed_goal in {names}; try\nwarning: unjudged in s0: often; help\npassed; ");
-        assert!(summary(12).contains(&lines), "{}", summary(12));
+        let lines = "\n\nwarning: missed_goal in all scenarios; try\nwarning: unjudged in s0: often; help\npassed; ";
+        assert!(summary(12).contains(lines), "{}", summary(12));
     }
 
     #[test]

@@ -1,0 +1,86 @@
+//! The summary that `fuzz` and `merge` print.
+
+use serde_json::Value;
+
+use crate::program::{Block, Desk, Ended};
+
+#[test]
+fn green_campaign_of_all_scenarios_fits_into_40_lines() {
+    let desk = Desk::new("summary/registry");
+    desk.paste("sim-tests fuzz --seeds 2 --base 7 --shard 1/1 --json shard.json");
+    for command in ["fuzz --seeds 2 --base 7", "fuzz --time 1s --base 7", "merge shard.json"] {
+        let ended = desk.paste(&format!("sim-tests {command}"));
+        assert!(ended.exit == Some(0) && line_count(&ended) <= 40, "{ended:?}");
+        for scenario in scenarios::registry().iter().filter(|scenario| scenario.expected.must_fail.is_none()) {
+            assert_eq!(row(&ended, scenario.name())[0], scenario.name());
+        }
+        assert!(ended.stdout.contains("\nwarning: few_seeds in all scenarios; "), "{}", ended.stdout);
+        assert!(ended.stdout.contains("\npassed; base 0x0000000000000007; --verbose "), "{}", ended.stdout);
+    }
+}
+
+#[test]
+fn rows_and_total_have_the_figures_of_the_report() {
+    let desk = Desk::new("summary/figures");
+    let ended = desk.paste("shams fuzz sound goals --seeds 5 --base 1 --json report.json");
+    let report: Value = serde_json::from_str(&desk.read("report.json")).expect("a report is JSON");
+    let mut events = 0;
+    for scenario in report["scenarios"].as_array().expect("a list") {
+        let [faults, goals] = ["faults", "reach"].map(|name| scenario[name].as_object().expect("an object"));
+        let fired: u64 = faults.values().filter_map(|kind| kind["fired"].as_u64()).sum();
+        let count = |state: &str| goals.values().filter(|goal| goal["state"] == state).count();
+        let (hit, sought) = (count("hit"), goals.len() - count("exempt"));
+        let row = row(&ended, scenario["name"].as_str().expect("a name"));
+        assert_eq!(row[1..7].join(" "), format!("0 5 {} {fired} {hit}/{sought} 0", scenario["events"]));
+        assert_eq!(row.last().copied(), scenario["digest"].as_str());
+        events += scenario["events"].as_u64().expect("a number");
+    }
+    assert_eq!(row(&ended, "total")[2..4].join(" "), format!("10 {events}"));
+}
+
+#[test]
+fn green_campaign_shows_each_warning() {
+    let ended = Desk::new("summary/warnings").paste("shams fuzz goals exempt torn overwhelmed --seeds 150 --base 1");
+    assert!(ended.exit == Some(0) && line_count(&ended) <= 40, "{ended:?}");
+    for warning in [
+        "missed_goal in goals: goal `never` was missed after 150 or more seeds; ",
+        "outdated_exemption in exempt: goal `served` was reached ",
+        "beyond_help in torn: ",
+        "unrecoverable in torn: ",
+        "unjudged in overwhelmed: a checker gave up in 150 of 150 runs; report the order of effects",
+    ] {
+        assert!(ended.stdout.contains(&format!("\nwarning: {warning}")), "{warning}: {}", ended.stdout);
+    }
+}
+
+#[test]
+fn shard_leaves_the_warnings_to_the_merge() {
+    let desk = Desk::new("summary/shard");
+    let shard = desk.paste("shams fuzz goals --seeds 300 --base 1 --shard 1/2 --json 1.json");
+    assert!(shard.exit == Some(0) && !shard.stdout.contains("warning"), "{shard:?}");
+    assert!(desk.paste("shams merge 1.json").stdout.contains("\nwarning: missed_goal in goals: "));
+}
+
+#[test]
+fn red_campaign_has_the_tables_of_the_scenarios_that_did_not_pass() {
+    let desk = Desk::new("summary/red");
+    let missed = desk.paste("shams fuzz sound goals --seeds 150 --base 1 --deny-miss").stdout;
+    assert!(missed.contains("\nfailed with exit code 4; ") && missed.contains("\ngoals, base "), "{missed}");
+    assert!(!missed.contains("\nsound, base "), "{missed}");
+
+    let failed = desk.paste("sim-tests fuzz canary --seeds 200 --base 1");
+    assert!(failed.stdout.contains("\n  canary::election_safety failed 1 of "), "{failed:?}");
+    assert!(Block::at_the_end_of(&failed.stderr).heading.contains("canary::election_safety"));
+    assert_eq!(row(&failed, "canary")[1], "0");
+    let again = desk.paste("sim-tests fuzz canary --seeds 1 --base 1");
+    assert_eq!(row(&again, "canary")[1], "1", "the stored case ran");
+}
+
+fn line_count(ended: &Ended) -> usize {
+    ended.stdout.lines().count() + ended.stderr.lines().count()
+}
+
+fn row<'a>(ended: &'a Ended, name: &str) -> Vec<&'a str> {
+    let line = ended.stdout.lines().find(|line| line.starts_with(&format!("{name} ")));
+    line.unwrap_or_else(|| panic!("no row for {name}: {}", ended.stdout)).split_whitespace().collect()
+}
