@@ -102,7 +102,9 @@ fn workspace_with_two_tests_prints_hints_that_work() {
     assert_eq!((&report["exit"], &report["scenarios"][0]["name"]), (&1.into(), &"two".into()), "{report}");
     assert_eq!(report["stored_cases"][0]["failure"]["signature"], "one::never_twice");
     project.must_run("cargo squall --package workspace-two fuzz --seeds 20");
-    project.must_run("cargo squall fuzz one two --ignore-property one::never_twice --seeds 20");
+    let green = project.must_run("cargo squall fuzz one two --ignore-property one::never_twice --seeds 20").stdout;
+    let counts = ["\ntotal ", "\npassed; "].map(|part| green.matches(part).count());
+    assert_eq!(counts, [1, 1], "one summary for all tests: {green}");
     assert_refused(&project.run("cargo squall fuzz one three"), "no scenario matches `three`; the tests have one, two");
     let listed = project.must_run("cargo squall list --json").stdout;
     let listed: Value = serde_json::from_str(&listed).expect("one list for all tests");
