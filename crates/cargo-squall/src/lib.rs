@@ -200,7 +200,8 @@ fn fuzz(
     }
     // A wrong command line has its one line already.
     if !is_verbose && report.exit() != Exit::Usage {
-        drop(write!(io::stdout(), "{}", report.summary()));
+        let below_tables = if report.exit() == Exit::Clean { "" } else { "\n" };
+        drop(write!(io::stdout(), "{below_tables}{}", report.summary()));
     }
     report.write(options.json.as_deref(), options.junit.as_deref(), options.markdown.as_deref())?;
     let is_cut_short = has(&arguments, "--shard") && interruption().load(Ordering::Relaxed);
