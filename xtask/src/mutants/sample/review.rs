@@ -1,4 +1,4 @@
-//! The reviews of the survivors, written by hand.
+//! The reviews of the survivors, from `tests/survivors.toml`.
 
 use std::path::Path;
 use std::{fs, io};
