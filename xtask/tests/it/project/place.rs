@@ -37,7 +37,7 @@ pub fn package(name: &str, manifest: &str) -> String {
 
 /// Returns the profile of the tutorials. These packages are not optimised, because tests compile them again and again.
 pub fn profile(packages: &[&str]) -> String {
-    let add = |profile, package| format!("{profile}\n[profile.dev.package.{package}]\nopt-level = 0\n");
+    let add = |profile, package| format!("{profile}{package}.opt-level = 0\n");
     packages.iter().fold(format!("\n{PROFILE}"), add)
 }
 

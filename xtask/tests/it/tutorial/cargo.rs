@@ -11,7 +11,15 @@ use super::{read, root};
 use tests::program::{Ended, command, programs, temporary_directory};
 
 /// The profile that the documents recommend.
-pub const PROFILE: &str = "[profile.dev]\nopt-level = 1\ndebug = \"line-tables-only\"\nlto = \"off\"\n";
+pub const PROFILE: &str = r#"[profile.dev]
+opt-level = 1
+debug = "line-tables-only"
+lto = "off"
+
+[profile.dev.package]
+"*".incremental = false
+squall-campaign.opt-level = 0
+"#;
 
 /// Returns a lock file with all dependencies of the projects, and downloads them. The projects then work without a registry.
 pub fn lock_file() -> &'static str {
