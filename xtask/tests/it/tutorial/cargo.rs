@@ -38,7 +38,9 @@ pub fn shell(directory: &Path, line: &str) -> Command {
     let line = format!("PATH='{}:'\"$PATH\"; {line}", programs().join("examples").display());
     let mut shell = command("sh");
     shell.args(["-c", &line]).current_dir(directory).env("SQUALL", root());
-    shell.env("CARGO_TARGET_DIR", temporary_directory().join("projects-target")).env("CARGO_NET_OFFLINE", "true");
+    // `CARGO_TARGET_DIR` would also move the files of the harness, which the documents expect in `target`.
+    shell.env("CARGO_BUILD_TARGET_DIR", temporary_directory().join("projects-target"));
+    shell.env("CARGO_NET_OFFLINE", "true");
     for role in ["AUTHOR", "COMMITTER"] {
         shell.env(format!("GIT_{role}_NAME"), "A tester").env(format!("GIT_{role}_EMAIL"), "tester@example.com");
     }

@@ -76,7 +76,8 @@ impl Folder {
                 let ended = self.run(line);
                 let text = format!("{}{}", ended.stdout, ended.stderr);
                 println!("$ {line}\n{text}");
-                assert!(!text.contains("warning: "), "{line} prints a warning:\n{text}");
+                // Cargo warns on stderr. The warnings of a campaign are a part of its report.
+                assert!(!ended.stderr.contains("warning: "), "{line} prints a warning:\n{text}");
                 assert_eq!(ended.exit != Some(0), step.fails(), "{line} ends with {:?}:\n{text}", ended.exit);
                 sample.iter().for_each(|sample| compare(sample, &text));
             }
