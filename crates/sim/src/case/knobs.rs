@@ -29,6 +29,12 @@ pub(crate) struct Declared<'a> {
     pub(crate) off: Option<u64>,
 }
 
+impl Declared<'_> {
+    fn allows(&self, value: u64) -> bool {
+        self.values.contains(&value) || self.off == Some(value)
+    }
+}
+
 /// The knobs of one scenario.
 pub(crate) struct Knobs<'a>(Vec<Declared<'a>>);
 
@@ -49,8 +55,8 @@ impl<'a> Knobs<'a> {
         // The search is slow, and shrinking validates thousands of short runs.
         let is_suspect = absent.peek().is_some() || values.len() > self.0.len();
         let unknown = values.keys().find(|name| is_suspect && self.0.iter().all(|knob| knob.name != *name));
-        let outside = |Declared { name, values: range, off }: &Declared<'_>| {
-            let value = values.get(*name).filter(|value| !range.contains(value) && Some(**value) != *off)?;
+        let outside = |knob @ Declared { name, values: range, .. }: &Declared<'_>| {
+            let value = values.get(*name).filter(|value| !knob.allows(**value))?;
             Some(format!("knob `{name}` is {value}: expected {} to {}", range.start(), range.end()))
         };
         unknown
@@ -59,13 +65,18 @@ impl<'a> Knobs<'a> {
             .or_else(|| self.0.iter().find_map(outside))
     }
 
-    /// Returns these values, which must fit, and those of the missing knobs.
-    pub(crate) fn completed(&self, values: &BTreeMap<String, u64>) -> Vec<(String, u64)> {
-        let mut all: Vec<(String, u64)> = values.iter().map(|(name, value)| (name.clone(), *value)).collect();
-        if all.len() < self.0.len() {
-            all.extend(self.absent(values).filter_map(|knob| Some((knob.name.to_owned(), knob.off?))));
+    /// Adds the missing knobs to values that fit.
+    pub(crate) fn complete(&self, values: &mut BTreeMap<String, u64>) {
+        if values.len() < self.0.len() {
+            for knob in &self.0 {
+                knob.off.into_iter().for_each(|off| _ = values.entry(knob.name.to_owned()).or_insert(off));
+            }
         }
-        all
+    }
+
+    /// Whether a case may give this value to a knob.
+    pub(crate) fn allows(&self, name: &str, value: u64) -> bool {
+        self.0.iter().filter(|knob| knob.name == name).all(|knob| knob.allows(value))
     }
 
     fn absent(&self, values: &BTreeMap<String, u64>) -> impl Iterator<Item = &Declared<'a>> {

@@ -18,7 +18,7 @@ pub struct System<T: Types> {
     pub survival: T::Survival,
 }
 
-/// The types of a [`System`]. They are static, so a run has no dynamic dispatch.
+/// The types of a [`System`]. They are static, so calls to processes and checkers need no dynamic dispatch.
 pub trait Types: 'static {
     /// The types of messages, facts and operations.
     type Protocol: Protocol;

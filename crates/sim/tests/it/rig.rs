@@ -77,7 +77,7 @@ pub trait Actor: 'static {
     fn on_link(&mut self, _peer: NodeId, _link: Link, _io: &mut Io<'_, Numbers>) {}
 }
 
-/// Adapts any actor to the engine. A type for each actor would compile the engine for each, which takes minutes.
+/// Adapts any actor to the engine. A type for each actor would compile the frequent paths of the engine for each.
 pub struct Hosted(Box<dyn Actor>);
 
 type Boot = fn(&mut Io<'_, Numbers>) -> Result<Hosted, Refusal>;

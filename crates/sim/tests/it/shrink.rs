@@ -142,6 +142,16 @@ fn numbers_become_short_and_round() {
 }
 
 #[test]
+fn needless_knob_of_the_harness_is_turned_off() {
+    let mut rig = crash_rig(&[(1, 1)]);
+    rig.spec.knobs.extend(["sim.later", "size"].map(|name| sim::Knob::linear(name, 1..=9)));
+    let mut case = with_items(calm(2), [at(MS, Target::Node(n(1)), Fault::Crash, None)]);
+    case.knobs.extend([("sim.later".into(), 7), ("size".into(), 7)]);
+    let (least, _) = shrink_in_any_order(&rig, &case);
+    assert_eq!((least.knobs["sim.later"], least.knobs["size"]), (0, 1));
+}
+
+#[test]
 fn each_remaining_item_is_necessary() {
     let rig = crash_rig(&[(5, 2), (1, 1), (10, 1)]);
     let (least, _) = shrink_in_any_order(&rig, &with_items(calm(20), two_hundred_items()));

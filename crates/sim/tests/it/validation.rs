@@ -86,7 +86,16 @@ fn missing_knob_of_the_harness_is_off() {
         }
     }
 
-    let mut system = rig::<Reader>();
+    #[derive(Clone)]
+    struct ReadsKnob;
+
+    impl sim::Checks<Numbers> for ReadsKnob {
+        fn begin(&mut self, case: &Case) {
+            assert_eq!(case.knobs["sim.later"], 0);
+        }
+    }
+
+    let mut system = rig::<Reader>().checks(ReadsKnob);
     system.spec.knobs.push(Knob::linear("sim.later", 1..=9));
     let mut case = calm(3);
     case.knobs.retain(|name, _| !name.starts_with("sim."));

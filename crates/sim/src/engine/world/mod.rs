@@ -253,8 +253,8 @@ impl<S: Types> World<S> {
         let has_streams = <MessageOf<S>>::CHANNELS.contains(&Channel::Stream);
         let state = State::new(&system.spec, case, has_streams)?;
         let (mut checks, mut survival) = (system.checks.clone(), system.survival.clone());
-        checks.begin(case);
-        survival.begin(case);
+        checks.begin(&state.case);
+        survival.begin(&state.case);
         let resident = |_| Resident { process: Hosted::Gone, held: Effects::new(), waiting: Tickets::new() };
         let residents = state.hosts.iter().map(resident).collect();
         Ok(World { state, flights: Flights::new(), residents, effects: Effects::new(), checks, survival })

@@ -30,15 +30,16 @@ impl State {
     pub(super) fn new(spec: &Spec, case: &Case, has_streams: bool) -> Result<State, CaseError> {
         let declared = Knobs::of(spec);
         case.validate(&spec.name, &declared)?;
-        let knobs: ByName<String, u64> = declared.completed(&case.knobs).into_iter().collect();
-        let [service_ns, sync_ns, kept_ppm] = ENGINE_KNOBS.map(|knob| *knobs.get(knob.name).expect("it is declared"));
+        let mut case = case.clone();
+        declared.complete(&mut case.knobs);
+        let [service_ns, sync_ns, kept_ppm] = ENGINE_KNOBS.map(|knob| case.knobs[knob.name]);
         let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
         let ids: Vec<NodeId> = case.nodes.iter().chain(&clients).copied().collect();
         let ignored = &spec.ignored_properties | &case.ignored_properties;
         let mut state = State {
             observer: Observer::new(spec.suite(), ignored),
             queue: Queue::new(),
-            hosts: ids.iter().map(|id| Host::new(*id, case)).collect(),
+            hosts: ids.iter().map(|id| Host::new(*id, &case)).collect(),
             deadlines: vec![Time::MAX; ids.len()],
             network: Network::new(ids, &case.network, has_streams),
             earliest_deadline: None,
@@ -48,7 +49,7 @@ impl State {
                 mixer: Mixer::new(case.seed, &case.salts),
                 nodes: case.nodes.clone(),
                 clients,
-                knobs,
+                knobs: case.knobs.iter().map(|(name, value)| (name.clone(), *value)).collect(),
             }),
             tuning: Tuning { service_ns, sync_ns },
             disk_chances: DiskChances {
@@ -61,7 +62,6 @@ impl State {
             faults: spec.faults.clone(),
             items: case.plan.items.iter().map(|_| ItemState::default()).collect(),
             armed: ByName::default(),
-            case: Arc::new(case.clone()),
             phase: Phase::Safety,
             core: None,
             stuck: None,
@@ -69,6 +69,7 @@ impl State {
             events_now: 0,
             bounded: !case.unbounded,
             break_at: u64::MAX,
+            case: Arc::new(case),
         };
         state.schedule_start();
         Ok(state)

@@ -5,7 +5,7 @@ use super::edit::{Best, Edit, ItemNumber, NetworkNumber};
 use super::number::{rounded_up, simpler};
 use super::sweep::Sweep;
 use crate::case::fault::{Fate, Fault, FaultKind};
-use crate::case::knobs::UNSYNCED_KEPT_PPM;
+use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM};
 use crate::case::plan::{Item, Point, When};
 use crate::case::spec::Spec;
 use crate::case::{Case, ClientLoad, Network};
@@ -249,12 +249,9 @@ fn starts(case: &Case) -> Vec<Edit> {
 }
 
 fn knobs(case: &Case, spec: &Spec) -> Vec<Edit> {
-    let allowed = |name: &str, value: u64| {
-        let own = spec.knobs.iter().find(|knob| knob.name == name);
-        own.is_none_or(|knob| knob.values.contains(&value))
-    };
+    let declared = Knobs::of(spec);
     let edits = |(name, value): (&String, &u64)| {
-        let values = simpler(*value).into_iter().filter(|value| allowed(name, *value));
+        let values = simpler(*value).into_iter().filter(|value| declared.allows(name, *value));
         values.map(|value| Edit::Knob(name.clone(), value)).collect::<Vec<_>>()
     };
     // A crash that keeps all unsynced writes is no fault, so this value is the simplest. A change to 0 would be undone
