@@ -8,7 +8,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 use std::{env, panic, thread};
 
-use sim::{Case, End, Expansion, Seed};
+use sim::{Case, Checks, End, Expansion, Process, Seed, Survival};
 
 use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog, replay_command, shell_quoted};
 use crate::pipeline::previous::Previous;
@@ -20,7 +20,7 @@ use crate::quantity::{Quantity, Span};
 use crate::report::{Failed, Report};
 use crate::run::{Failure, RunError, SHRINK_TIME, StoredCase};
 use crate::runner::Campaign;
-use crate::scenario::Scenario;
+use crate::scenario::{Builder, Scenario};
 use crate::story::FailureReport;
 use crate::{corpus, view};
 
@@ -48,6 +48,23 @@ impl Scenario {
                 panic::resume_unwind(payload);
             }
         }
+    }
+}
+
+impl<N, C, K, V> Builder<N, C, K, V>
+where
+    N: Process,
+    C: Process<Protocol = N::Protocol>,
+    K: Checks<N::Protocol>,
+    V: Survival<N::Protocol>,
+{
+    /// Builds the scenario and [checks](Scenario::check) it.
+    ///
+    /// # Panics
+    /// Panics if the check fails.
+    #[track_caller]
+    pub fn check(self) {
+        self.build().check();
     }
 }
 

@@ -188,6 +188,17 @@ impl Pipeline<'_> {
         campaign.run(scenario, self.watchdog, self.stop, &|report| show(Progress::Seeds(report)))
     }
 
+    /// Returns the report of a scenario from its parts, and adds their problems.
+    fn merge(&self, scenario: &Scenario, shards: &Shards, findings: &mut Findings<'_>) -> Report {
+        let (parts, faults) = shards.of(scenario.name(), self.campaign.seeds.unwrap_or_default());
+        faults.into_iter().for_each(|fault| self.add(Problem::of(scenario, Cause::Shards(fault)), findings));
+        let report = self.campaign_of(scenario).merge(scenario, self.watchdog, &parts);
+        if let Some((first, more)) = report.divergences.split_first() {
+            self.add(Problem::of(scenario, Cause::Divergence { first: first.clone(), more: more.len() }), findings);
+        }
+        report
+    }
+
     /// Adds the problems of the seeds.
     fn add_problems(&self, scenario: &Scenario, report: &Report, findings: &mut Findings<'_>) {
         let (seeds, base) = (report.seeds, self.campaign.base);

@@ -1,12 +1,10 @@
-//! Merges the shards of one campaign.
+//! The shards of one campaign, and the faults in their set.
 
 use std::cmp::Reverse;
 use std::fmt;
 
-use super::{Cause, Findings, Pipeline, Problem};
-use crate::report::{Report, ShardReport};
+use crate::report::ShardReport;
 use crate::runner::Shard;
-use crate::scenario::Scenario;
 use crate::sorting::sort_by_key;
 
 /// The results of the shards of one campaign.
@@ -29,22 +27,9 @@ pub(crate) enum ShardFault {
     Conflicting { shard: Shard, times: usize },
 }
 
-impl Pipeline<'_> {
-    /// Returns the report of a scenario from its parts, and adds their problems.
-    pub(super) fn merge(&self, scenario: &Scenario, shards: &Shards, findings: &mut Findings<'_>) -> Report {
-        let (parts, faults) = shards.of(scenario.name(), self.campaign.seeds.unwrap_or_default());
-        faults.into_iter().for_each(|fault| self.add(Problem::of(scenario, Cause::Shards(fault)), findings));
-        let report = self.campaign_of(scenario).merge(scenario, self.watchdog, &parts);
-        if let Some((first, more)) = report.divergences.split_first() {
-            self.add(Problem::of(scenario, Cause::Divergence { first: first.clone(), more: more.len() }), findings);
-        }
-        report
-    }
-}
-
 impl Shards {
     /// Returns one part for each shard with results for this scenario, and the faults of the others.
-    fn of(&self, scenario: &str, seeds: u64) -> (Vec<&ShardReport>, Vec<ShardFault>) {
+    pub(super) fn of(&self, scenario: &str, seeds: u64) -> (Vec<&ShardReport>, Vec<ShardFault>) {
         let own = self.parts.iter().filter(|(name, ..)| name == scenario);
         let mut all: Vec<(Shard, &ShardReport)> = own.map(|(_, shard, part)| (*shard, part)).collect();
         // An interrupted shard may have run again, so the copy with most seeds counts.

@@ -223,15 +223,6 @@ where
         Scenario { about, expected, spec, signatures, run }
     }
 
-    /// Builds the scenario and [checks](Scenario::check) it.
-    ///
-    /// # Panics
-    /// Panics if the check fails.
-    #[track_caller]
-    pub fn check(self) {
-        self.build().check();
-    }
-
     fn specified(mut self, change: impl FnOnce(&mut Spec)) -> Self {
         change(&mut self.system.spec);
         self

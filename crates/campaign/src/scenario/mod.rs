@@ -27,7 +27,7 @@ pub struct Scenario {
     run: Box<Run>,
 }
 
-/// Runs a case of one system. Only this call is dynamic; everything inside the run is static.
+/// Runs a case of one system.
 type Run = dyn Fn(&Case, &mut RunOptions<'_>) -> Result<Outcome, CaseError> + Send + Sync;
 
 impl Scenario {
