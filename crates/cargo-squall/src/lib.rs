@@ -199,7 +199,8 @@ fn fuzz(
         report.excuse();
     }
     // A wrong command line has its one line already.
-    if !is_verbose && report.exit() != Exit::Usage {
+    let has_run = report.exit() != Exit::Usage || tests.iter().any(|test| report.has(&test.scenario));
+    if !is_verbose && has_run {
         let below_tables = if report.exit() == Exit::Clean { "" } else { "\n" };
         drop(write!(io::stdout(), "{below_tables}{}", report.summary()));
     }

@@ -34,6 +34,12 @@ const KUBERNETES: &[Template] = &[
 ];
 const WORKFLOW: Template = (".github/workflows/campaign.yml", include_str!("../../jobs/github/campaign.yml"));
 
+/// The step of the workflow that installs `cargo squall`. The registry does not have it.
+const INSTALL: &str = r#"      - run: cargo install --locked --git "${SQUALL_GIT:?set this variable of the repository}" cargo-squall
+        env:
+          SQUALL_GIT: ${{ vars.SQUALL_GIT }}
+"#;
+
 /// GitHub refuses a larger matrix.
 const MATRIX_MAX: u64 = 256;
 
@@ -74,8 +80,7 @@ impl Context<'_> {
 
     fn write_template(&self, directory: &Path, (name, template): Template, jobs: &Jobs) -> Result<(), String> {
         let numbers: Vec<String> = (1..=jobs.shards.get().min(MATRIX_MAX)).map(|number| number.to_string()).collect();
-        let install =
-            if self.program.host.is_some() { "      - run: cargo install --locked cargo-squall\n" } else { "" };
+        let install = if self.program.host.is_some() { INSTALL } else { "" };
         let text = template
             .replace("@INSTALL@\n", install)
             .replace("@BUNDLE@", BUNDLE)
