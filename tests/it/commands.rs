@@ -151,15 +151,6 @@ fn replay_to_an_event_prints_a_command_for_a_debugger() {
     assert!(replay("1000000").stderr.contains("the run has no event 1000000: it ended with event "));
 }
 
-#[test]
-#[cfg(target_os = "linux")]
-fn watchdog_rests_while_a_debugger_is_attached() {
-    let mut gdb = command("gdb");
-    let gdb = gdb.args(["-batch", "-ex", "run", "--args", env!("CARGO_BIN_EXE_hangs"), "for_a_while"]).output();
-    let ended = Ended::from(gdb.expect("this test needs gdb: sudo apt-get install gdb"));
-    assert!(ended.stdout.contains("the watchdog did not end the process"), "{ended:?}");
-}
-
 /// The corpus contains a pipe instead of a case. When the campaign opens the pipe, its signal handler is installed, so
 /// the test can interrupt it.
 #[test]

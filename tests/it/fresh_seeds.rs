@@ -1,6 +1,6 @@
 //! Every scenario of this repository under `check()`, with its stored cases and new random seeds.
 
-use campaign::Scenario;
+use crate::registered;
 
 #[test]
 fn raft() {
@@ -101,9 +101,4 @@ fn every_scenario_has_a_test_here() {
         let tested = own_tests.contains(&scenario.name()) || scenario.expected.must_diverge();
         assert!(tested, "`{}` needs its own test, because replay commands name the test", scenario.name());
     }
-}
-
-fn registered(name: &str) -> Scenario {
-    let mut registry = scenarios::registry().into_iter();
-    registry.find(|scenario| scenario.name() == name).unwrap_or_else(|| panic!("{name} is registered"))
 }

@@ -7,6 +7,7 @@ use campaign::{Base, Campaign, Report, STEP_LIMIT, Scenario, Watchdog};
 use sim::{Checker, Fact, FaultKind, Faults, Flaw, Io, Judgement, Observed, Payload, Process, Protocol, Refusal, Time};
 
 use crate::program::{Block, Desk};
+use crate::registered;
 
 /// A lock with five dials of eight digits. A burglar sets one dial after the other. The first wrong digit blocks the lock.
 struct Burglar {
@@ -103,7 +104,7 @@ fn guided_search_finds_a_bug_behind_several_steps() {
 fn variants_have_no_excluded_faults() {
     let mut campaign = Campaign { guided: true, ..Campaign::new(base(), 400) };
     campaign.expansion.without = vec![FaultKind::Crash];
-    let canary = scenarios::registry().into_iter().find(|scenario| scenario.name() == "canary").expect("it exists");
+    let canary = registered("canary");
     let report = report(&canary, &campaign);
     assert_eq!((report.seeds, report.failures.len()), (400, 0));
     assert_eq!(report.faults[&FaultKind::Crash].fired, 0);

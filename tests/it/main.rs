@@ -30,7 +30,7 @@
 //! | `survival` | campaigns with a wrong survival budget |
 //! | `sources` | a helper for tests that read the repository's code |
 //!
-//! Slow tests are in `xtask/tests`, because they compile other projects.
+//! Slow tests are in `xtask/tests/slow`, because they compile other projects.
 
 mod architecture;
 mod bad_input;
@@ -62,3 +62,9 @@ mod summary;
 mod survival;
 
 use tests::program;
+
+/// Returns a scenario as `scenarios` has compiled it. A builder in this crate would compile it again.
+fn registered(name: &str) -> campaign::Scenario {
+    let mut registry = scenarios::registry().into_iter();
+    registry.find(|scenario| scenario.name() == name).unwrap_or_else(|| panic!("{name} is registered"))
+}

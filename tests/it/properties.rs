@@ -4,11 +4,12 @@ use campaign::{Expect, Found, StoredCase};
 use proptest::collection::{btree_map, btree_set, vec};
 use proptest::option;
 use proptest::prelude::*;
-use scenarios::canary;
 use sim::{
     Case, ClientLoad, Disks, Domain, Fate, Fault, Heal, Hex, Item, Network, NodeId, Plan, Point, RunOptions, Shrunk,
     Size, Target, Time, When, Workload, sample,
 };
+
+use crate::registered;
 
 /// Failures are not stored. Add a test for the printed minimal input instead.
 fn config(cases: u32) -> ProptestConfig {
@@ -80,7 +81,7 @@ proptest! {
     /// panic.
     #[test]
     fn any_case_is_refused_or_runs_deterministically(case in runnable_case()) {
-        let canary = canary::scenario().build();
+        let canary = registered("canary");
         let run = || canary.run(&case, &mut RunOptions::default()).map(|outcome| (outcome.digest, outcome.end));
         prop_assert_eq!(run(), run());
     }

@@ -5,6 +5,7 @@ use serde_json::Value;
 use sim::{Expansion, Outcome, RunOptions};
 
 use crate::program::Desk;
+use crate::registered;
 
 #[test]
 fn unique_seeds_are_those_that_are_new_to_all_others() {
@@ -43,7 +44,7 @@ fn variants_of_a_guided_search_do_not_count() {
 }
 
 fn outcomes(count: u64) -> Vec<Outcome> {
-    let canary = scenarios::canary::scenario().build();
+    let canary = registered("canary");
     let case = |index| canary.spec().expand(Base::new(1).seed(index), &Expansion::default());
     (0..count).map(|index| canary.run(&case(index), &mut RunOptions::default()).expect("a valid case")).collect()
 }

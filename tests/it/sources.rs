@@ -2,7 +2,9 @@
 
 use std::fs;
 use std::iter;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
+
+pub use crate::program::root;
 
 /// A Rust file.
 pub struct Source {
@@ -93,11 +95,6 @@ pub fn tokens(code: &str) -> impl Iterator<Item = &str> {
 
 fn is_in_word(character: char) -> bool {
     character.is_alphanumeric() || character == '_'
-}
-
-/// The root of the repository.
-pub fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("this package is in the repository")
 }
 
 #[test]

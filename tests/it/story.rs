@@ -1,8 +1,9 @@
 //! Stories of failures. One is compared with a snapshot. All others must be short and contain the full evidence.
 
 use campaign::Scenario;
-use scenarios::canary;
 use sim::{Case, Expansion, Hex, Part, RunOptions, STORY_LINES_MAX, Story, StoryTeller, Violation, mix};
+
+use crate::registered;
 
 /// Returns the violation in this case and its story, if there is one.
 fn story(canary: &Scenario, case: &Case) -> Option<(Violation, Story)> {
@@ -18,7 +19,7 @@ fn story(canary: &Scenario, case: &Case) -> Option<(Violation, Story)> {
 /// This is the first failure of base 1. A crash makes a voter forget its vote, so two leaders are elected.
 #[test]
 fn story_of_a_forgotten_vote() {
-    let canary = canary::scenario().build();
+    let canary = registered("canary");
     let case = canary.spec().expand(Hex(0xec8b_c2cb_7a95_1517), &Expansion::default());
     let (violation, story) = story(&canary, &case).expect("the seed fails");
     insta::assert_snapshot!(format!("{story}\n\n{}", violation.explanation));
@@ -26,7 +27,7 @@ fn story_of_a_forgotten_vote() {
 
 #[test]
 fn stories_fit_on_a_screen_and_contain_all_evidence() {
-    let canary = canary::scenario().build();
+    let canary = registered("canary");
     let mut failed = 0;
     for index in 0..2_000 {
         let case = canary.spec().expand(Hex(mix(11, index)), &Expansion::default());

@@ -125,6 +125,11 @@ pub fn programs() -> PathBuf {
     test.ancestors().nth(2).expect("a test is in target/debug/deps").to_owned()
 }
 
+/// The root of this repository.
+pub fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("this package is in the repository")
+}
+
 /// The directory for files of tests: `target/tmp`.
 pub fn temporary_directory() -> PathBuf {
     programs().with_file_name("tmp")

@@ -12,6 +12,7 @@
 //! |---|---|
 //! | [`against`] | `against` runs the same cases on another commit, and reports differences in speed and waste |
 //! | [`availability`] | `availability` measures the service of the store during each kind of fault |
+//! | [`bundle`] | `campaign` gets the fully optimised program for its bundle |
 //! | [`history`] | `history` judges recorded operations of clients |
 //! | [`movement`] | `movement` counts the keys that move when a cluster grows |
 //! | [`mutants`] | `mutants` plants known bugs in a copy of the sources, and measures how fast campaigns find them |
@@ -21,6 +22,7 @@ pub mod against;
 mod arguments;
 pub mod availability;
 mod builder;
+pub mod bundle;
 pub mod history;
 pub mod movement;
 pub mod mutants;

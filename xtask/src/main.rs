@@ -1,6 +1,6 @@
 //! The commands of this repository: those of `campaign`, and [`COMMANDS`].
 //!
-//! `bench`, `compare` and `foreign` are in other workspaces. Their programs receive the arguments unchanged.
+//! `bench`, `compare` and `foreign` are in the workspace `crates/lab`. Their programs receive the arguments unchanged.
 
 use std::env;
 use std::ffi::{OsStr, OsString};
@@ -55,17 +55,17 @@ const COMMANDS: [Command; 9] = [
     Command {
         name: "bench",
         purpose: "Measure campaigns, the engine and the cores beside other code, and write docs/results/performance.md",
-        run: |arguments| run_workspace("crates/lab/bench", &arguments),
+        run: |arguments| run_in_lab("bench", "release", &arguments),
     },
     Command {
         name: "compare",
         purpose: "Measure Raft, Multi-Paxos, Zab and omnipaxos side by side, and write docs/results/comparison.md",
-        run: |arguments| run_workspace("crates/lab/comparison", &arguments),
+        run: |arguments| run_in_lab("comparison", "release", &arguments),
     },
     Command {
         name: "foreign",
         purpose: "Run a command for the scenarios of third-party crates, such as `foreign list`",
-        run: |arguments| run_workspace("crates/lab/foreign", &arguments),
+        run: |arguments| run_in_lab("foreign", "quick", &arguments),
     },
 ];
 
@@ -81,12 +81,15 @@ fn main() -> ExitCode {
         return (command.run)(arguments.split_off(1));
     }
     if arguments.iter().any(|argument| names_foreign(&argument.to_string_lossy())) {
-        return run_workspace("crates/lab/foreign", &arguments);
+        return run_in_lab("foreign", "quick", &arguments);
     }
     let asks_for_help = arguments.first().is_some_and(|first| first == "--help" || first == "-h");
     #[expect(clippy::disallowed_methods, reason = "only `mutants --run` sets it, and any text is valid")]
     let program = env::var(xtask::PROGRAM_NAME).unwrap_or_else(|_| "cargo xtask".to_owned());
-    let exit = campaign::cli::main(&program, &scenarios::registry(), arguments.into_iter());
+    let exit = campaign::cli::main(&program, &scenarios::registry(), arguments.iter().cloned());
+    if exit == ExitCode::SUCCESS && arguments.first().is_some_and(|first| first == "campaign") {
+        return xtask::bundle::optimise(&arguments);
+    }
     if asks_for_help {
         let commands = COMMANDS.iter().map(|Command { name, purpose, .. }| format!("  {name:<12} {purpose}\n"));
         drop(write!(io::stdout(), "\nOnly in this repository:\n{}", commands.collect::<String>()));
@@ -99,17 +102,18 @@ fn names_foreign(argument: &str) -> bool {
     argument.split('=').any(|part| part.starts_with("foreign/")) || argument.contains("sim-seeds/foreign/")
 }
 
-/// Runs the program of another workspace.
-fn run_workspace(workspace: &str, arguments: &[OsString]) -> ExitCode {
+/// Runs the program of a package in the lab.
+fn run_in_lab(package: &str, profile: &str, arguments: &[OsString]) -> ExitCode {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("this package is in the repository");
-    let manifest = root.join(workspace).join("Cargo.toml");
+    let folder = format!("crates/lab/{package}");
+    let manifest = root.join(&folder).join("Cargo.toml");
     if !manifest.is_file() {
-        eprintln!("sim: {workspace}: this repository has no such workspace");
+        eprintln!("sim: {folder}: this repository has no such package");
         return ExitCode::from(64);
     }
     let mut command = process::Command::new("cargo");
     command
-        .args(["run", "--quiet", "--release", "--locked", "--manifest-path"])
+        .args(["run", "--quiet", "--profile", profile, "--locked", "--manifest-path"])
         .arg(manifest)
         .args(target_directory().iter().flat_map(|directory| [OsStr::new("--target-dir"), directory.as_os_str()]))
         .arg("--")

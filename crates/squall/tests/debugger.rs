@@ -1,6 +1,6 @@
 //! A debugger stops a run before an event, and shows the process that the event concerns.
 //!
-//! The simulation is in this file, because only this package has full debug information.
+//! It needs the build of `docs/guides/debugging.md`.
 
 use std::time::Duration;
 

@@ -11,6 +11,8 @@ use sim::{
     When,
 };
 
+use crate::registered;
+
 fn run(raft: &Scenario, case: &Case) -> Outcome {
     raft.run(case, &mut RunOptions::default()).expect("the case fits")
 }
@@ -104,7 +106,7 @@ fn equal_election_timeouts_violate_liveness() {
 /// Without a survival budget, a crash may end all nodes for good. Missing progress is no failure then.
 #[test]
 fn permanent_loss_of_a_majority_is_no_failure() {
-    let raft = raft::scenario().build();
+    let raft = registered("raft");
     let mut case = raft.spec().expand(Hex(1), &Expansion { without: FaultKind::ALL.to_vec() });
     let at_ns = Time::from_nanos(1_000_000);
     let crash = |id: u32| Item {

@@ -3,11 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenarios::raft;
 use sim::{
     Case, DiskEvent, Event, Expansion, FaultKind, FaultKinds, Hex, Item, NodeId, Outcome, PlanEvent, ProcessEvent,
     Record, RunOptions, Time, mix,
 };
+
+use crate::registered;
 
 /// The identity of a message: its link, its tag, and the number of earlier messages with this tag on the link.
 type Address = (NodeId, NodeId, u64, u32);
@@ -46,7 +47,7 @@ fn run(case: &Case) -> Run {
     let mut records = Vec::new();
     let mut keep = |record: &Record| records.push(record.clone());
     let options = &mut RunOptions { trace: Some(&mut keep), ..RunOptions::default() };
-    let outcome = raft::scenario().build().run(case, options).expect("an expanded case fits");
+    let outcome = registered("raft").run(case, options).expect("an expanded case fits");
     let passages = records.iter().filter_map(|record| {
         let Event::Sent { latency_ns, again_after_ns, struck, .. } = &record.what else { return None };
         let (latency_ns, again_after_ns) = (*latency_ns, *again_after_ns);
@@ -157,7 +158,7 @@ fn compare(with: &Run, without: &Run) -> Compared {
 /// Returns the case of a seed with all message faults. It has few operations, so the numbers of tags are exact. It also
 /// names the healed core, so both runs heal the same nodes.
 fn case(seed: u64) -> Case {
-    let mut case = raft::scenario().build().spec().expand(Hex(mix(5, seed)), &Expansion::default());
+    let mut case = registered("raft").spec().expand(Hex(mix(5, seed)), &Expansion::default());
     case.network.loss_ppm = 50_000;
     case.network.delay_ppm = 20_000;
     case.network.duplication_ppm = 20_000;
@@ -166,7 +167,7 @@ fn case(seed: u64) -> Case {
     // On a slow link, each message would depend on the messages before it.
     (case.network.bandwidth_bytes_per_s, case.network.queue_max_bytes) = (0, 0);
     case.workload.clients.iter_mut().for_each(|load| load.operations = 25);
-    let outcome = raft::scenario().build().run(&case, &mut RunOptions::default()).expect("an expanded case fits");
+    let outcome = registered("raft").run(&case, &mut RunOptions::default()).expect("an expanded case fits");
     case.plan.heal.core = outcome.core;
     case
 }

@@ -14,6 +14,8 @@ use sim::{
     Point, RunOptions, Target, Time, When, mix,
 };
 
+use crate::registered;
+
 /// The duration of each run of the table after the links are cut.
 const WINDOW: Duration = Duration::from_secs(10);
 const SEEDS: u64 = 15;
@@ -210,7 +212,7 @@ fn table_in_the_document_is_up_to_date() {
 /// With many unrecoverable runs, the scenario would test little.
 #[test]
 fn few_runs_are_unrecoverable() {
-    let partial = partial::scenario().build();
+    let partial = registered("raft/partial");
     let mut unrecoverable = 0;
     for seed in 0..600 {
         let case = partial.spec().expand(Hex(mix(17, seed)), &Expansion::default());

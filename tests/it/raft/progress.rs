@@ -4,11 +4,13 @@ use std::time::Duration;
 
 use sim::{End, Expansion, Hex, RunOptions, mix};
 
+use crate::registered;
+
 /// The bound of the scenario must be generous. If most runs needed all of it, the liveness property would demand
 /// little.
 #[test]
 fn raft_recovers_within_the_bound_and_mostly_within_two_seconds() {
-    let raft = scenarios::raft::scenario().build();
+    let raft = registered("raft");
     let mut times: Vec<Duration> = (0..200)
         .map(|seed| {
             let case = raft.spec().expand(Hex(mix(11, seed)), &Expansion::default());

@@ -2,12 +2,13 @@
 //!
 //! If they change, seeds or digests have changed. The changelog must mention it.
 
-use scenarios::raft;
 use sim::{Case, Event, Expansion, FaultKind, Hex, NodeId, PlanEvent, Record, RunOptions, Time};
+
+use crate::registered;
 
 /// Returns a case with three nodes, one client and no faults.
 fn calm(seed: u64) -> Case {
-    let mut case = raft::scenario().build().spec().expand(Hex(seed), &Expansion { without: FaultKind::ALL.to_vec() });
+    let mut case = registered("raft").spec().expand(Hex(seed), &Expansion { without: FaultKind::ALL.to_vec() });
     case.knobs.extend([("first_term_bits".into(), 1), ("client_window".into(), 1), ("transfers".into(), 0)]);
     case.nodes = [1, 2, 3].map(NodeId::node).to_vec();
     case.workload.clients.truncate(1);
@@ -31,7 +32,7 @@ fn story(case: &Case, lines: usize) -> String {
         _ => {}
     };
     let options = &mut RunOptions { trace: Some(&mut keep), ..RunOptions::default() };
-    let outcome = raft::scenario().build().run(case, options).expect("the case fits");
+    let outcome = registered("raft").run(case, options).expect("the case fits");
     printed.truncate(lines);
     printed.push(format!("{} events, digest {}", outcome.events, outcome.digest));
     printed.join("\n")
@@ -42,7 +43,7 @@ fn trace(case: &Case, lines: usize) -> String {
     let mut printed = Vec::new();
     let mut keep = |record: &Record| printed.push(record.to_string());
     let options = &mut RunOptions { trace: Some(&mut keep), ..RunOptions::default() };
-    raft::scenario().build().run(case, options).expect("the case fits");
+    registered("raft").run(case, options).expect("the case fits");
     printed.truncate(lines);
     printed.join("\n")
 }

@@ -4,6 +4,8 @@ use campaign::Scenario;
 use scenarios::raft::{self, Log, Node, Packet};
 use sim::{Case, DiskError, Expansion, Hex, Io, NodeId, Process, Refusal, Request, RunOptions, Time};
 
+use crate::registered;
+
 /// A node of a later version, with an additional random draw at each boot.
 struct Colourful(Node);
 
@@ -34,7 +36,7 @@ impl Process for Colourful {
 
 #[test]
 fn new_knob_and_new_draw_do_not_change_the_run_of_a_case() {
-    let raft = raft::scenario().build();
+    let raft = registered("raft");
     let later = raft::scenario_on::<Colourful>().knob("colour", 1..=7).build();
     let run = |raft: &Scenario, case: &Case| raft.run(case, &mut RunOptions::default()).expect("the case fits");
     for seed in 0..20 {

@@ -2,34 +2,13 @@
 
 use std::fs;
 
-use boon::{Compiler, SchemaIndex, Schemas};
 use serde_json::{Value, json};
-use tests::program::Desk;
+use tests::program::{Desk, root};
 
-use crate::tutorial::root;
+use crate::schema::Schema;
 use crate::xtask;
 
-/// A schema of `docs/schemas`.
-pub struct Schema {
-    name: &'static str,
-    schemas: Schemas,
-    index: SchemaIndex,
-}
-
 impl Schema {
-    pub fn named(name: &'static str) -> Schema {
-        let file = root().join("docs/schemas").join(name).with_extension("json").display().to_string();
-        let mut schemas = Schemas::new();
-        let index = Compiler::new().compile(&file, &mut schemas).unwrap_or_else(|error| panic!("{file}: {error:#}"));
-        Schema { name, schemas, index }
-    }
-
-    pub fn accept(&self, document: &Value) {
-        if let Err(error) = self.schemas.validate(document, self.index) {
-            panic!("docs/schemas/{}.json refuses {document}: {error:#}", self.name);
-        }
-    }
-
     /// Changes a valid document, and expects a refusal.
     fn refuse(&self, document: &Value, change: impl FnOnce(&mut Value)) {
         self.accept(document);

@@ -1,4 +1,4 @@
-//! Tests of `cargo xtask`, and tests that compile other projects.
+//! Tests of `cargo xtask`.
 //!
 //! | module | subject |
 //! |---|---|
@@ -7,11 +7,7 @@
 //! | `history` | recorded histories of clients |
 //! | `movement` | the comparison of hashes in `docs/results/key-movement.md` |
 //! | `mutants` | the repository's mutants, and the command on a small workspace |
-//! | `outside` | the async tutorial outside of the checkout, from packages and from git |
-//! | `project` | `cargo squall` in made-up projects |
 //! | `released` | the history of release 0.1.0 |
-//! | `tutorial` | the tutorials and the example of the README, followed in empty directories |
-//! | `viewer` | the page of `view`, in a browser |
 
 mod availability;
 mod formats;
@@ -19,11 +15,8 @@ mod help;
 mod history;
 mod movement;
 mod mutants;
-mod outside;
-mod project;
 mod released;
-mod tutorial;
-mod viewer;
+mod schema;
 
 use tests::program::{Desk, Ended};
 

@@ -10,7 +10,6 @@ use crate::xtask;
 const READER: &str = include_str!("reader.js");
 
 #[test]
-#[ignore = "needs Chromium, which `.ci/run` installs"]
 fn page_shows_the_failure_and_reacts_to_its_reader() {
     let desk = Desk::new("viewer");
     xtask(&desk, &["fuzz", "canary", "--base=1", "--seeds=200"]);

@@ -9,7 +9,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use self::place::{Project, counter, flawed_counter, package, profile, run};
-use crate::formats::Schema;
+use crate::schema::Schema;
 use tests::program::{Block, Ended};
 
 #[test]
@@ -105,6 +105,8 @@ fn workspace_with_two_tests_prints_hints_that_work() {
     let green = project.must_run("cargo squall fuzz one two --ignore-property one::never_twice --seeds 20").stdout;
     let counts = ["\ntotal ", "\npassed; "].map(|part| green.matches(part).count());
     assert_eq!(counts, [1, 1], "one summary for all tests: {green}");
+    let unwritten = project.run("cargo squall fuzz two --seeds 20 --html both.json/page.html");
+    assert!(unwritten.exit == Some(64) && unwritten.stdout.contains("\ntwo "), "the results stay: {unwritten:?}");
     assert_refused(&project.run("cargo squall fuzz one three"), "no scenario matches `three`; the tests have one, two");
     let listed = project.must_run("cargo squall list --json").stdout;
     let listed: Value = serde_json::from_str(&listed).expect("one list for all tests");

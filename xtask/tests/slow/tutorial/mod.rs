@@ -6,6 +6,7 @@ pub mod steps;
 
 use std::fs;
 use std::path::Path;
+pub use tests::program::root;
 
 use serde_json::Value;
 
@@ -170,10 +171,6 @@ fn backtrace_of_a_panic_leads_to_its_caller() {
 fn file(block: &Block) -> &str {
     let variable = block.replay.split(' ').next().expect("a command has a first word");
     variable.strip_prefix("SIM_CASE=").expect("a case replays it")
-}
-
-pub fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("this package is in the repository")
 }
 
 pub fn read(path: &Path) -> String {
