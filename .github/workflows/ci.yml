@@ -17,13 +17,14 @@ env:
 
 jobs:
   checks:
+    strategy:
+      fail-fast: false
+      matrix:
+        script: [run, slow]
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
-        with:
-          # The public interface is compared with the last release tag.
-          fetch-depth: 0
       # The oldest toolchain that is promised to work; its version stands in Cargo.toml alone.
       - name: Install the toolchain of rust-version
         run: |
@@ -31,13 +32,15 @@ jobs:
           rustup toolchain install "$version" --profile minimal --component clippy --component rustfmt
           rustup default "$version"
       - uses: Swatinem/rust-cache@v2
-      - run: bash .ci/run
-      # A check() writes its failing cases there where `CI` is set, and .ci/run has its campaigns do so too.
+        with:
+          key: ${{ matrix.script }}
+      - run: bash .ci/${{ matrix.script }}
+      # A check() writes its failing cases there where `CI` is set, and the scripts have their campaigns do so too.
       - name: Keep the cases that failed
         if: failure()
         uses: actions/upload-artifact@v7
         with:
-          name: cases
+          name: cases-${{ matrix.script }}
           path: target/sim
           if-no-files-found: ignore
 

@@ -1,0 +1,58 @@
+# The shared parts of `run` and `slow`. A script defines a function `stage_NAME` for each stage, and ends with `run_stages`.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+out=target/sim/ci
+mkdir -p "$out"
+lab=(--locked --manifest-path crates/lab/Cargo.toml --target-dir target)
+
+# Nothing here is built twice.
+export CARGO_INCREMENTAL=0
+
+# Histories that other projects have recorded. The tests also make their own.
+if [ -d ../shared/data/histories ]; then
+    SQUALL_HISTORIES=$(cd ../shared/data/histories && pwd)
+    export SQUALL_HISTORIES
+fi
+
+step() { printf '\n== %s  (at %s s)\n' "$*" "$SECONDS"; "$@"; }
+fail() { printf 'ci: %s\n' "$*" >&2; exit 1; }
+
+# Runs a command that must end with this exit code; its output goes to a file as well.
+must_exit() {
+    local expected=$1 output=$2 code=0
+    shift 2
+    printf '\n== %s  (must exit %s)\n' "$*" "$expected"
+    "$@" > "$output" 2>&1 || code=$?
+    cat "$output"
+    [ "$code" = "$expected" ] || fail "expected exit $expected, received $code"
+}
+
+# The results of a campaign that do not depend on the machine: digest, events and counts, without jobs and time.
+came_to() { grep -v -e '"wall_ns"' -e '"jobs"' "$1"; }
+
+same() { diff <(came_to "$1") <(came_to "$2") || fail "$1 and $2 differ"; }
+
+# Runs all scenarios with a program, and compares their digests with the record.
+has_recorded_digests() {
+    step "$@" fuzz --seeds 200 --base 7 --out "$out/cases" --json "$out/digests.json"
+    awk -F '"' '$1 == "      " && $2 == "name" { name = $4 } $2 == "digest" { print name, $4 }' "$out/digests.json" > "$out/digests.txt"
+    diff .ci/digests.txt "$out/digests.txt" ||
+        fail "digests have changed. If they must, name the change in CHANGELOG.md, and copy $out/digests.txt to .ci"
+}
+
+# Runs the stages in the arguments, or all of `stages`, and prints their times.
+run_stages() {
+    local name began times=()
+    for name in "$@"; do
+        [[ " ${stages[*]} " = *" $name "* ]] || { echo "ci: expected one of ${stages[*]}; received \`$name\`" >&2; exit 64; }
+    done
+    [ "$#" -gt 0 ] || set -- "${stages[@]}"
+    for name in "$@"; do
+        began=$SECONDS
+        "stage_$name"
+        times+=("$name" "$((SECONDS - began))")
+    done
+    printf '\n'
+    printf '%-14s %5s s\n' "${times[@]}" total "$SECONDS"
+}
