@@ -2,7 +2,7 @@
 
 use sim::{Case, End, Fault, Io, Knob, NodeId, Point, Refusal, RunOptions, Target, Time, When};
 
-use crate::rig::{Actor, MS, Numbers, at, calm, n, rig, with_items};
+use crate::rig::{Actor, MS, Numbers, Refit, at, calm, n, rig, with_items};
 
 struct Inert;
 
