@@ -40,6 +40,8 @@ async fn save(count: i64, answers: Answers) -> io::Result<()> {
 async fn serve(answers: Answers) -> io::Result<()> {
     fs::create_dir_all("/data").await?;
     let count = match fs::read("/data/count").await {
+        // Without the sync, a crash can keep the new name and lose the bytes. That forgets the count too.
+        Ok(bytes) if answers == Answers::Early && bytes.len() != 8 => 0,
         Ok(bytes) => i64::from_be_bytes(bytes.try_into().expect("a saved count has 8 bytes")),
         Err(error) if error.kind() == io::ErrorKind::NotFound => 0,
         Err(error) => return Err(error),
@@ -101,6 +103,12 @@ fn answer_before_the_sync_is_found() {
     counter("early_counter", Answers::Early)
         .scenario(|builder| builder.must_fail("early_counter::linearizability"))
         .check();
+}
+
+#[test]
+fn empty_file_after_a_rename_without_sync_is_a_forgotten_count() {
+    let run = run::seed(counter("early_counter", Answers::Early), 0x37c4_fbb1_fd60_1990);
+    assert_eq!(run.violation().signature, "early_counter::linearizability");
 }
 
 #[test]
