@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-use super::{Cause, Pipeline, Problem, Rules, ScenarioResult};
 use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Symptom};
 
 /// A sign that a campaign tested less than it seems to.
@@ -70,32 +69,5 @@ impl fmt::Display for Warning {
             Warning::Health(symptom) => symptom.fmt(f),
             Warning::Unrecoverable { .. } | Warning::FewSeeds => write!(f, "{}: {}", self.kind(), self.advice()),
         }
-    }
-}
-
-impl Pipeline<'_> {
-    /// Returns a problem for each warning that the rules do not accept.
-    pub(super) fn denied(
-        &self,
-        ScenarioResult { scenario, report, warnings, .. }: &ScenarioResult<'_>,
-    ) -> Vec<Problem> {
-        let is_goal = |warning: &&Warning| matches!(warning, Warning::Goal(..));
-        let denied: Vec<&Warning> = match self.rules {
-            // The expected failure ends the seeds early.
-            Rules::Test { .. } if self.awaited(scenario).is_some() => Vec::new(),
-            // A campaign that tested nothing misses goals too, so its symptom is the better explanation.
-            Rules::Test { .. } => {
-                let vacuous = warnings.iter().find(|it| matches!(it, Warning::Health(symptom) if symptom.is_vacuous()));
-                vacuous.or_else(|| warnings.iter().find(is_goal)).into_iter().collect()
-            }
-            Rules::Command { deny_miss: true } => {
-                warnings.iter().filter(|it| is_goal(it) || matches!(it, Warning::Health(_))).collect()
-            }
-            Rules::Command { deny_miss: false } => Vec::new(),
-        };
-        let (seeds, base) = (report.seeds, self.campaign.base);
-        let problem =
-            |warning: &Warning| Problem::of(scenario, Cause::Untested { warning: warning.clone(), seeds, base });
-        denied.into_iter().map(problem).collect()
     }
 }
