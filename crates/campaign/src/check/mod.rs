@@ -1,5 +1,7 @@
 //! `Scenario::check`: runs the pipeline inside an ordinary `#[test]`, and prints one line or one failure.
 
+mod printer;
+
 use std::any::Any;
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -8,16 +10,16 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 use std::{env, panic, thread};
 
-use sim::{Case, Checks, End, Expansion, Process, Seed, Survival};
+use sim::{Checks, End, Expansion, Process, Seed, Survival};
 
-use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog, replay_command, shell_quoted};
+use self::printer::Test;
+use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog};
 use crate::pipeline::previous::Previous;
 use crate::pipeline::{
     Cause, Error, Findings, HandledFailure, Pipeline, Printer, Problem, Rules, ScenarioResult, Seeds, Warning,
     catches_panics,
 };
 use crate::quantity::{Quantity, Span};
-use crate::report::{Failed, Report};
 use crate::run::{Failure, RunError, SHRINK_TIME, StoredCase};
 use crate::runner::Campaign;
 use crate::scenario::{Builder, Scenario};
@@ -221,44 +223,5 @@ impl Check<'_> {
 
     fn bug(&self, seed: Seed, error: &RunError) -> Red {
         Red::from(&Problem::of(self.scenario, Cause::Bug { seed, reason: error.to_string() }))
-    }
-}
-
-/// The printer of a test. Its commands run this test again.
-struct Test<'a> {
-    scenario: &'a Scenario,
-    place: &'a Place,
-    package: Option<String>,
-    /// `None` if the test does not run in its own thread.
-    name: Option<String>,
-}
-
-impl Test<'_> {
-    fn replay(&self, variable: &str) -> String {
-        let package = self.package.as_ref().map_or(String::new(), |package| format!(" -p {package}"));
-        match &self.name {
-            Some(name) => format!("{variable} cargo test{package} {name} -- --exact"),
-            None => format!("{variable} cargo test{package}"),
-        }
-    }
-}
-
-impl Printer for Test<'_> {
-    fn replay_case(&self, path: &Path, _: &BTreeSet<String>) -> String {
-        let case = shell_quoted(self.place.shown(path));
-        match replay_command() {
-            // `cargo squall` finds only tests, and no examples in documentation.
-            Some(command) if self.name.is_some() => format!("{command} {case}"),
-            _ => self.replay(&format!("SIM_CASE={case}")),
-        }
-    }
-
-    fn replay_seed(&self, case: &Case) -> String {
-        self.replay(&format!("SIM_SEED={}", case.seed))
-    }
-
-    fn origin(&self, campaign: &Campaign, _: &Report, failed: &Failed) -> Option<String> {
-        let origin = format!("seed {} of base {}", failed.index + 1, campaign.base);
-        self.scenario.expected.must_fail.is_none().then_some(origin)
     }
 }
