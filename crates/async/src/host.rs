@@ -8,7 +8,9 @@ use std::time::Duration;
 use os::message::{Boot, DiskError, DiskOutput, File, Input, Output, Panic, Pause, Step, StreamOutput, Time as Clocks};
 use sim::{Io, NodeId, OperationId, Process, Protocol, Refusal, Request, Time};
 
+use crate::ending::frames_of_program;
 use crate::nurseries;
+use crate::output::Printed;
 use crate::packet::{Bytes, Packet, address_of, route};
 use crate::place::{Call, Host, Place};
 use crate::record::{Recorded, Stated, Told, interned};
@@ -27,6 +29,10 @@ impl Protocol for Vocabulary {
 /// The time of a packet from a process to itself.
 const LOOPBACK: Duration = Duration::from_micros(10);
 
+/// The way out for a program that waits in the real kernel.
+const REAL_WAIT: &str =
+    "way out: do not let the program open real pipes or devices, or call C code that waits for them";
+
 /// A hosted program, on a node or as a client. It runs in an operating system process of its own, from a boot to the next crash.
 pub struct Hosted {
     own: NodeId,
@@ -39,8 +45,7 @@ pub struct Hosted {
     inputs: Vec<Input>,
     /// The time at which the program continues by itself.
     wakes_at: Option<Time>,
-    /// The last line of its output, before the line ends.
-    line: Vec<u8>,
+    printed: Printed,
     /// The buffers for messages.
     received: Vec<u8>,
 }
@@ -100,11 +105,12 @@ impl Process for Hosted {
             looped: VecDeque::new(),
             inputs: Vec::new(),
             wakes_at: None,
-            line: Vec::new(),
+            printed: Printed::default(),
             received: Vec::new(),
         };
         hosted.exchange(&encode(&boot), io);
         hosted.send_segments(io);
+        hosted.printed.end_call();
         Ok(hosted)
     }
 
@@ -163,18 +169,37 @@ impl Hosted {
         }
         self.tcp.acknowledge();
         self.send_segments(io);
+        self.printed.end_call();
     }
 
     /// Lets the program run until it waits, and carries out its actions.
     fn exchange(&mut self, message: &[u8], io: &mut Io<'_, Vocabulary>) {
         if let Err(ended) = self.process.exchange(message, &mut self.received) {
-            io.note(String::from_utf8_lossy(&self.line));
-            panic!("{}", ended.reason());
+            self.printed.rescue(io);
+            match ended.blocking_call() {
+                Some(call) => sim::not_simulated(
+                    &format!("waits in {call} of the real kernel, which is not simulated.\n{REAL_WAIT}"),
+                    "",
+                ),
+                None => sim::panic_from("", 0, ended.reason(), ""),
+            }
         }
         let pause: Pause = postcard::from_bytes(&self.received).expect("the process sends a `Pause`");
         self.wakes_at = pause.deadline_ns.map(Time::from_nanos);
+        // At its first boot, a program can read only what it has just written.
+        self.printed.last_read = pause.last_read.filter(|_| io.incarnation() > 1);
         for output in pause.outputs {
             self.carry_out(output, io);
+        }
+    }
+
+    /// Asks a program that has ended for its backtrace.
+    fn backtrace(&mut self) -> String {
+        let answer = self.process.exchange(&encode(&Step::default()), &mut self.received).ok();
+        let pause = answer.and_then(|()| postcard::from_bytes::<Pause>(&self.received).ok());
+        match pause.and_then(|mut pause| pause.outputs.pop()) {
+            Some(Output::Backtrace(backtrace)) => frames_of_program(&backtrace),
+            _ => String::new(),
         }
     }
 
@@ -196,15 +221,25 @@ impl Hosted {
                 }
             }
             Output::Disk(output) => self.disk.carry_out(output, io),
-            Output::Print(text) => self.print(&text, io),
+            Output::Print(text) => self.printed.print(&text, io),
             Output::Tell(message) => self.listen(&message, io),
-            Output::Panicked(Panic { message, file, line, backtrace }) => {
-                // The frames below belong to this crate.
-                let own = backtrace.lines().take_while(|line| !line.contains("squall_async::program"));
-                sim::panic_from(&file, line, message, &own.collect::<Vec<_>>().join("\n"));
+            Output::Panicked(Panic { message, file, line }) => {
+                self.printed.rescue(io);
+                let backtrace = if sim::keeps_backtrace() { self.backtrace() } else { String::new() };
+                sim::panic_from(&file, line, message, &backtrace);
             }
-            Output::Exited { reason } => io.stop(reason),
-            Output::Unsupported { call } => panic!("the program called {call}, which is not simulated"),
+            Output::Exited { reason } => {
+                self.printed.finish(io);
+                io.stop(reason);
+            }
+            Output::Unsupported { call, way_out } => {
+                self.printed.rescue(io);
+                sim::not_simulated(
+                    &format!("called {call}, which is not simulated.\nway out: {way_out}"),
+                    &self.backtrace(),
+                );
+            }
+            Output::Backtrace(_) => unreachable!("a program sends its backtrace only on request"),
         }
     }
 
@@ -230,15 +265,6 @@ impl Hosted {
     fn send_segments(&mut self, io: &mut Io<'_, Vocabulary>) {
         for (to, segment) in self.tcp.take_segments() {
             self.send(to, Packet::Segment(segment), io);
-        }
-    }
-
-    /// Notes the complete lines of the program's output.
-    fn print(&mut self, text: &[u8], io: &mut Io<'_, Vocabulary>) {
-        self.line.extend_from_slice(text);
-        while let Some(end) = self.line.iter().position(|byte| *byte == b'\n') {
-            let line: Vec<u8> = self.line.drain(..=end).collect();
-            io.note(String::from_utf8_lossy(&line[..end]));
         }
     }
 }

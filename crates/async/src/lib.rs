@@ -69,13 +69,16 @@
 //! | `record` | facts and operations that a program records |
 //! | `linearizability` | judges the operations |
 //! | `host` | the engine's side of a program |
+//! | `output`, `ending` | the text that a program prints, and the reason of its end |
 //! | `tcp` | TCP connections |
 //! | `packet` | the packets of the simulated network |
 //! | `nurseries` | the copies of this program in which the nodes run |
 
+mod ending;
 mod host;
 mod linearizability;
 mod nurseries;
+mod output;
 mod packet;
 mod place;
 mod program;

@@ -1,7 +1,8 @@
 //! The builder for a hosted program.
 
+use std::mem::ManuallyDrop;
 use std::ops::RangeInclusive;
-use std::process::{ExitCode, Termination};
+use std::process::Termination;
 use std::time::Duration;
 
 use campaign::{Builder, Scenario};
@@ -10,6 +11,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim::{Checker, Checks, FaultKind, Liveness, LivenessProperty, Property, StaticMajority, Survival};
 
+use crate::ending::failure_of;
 use crate::host::{Hosted, Vocabulary};
 use crate::linearizability::Linearizable;
 use crate::nurseries;
@@ -27,6 +29,8 @@ where
     builder: Builder<Hosted, Hosted, K, V>,
     node: Main,
     client: Main,
+    /// Parts of the messages of the panics that the program may catch.
+    allowed_panics: Vec<String>,
 }
 
 /// Starts a scenario whose nodes run an async function, each in a runtime of tokio with one thread.
@@ -43,16 +47,18 @@ where
 pub fn blocking_program<T: Termination>(name: &str, main: impl Fn(Place) -> T + Send + Sync + 'static) -> Program {
     // Calls of real processes take longer than those of simulated ones, so there are fewer.
     let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100);
-    let node = Box::new(move |place| match main(place).report() {
-        ExitCode::SUCCESS => "returned from its main function".into(),
-        _ => "returned an error from its main function".into(),
-    });
-    Program { builder, node, client: Box::new(|_| String::new()) }
+    let node =
+        Box::new(move |place| failure_of(main(place)).unwrap_or_else(|| "returned from its main function".into()));
+    Program { builder, node, client: Box::new(|_| String::new()), allowed_panics: Vec::new() }
 }
 
 fn block_on<F: Future>(future: F) -> F::Output {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.expect("a simulated operating system refuses no runtime").block_on(future)
+    // The drop of a runtime waits for its blocking tasks. One without an end would hide the panic that ends the future.
+    let runtime = ManuallyDrop::new(runtime.expect("a simulated operating system refuses no runtime"));
+    let output = runtime.block_on(future);
+    drop(ManuallyDrop::into_inner(runtime));
+    output
 }
 
 impl<K, V> Program<K, V>
@@ -66,14 +72,14 @@ where
         self.scenario(|builder| builder.nodes(count))
     }
 
-    /// Adds clients that run an async function. A client may end by itself.
+    /// Adds clients that run an async function. A client may end by itself. If it returns an error, the run fails.
     #[must_use]
     pub fn clients<F>(self, count: RangeInclusive<u16>, main: impl Fn(Place) -> F + Send + Sync + 'static) -> Self
     where
         F: Future<Output: Termination>,
     {
         let client = Box::new(move |place| {
-            block_on(main(place)).report();
+            block_on(async { failure_of(main(place).await).map(os::exit) });
             loop {
                 std::thread::park();
             }
@@ -91,6 +97,18 @@ where
     #[must_use]
     pub fn without(self, kind: FaultKind) -> Self {
         self.scenario(|builder| builder.without(kind))
+    }
+
+    /// Lets nodes and clients catch the panics whose message contains `text`. Each call adds a text, and `""` matches all panics.
+    ///
+    /// By default each panic fails the run, because a task of tokio or a thread would hide it. An allowed panic unwinds as on a
+    /// real machine, and is a line of the output. It still fails the run if it ends the main function of a node or a client.
+    ///
+    /// If the program replaces the panic hook and does not call the one before, messages are unknown, and only `""` matches.
+    #[must_use]
+    pub fn allow_caught_panics(mut self, text: &str) -> Self {
+        self.allowed_panics.push(text.to_owned());
+        self
     }
 
     /// Adds a safety property, checked at every step.
@@ -136,7 +154,8 @@ where
         L: Checks<Vocabulary>,
         W: Survival<Vocabulary>,
     {
-        Program { builder: change(self.builder), node: self.node, client: self.client }
+        let Program { builder, node, client, allowed_panics } = self;
+        Program { builder: change(builder), node, client, allowed_panics }
     }
 
     /// Returns the finished scenario.
@@ -144,12 +163,12 @@ where
     /// Nodes run in copies of this program. A copy runs the same code as far as this call, and never returns from it.
     #[track_caller]
     pub fn build(self) -> Scenario {
-        let Program { builder, node, client } = self;
+        let Program { builder, node, client, allowed_panics } = self;
         let scenario = builder.build();
         if nurseries::program_of_copy().is_some_and(|program| program == scenario.name()) {
             os::serve(|argument| {
                 let place: Place = postcard::from_bytes(&argument).expect("the engine sends a `Place`");
-                if place.is_client { client(place) } else { node(place) }
+                os::watch_panics(allowed_panics, || if place.is_client { client(place) } else { node(place) })
             });
         }
         nurseries::plan(scenario.name());

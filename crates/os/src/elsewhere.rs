@@ -13,6 +13,11 @@ impl Ended {
     pub fn reason(&self) -> String {
         match self.0 {}
     }
+
+    /// The system call in which the process waits, if that is the reason.
+    pub fn blocking_call(&self) -> Option<&str> {
+        match self.0 {}
+    }
 }
 
 /// The engine's side of a nursery.
@@ -59,3 +64,18 @@ pub fn is_inside() -> bool {
 
 /// Does nothing.
 pub fn tell(_: &[u8]) {}
+
+/// Only calls the function.
+pub fn watch_panics<T>(_: Vec<String>, main: impl FnOnce() -> T) -> T {
+    main()
+}
+
+/// Only calls the function.
+pub fn printed_by<T>(function: impl FnOnce() -> T) -> (T, String) {
+    (function(), String::new())
+}
+
+/// Is never called, because no program runs.
+pub fn exit(reason: String) -> ! {
+    unreachable!("no program runs on this platform, and one has ended: {reason}")
+}

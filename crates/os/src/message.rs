@@ -123,6 +123,8 @@ pub struct Pause {
     pub deadline_ns: Option<u64>,
     /// The actions since the last pause, in order.
     pub outputs: Vec<Output>,
+    /// The name and the length of the file that the program read last, if the outputs end the program.
+    pub last_read: Option<(String, u64)>,
 }
 
 /// An action of a node.
@@ -161,18 +163,22 @@ pub enum Output {
     Print(#[serde(with = "serde_bytes")] Vec<u8>),
     /// Bytes of the program for the host.
     Tell(#[serde(with = "serde_bytes")] Vec<u8>),
-    /// The program panicked.
+    /// The program panicked. It answers the next step with its [`Backtrace`](Self::Backtrace), if it has one.
     Panicked(Panic),
     /// The program ended. It does not continue after this pause.
     Exited {
         /// The reason, as part of a sentence.
         reason: String,
     },
-    /// The program called a function that is not simulated. It does not continue after this pause.
+    /// The program called a function that is not simulated. It answers the next step with its [`Backtrace`](Self::Backtrace).
     Unsupported {
-        /// The function.
+        /// The function with its arguments.
         call: String,
+        /// What the user can do, as part of a sentence.
+        way_out: String,
     },
+    /// The backtrace of a program that has ended, as text.
+    Backtrace(String),
 }
 
 /// An action on a stream.
@@ -252,10 +258,8 @@ pub enum DiskOutput {
 pub struct Panic {
     /// The message.
     pub message: String,
-    /// The source file.
+    /// The source file; empty if it is unknown.
     pub file: String,
     /// The line in the file.
     pub line: u32,
-    /// The backtrace as text.
-    pub backtrace: String,
 }

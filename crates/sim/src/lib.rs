@@ -132,7 +132,7 @@ pub use engine::disk::File;
 pub use engine::features::Feature;
 pub use engine::notes::{note, takes_notes};
 pub use engine::outcome::{Activity, End, Fates, FaultCount, Outcome};
-pub use engine::panics::panic_from;
+pub use engine::panics::{NOT_SIMULATED, keeps_backtrace, not_simulated, panic_from};
 pub use engine::process::{Idle, Io, MessageOf, Process};
 pub use engine::run::RunOptions;
 pub use engine::system::{System, Types};

@@ -1,10 +1,13 @@
-//! Programs that end, hang, or make an unsupported call. Each is a finding.
+//! Programs that end or hang, which is a finding, and those that make a call that is not simulated.
 
+use std::panic::{catch_unwind, resume_unwind};
 use std::time::Duration;
+use std::{fmt, fs, thread};
 
-use squall_async::{blocking_program, program};
+use sim::{Faults, NOT_SIMULATED};
+use squall_async::{Place, blocking_program, program};
 
-use crate::run;
+use crate::{report, run};
 
 #[test]
 fn panic_of_a_task_is_a_finding_with_its_place() {
@@ -34,7 +37,7 @@ fn exit_is_a_finding() {
 fn return_of_a_node_is_a_finding() {
     let run = run::calmly(program("returns", async |_| Err::<(), _>("no such table")));
     let explanation = &run.violation().explanation;
-    assert!(explanation.contains("returned an error from its main function"), "{explanation}");
+    assert!(explanation.ends_with(": main returned an error: \"no such table\""), "{explanation}");
     assert_eq!(run.lines[0], "n1 Error: \"no such table\"");
 }
 
@@ -45,10 +48,11 @@ fn abort_is_a_finding() {
 }
 
 #[test]
-fn child_process_is_a_finding() {
-    let run = run::calmly(program("spawns", async |_| drop(std::process::Command::new("ls").spawn())));
+fn child_process_is_not_simulated() {
+    let run = run::calmly(program("spawns", async |_| drop(std::process::Command::new("ls").arg("-l").spawn())));
     let explanation = &run.violation().explanation;
-    assert!(explanation.contains("the program called posix_spawnp"), "{explanation}");
+    assert!(explanation.contains(r#"called posix_spawnp("ls", ["ls", "-l"])"#), "{explanation}");
+    assert_eq!(run.violation().signature, NOT_SIMULATED);
 }
 
 #[test]
@@ -59,15 +63,17 @@ fn program_that_never_waits_is_a_finding() {
         }
     }));
     assert!(run.violation().explanation.contains("a million times"), "{}", run.violation().explanation);
+    assert_eq!(run.violation().signature, "sim::panic");
 }
 
 #[test]
-fn wait_in_the_real_kernel_is_a_finding() {
+fn wait_in_the_real_kernel_is_not_simulated() {
     // Nobody ever writes to this pipe. The copy of this test finds it too.
     let pipe = concat!(env!("CARGO_TARGET_TMPDIR"), "/never_written");
     let _ = std::process::Command::new("mkfifo").arg(pipe).output();
     let run = run::calmly(blocking_program("blocks", move |_| drop(std::fs::read(pipe))).nodes(1..=1));
     assert!(run.violation().explanation.contains("waits in open"), "{}", run.violation().explanation);
+    assert_eq!(run.violation().signature, NOT_SIMULATED);
 }
 
 /// Programs with a hook of their own for panics often do not call the one before.
@@ -82,4 +88,124 @@ fn panic_behind_the_hook_of_the_program_is_a_finding() {
         .nodes(1..=1),
     );
     assert!(run.violation().explanation.contains("only the program's own hook knows"), "{:?}", run.violation());
+}
+
+/// Prints like an error of `anyhow`, with `RUST_BACKTRACE` set.
+struct Chain(&'static str);
+
+impl fmt::Debug for Chain {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "cannot open\n\nCaused by:\n    {}\n\nStack backtrace:\n   0: main", self.0)
+    }
+}
+
+#[test]
+fn errors_of_main_tell_failures_apart() {
+    let causes = ["short", "locked"];
+    let scenarios = causes.map(|cause| program(cause, async move |_| Err::<(), _>(Chain(cause))).build());
+    for (scenario, cause) in scenarios.iter().zip(causes) {
+        let run = run::case(scenario, &run::calm_case(scenario));
+        assert_eq!(run.violation().identity, format!("main returned an error: cannot open Caused by: {cause}"));
+    }
+}
+
+#[test]
+fn error_of_a_client_is_a_finding_although_a_task_blocks() {
+    let client = async |_| {
+        tokio::task::spawn_blocking(|| thread::sleep(Duration::from_secs(100_000)));
+        tokio::time::sleep(Duration::from_millis(1)).await;
+        Err::<(), _>("no configuration")
+    };
+    let run = run::calmly(program("client_error", |_| std::future::pending::<()>()).clients(1..=1, client));
+    assert_eq!(run.violation().explanation, "c1 stopped: main returned an error: \"no configuration\"");
+}
+
+#[test]
+fn report_shows_the_last_lines_after_the_explanation() {
+    let ends: [(&str, fn() -> Result<(), Chain>); 3] = [
+        ("lines_error", || Err(Chain("locked"))),
+        ("lines_panic", || panic!("no room")),
+        ("lines_exit", || std::process::exit(3)),
+    ];
+    let scenarios = ends.map(|(name, end)| {
+        let main = move |_| {
+            (1..=20).for_each(|number| println!("line {number}"));
+            end()
+        };
+        blocking_program(name, main).nodes(1..=1).scenario(|builder| builder.faults(Faults::none())).build()
+    });
+    for (scenario, explanation) in scenarios.iter().zip(["Caused by: locked", "no room", "called exit(3)"]) {
+        let Some((report, _)) = report::of_check(scenario) else { continue };
+        let lines: Vec<&str> = report.lines().skip_while(|line| !line.starts_with("sim: FAILED")).collect();
+        assert!(lines[1].ends_with(explanation), "{report}");
+        assert_eq!([lines[2], lines[9].trim()], ["  output: line 13", "line 20"], "{report}");
+        assert!(lines[10].starts_with("  found:"), "{report}");
+    }
+}
+
+#[inline(never)]
+fn link_the_log(_: Place) -> std::io::Result<()> {
+    fs::write("/log", "")?;
+    fs::hard_link("/log", "/backup")?;
+    fs::remove_file("/log")
+}
+
+#[test]
+fn call_that_is_not_simulated_is_a_limit_and_is_not_stored() {
+    let Some((report, stored)) = report::of_check(&blocking_program("links", link_the_log).nodes(1..=1).build()) else {
+        return;
+    };
+    let expected = [
+        ": a limit of the harness, and no bug of the program\n",
+        r#"n1 called linkat(AT_FDCWD, "/log", AT_FDCWD, "/backup", 0x0), which is not simulated"#,
+        "way out: copy or rename the file instead",
+        "link_the_log",
+    ];
+    assert!(expected.iter().all(|part| report.contains(part)), "{report}");
+    assert!(!report.contains("shrunk") && !report.contains("os::linux") && stored == 0, "{report}");
+}
+
+#[test]
+fn allowed_panics_are_caught_and_printed() {
+    let main = async |_| {
+        assert!(catch_unwind(|| panic!("bad page 7")).is_err());
+        let task = tokio::task::spawn_blocking(|| panic!("cancelled")).await.unwrap_err().into_panic();
+        assert!(thread::spawn(|| resume_unwind(task)).join().is_err());
+        println!("goes on");
+        std::future::pending::<()>().await;
+    };
+    let run =
+        run::calmly(program("caught", main).allow_caught_panics("bad page").nodes(1..=1).allow_caught_panics("cancel"));
+    run.assert_passed();
+    assert!(run.lines[0].starts_with("n1 panicked at ") && run.lines[0].ends_with(": bad page 7"), "{:?}", run.lines);
+    assert_eq!(run.lines[2], "n1 goes on");
+}
+
+#[test]
+fn other_panic_than_the_allowed_one_is_a_finding() {
+    let main = async |_| {
+        let _ = catch_unwind(|| panic!("bad page"));
+        let _ = catch_unwind(|| panic!("no room"));
+        std::future::pending::<()>().await;
+    };
+    let run = run::calmly(program("other_panic", main).allow_caught_panics("bad page"));
+    assert!(run.violation().explanation.ends_with(": no room"), "{:?}", run.violation());
+}
+
+#[test]
+fn allowed_panic_that_ends_a_node_or_a_client_is_a_finding() {
+    async fn fail(_: Place) {
+        tokio::task::spawn_blocking(|| thread::sleep(Duration::from_secs(100_000)));
+        tokio::time::sleep(Duration::from_millis(1)).await;
+        panic!("bad page");
+    }
+    let node = program("uncaught_node", fail);
+    let client = program("uncaught_client", |_| std::future::pending::<()>()).clients(1..=1, fail);
+    let scenarios = [node, client].map(|program| program.nodes(1..=1).allow_caught_panics("").build());
+    for (scenario, name) in scenarios.iter().zip(["n1", "c1"]) {
+        let run = run::case(scenario, &run::calm_case(scenario));
+        let explanation = &run.violation().explanation;
+        assert!(explanation.starts_with(&format!("{name} panicked at ")), "{explanation}");
+        assert!(explanation.contains("endings.rs") && explanation.ends_with(": bad page"), "{explanation}");
+    }
 }

@@ -9,5 +9,6 @@ mod disks;
 mod endings;
 mod network;
 mod processes;
+mod report;
 mod run;
 mod system_calls;

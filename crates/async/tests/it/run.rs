@@ -1,7 +1,9 @@
 //! Runs one seed of a program, and returns what it printed.
 
-use sim::{Checks, End, Expansion, Faults, Hex, Outcome, Record, RunOptions, Survival, TracedEvent, Violation};
-use squall_async::{Program, Vocabulary};
+use sim::{
+    Case, Checks, End, Expansion, FaultKind, Faults, Hex, Outcome, Record, RunOptions, Survival, TracedEvent, Violation,
+};
+use squall_async::{Program, Scenario, Vocabulary};
 
 /// The result of one run.
 pub struct Run {
@@ -34,7 +36,16 @@ pub fn calmly<K: Checks<Vocabulary>, V: Survival<Vocabulary>>(program: Program<K
 /// Runs one seed of a program.
 pub fn seed<K: Checks<Vocabulary>, V: Survival<Vocabulary>>(program: Program<K, V>, seed: u64) -> Run {
     let scenario = program.build();
-    let case = scenario.spec().expand(Hex(seed), &Expansion::default());
+    case(&scenario, &scenario.spec().expand(Hex(seed), &Expansion::default()))
+}
+
+/// Returns a case without faults.
+pub fn calm_case(scenario: &Scenario) -> Case {
+    scenario.spec().expand(Hex(1), &Expansion { without: FaultKind::ALL.to_vec() })
+}
+
+/// Runs one case of a program.
+pub fn case(scenario: &Scenario, case: &Case) -> Run {
     let mut lines = Vec::new();
     let mut keep = |record: &Record| {
         if let (Some(node), TracedEvent::Note { text }) = (record.node, &record.what) {
@@ -42,6 +53,6 @@ pub fn seed<K: Checks<Vocabulary>, V: Survival<Vocabulary>>(program: Program<K, 
         }
     };
     let mut options = RunOptions { trace: Some(&mut keep), ..RunOptions::default() };
-    let outcome = scenario.run(&case, &mut options).expect("the case belongs to the scenario");
+    let outcome = scenario.run(case, &mut options).expect("the case belongs to the scenario");
     Run { outcome, lines }
 }

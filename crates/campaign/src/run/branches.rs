@@ -117,7 +117,7 @@ impl Branches<'_> {
 
     fn fails(&self, case: &Case) -> Result<bool, RunError> {
         let until_heal = self.ends_before_heal();
-        let outcome = self.runs.run_with(case, RunOptions { until_heal, ..RunOptions::default() })?;
+        let outcome = self.runs.run_variant(case, RunOptions { until_heal, ..RunOptions::default() })?;
         let Violation { signature, identity, .. } = self.violation;
         Ok(outcome.violation().is_some_and(|found| found.signature == *signature && found.identity == *identity))
     }

@@ -12,7 +12,7 @@ use std::io::{self, Write};
 use std::num::NonZeroU64;
 use std::panic::{self, AssertUnwindSafe};
 
-use sim::{Case, CaseError, Outcome, Record, RunOptions};
+use sim::{Case, CaseError, NOT_SIMULATED, Outcome, Record, RunOptions};
 
 pub use self::failure::{Failure, FailureClass};
 pub use self::shrinking::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
@@ -33,14 +33,19 @@ pub(crate) struct Runs<'a> {
 pub enum RunError {
     /// The case does not fit the scenario, so it did not run.
     Case(CaseError),
-    /// The engine or this crate panicked. Panics of hosted code are normal failures.
+    /// The engine or this crate panicked, or hosted code made a call that is [not simulated](sim::not_simulated). Panics of
+    /// hosted code are normal failures.
     Bug(String),
 }
+
+/// Begins the message about a call that is not simulated. [`RunError`] cannot get a variant for it.
+const LIMIT: &str = "a limit of the harness, and no bug of the program";
 
 impl fmt::Display for RunError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             RunError::Case(error) => error.fmt(f),
+            RunError::Bug(message) if message.starts_with(LIMIT) => f.write_str(message),
             RunError::Bug(message) => write!(f, "a bug of the harness: {message}"),
         }
     }
@@ -77,6 +82,15 @@ impl Runs<'_> {
     }
 
     pub(crate) fn run_with(&self, case: &Case, options: RunOptions<'_>) -> Result<Outcome, RunError> {
+        let outcome = self.run_variant(case, options)?;
+        match outcome.violation().filter(|violation| violation.signature == NOT_SIMULATED) {
+            Some(limit) => Err(RunError::Bug(format!("{LIMIT}\n  {}", limit.explanation.replace('\n', "\n  ")))),
+            None => Ok(outcome),
+        }
+    }
+
+    /// Runs a variant of a failing case. A call that is not simulated is only another violation here, so a search goes on.
+    pub(crate) fn run_variant(&self, case: &Case, options: RunOptions<'_>) -> Result<Outcome, RunError> {
         let RunOptions { fates, features, until_heal, backtrace, break_at, .. } = options;
         // Only Linux tells whether a debugger is attached, but here the user has announced one.
         let watch = break_at.is_none().then(|| self.watchdog.watch(&case.scenario, case.seed));

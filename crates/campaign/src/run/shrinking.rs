@@ -123,7 +123,7 @@ struct Search<'a> {
 impl Search<'_> {
     fn work(&self) {
         while let Some(candidate) = self.next() {
-            let run = self.runs.run_with(&candidate.case, candidate.options());
+            let run = self.runs.run_variant(&candidate.case, candidate.options());
             let mut shrinker = self.shrinker();
             match run {
                 Ok(outcome) => shrinker.report(&candidate, Ok(outcome)),

@@ -17,6 +17,8 @@ const ITEMS_SHOWN: usize = 10;
 pub(crate) struct Block<'a> {
     /// The failure.
     pub(crate) failure: &'a Failure,
+    /// The last lines of the process that has failed.
+    pub(crate) output: &'a [String],
     /// The origin, such as "seed 17 of base 0x…".
     pub(crate) found: Option<String>,
     /// The strikes of the plan items.
@@ -31,6 +33,9 @@ impl fmt::Display for Block<'_> {
         let Failure { struck, shrink_time, stored, .. } = self.failure;
         let StoredCase { case, shrunk, .. } = &**stored;
         writeln!(f, "{}", self.failure)?;
+        if !self.output.is_empty() {
+            writeln!(f, "  output: {}", self.output.join("\n").replace('\n', "\n          "))?;
+        }
         if let Some(found) = &self.found {
             writeln!(f, "  found:  {found}")?;
         }

@@ -1,6 +1,7 @@
 //! The report of a failure: the story of its cause, then a block with the main facts.
 
 mod block;
+mod output;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,6 +9,7 @@ use std::fmt;
 use sim::{Class, Event, Item, PlanEvent, Record, RunOptions, Story, StoryTeller, Target, Time};
 
 use self::block::Block;
+use self::output::LastLines;
 use crate::environment::wants_backtraces;
 use crate::run::{Failure, Runs};
 
@@ -29,8 +31,9 @@ impl FailureReport {
     pub(crate) fn of(runs: &Runs<'_>, failure: &Failure, found: Option<String>, replay: &str) -> FailureReport {
         let mut strikes = Strikes::of(&failure.stored.case.plan.items);
         let mut backtrace = None;
-        let story = story(runs, failure, &mut strikes, &mut backtrace);
-        let block = Block { failure, found, strikes: &strikes, story: story.as_ref(), replay }.to_string();
+        let (story, output) = story(runs, failure, &mut strikes, &mut backtrace).unzip();
+        let output = &output.unwrap_or_default();
+        let block = Block { failure, output, found, strikes: &strikes, story: story.as_ref(), replay }.to_string();
         let backtrace = backtrace.map(|frames| format!("sim: backtrace of the panic\n{frames}"));
         FailureReport { story, backtrace, block }
     }
@@ -49,24 +52,27 @@ impl fmt::Display for FailureReport {
     }
 }
 
+/// Returns the story, and the last lines of the process that has failed.
 fn story(
     runs: &Runs<'_>,
     failure: &Failure,
     strikes: &mut Strikes<'_>,
     backtrace: &mut Option<String>,
-) -> Option<Story> {
+) -> Option<(Story, Vec<String>)> {
     let outcome = runs.run(&failure.stored.case).ok()?;
     let violation = outcome.violation().filter(|violation| violation.signature == failure.signature)?;
     let mut teller = StoryTeller::about(violation);
+    let mut output = LastLines::before(violation);
     let mut observe = |record: &Record| {
         strikes.observe(record);
+        output.observe(record);
         teller.hear(record);
     };
     // Only this run keeps a backtrace, because a campaign can have thousands of panics.
     let backtrace = Some(backtrace).filter(|_| violation.class == Class::Panic && wants_backtraces());
     let options = RunOptions { trace: Some(&mut observe), backtrace, ..RunOptions::default() };
     runs.run_with(&failure.stored.case, options).ok()?;
-    Some(teller.tell())
+    Some((teller.tell(), output.into_lines()))
 }
 
 /// The strikes of the plan items in one run.

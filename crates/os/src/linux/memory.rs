@@ -130,6 +130,11 @@ pub enum Ended {
 }
 
 impl Ended {
+    /// The system call in which the process waits, if that is the reason.
+    pub fn blocking_call(&self) -> Option<&str> {
+        if let Ended::Blocked(call) = self { Some(call) } else { None }
+    }
+
     /// Returns the reason as a sentence about the process.
     pub fn reason(&self) -> String {
         match self {

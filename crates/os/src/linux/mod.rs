@@ -6,6 +6,7 @@
 //! | `patience` | detects processes that never wait, or wait for the real kernel |
 //! | `calls` | the simulated system calls |
 //! | `traps` | catches the calls that bypass libc |
+//! | `panics` | reports the panics of a program, or lets it catch them |
 //! | `process` | the process of a node: the switches between its threads and the engine |
 //! | `kernel` | the state of the operating system, without `unsafe` |
 //! | `memory` | the memory that a process shares with the engine |
@@ -15,6 +16,7 @@ mod calls;
 mod kernel;
 mod memory;
 mod nursery;
+mod panics;
 mod patience;
 mod process;
 mod real;
@@ -22,4 +24,5 @@ mod traps;
 
 pub use memory::Ended;
 pub use nursery::{Nursery, Process, serve};
-pub use process::{is_inside, tell};
+pub use panics::watch_panics;
+pub use process::{exit, is_inside, printed_by, tell};

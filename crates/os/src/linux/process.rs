@@ -1,8 +1,8 @@
 //! The process of a node: its kernel, and the switches between its threads and the engine.
 
+use std::backtrace::Backtrace;
 use std::cell::UnsafeCell;
 use std::ffi::c_void;
-use std::panic::Location;
 use std::sync::atomic::{AtomicBool, AtomicI32, AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -36,6 +36,11 @@ pub fn is_inside() -> bool {
     INSIDE.load(Ordering::Relaxed) && !KERNEL.is_used.load(Ordering::Relaxed)
 }
 
+/// Whether the running code is that of the kernel.
+pub fn is_in_kernel() -> bool {
+    KERNEL.is_used.load(Ordering::Relaxed)
+}
+
 /// Uses the kernel. The closure must neither wait nor call the program.
 pub fn with<R>(act: impl FnOnce(&mut Kernel) -> R) -> R {
     if KERNEL.is_used.swap(true, Ordering::Acquire) {
@@ -49,7 +54,7 @@ pub fn with<R>(act: impl FnOnce(&mut Kernel) -> R) -> R {
 }
 
 /// Ends the process with a message on the real stderr.
-fn abort(message: &str) -> ! {
+pub fn abort(message: &str) -> ! {
     let line = format!("squall: {message}\n");
     // SAFETY: the line lives during the call, and the process ends.
     unsafe {
@@ -84,9 +89,9 @@ pub fn run(place: &'static Place, trap: fn() -> Result<(), Errno>, main: impl Fn
             }
             let is_caught = trap();
             INSIDE.store(true, Ordering::Relaxed);
-            report_panics();
             if let Err(error) = is_caught {
-                refuse(&format!("seccomp, and this machine does not allow it (error {error})"));
+                let call = format!("seccomp, and this machine does not allow it (error {error})");
+                refuse(&call, "in Docker, use `--security-opt seccomp=unconfined`");
             }
             let reason = main(argument);
             exit(reason);
@@ -101,31 +106,6 @@ pub fn run(place: &'static Place, trap: fn() -> Result<(), Errno>, main: impl Fn
     });
 }
 
-/// Reports each panic to the engine, even if the program catches it.
-fn report_panics() {
-    std::panic::set_hook(Box::new(|info| {
-        let payload = info.payload();
-        let text = payload.downcast_ref::<&str>().map(|text| (*text).to_owned());
-        let message = text.or_else(|| payload.downcast_ref::<String>().cloned());
-        report_panic(message.unwrap_or_else(|| "a panic without a message".into()), info.location());
-    }));
-}
-
-/// Reports a panic to the engine, which ends the run.
-pub fn report_panic(message: String, place: Option<&Location<'_>>) -> ! {
-    if KERNEL.is_used.load(Ordering::Relaxed) {
-        abort(&format!("a bug of the simulated kernel: {message} at {place:?}"));
-    }
-    let panic = Panic {
-        message,
-        file: place.map_or_else(String::new, |place| place.file().to_owned()),
-        line: place.map_or(0, Location::line),
-        backtrace: std::backtrace::Backtrace::force_capture().to_string(),
-    };
-    with(|kernel| kernel.outputs.push(Output::Panicked(panic)));
-    pause_for_ever()
-}
-
 /// Sends bytes of the program to its host. Does nothing outside of a node's process.
 pub fn tell(bytes: &[u8]) {
     if is_inside() {
@@ -133,23 +113,46 @@ pub fn tell(bytes: &[u8]) {
     }
 }
 
-/// Ends the program for the engine.
+/// Ends the program for the engine. `reason` is part of a sentence.
 pub fn exit(reason: String) -> ! {
     with(|kernel| kernel.outputs.push(Output::Exited { reason }));
     pause_for_ever()
 }
 
-/// Ends the program, because it has called a function that is not simulated.
-pub fn refuse(call: &str) -> ! {
-    with(|kernel| kernel.outputs.push(Output::Unsupported { call: call.to_owned() }));
+/// Ends the program for a mistake of its own.
+pub fn fail(message: &str) -> ! {
+    end_with_backtrace(Output::Panicked(Panic { message: message.to_owned(), ..Panic::default() }))
+}
+
+/// Ends the program, because it has called a function that is not simulated. `way_out` tells the user what to do.
+pub fn refuse(call: &str, way_out: &str) -> ! {
+    end_with_backtrace(Output::Unsupported { call: call.to_owned(), way_out: way_out.to_owned() })
+}
+
+/// The names in a backtrace cost more time than most runs, so the engine has to ask for it with one more step.
+pub fn end_with_backtrace(end: Output) -> ! {
+    with(|kernel| kernel.outputs.push(end));
+    exchange();
+    // The backtrace reads real files, and no other thread may run in between.
+    INSIDE.store(false, Ordering::Relaxed);
+    let backtrace = Backtrace::force_capture().to_string();
+    with(|kernel| kernel.outputs.push(Output::Backtrace(backtrace)));
     pause_for_ever()
 }
 
 /// Lets the engine see the last outputs. It ends this process.
-fn pause_for_ever() -> ! {
+pub fn pause_for_ever() -> ! {
     loop {
         exchange();
     }
+}
+
+/// Calls a function, and returns a copy of the text that it has printed. Other threads can print at the same time.
+pub fn printed_by<T>(function: impl FnOnce() -> T) -> (T, String) {
+    with(|kernel| kernel.copied = Some((kernel.threads.running(), Vec::new())));
+    let result = function();
+    let (_, text) = with(|kernel| kernel.copied.take()).unwrap_or_default();
+    (result, String::from_utf8_lossy(&text).into_owned())
 }
 
 /// Lets the running thread wait. Returns whether its time was over first.
@@ -159,7 +162,7 @@ pub fn wait(on: Wait, until: Option<u64>) -> bool {
         until.is_none_or(|until| until > kernel.monotonic_ns()) || kernel.lose_patience()
     });
     if !is_patient {
-        refuse("a wait without a duration, a million times");
+        fail("the program has waited for no time at all, a million times in a row");
     }
     switch();
     with(|kernel| kernel.threads.timed_out())
@@ -168,7 +171,7 @@ pub fn wait(on: Wait, until: Option<u64>) -> bool {
 /// Lets the other threads run before this one continues.
 pub fn give_way() {
     if !with(|kernel| kernel.lose_patience()) {
-        refuse("sched_yield a million times without waiting");
+        fail("the program has called sched_yield a million times without waiting");
     }
     with(|kernel| kernel.threads.give_way());
     switch();

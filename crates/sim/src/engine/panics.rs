@@ -14,7 +14,15 @@ pub(crate) struct Panicked {
     pub(crate) file: String,
     pub(crate) line: u32,
     pub(crate) message: String,
+    /// Whether the harness has met a limit of its own. The message is the whole explanation then.
+    pub(crate) is_limit: bool,
 }
+
+/// The signature of a run that [`not_simulated`] has ended.
+pub const NOT_SIMULATED: &str = "sim::not_simulated";
+
+/// The payload of [`not_simulated`].
+struct NotSimulated(String);
 
 thread_local! {
     /// Whether this thread is in a call to hosted code. This is separate from `PLACE`, because it changes twice in
@@ -37,10 +45,13 @@ pub(crate) fn catch<T>(call: impl FnOnce() -> T) -> Result<T, Box<Panicked>> {
 
 #[cold]
 fn panicked(payload: &(dyn Any + Send)) -> Panicked {
+    if let Some(NotSimulated(message)) = payload.downcast_ref() {
+        return Panicked { file: String::new(), line: 0, message: message.clone(), is_limit: true };
+    }
     let text = payload.downcast_ref::<&str>().map(|text| (*text).to_owned());
     let message = text.or_else(|| payload.downcast_ref::<String>().cloned());
     let (file, line) = PLACE.take().unwrap_or_else(|| ("unknown file".to_owned(), 0));
-    Panicked { file, line, message: message.unwrap_or_else(|| "a panic without a message".to_owned()) }
+    Panicked { file, line, message: message.unwrap_or_else(|| "a panic without a message".to_owned()), is_limit: false }
 }
 
 /// Installs a panic hook. It does not print panics of hosted code, but stores their location. All other panics go to
@@ -81,6 +92,19 @@ fn remember(file: &str, line: u32, backtrace: impl Fn() -> String) {
 pub fn panic_from(file: &str, line: u32, message: String, backtrace: &str) -> ! {
     remember(file, line, || frames_of_hosted_code(backtrace));
     panic::resume_unwind(Box::new(message))
+}
+
+/// Whether the current run keeps the backtrace of a panic. If not, [`panic_from`] needs none.
+pub fn keeps_backtrace() -> bool {
+    BACKTRACE.with_borrow(Option::is_some)
+}
+
+/// Ends the run, because hosted code needs something that the harness does not simulate. This is no bug of that code: the
+/// violation has the signature [`NOT_SIMULATED`], and a campaign ends without shrinking or storing its case.
+pub fn not_simulated(explanation: &str, backtrace: &str) -> ! {
+    let frames = frames_of_hosted_code(backtrace);
+    let backtrace = if frames.is_empty() { frames } else { format!("\nbacktrace:\n{frames}") };
+    panic::resume_unwind(Box::new(NotSimulated(format!("{explanation}{backtrace}"))))
 }
 
 /// Returns the path of a published crate's file, such as `raft-0.7.0/src/raft.rs`. The directory above it differs between

@@ -8,7 +8,6 @@ use crate::linux::kernel::object::{Kind, Pipe};
 use crate::linux::kernel::threads::Wait;
 use crate::linux::kernel::{Errno, Kernel};
 use crate::linux::process::{retry, with};
-use crate::message::Output;
 
 /// Repeats an operation of a blocking descriptor until it succeeds. `timeout` is the option with the longest time.
 pub fn blocking<T>(
@@ -56,7 +55,7 @@ pub fn write(descriptor: c_int, parts: &[&[u8]]) -> Result<usize, Errno> {
     if matches!(descriptor, libc::STDOUT_FILENO | libc::STDERR_FILENO) {
         let text = parts.concat();
         let len = text.len();
-        with(|kernel| kernel.outputs.push(Output::Print(text)));
+        with(|kernel| kernel.print(text));
         return Ok(len);
     }
     if with(|kernel| kernel.file(descriptor).is_ok()) {

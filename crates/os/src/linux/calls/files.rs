@@ -248,7 +248,7 @@ pub fn rename(from: (c_int, &str), to: (c_int, &str), flags: u32) -> Result<(), 
     let (from, to) = (resolve(from.0, from.1)?, resolve(to.0, to.1)?);
     if with(|kernel| kernel.files.is_directory(&from)) {
         // The disk of the engine could not do it at once.
-        refuse("rename, for a directory");
+        refuse(&format!("rename({from:?}, {to:?}) for a directory"), "rename its files one by one");
     }
     adopt_parent(&to);
     with(|kernel| match flags {
@@ -292,7 +292,9 @@ pub fn map(descriptor: c_int, len: usize, access: c_int, flags: c_int, at: u64) 
     }
     let is_shared = flags & libc::MAP_SHARED != 0 && access & libc::PROT_WRITE != 0;
     if is_shared && !with(|kernel| kernel.file(descriptor).is_ok_and(|file| file.name.ends_with("-shm"))) {
-        refuse("mmap, to write to a file");
+        let name = with(|kernel| kernel.file(descriptor).map(|file| file.name.clone()))?;
+        let call = format!("mmap({len} bytes at {at} of {name:?}, PROT_WRITE, MAP_SHARED)");
+        refuse(&call, "choose a mode of the library that changes its files with `write`");
     }
     let access = (access | libc::PROT_WRITE) as usize;
     let flags = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_FIXED_NOREPLACE) as usize;

@@ -10,11 +10,12 @@ use libc::{
     time_t, timespec, timeval,
 };
 
+use super::unsupported::NO_PROCESSES;
 use super::{processes, simulate, text};
 use crate::linux::kernel::Errno;
 use crate::linux::kernel::threads::Wait;
-use crate::linux::process::{Function, Start, begin_thread, is_inside, refuse, report_panic, wait, with};
-use crate::linux::real;
+use crate::linux::process::{Function, Start, begin_thread, is_inside, refuse, wait, with};
+use crate::linux::{panics, real};
 
 pub const KEEP: *const () = read as *const ();
 
@@ -154,7 +155,7 @@ unsafe extern "C" fn pthread_create(
     ) -> c_int);
     if is_inside() {
         if result != 0 {
-            refuse("pthread_create, and it failed");
+            refuse(&format!("pthread_create, and it failed with error {result}"), "start fewer or smaller threads");
         }
         // SAFETY: libc has written the id of the new thread.
         let id = unsafe { *thread };
@@ -209,7 +210,7 @@ unsafe extern "C" fn sigprocmask(how: c_int, signals: *const sigset_t, before: *
 #[unsafe(no_mangle)]
 extern "C" fn fork() -> pid_t {
     if is_inside() {
-        refuse("fork");
+        refuse("fork()", NO_PROCESSES);
     }
     original!(fork: fn() -> pid_t)
 }
@@ -225,12 +226,22 @@ unsafe extern "C" fn posix_spawnp(
 ) -> c_int {
     if is_inside() {
         // SAFETY: the caller has promised it to libc.
-        refuse(&format!("posix_spawnp, to start `{}`", unsafe { text(program as usize) }));
+        let (program, arguments) = unsafe { (text(program as usize), texts(arguments)) };
+        refuse(&format!("posix_spawnp({program:?}, {arguments:?})"), NO_PROCESSES);
     }
     original!(posix_spawnp: fn(
         pid: *mut pid_t, program: *const c_char, actions: *const c_void, attributes: *const c_void,
         arguments: *const *const c_char, environment: *const *const c_char
     ) -> c_int)
+}
+
+/// The texts of a list that ends with a null pointer.
+///
+/// # Safety
+/// The list and its texts must be readable.
+unsafe fn texts(list: *const *const c_char) -> Vec<String> {
+    // SAFETY: the caller vouches for the list, and nothing behind its end is read.
+    unsafe { (0..).map(|index| *list.add(index) as usize).take_while(|at| *at != 0).map(|at| text(at)).collect() }
 }
 
 /// Names lead to the hosts of the simulation.
@@ -264,7 +275,7 @@ unsafe extern "C" fn getaddrinfo(
 /// The class of the exceptions that a Rust program throws.
 const RUST: u64 = u64::from_ne_bytes(*b"MOZ\0RUST");
 
-/// Each panic is a finding. The program may have replaced the hook that reports it, and tokio catches it.
+/// Sees each panic. The program may have replaced the hook that reports it, and tokio catches it.
 ///
 /// # Safety
 /// The pointer must lead to an exception, which begins with its class.
@@ -274,7 +285,7 @@ unsafe extern "C-unwind" fn _Unwind_RaiseException(exception: *mut u64) -> c_int
     // SAFETY: the caller vouches for the pointer, and the address is that of this function in the real library.
     unsafe {
         if is_inside() && *exception == RUST {
-            report_panic("a panic, whose message only the program's own hook knows".into(), None);
+            panics::on_unwind();
         }
         let real: unsafe extern "C-unwind" fn(*mut u64) -> c_int = std::mem::transmute(REAL.address());
         real(exception)

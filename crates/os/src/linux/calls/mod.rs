@@ -17,6 +17,7 @@ mod polls;
 mod processes;
 mod threads;
 mod time;
+mod unsupported;
 
 use std::ffi::{CStr, c_char, c_int, c_long};
 use std::time::Instant;
@@ -201,7 +202,7 @@ unsafe fn simulated(number: c_long, [a, b, c, d, e, f]: [usize; 6]) -> Result<us
             libc::SYS_uname => processes::name_system(&mut *(a as *mut libc::utsname)),
             libc::SYS_exit_group => processes::exit(own),
             _ if HARMLESS.contains(&number) => Err(REAL),
-            _ => refuse(&name(number)),
+            _ => refuse(&unsupported::call(number, [a, b, c, d, e, f], |at| text(at)), unsupported::way_out(number)),
         }
     }
 }

@@ -108,7 +108,7 @@ pub fn socket(domain: c_int, kind: c_int) -> Result<usize, Errno> {
         (libc::AF_INET | libc::AF_INET6, libc::SOCK_DGRAM) => {
             Kind::Udp(Udp { local: UNBOUND, is_v6, peer: None, received: VecDeque::new() })
         }
-        (libc::AF_UNIX, _) => refuse("socket with AF_UNIX"),
+        (libc::AF_UNIX, _) => refuse(&format!("socket(AF_UNIX, {kind:#x})"), "use TCP on 127.0.0.1, or `socketpair`"),
         _ => return Err(libc::EAFNOSUPPORT),
     };
     Ok(with(|kernel| kernel.open(kind, is_blocking)) as usize)

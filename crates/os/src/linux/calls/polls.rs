@@ -7,7 +7,7 @@ use libc::{epoll_event, pollfd};
 use crate::linux::kernel::object::{Epoll, FIRST_DESCRIPTOR, Kind, Readiness};
 use crate::linux::kernel::threads::Wait;
 use crate::linux::kernel::{Errno, Kernel, REAL};
-use crate::linux::process::{refuse, retry, with};
+use crate::linux::process::{fail, refuse, retry, with};
 
 pub fn create_epoll() -> c_int {
     with(|kernel| kernel.open(Kind::Epoll(Epoll::default()), true))
@@ -58,7 +58,7 @@ fn events_of(epoll: c_int, count: usize, timeout_ms: c_int) -> Result<Vec<Readin
     };
     let result = retry(until, take, waits_on);
     if timeout_ms == 0 && !with(|kernel| kernel.is_patient()) {
-        refuse("epoll_wait a million times without waiting");
+        fail("the program has called epoll_wait a million times without waiting");
     }
     match result {
         Err(libc::EAGAIN) => Ok(Vec::new()),
@@ -83,7 +83,8 @@ pub fn poll(all: &mut [pollfd], timeout_ms: c_int) -> Result<usize, Errno> {
     all.iter_mut().for_each(|polled| polled.revents = 0);
     for (index, polled) in all.iter().enumerate().filter(|(_, polled)| polled.fd >= 0) {
         if with(|kernel| kernel.watch(epoll, polled.fd, true, polled.events as u32, index as u64)).is_err() {
-            refuse(&format!("poll with descriptor {}", polled.fd));
+            let call = format!("poll for events {:#x} of descriptor {}", polled.events, polled.fd);
+            refuse(&call, "poll only open sockets, pipes and event descriptors of the program itself");
         }
     }
     let found = events_of(epoll, all.len().max(1), timeout_ms);

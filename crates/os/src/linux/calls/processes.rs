@@ -19,7 +19,7 @@ pub fn thread_id() -> usize {
 /// Sends a signal to the running thread, as libc does to abort.
 pub fn signal(thread: usize, signal: usize) -> Result<usize, Errno> {
     if thread != thread_id() {
-        refuse("tgkill, with another thread");
+        refuse(&format!("tgkill(1, {thread}, {signal}) for another thread"), "wake the thread by a channel or a pipe");
     }
     // SAFETY: the arguments are numbers.
     unsafe {

@@ -36,6 +36,9 @@ pub unsafe fn futex(word: usize, operation: c_int, value: u32, timeout: *const t
         libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET => {
             Ok(with(|kernel| kernel.threads.wake(Wait::Address(word), value as usize)))
         }
-        other => refuse(&format!("futex with operation {other}")),
+        other => refuse(
+            &format!("futex({word:#x}, {other}, {value})"),
+            "use a lock that only waits and wakes, such as those of `std`",
+        ),
     }
 }

@@ -24,6 +24,8 @@ pub struct Files {
     /// The results of syncs that their threads have not seen yet.
     synced: BTreeMap<u64, Option<DiskError>>,
     tickets: u64,
+    /// The file of the last read.
+    read: Option<u64>,
     locks: Vec<Lock>,
     /// The memory that is mapped to files.
     pub maps: Vec<Map>,
@@ -126,6 +128,12 @@ impl Files {
     pub fn status_of(&self, inode: u64) -> Status {
         let Inode { bytes, modified_ns, .. } = self.inode(inode);
         Status { inode, is_directory: false, len: bytes.len() as u64, modified_ns: *modified_ns }
+    }
+
+    /// The name and the length of the file of the last read, if it still has a name.
+    pub fn last_read(&self) -> Option<(String, u64)> {
+        let (name, inode) = self.names.iter().find(|(_, inode)| Some(**inode) == self.read)?;
+        Some((name.clone(), self.status_of(*inode).len))
     }
 
     fn inode(&self, inode: u64) -> &Inode {
@@ -267,6 +275,7 @@ impl Kernel {
     pub fn read_file(&mut self, descriptor: c_int, at: Option<u64>, into: &mut [u8]) -> Result<usize, Errno> {
         let file = self.file(descriptor)?;
         let (inode, start) = (file.inode.ok_or(libc::EISDIR)?, at.unwrap_or(file.position));
+        self.files.read = Some(inode);
         let bytes = &self.files.inode(inode).bytes;
         let rest = usize::try_from(start).ok().and_then(|start| bytes.get(start..)).unwrap_or_default();
         let len = rest.len().min(into.len());

@@ -41,6 +41,8 @@ pub struct Kernel {
     descriptors: Vec<Option<Descriptor>>,
     /// The actions since the last pause.
     pub outputs: Vec<Output>,
+    /// A thread, and a copy of the text that it prints.
+    pub copied: Option<(usize, Vec<u8>)>,
     pub address: Ipv4Addr,
     pub hosts: Vec<(String, Ipv4Addr)>,
     time: Time,
@@ -86,6 +88,7 @@ impl Kernel {
             objects: Vec::new(),
             descriptors: Vec::new(),
             outputs: Vec::new(),
+            copied: None,
             address: boot.hosts.first().map_or(Ipv4Addr::LOCALHOST, |(_, address)| *address),
             hosts: boot.hosts.clone(),
             time: boot.time,
@@ -152,9 +155,19 @@ impl Kernel {
         buffer.chunks_mut(8).for_each(|chunk| chunk.copy_from_slice(&self.random.draw().to_le_bytes()[..chunk.len()]));
     }
 
+    /// Writes to stdout or stderr.
+    pub fn print(&mut self, text: Vec<u8>) {
+        if let Some((_, copy)) = self.copied.as_mut().filter(|(thread, _)| *thread == self.threads.running()) {
+            copy.extend_from_slice(&text);
+        }
+        self.outputs.push(Output::Print(text));
+    }
+
     /// Takes the actions for the engine.
     pub fn pause(&mut self) -> Pause {
-        Pause { deadline_ns: self.threads.deadline(), outputs: std::mem::take(&mut self.outputs) }
+        let has_ended = matches!(self.outputs.last(), Some(Output::Panicked(_) | Output::Exited { .. }));
+        let last_read = has_ended.then(|| self.files.last_read()).flatten();
+        Pause { deadline_ns: self.threads.deadline(), outputs: std::mem::take(&mut self.outputs), last_read }
     }
 
     /// Continues at a later time.

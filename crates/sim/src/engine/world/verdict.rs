@@ -2,7 +2,7 @@
 
 use super::{Phase, Shell, Slot, State};
 use crate::case::spec::FaultClass;
-use crate::engine::panics::Panicked;
+use crate::engine::panics::{NOT_SIMULATED, Panicked};
 use crate::judge::check::{Class, Violation};
 use crate::judge::property::Finding;
 use crate::judge::survival::{Recoverable, Service};
@@ -58,9 +58,11 @@ impl State {
     /// A process stopped itself, and none of its disk requests had failed.
     #[cold]
     pub(super) fn fail_by_stop(&mut self, slot: Slot, reason: &str) {
-        let explanation = format!("{} stopped, although none of its disk requests had failed: {reason}", self.id(slot));
+        let id = self.id(slot);
+        let although = if id.is_client() { "" } else { ", although none of its disk requests had failed" };
+        let explanation = format!("{id} stopped{although}: {reason}");
         let violation = self.observer.violation(Class::Safety, "sim::stopped", explanation);
-        self.observer.fail(Violation { identity: reason.to_owned(), node: Some(self.id(slot)), ..violation });
+        self.observer.fail(Violation { identity: reason.to_owned(), node: Some(id), ..violation });
     }
 
     fn core_is_refused(&self) -> bool {
@@ -73,11 +75,14 @@ impl dyn Shell {
     #[cold]
     pub(super) fn fail_by_panic(&mut self, slot: Slot, panicked: Panicked) {
         self.abandon();
-        let Panicked { file, line, message } = panicked;
-        let explanation = format!("{} panicked at {file}:{line}: {message}", self.id(slot));
-        let violation = self.observer.violation(Class::Panic, "sim::panic", explanation);
-        let node = Some(self.id(slot));
-        self.observer.fail(Violation { identity: format!("{file}: {message}"), node, ..violation });
+        let (id, Panicked { file, line, message, is_limit }) = (self.id(slot), panicked);
+        let (signature, explanation) = match (is_limit, file.as_str()) {
+            (true, _) => (NOT_SIMULATED, format!("{id} {message}")),
+            (false, "") => ("sim::panic", format!("{id} failed: {message}")),
+            (false, _) => ("sim::panic", format!("{id} panicked at {file}:{line}: {message}")),
+        };
+        let violation = self.observer.violation(Class::Panic, signature, explanation);
+        self.observer.fail(Violation { identity: format!("{file}: {message}"), node: Some(id), ..violation });
     }
 
     /// Handles overdue progress. It is a failure only if the healed core could have made it.

@@ -1,0 +1,52 @@
+//! The last lines that a process printed before it panicked, stopped or refused to serve.
+
+use std::collections::VecDeque;
+
+use sim::{Event, ProcessEvent, Record, Violation};
+
+/// The number of lines to keep.
+const LINES_MAX: usize = 8;
+
+/// Collects the notes of the process that has failed, since its last boot.
+pub(super) struct LastLines<'a> {
+    violation: &'a Violation,
+    lines: VecDeque<String>,
+    /// Whether the process is printing the error that the explanation already shows.
+    is_repeating: bool,
+}
+
+impl<'a> LastLines<'a> {
+    pub(super) fn before(violation: &'a Violation) -> LastLines<'a> {
+        LastLines { violation, lines: VecDeque::new(), is_repeating: false }
+    }
+
+    pub(super) fn observe(&mut self, record: &Record) {
+        // The node of a checker's violation is only the one whose event revealed it.
+        if record.node.is_none() || record.node != self.violation.node || !self.violation.signature.starts_with("sim::")
+        {
+            return;
+        }
+        match &record.what {
+            Event::Process(ProcessEvent::Booted { .. }) => self.lines.clear(),
+            Event::Note { text } => self.add(text, record.event == self.violation.event),
+            _ => {}
+        }
+    }
+
+    fn add(&mut self, line: &str, is_last_event: bool) {
+        let error = line.strip_prefix("Error: ").filter(|_| is_last_event);
+        self.is_repeating |= error.is_some_and(|error| self.violation.explanation.contains(error.trim()));
+        // A backtrace can follow the error, and would push out all other lines.
+        if self.is_repeating && !line.starts_with("sim: ") {
+            return;
+        }
+        if self.lines.len() == LINES_MAX {
+            self.lines.pop_front();
+        }
+        self.lines.push_back(line.to_owned());
+    }
+
+    pub(super) fn into_lines(self) -> Vec<String> {
+        self.lines.into()
+    }
+}
