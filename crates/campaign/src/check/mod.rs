@@ -91,6 +91,7 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
     let settings = &Settings::from_env().map_err(Error::Line)?;
     let place = &Place::find(settings.dir.as_deref()).map_err(Error::Line)?;
     catches_panics()?;
+    Error::if_oversize(scenario)?;
     let test = &Test { scenario, place, package: env::var("CARGO_PKG_NAME").ok(), name };
     let base = settings.base.unwrap_or_else(Base::from_os);
     let pipeline = &Pipeline {

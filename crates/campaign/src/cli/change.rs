@@ -33,7 +33,7 @@ impl Changes {
     /// Changes a case.
     ///
     /// # Errors
-    /// Returns one line if the case has no such item.
+    /// Returns one line if the case has no such item, or no id for a new one.
     pub(super) fn apply(&self, case: &mut Case) -> Result<(), String> {
         let items = &mut case.plan.items;
         for id in &self.without_items {
@@ -45,8 +45,11 @@ impl Changes {
             })?;
             items.remove(position);
         }
-        let first = items.iter().map(|item| item.id + 1).max().unwrap_or(1);
-        items.extend((first..).zip(&self.with).map(|(id, item)| Item { id, ..item.clone() }));
+        let mut id = items.iter().map(|item| item.id).max().unwrap_or(0);
+        for item in &self.with {
+            id = id.checked_add(1).ok_or_else(|| format!("--with: no id is left after that of item {id}"))?;
+            items.push(Item { id, ..item.clone() });
+        }
         Ok(())
     }
 

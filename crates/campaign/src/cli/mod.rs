@@ -157,6 +157,7 @@ impl Context<'_> {
     }
 
     fn carry_out(&self, command: Command) -> CommandResult {
+        self.scenarios.iter().try_for_each(Error::if_oversize)?;
         match command {
             Command::Fuzz(arguments) => self.fuzz(&arguments),
             Command::Merge(arguments) => self.merge(&arguments),

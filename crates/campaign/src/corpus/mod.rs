@@ -58,8 +58,9 @@ impl fmt::Display for Unreadable {
 /// Returns [`Unreadable`] if the file is missing, is not a case, or has a newer format.
 pub fn read(path: &Path) -> Result<StoredCase, Unreadable> {
     let unreadable = |line, reason| Unreadable { path: path.to_owned(), line, reason };
-    let text = fs::read_to_string(path).map_err(|error| unreadable(None, error.to_string()))?;
-    parse(&text).map_err(|(line, reason)| unreadable(line, reason))
+    let text = file::read(path, file::CASE_MAX_MIB).map_err(|error| unreadable(None, error.to_string()))?;
+    let stored = parse(&text).map_err(|(line, reason)| unreadable(line, reason))?;
+    stored.case.oversize().map_or(Ok(stored), |reason| Err(unreadable(None, reason)))
 }
 
 fn parse(text: &str) -> Result<StoredCase, (Option<usize>, String)> {

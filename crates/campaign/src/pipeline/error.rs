@@ -4,7 +4,9 @@ use std::path::{Path, PathBuf};
 use std::{fmt, io};
 
 use crate::corpus::Unreadable;
+use crate::environment::shell_quoted;
 use crate::run::RunError;
+use crate::scenario::Scenario;
 
 /// A wrong argument, variable or file. Its text is one line.
 #[derive(Debug)]
@@ -38,6 +40,12 @@ impl Error {
         Error::Io { path: path.to_owned(), error }
     }
 
+    /// Refuses a scenario whose seeds can expand to cases that are too large.
+    pub(crate) fn if_oversize(scenario: &Scenario) -> Result<(), Error> {
+        let refuse = |reason| Err(Error::Line(format!("scenario `{}`: {reason}", scenario.name())));
+        scenario.spec().oversize().map_or(Ok(()), refuse)
+    }
+
     /// Names the option or variable behind the error.
     pub(crate) fn of(self, source: &'static str) -> Error {
         Error::Of(source, Box::new(self))
@@ -64,7 +72,8 @@ impl fmt::Display for Error {
                 write!(f, "{scenario} differs only between two processes: use the command `twin`")
             }
             Error::NeedsTwin { scenario, program: Some(program) } => {
-                write!(f, "`{scenario}` differs only between two processes: run `{program} twin {scenario}`")
+                let word = shell_quoted(scenario.as_ref());
+                write!(f, "`{scenario}` differs only between two processes: run `{program} twin {word}`")
             }
             Error::Io { path, error } => write!(f, "{}: {error}", path.display()),
             Error::Content { path, problem } => write!(f, "{}: {problem}", path.display()),

@@ -1,12 +1,12 @@
 //! The file of `--previous`.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
 use super::Error;
 use super::history::History;
+use crate::environment::file;
 
 /// The parts of the last report that concern the next campaign.
 #[derive(Default, Deserialize)]
@@ -36,11 +36,16 @@ struct Failure {
 
 impl Previous {
     pub(crate) fn read(path: &Path) -> Result<Previous, Error> {
-        let text = fs::read(path).map_err(|error| Error::io(path, error))?;
-        serde_json::from_slice(&text).map_err(|error| {
-            let problem = format!("expected the file of `fuzz --json` or `merge --json`: {error}");
-            Error::Content { path: path.to_owned(), problem }
-        })
+        let refuse = |problem: String| Error::Content { path: path.to_owned(), problem };
+        let text = file::read(path, file::REPORT_MAX_MIB).map_err(|error| Error::io(path, error))?;
+        let previous: Previous = serde_json::from_slice(text.as_bytes())
+            .map_err(|error| refuse(format!("expected the file of `fuzz --json` or `merge --json`: {error}")))?;
+        for History { case: stored, .. } in previous.scenarios.iter().flat_map(|scenario| &scenario.histories) {
+            if let Some(reason) = stored.case.oversize() {
+                return Err(refuse(format!("the case of seed {}: {reason}", stored.case.seed)));
+            }
+        }
+        Ok(previous)
     }
 
     pub(crate) fn histories(&self, scenario: &str) -> impl Iterator<Item = &History> {

@@ -3,6 +3,7 @@
 pub(crate) mod fault;
 pub(crate) mod knobs;
 pub(crate) mod plan;
+mod size;
 pub(crate) mod spec;
 mod stream;
 pub(crate) mod swarm;
@@ -190,7 +191,10 @@ impl ClientLoad {
 
     /// Returns the number of operations without the removed ones.
     pub fn count(&self) -> u32 {
-        self.operations - self.omitted.iter().filter(|ordinal| **ordinal < self.operations).count() as u32
+        // An edited case can name an ordinal twice.
+        let omitted: BTreeSet<u32> =
+            self.omitted.iter().copied().filter(|ordinal| *ordinal < self.operations).collect();
+        self.operations - omitted.len() as u32
     }
 }
 
@@ -245,6 +249,9 @@ impl Case {
         if self.scenario != scenario {
             let (expected, received) = (scenario.to_owned(), self.scenario.clone());
             return Err(CaseError::OtherScenario { expected, received });
+        }
+        if let Some(reason) = self.oversize_for_a_run() {
+            return Err(CaseError::Misfit(reason));
         }
         let clients: Vec<NodeId> = self.workload.clients.iter().map(|client| client.id).collect();
         let misplaced = self.nodes.iter().find(|id| id.is_client()).or(clients.iter().find(|id| !id.is_client()));

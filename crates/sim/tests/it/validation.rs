@@ -1,6 +1,8 @@
 //! Invalid cases. Each is rejected with one line about the mistake.
 
-use sim::{Case, End, Fault, Io, Knob, NodeId, Point, Refusal, RunOptions, Target, Time, When};
+use std::time::Duration;
+
+use sim::{Case, ClientLoad, End, Fault, Io, Knob, NodeId, Point, Refusal, RunOptions, Spec, Target, Time, When};
 
 use crate::rig::{Actor, MS, Numbers, Refit, at, calm, n, rig, with_items};
 
@@ -118,4 +120,59 @@ fn impossible_network_is_rejected() {
     assert_eq!(beyond, "network.corruption_ppm is 1000001: expected at most 1000000");
     let queue = rejection(|case| case.network.queue_max_bytes = 9);
     assert_eq!(queue, "network.queue_max_bytes is 9: expected 0 without bandwidth_bytes_per_s");
+}
+
+#[test]
+fn oversize_case_is_rejected() {
+    const LATE_NS: u64 = 1 << 63;
+    const LATE: Time = Time::from_nanos(LATE_NS);
+    let too_late = |name: &str, change: fn(&mut Case)| {
+        let expected = format!("{name}: expected at most 315360000000000000, which is 10 years; received {LATE_NS}");
+        assert_eq!(rejection(change), expected);
+    };
+    too_late("plan.heal.at_ns", |case| case.plan.heal.at_ns = LATE);
+    too_late("item 2: at_ns", |case| case.plan.items[1].when = When::At { at_ns: LATE });
+    too_late("item 1: lasts_ns", |case| case.plan.items[0].lasts_ns = Some(LATE_NS));
+    too_late("item 1: service_ns", |case| case.plan.items[0].fault = Fault::Slow { service_ns: LATE_NS });
+    too_late("network.latency_max_ns", |case| case.network.latency_max_ns = LATE_NS);
+    too_late("disks.delay_mean_ns", |case| case.disks.delay_mean_ns = LATE_NS);
+
+    let loads =
+        |count: u16, operations: u32| (1..=count).map(move |id| ClientLoad::new(NodeId::client(id), operations));
+    let nodes = rejection(|case| case.nodes = (1..=2_001).map(n).collect());
+    assert_eq!(nodes, "nodes: expected at most 2000; received 2001");
+    let clients = rejection(|case| case.workload.clients = loads(2_001, 1).collect());
+    assert_eq!(clients, "workload.clients: expected at most 2000; received 2001");
+    let operations = rejection(|case| case.workload.clients = loads(1, 1_000_000_001).collect());
+    assert_eq!(operations, "c1: operations: expected at most 1000000000; received 1000000001");
+    let items = rejection(|case| case.plan.items = vec![case.plan.items[0].clone(); 100_001]);
+    assert_eq!(items, "plan.items: expected at most 100000; received 100001");
+}
+
+#[test]
+fn highest_value_means_never() {
+    let mut case = with_items(calm(3), [at(MS, Target::Node(n(1)), Fault::Pause, Some(u64::MAX))]);
+    case.workload.clients = vec![ClientLoad::new(NodeId::client(1), u32::MAX)];
+    assert_eq!(case.oversize(), None);
+    case.plan.heal.at_ns = Time::MAX;
+    assert!(rig::<Inert>().run(&case, &mut RunOptions::default()).is_ok());
+}
+
+#[test]
+fn oversize_spec_names_its_setting() {
+    let spec = || Spec::new("large");
+    for (spec, expected) in [
+        (Spec { nodes: 3..=5_000, ..spec() }, "nodes: expected at most 2000; received 5000"),
+        (Spec { clients: 0..=2_001, ..spec() }, "clients: expected at most 2000; received 2001"),
+        (Spec { operations: 1..=u32::MAX, ..spec() }, "operations: expected at most 1000000000; received 4294967295"),
+        (Spec { latency: Duration::ZERO..=Duration::MAX, ..spec() }, "latency: expected at most 10 years; received "),
+    ] {
+        assert!(spec.oversize().is_some_and(|line| line.starts_with(expected)), "{:?}", spec.oversize());
+    }
+    assert_eq!(spec().oversize(), None);
+}
+
+#[test]
+fn ordinal_that_is_omitted_twice_counts_once() {
+    assert_eq!(ClientLoad { omitted: vec![0, 0], ..ClientLoad::new(NodeId::client(1), 1) }.count(), 0);
 }
