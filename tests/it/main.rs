@@ -23,6 +23,7 @@
 //! | `properties` | property tests of samples, seeds and cases |
 //! | `raft` | the scenarios `raft` and `raft/partial` |
 //! | `released` | the cases and the report of release 0.1.0 |
+//! | `reports` | a program's text in JUnit XML, Markdown, HTML and printed commands |
 //! | `ring` | the scenario `ring` |
 //! | `shards` | shards and their merge |
 //! | `silence` | the estimates for further seeds |
@@ -53,6 +54,7 @@ mod nights;
 mod properties;
 mod raft;
 mod released;
+mod reports;
 mod ring;
 mod shards;
 mod silence;

@@ -1,3 +1,7 @@
 //! Helpers for integration tests. The tests themselves are in `it`, and the programs they run are in `src/bin`.
 
 pub mod program;
+
+/// A message with everything that has a meaning in XML, HTML or Markdown.
+pub const MARKUP: &str =
+    "expected Vec<u8> & *a* | `b` \0\x1b[31m\r\u{ffff} ]]> </failure> {{CONTENT}}\n\n```\n# c\n<script>\n\t\"d\"";

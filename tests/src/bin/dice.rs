@@ -1,4 +1,5 @@
 //! The command line with the scenario `dice`. The variable `BUGS` lists its bugs, such as `one two`. Each fails in one seed of 100, and `boot` in all.
+//! So does `noise`, with markup and 5 MB of text. `DICE` renames the scenario, and `YEARS` sets its length.
 
 use std::env;
 use std::process::ExitCode;
@@ -7,9 +8,12 @@ use std::time::Duration;
 use scenarios::canary::{Election, Message};
 use sim::{Faults, Io, NodeId, Process, Refusal, Time};
 
+#[expect(clippy::disallowed_methods, reason = "the variables stand for changes of the code")]
 fn main() -> ExitCode {
-    let short = Duration::from_millis(10);
-    let scenario = campaign::scenario::<Thrower>("dice").nodes(1..=1).faults(Faults::none()).safety(short..=short);
+    let name = env::var("DICE").unwrap_or("dice".to_owned());
+    let years = env::var("YEARS").map(|years| Duration::from_secs(365 * 86_400) * years.parse().expect("a number"));
+    let length = years.unwrap_or(Duration::from_millis(10));
+    let scenario = campaign::scenario::<Thrower>(&name).nodes(1..=1).faults(Faults::none()).safety(length..=length);
     campaign::cli::main("dice", &[scenario.build()], env::args_os().skip(1))
 }
 
@@ -22,6 +26,7 @@ impl Process for Thrower {
     fn boot(io: &mut Io<'_, Election>) -> Result<Thrower, Refusal> {
         let bugs = env::var("BUGS").unwrap_or_default();
         assert!(!bugs.contains("boot"), "the die showed boot");
+        assert!(!bugs.contains("noise"), "{}\n{}the cause", tests::MARKUP, "<&\"\x01> long\n".repeat(500_000));
         if let Some(face) = ["one", "two", "three"].get((io.draw("face") % 100) as usize) {
             assert!(!bugs.contains(face), "the die showed {face}");
         }

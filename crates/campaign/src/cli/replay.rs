@@ -86,6 +86,7 @@ impl Context<'_> {
     /// Returns the command that replays the seed of an expanded case with the same options.
     pub(super) fn replay_seed_line(&self, case: &Case, without: &[FaultKind]) -> String {
         let Case { scenario, seed, unbounded, ignored_properties, .. } = case;
+        let scenario = shell_quoted(scenario.as_ref());
         let mut line = format!("{} replay --scenario {scenario} --seed {seed}", self.program.name);
         let without: Vec<&str> = without.iter().map(|kind| kind.name()).collect();
         if !without.is_empty() {
@@ -109,7 +110,7 @@ fn is_sought(failure: &Failure, arguments: &Replay, found: Option<&Found>) -> bo
 
 /// Returns the options that ignore these properties.
 pub(super) fn ignoring<'a>(properties: impl IntoIterator<Item = &'a String>) -> String {
-    properties.into_iter().map(|property| format!(" --ignore-property {property}")).collect()
+    properties.into_iter().map(|property| format!(" --ignore-property {}", shell_quoted(property.as_ref()))).collect()
 }
 
 /// The format number of `--trace jsonl`.

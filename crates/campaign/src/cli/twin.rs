@@ -14,7 +14,7 @@ use sim::{Hex, Seed, Time};
 
 use super::args::{Twin, WhichSeeds};
 use super::{CommandResult, Context, Exit, MARKER, Program};
-use crate::environment::Base;
+use crate::environment::{Base, shell_quoted};
 use crate::quantity::Quantity;
 use crate::scenario::{DIVERGENCE, Scenario};
 
@@ -52,11 +52,12 @@ impl Context<'_> {
     fn report(&self, scenario: &Scenario, difference: &Difference) -> String {
         let Difference { seed, event, time, lines: [first, second] } = difference;
         let (name, program) = (scenario.name(), self.program.name);
+        let word = shell_quoted(name.as_ref());
         format!(
             "sim: FAILED {name}  {DIVERGENCE}  seed {seed}  at {time}  event {event}\n  \
              first difference between two processes with this seed:\n    \
              1: {first}\n    2: {second}\n  \
-             replay: {program} twin {name} --seed {seed}"
+             replay: {program} twin {word} --seed {seed}"
         )
     }
 }

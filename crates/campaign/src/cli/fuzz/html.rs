@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io, slice};
 
-use super::super::results::escaped;
+use super::super::results::text::{escaped, printable};
 use super::terminal::message;
 use super::{Fuzzed, table};
 use crate::pipeline::history::Fixed;
@@ -18,6 +18,8 @@ use crate::view;
 
 const PAGE: &str = include_str!("../../../viewer/report.html");
 const INDEX: &str = "index.html";
+/// The limit for a message in a report. The page of the failure has all of it.
+const MESSAGE_MAX: usize = 16_000;
 
 impl Fuzzed<'_> {
     /// Writes the pages of all scenarios.
@@ -62,9 +64,9 @@ impl Fuzzed<'_> {
         let page = view::page(&self.pipeline.runs(scenario), &failure.stored, replay, None);
         let (page, _) = page.map_err(Error::Run)?;
         write(&directory.join(&name), &page)?;
-        let (signature, explanation) = (escaped(&failure.signature), escaped(&failure.explanation));
-        let (state, replay) = (escaped(&handled.state()), escaped(replay));
-        Ok(format!("<li><a href=\"{name}\">{signature}</a> <b>{state}</b><br>{explanation}<pre>{replay}</pre></li>\n"))
+        let (signature, explanation) = (escaped(&failure.signature), lines(&failure.explanation));
+        let (link, state, replay) = (link(&name), escaped(&handled.state()), escaped(replay));
+        Ok(format!("<li><a href=\"{link}\">{signature}</a> <b>{state}</b>{explanation}<pre>{replay}</pre></li>\n"))
     }
 
     fn details(&self, result: &ScenarioResult<'_>) -> String {
@@ -94,8 +96,21 @@ fn title(scenario: &str, failures: &[&HandledFailure], fixed: usize, problems: u
 }
 
 fn fixed_item(Fixed { history, replay }: &Fixed) -> String {
-    let [signature, message, replay] = [history.key.signature(), &history.message, replay].map(escaped);
-    format!("<li>{signature} <b>fixed</b><br>{message}<pre>{replay}</pre></li>\n")
+    let (signature, message, replay) = (escaped(history.key.signature()), lines(&history.message), escaped(replay));
+    format!("<li>{signature} <b>fixed</b>{message}<pre>{replay}</pre></li>\n")
+}
+
+/// Returns a message with its line breaks.
+fn lines(message: &str) -> String {
+    format!("<pre style=\"white-space: pre-wrap\">{}</pre>", escaped(&printable(message, MESSAGE_MAX)))
+}
+
+/// Returns the address of a file in the same folder. In a name such as `a:b#1`, a browser would see a scheme and a fragment.
+fn link(name: &str) -> String {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._".contains(&byte);
+    name.bytes()
+        .map(|byte| if is_plain(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") })
+        .collect()
 }
 
 fn write(path: &Path, page: &str) -> Result<(), Error> {
@@ -111,14 +126,16 @@ fn write_index(directory: &Path) -> io::Result<()> {
         // Pages of failures have no list.
         let title = text.split("<title>").nth(1).and_then(|rest| rest.split("</title>").next());
         if let (Some(title), Some(name), true) = (title, file.file_name(), text.contains("<body>\n<h1>")) {
-            links += &format!("<li><a href=\"{}\">{title}</a></li>\n", name.display());
+            links += &format!("<li><a href=\"{}\">{title}</a></li>\n", link(&name.to_string_lossy()));
         }
     }
     fs::write(directory.join(INDEX), page("Simulations", &format!("<ul>\n{links}</ul>")))
 }
 
 fn page(title: &str, content: &str) -> String {
-    PAGE.replace("{{TITLE}}", &escaped(title)).replace("{{CONTENT}}", content)
+    // The title and the content can contain the marks too.
+    let (before, after) = PAGE.split_once("{{CONTENT}}").expect("the template has this mark");
+    before.replace("{{TITLE}}", &escaped(title)) + content + after
 }
 
 fn file_name(name: &str) -> String {

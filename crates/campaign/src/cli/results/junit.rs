@@ -2,15 +2,24 @@
 
 use std::fmt::Write;
 
-use super::{Results, Simulation, escaped};
+use super::text::{escaped, line, printable};
+use super::{Results, Simulation};
 use crate::sorting::sort_by_key;
+
+/// The limit for one message. libxml2 refuses a text or an attribute of more than 10,000,000 bytes.
+const MESSAGE_MAX: usize = 1 << 20;
+/// The limit for all messages together. An escape has up to 6 bytes, and GitLab refuses a file of 30 MB.
+const MESSAGES_MAX: usize = 4 << 20;
 
 impl Results {
     pub(super) fn junit(&self) -> String {
         let simulations = self.simulations();
         let failed = simulations.iter().filter(|it| it.failures.iter().any(|failure| failure.counts())).count();
         let errors = simulations.iter().filter(|it| it.problems.iter().any(|problem| problem.counts())).count();
-        let (tests, cases) = (simulations.len(), simulations.iter().map(test_case).collect::<String>());
+        let messages: usize = simulations.iter().map(|it| it.failures.len() + it.problems.len()).sum();
+        let message_max = (MESSAGES_MAX / messages.max(1)).min(MESSAGE_MAX);
+        let cases: String = simulations.iter().map(|simulation| test_case(simulation, message_max)).collect();
+        let tests = simulations.len();
         format!(
             "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
              <testsuite name=\"simulations\" tests=\"{tests}\" failures=\"{failed}\" errors=\"{errors}\">\n{cases}</testsuite>\n"
@@ -18,24 +27,34 @@ impl Results {
     }
 }
 
-fn test_case(Simulation { name, wall_ms, failures, problems, fixed, silence, .. }: &Simulation<'_>) -> String {
-    let (name, seconds, millis) = (escaped(name), wall_ms / 1_000, wall_ms % 1_000);
+fn test_case(simulation: &Simulation<'_>, message_max: usize) -> String {
+    let Simulation { name, wall_ms, failures, problems, fixed, silence, .. } = simulation;
+    let (name, seconds, millis) = (attribute(name), wall_ms / 1_000, wall_ms % 1_000);
+    // GitLab shows only the body, and other servers only the attribute.
+    let both = |message: &str| (attribute(message), escaped(&printable(message, message_max)));
     let mut text = format!("  <testcase name=\"{name}\" classname=\"simulations\" time=\"{seconds}.{millis:03}\">\n");
     // Many servers show only the first failure of a test.
     let mut failures: Vec<_> = failures.iter().filter(|failure| failure.counts()).collect();
     sort_by_key(&mut failures, |failure| !failure.is_new());
     for failure in failures {
-        let [signature, message, age, replay] =
-            [&failure.signature, &failure.message, &failure.age(), &failure.replay].map(|it| escaped(it));
-        let _ = writeln!(text, "    <failure type=\"{signature}\" message=\"{message}\">{age}\n{replay}</failure>");
+        let (signature, age) = (attribute(&failure.signature), attribute(&failure.age()));
+        let ((message, body), replay) = (both(&failure.message), escaped(&failure.replay));
+        let body = format!("{signature} ({age})\n{body}\nreplay: {replay}");
+        let _ = writeln!(text, "    <failure type=\"{signature}\" message=\"{message}\">{body}</failure>");
     }
     for problem in problems.iter().filter(|problem| problem.counts()) {
-        let _ = writeln!(text, "    <error message=\"{}\"/>", escaped(&problem.message));
+        let (message, body) = both(&problem.message);
+        let _ = writeln!(text, "    <error message=\"{message}\">{body}</error>");
     }
     let fixed = fixed.iter().flat_map(|fixed| [&fixed.evidence, &fixed.replay]);
-    let lines: Vec<String> = silence.iter().chain(fixed).map(|line| escaped(line)).collect();
+    let lines: Vec<&str> = silence.iter().chain(fixed).map(String::as_str).collect();
     if !lines.is_empty() {
-        let _ = writeln!(text, "    <system-out>{}</system-out>", lines.join("\n"));
+        let _ = writeln!(text, "    <system-out>{}</system-out>", escaped(&printable(&lines.join("\n"), MESSAGE_MAX)));
     }
     text + "  </testcase>\n"
+}
+
+/// Returns the first line of a text. A parser would join the lines of an attribute.
+fn attribute(text: &str) -> String {
+    escaped(&line(text.lines().next().unwrap_or_default()))
 }

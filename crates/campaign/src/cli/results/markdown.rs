@@ -4,33 +4,57 @@ use std::fmt::Write;
 
 use serde_json::Value;
 
+use super::text::{LINE_MAX, line, printable};
 use super::{Results, Simulation};
 use crate::sorting::sort_by_key;
 
+/// The limit for all but the last lines. GitHub drops a summary of more than 1 MiB, and a workflow may add to this one.
+const SIZE_MAX: usize = 1_000_000;
+/// The limit for one message, and that for all of them together.
+const MESSAGE_MAX: usize = 16_000;
+const MESSAGES_MAX: usize = SIZE_MAX / 2;
+
 impl Results {
     pub(super) fn markdown(&self) -> String {
-        let simulations = self.simulations();
-        let mut text = String::from("| simulation | seeds | result |\n|---|--:|---|\n");
-        for simulation in &simulations {
-            let _ = writeln!(text, "| {} | {} | {} |", simulation.name, simulation.seeds, result(simulation));
+        let parts = self.parts();
+        let mut text = String::new();
+        for (index, part) in parts.iter().enumerate() {
+            if text.len() + part.len() > SIZE_MAX {
+                let left_out = parts.len() - index;
+                let _ = write!(text, "\n{left_out} more entries do not fit here. The file of `--json` has them all.\n");
+                break;
+            }
+            text += part;
         }
+        text + &self.range()
+    }
+
+    /// Returns the rows, sections and lines, the most important ones first.
+    fn parts(&self) -> Vec<String> {
+        let simulations = self.simulations();
+        let mut parts = vec![String::from("| simulation | seeds | result |\n|---|--:|---|\n")];
+        parts.extend(simulations.iter().map(|it| format!("| {} | {} | {} |\n", plain(it.name), it.seeds, result(it))));
+        let messages: usize = simulations.iter().map(|it| it.failures.len() + it.fixed.len()).sum();
+        let message_max = (MESSAGES_MAX / messages.max(1)).clamp(LINE_MAX, MESSAGE_MAX);
+        let section = |scenario: &str, signature: &str, age: &str, message: &str, replay: &str| {
+            let (message, replay) = (indented(&printable(message, message_max)), console(replay));
+            format!("\n**{}** ({}) in {}\n\n{message}\n{replay}", plain(signature), plain(age), code(scenario))
+        };
         let failures = simulations.iter().flat_map(|it| it.failures.iter().map(|failure| (it.name, failure)));
         let mut failures: Vec<_> = failures.collect();
         sort_by_key(&mut failures, |(_, failure)| !failure.is_new());
         for (name, failure) in failures {
-            text += &section(name, &failure.signature, &failure.age(), &failure.message, &failure.replay);
+            parts.push(section(name, &failure.signature, &failure.age(), &failure.message, &failure.replay));
         }
         for (name, fixed) in simulations.iter().flat_map(|it| it.fixed.iter().map(|fixed| (it.name, fixed))) {
-            text += &section(name, &fixed.signature, "fixed", &fixed.message, &fixed.replay);
+            parts.push(section(name, &fixed.signature, "fixed", &fixed.message, &fixed.replay));
         }
-        for stored in self.stored_cases.iter().filter(|stored| stored.fixed) {
-            let _ = write!(text, "\nFixed: `{}`\n", stored.case);
-        }
-        let silence: String = simulations.iter().flat_map(silence).collect();
-        if !silence.is_empty() {
-            let _ = write!(text, "\n**Further seeds**\n\n{silence}");
-        }
-        text + &self.range()
+        let fixed = self.stored_cases.iter().filter(|stored| stored.fixed);
+        parts.extend(fixed.map(|stored| format!("\nFixed: {}\n", code(&stored.case))));
+        let silence: Vec<String> = simulations.iter().flat_map(silence).collect();
+        parts.extend((!silence.is_empty()).then(|| "\n**Further seeds**\n\n".to_owned()));
+        parts.extend(silence);
+        parts
     }
 
     /// Names the seeds, and the command that runs them again.
@@ -38,7 +62,7 @@ impl Results {
         let text = |name: &str| self.heading.get(name).and_then(Value::as_str);
         let night = self.heading.get("night").filter(|night| **night != 0).map(|night| format!("night {night} of "));
         let range = text("base").map(|base| format!("\nThe seeds belong to {}base {base}.", night.unwrap_or_default()));
-        let again = text("command").map(|command| format!(" `{command}` runs them again in one process."));
+        let again = text("command").map(|command| format!(" {} runs them again in one process.", code(command)));
         range.map(|range| range + &again.unwrap_or_default() + "\n").unwrap_or_default()
     }
 }
@@ -50,14 +74,50 @@ fn result(Simulation { failures, problems, fixed, .. }: &Simulation<'_>) -> Stri
     parts.extend(problems.iter().map(|it| format!("{}{}", it.message, if it.counts() { "" } else { " (not new)" })));
     parts.extend(parts.is_empty().then(|| "passed".to_owned()));
     parts.extend((!fixed.is_empty()).then(|| format!("{} fixed", fixed.len())));
-    parts.join("; ")
-}
-
-fn section(scenario: &str, signature: &str, age: &str, message: &str, replay: &str) -> String {
-    format!("\n**{signature}** ({age}) in `{scenario}`\n\n{message}\n\n```console\n$ {replay}\n```\n")
+    plain(&parts.join("; "))
 }
 
 fn silence(simulation: &Simulation<'_>) -> Vec<String> {
     let lines = simulation.silence.iter().chain(simulation.fixed.iter().map(|fixed| &fixed.evidence));
-    lines.map(|line| format!("- `{}`: {line}\n", simulation.name)).collect()
+    lines.map(|line| format!("- {}: {}\n", code(simulation.name), plain(line))).collect()
+}
+
+/// Returns a block of code. No text can end it, whereas cmark ends any fence at a line of 255 backticks.
+fn indented(text: &str) -> String {
+    text.lines().map(|line| format!("    {line}\n")).collect()
+}
+
+fn console(command: &str) -> String {
+    let command = format!("$ {}", printable(command, MESSAGE_MAX));
+    if command.contains('\n') {
+        format!("Replay:\n\n{}", indented(&command))
+    } else {
+        format!("```console\n{command}\n```\n")
+    }
+}
+
+/// Returns code within a line. It is not for a table, where a pipe would end the cell.
+fn code(text: &str) -> String {
+    if text.is_empty() || text.contains('`') { plain(text) } else { format!("`{}`", line(text)) }
+}
+
+/// Returns text within a line or a cell. The file is also read as it is, so only characters with a meaning get a backslash.
+fn plain(text: &str) -> String {
+    let text = line(text);
+    let text = text.trim();
+    let mut escaped = String::new();
+    for (index, character) in text.char_indices() {
+        let (before, after) = (&text[..index], &text[index + character.len_utf8()..]);
+        let has_meaning = match character {
+            '\\' | '`' | '*' | '[' | ']' | '<' | '>' | '&' | '|' | '~' | '$' => true,
+            '_' => !(before.ends_with(char::is_alphanumeric) && after.starts_with(char::is_alphanumeric)),
+            // Within a link that GitHub finds by itself, the backslashes would show.
+            ':' => after.starts_with("//"),
+            '.' => before.ends_with("www"),
+            _ => before.is_empty() && character.is_ascii_punctuation(),
+        };
+        escaped.extend(has_meaning.then_some('\\'));
+        escaped.push(character);
+    }
+    escaped
 }

@@ -3,6 +3,7 @@
 mod junit;
 mod markdown;
 mod summary;
+pub(super) mod text;
 
 use std::fs;
 use std::path::Path;
@@ -176,6 +177,8 @@ impl Results {
 
     fn without_results(scenario: &str, ended: &Result<Exit, String>) -> Results {
         let (exit, message) = match ended {
+            // Hosted code can call `exit(0)`.
+            Ok(Exit::Clean) => (Exit::Bug as u8, "the test ended without results".to_owned()),
             Ok(exit) => (*exit as u8, format!("no results, exit code {}", *exit as u8)),
             Err(line) => (Exit::Bug as u8, line.clone()),
         };
@@ -313,11 +316,6 @@ fn write(path: Option<&Path>, text: impl FnOnce() -> String) -> Result<(), Strin
     written.map_err(|error| format!("{}: {error}", path.display()))
 }
 
-/// Escapes text for HTML and XML.
-pub(super) fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -371,5 +369,8 @@ mod tests {
         assert_eq!(report.exit(), Exit::Bug);
         assert!(report.junit().contains("tests=\"3\" failures=\"2\" errors=\"2\""), "{}", report.junit());
         assert!(report.markdown().contains("| dead | 0 | it died |\n"), "{}", report.markdown());
+        let mut report = Results::default();
+        report.add("gone", &Ok(Exit::Clean), Path::new("/no/file"), Path::new("/"));
+        assert_eq!(report.exit(), Exit::Bug, "hosted code has called `exit(0)`");
     }
 }
