@@ -39,7 +39,7 @@ fn missing_shards_are_named_and_fail_the_campaign() {
     assert_eq!((merged.exit, merged.stderr.as_str()), (Some(7), "sim: shards 1-2, 4 of 4 are missing\n"));
     assert_eq!(timeless(&desk)["scenarios"][0]["seeds"], 250);
     assert!(!merged.stdout.contains("no failure"), "a seed of a missing shard may have hung");
-    assert!(desk.read("report.xml").contains("<error message=\"shards 1-2, 4 of 4 are missing\"/>"));
+    assert!(desk.read("report.xml").contains(">shards 1-2, 4 of 4 are missing</error>"));
 }
 
 #[test]
@@ -92,6 +92,27 @@ fn merge_with_other_code_does_not_lose_a_failure() {
     assert_eq!(merged.exit, Some(3), "{merged:?}");
     assert!(merged.stderr.contains("showed sim::panic in its shard, and runs differently here"), "{merged:?}");
     assert!(!merged.stdout.contains("no failure"), "{merged:?}");
+}
+
+#[test]
+fn merge_leaves_out_no_scenario_of_the_shards() {
+    let merged = shards("renamed", "one").paste("DICE=coin dice merge ?.json");
+    assert_eq!(merged.exit, Some(64), "{merged:?}");
+    assert_eq!(merged.stderr, "sim: the merge would leave out scenario `dice` of the shards\n");
+}
+
+#[test]
+fn campaign_without_a_seed_does_not_pass() {
+    let desk = Desk::new("shards/idle");
+    for (options, line) in [
+        ("--seeds 2 --shard 3/3", "shard 3/3 has no seed: expected no more shards than --seeds"),
+        // No clock is that fast.
+        ("--time 1ns", "no seed ran: raise --time"),
+    ] {
+        let ended = desk.paste(&format!("dice fuzz --base 1 {options} --junit a.xml"));
+        assert_eq!((ended.exit, ended.stderr), (Some(7), format!("sim: {line}\n")));
+        assert!(desk.read("a.xml").contains(&format!(">{line}</error>")));
+    }
 }
 
 /// Returns a desk with the files `1.json` to `4.json` of a campaign with these bugs.

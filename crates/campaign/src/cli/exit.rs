@@ -24,7 +24,7 @@ pub enum Exit {
     Undecided = 5,
     /// A stale or unreadable stored case.
     Corpus = 6,
-    /// A shard of the campaign is missing or incomplete.
+    /// A part of the campaign did not run: a shard, a test, or all seeds.
     Incomplete = 7,
     /// A wrong command line, or an unusable file on it.
     Usage = 64,

@@ -55,6 +55,7 @@ impl Context<'_> {
             Command::Fuzz(Fuzz { definition, .. }) | Command::Campaign(Jobs { definition, .. }) => {
                 (&definition.scenarios, Some(&definition.ignored))
             }
+            Command::Merge(merge) => return self.merge_complaints(merge).into_iter().collect(),
             Command::Twin(twin) => (&twin.scenarios, None),
             Command::Corpus(Corpus::Check(ignored)) => (&[], Some(ignored)),
             _ => (&[], None),

@@ -257,6 +257,10 @@ impl Fuzzed<'_> {
     fn document(&self, exit: Exit) -> Document<'_> {
         let Findings { stored, scenarios, problems } = &self.findings;
         let should_pass = stored.iter().filter(|stored| stored.should_pass || stored.failure.is_some());
+        let idle = self.idleness().into_iter().flat_map(|message| {
+            let exit = Exit::Incomplete as u8;
+            self.selected.iter().map(move |it| ProblemDocument { scenario: it.name(), exit, message: message.clone() })
+        });
         Document {
             format: FORMAT,
             base: self.pipeline.campaign.base.number(),
@@ -267,7 +271,7 @@ impl Fuzzed<'_> {
             shard: self.pipeline.campaign.shard.to_string(),
             exit: exit as u8,
             exit_otherwise: self.exit_otherwise() as u8,
-            problems: problems.iter().map(|problem| self.problem(problem)).collect(),
+            problems: problems.iter().map(|problem| self.problem(problem)).chain(idle).collect(),
             scenarios: scenarios.iter().map(|result| self.scenario(result)).collect(),
             stored_cases: should_pass.map(|stored| self.stored_case(stored)).collect(),
         }

@@ -1,13 +1,13 @@
 //! The command `merge`, and the files that it reads.
 
-use std::fs;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
 use super::super::args::{Definition, Merge, shard};
 use super::super::{CommandResult, Context, shell_line};
-use crate::environment::Base;
+use crate::environment::{Base, file};
 use crate::pipeline::shards::Shards;
 use crate::pipeline::{Error, Seeds};
 use crate::report::ShardReport;
@@ -32,9 +32,9 @@ impl Context<'_> {
     pub(in crate::cli) fn merge(&self, arguments: &Merge) -> CommandResult {
         let (definition, base, shards) = self.shards(arguments)?;
         let selected = self.select_for_campaign(&definition)?;
-        // A test has only one of the scenarios.
-        if self.program.host.is_none() {
-            shards.parts.iter().try_for_each(|(name, ..)| self.scenario(name).map(drop))?;
+        // A test has only one of the scenarios. `cargo squall` has asked all tests for their complaints.
+        if let (None, Some(complaint)) = (self.program.host, self.left_out(&definition, &shards).pop_first()) {
+            return Err(complaint.into());
         }
         let campaign = self.campaign(&definition, base, &arguments.handling, &selected)?;
         self.run_pipeline(&selected, campaign, Seeds::Merged(&shards), &definition, &arguments.handling)
@@ -43,6 +43,18 @@ impl Context<'_> {
     /// Whether the campaign has a scenario of this program. With an unusable file, the merge must run to report it.
     pub(in crate::cli) fn merge_concerns(&self, arguments: &Merge) -> bool {
         self.shards(arguments).map_or(true, |(definition, ..)| self.select(&definition.scenarios).is_ok())
+    }
+
+    /// Returns a line for each scenario in the files that this program would not merge.
+    pub(in crate::cli) fn merge_complaints(&self, arguments: &Merge) -> BTreeSet<String> {
+        self.shards(arguments).map(|(definition, _, shards)| self.left_out(&definition, &shards)).unwrap_or_default()
+    }
+
+    fn left_out(&self, definition: &Definition, shards: &Shards) -> BTreeSet<String> {
+        let selected = self.select(&definition.scenarios).unwrap_or_default();
+        let names = shards.parts.iter().map(|(name, ..)| name);
+        let left_out = names.filter(|name| selected.iter().all(|scenario| scenario.name() != *name));
+        left_out.map(|name| format!("the merge would leave out scenario `{name}` of the shards")).collect()
     }
 
     /// Reads the files, which must all belong to the campaign of the first one.
@@ -72,11 +84,11 @@ impl Context<'_> {
 }
 
 fn read(path: &Path) -> Result<(Shard, File), Error> {
-    let text = fs::read(path).map_err(|error| Error::io(path, error))?;
+    let text = file::read(path, file::REPORT_MAX_MIB).map_err(|error| Error::io(path, error))?;
     let refuse = |problem: String| {
         let problem = format!("expected the file of `fuzz --shard I/N --json FILE`: {problem}");
         Error::Content { path: path.to_owned(), problem }
     };
-    let file: File = serde_json::from_slice(&text).map_err(|error| refuse(error.to_string()))?;
+    let file: File = serde_json::from_slice(text.as_bytes()).map_err(|error| refuse(error.to_string()))?;
     Ok((shard(&file.shard).map_err(refuse)?, file))
 }

@@ -179,6 +179,7 @@ impl Fuzzed<'_> {
         if self.is_shard && self.pipeline.stop.load(Ordering::Relaxed) {
             exit = Exit::Interrupted;
         }
+        self.idleness().iter().for_each(|line| eprintln!("sim: {line}"));
         self.print_unstored();
         let html = self.handling.html.as_ref().map(|html| self.write_html(&self.context.program.path(html)));
         if let Some(Err(error)) = html {
@@ -198,6 +199,22 @@ impl Fuzzed<'_> {
     /// Returns the result without the failures.
     fn exit_otherwise(&self) -> Exit {
         let first = if self.pipeline.stop.load(Ordering::Relaxed) { Exit::Interrupted } else { Exit::Clean };
+        let first = if self.idleness().is_some() { Exit::Incomplete } else { first };
         self.findings.problems.iter().fold(first, |exit, problem| exit.and(Exit::of_problem(problem)))
+    }
+
+    /// Returns the reason if the campaign would pass although it ran no seed.
+    fn idleness(&self) -> Option<String> {
+        let Findings { scenarios, problems, .. } = &self.findings;
+        let has_other_result = !problems.is_empty()
+            || self.findings.failures().any(|handled| handled.counts())
+            || self.pipeline.stop.load(Ordering::Relaxed);
+        if has_other_result || scenarios.iter().any(|result| result.report.seeds > 0) {
+            return None;
+        }
+        Some(match self.pipeline.campaign.shard {
+            shard if self.is_shard => format!("shard {shard} has no seed: expected no more shards than --seeds"),
+            _ => "no seed ran: raise --time".to_owned(),
+        })
     }
 }
