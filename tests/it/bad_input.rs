@@ -29,6 +29,8 @@ fn invalid_argument_is_refused_with_the_expected_format() {
         ("campaign slurm --seeds 9 --shards 10", "--shards: expected at most 9; received 10"),
         ("campaign slurm --seeds 9 --shards 4 --dir .", "--dir .: expected a new folder"),
         ("campaign github --seeds 9000 --shards 300", "--shards: expected at most 256; received 300"),
+        ("campaign slurm --seeds 9000000 --shards 4000001", "--shards: expected at most 4000000; received 4000001"),
+        ("campaign kubernetes --seeds 9 --shards 4 --image a\"b", "--image: expected a name such as example.org/sim:1"),
         ("campaign kubernetes --seeds 9 --shards 4", "required arguments were not provided: --image"),
         ("fuzz canary --time soon", "'soon' for '--time <DURATION>': expected a time such as 90s, 5m, 500ms"),
         ("fuzz canary --time 0", "'0' for '--time <DURATION>': expected a time such as 90s, 5m, 500ms"),
@@ -87,7 +89,9 @@ fn invalid_environment_variable_is_refused_with_the_expected_format() {
 /// The name of an error in a case, the edit that causes it, and the message after the file name.
 type Flawed = (&'static str, fn(&mut Value), &'static str);
 
-const FLAWED: [Flawed; 9] = [
+const FLAWED: [Flawed; 11] = [
+    ("long", |case| case["plan"]["heal"]["at_ns"] = json!(1_u64 << 63), ": plan.heal.at_ns: expected at most 3153"),
+    ("endless", |case| case["plan"]["heal"]["at_ns"] = json!(u64::MAX), ": plan.heal.at_ns: expected at most 3153"),
     ("newer", |case| case["format"] = json!(2), ": format 2 is too new: expected at most 1"),
     ("field", |case| case["plan"]["items"][0]["colour"] = json!(1), ": not a case: unknown field `colour`"),
     ("kind", |case| case["plan"]["items"][0]["fault"] = json!("meteor"), ": not a case: unknown variant `meteor`"),
@@ -131,6 +135,53 @@ fn replay_refuses_an_unusable_case_and_writes_nothing() {
     );
     refused("absent.json", "absent.json: No such file or directory");
     assert!(!desk.files().iter().any(|file| file == "saved.json" || file.ends_with(".draft")), "{:?}", desk.files());
+}
+
+#[test]
+fn huge_file_is_refused_before_it_is_read() {
+    let desk = Desk::new("huge_file");
+    let file = std::fs::File::create(desk.path.join("huge.json")).expect("a file can be created");
+    file.set_len(2 << 30).expect("a file can have a hole");
+    for case in ["huge.json", "/dev/zero"] {
+        assert_refused(&desk.sim(&["replay", case]), "the file is too large: expected at most 64 MiB");
+    }
+    for arguments in [&["merge", "huge.json"][..], &["fuzz", "canary", "--previous", "huge.json"]] {
+        assert_refused(&desk.sim(arguments), "huge.json: the file is too large: expected at most 1024 MiB");
+    }
+    file.set_len(0).expect("a file can shrink");
+}
+
+#[test]
+fn oversize_is_refused_in_a_scenario_in_a_change_and_in_the_last_report() {
+    let desk = Desk::new("oversize");
+    let expected = "scenario `dice`: safety: expected at most 10 years; received 346896000s";
+    assert_refused(&desk.paste("YEARS=11 dice fuzz --seeds 1"), expected);
+    assert_eq!(desk.paste("YEARS=10 dice fuzz --seeds 1").exit, Some(0));
+    let changed_plan = desk.paste("dice replay --scenario dice --seed 1 --with 'at 9999999999s crash n1'");
+    assert_refused(&changed_plan, "item 1: at_ns: expected at most 315360000000000000, which is 10 years");
+
+    desk.paste("BUGS=boot dice fuzz --seeds 1 --json last.json --out found");
+    let report: Value = serde_json::from_str(&desk.read("last.json")).expect("a report is JSON");
+    let heal = |report: &mut Value| {
+        report["scenarios"][0]["histories"][0]["case"]["plan"]["heal"]["at_ns"] = json!(1_u64 << 63)
+    };
+    desk.write("last.json", &changed(&report, heal));
+    let ended = desk.paste("dice fuzz --seeds 1 --previous last.json");
+    assert_refused(&ended, "--previous last.json: the case of seed 0x");
+    assert_refused(&ended, ": plan.heal.at_ns: expected at most ");
+}
+
+#[test]
+fn case_saved_on_windows_has_the_same_run() {
+    let desk = Desk::new("encodings");
+    passing_case(&desk);
+    let text = format!("\u{feff}{}", desk.read("passing.json").replace('\n', "\r\n"));
+    let expected = desk.sim(&["replay", "passing.json"]).stdout;
+    let utf16 = |bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
+    for bytes in [text.clone().into_bytes(), utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)] {
+        std::fs::write(desk.path.join("saved.json"), bytes).expect("a file can be written");
+        assert_eq!(desk.sim(&["replay", "saved.json"]).stdout, expected);
+    }
 }
 
 #[test]

@@ -124,6 +124,35 @@ fn files_of_all_engines_have_no_open_place() {
     );
 }
 
+#[test]
+fn submit_refuses_more_shards_than_a_job_array_of_the_cluster_has() {
+    let desk = Desk::new("nights/array");
+    desk.write("slurm/scontrol", "#!/bin/sh\ncat config\n");
+    desk.write("slurm/sbatch", "#!/bin/sh\necho 17\n");
+    let written = desk.paste("chmod +x slurm/* && dice campaign slurm --seeds 5000 --shards 1001");
+    assert_eq!(written.exit, Some(0), "{written:?}");
+    let limited = |tasks| {
+        format!("MaxArraySize            = 5000\nSchedulerParameters     = bf_continue,max_array_tasks={tasks},defer")
+    };
+    for (config, refusal) in [
+        ("MaxArraySize            = 1001".to_owned(), "MaxArraySize=1001: run `campaign` with --shards 1000 or fewer"),
+        ("MaxArraySize            = 0".to_owned(), "no job arrays: run `campaign` with the engine `scripts`"),
+        (limited(1_000), "max_array_tasks=1000: run `campaign` with --shards 1000 or fewer"),
+        (limited(1_001), ""),
+        ("MaxArraySize            = 1002".to_owned(), ""),
+        (String::new(), ""),
+    ] {
+        desk.write("config", &config);
+        let ended = desk.paste("PATH=\"$PWD/slurm:$PATH\" sim-campaign/submit 1");
+        if refusal.is_empty() {
+            assert!(ended.exit == Some(0) && ended.stdout.starts_with("job 17 runs the shards"), "{ended:?}");
+        } else {
+            let line = format!("sim: 1001 shards are too many for this cluster, which has {refusal}\n");
+            assert_eq!((ended.exit, ended.stderr, ended.stdout), (Some(64), line, String::new()));
+        }
+    }
+}
+
 /// Runs a campaign with these bugs after the last one on this desk. Returns also the report of its scenario.
 fn night(desk: &Desk, bugs: &str, options: &str) -> (Ended, Value) {
     let previous = if desk.path.join("last.json").exists() { "--previous last.json" } else { "--keep-going" };

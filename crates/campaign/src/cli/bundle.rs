@@ -34,19 +34,18 @@ const KUBERNETES: &[Template] = &[
 ];
 const WORKFLOW: Template = (".github/workflows/campaign.yml", include_str!("../../jobs/github/campaign.yml"));
 
-/// The step of the workflow that installs `cargo squall`. The registry does not have it.
-const INSTALL: &str = r#"      - run: cargo install --locked --git "${SQUALL_GIT:?set this variable of the repository}" cargo-squall
-        env:
-          SQUALL_GIT: ${{ vars.SQUALL_GIT }}
-"#;
+/// The step of the workflow that installs `cargo squall`.
+const INSTALL: &str = include_str!("../../jobs/github/install.yml");
 
 /// GitHub refuses a larger matrix.
 const MATRIX_MAX: u64 = 256;
+/// The highest index of a job array with the highest `MaxArraySize` of Slurm. `submit` checks that of the cluster.
+const ARRAY_MAX: u64 = 4_000_000;
 
 impl Context<'_> {
     pub(super) fn write_jobs(&self, jobs: &Jobs) -> CommandResult {
         self.ignored(&jobs.definition.ignored, &self.select_for_campaign(&jobs.definition)?)?;
-        check(jobs)?;
+        check(jobs, self.program.name)?;
         let (directory, shown) = (self.program.path(&jobs.dir), shell_quoted(&jobs.dir));
         let (own, next): (&[Template], String) = match jobs.engine {
             Engine::Github => {
@@ -115,15 +114,27 @@ impl Context<'_> {
     }
 }
 
-fn check(Jobs { engine, definition, shards, dir, .. }: &Jobs) -> Result<(), String> {
+fn check(Jobs { engine, definition, shards, dir, image }: &Jobs, program: &str) -> Result<(), String> {
     let seeds = definition.seeds.map_or(0, |seeds| seeds.get());
-    let shards_max = if *engine == Engine::Github { seeds.min(MATRIX_MAX) } else { seeds };
+    let shards_max = match engine {
+        Engine::Github => seeds.min(MATRIX_MAX),
+        Engine::Slurm => seeds.min(ARRAY_MAX),
+        Engine::Kubernetes | Engine::Scripts => seeds,
+    };
+    let is_in_image = |character: char| character.is_ascii_alphanumeric() || "./:@_-[]".contains(character);
+    // GitHub evaluates an expression before the shell sees the quotes around it.
+    let command = format!("{program} {}", shell_line(&definition.words()));
+    let breaks_workflow = command.contains("${{") || command.contains(char::is_control);
     if seeds > Base::NIGHT_SEEDS {
         Err(format!("--seeds: expected at most {}; received {seeds}", Base::NIGHT_SEEDS))
     } else if shards.get() > shards_max {
         Err(format!("--shards: expected at most {shards_max}; received {shards}"))
     } else if *engine == Engine::Github && dir != Path::new(BUNDLE) {
         Err(format!("--dir: the workflow always uses {BUNDLE}"))
+    } else if *engine == Engine::Github && breaks_workflow {
+        Err(format!("expected a command without `${{{{` and line breaks for the workflow; received {command:?}"))
+    } else if let Some(image) = image.as_ref().filter(|image| image.is_empty() || !image.chars().all(is_in_image)) {
+        Err(format!("--image: expected a name such as example.org/sim:1; received {image:?}"))
     } else {
         Ok(())
     }
