@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::thread;
 
 use sim::Case;
 
+use crate::environment::cargo::Build;
 use crate::environment::{Place, replay_command, shell_quoted};
 use crate::pipeline::Printer;
 use crate::report::{Failed, Report};
@@ -21,13 +23,49 @@ pub(super) struct Test<'a> {
 }
 
 impl Test<'_> {
+    /// Returns a command that runs this test. One that matches no test, or skips an ignored one, would pass.
     fn replay(&self, variable: &str) -> String {
-        let package = self.package.as_ref().map_or(String::new(), |package| format!(" -p {package}"));
-        match &self.name {
-            Some(name) => format!("{variable} cargo test{package} {name} -- --exact"),
-            None => format!("{variable} cargo test{package}"),
+        let Build { target, options, flags } = self.build();
+        let mut words: Vec<&str> = self.package.iter().flat_map(|package| ["-p", package]).collect();
+        words.extend(target.iter().chain(&options).map(String::as_str));
+        match self.name() {
+            Some(name) => words.extend([name, "--", "--exact", "--include-ignored"]),
+            // An example in documentation, or a program without a test runner.
+            None if thread::current().name() == Some("main") => {}
+            None => words.extend(["--", "--include-ignored"]),
         }
+        let flags = flags.map(|flags| format!(" RUSTFLAGS={}", shell_quoted(flags.as_ref())));
+        format!("{variable}{} cargo test{}", flags.unwrap_or_default(), quoted(words))
     }
+
+    /// Returns the command of `cargo squall` with the options that build this test.
+    fn with_options(&self, command: String) -> String {
+        let (Build { mut target, options, .. }, Some(package)) = (self.build(), &self.package) else { return command };
+        // It builds the other kinds of target by itself.
+        if !target.first().is_some_and(|kind| kind == "--example" || kind == "--bench") {
+            target.clear();
+        }
+        let words: Vec<&str> = target.iter().chain(&options).map(String::as_str).collect();
+        if words.is_empty() || command != "cargo squall replay" {
+            return command;
+        }
+        format!("cargo squall{} replay", quoted(["-p", package].into_iter().chain(words)))
+    }
+
+    fn build(&self) -> Build {
+        self.package.as_deref().map(Build::of_this_test).unwrap_or_default()
+    }
+
+    /// Returns the name of the test. That of another thread, such as `tokio-rt-worker`, would match no test.
+    fn name(&self) -> Option<&str> {
+        let is_in_path = |character: char| character.is_alphanumeric() || "_:#".contains(character);
+        self.name.as_deref().filter(|name| name.chars().all(is_in_path))
+    }
+}
+
+/// Returns each word after a space.
+fn quoted<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
+    words.into_iter().map(|word| format!(" {}", shell_quoted(word.as_ref()))).collect()
 }
 
 impl Printer for Test<'_> {
@@ -35,7 +73,7 @@ impl Printer for Test<'_> {
         let case = shell_quoted(self.place.shown(path));
         match replay_command() {
             // `cargo squall` finds only tests, and no examples in documentation.
-            Some(command) if self.name.is_some() => format!("{command} {case}"),
+            Some(command) if self.name().is_some() => format!("{} {case}", self.with_options(command)),
             _ => self.replay(&format!("SIM_CASE={case}")),
         }
     }

@@ -4,11 +4,12 @@
 //! |---|---|
 //! | `seed` | the text form of seeds, and the source of a campaign's seeds |
 //! | `settings` | the `SIM_*` variables, and `RUST_BACKTRACE` |
-//! | `hint` | the command that replays a case |
+//! | `hint`, `cargo` | the command that replays a case, and the options of cargo for it |
 //! | `place`, `file` | the folder of the corpus, and atomic writes |
 //! | `wall`, `watchdog` | wall time, and the detection of endless calls; neither changes the result of a run |
 //! | `debugger` | whether a debugger is attached, and how to start one |
 
+pub(crate) mod cargo;
 pub(crate) mod debugger;
 pub mod file;
 mod hint;

@@ -88,7 +88,12 @@ fn printed_command_replays_a_failure() {
     assert!(block.heading.starts_with("sim: FAILED lock  lock::one_holder  seed 0x"), "{}", block.heading);
     let case = block.replay.strip_prefix("SIM_CASE=sim-seeds/lock/one_holder-");
     let command = case.and_then(|case| case.split_once(' ')).map(|(_, command)| command);
-    assert_eq!(command, Some("cargo test -p simulation at_most_one_holder -- --exact"), "{}", block.replay);
+    assert_eq!(
+        command,
+        Some("cargo test -p simulation --test lock at_most_one_holder -- --exact --include-ignored"),
+        "{}",
+        block.replay
+    );
 
     let kept: Value = serde_json::from_str(&read(&lock.path.join(file(&block)))).expect("a case is JSON");
     assert_eq!(kept["found"]["by"], "test at_most_one_holder");
