@@ -56,7 +56,7 @@ pub fn shipped() -> Result<Option<Session>, String> {
     let tests = tests.into_iter().map(test).collect();
     // Nodes share the bundle, and two of their processes can have the same id.
     let project = Project { root: directory.clone(), scratch: env::temp_dir(), programs: Vec::new() };
-    Ok(Some(Session { project, tests, program, directory }))
+    Ok(Some(Session { project, tests, left_out: Vec::new(), program, directory }))
 }
 
 fn copy(session: &Session, programs: &Path) -> io::Result<()> {

@@ -1,10 +1,11 @@
 //! Finds the tests with a `check()`.
 
 use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io;
 use std::path::Path;
 use std::process::Stdio;
 use std::time::SystemTime;
-use std::{fs, io};
 
 use campaign::cli::{Handover, MARKER};
 use serde::{Deserialize, Serialize};
@@ -22,16 +23,19 @@ struct Found {
     built: Option<SystemTime>,
     /// Pairs of a scenario and its test.
     tests: Vec<(String, String)>,
+    /// Whether the program ended before all its tests had run.
+    #[serde(skip)]
+    has_died: bool,
 }
 
 /// The exit codes of a test runner: all tests pass, or some fail.
 const RUNNER_ENDS: [Option<i32>; 2] = [Some(0), Some(101)];
 
-/// Returns all tests that call `check()`.
-pub fn tests(project: &Project) -> Result<Vec<Test>, String> {
+/// Returns all tests that call `check()`, and the names of the scenarios and programs that are left out.
+pub fn tests(project: &Project) -> Result<(Vec<Test>, Vec<String>), String> {
     let file = project.scratch.join("tests.json");
     let mut known: Known = fs::read(&file).ok().and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default();
-    let mut tests = Vec::new();
+    let (mut tests, mut left_out) = (Vec::new(), Vec::new());
     for program in &project.programs {
         let name = program.path.display().to_string();
         let built = fs::metadata(&program.path).and_then(|file| file.modified()).ok();
@@ -39,9 +43,13 @@ pub fn tests(project: &Project) -> Result<Vec<Test>, String> {
             Some(found) if found.built.is_some() && found.built == built => found.clone(),
             _ => search(program, built, &project.scratch).map_err(|error| format!("{name}: {error}"))?,
         };
+        if found.has_died {
+            left_out.push(format!("tests of {}", program.package));
+        }
         for (scenario, test) in &found.tests {
             if test.is_empty() {
                 eprintln!("squall: scenario `{scenario}` is left out: call its `check()` in the thread of the test");
+                left_out.push(scenario.clone());
                 continue;
             }
             tests.push(Test { scenario: scenario.clone(), name: test.clone(), program: program.clone() });
@@ -51,40 +59,56 @@ pub fn tests(project: &Project) -> Result<Vec<Test>, String> {
     if tests.is_empty() {
         return Err("no test here calls `check()`: see the documentation of `squall` for an example".into());
     }
+    // Another test can have the same scenario.
+    left_out.retain(|name| tests.iter().all(|test| test.scenario != *name));
     // The list only saves time.
     let _ = serde_json::to_vec(&known).map(|text| fs::write(&file, text));
-    Ok(tests)
+    Ok((tests, left_out))
 }
 
 /// Runs all tests of a program once, because only `check()` knows its scenario. Each `check()` adds a line to a file, and returns
 /// at once. Other tests can take long, so programs without any `check()` do not run.
 fn search(program: &Program, built: Option<SystemTime>, scratch: &Path) -> io::Result<Found> {
     if memchr::memmem::find(&fs::read(&program.path)?, MARKER.as_bytes()).is_none() {
-        return Ok(Found { built, tests: Vec::new() });
+        return Ok(Found { built, ..Found::default() });
     }
     let name = program.path.display();
     eprintln!("   Searching {name} for simulations");
     fs::create_dir_all(scratch)?;
-    let list = scratch.join(format!("found-{}.txt", std::process::id()));
+    let [list, log] = ["found", "searched"].map(|kind| scratch.join(format!("{kind}-{}.txt", std::process::id())));
     fs::write(&list, "")?;
     let mut command = command(program, None, &Handover::Find(list.clone()));
-    let status = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status()?;
-    let text = fs::read_to_string(&list)?;
-    fs::remove_file(&list)?;
-    let is_complete = RUNNER_ENDS.contains(&status.code());
-    if !is_complete {
-        eprintln!(
-            "squall: {name} ended with {status}, so simulations can be missing: run `cargo test` to find the reason"
-        );
-    }
+    // A pipe would stay open as long as any process that a test has left behind.
+    let status = command.stdin(Stdio::null()).stdout(File::create(&log)?).stderr(Stdio::null()).status()?;
+    let (text, printed) = (fs::read_to_string(&list)?, fs::read(&log)?);
+    [list, log].iter().try_for_each(fs::remove_file)?;
     let mut tests: Vec<(String, String)> = text
         .lines()
-        .filter_map(|line| line.split_once('\t'))
+        .filter_map(|line| line.rsplit_once('\t'))
         .map(|(scenario, test)| (scenario.to_owned(), test.to_owned()))
         .collect();
     tests.sort();
     tests.dedup();
-    Ok(Found { built: built.filter(|_| is_complete), tests })
+    let printed = String::from_utf8_lossy(&printed);
+    // After `exit(0)` in one test, the others never run.
+    let is_cut_short = printed.contains("\nrunning ") && !printed.contains("\ntest result: ");
+    let has_died = is_cut_short || !RUNNER_ENDS.contains(&status.code());
+    if has_died {
+        eprintln!(
+            "squall: {name} ended early with {status}, so simulations can be missing: run `cargo test` to find the reason"
+        );
+    }
+    let failed: Vec<&str> = failed(&printed).filter(|failed| tests.iter().all(|(_, test)| test != failed)).collect();
+    for test in &failed {
+        eprintln!("squall: test `{test}` fails before any `check()`: if it has a simulation, that is left out");
+    }
+    Ok(Found { built: built.filter(|_| !has_died && failed.is_empty()), tests, has_died })
+}
+
+/// Returns the failed tests in the output of the test runner.
+fn failed(printed: &str) -> impl Iterator<Item = &str> {
+    let list = printed.rsplit_once("\nfailures:\n").map_or("", |(_, list)| list);
+    list.lines().map_while(|line| line.strip_prefix("    "))
 }
 
 #[cfg(test)]
@@ -100,9 +124,20 @@ mod tests {
         );
         let found = search(&fake.program, Some(SystemTime::UNIX_EPOCH), &fake.directory).expect("the program starts");
         let [lock, queue] = [("lock", "holds"), ("queue", "")].map(|(one, other)| (one.to_owned(), other.to_owned()));
-        assert_eq!(found, Found { built: None, tests: vec![lock, queue] });
-        let project = fake.project();
-        let names: Vec<String> = tests(&project).expect("there is a test").into_iter().map(|test| test.name).collect();
+        assert_eq!(found, Found { built: None, tests: vec![lock, queue], has_died: true });
+        let (tests, left_out) = tests(&fake.project()).expect("there is a test");
+        let names: Vec<String> = tests.into_iter().map(|test| test.name).collect();
         assert_eq!(names, ["holds"], "a `check()` without a test cannot run");
+        assert_eq!(left_out, ["tests of search", "queue"]);
+    }
+
+    #[test]
+    fn search_is_repeated_after_a_test_has_failed_before_its_check() {
+        let built = |name: &str, failed: &str| {
+            let found = "printf 'lock\\tholds\\n' >> \"$(order | cut -d '\"' -f 4)\"";
+            let fake = Fake::new(name, &format!("{found}; printf 'failures:\\n    {failed}\\n\\n'; exit 101"));
+            search(&fake.program, Some(SystemTime::UNIX_EPOCH), &fake.directory).expect("the program starts").built
+        };
+        assert_eq!((built("before", "other"), built("after", "holds")), (None, Some(SystemTime::UNIX_EPOCH)));
     }
 }

@@ -14,7 +14,8 @@
 //! | `session` | a command for all tests |
 //! | `finding` | the tests that call `check()` |
 //! | `test` | one test with a command |
-//! | `project` | the packages with simulations, and their test programs |
+//! | `project` | the test programs of a project |
+//! | `users` | the packages with simulations |
 //! | `options` | options that concern all tests |
 //! | `fake` | shell scripts in place of test programs, for this crate's tests |
 
@@ -27,6 +28,7 @@ mod options;
 mod project;
 mod session;
 mod test;
+mod users;
 
 use std::env;
 use std::io::{self, Write};
@@ -112,13 +114,14 @@ fn run(arguments: Vec<String>) -> Result<Exit, String> {
         Some(session) => session,
         None => Session::start(cargo.directory(), &cargo.variables()?, &cargo)?,
     };
-    match arguments.first().map(String::as_str) {
-        Some("fuzz" | "merge") => fuzz(&session, arguments, &fuzzing, &cargo),
-        Some("campaign") => bundle::write(&session, &arguments),
-        Some("list") if arguments.iter().any(|argument| argument == "--json") => list_json(&session, &arguments),
-        Some("corpus") => Ok(run_all(&session, &arguments)?.and(print_unclaimed(&session, &cargo)?)),
-        _ => run_all(&session, &arguments),
-    }
+    let exit = match arguments.first().map(String::as_str) {
+        Some("fuzz" | "merge") => return fuzz(&session, arguments, &fuzzing, &cargo),
+        Some("campaign") => bundle::write(&session, &arguments)?,
+        Some("list") if arguments.iter().any(|argument| argument == "--json") => list_json(&session, &arguments)?,
+        Some("corpus") => run_all(&session, &arguments)?.and(print_unclaimed(&session, &cargo)?),
+        _ => run_all(&session, &arguments)?,
+    };
+    Ok(if session.missed_by(&arguments).is_empty() { exit } else { exit.and(Exit::Incomplete) })
 }
 
 /// Runs a command in all tests that it concerns, and combines the results.
@@ -132,13 +135,16 @@ fn run_each(tests: &[&Test], mut run: impl FnMut(&Test) -> Result<Exit, String>)
     let interrupted = interruption();
     let mut exit = Exit::Clean;
     for test in tests {
+        if interrupted.load(Ordering::Relaxed) {
+            return exit.and(Exit::Interrupted);
+        }
         // One test can die, for example because its stack overflows. The others still run.
         exit = exit.and(run(test).unwrap_or_else(|line| {
             eprintln!("squall: {line}");
             Exit::Bug
         }));
         // The command line is wrong for all tests.
-        if exit == Exit::Usage || interrupted.load(Ordering::Relaxed) {
+        if exit == Exit::Usage {
             break;
         }
     }
@@ -188,6 +194,9 @@ fn fuzz(
     let here: Vec<String> = arguments.iter().cloned().chain(out).collect();
     let mut report = Results::default();
     run_each(&tests, |test| session.fuzz(test, &here, tests.len(), Output::Shown, &mut report));
+    for name in session.missed_by(&arguments) {
+        report.add(name, &Ok(Exit::Incomplete), Path::new(""), &session.project.root);
+    }
     let is_verbose = has(&arguments, "--verbose");
     if let Some(commit) = &commit {
         // Nobody sees the output of the merge base, and its release may lack the option.
@@ -197,6 +206,10 @@ fn fuzz(
         }
         merge_base::compare(&mut report, session, commit, cargo, &arguments);
         report.excuse();
+    }
+    // Ctrl-C between two tests is in no file of theirs.
+    if interruption().load(Ordering::Relaxed) {
+        report.exit = report.exit().and(Exit::Interrupted) as u8;
     }
     // A wrong command line has its one line already.
     let has_run = report.exit() != Exit::Usage || tests.iter().any(|test| report.has(&test.scenario));

@@ -26,6 +26,8 @@ pub struct CargoOptions {
     target: Option<PathBuf>,
     /// Other options for `cargo test`.
     pub others: Vec<String>,
+    /// Those of the others that decide about the dependencies.
+    pub resolving: Vec<String>,
     /// All of these options, as the user typed them.
     typed: Vec<String>,
 }
@@ -52,6 +54,10 @@ const WITH_VALUE: [&str; 19] = [
     "--config",
     "-Z",
 ];
+
+/// The options of `cargo test` that `cargo metadata` needs too.
+const RESOLVING: [&str; 8] =
+    ["--features", "-F", "--all-features", "--locked", "--offline", "--frozen", "--config", "-Z"];
 
 /// The options of `cargo test` that select some of the tests.
 const SELECTING: [&str; 11] = [
@@ -86,6 +92,9 @@ impl CargoOptions {
                 words.extend(value.clone());
             }
             options.typed.extend(words.iter().cloned());
+            if RESOLVING.contains(&name) || name.starts_with("-F") {
+                options.resolving.extend(words.iter().cloned());
+            }
             match (name, value) {
                 ("-p" | "--package", Some(package)) => options.packages.push(package),
                 ("--manifest-path", Some(file)) => options.manifest = Some(file.into()),
@@ -200,6 +209,7 @@ mod tests {
         let (options, command) = CargoOptions::split(line).expect("valid");
         assert_eq!(options.packages, ["lock", "queue", "set"]);
         assert_eq!(options.others, ["--release", "--features", "fuzz,list", "-j", "4", "--color=never"]);
+        assert_eq!(options.resolving, ["--features", "fuzz,list"]);
         assert_eq!(command, ["fuzz", "--seeds", "5"]);
         let program = "cargo squall -p lock --release --features fuzz,list -j 4 --color=never --package=queue -pset";
         assert_eq!(options.program(), program);

@@ -10,6 +10,7 @@ use std::{env, fs, io, process};
 use serde::Deserialize;
 
 use crate::options::{CargoOptions, Variables, selects_targets};
+use crate::users::{Package, users};
 
 /// A project with its test programs.
 pub struct Project {
@@ -19,9 +20,6 @@ pub struct Project {
     pub scratch: PathBuf,
     pub programs: Vec<Program>,
 }
-
-/// The packages with `check()`.
-const OURS: [&str; 3] = ["squall", "squall-async", "squall-campaign"];
 
 /// A test program of one package.
 #[derive(Clone, Debug)]
@@ -44,18 +42,6 @@ struct Metadata {
     workspace_root: PathBuf,
 }
 
-#[derive(Deserialize)]
-struct Package {
-    name: String,
-    manifest_path: PathBuf,
-    dependencies: Vec<Dependency>,
-}
-
-#[derive(Deserialize)]
-struct Dependency {
-    name: String,
-}
-
 /// A message of `cargo test --no-run`. Other kinds of message lack the fields.
 #[derive(Deserialize)]
 struct Artifact {
@@ -70,7 +56,7 @@ struct Profile {
 }
 
 impl Project {
-    /// Builds the tests of all packages that depend on `squall`, or of the selected ones.
+    /// Builds the tests of all packages that reach `squall`, or of the selected ones.
     pub fn build(directory: &Path, variables: &Variables, options: &CargoOptions) -> Result<Project, String> {
         let cargo = || {
             let mut cargo = Command::new("cargo");
@@ -82,7 +68,9 @@ impl Project {
         let metadata = output(&mut metadata)?.ok_or("found no project here: see the error of cargo above")?;
         let Metadata { packages, target_directory, workspace_root } =
             serde_json::from_slice(metadata.as_bytes()).map_err(|error| format!("cargo metadata: {error}"))?;
-        let packages = users(packages, &options.packages)?;
+        let version = output(cargo().arg("-vV"))?.unwrap_or_default();
+        let host = version.lines().find_map(|line| line.strip_prefix("host: ")).unwrap_or_default();
+        let packages = users(packages, &options.packages, || all_packages(cargo(), host, options))?;
 
         let mut test = cargo();
         test.args(["test", "--no-run", "--message-format=json-render-diagnostics"]).args(&options.others);
@@ -93,7 +81,7 @@ impl Project {
         // Cargo reports them in the order of the compilation.
         programs.sort_by(|one, other| one.path.cmp(&other.path));
         let scratch = target_directory.join("squall");
-        let started = started(cargo(), cargo(), &packages, &options.others, &scratch)?;
+        let started = started(cargo(), host, &packages, &options.others, &scratch)?;
         for program in &mut programs {
             program.variables = started.get(&program.path).cloned().unwrap_or_default();
         }
@@ -104,8 +92,8 @@ impl Project {
 /// Returns the variables of each test program. Only cargo knows all of them, such as those in its configuration and the path of
 /// dynamic libraries. So it starts this program in front of each test program.
 fn started(
-    mut version: Command,
     mut test: Command,
+    host: &str,
     packages: &[Package],
     options: &[String],
     scratch: &Path,
@@ -114,8 +102,6 @@ fn started(
     fs::create_dir_all(scratch).map_err(describe)?;
     let file = scratch.join(format!("variables-{}.txt", process::id()));
     fs::write(&file, "").map_err(describe)?;
-    let version = output(version.arg("-vV"))?.unwrap_or_default();
-    let host = version.lines().find_map(|line| line.strip_prefix("host: ")).unwrap_or_default();
     let runner = [env::current_exe().map_err(describe)?, RECORDS.into(), file.clone()];
     let runner = serde_json::to_string(&runner).map_err(|error| format!("the variables of the tests: {error}"))?;
     test.arg("test").args(options);
@@ -146,20 +132,11 @@ pub fn record(arguments: &[String]) -> Option<ExitCode> {
     Some(if written.is_ok() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Returns the packages that depend on `squall`, or the selected ones of them.
-fn users(mut packages: Vec<Package>, selected: &[String]) -> Result<Vec<Package>, String> {
-    packages.retain(|package| package.dependencies.iter().any(|it| OURS.contains(&it.name.as_str())));
-    let names: Vec<String> = packages.iter().map(|package| package.name.clone()).collect();
-    if names.is_empty() {
-        return Err(
-            "no package here depends on `squall`: add it to the dev-dependencies, and call `check()` in a test".into(),
-        );
-    }
-    if let Some(stranger) = selected.iter().find(|name| !names.contains(name)) {
-        return Err(format!("--package: expected one of {}; received `{stranger}`", names.join(", ")));
-    }
-    packages.retain(|package| selected.is_empty() || selected.contains(&package.name));
-    Ok(packages)
+/// Returns the members with all their dependencies, if cargo can list them. The build reports a real mistake.
+fn all_packages(mut metadata: Command, host: &str, options: &CargoOptions) -> Option<Vec<Package>> {
+    metadata.args(["metadata", "--format-version=1", "--filter-platform", host]).args(&options.resolving);
+    let printed = metadata.stderr(Stdio::null()).output().ok()?.stdout;
+    serde_json::from_slice::<Metadata>(&printed).ok().map(|metadata| metadata.packages)
 }
 
 fn program(artifact: Artifact, packages: &[Package]) -> Option<Program> {

@@ -16,6 +16,8 @@ use campaign::cli::results::{Failure, Results, Verdict};
 pub struct Session {
     pub project: Project,
     pub tests: Vec<Test>,
+    /// The scenarios and programs that cannot take a command.
+    pub left_out: Vec<String>,
     /// The command that the user typed.
     pub program: String,
     /// The directory of the user.
@@ -30,9 +32,9 @@ impl Session {
 
     /// Finds the tests of a built project.
     pub fn of(project: Project, program: String) -> Result<Session, String> {
-        let tests = finding::tests(&project)?;
+        let (tests, left_out) = finding::tests(&project)?;
         let directory = env::current_dir().map_err(|error| format!("the current directory: {error}"))?;
-        Ok(Session { project, tests, program, directory })
+        Ok(Session { project, tests, left_out, program, directory })
     }
 
     /// Returns the tests that the command concerns. Each scenario belongs to one of them.
@@ -64,6 +66,17 @@ impl Session {
         match complaint {
             Some(complaint) => Err(format!("{complaint}; the tests have {}", self.scenarios().join(", "))),
             None => Ok(concerned),
+        }
+    }
+
+    /// Returns what a command would leave out. It has all that it needs if it names its scenarios without a glob.
+    pub fn missed_by(&self, arguments: &[String]) -> &[String] {
+        let names_some = arguments[1..].iter().any(|word| self.test(word).is_some());
+        let has_glob = arguments.iter().any(|word| word.contains(['*', '?']));
+        match arguments[0].as_str() {
+            "corpus" => &self.left_out,
+            "fuzz" | "twin" | "campaign" if has_glob || !names_some => &self.left_out,
+            _ => &[],
         }
     }
 
