@@ -8,7 +8,7 @@ use crate::program::{Desk, Ended, command};
 const SHAMS: &str = env!("CARGO_BIN_EXE_shams");
 
 /// The scenarios with a defect: name, failed health check, part of the finding, and whether `check()` fails.
-const DEFECTIVE: [(&str, &str, &str, bool); 10] = [
+const DEFECTIVE: [(&str, &str, &str, bool); 11] = [
     ("short", "nothing_happened", "100 of 100 runs ended within 20 events", true),
     ("mute", "nothing_happened", "no message was sent in 100 runs", true),
     ("faultless", "no_fault_fired", "no fault struck in 100 runs, although 1 kinds were possible", false),
@@ -18,6 +18,7 @@ const DEFECTIVE: [(&str, &str, &str, bool); 10] = [
     ("overwhelmed", "unjudged", "a checker gave up in 100 of 100 runs", false),
     ("hopeless", "all_stuck", "of 100 runs, 100 were unrecoverable and 0 undecided", true),
     ("torn", "beyond_help", " runs were unrecoverable, although faults were withheld; the first is 0x", false),
+    ("luckless", "beyond_help", " of 100 runs were unrecoverable; the first is 0x", false),
     ("strict", "too_much_withheld", "due faults were withheld, mostly crash (", false),
 ];
 
@@ -35,9 +36,10 @@ fn each_defect_fails_exactly_its_health_check() {
         let (seen, advice) = (report[0]["seen"].as_str(), report[0]["advice"].as_str());
         assert_eq!(lines[0], format!("  health: {check}: {}; {}", seen.expect("a text"), advice.expect("a text")));
 
-        assert_eq!(fuzz(&desk, scenario, 100, "").exit, Some(0), "only --deny-miss changes the exit code");
-        let few = fuzz(&desk, scenario, 99, "--deny-miss");
-        assert_eq!((few.exit, few.stdout.contains("health: ")), (Some(0), false), "{scenario}: 99 seeds are too few");
+        let exit = if check == "all_operations_failed" { 4 } else { 0 };
+        assert_eq!(fuzz(&desk, scenario, 100, "").exit, Some(exit), "{scenario} without --deny-miss");
+        let few = fuzz(&desk, scenario, too_few(check), "--deny-miss");
+        assert_eq!((few.exit, few.stdout.contains("health: ")), (Some(0), false), "{scenario}: too few seeds");
         let allowed = fuzz(&desk, scenario, 100, &format!("--deny-miss --allow {check}"));
         assert_eq!((allowed.exit, allowed.stdout.contains("health: ")), (Some(0), false), "{scenario}: {allowed:?}");
     }
@@ -118,7 +120,7 @@ fn check_fails_or_warns_after_a_failed_health_check() {
             assert!(ended.exit == Some(0) && ended.stdout.starts_with(&green), "{ended:?}");
             assert!(ended.stdout.contains(&format!("\n  health: {check}: ")), "{ended:?}");
         }
-        assert_eq!(check_of(&desk, scenario, 99).exit, Some(0), "{scenario}: 99 seeds are too few");
+        assert_eq!(check_of(&desk, scenario, too_few(check)).exit, Some(0), "{scenario}: too few seeds");
     }
     for scenario in ["sound", "allowed", "unlucky"] {
         let ended = check_of(&desk, scenario, 100);
@@ -142,6 +144,49 @@ fn check_fails_after_a_missed_goal() {
 }
 
 #[test]
+fn ten_seeds_without_an_answer_fail() {
+    let desk = Desk::new("unanswered");
+    assert_eq!(fuzz(&desk, "unanswered", 10, "").exit, Some(4));
+    assert!(check_of(&desk, "unanswered", 10).stderr.starts_with("sim: VACUOUS unanswered, 10 seeds "));
+}
+
+#[test]
+fn check_runs_more_seeds_for_a_label_and_fails_at_1000() {
+    let desk = Desk::new("more_seeds");
+    let check = |scenario: &str, base: u64, jobs: &str| -> Ended {
+        let variables = [("SIM_BASE", base.to_string()), ("SIM_JOBS", jobs.to_owned())];
+        let output = command(SHAMS).current_dir(&desk.path).envs(variables).args(["check", scenario]).output();
+        output.expect("the program starts").into()
+    };
+    let ended = check("unreached", 1, "1");
+    assert!(ended.exit != Some(0) && ended.stderr.starts_with("sim: VACUOUS unreached, 1000 seeds "), "{ended:?}");
+    assert!(ended.stderr.contains("goal `never` was missed"), "{ended:?}");
+    assert_eq!(check_of(&desk, "unreached", 200).exit, Some(0), "SIM_SEEDS=200 means 200 seeds");
+
+    // One seed in 300 has the label. The rare goal and the fault kind never occur, and are not due.
+    let seeds = |base, jobs| {
+        let ended = check("seldom", base, jobs);
+        assert_eq!(ended.exit, Some(0), "{ended:?}");
+        ended.stdout.split(' ').nth(1).and_then(|seeds| seeds.parse::<u64>().ok()).expect("a green line")
+    };
+    let all = [1, 2, 3, 4].map(|base| seeds(base, "1"));
+    assert!(all.contains(&200) && all.iter().any(|seeds| *seeds > 201), "{all:?}");
+    assert_eq!([1, 2, 3, 4].map(|base| seeds(base, "3")), all);
+}
+
+#[test]
+fn green_line_counts_answers_and_faults() {
+    let desk = Desk::new("green_line");
+    assert_eq!(fuzz(&desk, "sound", 5, "").exit, Some(0));
+    let report = report(&desk);
+    let fired = report["faults"].as_object().expect("an object").values().filter_map(|kind| kind["fired"].as_u64());
+    let (answered, faults) = (&report["answered"], fired.sum::<u64>());
+    let line = format!("sound: 5 seeds, {answered} of {answered} operations answered, {faults} faults, ");
+    let ended = check_of(&desk, "sound", 5);
+    assert!(ended.stdout.starts_with(&line) && faults > 0 && answered.as_u64() >= Some(200), "{line}: {ended:?}");
+}
+
+#[test]
 fn list_shows_goals_exemptions_and_accepted_findings() {
     let desk = Desk::new("list_goals");
     let entries: Value = serde_json::from_str(&desk.run(SHAMS, &["list", "--json"]).stdout).expect("JSON");
@@ -160,6 +205,11 @@ fn list_shows_goals_exemptions_and_accepted_findings() {
     ] {
         assert!(text.contains(line), "{line} is not in {text}");
     }
+}
+
+/// Returns the most seeds for which a health check decides nothing.
+fn too_few(check: &str) -> u64 {
+    if check == "all_operations_failed" { 9 } else { 99 }
 }
 
 fn fuzz(desk: &Desk, scenario: &str, seeds: u64, arguments: &str) -> Ended {

@@ -77,19 +77,8 @@ impl Process for Hosted {
             files.push(File { number, bytes: io.surviving(&name).to_vec(), name: name.clone() });
             disk.files.push((number, io.open(&name)));
         }
-        let host = |id: &NodeId| Host { name: id.to_string(), address: address_of(*id) };
-        let (nodes, clients) = (io.nodes().iter().map(host).collect(), io.clients().iter().map(host).collect());
-        let mut place = Place {
-            own: host(&io.id()),
-            nodes,
-            clients,
-            boot: io.incarnation(),
-            is_client: io.id().is_client(),
-            calls: Vec::new(),
-        };
-        while let Some(id) = io.next_operation() {
-            place.calls.push(Call { ordinal: id.ordinal, random: io.operation_draw(id, "call") });
-        }
+        let place = place(io);
+        io.set_finished(false);
         let boot = Boot {
             seed: io.draw("process"),
             time: clocks(io),
@@ -251,6 +240,7 @@ impl Hosted {
             Told::Reached(label) => io.reached(interned(&label)),
             Told::Invoked { ordinal, operation } => io.invoke(id(ordinal), operation),
             Told::Responded { ordinal, reply } => io.respond(id(ordinal), reply),
+            Told::Finished => io.set_finished(true),
         }
     }
 
@@ -295,6 +285,32 @@ impl Disk {
                 self.syncs.push(Sync { request, file, ticket });
             }
         }
+    }
+}
+
+/// The ordinals of each boot of a client. A restarted one has no calls left, and must not reuse their ordinals for its final calls.
+const ORDINALS_PER_BOOT: u32 = 1 << 20;
+
+/// Describes the cluster to a program. A client gets all its operations.
+fn place(io: &mut Io<'_, Vocabulary>) -> Place {
+    let mut calls = Vec::new();
+    while let Some(id) = io.next_operation() {
+        calls.push(Call { ordinal: id.ordinal, random: io.operation_draw(id, "call") });
+    }
+    let first_final_call = Call {
+        ordinal: calls.last().map_or((io.incarnation() - 1).wrapping_mul(ORDINALS_PER_BOOT), |last| last.ordinal + 1),
+        random: io.operation_draw(OperationId { client: io.id(), ordinal: 0 }, "final call"),
+    };
+    let host = |id: &NodeId| Host { name: id.to_string(), address: address_of(*id) };
+    Place {
+        own: host(&io.id()),
+        nodes: io.nodes().iter().map(host).collect(),
+        clients: io.clients().iter().map(host).collect(),
+        boot: io.incarnation(),
+        is_client: io.id().is_client(),
+        calls,
+        first_final_call,
+        heal_at: io.wall().as_duration() + io.until_heal(),
     }
 }
 

@@ -68,12 +68,14 @@
 //! | `place` | what a program knows about the cluster |
 //! | `record` | facts and operations that a program records |
 //! | `linearizability` | judges the operations |
+//! | `answers` | counts the operations without an answer |
 //! | `host` | the engine's side of a program |
 //! | `output`, `ending` | the text that a program prints, and the reason of its end |
 //! | `tcp` | TCP connections |
 //! | `packet` | the packets of the simulated network |
 //! | `nurseries` | the copies of this program in which the nodes run |
 
+mod answers;
 mod ending;
 mod host;
 mod linearizability;

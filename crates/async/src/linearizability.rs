@@ -1,5 +1,6 @@
 //! The linearizability of the operations that clients record.
 
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::marker::PhantomData;
 
@@ -58,12 +59,18 @@ where
                 let reply: Answer<M::Output> = read(reply);
                 self.judge(observed, &Event::Responded { id: *id, reply: &reply })
             }
+            Event::Process(event) => self.judge(observed, &Event::Process(event.clone())),
+            Event::Plan(event) => self.judge(observed, &Event::Plan(event.clone())),
             _ => Judgement::Irrelevant,
         }
     }
 
     fn extent(&self) -> Extent {
         Checker::<Typed<M>>::extent(&self.0)
+    }
+
+    fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>) {
+        Checker::<Typed<M>>::add_counts(&self.0, counts);
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::fmt::Debug;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::{Duration, SystemTime};
 
 use oracle::linearizability::Answer;
 use serde::{Deserialize, Serialize};
@@ -17,6 +19,10 @@ pub struct Place {
     pub(crate) boot: u32,
     pub(crate) is_client: bool,
     pub(crate) calls: Vec<Call>,
+    /// The source of the final calls.
+    pub(crate) first_final_call: Call,
+    /// The end of the faults by the wall clock, since 1970.
+    pub(crate) heal_at: Duration,
 }
 
 /// One operation of a client. The shrinker removes those that do not matter for a failure.
@@ -89,6 +95,45 @@ impl Place {
     /// The operations of this client, in order. A node has none.
     pub fn calls(&self) -> &[Call] {
         &self.calls
+    }
+
+    /// Whether the faults have ended. This is for clients: a real node cannot know it.
+    pub fn is_healed(&self) -> bool {
+        self.until_heal().is_zero()
+    }
+
+    /// Waits until the faults have ended, and returns a new call. A client reads its data with such calls, as often as it needs to.
+    /// Without these reads, a crash after its last operation could lose everything unnoticed.
+    ///
+    /// The run goes on until the function of each client has returned, [within a bound](campaign::Builder::finish_within).
+    ///
+    /// ```no_run
+    /// # use squall_async::oracle::linearizability::model::map::{Action, Operation};
+    /// # use squall_async::oracle::linearizability::{Answer, Output};
+    /// # async fn get(key: &str) -> Answer<Output<String>> { Answer::Unknown }
+    /// # async fn client(client: squall_async::ProgramContext) {
+    /// for key in ["x", "y"] {
+    ///     let read = Operation { key: key.into(), action: Action::Get };
+    ///     // The nodes may still be starting.
+    ///     while !matches!(client.final_call().await.record(read.clone(), get(key)).await, Answer::Returned(_)) {
+    ///         tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+    ///     }
+    /// }
+    /// # }
+    /// ```
+    pub async fn final_call(&self) -> Call {
+        // Each client is a process, so all clones of its context share this number.
+        static TAKEN: AtomicU32 = AtomicU32::new(0);
+        while !self.is_healed() {
+            tokio::time::sleep(self.until_heal()).await;
+        }
+        let (Call { ordinal, random }, taken) = (self.first_final_call, TAKEN.fetch_add(1, Ordering::Relaxed));
+        Call { ordinal: ordinal + taken, random: sim::mix(random, taken.into()) }
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "the clock of a hosted program is simulated")]
+    fn until_heal(&self) -> Duration {
+        (SystemTime::UNIX_EPOCH + self.heal_at).duration_since(SystemTime::now()).unwrap_or_default()
     }
 
     /// This machine, and then the others.

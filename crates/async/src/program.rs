@@ -11,6 +11,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim::{Checker, Checks, FaultKind, Liveness, LivenessProperty, Property, StaticMajority, Survival};
 
+use crate::answers::Unanswered;
 use crate::ending::failure_of;
 use crate::host::{Hosted, Vocabulary};
 use crate::linearizability::Linearizable;
@@ -46,7 +47,7 @@ where
 /// Starts a scenario whose nodes run an ordinary function. It may create runtimes and threads of its own.
 pub fn blocking_program<T: Termination>(name: &str, main: impl Fn(Place) -> T + Send + Sync + 'static) -> Program {
     // Calls of real processes take longer than those of simulated ones, so there are fewer.
-    let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100);
+    let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100).bursts(true);
     let node =
         Box::new(move |place| failure_of(main(place)).unwrap_or_else(|| "returned from its main function".into()));
     Program { builder, node, client: Box::new(|_| String::new()), allowed_panics: Vec::new() }
@@ -80,6 +81,7 @@ where
     {
         let client = Box::new(move |place| {
             block_on(async { failure_of(main(place).await).map(os::exit) });
+            crate::record::finished();
             loop {
                 std::thread::park();
             }
@@ -164,7 +166,7 @@ where
     #[track_caller]
     pub fn build(self) -> Scenario {
         let Program { builder, node, client, allowed_panics } = self;
-        let scenario = builder.build();
+        let scenario = builder.checks(Unanswered::default()).build();
         if nurseries::program_of_copy().is_some_and(|program| program == scenario.name()) {
             os::serve(|argument| {
                 let place: Place = postcard::from_bytes(&argument).expect("the engine sends a `Place`");

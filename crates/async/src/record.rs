@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
 use std::sync::{Mutex, PoisonError};
 
+use oracle::linearizability::Answer;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sim::Fact;
@@ -18,6 +19,7 @@ pub(crate) enum Told {
     Reached(String),
     Invoked { ordinal: u32, operation: Recorded },
     Responded { ordinal: u32, reply: Recorded },
+    Finished,
 }
 
 /// A value that a program has recorded. A trace shows it as the program would.
@@ -39,6 +41,11 @@ impl Recorded {
     /// Returns the value, or `None` if it has another type.
     pub fn read<T: DeserializeOwned>(&self) -> Option<T> {
         (self.kind == type_name::<T>()).then(|| postcard::from_bytes(&self.bytes).ok()).flatten()
+    }
+
+    /// Whether this recorded [`Answer`] has an output. `postcard` puts the variant first, so the type of the output does not matter.
+    pub(crate) fn is_returned(&self) -> bool {
+        postcard::from_bytes(&self.bytes) == Ok(Answer::Returned(()))
     }
 }
 
@@ -112,6 +119,11 @@ pub(crate) fn invoked<T: Serialize + Debug>(ordinal: u32, operation: &T) {
 
 pub(crate) fn responded<T: Serialize + Debug>(ordinal: u32, reply: &T) {
     tell(|| Told::Responded { ordinal, reply: Recorded::new(reply) });
+}
+
+/// Tells that the function of a client has returned.
+pub(crate) fn finished() {
+    tell(|| Told::Finished);
 }
 
 fn tell(message: impl FnOnce() -> Told) {

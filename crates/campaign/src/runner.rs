@@ -122,6 +122,20 @@ impl Campaign {
         stop: &AtomicBool,
         progress: &(dyn Fn(&Report) + Sync),
     ) -> Report {
+        self.run_until(scenario, watchdog, stop, progress, &|_| false)
+    }
+
+    /// Runs like [`run`](Self::run), and also ends with the first seed after which the report `is_enough`.
+    pub(crate) fn run_until(
+        &self,
+        scenario: &Scenario,
+        watchdog: &Watchdog,
+        stop: &AtomicBool,
+        progress: &(dyn Fn(&Report) + Sync),
+        is_enough: &(dyn Fn(&Report) -> bool + Sync),
+    ) -> Report {
+        let is_enough =
+            |report: &Report| self.events.is_some_and(|events| report.events >= events) || is_enough(report);
         let mut shared = Mutex::new(Shared {
             next: 0,
             end: if self.guided { GENERATION } else { u64::MAX },
@@ -129,7 +143,7 @@ impl Campaign {
             folded: 0,
             failed_at: None,
             waiting: BTreeMap::new(),
-            events_max: self.events.unwrap_or(u64::MAX),
+            is_enough: &is_enough,
             report: self.empty_report(scenario),
         });
         let runs = Runs { scenario, watchdog };
@@ -208,7 +222,7 @@ impl Campaign {
 }
 
 /// The state shared by the workers. Positions count the seeds of this shard from 0.
-struct Shared {
+struct Shared<'a> {
     next: u64,
     /// The end of the current generation.
     end: u64,
@@ -220,20 +234,21 @@ struct Shared {
     failed_at: Option<u64>,
     /// Finished runs and errors, waiting for a lower position.
     waiting: BTreeMap<u64, Result<Run, HarnessError>>,
-    events_max: u64,
+    /// Whether the merged runs end the campaign. Later runs do not count, even if they are finished.
+    is_enough: &'a (dyn Fn(&Report) -> bool + Sync),
     report: Report,
 }
 
-struct Worker<'a> {
+struct Worker<'a, 'b> {
     campaign: &'a Campaign,
     runs: Runs<'a>,
     archive: &'a Archive,
     stop: &'a AtomicBool,
     started: &'a Stopwatch,
-    shared: &'a Mutex<Shared>,
+    shared: &'a Mutex<Shared<'b>>,
 }
 
-impl Worker<'_> {
+impl<'b> Worker<'_, 'b> {
     /// Runs the current generation on all threads.
     fn run_generation(&self, progress: &(dyn Fn(&Report) + Sync)) {
         match self.campaign.jobs.get() {
@@ -261,7 +276,7 @@ impl Worker<'_> {
         }
     }
 
-    fn shared(&self) -> MutexGuard<'_, Shared> {
+    fn shared(&self) -> MutexGuard<'_, Shared<'b>> {
         self.shared.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -269,7 +284,7 @@ impl Worker<'_> {
     fn next(&self) -> Option<(u64, u64)> {
         let mut shared = self.shared();
         let out_of_time = self.campaign.time.is_some_and(|time| self.started.elapsed() >= time);
-        let is_over = shared.failed_at.is_some() || shared.is_out_of_events();
+        let is_over = shared.failed_at.is_some() || (shared.is_enough)(&shared.report);
         if out_of_time || self.stop.load(Ordering::Relaxed) || is_over {
             return None;
         }
@@ -299,15 +314,10 @@ impl Worker<'_> {
     }
 }
 
-impl Shared {
-    /// Whether the merged runs have used up all events. Later runs do not count, even if they are finished.
-    fn is_out_of_events(&self) -> bool {
-        self.report.events >= self.events_max
-    }
-
+impl Shared<'_> {
     /// Merges finished runs in order, up to the lowest failed position.
     fn fold(&mut self) {
-        while self.failed_at.is_none_or(|failed_at| self.folded <= failed_at) && !self.is_out_of_events() {
+        while self.failed_at.is_none_or(|failed_at| self.folded <= failed_at) && !(self.is_enough)(&self.report) {
             let Some(run) = self.waiting.remove(&self.folded) else { break };
             match run {
                 Ok(mut run) => {

@@ -10,9 +10,9 @@ use std::time::Duration;
 use campaign::Builder;
 use hosting::{Found, Tail};
 use sim::{
-    AllReturn, Checker, Checks, DiskError, Event, Fact, FaultClass, FaultKind, Faults, Flaw, Idle, Io, Judgement,
-    Liveness, NodeId, Observed, Payload, PlanEvent, Process, Protocol, Refusal, Request, Status, Time, Witness,
-    content_hash, mix, sample,
+    AllReturn, Case, Checker, Checks, DiskError, Event, Fact, Fault, FaultClass, FaultKind, Faults, Flaw, Idle, Io,
+    Judgement, Liveness, NodeId, Observed, Payload, PlanEvent, Process, Protocol, Refusal, Request, Status, Time,
+    Witness, content_hash, mix, sample,
 };
 use wal::{Config, Sequence};
 
@@ -308,11 +308,19 @@ pub fn scenario() -> Builder<Writer, Idle<Records>, impl Checks<Records>, AllRet
         .faults(
             tolerated.into_iter().fold(Faults::none(), Faults::with).classed(FaultKind::BitRot, FaultClass::Detected),
         )
+        .arrange(spare_the_disk)
         .triggers(&["appended", "synced", "released", "restarted"])
         .goals(&["torn_tail", "removed"])
         .checker("synced_survives", SyncedSurvives::default())
         .checker("content_survives", ContentSurvives::default())
         .liveness("liveness", Duration::from_secs(30), Progress::default())
+}
+
+/// Removes the bit rot from three seeds in four. After it, the only node mostly refuses to start, and nothing is judged any more.
+fn spare_the_disk(case: &mut Case) {
+    if sample::below(mix(case.seed.0, content_hash("bit rot")), 4) > 0 {
+        case.plan.items.retain(|item| item.fault != Fault::BitRot);
+    }
 }
 
 #[cfg(test)]

@@ -144,7 +144,9 @@ pub use event::{
 };
 pub use explain::shrink::{Candidate, Shrinker, Shrunk, Size};
 pub use explain::story::{Part, STORY_LINES_MAX, Story, StoryLine, StoryTeller};
-pub use judge::check::{Checker, Class, Extent, Flaw, Judgement, Liveness, Observed, Violation, Witness};
+pub use judge::check::{
+    Checker, Class, Extent, Flaw, Judgement, Liveness, Observed, UNANSWERED, UNREAD, Violation, Witness,
+};
 pub use judge::property::{Checks, Evaluated, Finding, LivenessProperty, Property, Recovery};
 pub use judge::steady::Steady;
 pub use judge::survival::{

@@ -40,10 +40,21 @@ fn shams() -> Vec<Scenario> {
         watched(calm("overwhelmed").goals(SERVED), Sight::Overwhelmed, Stuck::Never),
         watched(calm("hopeless").goals(SERVED).survival(Guard::Hopeless), Sight::Clear, Stuck::Always),
         watched(crashing("torn").goals(SERVED).survival(Guard::Torn), Sight::Clear, Stuck::Sometimes),
-        watched(crashing("unlucky").goals(SERVED).survival(Guard::Hopeless), Sight::Clear, Stuck::Sometimes),
+        watched(crashing("unlucky").goals(SERVED).survival(Guard::Hopeless), Sight::Clear, Stuck::Seldom),
+        watched(crashing("luckless").goals(SERVED).survival(Guard::Hopeless), Sight::Clear, Stuck::Sometimes),
         sound(crashing("strict").goals(SERVED).survival(Guard::Strict)),
         sound(turned("allowed", "answers", 0).allow(HealthCheck::AllOperationsFailed)),
         sound(calm("goals").goals(SERVED).rare_goal("never", 150).exempt("nowhere", reason)),
+        sound(calm("unreached").goals(&["served", "never"])),
+        sound(
+            calm("seldom")
+                .goals(&["lucky"])
+                .rare_goal("never", 201)
+                .knob("luck", 0..=299)
+                .faults(Faults::none().with(FaultKind::Crash))
+                .allow(HealthCheck::TooMuchWithheld)
+                .survival(Guard::Strict),
+        ),
         sound(calm("exempt").goals(SERVED).exempt("served", reason)),
         sound(
             crashing("withheld")
@@ -70,6 +81,7 @@ fn sham(name: &str) -> Sham {
         .knob("answers", 1..=1)
         .knob("together", 1..=1)
         .knob("ticks", 0..=0)
+        .knob("luck", 1..=1)
         .survival(Guard::Lax)
 }
 
@@ -95,6 +107,8 @@ enum Sight {
 #[derive(Clone, Copy)]
 enum Stuck {
     Never,
+    /// A tenth of the seeds.
+    Seldom,
     /// Half of the seeds.
     Sometimes,
     Always,
@@ -160,6 +174,7 @@ impl Liveness<Desk> for Hopes {
     fn begin(&mut self, case: &Case) {
         self.met = match self.stuck {
             Stuck::Never => true,
+            Stuck::Seldom => !case.seed.0.is_multiple_of(10),
             Stuck::Sometimes => case.seed.0.is_multiple_of(2),
             Stuck::Always => false,
         };
@@ -212,6 +227,9 @@ impl Process for Clerk {
     type Protocol = Desk;
 
     fn boot(io: &mut Io<'_, Desk>) -> Result<Clerk, Refusal> {
+        if io.knob("luck") == 0 {
+            io.reached("lucky");
+        }
         Ok(Clerk { next: (io.knob("ticks") == 1).then(|| io.now() + TICK) })
     }
 

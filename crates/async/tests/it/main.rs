@@ -12,3 +12,4 @@ mod processes;
 mod report;
 mod run;
 mod system_calls;
+mod work;

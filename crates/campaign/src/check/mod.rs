@@ -13,7 +13,7 @@ use std::{env, panic, thread};
 use sim::{Checks, End, Expansion, Process, Seed, Survival};
 
 use self::printer::Test;
-use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog};
+use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog, has_seed_count};
 use crate::pipeline::previous::Previous;
 use crate::pipeline::{
     Cause, Error, Findings, HandledFailure, Pipeline, Printer, Problem, Rules, ScenarioResult, Seeds, Warning,
@@ -95,7 +95,7 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
     let test = &Test { scenario, place, package: env::var("CARGO_PKG_NAME").ok(), name };
     let base = settings.base.unwrap_or_else(Base::from_os);
     let pipeline = &Pipeline {
-        rules: Rules::Test { shrinks_stored: settings.shrink.is_some() },
+        rules: Rules::Test { shrinks_stored: settings.shrink.is_some(), seeks_goals: !has_seed_count() },
         printer: test,
         place,
         watchdog: &Watchdog::new(STEP_LIMIT),
@@ -141,12 +141,20 @@ impl Check<'_> {
             return Ok(format!("seed {number} of base {base} failed with {expected}, as expected{cases}"));
         }
         let (events, spent, wall) = (Quantity(report.events), Span(report.virtual_time), Span(report.wall_time));
-        let mut line = format!("{} seeds, {events} events, {spent} virtual, {wall}", report.seeds);
+        let answered = match report.total("invoked") {
+            0 => String::new(),
+            invoked => format!("{} of {} operations answered, ", Quantity(report.answered()), Quantity(invoked)),
+        };
+        let faults = Quantity(report.faults.values().map(|total| total.fired).sum());
+        let mut line =
+            format!("{} seeds, {answered}{faults} faults, {events} events, {spent} virtual, {wall}", report.seeds);
         for HandledFailure { failure, hits, .. } in failures {
             let _ = write!(line, ", {hits} known failures ({})", failure.finding().unwrap_or_default());
         }
         line += &cases;
-        for warning in warnings.iter().filter(|warning| matches!(warning, Warning::Health(_))) {
+        for warning in
+            warnings.iter().filter(|warning| matches!(warning, Warning::Health(_) | Warning::UnreadWrites { .. }))
+        {
             let _ = write!(line, "\n  health: {warning}");
         }
         Ok(line)

@@ -22,6 +22,6 @@ mod watchdog;
 pub(crate) use self::hint::replay_command;
 pub use self::place::{Place, shell_quoted};
 pub use self::seed::{Base, parse_seed};
-pub(crate) use self::settings::wants_backtraces;
 pub use self::settings::{DEFAULT_SEEDS, Only, Settings};
+pub(crate) use self::settings::{has_seed_count, wants_backtraces};
 pub use self::watchdog::{STEP_LIMIT, Watchdog};

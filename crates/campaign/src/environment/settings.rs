@@ -100,6 +100,12 @@ impl Settings {
     }
 }
 
+/// Whether `SIM_SEEDS` is set. [`Settings`] cannot tell `SIM_SEEDS=200` from the default.
+#[expect(clippy::disallowed_methods, reason = "a `SIM_*` variable")]
+pub(crate) fn has_seed_count() -> bool {
+    std::env::var_os("SIM_SEEDS").is_some_and(|value| !value.is_empty())
+}
+
 /// Whether `RUST_BACKTRACE` asks for backtraces. The rule is that of the standard library.
 #[expect(clippy::disallowed_methods, reason = "the variable changes only a report")]
 pub(crate) fn wants_backtraces() -> bool {

@@ -38,10 +38,10 @@ use self::shards::Shards;
 pub(crate) use self::stored::StoredResult;
 pub(crate) use self::warning::Warning;
 use crate::environment::{Place, Watchdog};
-use crate::report::{Failed, HarnessError, Report};
+use crate::report::{Failed, GoalTotal, HarnessError, Report};
 use crate::run::Runs;
 use crate::runner::Campaign;
-use crate::scenario::Scenario;
+use crate::scenario::{CoverageGoal, Scenario};
 
 /// The settings of a campaign over several scenarios.
 pub(crate) struct Pipeline<'a> {
@@ -68,9 +68,10 @@ pub(crate) struct Pipeline<'a> {
 #[derive(Clone, Copy)]
 pub(crate) enum Rules {
     /// The first failure or problem ends the campaign, so each failure gets the whole time for shrinking. An expected failure is
-    /// a success. Seeds that tested nothing are a problem.
-    Test { shrinks_stored: bool },
-    /// All stored cases run, and all failures share the time for shrinking. Warnings are problems only on request.
+    /// a success. Seeds that tested nothing are a problem. With `seeks_goals`, more seeds run while a label of a goal is missing.
+    Test { shrinks_stored: bool, seeks_goals: bool },
+    /// All stored cases run, and all failures share the time for shrinking. Warnings are problems only on request,
+    /// except for a campaign without any answer.
     Command { deny_miss: bool },
 }
 
@@ -185,7 +186,20 @@ impl Pipeline<'_> {
         let keep_going = self.campaign.keep_going || (has_known && scenario.expected.must_fail.is_none());
         let show = self.printer.progress();
         let campaign = Campaign { time, keep_going, ..self.campaign_of(scenario) };
-        campaign.run(scenario, self.watchdog, self.stop, &|report| show(Progress::Seeds(report)))
+        let show = |report: &Report| show(Progress::Seeds(report));
+        match (self.rules, campaign.seeds) {
+            (Rules::Test { seeks_goals: true, .. }, Some(planned)) if self.awaited(scenario).is_none() => {
+                // More seeds would not help a campaign that has tested nothing.
+                let is_enough = |report: &Report| {
+                    report.seeds >= planned
+                        && (!report.goals().any(GoalTotal::is_open_label)
+                            || report.symptoms().any(|it| it.is_vacuous()))
+                };
+                let longer = Campaign { seeds: Some(CoverageGoal::NEEDS_SEEDS), ..campaign };
+                longer.run_until(scenario, self.watchdog, self.stop, &show, &is_enough)
+            }
+            _ => campaign.run(scenario, self.watchdog, self.stop, &show),
+        }
     }
 
     /// Returns the report of a scenario from its parts, and adds their problems.
@@ -202,9 +216,7 @@ impl Pipeline<'_> {
     /// Adds the problems of the seeds.
     fn add_problems(&self, scenario: &Scenario, report: &Report, findings: &mut Findings<'_>) {
         let (seeds, base) = (report.seeds, self.campaign.base);
-        // A test has only one result, and a violation before the harness error is more important.
-        let error = report.error.clone().filter(|_| !self.is_test() || report.failures.is_empty());
-        let bug = error.map(|HarnessError { seed, reason, .. }| Cause::Bug { seed, reason });
+        let bug = report.error.clone().map(|HarnessError { seed, reason, .. }| Cause::Bug { seed, reason });
         let unsettled = match self.awaited(scenario) {
             Some(expected) => report.failures.is_empty().then_some(Cause::Unfailed { expected, seeds, base }),
             None => report.undecided.clone().map(|undecided| Cause::Undecided { undecided, seeds }),

@@ -6,11 +6,11 @@ use std::{fmt, io};
 use sim::Seed;
 
 use super::shards::ShardFault;
-use super::{Pipeline, Rules, ScenarioResult, Warning};
+use super::{HandledFailure, Pipeline, Rules, ScenarioResult, Warning};
 use crate::corpus::Unreadable;
 use crate::environment::Base;
-use crate::report::Undecided;
-use crate::scenario::Scenario;
+use crate::report::{GoalState, GoalTotal, Undecided};
+use crate::scenario::{HealthCheck, Scenario};
 
 /// Another reason than a failure why a scenario has not passed, such as a stale case.
 pub(crate) struct Problem {
@@ -60,26 +60,35 @@ impl Problem {
     }
 }
 
-/// One line.
 impl Pipeline<'_> {
     /// Returns a problem for each warning that the rules do not accept.
     pub(super) fn denied(
         &self,
-        ScenarioResult { scenario, report, warnings, .. }: &ScenarioResult<'_>,
+        ScenarioResult { scenario, report, warnings, failures, .. }: &ScenarioResult<'_>,
     ) -> Vec<Problem> {
-        let is_goal = |warning: &&Warning| matches!(warning, Warning::Goal(..));
         let denied: Vec<&Warning> = match self.rules {
             // The expected failure ends the seeds early.
             Rules::Test { .. } if self.awaited(scenario).is_some() => Vec::new(),
             // A campaign that tested nothing misses goals too, so its symptom is the better explanation.
             Rules::Test { .. } => {
                 let vacuous = warnings.iter().find(|it| matches!(it, Warning::Health(symptom) if symptom.is_vacuous()));
-                vacuous.or_else(|| warnings.iter().find(is_goal)).into_iter().collect()
+                // The further seeds for a label do not make other goals due.
+                let is_due = |goal: &GoalTotal| {
+                    goal.is_open_label()
+                        || goal.state == GoalState::ExemptHit
+                        || self.campaign.seeds.is_none_or(|planned| planned >= goal.needs_seeds)
+                };
+                let missed = || warnings.iter().find(|it| matches!(it, Warning::Goal(goal, _) if is_due(goal)));
+                vacuous.or_else(missed).into_iter().collect()
             }
             Rules::Command { deny_miss: true } => {
-                warnings.iter().filter(|it| is_goal(it) || matches!(it, Warning::Health(_))).collect()
+                warnings.iter().filter(|it| matches!(it, Warning::Goal(..) | Warning::Health(_))).collect()
             }
-            Rules::Command { deny_miss: false } => Vec::new(),
+            // A failure explains the missing answers better.
+            Rules::Command { deny_miss: false } if failures.iter().any(HandledFailure::counts) => Vec::new(),
+            Rules::Command { deny_miss: false } => {
+                warnings.iter().filter(|it| it.kind() == HealthCheck::AllOperationsFailed.name()).collect()
+            }
         };
         let (seeds, base) = (report.seeds, self.campaign.base);
         let problem =
@@ -88,6 +97,7 @@ impl Pipeline<'_> {
     }
 }
 
+/// One line.
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Problem { scenario, cause } = self;

@@ -71,7 +71,7 @@ impl Pipeline<'_> {
         failure: Failure,
     ) -> HandledFailure {
         let found = Some(corpus::history(stored));
-        if let Rules::Test { shrinks_stored: true } = self.rules {
+        if let Rules::Test { shrinks_stored: true, .. } = self.rules {
             // The case should pass, so no document excuses its failure.
             return HandledFailure {
                 standing: Standing::New,

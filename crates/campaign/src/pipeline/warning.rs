@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use sim::UNREAD;
+
 use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Symptom};
 
 /// A sign that a campaign tested less than it seems to.
@@ -13,6 +15,8 @@ pub(crate) enum Warning {
     Health(Symptom),
     /// No progress was possible in some `runs`, so they did not test liveness.
     Unrecoverable { runs: u64, seeds: u64 },
+    /// In most of the seeds, an acknowledged write was not read again, or not after the last restart of a node.
+    UnreadWrites { runs: u64, seeds: u64 },
     /// The health checks or a goal need more seeds for a decision.
     FewSeeds,
 }
@@ -24,6 +28,12 @@ impl Warning {
             report.misses().map(|goal| Warning::Goal(goal.clone(), report.describe(goal))).collect();
         all.extend(report.symptoms().map(Warning::Health));
         all.extend(report.unrecoverable.map(|stuck| Warning::Unrecoverable { runs: stuck.runs, seeds }));
+        // A run that failed had no time for its final reads.
+        let failed: u64 = report.failures.iter().map(|failed| failed.hits).sum();
+        let runs = report.counts.get(UNREAD).map_or(0, |count| count.seeds).saturating_sub(failed);
+        if runs * 2 > seeds {
+            all.push(Warning::UnreadWrites { runs, seeds });
+        }
         if seeds < HEALTH_SEEDS || report.goals().any(|goal| goal.state == GoalState::Undetermined) {
             all.push(Warning::FewSeeds);
         }
@@ -37,6 +47,7 @@ impl Warning {
             Warning::Goal(..) => "outdated_exemption",
             Warning::Health(symptom) => symptom.check.name(),
             Warning::Unrecoverable { .. } => "unrecoverable",
+            Warning::UnreadWrites { .. } => "unread_writes",
             Warning::FewSeeds => "few_seeds",
         }
     }
@@ -46,6 +57,9 @@ impl Warning {
         match self {
             Warning::Goal(_, seen) | Warning::Health(Symptom { seen, .. }) => seen.clone(),
             Warning::Unrecoverable { runs, seeds } => format!("{runs} of {seeds} seeds"),
+            Warning::UnreadWrites { runs, seeds } => {
+                format!("{runs} of {seeds} seeds ended with acknowledged writes that were never read again")
+            }
             Warning::FewSeeds => String::new(),
         }
     }
@@ -57,6 +71,9 @@ impl Warning {
             Warning::Goal(..) => "remove the exemption",
             Warning::Health(symptom) => symptom.advice(),
             Warning::Unrecoverable { .. } => "no progress was possible in these seeds, so they tested only safety",
+            Warning::UnreadWrites { .. } => {
+                "let clients read all data after the heal: see `final_call` or `Io::is_healed`"
+            }
             Warning::FewSeeds => "some goals or health checks need more seeds: raise --time or --seeds",
         }
     }
@@ -67,6 +84,7 @@ impl fmt::Display for Warning {
         match self {
             Warning::Goal(_, sentence) => f.write_str(sentence),
             Warning::Health(symptom) => symptom.fmt(f),
+            Warning::UnreadWrites { .. } => write!(f, "{}: {}; {}", self.kind(), self.seen(), self.advice()),
             Warning::Unrecoverable { .. } | Warning::FewSeeds => write!(f, "{}: {}", self.kind(), self.advice()),
         }
     }

@@ -144,6 +144,12 @@ impl GoalTotal {
         };
     }
 
+    /// Whether it is a label of [`goals`](crate::Builder::goals) that no seed has reached.
+    pub(crate) fn is_open_label(&self) -> bool {
+        let is_ordinary = self.sought.fault().is_none() && self.needs_seeds == CoverageGoal::NEEDS_SEEDS;
+        is_ordinary && matches!(self.state, GoalState::Undetermined | GoalState::Missed)
+    }
+
     /// Suggests a higher `needs_seeds` for a rare goal: 20 divided by its rate. For example, every third campaign of
     /// 1000 seeds misses an event with a rate of 1 in 1000. The rate is unreliable below `needs_seeds` seeds, so the
     /// result is `None` then.

@@ -15,6 +15,10 @@ use crate::scenario::{HealthCheck, Scenario};
 /// The minimum number of seeds for health checks.
 pub const HEALTH_SEEDS: u64 = 100;
 
+/// The minimum for [`HealthCheck::AllOperationsFailed`]. A slow program may run only a few seeds, and chance does not leave ten of
+/// them without any answer.
+const UNANSWERED_SEEDS: u64 = 10;
+
 /// Runs with fewer events are too short to test anything. Three nodes that only boot, heal and make progress need five
 /// events.
 const EVENTS_MIN: u64 = 20;
@@ -108,17 +112,18 @@ impl Judged {
 
 impl Report {
     /// Returns the failed health checks, without those accepted by the scenario or the campaign. With fewer than
-    /// [`HEALTH_SEEDS`] seeds there are none.
+    /// [`HEALTH_SEEDS`] seeds there are none, except that ten seeds must have an answer.
     pub fn symptoms(&self) -> impl Iterator<Item = Symptom> {
         let judged = HealthCheck::ALL.into_iter().filter(|check| !self.health_data.allowed.contains(check));
         let seen = |check| self.seen(check).map(|seen| Symptom { check, seen });
-        judged.filter(|_| self.seeds >= HEALTH_SEEDS).filter_map(seen)
+        let seeds_min = |check| if check == HealthCheck::AllOperationsFailed { UNANSWERED_SEEDS } else { HEALTH_SEEDS };
+        judged.filter(move |check| self.seeds >= seeds_min(*check)).filter_map(seen)
     }
 
     /// Returns the finding of a check, or `None` if it passes.
     fn seen(&self, check: HealthCheck) -> Option<String> {
         let seeds = self.seeds;
-        let total = |name: &str| self.counts.get(name).map_or(0, |count| count.total);
+        let invoked = self.total("invoked");
         let HealthData { signs, kinds, clients_max, processes_max, .. } = &self.health_data;
         let Signs { short, messages, overlapping, all_runs, with_timeouts } = signs;
         match check {
@@ -134,12 +139,10 @@ impl Report {
                 (none && on > 0).then(|| format!("no fault struck in {seeds} runs, although {on} kinds were possible"))
             }
             HealthCheck::AllOperationsFailed => {
-                let (invoked, responded) = (total("invoked"), total("responded"));
-                let none = invoked > 0 && responded == 0;
+                let none = invoked > 0 && self.answered() == 0;
                 none.then(|| format!("clients invoked {} operations and received no answer", Quantity(invoked)))
             }
             HealthCheck::NoOperationOverlapped => {
-                let invoked = total("invoked");
                 let none = *clients_max > 1 && invoked > 0 && *overlapping == 0;
                 none.then(|| format!("none of {} operations overlapped with one of another client", Quantity(invoked)))
             }
@@ -163,16 +166,18 @@ impl Report {
         }
     }
 
-    /// Reports unrecoverable runs, but only if the survival budget withheld faults to prevent them. If it withholds
-    /// nothing, such runs can be correct: under `AllReturn` a node with bit rot may refuse to serve, and `recoverable`
-    /// rightly answers `No`. Runs without a budget are never classified as unrecoverable.
+    /// Reports unrecoverable runs if the survival budget withheld faults to prevent them, or if they are more than a quarter.
+    ///
+    /// A few can be correct if the budget withholds nothing: under `AllReturn` a node with bit rot may refuse to serve, and
+    /// `recoverable` rightly answers `No`. Runs without a budget are never classified as unrecoverable.
     fn unrecoverable_runs(&self) -> Option<String> {
-        let withheld: u64 = self.faults.values().map(|total| total.withheld).sum();
-        let Unrecoverable { runs, seed, reason, .. } = self.unrecoverable.filter(|_| withheld > 0)?;
-        let seeds = self.seeds;
-        Some(format!(
-            "{runs} of {seeds} runs were unrecoverable, although faults were withheld; the first is {seed}: {reason}"
-        ))
+        let (Unrecoverable { runs, seed, reason, .. }, seeds) = (self.unrecoverable?, self.seeds);
+        let has_withheld = self.faults.values().any(|total| total.withheld > 0);
+        // `AllStuck` reports a campaign without any other run.
+        let are_many = runs * 4 > seeds && runs < seeds;
+        let although = if has_withheld { ", although faults were withheld" } else { "" };
+        (has_withheld || are_many)
+            .then(|| format!("{runs} of {seeds} runs were unrecoverable{although}; the first is {seed}: {reason}"))
     }
 }
 
@@ -202,7 +207,7 @@ impl Symptom {
                 "lengthen the safety phase, use more than two nodes, or define a `Survival` that allows more faults"
             }
             HealthCheck::AllOperationsFailed => {
-                "run one seed with `replay --trace text`: either no reply arrives, or the client never calls `respond`"
+                "view one seed: the nodes may start too slowly or reject everything, or the client never records an answer"
             }
             HealthCheck::NoOperationOverlapped => {
                 "use more clients, more operations, or shorter pauses between operations"

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use sim::{Digest, End, Expansion, FaultKind, Hex, Outcome, Seed, mix};
+use sim::{Digest, End, Expansion, FaultKind, Hex, Outcome, Seed, UNANSWERED, mix};
 
 pub use self::behaviours::Behaviours;
 use self::coverage::Coverage;
@@ -189,6 +189,16 @@ impl Report {
     /// Returns the median count of `name` over all seeds.
     pub fn median(&self, name: &str) -> u64 {
         self.counts.get(name).map_or(0, |count| count.median(self.seeds))
+    }
+
+    /// Returns the total count of `name`.
+    pub(crate) fn total(&self, name: &str) -> u64 {
+        self.counts.get(name).map_or(0, |count| count.total)
+    }
+
+    /// Returns the number of operations with an answer. A rejection is none.
+    pub(crate) fn answered(&self) -> u64 {
+        self.total("responded").saturating_sub(self.total(UNANSWERED))
     }
 
     /// Returns the coverage goals: those of the scenario first, then the possible fault kinds.

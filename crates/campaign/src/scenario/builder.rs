@@ -20,14 +20,26 @@ where
     system: System<(N, C, K, V)>,
     about: &'static str,
     expected: Expectations,
+    room: Room,
 }
+
+/// The room for clients to work. It reaches the `Spec` last, so that the order of the builder's methods does not matter.
+#[derive(Clone, Copy)]
+struct Room {
+    has_bursts: bool,
+    finish_within: Duration,
+}
+
+/// Most clusters elect a leader within a second, and then answer hundreds of operations in each.
+const FINISH_WITHIN: Duration = Duration::from_secs(10);
 
 /// Starts a scenario with nodes of type `N`. By default it has 3 to 5 nodes, no clients, and the default fault kinds.
 /// `sim-seeds/NAME` contains its stored cases.
 pub fn scenario<N: Process>(name: &str) -> Builder<N, Idle<N::Protocol>, ()> {
     let spec = Spec { clients: 0..=0, channels: MessageOf::<N>::CHANNELS, ..Spec::new(name) };
     let system = System { spec, checks: (), survival: StaticMajority };
-    Builder { system, about: "", expected: Expectations::default() }
+    let room = Room { has_bursts: false, finish_within: FINISH_WITHIN };
+    Builder { system, about: "", expected: Expectations::default(), room }
 }
 
 impl<N, C, K, V> Builder<N, C, K, V>
@@ -66,6 +78,20 @@ where
     #[must_use]
     pub fn safety(self, time: RangeInclusive<Duration>) -> Self {
         self.specified(|spec| spec.safety = time)
+    }
+
+    /// Sets the virtual time after the heal in which clients may finish their work, 10 s by default. The run ends earlier if they
+    /// [have finished](sim::Io::set_finished). Unfinished work is no failure: use a [liveness property](Self::liveness) to demand it.
+    #[must_use]
+    pub fn finish_within(self, bound: Duration) -> Self {
+        Builder { room: Room { finish_within: bound, ..self.room }, ..self }
+    }
+
+    /// Sets whether the planned faults of most seeds come in bursts, with calm times in between. Clients that give up on an operation
+    /// need these, or they spend their operations on outages. Hosted programs have bursts by default.
+    #[must_use]
+    pub fn bursts(self, has_bursts: bool) -> Self {
+        Builder { room: Room { has_bursts, ..self.room }, ..self }
     }
 
     /// Sets the message latency without faults.
@@ -209,7 +235,8 @@ where
     /// Panics if an [ignored property](Self::ignore_property) does not exist.
     #[track_caller]
     pub fn build(self) -> Scenario {
-        let Builder { mut system, about, expected } = self;
+        let Builder { mut system, about, expected, room } = self;
+        room.apply(&mut system.spec);
         let signature = |evaluated: &Evaluated| format!("{}::{}", system.spec.suite(), evaluated.property);
         let signatures: Vec<String> = system.properties().iter().map(signature).collect();
         let known = signatures.iter().cloned().collect();
@@ -239,8 +266,19 @@ where
         L: Checks<N::Protocol>,
         W: Survival<N::Protocol>,
     {
-        let Builder { system: System { spec, checks, survival }, about, expected } = self;
+        let Builder { system: System { spec, checks, survival }, about, expected, room } = self;
         let (checks, survival) = change(checks, survival);
-        Builder { system: System { spec, checks, survival }, about, expected }
+        Builder { system: System { spec, checks, survival }, about, expected, room }
+    }
+}
+
+impl Room {
+    fn apply(self, spec: &mut Spec) {
+        if self.has_bursts {
+            spec.faults = spec.faults.clone().in_bursts();
+        }
+        if *spec.clients.end() > 0 {
+            spec.knobs.push(Knob::finish_within(self.finish_within));
+        }
     }
 }

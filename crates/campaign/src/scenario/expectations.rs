@@ -65,7 +65,7 @@ pub enum HealthCheck {
     NothingHappened,
     /// No fault struck in any run, although some kinds were possible.
     NoFaultFired,
-    /// Clients invoked operations and never received an answer.
+    /// Clients invoked operations, and all of them were rejected or had no answer.
     AllOperationsFailed,
     /// Operations of different clients never overlapped. Such a history does not test concurrency.
     NoOperationOverlapped,
@@ -76,7 +76,7 @@ pub enum HealthCheck {
     /// The survival budget withheld many due faults. Kinds that [strike at a boot](sim::FaultKind::strikes_at_boot) do
     /// not count.
     TooMuchWithheld,
-    /// Some runs were unrecoverable, although the survival budget withheld faults.
+    /// Some runs were unrecoverable, although the survival budget withheld faults. Or more than a quarter of the runs were.
     BeyondHelp,
     /// A checker gave up in more than 1 % of the runs, or of the runs in which operations timed out.
     Unjudged,

@@ -25,7 +25,7 @@ use openraft::raft::{AppendEntriesRequest, VoteRequest};
 use openraft::{BasicNode, Config, Raft, SnapshotPolicy};
 use squall_async::oracle::linearizability::model::map::{Action, Operation};
 use squall_async::oracle::linearizability::{Answer, Map, Output};
-use squall_async::{Checks, Host, Place, Program, Scenario, Survival, Vocabulary, program, reached};
+use squall_async::{Checks, DurableMajority, Host, Place, Program, Scenario, Survival, Vocabulary, program, reached};
 use tokio::net::TcpListener;
 use tokio::time::{sleep, timeout};
 
@@ -68,6 +68,7 @@ fn texts(name: &str, reads: Reads) -> Program<impl Checks<Vocabulary>, impl Surv
         .clients(2..=4, write_and_read)
         .operations(10..=30)
         .linearizable(Map::default())
+        .survival(DurableMajority)
         .scenario(|builder| builder.about("Nodes replicate texts with `openraft`.").goals(&["answered"]))
 }
 
@@ -141,15 +142,15 @@ async fn answer(
 async fn write_and_read(client: Place) {
     let web = reqwest::Client::new();
     let mut nodes = client.nodes().iter().cycle();
+    let mut answer = async |operation: &Operation| {
+        timeout(Duration::from_secs(1), ask(&web, &mut nodes, operation)).await.unwrap_or(Answer::Unknown)
+    };
     for call in client.calls() {
         let operation = operations::random(call);
-        let answer = async {
-            let answer = timeout(Duration::from_secs(1), ask(&web, &mut nodes, &operation)).await;
-            answer.unwrap_or(Answer::Unknown)
-        };
-        call.record(operation.clone(), answer).await;
+        call.record(operation.clone(), answer(&operation)).await;
         sleep(Duration::from_millis(call.below(100, "pause"))).await;
     }
+    operations::read_all(&client, answer).await;
 }
 
 /// Asks one node after the other until one of them accepts the operation.

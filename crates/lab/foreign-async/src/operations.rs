@@ -1,7 +1,13 @@
 //! The operations of clients that save texts.
 
-use squall_async::Call;
+use std::time::Duration;
+
 use squall_async::oracle::linearizability::model::map::{Action, Operation};
+use squall_async::oracle::linearizability::{Answer, Output};
+use squall_async::{Call, Place};
+use tokio::time::sleep;
+
+const KEYS: u64 = 2;
 
 /// Selects a read or a write of one of two keys.
 pub fn random(call: &Call) -> Operation {
@@ -12,5 +18,15 @@ pub fn random(call: &Call) -> Operation {
         6 => Action::Put(text),
         _ => Action::Delete,
     };
-    Operation { key: format!("k{}", call.below(2, "key")), action }
+    Operation { key: format!("k{}", call.below(KEYS, "key")), action }
+}
+
+/// Reads each key after the heal, until it has an answer.
+pub async fn read_all(client: &Place, mut ask: impl AsyncFnMut(&Operation) -> Answer<Output<String>>) {
+    for key in 0..KEYS {
+        let read = Operation { key: format!("k{key}"), action: Action::Get };
+        while !matches!(client.final_call().await.record(read.clone(), ask(&read)).await, Answer::Returned(_)) {
+            sleep(Duration::from_millis(100)).await;
+        }
+    }
 }

@@ -129,15 +129,16 @@ fn failed(error: rusqlite::Error) -> StatusCode {
 async fn write_and_read(client: Place) {
     let service = client.nodes()[0].at(PORT);
     let web = reqwest::Client::new();
+    let answer = async |operation: &Operation| {
+        let answer = timeout(Duration::from_millis(500), ask(&web, service, operation)).await;
+        answer.ok().and_then(Result::ok).flatten().map_or(Answer::Unknown, Answer::Returned)
+    };
     for call in client.calls() {
         let operation = operations::random(call);
-        let answer = async {
-            let answer = timeout(Duration::from_millis(500), ask(&web, service, &operation)).await;
-            answer.ok().and_then(Result::ok).flatten().map_or(Answer::Unknown, Answer::Returned)
-        };
-        call.record(operation.clone(), answer).await;
+        call.record(operation.clone(), answer(&operation)).await;
         sleep(Duration::from_millis(call.below(40, "pause"))).await;
     }
+    operations::read_all(&client, answer).await;
 }
 
 /// Sends a request. Returns nothing if the service has failed: the request may have taken effect.

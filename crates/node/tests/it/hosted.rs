@@ -76,29 +76,31 @@ fn founder(host: &Host) -> Founder {
     Founder { id: NodeId(number), zone: (number % ZONES).to_string(), peer_address: host.at(PEER_PORT).to_string() }
 }
 
-/// Stays with a node while it answers. The last operations read all partitions, and never give up.
+/// Stays with a node while it answers. After the heal it reads all partitions, and never gives up.
 async fn use_partitions(place: Place) {
-    let Some(first) = place.calls().first() else { return };
     let client = HttpClient::new(Duration::from_secs(2));
-    let mut turn = first.below(60, "node") as usize;
-    for (call, calls_left) in place.calls().iter().zip((0..place.calls().len() as u64).rev()) {
+    let mut turn = place.calls().first().map_or(0, |first| first.below(60, "node") as usize);
+    let mut ask = async |operation: &_| {
+        let answer =
+            run(&client, &place.nodes()[turn % place.nodes().len()].at(HTTP_PORT).to_string(), operation).await;
+        turn += usize::from(!matches!(answer, Answer::Returned(_)));
+        answer
+    };
+    for call in place.calls() {
         sleep(Duration::from_millis(call.below(400, "think"))).await;
-        let is_final = calls_left < PARTITIONS;
-        let operation = if is_final { final_read(calls_left) } else { operation(|end, label| call.below(end, label)) };
+        let operation = operation(|end, label| call.below(end, label));
+        call.record(operation.clone(), ask(&operation)).await;
+    }
+    for read in (0..PARTITIONS).map(final_read) {
         let answer = async {
             loop {
-                let answer =
-                    run(&client, &place.nodes()[turn % place.nodes().len()].at(HTTP_PORT).to_string(), &operation)
-                        .await;
-                let has_failed = !matches!(answer, Answer::Returned(_));
-                turn += usize::from(has_failed);
-                if !(has_failed && is_final) {
+                if let answer @ Answer::Returned(_) = ask(&read).await {
                     return answer;
                 }
                 sleep(Duration::from_millis(100)).await;
             }
         };
-        call.record(operation.clone(), answer).await;
+        place.final_call().await.record(read.clone(), answer).await;
     }
 }
 
@@ -110,7 +112,7 @@ struct AllEnded {
 
 impl Liveness<Vocabulary> for AllEnded {
     fn begin(&mut self, case: &Case) {
-        self.left = case.workload.clients.iter().map(|client| client.count()).sum();
+        self.left = case.workload.clients.iter().map(|client| client.count() + PARTITIONS as u32).sum();
     }
 
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {

@@ -3,12 +3,16 @@
 use std::collections::BTreeMap;
 use std::{fmt, iter};
 
-use sim::{Checker, Event, Extent, Flaw, Judgement, Observed, OperationId, Protocol, Witness};
+use sim::{
+    Checker, Event, Extent, Flaw, Judgement, Observed, OperationId, PlanEvent, ProcessEvent, Protocol, UNANSWERED,
+    UNREAD, Witness,
+};
 
 use super::answer::Answer;
 use super::contradiction::{Call, Contradiction};
 use super::history::{History, Verdict};
 use super::model::Model;
+use super::unread::Unread;
 
 /// A protocol whose clients use objects of a model.
 pub trait Modelled: Protocol {
@@ -50,6 +54,9 @@ pub struct Linearizability<M: Model> {
     /// A run can have thousands of abandoned operations, and each node reports each effect.
     marks: BTreeMap<u64, (u64, usize)>,
     extent: Extent,
+    /// The number of rejected and unknown operations.
+    unanswered: u64,
+    unread: Unread,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -57,6 +64,9 @@ struct Open {
     mark: u64,
     /// The index of its history.
     history: usize,
+    reads: bool,
+    /// Whether it can write, with some answer.
+    writes: bool,
 }
 
 /// The moment of an invocation or an answer.
@@ -68,8 +78,15 @@ struct Moment {
 
 impl<M: Model> Default for Linearizability<M> {
     fn default() -> Linearizability<M> {
-        let (objects, histories) = (BTreeMap::new(), Vec::new());
-        Linearizability { objects, histories, open: BTreeMap::new(), marks: BTreeMap::new(), extent: Extent::default() }
+        Linearizability {
+            objects: BTreeMap::new(),
+            histories: Vec::new(),
+            open: BTreeMap::new(),
+            marks: BTreeMap::new(),
+            extent: Extent::default(),
+            unanswered: 0,
+            unread: Unread::default(),
+        }
     }
 }
 
@@ -92,6 +109,8 @@ impl<P: Modelled> Checker<P> for Linearizability<P::Model> {
                     return self.answer(answer, Moment::new(*id, observed));
                 }
             }
+            Event::Process(ProcessEvent::Died(_)) if !observed.node.is_client() => self.unread.node_died(),
+            Event::Plan(PlanEvent::Healed { .. }) => self.unread.healed(),
             _ => {}
         }
         Judgement::Irrelevant
@@ -99,6 +118,12 @@ impl<P: Modelled> Checker<P> for Linearizability<P::Model> {
 
     fn extent(&self) -> Extent {
         self.extent
+    }
+
+    fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>) {
+        counts.extend(
+            [(UNANSWERED, self.unanswered), (UNREAD, self.unread.count())].into_iter().filter(|(_, count)| *count > 0),
+        );
     }
 }
 
@@ -111,7 +136,10 @@ impl<M: Model> Linearizability<M> {
             self.histories.push(History::default());
         }
         let id = at.operation.number();
-        self.open.insert(at.operation, Open { mark, history });
+        self.open.insert(
+            at.operation,
+            Open { mark, history, reads: M::reads(&operation), writes: M::writes(&operation, None) },
+        );
         self.marks.insert(mark, (id, history));
         self.histories[history].invoke(id, operation, at);
     }
@@ -124,7 +152,13 @@ impl<M: Model> Linearizability<M> {
 
     #[inline(never)]
     fn answer(&mut self, answer: Answer<M::Output>, at: Moment) -> Judgement {
-        let Some(Open { mark, history }) = self.open.remove(&at.operation) else { return Judgement::Irrelevant };
+        let Some(Open { mark, history, reads, writes }) = self.open.remove(&at.operation) else {
+            return Judgement::Irrelevant;
+        };
+        match answer {
+            Answer::Returned(_) => self.unread.answered(history, reads, writes),
+            Answer::Unknown | Answer::Rejected => self.unanswered += 1,
+        }
         if answer == Answer::Unknown {
             self.extent.timeouts = true;
             self.histories[history].answer(at.operation.number(), answer, at);
@@ -308,6 +342,22 @@ pub(super) mod tests {
             c2 gives up";
         assert_eq!(run::<Clients>(&mut Linearizability::default(), history).ok(), Some(0));
         accepts::<Clients>(Linearizability::default(), &format!("{history}\nc1 asks read\nc1 got 1"));
+    }
+
+    #[test]
+    fn unanswered_operations_and_unread_writes_are_counted() {
+        let counts = |history: &str| {
+            let (mut checker, mut counts) = (Linearizability::default(), BTreeMap::new());
+            assert!(run::<Clients>(&mut checker, history).is_ok());
+            Checker::<Clients>::add_counts(&checker, &mut counts);
+            [UNANSWERED, UNREAD].map(|label| counts.get(label).copied().unwrap_or_default())
+        };
+        let (write, read) = ("c1 asks write 1\nc1 got ok", "c1 asks read\nc1 got 1");
+        assert_eq!(counts("c1 asks write 1\nc1 gives up"), [1, 0]);
+        assert_eq!(counts(write), [0, 1]);
+        assert_eq!(counts(&format!("{write}\nc1 asks read\nc1 gives up")), [1, 1]);
+        assert_eq!(counts(&format!("{write}\n{read}")), [0, 0]);
+        assert_eq!(counts(&format!("{write}\n{read}\n{write}")), [0, 1]);
     }
 
     #[test]

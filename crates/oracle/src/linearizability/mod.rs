@@ -13,6 +13,7 @@
 //! | `final_answers` | after the heal, clients get answers |
 //! | `history` | the operations of one object |
 //! | `answer` | the end of an operation |
+//! | `unread` | acknowledged writes that no read has checked |
 //! | `order` | the order of effects, if the system reports it |
 //! | `search` | the search for an order |
 //! | `contradiction` | the few operations that contradict each other |
@@ -37,6 +38,7 @@ mod order;
 mod search;
 #[cfg(test)]
 mod timeouts;
+mod unread;
 
 pub use answer::Answer;
 pub use checker::{Linearizability, Modelled};

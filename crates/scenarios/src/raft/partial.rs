@@ -8,8 +8,8 @@
 use campaign::{Builder, HealthCheck};
 use oracle::consensus::{self, Entry, LogFact, Progress};
 use sim::{
-    Case, Checks, Damage, Event, Fault, FaultKind, Item, NodeId, Observed, Permission, Plan, ProcessEvent, Recoverable,
-    StaticMajority, Strike, Survival, Target, Time, When, mix, sample,
+    Case, Checks, Damage, DurableMajority, Event, Fault, FaultKind, Item, NodeId, Observed, Permission, Plan,
+    ProcessEvent, Recoverable, Strike, Survival, Target, Time, When, mix, sample,
 };
 
 use super::{Client, Log, Node, PROGRESS_BOUND};
@@ -116,7 +116,7 @@ const TOPOLOGY: u64 = 0x746f_706f_6c6f_6779;
 /// longer than its own. Logs are compared as by voters (Raft §5.4.1), and in memory. Logs on disk would excuse a broken
 /// leader: if it never makes its own entries durable, its followers have longer logs on disk.
 ///
-/// Faults are limited as by [`StaticMajority`], and the heal covers all nodes.
+/// Faults are limited as by [`DurableMajority`], and the heal covers all nodes.
 #[derive(Clone, Debug, Default)]
 pub struct Electable {
     voters: Vec<Voter>,
@@ -169,7 +169,7 @@ impl Survival<Log> for Electable {
     }
 
     fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission {
-        Survival::<Log>::allows(&StaticMajority, damage, strike)
+        Survival::<Log>::allows(&DurableMajority, damage, strike)
     }
 
     fn core(&self, _: &Damage, _: u64) -> Vec<NodeId> {

@@ -103,6 +103,8 @@ where
         .clients::<C>(1..=4)
         // Long workloads last beyond the heal, so clients must make progress. Short ones leave the cluster idle.
         .operations(1..=500)
+        // The liveness properties demand answers. The rest of a long workload would only keep a healthy cluster busy.
+        .finish_within(Duration::ZERO)
         .latency(Duration::ZERO..=Duration::from_millis(5))
         .knob_octaves("election_timeout_ms", 50..=500)
         // Never 0, because equal timeouts cause a livelock.

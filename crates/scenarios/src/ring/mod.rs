@@ -286,6 +286,8 @@ where
         .nodes(3..=7)
         .clients::<Client>(1..=4)
         .operations(20..=100)
+        // The liveness property demands answers. The rest of a workload would only keep a healthy cluster busy.
+        .finish_within(Duration::ZERO)
         .latency(Duration::ZERO..=Duration::from_millis(5))
         .knob("names", 0..=u32::MAX.into())
         .knob_octaves("vnodes_max", 1..=32)

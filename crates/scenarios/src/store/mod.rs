@@ -64,6 +64,8 @@ pub fn scenario() -> Builder<Node, Client, impl Checks<Sharded>, Losses> {
         .nodes(3..=7)
         .clients::<Client>(2..=4)
         .operations(1..=300)
+        // The liveness properties demand the final reads. More of them would test nothing new.
+        .finish_within(Duration::ZERO)
         .safety(Duration::from_secs(2)..=Duration::from_secs(10))
         .knob("zones", 3..=5)
         .knob("founders", 3..=7)

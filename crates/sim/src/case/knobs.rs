@@ -14,6 +14,10 @@ const MINUTE_NS: u64 = 60_000_000_000;
 /// The chance of an unsynced write to survive a crash.
 pub(crate) const UNSYNCED_KEPT_PPM: &str = "sim.unsynced_kept_ppm";
 
+/// The time after the heal in which clients may finish their work. The scenario sets it, and a case may have any value: otherwise
+/// a new bound would make all stored cases stale.
+pub(crate) const FINISH_NS: &str = "sim.finish_ns";
+
 /// The engine's own knobs. Expansion draws from far narrower ranges.
 pub(crate) const ENGINE_KNOBS: [Declared<'static>; 3] = [
     Declared { name: "sim.service_ns", values: 0..=MINUTE_NS, off: Some(0) },
@@ -43,7 +47,7 @@ impl<'a> Knobs<'a> {
     pub(crate) fn of(spec: &'a Spec) -> Knobs<'a> {
         let own = spec.knobs.iter().map(|knob| Declared {
             name: &knob.name,
-            values: knob.values.clone(),
+            values: if knob.name == FINISH_NS { 0..=u64::MAX } else { knob.values.clone() },
             off: knob.name.starts_with(PREFIX).then_some(0),
         });
         Knobs(own.chain(ENGINE_KNOBS).collect())

@@ -1,5 +1,6 @@
 //! One concrete run, as data. A seed expands to a case. The case is run, stored, shrunk and replayed.
 
+mod bursts;
 pub(crate) mod fault;
 pub(crate) mod knobs;
 pub(crate) mod plan;

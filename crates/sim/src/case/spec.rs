@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use crate::case::Case;
 use crate::case::fault::{FaultKind, Harm};
-use crate::vocabulary::Channel;
+use crate::case::knobs::FINISH_NS;
+use crate::vocabulary::{Channel, nanos};
 
 /// Restrictions for the expansion of a seed.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -138,6 +139,11 @@ impl Knob {
     pub fn octaves(name: &str, values: RangeInclusive<u64>) -> Knob {
         Knob { name: name.to_owned(), values, scale: Scale::Octaves }
     }
+
+    /// Creates the knob `sim.finish_ns`: a run goes on until its clients have finished, but for at most `bound` after the heal.
+    pub fn finish_within(bound: Duration) -> Knob {
+        Knob::linear(FINISH_NS, nanos(bound)..=nanos(bound))
+    }
 }
 
 /// The distribution of a knob's values.
@@ -165,6 +171,7 @@ pub enum FaultClass {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Faults {
     classes: [FaultClass; FaultKind::ALL.len()],
+    come_in_bursts: bool,
 }
 
 impl Faults {
@@ -175,13 +182,12 @@ impl Faults {
     /// `stale_read`, `misdirected_read`). All other kinds are tolerated.
     pub fn swarm() -> Faults {
         let is_demanding = |kind: &FaultKind| matches!(kind.harm(), Harm::DiskFailure | Harm::Damage);
-        let demanding = FaultKind::ALL.into_iter().filter(is_demanding);
-        demanding.fold(Faults { classes: [FaultClass::Tolerated; FaultKind::ALL.len()] }, Faults::without)
+        FaultKind::ALL.into_iter().filter(|kind| !is_demanding(kind)).fold(Faults::none(), Faults::with)
     }
 
     /// Excludes all kinds.
     pub fn none() -> Faults {
-        Faults { classes: [FaultClass::Excluded; FaultKind::ALL.len()] }
+        Faults { classes: [FaultClass::Excluded; FaultKind::ALL.len()], come_in_bursts: false }
     }
 
     /// Sets the class of `kind`.
@@ -201,6 +207,16 @@ impl Faults {
     #[must_use]
     pub fn without(self, kind: FaultKind) -> Faults {
         self.classed(kind, FaultClass::Excluded)
+    }
+
+    /// Gathers the planned faults of most seeds in bursts, so that clients get answers in between.
+    #[must_use]
+    pub fn in_bursts(self) -> Faults {
+        Faults { come_in_bursts: true, ..self }
+    }
+
+    pub(crate) fn come_in_bursts(&self) -> bool {
+        self.come_in_bursts
     }
 
     /// The class of `kind`.

@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use crate::case::fault::{Fault, FaultKind, Harm, TargetShape};
+use crate::case::bursts::Bursts;
+use crate::case::fault::{Family, Fault, FaultKind, Harm, TargetShape};
 use crate::case::knobs::ENGINE_KNOBS;
 use crate::case::plan::{Heal, Item, Plan, Point, Target, When};
 use crate::case::spec::{Expansion, Knob, Scale, Spec};
@@ -23,7 +24,7 @@ const ITEMS_MAX: u64 = 64;
 const IDS_PER_GROUP: u32 = 100;
 const FIRST_ID_OF_SERIES: u32 = 10_001;
 const _: () = assert!(FIRST_ID_OF_SERIES > FaultKind::PLANNED.len() as u32 * IDS_PER_GROUP);
-const _: () = assert!(Plan::ARRANGED_IDS > FIRST_ID_OF_SERIES + 3 * IDS_PER_GROUP);
+const _: () = assert!(Plan::ARRANGED_IDS > FIRST_ID_OF_SERIES + 4 * IDS_PER_GROUP);
 /// The same limit for disk damage. If half of the nodes are damaged, the survival budget withholds most
 /// other faults.
 const DAMAGING_ITEMS_MAX: u64 = 3;
@@ -40,8 +41,16 @@ const CRASH_LOOP_MAX: u64 = 16;
 /// The share of seeds with slow links, among those with both fault kinds for it.
 const SLOW_LINKS_PPM: u32 = 200_000;
 /// The share of seeds with a series of faults, among those with its fault kind. There are series of session resets, of
-/// clogs and of crashes.
+/// clogs, of crashes and of blackouts.
 const SERIES_PPM: u32 = 250_000;
+/// The highest number of blackouts in a series.
+const BLACKOUTS_MAX: u64 = 3;
+
+/// The share of seeds with faults of links and clocks, among those with a single node. Without peers, such faults mostly keep the
+/// clients away, and a crash then finds nothing to lose.
+const LONE_NODE_IN_FULL_SWARM_PPM: u32 = 250_000;
+/// The other seeds use the room for this many times the crashes and stops.
+const LONE_NODE_RESTARTS: u64 = 4;
 
 const MICROSECOND: u64 = 1_000;
 const MILLISECOND: u64 = 1_000_000;
@@ -64,15 +73,16 @@ impl Spec {
     /// Draws the planned faults of another seed for the processes of a case, until its heal.
     pub fn redraw(&self, case: &Case, seed: Seed) -> Vec<Item> {
         let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
-        let draw = Draw { spec: self, seed, expansion: &Expansion::default() };
+        let expansion = Expansion::default();
+        let draw = Draw::new(self, seed, &expansion, case.nodes.len());
         draw.items(&case.nodes, &clients, case.plan.heal.at_ns.as_nanos())
     }
 }
 
 fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion) -> Case {
-    let draw = Draw { spec, seed, expansion };
-    let nodes = draw.members("nodes", &spec.nodes, NodeId::node);
-    let clients = draw.members("clients", &spec.clients, NodeId::client);
+    let nodes = members(seed, "nodes", &spec.nodes, NodeId::node);
+    let clients = members(seed, "clients", &spec.clients, NodeId::client);
+    let draw = Draw::new(spec, seed, expansion, nodes.len());
     let safety_ns = draw.stream("phase", "safety").between(&nanos_range(&spec.safety));
     Case {
         scenario: spec.name.clone(),
@@ -92,21 +102,31 @@ fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion) -> Case {
     }
 }
 
+fn members(seed: Seed, entity: &str, count: &RangeInclusive<u16>, name: fn(u16) -> NodeId) -> Vec<NodeId> {
+    let range = u64::from(*count.start())..=u64::from(*count.end());
+    let count = Stream::new(seed, "topology", entity).between(&range) as u16;
+    (1..=count).map(name).collect()
+}
+
 struct Draw<'a> {
     spec: &'a Spec,
     seed: Seed,
     expansion: &'a Expansion,
+    /// Whether this seed has only faults of processes and disks.
+    is_local: bool,
 }
 
-impl Draw<'_> {
-    fn stream(&self, domain: &str, entity: &str) -> Stream {
-        Stream::new(self.seed, domain, entity)
+impl<'a> Draw<'a> {
+    fn new(spec: &'a Spec, seed: Seed, expansion: &'a Expansion, node_count: usize) -> Draw<'a> {
+        let has_local =
+            || FaultKind::PLANNED.into_iter().any(|kind| is_local(kind) && spec.can_strike(kind, 1, expansion));
+        let is_local =
+            node_count == 1 && has_local() && !Stream::new(seed, "swarm", "lone").chance(LONE_NODE_IN_FULL_SWARM_PPM);
+        Draw { spec, seed, expansion, is_local }
     }
 
-    fn members(&self, entity: &str, count: &RangeInclusive<u16>, name: fn(u16) -> NodeId) -> Vec<NodeId> {
-        let range = u64::from(*count.start())..=u64::from(*count.end());
-        let count = self.stream("topology", entity).between(&range) as u16;
-        (1..=count).map(name).collect()
+    fn stream(&self, domain: &str, entity: &str) -> Stream {
+        Stream::new(self.seed, domain, entity)
     }
 
     fn knob(&self, knob: &Knob) -> (String, u64) {
@@ -144,7 +164,10 @@ impl Draw<'_> {
     /// Returns the stream of a fault kind, if this seed has the kind.
     fn stream_if_on(&self, kind: FaultKind) -> Option<Stream> {
         let mut stream = self.stream("swarm", kind.name());
-        let off = stream.chance(OFF_PPM) || !self.spec.allows(kind, self.expansion);
+        // Slow links are rare already. If they were rarer, campaigns would miss their goal.
+        let is_spared =
+            self.is_local && !is_local(kind) && !matches!(kind, FaultKind::Bandwidth | FaultKind::QueueOverflow);
+        let off = stream.chance(OFF_PPM) || is_spared || !self.spec.allows(kind, self.expansion);
         (!off).then_some(stream)
     }
 
@@ -215,9 +238,16 @@ impl Draw<'_> {
             self.crash_loop(nodes, safety_ns),
             self.reset_series(nodes, clients, safety_ns),
             self.swizzle(nodes, safety_ns),
+            self.blackouts(nodes, safety_ns),
         ];
         for (first_id, series) in (FIRST_ID_OF_SERIES..).step_by(IDS_PER_GROUP as usize).zip(all_series) {
             items.extend((first_id..).zip(series).map(|(id, strike)| strike.item(id)));
+        }
+        if self.spec.faults.come_in_bursts()
+            && !clients.is_empty()
+            && let Some(bursts) = Bursts::drawn(&mut self.stream("phase", "bursts"), safety_ns)
+        {
+            items.iter_mut().for_each(|item| bursts.gather(item));
         }
         items
     }
@@ -228,7 +258,9 @@ impl Draw<'_> {
         let Some(mut family) = stream else { return Vec::new() };
         let gap_ns = family.octaves(&(200 * MILLISECOND..=safety_ns.max(200 * MILLISECOND)));
         let most = if kind.harm() == Harm::Damage { DAMAGING_ITEMS_MAX } else { ITEMS_MAX };
-        let count = (safety_ns / gap_ns).clamp(1, most);
+        let ends_process = matches!(kind.harm(), Harm::Reboot | Harm::Restart);
+        let factor = if self.is_local && ends_process { LONE_NODE_RESTARTS } else { 1 };
+        let count = (safety_ns / gap_ns * factor).clamp(1, most);
         let longest_ns = family.octaves(&(100 * MILLISECOND..=5 * SECOND));
         let strike = |index: u64| {
             let mut stream = self.stream(kind.name(), &index.to_string());
@@ -322,6 +354,24 @@ impl Draw<'_> {
         crashes
     }
 
+    /// Crashes all nodes at the same moment. While one replica survives each crash, it hides a missing sync of the others.
+    ///
+    /// The kind is `crash`. As `power_loss` it would be a new coverage goal for three nodes, which most budgets never allow.
+    fn blackouts(&self, nodes: &[NodeId], safety_ns: u64) -> Vec<Strike> {
+        let is_on =
+            self.stream_if_on(FaultKind::Crash).is_some() && self.spec.allows(FaultKind::PowerLoss, self.expansion);
+        let mut stream = self.stream("row", "blackout");
+        if nodes.len() < 2 || !is_on || !stream.chance(SERIES_PPM) {
+            return Vec::new();
+        }
+        let count = 1 + stream.below(BLACKOUTS_MAX);
+        let blackout = |_| {
+            let (when, down_ns) = (self.when(&mut stream, safety_ns), stream.octaves(&(MILLISECOND..=SECOND)));
+            Strike { when, target: Target::Nodes(nodes.to_vec()), fault: Fault::Crash, lasts_ns: Some(down_ns) }
+        };
+        (0..count).map(blackout).collect()
+    }
+
     fn when(&self, stream: &mut Stream, safety_ns: u64) -> When {
         let triggers = &self.spec.triggers;
         let at_ns = Time::from_nanos(stream.below(safety_ns));
@@ -359,6 +409,11 @@ impl Strike {
         let Strike { when, target, fault, lasts_ns } = self;
         Item { id, when, target, fault, lasts_ns, outlasts_heal: false }
     }
+}
+
+/// Whether a kind strikes a process or a disk.
+fn is_local(kind: FaultKind) -> bool {
+    matches!(kind.family(), Family::Process | Family::Disk)
 }
 
 /// Draws `count` increasing times with random gaps. The first one is below `bound_ns`.

@@ -133,6 +133,8 @@ pub(crate) struct Load {
     earliest: BTreeMap<u32, Time>,
     /// The number of operations without a reply.
     open: u32,
+    /// What the client says about the end of its work.
+    is_finished: Option<bool>,
     /// The starts of operations, if they are recorded.
     pub(crate) started: Option<Vec<(u32, Time)>>,
 }
@@ -157,6 +159,10 @@ impl Load {
         (self.next..self.end).find(|ordinal| self.omitted.binary_search(ordinal).is_err())
     }
 
+    pub(crate) fn is_finished(&self) -> bool {
+        self.is_finished.unwrap_or_else(|| self.open == 0 && self.peek().is_none())
+    }
+
     /// Returns the time until which the client idles. Between two operations this is the start of the next one.
     pub(crate) fn idles_until(&self) -> Time {
         if self.open > 0 { Time::ZERO } else { self.next_start() }
@@ -179,6 +185,7 @@ pub(crate) struct Cluster {
     pub(crate) nodes: Vec<NodeId>,
     pub(crate) clients: Vec<NodeId>,
     pub(crate) knobs: ByName<String, u64>,
+    pub(crate) heal_at: Time,
 }
 
 /// An action of a process.
@@ -319,6 +326,11 @@ impl<P: Protocol> Io<'_, P> {
     /// Whether the faults have ended. This is for clients that finish with reads: a real node cannot know it.
     pub fn is_healed(&self) -> bool {
         self.healed
+    }
+
+    /// The virtual time until the faults end; zero after that. Like [`is_healed`](Self::is_healed), this is for clients.
+    pub fn until_heal(&self) -> Duration {
+        self.cluster.heal_at.as_duration().saturating_sub(self.clock.1.as_duration())
     }
 
     /// The value of one of the scenario's knobs.
@@ -529,6 +541,13 @@ impl<P: Protocol> Io<'_, P> {
     pub fn respond(&mut self, id: OperationId, reply: P::Reply) {
         self.host.load.open = self.host.load.open.saturating_sub(1);
         self.effects.list.push(Effect::Respond(id, reply));
+    }
+
+    /// Tells whether this client has finished its work. A run [waits](crate::Knob::finish_within) for its clients.
+    ///
+    /// Without this call, a client has finished once each of its operations has a reply.
+    pub fn set_finished(&mut self, is_finished: bool) {
+        self.host.load.is_finished = Some(is_finished);
     }
 
     /// Returns 64 random bits. They depend on the node, its incarnation, the label, and the number of earlier draws

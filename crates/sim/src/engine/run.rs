@@ -9,8 +9,8 @@ use crate::engine::panics;
 use crate::engine::system::{System, Types};
 use crate::engine::world::{Phase, Shell, State, Stuck, World};
 use crate::event::Record;
-use crate::judge::property::{Checks, Evaluated};
-use crate::vocabulary::map_of;
+use crate::judge::property::{Checks, Evaluated, Recovery};
+use crate::vocabulary::{Time, map_of};
 
 /// Options for a run. They do not change its events.
 #[derive(Default)]
@@ -48,8 +48,13 @@ impl<T: Types> System<T> {
         panics::watch(options.backtrace.is_some());
         let mut world = World::new(self, case)?;
         prepare(world.state_mut(), options);
-        drive(&mut world, options);
-        Ok(finish(&mut world, options))
+        drive(&mut world, options, None);
+        // While the clients finish, the system is busy again, and a property such as "at rest" no longer holds.
+        let recoveries = recoveries(&world);
+        if let Some(until) = world.state().finish_by().filter(|_| !options.until_heal) {
+            drive(&mut world, options, Some(until));
+        }
+        Ok(finish(&mut world, recoveries, options))
     }
 }
 
@@ -65,10 +70,15 @@ fn prepare(state: &mut State, options: &RunOptions<'_>) {
     state.break_at = options.break_at.unwrap_or(u64::MAX);
 }
 
-/// The timed driver: fires the earliest event until the run is over.
-fn drive<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>) {
-    let is_over = |phase| phase == Phase::Over || options.until_heal && phase != Phase::Safety;
-    while world.violation().is_none() && !is_over(world.state().phase()) {
+/// The timed driver: fires the earliest event until the run has made its progress. With `finish_by`, it goes on until the clients
+/// have finished, or until this time.
+#[inline(never)]
+fn drive<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>, finish_by: Option<Time>) {
+    while world.violation().is_none() {
+        let phase = world.state().phase();
+        if phase != Phase::Safety && (options.until_heal || phase == Phase::Over && has_finished(world, finish_by)) {
+            return;
+        }
         match world.earliest() {
             Some(pending) => world.fire(pending),
             None => return <dyn Shell>::demand_now(world),
@@ -82,11 +92,24 @@ fn drive<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>) {
     }
 }
 
+fn has_finished(world: &mut (dyn Shell + 'static), finish_by: Option<Time>) -> bool {
+    finish_by
+        .is_none_or(|until| world.have_clients_finished() || world.earliest().is_none_or(|next| next.time() > until))
+}
+
+fn recoveries(world: &(dyn Shell + 'static)) -> Vec<Recovery> {
+    let mut recoveries = Vec::new();
+    if world.met() {
+        world.recoveries(&mut recoveries);
+    }
+    recoveries
+}
+
 fn pass_records(state: &mut State, trace: &mut dyn FnMut(&Record)) {
     state.observer.take_records().iter().for_each(trace);
 }
 
-fn finish(world: &mut (dyn Shell + 'static), options: &mut RunOptions<'_>) -> Outcome {
+fn finish(world: &mut (dyn Shell + 'static), mut recoveries: Vec<Recovery>, options: &mut RunOptions<'_>) -> Outcome {
     if world.breaks() {
         crate::sim_break(world.observer.step.number);
     }
@@ -105,9 +128,8 @@ fn finish(world: &mut (dyn Shell + 'static), options: &mut RunOptions<'_>) -> Ou
     counts.extend([("invoked", tally.invoked), ("responded", tally.responded)]);
     let mut reached = map_of(tally.reached.entries().iter().copied());
     world.reached(&mut reached);
-    let mut recoveries = Vec::new();
-    if end == End::Passed && world.met() {
-        world.recoveries(&mut recoveries);
+    if end != End::Passed {
+        recoveries.clear();
     }
     let mut properties = Vec::new();
     world.properties(&mut properties);

@@ -1,5 +1,6 @@
 //! Checkers read the events of a run and report violations. They never change the run.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::case::Case;
@@ -127,7 +128,18 @@ pub trait Checker<P: Protocol>: Clone + Send + Sync + 'static {
     fn extent(&self) -> Extent {
         Extent::default()
     }
+
+    /// Adds counts to those of the run, by label, as [`Io::reached`](crate::Io::reached) does for a process.
+    fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>) {
+        let _ = counts;
+    }
 }
+
+/// The label for the number of replies that are no answer: the operation was rejected, or the client gave up.
+pub const UNANSWERED: &str = "sim.unanswered";
+
+/// The label for the number of objects with an acknowledged write that no later read has checked.
+pub const UNREAD: &str = "sim.unread";
 
 /// The extent to which a checker judged a run. Most checkers judge every run fully.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

@@ -181,6 +181,10 @@ impl<P: Protocol, C: Checker<P>> Checks<P> for Property<C> {
             extent: self.checker.extent(),
         });
     }
+
+    fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
+        self.checker.add_counts(goals);
+    }
 }
 
 /// A [`Liveness`] with its name. It must be met within a bound of virtual time after the heal.

@@ -162,9 +162,9 @@ impl<P: Protocol> Survival<P> for StaticMajority {
 }
 
 /// The budget of a system that recovers from its own disks: [`StaticMajority`], with crashes, stops and pauses also in clusters
-/// of one and two nodes.
+/// of one and two nodes, and with a crash of all nodes at once.
 ///
-/// Such a cluster has no majority without all of its nodes. So it makes no progress until the fault ends.
+/// No majority serves then, so the cluster makes no progress until the fault ends.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct DurableMajority;
 
@@ -172,7 +172,14 @@ impl<P: Protocol> Survival<P> for DurableMajority {
     fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission {
         let needs_all = majority(damage.nodes.len()) == damage.nodes.len();
         let returns = matches!(strike.kind.harm(), Harm::Halt | Harm::Restart | Harm::Reboot);
-        if needs_all && returns { Permission::Fire } else { Survival::<P>::allows(&StaticMajority, damage, strike) }
+        let is_struck = |node: &NodeDamage| node.service == Service::Down || strike.nodes.contains(&node.id);
+        let is_blackout =
+            strike.kind.harm() == Harm::Reboot && strike.nodes.len() > 1 && damage.nodes.iter().all(is_struck);
+        if (needs_all && returns) || is_blackout {
+            Permission::Fire
+        } else {
+            Survival::<P>::allows(&StaticMajority, damage, strike)
+        }
     }
 
     fn core(&self, damage: &Damage, draw: u64) -> Vec<NodeId> {

@@ -15,6 +15,7 @@
 //! | `partition` | delivery during partitions |
 //! | `fault_kinds` | every fault kind strikes, and is documented |
 //! | `heal` | the core, frozen nodes, liveness properties |
+//! | `finish` | the time after the heal in which clients finish |
 //! | `ignored` | ignored properties |
 //! | `lively` | a system with many features, for the next three |
 //! | `limits` | endless runs, and panics |
@@ -31,6 +32,7 @@ mod crash;
 mod delivery;
 mod disks;
 mod fault_kinds;
+mod finish;
 mod heal;
 mod ignored;
 mod independence;

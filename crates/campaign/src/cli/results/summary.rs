@@ -18,6 +18,7 @@ struct Row {
     cases: u64,
     seeds: u64,
     events: u64,
+    answered: u64,
     faults: u64,
     goals_hit: u64,
     goals: u64,
@@ -42,7 +43,7 @@ impl Results {
     pub fn summary(&self) -> String {
         let width = self.scenarios.iter().map(|scenario| scenario.name.chars().count()).fold(8, usize::max);
         let mut text = format!(
-            "{:width$}  cases   seeds   events   faults     goals  failed   virtual      wall  digest\n",
+            "{:width$}  cases   seeds   events answered   faults     goals  failed   virtual      wall  digest\n",
             "scenario"
         );
         let mut total = Row::default();
@@ -106,6 +107,7 @@ impl Row {
         self.cases += number(rest.get("cases"));
         self.seeds += seeds;
         self.events += number(rest.get("events"));
+        self.answered += number(rest.get("answered"));
         self.faults += entries("faults").map(|kind| number(kind.get("fired"))).sum::<u64>();
         for goal in entries("reach").filter(|goal| goal.get("exempt").is_none()) {
             self.goals_hit += u64::from(string(goal.get("state")) == "hit");
@@ -119,10 +121,12 @@ impl Row {
 
     fn text(&self) -> String {
         let Row { cases, failed, .. } = self;
-        let [seeds, events, faults] = [self.seeds, self.events, self.faults].map(Quantity);
+        let [seeds, events, answered, faults] = [self.seeds, self.events, self.answered, self.faults].map(Quantity);
         let [spent, wall] = [self.virtual_ns, self.wall_ns].map(|nanos| Span(Duration::from_nanos(nanos)));
         let goals = format!("{}/{}", self.goals_hit, self.goals);
-        format!(" {cases:>6} {seeds:>7} {events:>8} {faults:>8} {goals:>9} {failed:>7} {spent:>9} {wall:>9}")
+        format!(
+            " {cases:>6} {seeds:>7} {events:>8} {answered:>8} {faults:>8} {goals:>9} {failed:>7} {spent:>9} {wall:>9}"
+        )
     }
 }
 

@@ -62,6 +62,8 @@ pub fn hosted(usage: &Usage) -> Scenario {
         .nodes(usage.nodes.clone())
         .clients::<Client>(usage.clients.clone())
         .operations(1..=6)
+        // The liveness properties wait for the last change of the group.
+        .finish_within(Duration::ZERO)
         .safety(Duration::from_secs(5)..=Duration::from_secs(20))
         // The network is faster than in the crate's presets, and all other times are in proportion. Without faults, a
         // ping and its answer take 10 ms at most.

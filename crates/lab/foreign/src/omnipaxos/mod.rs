@@ -71,6 +71,7 @@ fn scenario<const S: bool>(usage: &Usage) -> Scenario {
         .clients::<Client<S>>(1..=4)
         // Clients still have operations left after the heal, so each of them can be required to make progress.
         .operations(2_000..=2_000)
+        .finish_within(Duration::ZERO)
         // An election timeout is longer than the round trip of a heartbeat.
         .knob_octaves("tick_ms", 10..=40)
         .knob("election_ticks", 4..=12)

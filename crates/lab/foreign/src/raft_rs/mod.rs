@@ -126,6 +126,7 @@ fn unchecked(name: &str) -> Builder<Node, Client<Operations>, ()> {
         .clients::<Client<Operations>>(1..=4)
         // Clients still have operations left after the heal, so each of them can be required to make progress.
         .operations(2_000..=2_000)
+        .finish_within(Duration::ZERO)
         .knob_octaves("tick_ms", 10..=40)
         .knob("election_ticks", 4..=12)
         .knob("heartbeat_ticks", 1..=3)

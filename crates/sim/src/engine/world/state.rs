@@ -9,7 +9,7 @@ use super::disk::DiskChances;
 use super::strike::ItemState;
 use super::{Due, Host, Input, Pending, Phase, PlainEvent, Queued, Slot, State, Stuck, Tuning, Waiting, Which};
 use crate::case::fault::{FaultKind, FaultKinds, Harm};
-use crate::case::knobs::{ENGINE_KNOBS, Knobs};
+use crate::case::knobs::{ENGINE_KNOBS, FINISH_NS, Knobs};
 use crate::case::plan::{ItemOutcome, Target, When};
 use crate::case::spec::Spec;
 use crate::case::{Case, CaseError};
@@ -50,6 +50,7 @@ impl State {
                 nodes: case.nodes.clone(),
                 clients,
                 knobs: case.knobs.iter().map(|(name, value)| (name.clone(), *value)).collect(),
+                heal_at: case.plan.heal.at_ns,
             }),
             tuning: Tuning { service_ns, sync_ns },
             disk_chances: DiskChances {
@@ -95,7 +96,7 @@ impl State {
     }
 
     #[inline]
-    pub(super) fn earliest(&mut self) -> Option<Pending> {
+    pub(crate) fn earliest(&mut self) -> Option<Pending> {
         let (deadline, slot) = match self.earliest_deadline {
             Some(known) => known,
             None => self.find_earliest_deadline(),
@@ -198,6 +199,17 @@ impl State {
     #[inline]
     pub(crate) fn phase(&self) -> Phase {
         self.phase
+    }
+
+    /// The time until which clients may finish their work, if the run has made its progress and waits for them.
+    pub(crate) fn finish_by(&self) -> Option<Time> {
+        let waits = self.phase == Phase::Over && self.stuck.is_none();
+        let bound_ns = self.case.knobs.get(FINISH_NS).filter(|bound_ns| waits && **bound_ns > 0)?;
+        Some(self.cluster.heal_at.plus_nanos(*bound_ns))
+    }
+
+    pub(crate) fn have_clients_finished(&self) -> bool {
+        self.hosts[self.cluster.nodes.len()..].iter().all(|host| host.is_gone() || host.state.load.is_finished())
     }
 
     /// The healed nodes.
