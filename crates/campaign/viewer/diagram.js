@@ -97,6 +97,8 @@ function rowElement(row, before) {
   const lane = rows.lane[row] < 0 ? "" : run.lanes[rows.lane[row]];
   // A line of the story names its processes itself.
   const words = filters.scope === "story" ? [cell("text", story.get(row).text)] : [cell("name", lane), cell("text", rows.text(row))];
+  // A narrow window hides the end of a long line.
+  line.title = words.at(-1).textContent.trim();
   line.append(cell("time", time), ...words);
   return line;
 }

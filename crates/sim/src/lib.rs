@@ -139,8 +139,8 @@ pub use engine::system::{System, Types};
 pub use engine::timers::Timers;
 pub use engine::world::{Pending, World};
 pub use event::{
-    Causes, ClockEvent, Death, DiskEvent, Event, Input, LiveEvent, NameChange, PlanEvent, ProcessEvent, Record,
-    SessionEvent, Stated, Taken, TracedEvent,
+    Causes, ClockEvent, Death, DiskEvent, Event, FileNames, Input, LiveEvent, NameChange, PlanEvent, ProcessEvent,
+    Record, SessionEvent, Stated, Taken, TracedEvent,
 };
 pub use explain::shrink::{Candidate, Shrinker, Shrunk, Size};
 pub use explain::story::{Part, STORY_LINES_MAX, Story, StoryLine, StoryTeller};

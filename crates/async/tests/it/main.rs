@@ -7,6 +7,7 @@ mod clocks;
 mod conformance;
 mod disks;
 mod endings;
+mod losses;
 mod network;
 mod processes;
 mod report;

@@ -2,12 +2,13 @@
 
 use std::io::{self, Write};
 
-use sim::{Case, Event, NodeId, ProcessEvent, Record};
+use sim::{Case, Event, FileNames, NodeId, ProcessEvent, Record};
 
 /// Writes records as lines of a diagram.
 pub(super) struct Columns {
     /// Each process with its mark in lines about others.
     lanes: Vec<(NodeId, char)>,
+    names: FileNames,
 }
 
 const UP: char = '│';
@@ -21,7 +22,7 @@ impl Columns {
         let ids: Vec<NodeId> = case.nodes.iter().copied().chain(clients).collect();
         let names: String = ids.iter().map(|id| format!("{:<4}", id.to_string())).collect();
         writeln!(out, "{:>9}  {names}", "")?;
-        Ok(Columns { lanes: ids.into_iter().map(|id| (id, DOWN)).collect() })
+        Ok(Columns { lanes: ids.into_iter().map(|id| (id, DOWN)).collect(), names: FileNames::default() })
     }
 
     /// Writes a line for a record.
@@ -40,6 +41,6 @@ impl Columns {
         for (id, mark) in &self.lanes {
             write!(out, "{:<4}", if Some(*id) == record.node { '●' } else { *mark })?;
         }
-        writeln!(out, " {}", record.what)
+        writeln!(out, " {}", self.names.event(record))
     }
 }

@@ -132,6 +132,7 @@ fn run(runs: &Runs<'_>, case: &Case, trace: Option<TraceForm>) -> Result<Outcome
         drop(writeln!(out, "{}", serde_json::to_string(&heading).expect("a heading is plain data")));
     }
     let mut columns = if let TraceForm::Columns = form { Columns::begin(case, &mut out).ok() } else { None };
+    let mut names = sim::FileNames::default();
     // Ignore a closed pipe, such as that of `head`, so the exit code stays correct.
     let mut print = |record: &Record| {
         let printed = match (form, &mut columns) {
@@ -139,7 +140,7 @@ fn run(runs: &Runs<'_>, case: &Case, trace: Option<TraceForm>) -> Result<Outcome
                 writeln!(out, "{}", serde_json::to_string(record).expect("a record is plain data"))
             }
             (_, Some(columns)) => columns.add(record, &mut out),
-            _ => writeln!(out, "{record}"),
+            _ => writeln!(out, "{}", names.line(record)),
         };
         drop(printed);
     };

@@ -1,6 +1,6 @@
 //! The command `why` finds the moment at which a failure became likely.
 
-use sim::{Event, Record};
+use sim::{Event, FileNames, Record};
 
 use super::args::Why;
 use super::{CommandResult, Context, Exit, jobs};
@@ -43,13 +43,15 @@ fn print(likelihood: &Likelihood, records: &[Record]) {
         return print_line!("  the failure did not become likely at any moment: it needs the whole run");
     };
     print_line!("  the failure became likely after {from:?}, by {to:?}:");
-    let within = records.iter().filter(|record| record.time > *from && record.time <= *to);
-    let within = within.filter(|record| !matches!(record.what, Event::Status(_)));
-    for record in within.clone().take(RECORDS_MAX) {
+    let mut names = FileNames::default();
+    let within = records.iter().map(|record| (record, names.event(record)));
+    let mut within = within
+        .filter(|(record, _)| record.time > *from && record.time <= *to && !matches!(record.what, Event::Status(_)));
+    for (record, event) in within.by_ref().take(RECORDS_MAX) {
         let node = record.node.map_or_else(|| "*".to_owned(), |node| node.to_string());
-        print_line!("  {:>9}  {node:<4} {}", record.time.to_string(), record.what);
+        print_line!("  {:>9}  {node:<4} {event}", record.time.to_string());
     }
-    let rest = within.count().saturating_sub(RECORDS_MAX);
+    let rest = within.count();
     if rest > 0 {
         print_line!("  {rest} more");
     }

@@ -7,8 +7,8 @@ use std::mem;
 
 use serde::Serialize;
 use sim::{
-    Case, ClockEvent, Death, DiskEvent, Epoch, Event, FaultKind, FaultKinds, Hex, Item, NodeId, OperationId, PlanEvent,
-    ProcessEvent, Record, Status, TracedEvent,
+    Case, ClockEvent, Death, DiskEvent, Epoch, Event, FaultKind, FaultKinds, FileNames, Hex, Item, NodeId, OperationId,
+    PlanEvent, ProcessEvent, Record, Status,
 };
 
 use super::disks::Unsynced;
@@ -105,6 +105,7 @@ struct Open {
     messages: BTreeMap<(NodeId, NodeId, Hex, u32), Arrow>,
     spans: BTreeMap<SpanKey, OpenSpan>,
     disks: BTreeMap<i32, Unsynced>,
+    names: FileNames,
     /// The properties of processes before the first row, by lane and name.
     state: BTreeMap<(i32, String), String>,
 }
@@ -149,11 +150,12 @@ impl Recording {
     /// Adds the next record.
     pub(crate) fn add(&mut self, record: &Record) {
         let lane = record.node.map_or(-1, |node| self.lane(node));
+        let text = self.open.names.event(record);
         if record.event < self.first {
             self.skipped += 1;
             return self.follow(0, lane, record);
         }
-        let text = self.text(&record.what.to_string());
+        let text = self.text(&text);
         let row = self.rows.push(record, lane, text);
         if row == 0 {
             let state = mem::take(&mut self.open.state);
@@ -226,7 +228,7 @@ impl Recording {
             }
             Event::Arrived { from, tag, occurrence, .. } => self.arrive(row, record.node, *from, *tag, *occurrence),
             Event::Process(event) => self.live(row, lane, event),
-            Event::Disk(event) => self.write(row, lane, event),
+            Event::Disk(event) => record.node.into_iter().for_each(|node| self.write(row, node, event)),
             Event::Clock(event @ ClockEvent::Rate { .. }) => {
                 self.change(row, lane, "clock", event.to_string().trim_start_matches("clock: "));
             }
@@ -308,8 +310,10 @@ impl Recording {
         }
     }
 
-    fn write(&mut self, row: u32, lane: i32, event: &DiskEvent) {
-        if let Some(state) = self.open.disks.entry(lane).or_default().follow(event) {
+    fn write(&mut self, row: u32, node: NodeId, event: &DiskEvent) {
+        let lane = self.lane(node);
+        let Open { disks, names, .. } = &mut self.open;
+        if let Some(state) = disks.entry(lane).or_default().follow(event, |request| names.of(node, request)) {
             self.change(row, lane, "disk", &state);
         }
     }
@@ -341,7 +345,7 @@ impl Rows {
         self.time_ns.push(now.1 - self.last.1);
         self.last = now;
         self.lane.push(lane);
-        self.kind.push(kind(&record.what));
+        self.kind.push(kind(record));
         self.text.push(text);
         self.scheduled.push(record.causes.map_or(0, |causes| causes.scheduled));
         self.previous.push(record.causes.and_then(|causes| causes.previous).unwrap_or(0));
@@ -349,10 +353,12 @@ impl Rows {
     }
 }
 
-fn kind(event: &TracedEvent) -> Kind {
-    match event {
+fn kind(record: &Record) -> Kind {
+    match record.what {
         Event::Fact(_) | Event::Reached { .. } => Kind::Fact,
         Event::Invoked { .. } | Event::Responded { .. } => Kind::Operation,
+        // The effect of a death on a file.
+        Event::Note { .. } if record.node.is_none() => Kind::Disk,
         Event::Note { .. } => Kind::Note,
         Event::Status(_) => Kind::Status,
         Event::Sent { .. } | Event::Arrived { .. } => Kind::Message,

@@ -6,10 +6,11 @@ use std::hash::Hash;
 use std::mem;
 use std::sync::Arc;
 
+use crate::engine::disk::Blow;
 use crate::engine::features::{Feature, Features};
 use crate::engine::process::HostState;
 use crate::engine::tally::Tally;
-use crate::event::{Causes, Event, PlanEvent, Record, TracedEvent};
+use crate::event::{Causes, Event, FileNames, PlanEvent, Record, TracedEvent};
 use crate::judge::check::{Class, Violation};
 use crate::judge::property::Finding;
 use crate::vocabulary::{Digest, Fact, NodeId, Payload, Time};
@@ -42,6 +43,8 @@ struct Trace {
     records: Vec<Record>,
     /// The last step with a record.
     recorded: u64,
+    /// The names of files, as a reader of the records knows them.
+    names: FileNames,
 }
 
 /// One step of a run: a scheduled event with all its immediate consequences.
@@ -83,6 +86,15 @@ impl Observer {
         self.tally.count(event);
         if self.recording.is_some() {
             self.record(host, event);
+        }
+    }
+
+    /// Adds the effect of a death on each file to the trace, right after its record.
+    pub(crate) fn note_losses(&mut self, host: &HostState, blow: Blow<'_>) {
+        let Some(Recording::Trace(trace)) = &mut self.recording else { return };
+        let (Step { time, number: event, .. }, digest) = (self.step, self.digest);
+        for text in host.disk.losses(trace.names.named(host.id), blow) {
+            trace.keep(Record { event, time, node: None, causes: None, what: Event::Note { text }, digest });
         }
     }
 
@@ -179,6 +191,11 @@ impl Trace {
         let causes = Causes { scheduled, previous: has_previous.then_some(host.last_step) };
         let causes = (self.recorded != number).then_some(causes);
         self.recorded = number;
-        self.records.push(Record { event: number, time, node, causes, what, digest });
+        self.keep(Record { event: number, time, node, causes, what, digest });
+    }
+
+    fn keep(&mut self, record: Record) {
+        self.names.follow(&record);
+        self.records.push(record);
     }
 }

@@ -3,6 +3,7 @@
 //! The engine emits each event once. Digest, counters, checkers and trace all read the same value.
 
 mod families;
+mod files;
 mod record;
 
 use std::fmt::Debug;
@@ -11,6 +12,8 @@ use std::hash::Hash;
 use serde::Serialize;
 
 pub use self::families::{ClockEvent, Death, DiskEvent, NameChange, PlanEvent, ProcessEvent, SessionEvent};
+pub use self::files::FileNames;
+pub(crate) use self::files::{Loss, on_file, request_of};
 pub use self::record::{Causes, Record, Stated};
 use crate::case::fault::FaultKinds;
 use crate::vocabulary::{
@@ -57,7 +60,7 @@ pub enum Event<M, F, O, R> {
         /// The label.
         label: &'static str,
     },
-    /// A process wrote a line into the trace.
+    /// A process wrote a line into the trace. A note without a process tells what the death before it did to one file.
     Note {
         /// The line.
         text: String,

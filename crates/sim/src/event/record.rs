@@ -62,11 +62,9 @@ impl Record {
     pub(crate) fn fact(&self) -> Option<&Stated> {
         if let Event::Fact(fact) = &self.what { Some(fact) } else { None }
     }
-}
 
-/// One line: time, step, process and event; for a step's first record its causes.
-impl fmt::Display for Record {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    /// Writes the line of this record, with this text for its event.
+    pub(super) fn write_line(&self, f: &mut fmt::Formatter<'_>, event: &dyn fmt::Display) -> fmt::Result {
         if self.is_first() {
             write!(f, "{:?} {:>7} ", self.time, self.event)?;
         } else {
@@ -79,7 +77,7 @@ impl fmt::Display for Record {
         if !self.is_first() {
             f.write_str("  ")?;
         }
-        write!(f, "{}", self.what)?;
+        write!(f, "{event}")?;
         if let Some(Causes { scheduled, previous }) = self.causes {
             write!(f, "  <- {scheduled}")?;
             if let Some(previous) = previous {
@@ -87,6 +85,13 @@ impl fmt::Display for Record {
             }
         }
         Ok(())
+    }
+}
+
+/// One line: time, step, process and event; for a step's first record its causes. [`FileNames`](crate::FileNames) adds the names of files.
+impl fmt::Display for Record {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.write_line(f, &self.what)
     }
 }
 

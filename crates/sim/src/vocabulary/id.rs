@@ -142,6 +142,9 @@ pub struct Request {
 }
 
 impl Request {
+    /// The file number of the directory itself.
+    pub(crate) const DIRECTORY: u16 = u16::MAX;
+
     /// Whether an earlier request is durable once this sync has completed.
     pub fn settles(self, earlier: Request) -> bool {
         earlier.file == self.file && earlier <= self

@@ -11,7 +11,7 @@ use crate::event::NameChange;
 use crate::vocabulary::Request;
 
 /// The file number of the directory itself.
-pub(crate) const DIRECTORY: u16 = u16::MAX;
+pub(crate) const DIRECTORY: u16 = Request::DIRECTORY;
 
 /// The names of one disk.
 #[derive(Clone, Default)]

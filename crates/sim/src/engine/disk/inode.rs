@@ -42,18 +42,26 @@ struct Pending {
     change: Change,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Change {
-    Write { at: u64, len: u64 },
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) enum Change {
     Truncate { len: u64 },
+    Write { at: u64, len: u64 },
 }
 
 /// The fate of one unsynced change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Resolved {
+pub(crate) struct Resolved {
     pub(super) request: Request,
-    /// Whether all its bytes are durable.
-    pub(super) whole: bool,
+    pub(super) change: Change,
+    pub(super) kept: Kept,
+}
+
+/// How much of a change is durable after a crash.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Kept {
+    Nothing,
+    Part,
+    Whole,
 }
 
 impl Inode {
@@ -210,14 +218,28 @@ impl Inode {
                     let there = |sector: u64| found[&sector].extent_of(index).min(end);
                     len = dirty.sectors().map(there).fold(len, u64::max);
                     let is_whole = |sector: u64| there(sector) == end.min((sector + 1) * SECTOR_LEN);
-                    resolved.push(Resolved { request: *request, whole: dirty.sectors().all(is_whole) });
+                    let kept = if dirty.sectors().all(is_whole) {
+                        Kept::Whole
+                    } else if dirty.sectors().any(|sector| there(sector) > *at) {
+                        Kept::Part
+                    } else {
+                        Kept::Nothing
+                    };
+                    let change = Change::Write { at: *at, len: end - at };
+                    resolved.push(Resolved { request: *request, change, kept });
                 }
                 Dirty::Cut { len: cut } => {
                     len = *cut;
                     self.durable.truncate(*cut as usize);
-                    resolved.push(Resolved { request: *request, whole: true });
+                    resolved.push(Resolved { request: *request, change: Change::Truncate { len }, kept: Kept::Whole });
                 }
-                Dirty::Undone => resolved.push(Resolved { request: *request, whole: false }),
+                Dirty::Undone { len } => {
+                    resolved.push(Resolved {
+                        request: *request,
+                        change: Change::Truncate { len: *len },
+                        kept: Kept::Nothing,
+                    });
+                }
             }
         }
         self.durable.resize(len as usize, 0);
@@ -243,7 +265,7 @@ impl Inode {
                 Change::Write { at, len } => Dirty::Write { at, bytes: self.cache.drain(..len as usize).collect() },
                 Change::Truncate { len } => {
                     cuts_kept = cuts_kept && fate(METADATA, request) == SectorFate::Kept;
-                    if cuts_kept { Dirty::Cut { len } } else { Dirty::Undone }
+                    if cuts_kept { Dirty::Cut { len } } else { Dirty::Undone { len } }
                 }
             };
             changes.push((request, dirty));
@@ -265,7 +287,9 @@ enum Dirty {
         len: u64,
     },
     /// A lost truncation.
-    Undone,
+    Undone {
+        len: u64,
+    },
 }
 
 impl Dirty {
@@ -273,7 +297,7 @@ impl Dirty {
     fn sectors(&self) -> Range<u64> {
         match self {
             Dirty::Write { at, bytes } => sectors(*at, bytes.len() as u64),
-            Dirty::Cut { .. } | Dirty::Undone => 0..0,
+            Dirty::Cut { .. } | Dirty::Undone { .. } => 0..0,
         }
     }
 
@@ -282,7 +306,7 @@ impl Dirty {
         match self {
             Dirty::Write { .. } => self.sectors().contains(&sector),
             Dirty::Cut { len } => *len < (sector + 1) * SECTOR_LEN,
-            Dirty::Undone => false,
+            Dirty::Undone { .. } => false,
         }
     }
 
@@ -296,7 +320,7 @@ impl Dirty {
                     .copy_from_slice(&bytes[(from - at) as usize..(to - at) as usize]);
             }
             Dirty::Cut { len } => image[len.saturating_sub(start).min(SECTOR_LEN) as usize..].fill(0),
-            Dirty::Undone => {}
+            Dirty::Undone { .. } => {}
         }
     }
 }

@@ -10,11 +10,13 @@
 //! | this one | the disk: its requests, their facts, and its faults |
 //! | `inode` | the bytes of one file, sector by sector |
 //! | `directory` | the names of files |
+//! | `losses` | the effect of a death on each file, in words |
 //! | `marks` | the progress of requests |
 //! | `misread` | wrong data for one boot |
 
 mod directory;
 mod inode;
+mod losses;
 mod marks;
 mod misread;
 #[cfg(test)]
@@ -24,8 +26,9 @@ use std::collections::VecDeque;
 
 pub(crate) use self::directory::DIRECTORY;
 use self::directory::Directory;
-use self::inode::Inode;
-pub(crate) use self::inode::SectorFate;
+use self::inode::{Inode, Kept};
+pub(crate) use self::inode::{Resolved, SectorFate};
+pub(crate) use self::losses::Blow;
 use self::marks::Marks;
 use self::misread::Misreading;
 pub(crate) use self::misread::{Misread, ReadTrap};
@@ -111,6 +114,8 @@ pub(crate) struct CrashLosses<F> {
     pub(crate) torn: u32,
     /// The facts that became true after all: their change was kept, and all earlier changes to files.
     pub(crate) facts: Vec<F>,
+    /// The fate of each unsynced change to a file.
+    pub(crate) changes: Vec<Resolved>,
 }
 
 /// The address of an unsynced sector, for the decision about its fate.
@@ -310,7 +315,7 @@ impl<F> Disk<F> {
 
     /// Handles the death of the machine. `fate` decides about each unsynced sector.
     pub(crate) fn crash(&mut self, mut fate: impl FnMut(Place) -> SectorFate) -> CrashLosses<F> {
-        let mut losses = CrashLosses { kept: 0, dropped: 0, torn: 0, facts: Vec::new() };
+        let mut losses = CrashLosses { kept: 0, dropped: 0, torn: 0, facts: Vec::new(), changes: Vec::new() };
         let mut first_lost = self.first_lost();
         for file in 0..self.inodes.len() as u16 {
             let lost = self.resolve(file, &mut losses, &mut fate);
@@ -412,7 +417,7 @@ impl<F> Disk<F> {
 
     /// Fails a sync. The fate of its writes is decided now, and no later sync repeats them.
     fn fail(&mut self, sync: Request, facts: &mut Vec<F>, mut fate: impl FnMut(Place) -> SectorFate) {
-        let mut losses = CrashLosses { kept: 0, dropped: 0, torn: 0, facts: Vec::new() };
+        let mut losses = CrashLosses { kept: 0, dropped: 0, torn: 0, facts: Vec::new(), changes: Vec::new() };
         let first = self.resolve(sync.file, &mut losses, &mut fate);
         let is_found = self.is_found(sync.file);
         for (request, fact) in std::mem::take(&mut self.facts) {
@@ -449,10 +454,11 @@ impl<F> Disk<F> {
             losses.torn += u32::from(matches!(decided, SectorFate::Torn(_)));
             decided
         });
-        let kept = resolved.iter().filter(|change| change.whole).count() as u32;
+        let kept = resolved.iter().filter(|change| change.kept == Kept::Whole).count() as u32;
         losses.kept += kept;
         losses.dropped += resolved.len() as u32 - kept;
-        resolved.iter().find(|change| !change.whole).map(|change| change.request)
+        losses.changes.extend_from_slice(&resolved);
+        resolved.iter().find(|change| change.kept != Kept::Whole).map(|change| change.request)
     }
 
     /// Whether a file or the directory has no unsynced changes.

@@ -4,7 +4,7 @@ use std::mem;
 
 use super::{Due, Input, Shell, Slot};
 use crate::case::fault::FaultKind;
-use crate::engine::disk::{CrashLosses, SectorFate};
+use crate::engine::disk::{Blow, CrashLosses, SectorFate};
 use crate::engine::process::Rare;
 use crate::engine::tickets::Ticket;
 use crate::event::{Death, Event, ProcessEvent};
@@ -76,13 +76,13 @@ impl dyn Shell {
 
     pub(super) fn crash(&mut self, slot: Slot) {
         let losses = self.crash_disk(slot);
-        self.end_machine(slot, losses);
+        self.end_machine(slot, &losses, Blow::Unsynced(&losses.changes));
     }
 
     /// Ends the process. Its machine keeps running, with all unsynced data in the page cache.
     pub(super) fn stop(&mut self, slot: Slot) {
         let facts = self.hosts[slot].state.disk.lose_process();
-        self.end_process(slot, Death::Process, &facts);
+        self.end_process(slot, Death::Process, Blow::Unsynced(&[]), &facts);
     }
 
     /// Kills the machine. It will restart under its old name with an empty disk.
@@ -90,18 +90,18 @@ impl dyn Shell {
         // Wipe the disk first. Otherwise the crash would state facts about writes that are gone with the disk.
         self.hosts[slot].state.disk.wipe();
         let losses = self.hosts[slot].state.disk.crash(|_| SectorFate::Old(0));
-        self.end_machine(slot, losses);
+        self.end_machine(slot, &losses, Blow::Wipe);
         self.hosts[slot].suffered.insert(FaultKind::Wipe);
     }
 
-    fn end_machine(&mut self, slot: Slot, losses: CrashLosses<Ticket>) {
-        let CrashLosses { kept, dropped, torn, facts } = losses;
+    fn end_machine(&mut self, slot: Slot, losses: &CrashLosses<Ticket>, blow: Blow<'_>) {
+        let CrashLosses { kept, dropped, torn, .. } = *losses;
         for (kind, count) in [(FaultKind::UnsyncedLoss, dropped), (FaultKind::TornWrite, torn)] {
             if count > 0 {
                 self.hosts[slot].suffered.insert(kind);
             }
         }
-        self.end_process(slot, Death::Machine { kept, dropped, torn }, &facts);
+        self.end_process(slot, Death::Machine { kept, dropped, torn }, blow, &losses.facts);
     }
 
     /// Stops a process at its own request. Its supervisor will restart it.
@@ -127,7 +127,7 @@ impl dyn Shell {
     }
 
     /// Ends a process. Only its disk remains. `facts` became true with its death.
-    fn end_process(&mut self, slot: Slot, death: Death, facts: &[Ticket]) {
+    fn end_process(&mut self, slot: Slot, death: Death, blow: Blow<'_>, facts: &[Ticket]) {
         self.drop_process(slot);
         let host = &mut self.hosts[slot];
         host.wanted = Time::MAX;
@@ -146,6 +146,8 @@ impl dyn Shell {
         self.disconnect(slot);
         let died = Event::Process(ProcessEvent::Died(death));
         self.note(slot, &died);
+        let state = self.state_mut();
+        state.observer.note_losses(&state.hosts[slot].state, blow);
         // Checkers receive the facts about kept writes before the death. Otherwise they would reject them as facts of a
         // dead process.
         let labels = self.emit_last_facts(slot, facts);

@@ -1,10 +1,10 @@
 //! Finds the disk writes behind an event: those that a sync made durable, and those that a crash struck before their
-//! sync. A trace tells only how many writes a crash took.
+//! sync.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use super::events::Events;
-use crate::event::{Death, DiskEvent, Event, ProcessEvent, Record};
+use crate::event::{Death, DiskEvent, Event, Loss, ProcessEvent, Record};
 use crate::vocabulary::{NodeId, Request, Time};
 
 /// The number of last unsynced writes to remember for each node. Some systems never sync.
@@ -16,11 +16,17 @@ pub(super) struct Unsynced {
     open: BTreeMap<NodeId, VecDeque<(u64, Request)>>,
     /// The time of the crash, by the ordinal of the write.
     struck: BTreeMap<u64, Time>,
+    /// The writes of the last crash, if it has kept them all. It may still have lost a name.
+    spared: VecDeque<(u64, Request)>,
 }
 
 impl Unsynced {
     pub(super) fn observe(&mut self, ordinal: u64, record: &Record) {
+        if Loss::of(record).is_some_and(|loss| loss.is_of_name()) {
+            self.strike(record.time);
+        }
         let Some(node) = record.node else { return };
+        self.spared.clear();
         if let Some(request) = written(record) {
             let open = self.open.entry(node).or_default();
             if open.len() == UNSYNCED_MAX {
@@ -35,13 +41,17 @@ impl Unsynced {
                 open.retain(|(_, request)| !covers(sync, *request));
             }
             Event::Process(ProcessEvent::Died(Death::Machine { dropped, .. })) => {
-                let open = self.open.remove(&node).unwrap_or_default();
+                self.spared = self.open.remove(&node).unwrap_or_default();
                 if dropped > 0 {
-                    self.struck.extend(open.into_iter().map(|(ordinal, _)| (ordinal, record.time)));
+                    self.strike(record.time);
                 }
             }
             _ => {}
         }
+    }
+
+    fn strike(&mut self, time: Time) {
+        self.struck.extend(self.spared.drain(..).map(|(ordinal, _)| (ordinal, time)));
     }
 
     pub(super) fn struck(&self) -> &BTreeMap<u64, Time> {
@@ -67,6 +77,37 @@ pub(super) fn made_durable(events: &Events, event: u64, node: NodeId, is_about: 
     let states_it = |step: &u64| events.of(*step).any(|(_, record)| record.node == Some(node) && is_about(record));
     let Some(step) = steps().find(states_it).or_else(|| steps().next()) else { return Vec::new() };
     events.of(step).filter(|(_, record)| is_covered(record)).map(|(ordinal, _)| ordinal).collect()
+}
+
+/// Returns the last actions of a node on its disk before a record, within one boot: changes, completed syncs, and those under way.
+/// Each list has one action, or the consecutive writes of one step to one file. The last one comes first.
+pub(super) fn actions_before(events: &Events, node: NodeId, end: u64, count: usize) -> Vec<Vec<u64>> {
+    let own = events.all().rev().filter(|(ordinal, record)| *ordinal < end && record.node == Some(node));
+    let (mut actions, mut synced) = (Vec::<Vec<u64>>::new(), Vec::new());
+    for (ordinal, record) in own.take_while(|(_, it)| !matches!(it.what, Event::Process(ProcessEvent::Booted { .. }))) {
+        match record.what {
+            Event::Disk(DiskEvent::Synced { request }) => synced.push(request),
+            Event::Disk(DiskEvent::Syncing { request, .. }) if !synced.contains(&request) => {}
+            _ if written(record).is_some() => {}
+            _ => continue,
+        }
+        let is_full = actions.len() == count;
+        match actions.last_mut() {
+            Some(later) if continues(record, events.record(later[0])) => later.insert(0, ordinal),
+            _ if is_full => break,
+            _ => actions.push(vec![ordinal]),
+        }
+    }
+    actions
+}
+
+/// Whether both records are writes of one step to one file.
+pub(super) fn continues(record: &Record, next: &Record) -> bool {
+    let file = |record: &Record| match record.what {
+        Event::Disk(DiskEvent::Wrote { request, .. }) => Some((record.event, request.file)),
+        _ => None,
+    };
+    file(record).is_some() && file(record) == file(next)
 }
 
 /// Returns the request of a write, a truncation, or a change of names.

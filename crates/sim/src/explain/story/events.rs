@@ -4,7 +4,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use crate::event::{DiskEvent, Event, Record, Taken};
+use super::files::Files;
+use crate::event::{DiskEvent, Event, Loss, Record, Taken};
 use crate::vocabulary::map_of;
 use crate::vocabulary::{Hex, NodeId, OperationId};
 
@@ -24,6 +25,7 @@ pub(super) struct Events {
     records: BTreeMap<u64, Record>,
     /// The ordinals of the first and the last record of each event.
     events: BTreeMap<u64, (u64, u64)>,
+    files: Files,
 }
 
 /// The cause of an event.
@@ -44,17 +46,27 @@ impl Source {
 }
 
 impl Events {
-    pub(super) fn new(records: BTreeMap<u64, Record>) -> Events {
+    pub(super) fn new(records: BTreeMap<u64, Record>, files: Files) -> Events {
         let mut events = BTreeMap::new();
         for (ordinal, record) in &records {
             events.entry(record.event).or_insert((*ordinal, *ordinal)).1 = *ordinal;
         }
-        Events { records, events }
+        Events { records, events, files }
     }
 
     /// Returns the record with this ordinal.
     pub(super) fn record(&self, ordinal: u64) -> &Record {
         &self.records[&ordinal]
+    }
+
+    /// Names the file of the record with this ordinal, if it has a request.
+    pub(super) fn file(&self, ordinal: u64) -> Option<&str> {
+        self.files.of(ordinal, self.record(ordinal))
+    }
+
+    /// Returns the effects on files of the death with this ordinal.
+    pub(super) fn losses(&self, death: u64) -> impl Iterator<Item = (u64, Loss<'_>)> {
+        (death + 1..).map_while(|ordinal| Some((ordinal, Loss::of(self.records.get(&ordinal)?)?)))
     }
 
     /// Returns all records, in their original order.

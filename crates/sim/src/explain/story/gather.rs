@@ -5,7 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::disk::Unsynced;
-use crate::event::{DiskEvent, Event, PlanEvent, ProcessEvent, Record, TracedEvent};
+use super::events::Events;
+use super::files::Files;
+use crate::event::{DiskEvent, Event, Loss, PlanEvent, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::Violation;
 use crate::vocabulary::{NodeId, OperationId, Time};
 
@@ -34,6 +36,7 @@ pub(super) struct Gathered {
     /// The last facts of each process.
     last_facts: BTreeMap<NodeId, VecDeque<(u64, Record)>>,
     unsynced: Unsynced,
+    files: Files,
 }
 
 impl Gathered {
@@ -49,6 +52,7 @@ impl Gathered {
             unanswered: BTreeMap::new(),
             last_facts: BTreeMap::new(),
             unsynced: Unsynced::default(),
+            files: Files::default(),
         }
     }
 
@@ -56,6 +60,7 @@ impl Gathered {
         let ordinal = self.count;
         self.count += 1;
         self.unsynced.observe(ordinal, record);
+        self.files.observe(ordinal, record);
         self.note_state(ordinal, record);
         if self.events.contains(&record.event) {
             // Later records about a subject must not evict the earlier ones.
@@ -91,7 +96,9 @@ impl Gathered {
 
     fn is_kept_far(&self, record: &Record) -> bool {
         let is_about = |subject: u64| self.subjects.contains(&subject);
-        record.fact().is_some_and(|stated| is_about(stated.subject.0)) || is_state(&record.what)
+        record.fact().is_some_and(|stated| is_about(stated.subject.0))
+            || is_state(&record.what)
+            || Loss::of(record).is_some()
     }
 
     /// Returns the subjects of the evidence.
@@ -121,12 +128,12 @@ impl Gathered {
         self.unsynced.struck()
     }
 
-    /// Returns all kept records, in their original order.
-    pub(super) fn into_records(self) -> BTreeMap<u64, Record> {
+    /// Returns all kept records.
+    pub(super) fn into_events(self) -> Events {
         let mut records = self.near;
         records.extend(self.window);
         records.extend(self.far);
-        records
+        Events::new(records, self.files)
     }
 }
 
@@ -173,12 +180,9 @@ mod tests {
             let (time, node, digest) = (Time::ZERO, Some(NodeId::node(1)), Digest::START);
             gathered.add(&Record { event, time, node, causes: None, what, digest });
         }
-        let kept = gathered.into_records();
+        let kept: BTreeSet<u64> = gathered.into_events().all().map(|(ordinal, _)| ordinal).collect();
         assert!(kept.len() <= 2 * (WINDOW + FAR_MAX + 1), "{} records", kept.len());
-        assert!(
-            kept.contains_key(&(first - 2)) && kept.contains_key(&(last - 2)),
-            "records just before the evidence are kept"
-        );
-        assert!(!kept.contains_key(&0) && !kept.contains_key(&(first + 1)), "distant records are dropped");
+        assert!(kept.contains(&(first - 2)) && kept.contains(&(last - 2)), "records just before the evidence are kept");
+        assert!(!kept.contains(&0) && !kept.contains(&(first + 1)), "distant records are dropped");
     }
 }

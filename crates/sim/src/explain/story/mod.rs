@@ -11,6 +11,7 @@
 //! |---|---|
 //! | `gather` | the selection of records during a run |
 //! | `events` | the kept records by event, and the causes of each event |
+//! | `files` | the names of files along the run |
 //! | `disk` | the disk writes behind an event |
 //! | `slice` | the relevant records of a violation, ranked |
 //! | `stuck` | the same for missing progress and for limits |
@@ -20,6 +21,7 @@
 
 mod disk;
 mod events;
+mod files;
 mod gather;
 mod phrase;
 mod slice;
@@ -32,7 +34,9 @@ use crate::event::Record;
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::Time;
 
+use events::Events;
 use gather::Gathered;
+use phrase::{phrase_losses, wrapped};
 
 /// The maximum number of lines of a printed story: one screen.
 pub const STORY_LINES_MAX: usize = 24;
@@ -60,7 +64,7 @@ pub struct StoryLine {
     pub record: u64,
     /// The role of the line.
     pub part: Part,
-    /// The node and the event.
+    /// The node and the event. A printed story wraps a long text.
     pub text: String,
 }
 
@@ -108,6 +112,21 @@ struct Draft {
     /// The distance to the evidence, among lines of the same rank.
     distance: u64,
     line: StoryLine,
+    /// The lines that follow a death, about its files.
+    losses: Vec<StoryLine>,
+}
+
+impl Draft {
+    fn of(ordinal: u64, record: &Record, rank: Rank, distance: u64, text: String) -> Draft {
+        let part = if rank == Rank::Evidence { Part::Evidence } else { Part::Context };
+        let line = StoryLine { time: record.time, event: record.event, record: ordinal, part, text };
+        Draft { rank, distance, line, losses: Vec::new() }
+    }
+
+    fn with_losses(self, events: &Events) -> Draft {
+        let line = |(record, text)| StoryLine { record, text, part: Part::Context, ..self.line };
+        Draft { losses: phrase_losses(events, self.line.record).into_iter().map(line).collect(), ..self }
+    }
 }
 
 /// The importance of a line.
@@ -159,11 +178,24 @@ impl Story {
             *of_rank > draft.rank.share() && draft.rank != Rank::Evidence
         });
         drafts.extend(beyond);
-        let room = STORY_LINES_MAX - FRAME_LINES;
-        let left_out = drafts.len().saturating_sub(room);
-        drafts.truncate(room);
-        sort(&mut drafts, |one, other| one.line.record.cmp(&other.line.record));
-        Story { lines: drafts.into_iter().map(|draft| draft.line).collect(), left_out }
+        let mut story = Story { lines: Vec::new(), left_out: 0 };
+        let mut room = STORY_LINES_MAX - FRAME_LINES;
+        for Draft { line, losses, .. } in drafts {
+            // Without its death, the line of a file would belong to the line before it.
+            let mut fits = true;
+            for line in [line].into_iter().chain(losses) {
+                let height = wrapped(&line.text).len();
+                fits &= height <= room;
+                if fits {
+                    room -= height;
+                    story.lines.push(line);
+                } else {
+                    story.left_out += 1;
+                }
+            }
+        }
+        story.lines.sort_by_key(|line| line.record);
+        story
     }
 }
 
@@ -173,8 +205,9 @@ impl fmt::Display for Story {
         f.write_str("sim: events that led to the failure; `>` marks the evidence")?;
         for StoryLine { time, part, text, .. } in &self.lines {
             let mark = if *part == Part::Evidence { '>' } else { ' ' };
-            let time = time.to_string();
-            write!(f, "\n{mark} {time:>9}  {text}")?;
+            // A line without a node continues the one before.
+            let time = if text.starts_with(' ') { String::new() } else { time.to_string() };
+            write!(f, "\n{mark} {time:>9}  {}", wrapped(text).join(&format!("\n{:13}", "")))?;
         }
         match self.left_out {
             0 => Ok(()),
@@ -335,20 +368,21 @@ sim: events that led to the failure; `>` marks the evidence
         }
     }
 
-    /// Some messages are long, and their arrival stands at the end.
     #[test]
-    fn long_lines_keep_their_beginning_and_their_end() {
-        let entries = "entry, ".repeat(30);
+    fn long_line_is_wrapped_and_an_endless_message_ends_after_a_word() {
         let records = [
             fact(1, 1, 7, "has 7"),
-            sent(1, 1, 2, 1, &format!("append [{entries}]")),
+            sent(1, 1, 2, 1, &format!("append [{}]", "entry, ".repeat(30))),
             arrived(2, 1, 2, 1, 0, Taken::Handled),
             fact(2, 2, 7, "has another 7"),
         ];
-        let story = story_of(&violation(Class::Safety, 2, &[(1, 1, 7), (2, 2, 7)]), &records);
-        let text = &story.lines[1].text;
-        assert!(text.starts_with("n1 -> n2  append [entry, "), "{story}");
-        assert!(text.contains('…') && text.ends_with("entry, ], arrives 0.002s"), "{story}");
+        let expected = "\
+sim: events that led to the failure; `>` marks the evidence
+>    0.001s  n1        has 7
+     0.001s  n1 -> n2  append [entry, entry, entry, entry, entry, entry, entry, entry, entry, entry, entry,
+                         entry, entry, entry, entry, entry, entry, (93 more characters), arrives 0.002s
+>    0.002s  n2        has another 7";
+        assert_eq!(story_of(&violation(Class::Safety, 2, &[(1, 1, 7), (2, 2, 7)]), &records).to_string(), expected);
     }
 
     #[test]
@@ -425,7 +459,7 @@ sim: events that led to the failure; `>` marks the evidence
 sim: events that led to the failure; `>` marks the evidence
      0.001s  c1        invokes #3 put x 5
      0.001s  c1 -> n1  asks, arrives 0.002s
-     0.002s  n1        writes 16 bytes at 0, not synced before the crash at 0.004s
+     0.002s  n1        writes 16 bytes at 0 of file 0, not synced before the crash at 0.004s
      0.002s  n1 -> c1  done, arrives 0.003s
 >    0.003s  c1        #3 put x 5 is answered 5; invokes #4 get y
      0.004s  n1        crashes: 1 unsynced write lost
@@ -449,7 +483,10 @@ sim: events that led to the failure; `>` marks the evidence
             record(4, Some(n(1)), process(ProcessEvent::Died(lost))),
         ];
         let story = story_of(&violation(Class::Safety, 4, &[(1, 1, 0)]), &records).to_string();
-        assert!(story.contains("n1        writes 16 bytes at 0, not synced before the crash at 0.004s"), "{story}");
+        assert!(
+            story.contains("n1        writes 16 bytes at 0 of file 0, not synced before the crash at 0.004s"),
+            "{story}"
+        );
     }
 
     /// The first write was durable before. The last one is about another subject.
@@ -467,7 +504,7 @@ sim: events that led to the failure; `>` marks the evidence
         ];
         let expected = "\
 sim: events that led to the failure; `>` marks the evidence
-     0.003s  n1        writes 16 bytes at 0, durable at 0.006s
+     0.003s  n1        writes 16 bytes at 0 of file 0, durable at 0.006s
      0.003s  n1        puts 7
 >    0.006s  n1        has 7 on disk
 >    0.008s  n2        has another 7";
@@ -476,16 +513,13 @@ sim: events that led to the failure; `>` marks the evidence
     }
 
     #[test]
-    fn long_operation_and_its_reply_share_a_line() {
-        let operation = format!("put {} 5", "x".repeat(100));
+    fn long_operation_leaves_room_for_its_reply() {
+        let (operation, reply) = (format!("put {} 5", "x".repeat(100)), format!("now {} 6", "y".repeat(100)));
         let witness = Witness { node: c(1), event: 2, time: Time::ZERO, subject: 0 };
         let wrong = Violation { witnesses: vec![witness], ..violation(Class::Safety, 2, &[]) };
-        for reply in ["done".to_owned(), format!("now {} 6", "y".repeat(100))] {
-            let story = story_of(&wrong, &[invoked(1, 1, 3, &operation), answered(2, 1, 3, &reply)]);
-            let text = &story.lines[1].text;
-            assert!(text.starts_with("c1        #3 put xxx") && text.contains("xxx 5 is answered "), "{text}");
-            assert!(text.ends_with(&reply[reply.len() - 4..]) && text.chars().count() <= 96, "{text}");
-        }
+        let story = story_of(&wrong, &[invoked(1, 1, 3, &operation), answered(2, 1, 3, &reply)]);
+        assert!(story.lines[0].text.ends_with(&operation), "{story}");
+        assert!(story.lines[1].text.ends_with(&format!("xxx (41 more characters) is answered {reply}")), "{story}");
     }
 
     #[test]

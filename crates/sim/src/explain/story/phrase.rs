@@ -1,7 +1,9 @@
 //! The text of a story's line: node and event.
 
+use super::disk::continues;
+use super::events::Events;
 use crate::case::fault::FaultKind;
-use crate::event::{Death, DiskEvent, Event, PlanEvent, ProcessEvent, Record};
+use crate::event::{Death, DiskEvent, Event, Loss, PlanEvent, ProcessEvent, Record, on_file};
 use crate::vocabulary::{NodeId, Time};
 
 /// The maximum width of a line without its time.
@@ -16,28 +18,46 @@ const TEXT_COLUMNS_MAX: usize = COLUMNS_MAX - NODE_COLUMNS;
 /// Stands between the texts of one line.
 const SEPARATOR: &str = "; ";
 
+/// The number of characters shown of a value of the protocol, such as a message. It takes two lines at most.
+const VALUE_MAX: usize = 130;
+
+/// The number of items that a list spells out.
+const ITEMS_MAX: usize = 5;
+
 /// Returns the line of one record.
-pub(super) fn phrase(record: &Record) -> String {
+pub(super) fn phrase(events: &Events, ordinal: u64) -> String {
+    let record = events.record(ordinal);
     match &record.what {
         Event::Sent { to, .. } => line(&format!("{} -> {to}", name(record.node)), &describe(record)),
-        _ => phrase_text(record.node, &describe(record)),
+        _ => phrase_text(record.node, &describe_kept(events, ordinal)),
     }
 }
 
-/// Returns the line of a node and a text. A long text is shortened in its middle.
+/// Returns the line of a node and a text.
 pub(super) fn phrase_text(node: Option<NodeId>, text: &str) -> String {
     line(&name(node), text)
 }
 
 /// Returns the line of a disruption, such as a crash or pause, with the plan item that caused it.
-pub(super) fn phrase_disruption(record: &Record, item: Option<&Record>) -> String {
-    let text = describe(record);
+pub(super) fn phrase_disruption(events: &Events, ordinal: u64, item: Option<&Record>) -> String {
+    let (node, text) = (events.record(ordinal).node, describe_kept(events, ordinal));
     match item.map(|item| &item.what) {
         Some(Event::Plan(PlanEvent::Struck { item, .. })) => {
-            phrase_text(record.node, &format!("{text}  (item {}: {item})", item.id))
+            phrase_text(node, &format!("{text}  (item {}: {item})", item.id))
         }
-        _ => phrase_text(record.node, &text),
+        _ => phrase_text(node, &text),
     }
+}
+
+/// Returns the lines about the files that a death has struck, each with its record. Files with the same fate share a line.
+pub(super) fn phrase_losses(events: &Events, death: u64) -> Vec<(u64, String)> {
+    let losses: Vec<(u64, Loss<'_>)> = events.losses(death).collect();
+    let phrase = |alike: &[(u64, Loss<'_>)]| {
+        let names = listed(alike.iter().map(|(_, loss)| format!("`{}`", loss.name)).collect(), ", ", "files");
+        let (ordinal, Loss { fate, .. }) = alike[0];
+        (ordinal, line("", &format!("{names}: {fate}")))
+    };
+    losses.chunk_by(|(_, one), (_, other)| one.fate == other.fate).map(phrase).collect()
 }
 
 /// Returns the line of a restart, with a fact about the state of the process.
@@ -59,19 +79,55 @@ pub(super) fn join(texts: &[String]) -> String {
     texts.join(SEPARATOR)
 }
 
-/// Describes the answer to an operation. If they are too long, both get their share of the line.
+/// Describes the answer to an operation. The line of its invocation has room for a long operation.
 pub(super) fn describe_answer(ordinal: u32, operation: &str, reply: &str) -> String {
-    let frame = width(&format!("#{ordinal}  is answered "));
-    let room = TEXT_COLUMNS_MAX - frame;
-    let reply = shortened(reply, (room / 2).max(room.saturating_sub(width(operation))));
-    let operation = shortened(operation, room - width(&reply));
-    format!("#{ordinal} {operation} is answered {reply}")
+    format!("#{ordinal} {} is answered {}", beginning(operation, VALUE_MAX / 2), abridged(reply))
+}
+
+/// Describes actions on a disk. Consecutive writes to a file become one clause.
+pub(super) fn describe_actions(events: &Events, ordinals: &[u64]) -> String {
+    let clause = |ordinals: &[u64]| {
+        let len = |ordinal: &u64| match events.record(*ordinal).what {
+            Event::Disk(DiskEvent::Wrote { len, .. }) => len,
+            _ => 0,
+        };
+        match (ordinals.len(), events.file(ordinals[0])) {
+            (count @ 2.., Some(file)) => {
+                format!("writes {} bytes to {file} in {count} writes", ordinals.iter().map(len).sum::<u64>())
+            }
+            _ => describe_kept(events, ordinals[0]),
+        }
+    };
+    let clauses = ordinals.chunk_by(|one, next| continues(events.record(*one), events.record(*next))).map(clause);
+    listed(clauses.collect(), SEPARATOR, "changes")
+}
+
+/// Describes a record with what only other records tell: the name of its file, and the losses of a crash.
+fn describe_kept(events: &Events, ordinal: u64) -> String {
+    let record = events.record(ordinal);
+    match (&record.what, events.file(ordinal)) {
+        (event, Some(file)) => on_file(event, file),
+        (Event::Process(ProcessEvent::Died(Death::Machine { kept, dropped, torn })), _) => {
+            let has_lost_names = events.losses(ordinal).any(|(_, loss)| loss.is_of_name());
+            let torn = if *torn > 0 { ", torn within a sector" } else { "" };
+            let writes = match (kept, dropped) {
+                (0, 0) => None,
+                (0, dropped) => Some(format!("{} lost{torn}", writes(*dropped))),
+                (kept, 0) => Some(format!("{} kept", writes(*kept))),
+                (kept, dropped) => Some(format!("{} lost{torn}, {kept} kept", writes(*dropped))),
+            };
+            let losses: Vec<String> =
+                has_lost_names.then(|| "file names lost".to_owned()).into_iter().chain(writes).collect();
+            format!("crashes: {}", if losses.is_empty() { "nothing lost".to_owned() } else { losses.join(", ") })
+        }
+        _ => describe(record),
+    }
 }
 
 /// Describes one record.
 pub(super) fn describe(record: &Record) -> String {
     match &record.what {
-        Event::Fact(stated) => stated.fact.clone(),
+        Event::Fact(stated) => abridged(&stated.fact),
         Event::Sent { latency_ns, again_after_ns, struck, message, .. } => {
             let at = |after_ns: u64| Time::from_nanos(record.time.as_nanos().saturating_add(after_ns));
             let arrives = match (latency_ns, again_after_ns) {
@@ -83,25 +139,14 @@ pub(super) fn describe(record: &Record) -> String {
                 }
             };
             let struck = if struck.is_empty() { String::new() } else { format!(" ({struck})") };
-            format!("{message}, {arrives}{struck}")
+            format!("{}, {arrives}{struck}", abridged(message))
         }
-        Event::Process(ProcessEvent::Died(Death::Machine { kept, dropped, torn })) => {
-            let torn = if *torn > 0 { ", torn within a sector" } else { "" };
-            match (kept, dropped) {
-                (0, 0) => "crashes: nothing was unsynced".to_owned(),
-                (0, dropped) => format!("crashes: {} lost{torn}", writes(*dropped)),
-                (kept, 0) => format!("crashes: {} kept", writes(*kept)),
-                (kept, dropped) => format!("crashes: {} lost{torn}, {kept} kept", writes(*dropped)),
-            }
-        }
-        Event::Disk(DiskEvent::Wrote { at, len, .. }) => format!("writes {len} bytes at {at}"),
-        Event::Disk(DiskEvent::Truncated { len, .. }) => format!("truncates a file to {len} bytes"),
         Event::Disk(DiskEvent::Renamed { change, .. }) => change.to_string(),
         Event::Plan(PlanEvent::Struck { item, .. }) => format!("item {}: {item}", item.id),
         Event::Plan(PlanEvent::ItemEnded { id }) => format!("item {id} ends"),
         Event::Plan(PlanEvent::Healed { core }) => format!("heal of {core:?}; other nodes stay as they are"),
-        Event::Invoked { id, operation } => format!("invokes #{} {operation}", id.ordinal),
-        other => other.to_string(),
+        Event::Invoked { id, operation } => format!("invokes #{} {}", id.ordinal, abridged(operation)),
+        other => abridged(&other.to_string()),
     }
 }
 
@@ -110,21 +155,46 @@ fn name(node: Option<NodeId>) -> String {
 }
 
 fn line(node: &str, text: &str) -> String {
-    let text = shortened(&text.replace('\n', " "), TEXT_COLUMNS_MAX);
-    format!("{node:<width$} {text}", width = NODE_COLUMNS - 1).trim_end().to_owned()
+    format!("{node:<width$} {}", text.replace('\n', " "), width = NODE_COLUMNS - 1).trim_end().to_owned()
 }
 
-/// Shortens a text in its middle. The end must stand: it has the arrival of a message, or the value of a write.
-fn shortened(text: &str, columns_max: usize) -> String {
-    let columns = width(text);
-    if columns <= columns_max {
-        return text.to_owned();
+/// Joins the first items of a list, and counts the others.
+fn listed(mut items: Vec<String>, separator: &str, what: &str) -> String {
+    // "1 more" would take as much room as the item.
+    if items.len() > ITEMS_MAX + 1 {
+        let rest = items.split_off(ITEMS_MAX).len();
+        items.push(format!("{rest} more {what}"));
     }
-    let kept = columns_max - 1;
-    let (head, tail) = (kept.div_ceil(2), kept / 2);
-    let start: String = text.chars().take(head).collect();
-    let end: String = text.chars().skip(columns - tail).collect();
-    format!("{start}…{end}")
+    items.join(separator)
+}
+
+/// Returns a value of the protocol, or the beginning of one that could fill the screen.
+pub(super) fn abridged(text: &str) -> String {
+    beginning(text, VALUE_MAX)
+}
+
+/// Returns the words that fit into `columns_max`, and counts the rest.
+fn beginning(text: &str, columns_max: usize) -> String {
+    let Some((end, _)) = text.char_indices().nth(columns_max) else { return text.to_owned() };
+    // One long word, such as the bytes of a packet, would leave next to nothing.
+    let (start, rest) = text.split_at(text[..end].rfind(' ').filter(|space| *space > end / 2).unwrap_or(end));
+    format!("{start} ({} more characters)", width(rest))
+}
+
+/// Breaks a line between words. The further lines begin below its text.
+pub(super) fn wrapped(line: &str) -> Vec<String> {
+    let indent = " ".repeat(NODE_COLUMNS + 2);
+    let mut lines = vec![String::new()];
+    for word in line.split_inclusive(' ') {
+        let last = lines.last_mut().expect("there is a first line");
+        if width(last) + width(word.trim_end()) > COLUMNS_MAX && width(last) > indent.len() {
+            last.truncate(last.trim_end().len());
+            lines.push(format!("{indent}{}", word.trim_start()));
+        } else {
+            last.push_str(word);
+        }
+    }
+    lines
 }
 
 /// The width of a text in columns.

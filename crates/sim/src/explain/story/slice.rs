@@ -3,12 +3,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::disk::made_durable;
+use super::disk::{actions_before, made_durable};
 use super::events::Events;
 use super::gather::Gathered;
-use super::phrase::{describe, describe_answer, fit, join, phrase, phrase_disruption, phrase_restart, phrase_text};
-use super::{Draft, Part, Rank, StoryLine};
-use crate::case::fault::FaultKind;
+use super::phrase::{
+    abridged, describe, describe_actions, describe_answer, fit, join, phrase, phrase_disruption, phrase_restart,
+    phrase_text,
+};
+use super::{Draft, Rank};
+use crate::case::fault::{Family, FaultKind};
 use crate::event::{ClockEvent, DiskEvent, Event, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::{NodeId, Time};
@@ -28,10 +31,13 @@ const LAST_FACTS: usize = 8;
 /// The number of facts shown as evidence for a step without a fact about its subject.
 const FACTS_OF_A_STEP: usize = 3;
 
+/// The number of actions on the disk shown before the last death of a process that has failed, and before its failure.
+const LAST_ACTIONS: [usize; 2] = [8, 4];
+
 /// Returns the candidate lines for a safety violation or a panic.
 pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> Vec<Draft> {
     let (subjects, struck_writes) = (gathered.subjects().clone(), gathered.struck_writes().clone());
-    let events = Events::new(gathered.into_records());
+    let events = gathered.into_events();
     let mut slice = Slice { marks: marks(violation), subjects, struck_writes, events, chosen: BTreeMap::new() };
     slice.add_evidence(violation.event);
     slice.add_operations();
@@ -43,7 +49,16 @@ pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> Vec<Draft> {
     }
     slice.add_disruptions();
     slice.add_partitions();
-    slice.into_drafts()
+    // Without witnesses, a process has panicked, stopped or refused to serve.
+    let failed = violation.node.filter(|_| violation.witnesses.is_empty());
+    failed.into_iter().for_each(|node| slice.add_past(node));
+    let mut drafts = slice.drafts();
+    if let Some(node) = failed {
+        let actions = slice.last_actions(node, &drafts);
+        drafts.extend(actions);
+    }
+    drafts.extend(slice.panic(violation));
+    drafts
 }
 
 /// A piece of evidence.
@@ -90,8 +105,8 @@ impl Slice {
         }
     }
 
-    /// Returns the records that explain a mark: facts about its subject, or else operations or a refusal, or else any
-    /// facts, or else the event itself.
+    /// Returns the records that explain a mark: facts about its subject, or else operations or a refusal or stop, or else
+    /// any facts, or else the event itself.
     fn evidence(&self, mark: Mark) -> Vec<u64> {
         let here = |record: &Record| mark.node.is_none() || record.node == mark.node;
         let of = |is_it: &dyn Fn(&Record) -> bool, most: usize| -> Vec<u64> {
@@ -100,12 +115,14 @@ impl Slice {
         };
         let about = of(&|record| is_about(record, |subject| Some(subject) == mark.subject), usize::MAX);
         let is_operation = |record: &Record| {
-            let refused = matches!(record.what, Event::Process(ProcessEvent::Refused { .. }));
+            let refused =
+                matches!(record.what, Event::Process(ProcessEvent::Refused { .. } | ProcessEvent::Stopped { .. }));
             refused || matches!(record.what, Event::Invoked { .. } | Event::Responded { .. })
         };
         let operations = || of(&is_operation, usize::MAX);
         let facts = || of(&|record| matches!(record.what, Event::Fact(_)), FACTS_OF_A_STEP);
-        let first = || of(&|record| record.is_first(), 1);
+        // The step of a restart begins with the end of a plan item, which belongs to no process.
+        let first = || of(&|record| record.is_first() || matches!(record.what, Event::Process(_)), 1);
         let any = || self.events.of(mark.event).map(|(ordinal, _)| ordinal).take(1).collect();
         let found = [about].into_iter().chain([operations(), facts(), first(), any()]);
         found.into_iter().find(|found| !found.is_empty()).unwrap_or_default()
@@ -205,6 +222,59 @@ impl Slice {
         }
     }
 
+    /// Adds all deaths of a process that has failed, and the faults of its disk. It may stumble over their damage much later.
+    fn add_past(&mut self, node: NodeId) {
+        let Some(end) = self.end_of(node) else { return };
+        let matters = |record: &Record| match &record.what {
+            Event::Plan(event) => {
+                event.strike().is_some_and(|(kind, _)| kind.family() == Family::Disk && kind != FaultKind::BitRot)
+                    && strikes(record, Some(node))
+            }
+            event => record.node == Some(node) && severity(event) == Some(0),
+        };
+        let past = self.events.all().filter(|(ordinal, record)| *ordinal < end && matters(record));
+        for ordinal in past.map(|(ordinal, _)| ordinal).collect::<Vec<u64>>() {
+            self.choose(ordinal, Rank::Disruption, (end - ordinal) << 2);
+        }
+    }
+
+    /// Returns the record at which a process that has failed ends: its stop, or else the one after its last.
+    fn end_of(&self, node: NodeId) -> Option<u64> {
+        let last = self.marks.last()?.event;
+        let own = || self.events.of(last).filter(|(_, record)| record.node == Some(node));
+        let stop = own().find(|(_, record)| matches!(record.what, Event::Process(ProcessEvent::Stopped { .. })));
+        stop.map(|(ordinal, _)| ordinal).or_else(|| own().next_back().map(|(ordinal, _)| ordinal + 1))
+    }
+
+    /// Returns the lines of what a process that has failed did to its disk: before its last death, and since then.
+    fn last_actions(&self, node: NodeId, shown: &[Draft]) -> Vec<Draft> {
+        let Some(end) = self.end_of(node) else { return Vec::new() };
+        let is_death =
+            |record: &Record| record.node == Some(node) && matches!(record.what, Event::Process(ProcessEvent::Died(_)));
+        // At its first boot, a process can find nothing on its disk.
+        let Some((death, _)) = self.events.all().rfind(|(ordinal, record)| *ordinal < end && is_death(record)) else {
+            return Vec::new();
+        };
+        let mut drafts = Vec::new();
+        for (end, count) in [death, end].into_iter().zip(LAST_ACTIONS) {
+            for (action, away) in actions_before(&self.events, node, end, count).iter().zip(0..) {
+                if shown.iter().all(|draft| draft.line.record != action[0]) {
+                    let text = phrase_text(Some(node), &describe_actions(&self.events, action));
+                    drafts.push(self.draft_of_rank(action[0], (Rank::Rest, away), text));
+                }
+            }
+        }
+        drafts
+    }
+
+    /// Returns the line of a panic. It has no record of its own.
+    fn panic(&self, violation: &Violation) -> Option<Draft> {
+        let node = violation.node.filter(|_| violation.class == Class::Panic)?;
+        let (ordinal, _) = self.events.of(violation.event).next_back()?;
+        let text = violation.explanation.strip_prefix(&format!("{node} "))?.lines().next()?;
+        Some(self.draft_of_rank(ordinal, (Rank::Evidence, 0), phrase_text(Some(node), &abridged(text))))
+    }
+
     /// Adds the disruptions of each evidence node between its first and its last evidence.
     fn add_disruptions(&mut self) {
         for (node, (first, last)) in self.spans() {
@@ -255,7 +325,7 @@ impl Slice {
         partitions.iter().for_each(|(ordinal, away)| self.choose(*ordinal, Rank::Rest, *away << 2));
     }
 
-    fn into_drafts(self) -> Vec<Draft> {
+    fn drafts(&self) -> Vec<Draft> {
         let mut drafts = self.writes();
         let mut steps: BTreeMap<(u64, Option<NodeId>), Vec<u64>> = BTreeMap::new();
         for ordinal in self.chosen.keys() {
@@ -330,8 +400,8 @@ impl Slice {
             }
         }
         let draft = |(first, (rank, writes, fate)): (u64, (Rank, Vec<u64>, String))| {
-            let texts: Vec<String> = writes.iter().map(|write| describe(self.events.record(*write))).collect();
-            let text = phrase_text(self.events.record(first).node, &format!("{}, {fate}", join(&texts)));
+            let text = format!("{}, {fate}", describe_actions(&self.events, &writes));
+            let text = phrase_text(self.events.record(first).node, &text);
             self.draft_of_rank(first, (rank, 0), text)
         };
         lines.into_iter().map(draft).collect()
@@ -342,9 +412,7 @@ impl Slice {
     }
 
     fn draft_of_rank(&self, ordinal: u64, (rank, distance): (Rank, u64), text: String) -> Draft {
-        let Record { time, event, .. } = *self.events.record(ordinal);
-        let part = if rank == Rank::Evidence { Part::Evidence } else { Part::Context };
-        Draft { rank, distance, line: StoryLine { time, event, record: ordinal, part, text } }
+        Draft::of(ordinal, self.events.record(ordinal), rank, distance, text).with_losses(&self.events)
     }
 }
 
@@ -360,9 +428,9 @@ pub(super) fn phrase_alone(events: &Events, ordinal: u64, is_shown: impl Fn(u64)
         }
         ref what if severity(what).is_some() => {
             let mut before = of_step.rev().filter(|(at, _)| *at < ordinal).map(|(_, it)| it);
-            phrase_disruption(record, before.find(|it| strikes(it, record.node)))
+            phrase_disruption(events, ordinal, before.find(|it| strikes(it, record.node)))
         }
-        _ => phrase(record),
+        _ => phrase(events, ordinal),
     }
 }
 

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use super::events::Events;
 use super::gather::Gathered;
-use super::phrase::{describe, phrase, phrase_text};
+use super::phrase::{abridged, describe, phrase, phrase_text};
 use super::slice::{blocks_messages, phrase_alone};
-use super::{Draft, Part, Rank, StoryLine, sort};
+use super::{Draft, Rank, sort};
 use crate::event::{Event, PlanEvent, ProcessEvent, Record};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::NodeId;
@@ -19,7 +19,7 @@ const LAST_EVENTS: usize = 12;
 pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> Vec<Draft> {
     let mut drafts = Vec::new();
     for ((ordinal, record), turn) in gathered.unanswered().iter().zip(0..) {
-        drafts.push(draft(
+        drafts.push(Draft::of(
             *ordinal,
             record,
             Rank::Link,
@@ -28,30 +28,34 @@ pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> Vec<Draft> {
         ));
     }
     let last_facts: Vec<(u64, u64, Record)> = last_facts(&gathered);
-    let events = Events::new(gathered.into_records());
+    let events = gathered.into_events();
     let state = State::at_the_end(&events);
     let core = state.core.clone().unwrap_or_default();
     for ordinal in state.relevant() {
         let rank = if Some(ordinal) == state.healed { Rank::Evidence } else { Rank::Disruption };
         let record = events.record(ordinal);
         let away = violation.event.saturating_sub(record.event);
-        drafts.push(draft(ordinal, record, rank, away, phrase_alone(&events, ordinal, |_| false)));
+        drafts.push(
+            Draft::of(ordinal, record, rank, away, phrase_alone(&events, ordinal, |_| false)).with_losses(&events),
+        );
     }
     for (turn, ordinal, record) in last_facts {
         let is_in = record.node.is_some_and(|node| core.contains(&node));
         let rank = if is_in && turn == 0 { Rank::Subject } else { Rank::Rest };
-        drafts.push(draft(ordinal, &record, rank, turn, phrase(&record)));
+        drafts.push(Draft::of(ordinal, &record, rank, turn, phrase_text(record.node, &describe(&record))));
     }
     for (ordinal, turn) in last_sent(&events, &core).into_iter().zip(0..) {
         let record = events.record(ordinal);
-        drafts.push(draft(ordinal, record, Rank::Subject, turn, phrase(record)));
+        drafts.push(Draft::of(ordinal, record, Rank::Subject, turn, phrase(&events, ordinal)));
     }
     if violation.class == Class::Limit {
         let last = events.all().rev().filter(|(_, record)| record.is_first()).take(LAST_EVENTS);
-        drafts.extend(last.map(|(ordinal, record)| draft(ordinal, record, Rank::Evidence, 0, phrase(record))));
+        drafts.extend(
+            last.map(|(ordinal, record)| Draft::of(ordinal, record, Rank::Evidence, 0, phrase(&events, ordinal))),
+        );
     } else if let Some((ordinal, record)) = events.of(violation.event).next() {
-        let text = format!("{:<9} {}", "*", violation.explanation);
-        drafts.push(draft(ordinal, record, Rank::Evidence, 0, text));
+        let text = phrase_text(None, &abridged(&violation.explanation));
+        drafts.push(Draft::of(ordinal, record, Rank::Evidence, 0, text));
     }
     sort(&mut drafts, |one, other| (one.line.record, one.rank).cmp(&(other.line.record, other.rank)));
     drafts.dedup_by_key(|draft| draft.line.record);
@@ -78,12 +82,6 @@ fn last_sent(events: &Events, core: &[NodeId]) -> Vec<u64> {
         }
     }
     last.into_values().collect()
-}
-
-fn draft(ordinal: u64, record: &Record, rank: Rank, distance: u64, text: String) -> Draft {
-    let part = if rank == Rank::Evidence { Part::Evidence } else { Part::Context };
-    let Record { time, event, .. } = *record;
-    Draft { rank, distance, line: StoryLine { time, event, record: ordinal, part, text } }
 }
 
 /// The state of processes and links. Each entry refers to the record that caused it.

@@ -1,0 +1,107 @@
+//! The words for what a crash did to the files of a program.
+
+use std::fs::{self, File};
+use std::{io, thread};
+
+use sim::{AllReturn, Case, Fault, FileNames, Item, NodeId, Record, RunOptions, StoryTeller, Target, Time, When};
+use squall_async::{Place, Scenario, blocking_program};
+
+use crate::run;
+
+/// The first boot leaves an unsynced change of each kind. The second one writes to a file, and fails to read another.
+fn untidy(place: Place) -> io::Result<()> {
+    if place.boot() > 1 {
+        File::options().write(true).open("/draft")?.set_len(2)?;
+        return fs::read("/conf").and(Err(io::ErrorKind::InvalidData.into()));
+    }
+    for name in ["/conf", "/draft", "/old"] {
+        fs::write(name, "first")?;
+        File::open(name)?.sync_all()?;
+    }
+    File::open("/")?.sync_all()?;
+    fs::write("/db", "data")?;
+    File::open("/db")?.sync_all()?;
+    fs::rename("/draft", "/final")?;
+    fs::remove_file("/old")?;
+    io::Write::write_all(&mut File::options().append(true).open("/conf")?, b"second")?;
+    loop {
+        thread::park();
+    }
+}
+
+/// Returns the program, and a case with this fault. A crash loses all that is not synced.
+fn struck(name: &str, fault: Fault) -> (Scenario, Case) {
+    let scenario = blocking_program(name, untidy).nodes(1..=1).survival(AllReturn).build();
+    let mut case = Case { unbounded: true, ..run::calm_case(&scenario) };
+    case.knobs.extend([("sim.unsynced_kept_ppm".into(), 0), ("sim.sync_ns".into(), 0), ("sim.service_ns".into(), 0)]);
+    let (when, target) = (When::At { at_ns: Time::from_nanos(100_000_000) }, Target::Node(NodeId::node(1)));
+    case.plan.items = vec![Item { id: 1, when, target, fault, lasts_ns: Some(1_000_000), outlasts_heal: false }];
+    case.plan.heal.at_ns = Time::from_nanos(1_000_000_000);
+    (scenario, case)
+}
+
+fn records(scenario: &Scenario, case: &Case) -> Vec<Record> {
+    let mut records = Vec::new();
+    let mut keep = |record: &Record| records.push(record.clone());
+    scenario.run(case, &mut RunOptions { trace: Some(&mut keep), ..RunOptions::default() }).unwrap();
+    records
+}
+
+fn story(scenario: &Scenario, case: &Case) -> String {
+    let mut teller = StoryTeller::about(run::case(scenario, case).violation());
+    records(scenario, case).iter().for_each(|record| teller.hear(record));
+    teller.tell().to_string()
+}
+
+#[test]
+fn story_of_a_failed_start_shows_what_the_crash_did_to_each_file() {
+    let (scenario, case) = struck("failed_start", Fault::Crash);
+    let expected = "\
+sim: events that led to the failure; `>` marks the evidence
+     0.000s  n1        has synced `/old`
+     0.000s  n1        has synced the directory
+     0.000s  n1        creates `/db`
+     0.000s  n1        writes 4 bytes at 0 of `/db`
+     0.000s  n1        has synced `/db`
+     0.000s  n1        renames `/draft` to `/final`
+     0.000s  n1        removes `/old`
+     0.000s  n1        writes 6 bytes at 5 of `/conf`
+     0.100s  n1        crashes: file names lost, 1 unsynced write lost  (item 1: at 0.100s crash n1 for 1ms)
+                       `/db`: gone, because the directory was not synced after the creation
+                       `/draft`: has this name again, because the directory was not synced after the rename
+                         to `/final`
+                       `/old`: is back, because the directory was not synced after it was removed or replaced
+                       `/conf`: unsynced writes lost: 6 bytes at 5; now 5 bytes long
+     0.101s  n1        boots again
+     0.101s  n1        resizes `/draft` to 2 bytes
+>    0.101s  n1        stops: main returned an error: Kind(InvalidData)";
+    assert_eq!(story(&scenario, &case), expected);
+    assert_eq!(
+        run::case(&scenario, &case).lines.last().unwrap(),
+        "n1 sim: the last file that it read was `/conf`, of 5 bytes"
+    );
+}
+
+#[test]
+fn story_names_the_files_of_a_wiped_disk() {
+    let (scenario, case) = struck("wiped", Fault::Wipe);
+    let story = story(&scenario, &case);
+    assert!(story.contains("`/conf`, `/final`, `/db`: gone, because the disk was wiped"), "{story}");
+}
+
+#[test]
+fn trace_names_files_and_keeps_the_digest() {
+    let (scenario, case) = struck("named", Fault::Crash);
+    let (records, mut names) = (records(&scenario, &case), FileNames::default());
+    let lines: Vec<String> = records.iter().map(|record| names.line(record)).collect();
+    for part in [
+        "writes 5 bytes at 0 of `/old` (",
+        "has synced the directory (",
+        "`/db`: gone",
+        "resizes `/draft` to 2 bytes (",
+    ] {
+        assert!(lines.iter().any(|line| line.contains(part)), "{part}: {lines:#?}");
+    }
+    let untraced = scenario.run(&case, &mut RunOptions::default()).unwrap();
+    assert_eq!(records.last().unwrap().digest, untraced.digest);
+}

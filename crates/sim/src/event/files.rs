@@ -1,0 +1,158 @@
+//! The names of files in a trace. A request has only the number of its file, so a reader must follow the changes of names.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use super::{DiskEvent, Event, Input, NameChange, Record, TracedEvent};
+use crate::vocabulary::{NodeId, Request};
+
+/// Prints the records of a run with the names of their files. It needs all records, in order.
+#[derive(Clone, Default, Debug)]
+pub struct FileNames {
+    disks: BTreeMap<NodeId, Names>,
+    /// The process of the last record that had one.
+    node: Option<NodeId>,
+}
+
+#[derive(Clone, Default, Debug)]
+struct Names {
+    files: BTreeMap<String, u16>,
+    /// The last name of each file. A process can write to a file after its removal.
+    last: BTreeMap<u16, String>,
+}
+
+impl FileNames {
+    /// Takes the next record, and returns its event as text, such as ``syncs `log` (1.4)``.
+    pub fn event(&mut self, record: &Record) -> String {
+        self.follow(record);
+        let Some((node, request)) = record.node.zip(request_of(&record.what)) else {
+            return Loss::of(record)
+                .map_or_else(|| record.what.to_string(), |loss| format!("`{}`: {}", loss.name, loss.fate));
+        };
+        format!("{} ({request})", on_file(&record.what, &self.of(node, request)))
+    }
+
+    /// Takes the next record, and returns its whole line: time, step, process, event and causes.
+    pub fn line(&mut self, record: &Record) -> String {
+        let event = self.event(record);
+        fmt::from_fn(|f| record.write_line(f, &event)).to_string()
+    }
+
+    /// Takes the next record.
+    pub(crate) fn follow(&mut self, record: &Record) {
+        self.node = record.node.or(self.node);
+        let Some(node) = self.node else { return };
+        if let Event::Disk(DiskEvent::Renamed { change, .. }) = &record.what {
+            self.disks.entry(node).or_default().change(change);
+        } else if let Some(loss) = Loss::of(record) {
+            self.disks.entry(node).or_default().correct(loss);
+        }
+    }
+
+    /// Names the file of a node's request, as part of a sentence: `` `log` `` or `the directory`.
+    pub fn of(&self, node: NodeId, request: Request) -> String {
+        match self.disks.get(&node).and_then(|names| names.last.get(&request.file)) {
+            Some(name) => format!("`{name}`"),
+            None if request.file == Request::DIRECTORY => "the directory".to_owned(),
+            None => format!("file {}", request.file),
+        }
+    }
+
+    /// The files of a node that have a name.
+    pub(crate) fn named(&self, node: NodeId) -> impl Iterator<Item = (u16, &str)> {
+        self.disks.get(&node).into_iter().flat_map(|names| &names.files).map(|(name, file)| (*file, name.as_str()))
+    }
+}
+
+impl Names {
+    fn change(&mut self, change: &NameChange) {
+        match change {
+            NameChange::Create { name, file } => self.give(name, *file),
+            NameChange::Rename { from, to } => self.files.remove(from).into_iter().for_each(|file| self.give(to, file)),
+            NameChange::Remove { name } => _ = self.files.remove(name),
+        }
+    }
+
+    fn give(&mut self, name: &str, file: u16) {
+        self.files.insert(name.to_owned(), file);
+        self.last.insert(file, name.to_owned());
+    }
+
+    fn correct(&mut self, loss: Loss<'_>) {
+        if let Some(last) = self.last.get(&loss.file).filter(|last| self.files.get(*last) == Some(&loss.file)) {
+            self.files.remove(last);
+        }
+        if !loss.fate.starts_with(Loss::GONE) {
+            self.give(loss.name, loss.file);
+        }
+    }
+}
+
+/// The effect of a death on one file.
+///
+/// [`Event`] cannot get a variant for it. So it is a note without a process, right after the death, and no part of the digest.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Loss<'a> {
+    pub(crate) file: u16,
+    /// The name after the death, or the last one of a file that is gone.
+    pub(crate) name: &'a str,
+    pub(crate) fate: &'a str,
+}
+
+impl Loss<'_> {
+    /// Begins the fate of a file that has no name any more.
+    pub(crate) const GONE: &'static str = "gone";
+
+    /// Begins the fate of a file that has kept its name.
+    pub(crate) const UNSYNCED: &'static str = "unsynced";
+
+    /// Whether the file has lost its name, or has got an earlier one back.
+    pub(crate) fn is_of_name(self) -> bool {
+        !self.fate.starts_with(Loss::UNSYNCED)
+    }
+
+    pub(crate) fn of(record: &Record) -> Option<Loss<'_>> {
+        let (None, Event::Note { text }) = (record.node, &record.what) else { return None };
+        let (file, rest) = text.strip_prefix("file ")?.split_once(" `")?;
+        let (name, fate) = rest.split_once("`: ")?;
+        Some(Loss { file: file.parse().ok()?, name, fate })
+    }
+}
+
+impl fmt::Display for Loss<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "file {} `{}`: {}", self.file, self.name, self.fate)
+    }
+}
+
+/// Returns the request of an event that does not name its file itself.
+pub(crate) fn request_of(event: &TracedEvent) -> Option<Request> {
+    match event {
+        Event::Took(Input::Disk { request, .. })
+        | Event::Disk(
+            DiskEvent::Wrote { request, .. }
+            | DiskEvent::Truncated { request, .. }
+            | DiskEvent::Syncing { request, .. }
+            | DiskEvent::Synced { request }
+            | DiskEvent::Failed { request, .. },
+        ) => Some(*request),
+        _ => None,
+    }
+}
+
+/// Describes an event that has a [request](request_of) for this file.
+pub(crate) fn on_file(event: &TracedEvent, file: &str) -> String {
+    match event {
+        Event::Disk(DiskEvent::Wrote { at, len, .. }) => format!("writes {len} bytes at {at} of {file}"),
+        Event::Disk(DiskEvent::Truncated { len, .. }) => format!("resizes {file} to {len} bytes"),
+        Event::Disk(DiskEvent::Syncing { is_delayed: false, .. }) => format!("begins to sync {file}"),
+        Event::Disk(DiskEvent::Syncing { is_delayed: true, .. }) => format!("begins to sync {file}, with a delay"),
+        Event::Disk(DiskEvent::Synced { .. }) => format!("has synced {file}"),
+        Event::Disk(DiskEvent::Failed { error, .. }) => format!("a request for {file} fails: {error}"),
+        Event::Took(Input::Disk { error: None, .. }) => format!("learns that {file} is synced"),
+        Event::Took(Input::Disk { error: Some(error), .. }) => {
+            format!("learns that a request for {file} failed: {error}")
+        }
+        other => other.to_string(),
+    }
+}
