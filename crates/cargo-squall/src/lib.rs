@@ -225,3 +225,20 @@ fn fuzz(
 fn has(arguments: &[String], name: &str) -> bool {
     arguments.iter().any(|word| word.split('=').next() == Some(name))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fake::Fake;
+
+    #[test]
+    fn interruption_between_two_tests_is_no_success() {
+        let fake = Fake::new("interruption", "");
+        let test = Test { scenario: "lock".to_owned(), name: "holds".to_owned(), program: fake.program.clone() };
+        let exit = run_each(&[&test, &test], |_| {
+            assert!(!interruption().swap(true, Ordering::Relaxed), "the second test must not start");
+            Ok(Exit::Clean)
+        });
+        assert_eq!(exit, Exit::Interrupted);
+    }
+}

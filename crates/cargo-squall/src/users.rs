@@ -25,7 +25,7 @@ struct Dependency {
 
 /// Returns the members that reach `squall`, also through other crates, or the selected ones of them.
 ///
-/// `all` returns the members with all their dependencies. It may have to download them, so it runs only if they can matter.
+/// `all` returns the members with all their dependencies. It may download them or rewrite the lock file, so it runs only if they can matter.
 pub fn users(
     mut members: Vec<Package>,
     selected: &[String],
@@ -33,7 +33,9 @@ pub fn users(
 ) -> Result<Vec<Package>, String> {
     let is_selected = |package: &Package| selected.is_empty() || selected.contains(&package.name);
     let near = providers(&members);
-    let is_plain = members.iter().filter(|package| is_selected(package)).all(|package| package.uses(&near));
+    let is_member = |it: &Dependency| members.iter().any(|member| member.name == it.name);
+    let is_plain = members.iter().filter(|package| is_selected(package)).all(|package| package.uses(&near))
+        || members.iter().flat_map(|package| &package.dependencies).all(|it| is_member(it) || near.contains(&it.name));
     // Without an answer, any member may be a user. To build one too many does no harm.
     if let Some(providers) = if is_plain { Some(near) } else { all().map(|all| providers(&all)) } {
         members.retain(|package| package.uses(&providers));
