@@ -3,8 +3,9 @@
 use yaml_rust2::{Yaml, YamlLoader};
 
 use super::assert_refused;
-use super::place::{Project, counter};
+use super::place::{Project, counter, run};
 use crate::tutorial::{read, root};
+use tests::program::Desk;
 
 /// The variables of both CI servers in the commands.
 const VARIABLES: [(&str, &str); 5] = [
@@ -22,12 +23,14 @@ fn examples_for_ci_are_yaml_with_valid_commands() {
     project.commit("Test the counter");
     project.must_run("git update-ref refs/remotes/origin/main HEAD");
 
-    let document = read(&root().join("docs/guides/ci.md"));
-    let mut commands = Vec::new();
-    for example in document.split("```yaml\n").skip(1).filter_map(|rest| rest.split("\n```").next()) {
-        let parsed = YamlLoader::load_from_str(example).unwrap_or_else(|error| panic!("{error}: {example}"));
-        parsed.iter().for_each(|value| collect_commands(value, &mut commands));
+    let (mut commands, mut installs) = (Vec::new(), Vec::new());
+    for example in examples() {
+        collect(&example, "cargo squall fuzz", &mut commands);
+        collect(&example, "cargo install", &mut installs);
     }
+    project.must_run("cargo squall campaign github --seeds 4 --shards 2");
+    collect(&parsed(&project.0.read(".github/workflows/campaign.yml")), "cargo install", &mut installs);
+    assert!(installs.len() == 4 && installs.iter().all(|install| *install == installs[0]), "{installs:?}");
     assert_eq!(commands.len(), 4, "two for GitHub, and two for GitLab: {commands:?}");
     for command in commands {
         // The unknown scenario ends the command after the check of its options.
@@ -36,12 +39,60 @@ fn examples_for_ci_are_yaml_with_valid_commands() {
     }
 }
 
-/// Finds all texts with a command of `cargo squall`.
-fn collect_commands(value: &Yaml, commands: &mut Vec<String>) {
+/// It needs `jq`.
+#[test]
+fn job_installs_the_revision_or_the_path_that_the_project_uses() {
+    let mut installs = Vec::new();
+    collect(&examples()[0], "cargo install", &mut installs);
+    let desk = Desk::new("projects/install");
+    let package = |name: &str| format!("[package]\nname = \"{name}\"\nedition = \"2024\"\n");
+    let release = |word: &str| {
+        desk.write("squall/crates/cargo-squall/src/main.rs", &format!("fn main() {{ print!(\"{word}\") }}"));
+        let commit = "git init -q && cargo generate-lockfile && git add --all && git commit -qm Release";
+        assert_eq!(run(&desk.path.join("squall"), &[], commit).exit, Some(0));
+    };
+    let installed = || {
+        let (home, script) = (desk.path.join("home").display().to_string(), &installs[0]);
+        let variables = [("CARGO_HOME", home.as_str()), ("CARGO_NET_OFFLINE", "false")];
+        let ended = run(&desk.path.join("user"), &variables, &format!("set -e\n{script}\n../home/bin/cargo-squall"));
+        assert_eq!(ended.exit, Some(0), "{ended:?}");
+        ended.stdout
+    };
+    let depend = |source: &str| {
+        let manifest =
+            format!("{}[workspace]\n[dev-dependencies]\nsquall-campaign = {{ {source} }}\n", package("user"));
+        desk.write("user/Cargo.toml", &manifest);
+    };
+    desk.write("squall/Cargo.toml", "[workspace]\nresolver = \"3\"\nmembers = [\"crates/*\"]\n");
+    desk.write("squall/crates/campaign/Cargo.toml", &package("squall-campaign"));
+    desk.write("squall/crates/campaign/src/lib.rs", "");
+    desk.write("squall/crates/cargo-squall/Cargo.toml", &package("cargo-squall"));
+    desk.write("user/src/lib.rs", "");
+
+    release("first");
+    depend(&format!("git = \"file://{}\"", desk.path.join("squall").display()));
+    assert_eq!(installed(), "first");
+    release("second");
+    assert_eq!(installed(), "first", "the lock file names the first revision");
+    depend("path = \"../squall/crates/campaign\"");
+    assert_eq!(installed(), "second");
+}
+
+fn examples() -> Vec<Yaml> {
+    let document = read(&root().join("docs/guides/ci.md"));
+    document.split("```yaml\n").skip(1).filter_map(|rest| rest.split("\n```").next()).map(parsed).collect()
+}
+
+fn parsed(text: &str) -> Yaml {
+    YamlLoader::load_from_str(text).unwrap_or_else(|error| panic!("{error}: {text}")).remove(0)
+}
+
+/// Finds all texts with this command.
+fn collect(value: &Yaml, command: &str, texts: &mut Vec<String>) {
     match value {
-        Yaml::String(text) if text.starts_with("cargo squall ") => commands.push(text.clone()),
-        Yaml::Array(values) => values.iter().for_each(|value| collect_commands(value, commands)),
-        Yaml::Hash(fields) => fields.values().for_each(|value| collect_commands(value, commands)),
+        Yaml::String(text) if text.contains(command) => texts.push(text.clone()),
+        Yaml::Array(values) => values.iter().for_each(|value| collect(value, command, texts)),
+        Yaml::Hash(fields) => fields.values().for_each(|value| collect(value, command, texts)),
         _ => {}
     }
 }

@@ -1,6 +1,7 @@
 //! `cargo squall` in made-up projects, as their users run it.
 
 mod ci;
+mod hidden;
 mod place;
 
 use std::path::Path;
