@@ -27,7 +27,8 @@ use crate::story::FailureReport;
 use crate::{corpus, view};
 
 impl Scenario {
-    /// Runs the stored cases, then 200 fresh seeds, on the calling thread.
+    /// Runs the stored cases, then 200 fresh seeds, on the calling thread. While a label of [`goals`](Builder::goals) is missing, it
+    /// runs up to 1000.
     ///
     /// The `SIM_*` variables change this; the [crate's documentation](crate) lists them. A scenario with an [expected
     /// failure](crate::Expectations::must_fail) passes if the fresh seeds fail with exactly this signature.

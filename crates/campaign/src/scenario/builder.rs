@@ -152,7 +152,7 @@ where
     }
 
     /// Adds coverage goals: facts, or labels of [`Io::reached`](sim::Io::reached), that must occur at least
-    /// once in 1000 seeds.
+    /// once in 1000 seeds. [`check`](Scenario::check) runs that many if it has to.
     #[must_use]
     pub fn goals(self, labels: &[&'static str]) -> Self {
         self.expecting(|expected| expected.goals.extend(labels.iter().copied().map(CoverageGoal::from)))
