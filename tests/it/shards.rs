@@ -104,15 +104,18 @@ fn merge_leaves_out_no_scenario_of_the_shards() {
 #[test]
 fn campaign_without_a_seed_does_not_pass() {
     let desk = Desk::new("shards/idle");
-    for (options, line) in [
-        ("--seeds 2 --shard 3/3", "shard 3/3 has no seed: expected no more shards than --seeds"),
-        // No clock is that fast.
-        ("--time 1ns", "no seed ran: raise --time"),
-    ] {
-        let ended = desk.paste(&format!("dice fuzz --base 1 {options} --junit a.xml"));
-        assert_eq!((ended.exit, ended.stderr), (Some(7), format!("sim: {line}\n")));
-        assert!(desk.read("a.xml").contains(&format!(">{line}</error>")));
-    }
+    let line = "shard 3/3 has no seed: expected no more shards than --seeds";
+    let ended = desk.paste("dice fuzz --base 1 --seeds 2 --shard 3/3 --junit a.xml");
+    assert_eq!((ended.exit, ended.stderr), (Some(7), format!("sim: {line}\n")));
+    assert!(desk.read("a.xml").contains(&format!(">{line}</error>")));
+}
+
+#[test]
+fn each_scenario_runs_a_seed_however_short_the_time() {
+    let desk = Desk::new("shards/short");
+    let ended = desk.sim(&["fuzz", "ring*", "--base", "1", "--time", "1ns", "--json", "report.json"]);
+    let report: Value = serde_json::from_str(&desk.read("report.json")).expect("a report is JSON");
+    assert_eq!([0, 1].map(|index| report["scenarios"][index]["seeds"].as_u64()), [Some(1); 2], "{ended:?}");
 }
 
 /// Returns a desk with the files `1.json` to `4.json` of a campaign with these bugs.

@@ -291,10 +291,17 @@ impl Disk {
 /// The ordinals of each boot of a client. A restarted one has no calls left, and must not reuse their ordinals for its final calls.
 const ORDINALS_PER_BOOT: u32 = 1 << 20;
 
+/// A client has all its calls in memory.
+const CALLS_MAX: usize = 10_000_000;
+
 /// Describes the cluster to a program. A client gets all its operations.
 fn place(io: &mut Io<'_, Vocabulary>) -> Place {
     let mut calls = Vec::new();
     while let Some(id) = io.next_operation() {
+        if calls.len() == CALLS_MAX {
+            let line = format!("has too many operations for a hosted program: expected at most {CALLS_MAX}");
+            sim::not_simulated(&line, "");
+        }
         calls.push(Call { ordinal: id.ordinal, random: io.operation_draw(id, "call") });
     }
     let first_final_call = Call {

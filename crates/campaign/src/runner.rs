@@ -33,7 +33,7 @@ pub struct Campaign {
     /// The campaign ends with the first seed that reaches this number of events in its shard. Unlike `time`, this limit ends it at
     /// the same seed on every machine. `None` means no limit.
     pub events: Option<u64>,
-    /// The time after which no new seed starts.
+    /// The time after which no further seed starts. The first one always does.
     pub time: Option<Duration>,
     /// Whether the campaign goes on from runs that reached new features. Only some runs have fresh seeds then.
     pub guided: bool,
@@ -283,7 +283,8 @@ impl<'b> Worker<'_, 'b> {
     /// Returns the next position and the index of its seed, or `None` if the campaign is over.
     fn next(&self) -> Option<(u64, u64)> {
         let mut shared = self.shared();
-        let out_of_time = self.campaign.time.is_some_and(|time| self.started.elapsed() >= time);
+        // A scenario without any seed would pass.
+        let out_of_time = shared.next > 0 && self.campaign.time.is_some_and(|time| self.started.elapsed() >= time);
         let is_over = shared.failed_at.is_some() || (shared.is_enough)(&shared.report);
         if out_of_time || self.stop.load(Ordering::Relaxed) || is_over {
             return None;

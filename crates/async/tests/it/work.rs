@@ -154,3 +154,12 @@ fn server_that_never_answers_fails_also_without_a_checker() {
     let message = red.downcast::<String>().expect("a message");
     assert!(message.starts_with("sim: VACUOUS late, ") && message.contains("received no answer"), "{message}");
 }
+
+#[test]
+fn endless_workload_is_refused() {
+    let run = run::calmly(counter("endless", Server::Durable, FinalRead::No).operations(u32::MAX..=u32::MAX));
+    assert_eq!(
+        run.violation().explanation,
+        "c1 has too many operations for a hosted program: expected at most 10000000"
+    );
+}

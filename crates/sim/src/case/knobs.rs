@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use crate::case::spec::Spec;
+use crate::case::spec::{FINISH_NS, Spec};
 use crate::vocabulary::PPM;
 
 const PREFIX: &str = "sim.";
@@ -13,10 +13,6 @@ const MINUTE_NS: u64 = 60_000_000_000;
 
 /// The chance of an unsynced write to survive a crash.
 pub(crate) const UNSYNCED_KEPT_PPM: &str = "sim.unsynced_kept_ppm";
-
-/// The time after the heal in which clients may finish their work. The scenario sets it, and a case may have any value: otherwise
-/// a new bound would make all stored cases stale.
-pub(crate) const FINISH_NS: &str = "sim.finish_ns";
 
 /// The engine's own knobs. Expansion draws from far narrower ranges.
 pub(crate) const ENGINE_KNOBS: [Declared<'static>; 3] = [

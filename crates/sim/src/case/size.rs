@@ -1,13 +1,13 @@
 //! The largest case. Each limit is far above real cases, so only a mistake reaches it, such as a time in the wrong unit.
 //!
-//! The highest value of a type is no mistake: as a time it means "never", and as a number of operations "endless".
+//! The highest value of a type is no mistake: as a time it means "never". Operations have no limit, because the heal ends them.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use crate::case::fault::{Fate, Fault};
 use crate::case::plan::{Item, Point, When};
-use crate::case::spec::Spec;
+use crate::case::spec::{FINISH_NS, Spec};
 use crate::case::{Case, ClientLoad};
 use crate::vocabulary::Time;
 
@@ -15,12 +15,10 @@ const YEARS_MAX: u64 = 10;
 const TIME_MAX_NS: u64 = YEARS_MAX * 365 * 86_400 * 1_000_000_000;
 /// The limit for nodes, and that for clients. The network has a state for each pair of processes.
 const PROCESSES_MAX: u64 = 2_000;
-/// The limit for one client.
-const OPERATIONS_MAX: u64 = 1_000_000_000;
 const ITEMS_MAX: u64 = 100_000;
 
 impl Case {
-    /// Returns one line if the case is too long, or has too many nodes, clients, operations or items.
+    /// Returns one line if the case is too long, or has too many nodes, clients or items.
     pub fn oversize(&self) -> Option<String> {
         let heal_ns = self.plan.heal.at_ns.as_nanos();
         (heal_ns > TIME_MAX_NS).then(|| too_late("plan.heal.at_ns", heal_ns)).or_else(|| self.oversize_without_heal())
@@ -39,6 +37,7 @@ impl Case {
             ("network.duplication_gap_ns", network.duplication_gap_ns),
             ("network.reordering_hold_ns", network.reordering_hold_ns),
             ("disks.delay_mean_ns", disks.delay_mean_ns),
+            (FINISH_NS, self.knobs.get(FINISH_NS).copied().unwrap_or_default()),
         ];
         count("nodes", nodes.len() as u64, PROCESSES_MAX)
             .or_else(|| count("workload.clients", workload.clients.len() as u64, PROCESSES_MAX))
@@ -57,21 +56,15 @@ impl Spec {
             (*longest > Duration::from_nanos(TIME_MAX_NS))
                 .then(|| format!("{name}: expected at most {YEARS_MAX} years; received {longest:?}"))
         };
-        // A range up to "endless" has the numbers below it too.
-        let is_endless = *self.operations.start() == u32::MAX;
-        let operations = if is_endless { 0 } else { *self.operations.end() };
         count("nodes", (*self.nodes.end()).into(), PROCESSES_MAX)
             .or_else(|| count("clients", (*self.clients.end()).into(), PROCESSES_MAX))
-            .or_else(|| count("operations", operations.into(), OPERATIONS_MAX))
             .or_else(|| duration("safety", &self.safety))
             .or_else(|| duration("latency", &self.latency))
     }
 }
 
 fn of_load(load: &ClientLoad) -> Option<String> {
-    let operations = if load.operations == u32::MAX { 0 } else { load.operations };
-    count("operations", operations.into(), OPERATIONS_MAX)
-        .or_else(|| load.starts_ns.values().find_map(|start| time("starts_ns", start.as_nanos())))
+    load.starts_ns.values().find_map(|start| time("starts_ns", start.as_nanos()))
 }
 
 fn of_item(item: &Item) -> Option<String> {

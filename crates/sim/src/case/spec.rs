@@ -6,8 +6,11 @@ use std::time::Duration;
 
 use crate::case::Case;
 use crate::case::fault::{FaultKind, Harm};
-use crate::case::knobs::FINISH_NS;
 use crate::vocabulary::{Channel, nanos};
+
+/// The knob for the time after the heal in which clients may finish their work. The scenario sets it, and a case may have any value: otherwise
+/// a new bound would make all stored cases stale.
+pub(crate) const FINISH_NS: &str = "sim.finish_ns";
 
 /// Restrictions for the expansion of a seed.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

@@ -137,14 +137,13 @@ fn oversize_case_is_rejected() {
     too_late("network.latency_max_ns", |case| case.network.latency_max_ns = LATE_NS);
     too_late("disks.delay_mean_ns", |case| case.disks.delay_mean_ns = LATE_NS);
 
-    let loads =
-        |count: u16, operations: u32| (1..=count).map(move |id| ClientLoad::new(NodeId::client(id), operations));
+    too_late("sim.finish_ns", |case| _ = case.knobs.insert("sim.finish_ns".into(), LATE_NS));
+
+    let loads = (1..=2_001).map(|id| ClientLoad::new(NodeId::client(id), 1));
     let nodes = rejection(|case| case.nodes = (1..=2_001).map(n).collect());
     assert_eq!(nodes, "nodes: expected at most 2000; received 2001");
-    let clients = rejection(|case| case.workload.clients = loads(2_001, 1).collect());
+    let clients = rejection(|case| case.workload.clients = loads.clone().collect());
     assert_eq!(clients, "workload.clients: expected at most 2000; received 2001");
-    let operations = rejection(|case| case.workload.clients = loads(1, 1_000_000_001).collect());
-    assert_eq!(operations, "c1: operations: expected at most 1000000000; received 1000000001");
     let items = rejection(|case| case.plan.items = vec![case.plan.items[0].clone(); 100_001]);
     assert_eq!(items, "plan.items: expected at most 100000; received 100001");
 }
@@ -164,12 +163,11 @@ fn oversize_spec_names_its_setting() {
     for (spec, expected) in [
         (Spec { nodes: 3..=5_000, ..spec() }, "nodes: expected at most 2000; received 5000"),
         (Spec { clients: 0..=2_001, ..spec() }, "clients: expected at most 2000; received 2001"),
-        (Spec { operations: 1..=u32::MAX, ..spec() }, "operations: expected at most 1000000000; received 4294967295"),
         (Spec { latency: Duration::ZERO..=Duration::MAX, ..spec() }, "latency: expected at most 10 years; received "),
     ] {
         assert!(spec.oversize().is_some_and(|line| line.starts_with(expected)), "{:?}", spec.oversize());
     }
-    assert_eq!(spec().oversize(), None);
+    assert_eq!(Spec { operations: 1..=u32::MAX, ..spec() }.oversize(), None);
 }
 
 #[test]

@@ -212,9 +212,6 @@ impl Fuzzed<'_> {
         if has_other_result || scenarios.iter().any(|result| result.report.seeds > 0) {
             return None;
         }
-        Some(match self.pipeline.campaign.shard {
-            shard if self.is_shard => format!("shard {shard} has no seed: expected no more shards than --seeds"),
-            _ => "no seed ran: raise --time".to_owned(),
-        })
+        Some(format!("shard {} has no seed: expected no more shards than --seeds", self.pipeline.campaign.shard))
     }
 }
