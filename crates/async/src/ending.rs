@@ -31,8 +31,13 @@ pub fn frames_of_program(backtrace: &str) -> String {
     let own = &file!().replace("ending.rs", "program.rs");
     let starts_it = ["squall_async::program", own, "__rust_begin_short_backtrace"];
     let end = frames.iter().position(|frame| is_in(frame, &starts_it)).unwrap_or(frames.len());
-    let kernel = frames[..end]
-        .iter()
-        .rposition(|frame| is_in(frame, &[" os::linux::", "/src/linux/calls/", "/src/linux/traps.rs"]));
-    frames[kernel.map_or(0, |last| last + 1)..end].concat()
+    frames.truncate(end);
+    // The runtime calls the program through dozens of frames.
+    let runtime = [" tokio::", "/tokio-1.", " std::", " core::", " <core::", "at /rustc/", "__rust_try"];
+    while frames.pop_if(|frame| is_in(frame, &runtime)).is_some() {}
+    let kernel = [" os::linux::", "/src/linux/calls/", "/src/linux/traps.rs"];
+    let start = frames.iter().rposition(|frame| is_in(frame, &kernel)).map_or(0, |last| last + 1);
+    // The engine needs the mark at the end of a panic's own frames.
+    let is_noise = |frame: &str| is_in(frame, &[" std::sys::", " <unknown>"]) && !frame.contains("short_backtrace");
+    frames.into_iter().skip(start).filter(|frame| !is_noise(frame)).collect()
 }

@@ -166,6 +166,18 @@ fn call_that_is_not_simulated_is_a_limit_and_is_not_stored() {
 }
 
 #[test]
+fn shrinking_rejects_a_candidate_with_a_call_that_is_not_simulated() {
+    let client = async |place: Place| match place.calls().len() {
+        ..5 => link_the_log(place),
+        _ => Err(std::io::Error::other("too many calls")),
+    };
+    let program = program("limit_nearby", |_| std::future::pending::<()>()).nodes(1..=1).clients(1..=1, client);
+    let scenario = program.operations(12..=12).scenario(|builder| builder.faults(Faults::none())).build();
+    let Some((report, stored)) = report::of_check(&scenario) else { return };
+    assert!(report.contains("too many calls") && report.contains("12 -> 5 operations") && stored > 0, "{report}");
+}
+
+#[test]
 fn allowed_panics_are_caught_and_printed() {
     let main = async |_| {
         assert!(catch_unwind(|| panic!("bad page 7")).is_err());

@@ -71,7 +71,7 @@ sim: events that led to the failure; `>` marks the evidence
                        `/draft`: has this name again, because the directory was not synced after the rename
                          to `/final`
                        `/old`: is back, because the directory was not synced after it was removed or replaced
-                       `/conf`: unsynced writes lost: 6 bytes at 5; now 5 bytes long
+                       `/conf`: unsynced writes lost: 6 bytes at 5; now 5 bytes
      0.101s  n1        boots again
      0.101s  n1        resizes `/draft` to 2 bytes
 >    0.101s  n1        stops: main returned an error: Kind(InvalidData)";

@@ -1,7 +1,5 @@
 //! The effect of a death on each file, in words. Only a run with a trace needs it.
 
-use std::collections::BTreeSet;
-
 use super::Disk;
 use super::inode::{Change, Kept, Resolved};
 use crate::event::Loss;
@@ -57,19 +55,23 @@ impl<F> Disk<F> {
 fn fate_of(changes: &[&Resolved], len: u64) -> String {
     let mut lists = Vec::new();
     for (kept, verb) in [(Kept::Nothing, "lost"), (Kept::Part, "lost in part"), (Kept::Whole, "kept")] {
-        let all = changes.iter().filter(|change| change.kept == kept).map(|change| change.change);
         // Lengths and low offsets come first: headers are there.
-        let sorted: BTreeSet<Change> = all.collect();
-        let mut shown: Vec<String> = sorted.iter().take(CHANGES_SHOWN).map(describe).collect();
-        shown.extend((sorted.len() > CHANGES_SHOWN).then(|| format!("{} more", sorted.len() - CHANGES_SHOWN)));
+        let mut all: Vec<Change> = changes.iter().filter(|it| it.kept == kept).map(|it| it.change).collect();
+        all.sort_unstable();
+        let mut alike = all.chunk_by(Change::eq);
+        let mut shown: Vec<String> = alike.by_ref().take(CHANGES_SHOWN).map(describe).collect();
+        let rest = alike.flatten().count();
+        shown.extend((rest > 0).then(|| format!("{rest} more")));
         lists.extend((!shown.is_empty()).then(|| format!("{verb}: {}", shown.join(", "))));
     }
-    format!("{} writes {}; now {len} bytes long", Loss::UNSYNCED, lists.join("; "))
+    format!("{} writes {}; now {len} bytes", Loss::UNSYNCED, lists.join("; "))
 }
 
-fn describe(change: &Change) -> String {
-    match change {
-        Change::Truncate { len } => format!("the resize to {len} bytes"),
-        Change::Write { at, len } => format!("{len} bytes at {at}"),
+/// Describes equal changes.
+fn describe(alike: &[Change]) -> String {
+    let times = if alike.len() > 1 { format!("{} × ", alike.len()) } else { String::new() };
+    match alike[0] {
+        Change::Truncate { len } => format!("{times}resize to {len} bytes"),
+        Change::Write { at, len } => format!("{times}{len} bytes at {at}"),
     }
 }
