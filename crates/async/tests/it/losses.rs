@@ -30,8 +30,8 @@ fn untidy(place: Place) -> io::Result<()> {
 }
 
 /// Returns the program, and a case with this fault. A crash loses all that is not synced.
-fn struck(name: &str, fault: Fault) -> (Scenario, Case) {
-    let scenario = blocking_program(name, untidy).nodes(1..=1).survival(AllReturn).build();
+fn struck(name: &str, main: fn(Place) -> io::Result<()>, fault: Fault) -> (Scenario, Case) {
+    let scenario = blocking_program(name, main).nodes(1..=1).survival(AllReturn).build();
     let mut case = Case { unbounded: true, ..run::calm_case(&scenario) };
     case.knobs.extend([("sim.unsynced_kept_ppm".into(), 0), ("sim.sync_ns".into(), 0), ("sim.service_ns".into(), 0)]);
     let (when, target) = (When::At { at_ns: Time::from_nanos(100_000_000) }, Target::Node(NodeId::node(1)));
@@ -55,7 +55,7 @@ fn story(scenario: &Scenario, case: &Case) -> String {
 
 #[test]
 fn story_of_a_failed_start_shows_what_the_crash_did_to_each_file() {
-    let (scenario, case) = struck("failed_start", Fault::Crash);
+    let (scenario, case) = struck("failed_start", untidy, Fault::Crash);
     let expected = "\
 sim: events that led to the failure; `>` marks the evidence
      0.000s  n1        has synced `/old`
@@ -83,15 +83,33 @@ sim: events that led to the failure; `>` marks the evidence
 }
 
 #[test]
+fn harmless_restarts_do_not_push_the_crash_out_of_a_story() {
+    let late = |place: Place| {
+        if place.boot() == 1 || place.boot() == 30 {
+            untidy(place)?;
+        }
+        thread::sleep(std::time::Duration::from_secs(3_600));
+        io::Result::Ok(())
+    };
+    let (scenario, mut case) = struck("late_failure", late, Fault::Crash);
+    for id in 2..30 {
+        let when = When::At { at_ns: Time::from_nanos(u64::from(100 + 10 * id) * 1_000_000) };
+        case.plan.items.push(Item { id, when, fault: Fault::Stop, ..case.plan.items[0].clone() });
+    }
+    let story = story(&scenario, &case);
+    assert!(story.contains("`/db`: gone") && story.contains("more lines are omitted"), "{story}");
+}
+
+#[test]
 fn story_names_the_files_of_a_wiped_disk() {
-    let (scenario, case) = struck("wiped", Fault::Wipe);
+    let (scenario, case) = struck("wiped", untidy, Fault::Wipe);
     let story = story(&scenario, &case);
     assert!(story.contains("`/conf`, `/final`, `/db`: gone, because the disk was wiped"), "{story}");
 }
 
 #[test]
 fn trace_names_files_and_keeps_the_digest() {
-    let (scenario, case) = struck("named", Fault::Crash);
+    let (scenario, case) = struck("named", untidy, Fault::Crash);
     let (records, mut names) = (records(&scenario, &case), FileNames::default());
     let lines: Vec<String> = records.iter().map(|record| names.line(record)).collect();
     for part in [

@@ -146,6 +146,7 @@ pub(super) fn describe(record: &Record) -> String {
         Event::Plan(PlanEvent::ItemEnded { id }) => format!("item {id} ends"),
         Event::Plan(PlanEvent::Healed { core }) => format!("heal of {core:?}; other nodes stay as they are"),
         Event::Invoked { id, operation } => format!("invokes #{} {}", id.ordinal, abridged(operation)),
+        Event::Process(event) => abridged_error(&event.to_string()),
         other => abridged(&other.to_string()),
     }
 }
@@ -169,8 +170,13 @@ fn listed(mut items: Vec<String>, separator: &str, what: &str) -> String {
 }
 
 /// Returns a value of the protocol, or the beginning of one that could fill the screen.
-pub(super) fn abridged(text: &str) -> String {
+fn abridged(text: &str) -> String {
     beginning(text, VALUE_MAX)
+}
+
+/// The same for the text of a failure. A story has only one, so it gets more room.
+pub(super) fn abridged_error(text: &str) -> String {
+    beginning(text, 3 * VALUE_MAX)
 }
 
 /// Returns the words that fit into `columns_max`, and counts the rest.

@@ -7,12 +7,12 @@ use super::disk::{actions_before, made_durable};
 use super::events::Events;
 use super::gather::Gathered;
 use super::phrase::{
-    abridged, describe, describe_actions, describe_answer, fit, join, phrase, phrase_disruption, phrase_restart,
+    abridged_error, describe, describe_actions, describe_answer, fit, join, phrase, phrase_disruption, phrase_restart,
     phrase_text,
 };
 use super::{Draft, Rank};
 use crate::case::fault::{Family, FaultKind};
-use crate::event::{ClockEvent, DiskEvent, Event, ProcessEvent, Record, TracedEvent};
+use crate::event::{ClockEvent, Death, DiskEvent, Event, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::{NodeId, Time};
 
@@ -34,6 +34,9 @@ const FACTS_OF_A_STEP: usize = 3;
 /// The number of actions on the disk shown before the last death of a process that has failed, and before its failure.
 const LAST_ACTIONS: [usize; 2] = [8, 4];
 
+/// The number of last crashes with a loss that come before all other disruptions.
+const LOSSES_FIRST: usize = 2;
+
 /// Returns the candidate lines for a safety violation or a panic.
 pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> Vec<Draft> {
     let (subjects, struck_writes) = (gathered.subjects().clone(), gathered.struck_writes().clone());
@@ -52,6 +55,7 @@ pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> Vec<Draft> {
     // Without witnesses, a process has panicked, stopped or refused to serve.
     let failed = violation.node.filter(|_| violation.witnesses.is_empty());
     failed.into_iter().for_each(|node| slice.add_past(node));
+    slice.prefer_losses();
     let mut drafts = slice.drafts();
     if let Some(node) = failed {
         let actions = slice.last_actions(node, &drafts);
@@ -238,6 +242,22 @@ impl Slice {
         }
     }
 
+    /// Puts the last crashes that lost something first. Otherwise a few harmless restarts after them would push them out.
+    fn prefer_losses(&mut self) {
+        let has_lost = |ordinal: u64| {
+            matches!(
+                self.events.record(ordinal).what,
+                Event::Process(ProcessEvent::Died(Death::Machine { dropped: 1.., .. }))
+            ) || self.events.losses(ordinal).any(|(_, loss)| loss.is_of_name())
+        };
+        let crashes = self
+            .chosen
+            .iter_mut()
+            .rev()
+            .filter(|(ordinal, (rank, _))| *rank == Rank::Disruption && has_lost(**ordinal));
+        crashes.zip(0..).take(LOSSES_FIRST).for_each(|((_, (_, distance)), turn)| *distance = turn);
+    }
+
     /// Returns the record at which a process that has failed ends: its stop, or else the one after its last.
     fn end_of(&self, node: NodeId) -> Option<u64> {
         let last = self.marks.last()?.event;
@@ -257,10 +277,10 @@ impl Slice {
         };
         let mut drafts = Vec::new();
         for (end, count) in [death, end].into_iter().zip(LAST_ACTIONS) {
-            for (action, away) in actions_before(&self.events, node, end, count).iter().zip(0..) {
+            for (action, away) in actions_before(&self.events, node, end, count).iter().zip(LAST_FACTS as u64..) {
                 if shown.iter().all(|draft| draft.line.record != action[0]) {
                     let text = phrase_text(Some(node), &describe_actions(&self.events, action));
-                    drafts.push(self.draft_of_rank(action[0], (Rank::Rest, away), text));
+                    drafts.push(self.draft_of_rank(action[0], (Rank::Subject, away), text));
                 }
             }
         }
@@ -272,7 +292,7 @@ impl Slice {
         let node = violation.node.filter(|_| violation.class == Class::Panic)?;
         let (ordinal, _) = self.events.of(violation.event).next_back()?;
         let text = violation.explanation.strip_prefix(&format!("{node} "))?.lines().next()?;
-        Some(self.draft_of_rank(ordinal, (Rank::Evidence, 0), phrase_text(Some(node), &abridged(text))))
+        Some(self.draft_of_rank(ordinal, (Rank::Evidence, 0), phrase_text(Some(node), &abridged_error(text))))
     }
 
     /// Adds the disruptions of each evidence node between its first and its last evidence.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::events::Events;
 use super::gather::Gathered;
-use super::phrase::{abridged, describe, phrase, phrase_text};
+use super::phrase::{abridged_error, describe, phrase, phrase_text};
 use super::slice::{blocks_messages, phrase_alone};
 use super::{Draft, Rank, sort};
 use crate::event::{Event, PlanEvent, ProcessEvent, Record};
@@ -54,7 +54,7 @@ pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> Vec<Draft> {
             last.map(|(ordinal, record)| Draft::of(ordinal, record, Rank::Evidence, 0, phrase(&events, ordinal))),
         );
     } else if let Some((ordinal, record)) = events.of(violation.event).next() {
-        let text = phrase_text(None, &abridged(&violation.explanation));
+        let text = phrase_text(None, &abridged_error(&violation.explanation));
         drafts.push(Draft::of(ordinal, record, Rank::Evidence, 0, text));
     }
     sort(&mut drafts, |one, other| (one.line.record, one.rank).cmp(&(other.line.record, other.rank)));
