@@ -122,7 +122,8 @@ fn error_of_a_client_is_a_finding_although_a_task_blocks() {
 
 #[test]
 fn report_shows_the_last_lines_after_the_explanation() {
-    let ends: [(&str, fn() -> Result<(), Chain>); 3] = [
+    type End = fn() -> Result<(), Chain>;
+    let ends: [(&str, End); 3] = [
         ("lines_error", || Err(Chain("locked"))),
         ("lines_panic", || panic!("no room")),
         ("lines_exit", || std::process::exit(3)),
