@@ -317,7 +317,7 @@ fn place(io: &mut Io<'_, Vocabulary>) -> Place {
         is_client: io.id().is_client(),
         calls,
         first_final_call,
-        heal_at: io.wall().as_duration() + io.until_heal(),
+        heal_after: io.until_heal(),
     }
 }
 

@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use oracle::linearizability::Answer;
 use serde::{Deserialize, Serialize};
@@ -21,8 +21,8 @@ pub struct Place {
     pub(crate) calls: Vec<Call>,
     /// The source of the final calls.
     pub(crate) first_final_call: Call,
-    /// The end of the faults by the wall clock, since 1970.
-    pub(crate) heal_at: Duration,
+    /// The time from the boot to the end of the faults.
+    pub(crate) heal_after: Duration,
 }
 
 /// One operation of a client. The shrinker removes those that do not matter for a failure.
@@ -131,9 +131,8 @@ impl Place {
         Call { ordinal: ordinal + taken, random: sim::mix(random, taken.into()) }
     }
 
-    #[expect(clippy::disallowed_methods, reason = "the clock of a hosted program is simulated")]
     fn until_heal(&self) -> Duration {
-        (SystemTime::UNIX_EPOCH + self.heal_at).duration_since(SystemTime::now()).unwrap_or_default()
+        self.heal_after.saturating_sub(os::uptime())
     }
 
     /// This machine, and then the others.

@@ -1,5 +1,6 @@
 //! The builder for a hosted program.
 
+use std::io::{self, Write};
 use std::mem::ManuallyDrop;
 use std::ops::RangeInclusive;
 use std::process::Termination;
@@ -187,7 +188,8 @@ where
         if !os::IS_SUPPORTED {
             let name = scenario.name();
             let command = "docker run --security-opt seccomp=unconfined -v .:/src -w /src rust cargo test";
-            println!("{name}: SKIPPED, because only Linux on x86-64 can run it: {command}");
+            // A test runner would hide the line of `eprintln!`, because the test passes.
+            let _ = writeln!(io::stderr(), "{name}: SKIPPED, because only Linux on x86-64 can run it: {command}");
         } else if nurseries::program_of_copy().is_none() {
             scenario.check();
         }

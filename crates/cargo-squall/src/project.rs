@@ -10,7 +10,7 @@ use std::{env, fs, io, process};
 use serde::Deserialize;
 
 use crate::options::{CargoOptions, Variables, selects_targets};
-use crate::users::{Package, users};
+use crate::users::{Package, Target, users};
 
 /// A project with its test programs.
 pub struct Project {
@@ -45,6 +45,7 @@ struct Metadata {
 /// A message of `cargo test --no-run`. Other kinds of message lack the fields.
 #[derive(Deserialize)]
 struct Artifact {
+    target: Option<Target>,
     manifest_path: Option<PathBuf>,
     executable: Option<PathBuf>,
     profile: Option<Profile>,
@@ -77,7 +78,12 @@ impl Project {
         test.args(packages.iter().flat_map(|package| ["--package", &package.name]));
         let messages = output(&mut test)?.ok_or("the tests do not build: see the errors above")?;
         let artifacts = messages.lines().filter_map(|line| serde_json::from_slice::<Artifact>(line.as_bytes()).ok());
-        let mut programs: Vec<Program> = artifacts.filter_map(|artifact| program(artifact, &packages)).collect();
+        let artifacts: Vec<Artifact> = artifacts.collect();
+        if !selects_targets(&options.others) {
+            unbuilt(&packages, &artifacts).for_each(|line| eprintln!("squall: {line}"));
+        }
+        let mut programs: Vec<Program> =
+            artifacts.into_iter().filter_map(|artifact| program(artifact, &packages)).collect();
         // Cargo reports them in the order of the compilation.
         programs.sort_by(|one, other| one.path.cmp(&other.path));
         let scratch = target_directory.join("squall");
@@ -139,8 +145,20 @@ fn all_packages(mut metadata: Command, host: &str, options: &CargoOptions) -> Op
     serde_json::from_slice::<Metadata>(&printed).ok().map(|metadata| metadata.packages)
 }
 
+/// Returns a line for each test that cargo has left out without a word, because a feature is off.
+fn unbuilt(packages: &[Package], artifacts: &[Artifact]) -> impl Iterator<Item = String> {
+    let is_built =
+        |target: &Target| artifacts.iter().flat_map(|it| &it.target).any(|it| it.src_path == target.src_path);
+    let targets = packages.iter().flat_map(|package| &package.targets);
+    let unbuilt =
+        targets.filter(move |target| target.test && !target.required_features.is_empty() && !is_built(target));
+    unbuilt.map(|target| {
+        format!("left out `{}`, which needs --features {}", target.name, target.required_features.join(","))
+    })
+}
+
 fn program(artifact: Artifact, packages: &[Package]) -> Option<Program> {
-    let Artifact { manifest_path, executable, profile } = artifact;
+    let Artifact { manifest_path, executable, profile, .. } = artifact;
     let package = packages.iter().find(|package| Some(&package.manifest_path) == manifest_path.as_ref())?;
     let directory = package.manifest_path.parent().map(Path::to_owned)?;
     let path = executable.filter(|_| profile.is_some_and(|profile| profile.test))?;

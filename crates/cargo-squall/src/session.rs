@@ -71,7 +71,9 @@ impl Session {
 
     /// Returns what a command would leave out. It has all that it needs if it names its scenarios without a glob.
     pub fn missed_by(&self, arguments: &[String]) -> &[String] {
-        let names_some = arguments[1..].iter().any(|word| self.test(word).is_some());
+        // In `--out lock`, the name of a scenario is only that of a folder.
+        let is_name = |pair: &[String]| !pair[0].starts_with('-') && self.test(&pair[1]).is_some();
+        let names_some = arguments.windows(2).any(is_name);
         let has_glob = arguments.iter().any(|word| word.contains(['*', '?']));
         match arguments[0].as_str() {
             "corpus" => &self.left_out,

@@ -14,6 +14,18 @@ pub struct Package {
     pub name: String,
     pub manifest_path: PathBuf,
     dependencies: Vec<Dependency>,
+    #[serde(default)]
+    pub targets: Vec<Target>,
+}
+
+#[derive(Deserialize)]
+pub struct Target {
+    pub name: String,
+    pub src_path: PathBuf,
+    /// Whether `cargo test` runs it.
+    pub test: bool,
+    #[serde(default, rename = "required-features")]
+    pub required_features: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -76,7 +88,7 @@ mod tests {
 
     fn package(name: &str, dependency: &str, kind: Option<&str>) -> Package {
         let dependencies = vec![Dependency { name: dependency.to_owned(), kind: kind.map(str::to_owned) }];
-        Package { name: name.to_owned(), manifest_path: PathBuf::new(), dependencies }
+        Package { name: name.to_owned(), manifest_path: PathBuf::new(), dependencies, targets: Vec::new() }
     }
 
     fn members() -> Vec<Package> {

@@ -79,3 +79,8 @@ pub fn printed_by<T>(function: impl FnOnce() -> T) -> (T, String) {
 pub fn exit(reason: String) -> ! {
     unreachable!("no program runs on this platform, and one has ended: {reason}")
 }
+
+/// The time since the boot of this node.
+pub fn uptime() -> std::time::Duration {
+    unreachable!("no node runs on this platform")
+}

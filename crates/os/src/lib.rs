@@ -28,7 +28,7 @@ use elsewhere as platform;
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 use linux as platform;
 
-pub use platform::{Ended, Nursery, Process, exit, is_inside, printed_by, serve, tell, watch_panics};
+pub use platform::{Ended, Nursery, Process, exit, is_inside, printed_by, serve, tell, uptime, watch_panics};
 
 /// Whether this platform can run the process of a node.
 pub const IS_SUPPORTED: bool = cfg!(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"));

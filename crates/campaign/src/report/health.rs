@@ -138,8 +138,14 @@ impl Report {
                 let on = kinds.len();
                 (none && on > 0).then(|| format!("no fault struck in {seeds} runs, although {on} kinds were possible"))
             }
+            // A client that connects before it records an operation invokes none, if the server never listens. Other clients may
+            // well work without operations.
+            HealthCheck::AllOperationsFailed if invoked == 0 => {
+                let none = *clients_max > 0 && self.properties.contains_key("linearizability");
+                none.then(|| format!("clients invoked no operation in {seeds} runs"))
+            }
             HealthCheck::AllOperationsFailed => {
-                let none = invoked > 0 && self.answered() == 0;
+                let none = self.answered() == 0;
                 none.then(|| format!("clients invoked {} operations and received no answer", Quantity(invoked)))
             }
             HealthCheck::NoOperationOverlapped => {

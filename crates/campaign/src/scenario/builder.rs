@@ -1,5 +1,6 @@
 //! The scenario builder.
 
+use std::any::TypeId;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -158,7 +159,8 @@ where
         self.expecting(|expected| expected.goals.extend(labels.iter().copied().map(CoverageGoal::from)))
     }
 
-    /// Adds a coverage goal for a rare event. `needs_seeds` should be 20 divided by the rate of the event.
+    /// Adds a coverage goal for a rare event. `needs_seeds` should be 20 divided by the rate of the event. With 1000 it is
+    /// an ordinary [goal](Self::goals).
     #[must_use]
     pub fn rare_goal(self, label: &'static str, needs_seeds: u64) -> Self {
         self.expecting(|expected| expected.goals.push(CoverageGoal { label, needs_seeds }))
@@ -236,7 +238,7 @@ where
     #[track_caller]
     pub fn build(self) -> Scenario {
         let Builder { mut system, about, expected, room } = self;
-        room.apply(&mut system.spec);
+        room.apply(&mut system.spec, TypeId::of::<V>() != TypeId::of::<StaticMajority>());
         let signature = |evaluated: &Evaluated| format!("{}::{}", system.spec.suite(), evaluated.property);
         let signatures: Vec<String> = system.properties().iter().map(signature).collect();
         let known = signatures.iter().cloned().collect();
@@ -273,10 +275,8 @@ where
 }
 
 impl Room {
-    fn apply(self, spec: &mut Spec) {
-        if self.has_bursts {
-            spec.faults = spec.faults.clone().in_bursts();
-        }
+    fn apply(self, spec: &mut Spec, has_lone_restarts: bool) {
+        spec.faults = spec.faults.clone().with_bursts(self.has_bursts).with_lone_restarts(has_lone_restarts);
         if *spec.clients.end() > 0 {
             spec.knobs.push(Knob::finish_within(self.finish_within));
         }

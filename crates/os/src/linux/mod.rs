@@ -25,4 +25,4 @@ mod traps;
 pub use memory::Ended;
 pub use nursery::{Nursery, Process, serve};
 pub use panics::watch_panics;
-pub use process::{exit, is_inside, printed_by, tell};
+pub use process::{exit, is_inside, printed_by, tell, uptime};

@@ -5,6 +5,7 @@ use std::cell::UnsafeCell;
 use std::ffi::c_void;
 use std::sync::atomic::{AtomicBool, AtomicI32, AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use crate::linux::kernel::threads::Wait;
 use crate::linux::kernel::{Errno, Kernel};
@@ -111,6 +112,11 @@ pub fn tell(bytes: &[u8]) {
     if is_inside() {
         with(|kernel| kernel.outputs.push(Output::Tell(bytes.to_vec())));
     }
+}
+
+/// The time since the boot of this node, by its monotonic clock.
+pub fn uptime() -> Duration {
+    Duration::from_nanos(with(|kernel| kernel.now()).monotonic_ns)
 }
 
 /// Ends the program for the engine. `reason` is part of a sentence.

@@ -29,7 +29,7 @@ impl Bursts {
         Some(Bursts { period_ns, burst_ns, phase_ns: stream.below(period_ns) })
     }
 
-    /// Compresses each period into its burst. So all faults stay, in their order, and overlap as before.
+    /// Compresses each period into its burst. So all faults stay, and each ends with its burst at the latest.
     ///
     /// Nobody knows when a trigger will come. Such an item only gets as short as the others.
     pub(super) fn gather(&self, item: &mut Item) {

@@ -1,6 +1,6 @@
 //! The largest case. Each limit is far above real cases, so only a mistake reaches it, such as a time in the wrong unit.
 //!
-//! The highest value of a type is no mistake: as a time it means "never". Operations have no limit, because the heal ends them.
+//! The highest value of a type is no mistake: as a time it means "never". Operations have no limit, because a run need not carry out all.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -60,6 +60,7 @@ impl Spec {
             .or_else(|| count("clients", (*self.clients.end()).into(), PROCESSES_MAX))
             .or_else(|| duration("safety", &self.safety))
             .or_else(|| duration("latency", &self.latency))
+            .or_else(|| time(FINISH_NS, *self.knobs.iter().find(|knob| knob.name == FINISH_NS)?.values.end()))
     }
 }
 

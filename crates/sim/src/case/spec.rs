@@ -174,7 +174,8 @@ pub enum FaultClass {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Faults {
     classes: [FaultClass; FaultKind::ALL.len()],
-    come_in_bursts: bool,
+    pub(super) has_bursts: bool,
+    pub(super) has_lone_restarts: bool,
 }
 
 impl Faults {
@@ -190,7 +191,7 @@ impl Faults {
 
     /// Excludes all kinds.
     pub fn none() -> Faults {
-        Faults { classes: [FaultClass::Excluded; FaultKind::ALL.len()], come_in_bursts: false }
+        Faults { classes: [FaultClass::Excluded; FaultKind::ALL.len()], has_bursts: false, has_lone_restarts: true }
     }
 
     /// Sets the class of `kind`.
@@ -212,14 +213,18 @@ impl Faults {
         self.classed(kind, FaultClass::Excluded)
     }
 
-    /// Gathers the planned faults of most seeds in bursts, so that clients get answers in between.
+    /// Sets whether the planned faults of most seeds come in bursts, so that clients get answers in between.
+    #[doc(hidden)] // The scenario builder sets it.
     #[must_use]
-    pub fn in_bursts(self) -> Faults {
-        Faults { come_in_bursts: true, ..self }
+    pub fn with_bursts(self, has_bursts: bool) -> Faults {
+        Faults { has_bursts, ..self }
     }
 
-    pub(crate) fn come_in_bursts(&self) -> bool {
-        self.come_in_bursts
+    /// Sets whether the survival budget lets a single node crash. If it does not, the faults of links and clocks are all it can get.
+    #[doc(hidden)] // The scenario builder sets it.
+    #[must_use]
+    pub fn with_lone_restarts(self, has_lone_restarts: bool) -> Faults {
+        Faults { has_lone_restarts, ..self }
     }
 
     /// The class of `kind`.

@@ -120,8 +120,10 @@ impl<'a> Draw<'a> {
     fn new(spec: &'a Spec, seed: Seed, expansion: &'a Expansion, node_count: usize) -> Draw<'a> {
         let has_local =
             || FaultKind::PLANNED.into_iter().any(|kind| is_local(kind) && spec.can_strike(kind, 1, expansion));
-        let is_local =
-            node_count == 1 && has_local() && !Stream::new(seed, "swarm", "lone").chance(LONE_NODE_IN_FULL_SWARM_PPM);
+        let is_local = node_count == 1
+            && spec.faults.has_lone_restarts
+            && has_local()
+            && !Stream::new(seed, "swarm", "lone").chance(LONE_NODE_IN_FULL_SWARM_PPM);
         Draw { spec, seed, expansion, is_local }
     }
 
@@ -243,7 +245,7 @@ impl<'a> Draw<'a> {
         for (first_id, series) in (FIRST_ID_OF_SERIES..).step_by(IDS_PER_GROUP as usize).zip(all_series) {
             items.extend((first_id..).zip(series).map(|(id, strike)| strike.item(id)));
         }
-        if self.spec.faults.come_in_bursts()
+        if self.spec.faults.has_bursts
             && !clients.is_empty()
             && let Some(bursts) = Bursts::drawn(&mut self.stream("phase", "bursts"), safety_ns)
         {

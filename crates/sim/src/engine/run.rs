@@ -93,8 +93,7 @@ fn drive<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>, finish_by
 }
 
 fn has_finished(world: &mut (dyn Shell + 'static), finish_by: Option<Time>) -> bool {
-    finish_by
-        .is_none_or(|until| world.have_clients_finished() || world.earliest().is_none_or(|next| next.time() > until))
+    finish_by.is_none_or(|until| world.has_waited_enough() || world.earliest().is_none_or(|next| next.time() > until))
 }
 
 fn recoveries(world: &(dyn Shell + 'static)) -> Vec<Recovery> {

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use sim::{
-    ClientLoad, End, Io, Knob, Liveness, LivenessProperty, NodeId, Observed, Outcome, Refusal, Spec, StaticMajority,
-    System, Time,
+    ClientLoad, End, Io, Knob, Limits, Liveness, LivenessProperty, NodeId, Observed, Outcome, Refusal, Spec,
+    StaticMajority, System, Time,
 };
 
 use crate::rig::{Actor, Boots, Hosted, Numbers, calm, ms, run};
@@ -50,7 +50,8 @@ impl Liveness<Numbers> for AtHeal {
 
 /// Runs a client with these operations. The heal comes after a second.
 fn outcome(operations: u32, bound_ms: Option<u64>) -> Outcome {
-    let spec = Spec { knobs: vec![Knob::finish_within(Duration::from_secs(1))], ..Spec::new("rig") };
+    let limits = Limits { events: 1_000, ..Limits::default() };
+    let spec = Spec { knobs: vec![Knob::finish_within(Duration::from_secs(1))], limits, ..Spec::new("rig") };
     let checks =
         (Boots::actor::<Ticker>(), LivenessProperty::new("at_heal", Duration::from_millis(500), AtHeal::default()));
     let system = System::<(Hosted, Hosted, _, _)> { spec, checks, survival: StaticMajority };
@@ -77,4 +78,10 @@ fn run_ends_with_the_last_reply_or_at_the_bound() {
 fn progress_that_was_made_is_not_demanded_again() {
     let outcome = outcome(25, Some(5_000));
     assert_eq!((outcome.end, outcome.recoveries.len()), (End::Passed, 1));
+}
+
+#[test]
+fn endless_workload_ends_at_the_limit_of_events_without_a_failure() {
+    let outcome = outcome(u32::MAX, Some(3_600_000));
+    assert_eq!((outcome.end, outcome.events), (End::Passed, 999));
 }

@@ -149,7 +149,7 @@ fn troubled_percent(case: &Case) -> u64 {
 #[test]
 fn bursts_keep_all_faults_and_leave_most_seeds_calm_for_half_of_the_time() {
     let (plain, mut bursting) = (rig::<Idle>(), rig::<Idle>());
-    bursting.spec.faults = bursting.spec.faults.in_bursts();
+    bursting.spec.faults = bursting.spec.faults.with_bursts(true);
     let mut unchanged = 0;
     for seed in 0..200 {
         let (plain, gathered) = (expanded(&plain, seed), expanded(&bursting, seed));

@@ -163,6 +163,10 @@ fn oversize_spec_names_its_setting() {
     for (spec, expected) in [
         (Spec { nodes: 3..=5_000, ..spec() }, "nodes: expected at most 2000; received 5000"),
         (Spec { clients: 0..=2_001, ..spec() }, "clients: expected at most 2000; received 2001"),
+        (
+            Spec { knobs: vec![sim::Knob::finish_within(Duration::from_secs(1 << 30))], ..spec() },
+            "sim.finish_ns: expected ",
+        ),
         (Spec { latency: Duration::ZERO..=Duration::MAX, ..spec() }, "latency: expected at most 10 years; received "),
     ] {
         assert!(spec.oversize().is_some_and(|line| line.starts_with(expected)), "{:?}", spec.oversize());

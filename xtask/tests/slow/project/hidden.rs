@@ -7,6 +7,7 @@ use super::{assert_refused, hint};
 fn ignored_test_behind_a_feature_and_a_helper_crate_is_found_and_replayed() {
     let members = "[workspace]\nresolver = \"3\"\nmembers = [\"app\", \"direct\"]\nexclude = [\"kit\"]\n";
     let app = "[package]\nname = \"hidden-app\"\nedition = \"2024\"\n[features]\nslow = []\n\
+               [[test]]\nname = \"app\"\nrequired-features = [\"slow\"]\n\
                [dev-dependencies]\nsquall = { package = \"hidden-kit\", path = \"../kit\" }\n";
     let test = flawed_counter("app").replace("#[test]", "#[cfg(feature = \"slow\")]\n#[test]\n#[ignore]");
     let project = Project::new(
@@ -30,6 +31,9 @@ fn ignored_test_behind_a_feature_and_a_helper_crate_is_found_and_replayed() {
         assert_eq!((pasted.exit, hint(&printed)), (Some(exit), hint(&failed.stdout)), "{pasted:?}");
     }
 
+    let without = project.must_run("cargo squall list");
+    assert!(without.stderr.contains("squall: left out `app`, which needs --features slow\n"), "{without:?}");
+
     let all = "cargo squall --features hidden-app/slow";
     let shard = project.run(&format!("{all} fuzz --seeds 50 --base 1 --shard 1/1 --json 1.json"));
     assert!(shard.exit == Some(1) && shard.stdout.contains("\napp "), "{shard:?}");
@@ -48,7 +52,7 @@ fn campaign_that_cannot_run_a_simulation_does_not_pass() {
         project.0.write("tests/other.rs", &test.replace(".check();", &format!(".check(){after};")));
     };
     other("std::thread::spawn(|| ", ").join().unwrap()");
-    for command in ["fuzz --seeds 2 --junit a.xml", "twin --seeds 1", "corpus check"] {
+    for command in ["fuzz --seeds 2 --junit a.xml", "fuzz --seeds 2 --out counter", "twin --seeds 1", "corpus check"] {
         let ended = project.run(&format!("cargo squall {command}"));
         assert!(ended.exit == Some(7) && ended.stderr.contains("scenario `other` is left out"), "{ended:?}");
     }

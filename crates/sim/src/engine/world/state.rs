@@ -208,8 +208,11 @@ impl State {
         Some(self.cluster.heal_at.plus_nanos(*bound_ns))
     }
 
-    pub(crate) fn have_clients_finished(&self) -> bool {
-        self.hosts[self.cluster.nodes.len()..].iter().all(|host| host.is_gone() || host.state.load.is_finished())
+    /// Whether the run should not wait for its clients any longer. It has passed, so their work must not make it fail by its length.
+    pub(crate) fn has_waited_enough(&self) -> bool {
+        let mut clients = self.hosts[self.cluster.nodes.len()..].iter();
+        self.observer.step.number + 1 >= self.limits.events
+            || clients.all(|host| host.is_gone() || host.state.load.is_finished())
     }
 
     /// The healed nodes.
