@@ -47,6 +47,7 @@ mod rig;
 mod sessions;
 mod shrink;
 mod shrink_any;
+mod shrink_cause;
 mod swarm;
 mod trigger;
 mod validation;

@@ -21,15 +21,10 @@ fn shrink(system: &System<impl Types>, case: &Case, at_once: usize) -> (Case, Ou
     let first = run(system, case);
     let violation = first.violation().expect("the case fails");
     let mut shrinker = Shrinker::new(&system.spec, case, &violation.signature, &violation.identity, EVENTS_MAX);
-    let mut out: Vec<Candidate> = Vec::new();
     while !shrinker.is_finished() {
-        match shrinker.next_candidate() {
-            Some(candidate) if out.len() + 1 < at_once => out.push(candidate),
-            Some(candidate) => shrinker.report(&candidate, system.run(&candidate.case, &mut with_fates())),
-            None => {
-                let Some(candidate) = out.pop() else { continue };
-                shrinker.report(&candidate, system.run(&candidate.case, &mut with_fates()));
-            }
+        let out: Vec<Candidate> = (0..at_once).map_while(|_| shrinker.next_candidate()).collect();
+        for candidate in out.iter().rev() {
+            shrinker.report(candidate, system.run(&candidate.case, &mut with_fates()));
         }
     }
     let (best, outcome) = shrinker.best().expect("the case failed again");
@@ -38,7 +33,7 @@ fn shrink(system: &System<impl Types>, case: &Case, at_once: usize) -> (Case, Ou
 }
 
 /// Shrinks a case twice, with one and with several pending candidates. Both results must be equal.
-fn shrink_in_any_order(system: &System<impl Types>, case: &Case) -> (Case, Shrunk) {
+pub fn shrink_in_any_order(system: &System<impl Types>, case: &Case) -> (Case, Shrunk) {
     let (alone, _, shrunk) = shrink(system, case, 1);
     let (together, _, of_together) = shrink(system, case, 3);
     assert_eq!((&alone, &shrunk), (&together, &of_together));
@@ -130,6 +125,18 @@ fn only_the_necessary_crashes_of_two_hundred_items_remain() {
         assert_eq!((shrunk.to.faults as usize, shrunk.to.nodes as usize), (least.plan.items.len(), least.nodes.len()));
         assert!(shrunk.to.virtual_ns <= shrunk.from.virtual_ns);
     }
+}
+
+/// A slow program may have time for no more.
+#[test]
+fn few_faults_are_left_after_forty_runs_in_a_cluster_of_twenty() {
+    let (rig, case) = (crash_rig(&[(5, 2), (1, 1)]), with_items(calm(20), two_hundred_items()));
+    let mut shrinker = Shrinker::new(&rig.spec, &case, "rig::crashes", "", EVENTS_MAX);
+    for _ in 0..40 {
+        let candidate = shrinker.next_candidate().expect("the search goes on");
+        shrinker.report(&candidate, rig.run(&candidate.case, &mut candidate.options()));
+    }
+    assert_eq!(shrinker.shrunk().map(|shrunk| shrunk.to.faults), Some(3));
 }
 
 #[test]
@@ -378,6 +385,27 @@ fn another_search_finds_a_simpler_failure_than_twenty_crashes() {
     let seed = (1..100).find(|seed| time(seed) > ms(970)).expect("most processes are not fragile");
     let (_, shrunk) = shrink_in_any_order(&rig, &Case { seed: sim::Hex(seed), ..case });
     assert_eq!((shrunk.from.faults, shrunk.to.faults), (20, 1));
+}
+
+/// Does not survive a crash between 500 and 520 ms. Each earlier crash delays this period by 50 ms.
+struct Compacts;
+
+impl Actor for Compacts {
+    fn boot(io: &mut Io<'_, Numbers>) -> Result<Self, Refusal> {
+        let crashes = u64::from(io.incarnation()) - 1;
+        let worked_ns = (io.wall().as_nanos() - EPOCH_NS).saturating_sub(crashes * 50 * MS);
+        assert!(!(450 * MS..470 * MS).contains(&worked_ns), "the crash struck a compaction");
+        Ok(Compacts)
+    }
+}
+
+#[test]
+fn crash_finds_its_moment_without_the_crashes_that_delayed_it() {
+    let mut rig = rig::<Compacts>().survival(Lenient(Recoverable::Yes));
+    rig.spec.nodes = 1..=1;
+    let crash = |at_ms: u64| at(at_ms * MS, Target::Node(n(1)), Fault::Crash, Some(MS));
+    let (_, shrunk) = shrink_in_any_order(&rig, &with_items(calm(1), [30, 60, 90, 120, 150, 180, 210, 860].map(crash)));
+    assert_eq!((shrunk.from.faults, shrunk.to.faults), (8, 1));
 }
 
 /// Panics if it boots after the start of the run. The message contains the delay.

@@ -30,6 +30,7 @@ impl Draws {
 /// The cause of a failure: all of these conditions together, or mere luck.
 struct Cause {
     seed: u64,
+    class: Class,
     items: Vec<u32>,
     nodes: usize,
     /// The number of necessary latency items, if latencies are not random.
@@ -44,6 +45,7 @@ impl Cause {
     fn draw(draws: &mut Draws, items: &[Item]) -> Cause {
         Cause {
             seed: draws.seed,
+            class: if draws.seed.is_multiple_of(3) { Class::Liveness } else { Class::Safety },
             items: items.iter().map(|item| item.id).filter(|_| draws.below(4) == 0).collect(),
             nodes: draws.below(3) as usize,
             latencies: draws.below(8) as usize,
@@ -66,7 +68,7 @@ impl Cause {
         let hash = content_hash(case);
         let time = Time::from_nanos(mix(hash, 3) % (900 * MS));
         let violation = || Violation {
-            class: Class::Safety,
+            class: self.class,
             signature: "any::fails".into(),
             identity: String::new(),
             node: None,
@@ -187,6 +189,10 @@ fn search_ends_with_the_same_result_for_any_order_of_reports() {
         }
         minimal += 1;
         stated += u32::from(least.plan.items.iter().any(|item| matches!(item.fault, Fault::Message(_))));
+        // A smaller case without progress may fail for another reason.
+        if cause.class == Class::Liveness {
+            continue;
+        }
         for gone in 0..least.plan.items.len() {
             let mut less = least.clone();
             less.plan.items.remove(gone);

@@ -2,7 +2,8 @@
 
 use std::mem;
 
-use super::number::{is_simpler, rounded_up};
+use super::number::{is_simpler, is_step, rounded_up};
+use super::size::Size;
 use crate::case::fault::{Fate, Fault, FaultKind};
 use crate::case::knobs::UNSYNCED_KEPT_PPM;
 use crate::case::plan::{Item, ItemOutcome, Point, Target, When};
@@ -24,6 +25,10 @@ pub(super) enum Edit {
     DropIdle,
     /// Removes one item.
     DropItem(u32),
+    /// Removes all other items, and lets this one strike at this time, or on the first fact from then on.
+    Alone { item: u32, at: Time },
+    /// Moves all times of items by the distance from the first strike to this earlier time, in nanoseconds.
+    Earlier(u64),
     /// Removes a fault kind from the plan and the network.
     DropKind(FaultKind),
     /// Removes one client from the case and the plan, if at least `least` clients remain.
@@ -32,6 +37,8 @@ pub(super) enum Edit {
     DropNodes { ids: Vec<NodeId>, least: usize },
     /// Removes the operations that did not start.
     DropUnstarted,
+    /// Removes all operations behind this number of each client.
+    KeepFirst(u32),
     /// Removes one operation.
     DropOperation(NodeId, u32),
     /// Lets an operation start at an earlier or rounder time, in nanoseconds. 0 means as soon as possible.
@@ -48,8 +55,10 @@ pub(super) enum Edit {
     Network(NetworkNumber, u64),
     /// Simplifies a knob.
     Knob(String, u64),
-    /// Ends the safety phase at this time, in nanoseconds.
+    /// Simplifies the time of the heal, in nanoseconds.
     Heal(u64),
+    /// Ends the safety phase at this time, in nanoseconds. It may be far earlier.
+    Cut(u64),
     /// Gives all messages this latency, in nanoseconds.
     Latency(u64),
     /// Turns latencies into plan items. All other messages take the maximum latency.
@@ -111,7 +120,7 @@ impl Best {
             is_longer |= before.omitted.binary_search(ordinal).is_err();
             let next = ordinal + 1;
             if omitted.binary_search(&next).is_err() && mem::take(&mut is_longer) {
-                starts_ns.extend(self.start(*id, next).map(|start| (next, start)));
+                starts_ns.extend(self.start(*id, next).filter(|start| *start > Time::ZERO).map(|start| (next, start)));
             }
         }
     }
@@ -121,9 +130,22 @@ impl Best {
         self.outcome.as_ref()?.starts.get(&OperationId { client, ordinal }).copied()
     }
 
+    /// Returns the size of the case, or nothing before its first run.
+    pub(super) fn size(&self) -> Option<Size> {
+        self.outcome.as_ref().map(|outcome| Size::of(&self.case, outcome.time))
+    }
+
     /// Returns whether the case fails before its heal, or nothing before its first run.
     pub(super) fn fails_before_heal(&self) -> Option<bool> {
         self.outcome.as_ref().map(|outcome| outcome.time < self.case.plan.heal.at_ns)
+    }
+
+    /// Returns the times of all strikes.
+    pub(super) fn strikes(&self) -> impl Iterator<Item = Time> {
+        self.outcome.iter().flat_map(|outcome| &outcome.items).filter_map(|item| match item {
+            ItemOutcome::Fired(time) => Some(*time),
+            ItemOutcome::Withheld(_) | ItemOutcome::Never => None,
+        })
     }
 
     fn fates(&self) -> impl Iterator<Item = &Fates> {
@@ -131,7 +153,7 @@ impl Best {
     }
 
     /// Returns the time of an item's strike, and the node that emitted the fact it waited for.
-    fn struck(&self, id: u32) -> Option<(Time, Option<NodeId>)> {
+    pub(super) fn struck(&self, id: u32) -> Option<(Time, Option<NodeId>)> {
         let outcome = self.outcome.as_ref()?;
         let index = self.case.plan.items.iter().position(|item| item.id == id)?;
         match outcome.items[index] {
@@ -146,6 +168,17 @@ impl Edit {
         match self {
             Edit::DropIdle => case.plan.items.retain(|item| best.struck(item.id).is_some()),
             Edit::DropItem(id) => case.plan.items.retain(|item| item.id != *id),
+            Edit::Alone { item, at } if case.plan.items.len() > 1 => {
+                case.plan.items.retain(|known| known.id == *item);
+                case.plan.items.iter_mut().for_each(|item| strike_from(item, *at));
+            }
+            Edit::Earlier(nanos) => {
+                let by_ns = best.strikes().min().map_or(0, |first| first.as_nanos().saturating_sub(*nanos));
+                case.plan.items.iter_mut().for_each(|item| advance(item, by_ns));
+            }
+            Edit::Cut(nanos) if is_simpler(*nanos, case.plan.heal.at_ns.as_nanos()) => {
+                case.plan.heal.at_ns = Time::from_nanos(*nanos);
+            }
             Edit::DropKind(kind) => drop_kind(case, *kind),
             Edit::DropClient { id, least } if case.workload.clients.len() > *least => {
                 case.workload.clients.retain(|client| client.id != *id);
@@ -157,12 +190,13 @@ impl Edit {
                 // The core was chosen among the old nodes. A smaller cluster needs a smaller majority.
                 case.plan.heal.core = None;
             }
-            Edit::DropClient { .. } | Edit::DropNodes { .. } => {}
+            Edit::Cut(_) | Edit::Alone { .. } | Edit::DropClient { .. } | Edit::DropNodes { .. } => {}
             Edit::DropOperation(client, ordinal) => {
                 let loads = &mut case.workload.clients;
                 loads.iter_mut().filter(|load| load.id == *client).for_each(|load| omit(load, *ordinal));
             }
             Edit::DropUnstarted => case.workload.clients.iter_mut().for_each(|load| drop_unstarted(load, best)),
+            Edit::KeepFirst(count) => case.workload.clients.iter_mut().for_each(|load| keep_first(load, *count)),
             Edit::Start { client, ordinal, nanos } => {
                 let loads = case.workload.clients.iter_mut().filter(|load| load.id == *client);
                 loads.for_each(|load| set_start(load, *ordinal, *nanos));
@@ -201,11 +235,26 @@ impl Edit {
 
 /// Returns the case with other salts for latencies, disks and the draws of processes.
 pub(super) fn salted(mut case: Case, times: u32) -> Case {
-    for domain in [Domain::Latency, Domain::Disk, Domain::Draw] {
+    if times == 0 {
+        return case;
+    }
+    for domain in [Domain::Latency, Domain::Disk, Domain::Unsynced, Domain::Draw] {
         let salt = case.salts.entry(domain).or_insert(Hex(0));
         salt.0 = salt.0.wrapping_add(u64::from(times));
     }
     case
+}
+
+fn strike_from(item: &mut Item, at: Time) {
+    match &mut item.when {
+        When::At { at_ns } => *at_ns = at,
+        When::On { from_ns, nth, .. } => (*from_ns, *nth) = (at, 1),
+    }
+}
+
+fn advance(item: &mut Item, by_ns: u64) {
+    let (When::At { at_ns: time } | When::On { from_ns: time, .. }) = &mut item.when;
+    *time = Time::from_nanos(time.as_nanos().saturating_sub(by_ns));
 }
 
 fn drop_kind(case: &mut Case, kind: FaultKind) {
@@ -264,7 +313,19 @@ fn omit(load: &mut ClientLoad, ordinal: u32) {
 /// Removes the operations behind the last one that started.
 fn drop_unstarted(load: &mut ClientLoad, best: &Best) {
     let started = (0..load.operations).rev().find(|ordinal| best.start(load.id, *ordinal).is_some());
-    load.operations = started.map_or(0, |last| last + 1);
+    cut_off(load, started.map_or(0, |last| last + 1));
+}
+
+fn keep_first(load: &mut ClientLoad, count: u32) {
+    let mut there = (0..load.operations).filter(|ordinal| load.omitted.binary_search(ordinal).is_err());
+    if let Some(end) = there.nth(count as usize) {
+        cut_off(load, end);
+    }
+}
+
+/// Removes the operations from this ordinal on.
+fn cut_off(load: &mut ClientLoad, end: u32) {
+    load.operations = end;
     load.omitted.retain(|ordinal| *ordinal < load.operations);
     load.starts_ns.retain(|ordinal, _| *ordinal < load.operations);
 }
@@ -272,7 +333,7 @@ fn drop_unstarted(load: &mut ClientLoad, best: &Best) {
 fn set_start(load: &mut ClientLoad, ordinal: u32, nanos: u64) {
     if nanos == 0 {
         load.starts_ns.remove(&ordinal);
-    } else if let Some(start) = load.starts_ns.get_mut(&ordinal).filter(|start| is_simpler(nanos, start.as_nanos())) {
+    } else if let Some(start) = load.starts_ns.get_mut(&ordinal).filter(|start| is_step(nanos, start.as_nanos())) {
         *start = Time::from_nanos(nanos);
     }
 }
@@ -362,7 +423,7 @@ impl ItemNumber {
 
     /// Sets the number if the new value is simpler.
     fn set(self, item: &mut Item, value: u64) {
-        if !self.get(item).is_some_and(|current| is_simpler(value, current)) {
+        if !self.get(item).is_some_and(|current| is_step(value, current)) {
             return;
         }
         match (self, &mut item.when) {
@@ -402,7 +463,7 @@ impl NetworkNumber {
 }
 
 fn simplify(current: &mut u64, value: u64) {
-    if is_simpler(value, *current) {
+    if is_step(value, *current) {
         *current = value;
     }
 }

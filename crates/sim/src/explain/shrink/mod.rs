@@ -9,13 +9,15 @@
 //! |---|---|
 //! | here | the shrinker, which searches several times for difficult failures |
 //! | `search` | one search |
+//! | `cause` | the controls that keep a failure from turning into a trivial one |
 //! | `walk` | the position of the search in its passes |
-//! | `pass` | the edits of each pass |
+//! | `pass` | the passes of each round, and their edits |
 //! | `sweep` | the order of a pass's edits: large groups first, then each alone |
 //! | `edit` | one change to a case, as data |
 //! | `number` | the order of numbers by simplicity |
 //! | `size` | the size of a case |
 
+mod cause;
 mod edit;
 mod number;
 mod pass;
@@ -24,12 +26,15 @@ mod size;
 mod sweep;
 mod walk;
 
+use std::mem;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use self::cause::Cause;
 use self::edit::salted;
 use self::search::{CaseHash, Search};
+use self::size::READABLE_FAULTS;
 pub use self::size::Size;
 use crate::case::spec::Spec;
 use crate::case::{Case, CaseError};
@@ -44,10 +49,16 @@ use crate::engine::run::RunOptions;
 /// | output | [`next_candidate`](Self::next_candidate) |
 /// | getters | [`is_finished`](Self::is_finished), [`best`](Self::best), [`shrunk`](Self::shrunk) |
 ///
+/// A sketch comes first: it removes most faults within a few dozen runs. A cluster with few faults hardly ever loses a node, so
+/// the thorough search of a cluster begins with the original case again.
+///
 /// Some failing runs need a coincidence that no smaller case repeats. If the first search gets stuck, others begin with the
 /// original case under other salts, which often fails in a simpler way. The smallest result wins.
 pub struct Shrinker {
     case: Case,
+    /// Whether the case has more nodes than its scenario needs.
+    has_spare_nodes: bool,
+    stage: Stage,
     events_max: u64,
     /// The searches whose first case failed, and the current one.
     searches: Vec<Search>,
@@ -57,7 +68,13 @@ pub struct Shrinker {
     begun: u32,
     /// The number of runs and events in searches whose first case did not fail.
     vain: (u64, u64),
-    is_finished: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Stage {
+    Sketching,
+    Searching,
+    Finished,
 }
 
 /// The history of a shrunk case.
@@ -98,8 +115,8 @@ const SEARCHES_MAX: usize = 3;
 /// The number of events after which a search pauses, so that others can begin.
 const PAUSE_EVENTS: u64 = 1_500_000;
 
-/// A result with at most this many faults and operations needs no other search.
-const READABLE: (u32, u32) = (3, 10);
+/// A reader can follow this many operations.
+const READABLE_OPERATIONS: u32 = 10;
 
 impl Candidate {
     /// Returns the options for the run.
@@ -112,21 +129,22 @@ impl Shrinker {
     /// Creates a search for smaller cases than `case`, which fails with this signature and identity. The search ends
     /// when no smaller case is found, or when its runs have fired `events_max` events.
     pub fn new(spec: &Spec, case: &Case, signature: &str, identity: &str, events_max: u64) -> Shrinker {
-        let first = Search::new(spec, case, signature, identity, events_max.min(PAUSE_EVENTS));
+        let first = Search::new(spec, case.clone(), Cause::new(signature, identity), events_max.min(PAUSE_EVENTS));
         Shrinker {
             case: case.clone(),
+            has_spare_nodes: case.nodes.len() > usize::from(*spec.nodes.start()).max(1),
+            stage: Stage::Sketching,
             events_max,
             searches: vec![first],
             current: 0,
             begun: 1,
             vain: (0, 0),
-            is_finished: false,
         }
     }
 
     /// Returns the next case to run. `None` means to wait for a report, or the end of the [search](Self::is_finished).
     pub fn next_candidate(&mut self) -> Option<Candidate> {
-        while !self.is_finished {
+        while !self.is_finished() {
             let candidate = self.searches[self.current].next_candidate();
             if candidate.is_some() || !self.searches[self.current].is_finished() {
                 return candidate;
@@ -141,14 +159,14 @@ impl Shrinker {
         if let Some(search) = self.searches.iter_mut().find(|search| search.number == candidate.search) {
             search.report(candidate, run);
         }
-        if !self.is_finished && self.searches[self.current].is_finished() {
+        if !self.is_finished() && self.searches[self.current].is_finished() {
             self.go_on();
         }
     }
 
     /// Whether the search has ended.
     pub fn is_finished(&self) -> bool {
-        self.is_finished
+        self.stage == Stage::Finished
     }
 
     /// Returns the smallest failing case so far and its outcome, or nothing before the original case has failed.
@@ -173,20 +191,34 @@ impl Shrinker {
         let smallest = self.smallest();
         let left = self.events_max.saturating_sub(self.spent().1);
         let Some(shrunk) = self.searches[smallest].shrunk().filter(|_| left > 0) else {
-            self.is_finished = true;
+            self.stage = Stage::Finished;
             return;
         };
-        let is_readable = shrunk.to.faults <= READABLE.0 && shrunk.to.operations <= READABLE.1;
-        let may_restart = self.begun <= RESTARTS_MAX && self.vain.1 < PAUSE_EVENTS / 2;
-        if !is_readable && self.searches.len() < SEARCHES_MAX && may_restart {
-            let case = salted(self.case.clone(), self.begun);
-            self.searches.push(self.searches[0].again(self.begun, case, left.min(PAUSE_EVENTS)));
-            self.current = self.searches.len() - 1;
-            self.begun += 1;
-        } else {
-            self.current = smallest;
-            self.is_finished = !self.searches[smallest].resume(left);
+        if mem::replace(&mut self.stage, Stage::Searching) == Stage::Sketching {
+            match self.has_spare_nodes {
+                true => self.begin(self.case.clone(), left),
+                false => _ = self.searches[0].resume(left.min(PAUSE_EVENTS)),
+            }
+            return;
         }
+        // Under other salts, a single node mostly needs the same operations.
+        let has_few_operations = shrunk.to.operations <= READABLE_OPERATIONS || shrunk.from.nodes == 1;
+        let is_readable = shrunk.to.faults <= READABLE_FAULTS && has_few_operations;
+        let may_restart = self.begun <= RESTARTS_MAX && self.vain.1 < PAUSE_EVENTS / 2;
+        if !is_readable && self.searches.len() < SEARCHES_MAX + usize::from(self.has_spare_nodes) && may_restart {
+            self.begin(salted(self.case.clone(), self.begun), left);
+        } else if self.searches[smallest].resume(left) {
+            self.current = smallest;
+        } else {
+            self.stage = Stage::Finished;
+        }
+    }
+
+    /// Begins another search with this case.
+    fn begin(&mut self, case: Case, events_left: u64) {
+        self.searches.push(self.searches[0].again(self.begun, case, events_left.min(PAUSE_EVENTS)));
+        self.current = self.searches.len() - 1;
+        self.begun += 1;
     }
 
     /// Returns the position of the search with the smallest result.

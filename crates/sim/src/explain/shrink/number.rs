@@ -1,21 +1,25 @@
 //! The order of numbers by simplicity: first by the count of digits before the trailing zeros, then by size.
 
-/// Returns useful simpler numbers than `value`, simplest first.
-///
-/// The list has 0, round numbers far below `value`, and `value` rounded to one, two or three digits.
+/// Returns useful simpler numbers than `value`: 0, 1, the round numbers downwards, and `value` rounded to one, two or three
+/// digits.
 pub(super) fn simpler(value: u64) -> Vec<u64> {
     let round = (0..20).filter_map(|exponent| 10_u64.checked_pow(exponent));
     let steps = round.flat_map(|power| [1, 2, 5].map(|digit| power.saturating_mul(digit)));
     let short = (1..=3).flat_map(|digits| [rounded(value, digits), rounded_up(value, digits)]);
-    let mut all = vec![0];
-    all.extend(steps.filter(|step| (value / FAR_BELOW..value).contains(step)));
+    let mut all = vec![0, 1];
+    all.extend(steps.filter(|step| (2..value).contains(step)).rev());
     all.extend(short);
     all.retain(|number| is_simpler(*number, value));
     all
 }
 
 /// Smaller round numbers than `value / FAR_BELOW` are tried only after a larger one succeeded.
-const FAR_BELOW: u64 = 10_000;
+const FAR_BELOW: u64 = 10;
+
+/// Whether to try `number` in place of `current`.
+pub(super) fn is_step(number: u64, current: u64) -> bool {
+    is_simpler(number, current) && (number <= 1 || number >= current / FAR_BELOW)
+}
 
 /// Whether a number is simpler than another. Each number has finitely many simpler ones, so shrinking ends.
 pub(super) fn is_simpler(number: u64, than: u64) -> bool {
@@ -52,8 +56,8 @@ mod tests {
 
     #[test]
     fn round_and_short_numbers_come_first() {
-        assert_eq!(simpler(437), [0, 1, 2, 5, 10, 20, 50, 100, 200, 400, 500, 430, 440]);
-        assert_eq!(simpler(200), [0, 1, 2, 5, 10, 20, 50, 100]);
+        assert_eq!(simpler(437), [0, 1, 200, 100, 50, 20, 10, 5, 2, 400, 500, 430, 440]);
+        assert_eq!(simpler(200), [0, 1, 100, 50, 20, 10, 5, 2]);
         assert_eq!(simpler(1), [0]);
         assert!(simpler(0).is_empty());
     }

@@ -3,6 +3,7 @@
 
 use super::edit::{Best, Edit, ItemNumber, NetworkNumber};
 use super::number::{rounded_up, simpler};
+use super::size::READABLE_FAULTS;
 use super::sweep::Sweep;
 use crate::case::fault::{Fate, Fault, FaultKind};
 use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM};
@@ -11,11 +12,33 @@ use crate::case::spec::Spec;
 use crate::case::{Case, ClientLoad, Network};
 use crate::vocabulary::{NodeId, PPM, Time};
 
+/// A list of passes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Round {
+    /// Cuts off the end of the run and removes large parts, in a few dozen runs. A slow program may get no more.
+    Sketch,
+    /// Has all passes, and retries edits under other salts.
+    Thorough,
+    /// Has only the passes that often succeed after a small change, and no retries.
+    Plain,
+}
+
 /// One way of making a case smaller.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Pass {
     /// Removes items that did not strike, and everything after the violation.
     Idle,
+    /// Removes all random faults of the network and of syncs.
+    Calm,
+    /// Keeps only the items that struck last.
+    Latest,
+    /// Keeps only one of the items that struck last, and lets it strike at other moments. Without the others, a program gets
+    /// further in the same time, so the item would meet it in another state.
+    Alone,
+    /// Moves all items towards the start, and keeps their distances.
+    Earlier,
+    /// Keeps only the first operations of each client.
+    First,
     /// Keeps only the last operations. This comes early: each operation costs events in all later runs.
     Recent,
     /// Removes whole fault kinds.
@@ -65,40 +88,76 @@ const RETRIED_ITEMS_MAX: usize = 16;
 /// The maximum number of events in the retries of one edit.
 const RETRIED_EVENTS_MAX: u64 = 50_000;
 
-impl Pass {
-    /// All passes, in order.
-    pub(super) const ALL: [Pass; 17] = [
-        Pass::Idle,
-        Pass::Kinds,
-        Pass::Latency,
-        Pass::Recent,
-        Pass::Nodes,
-        Pass::Clients,
-        Pass::Sooner,
-        Pass::Items,
-        Pass::Triggers,
-        Pass::Operations,
-        Pass::Fates,
-        Pass::StatedFates,
-        Pass::Numbers,
-        Pass::Knobs,
-        Pass::Latencies,
-        Pass::StatedLatencies,
-        Pass::Salts,
-    ];
+/// The maximum number of retries of one edit if a single node meets few faults.
+const SINGLE_NODE_RETRIES_MAX: u32 = 2;
 
+/// The number of moments at which one fault is tried alone.
+const MOMENTS: u64 = 48;
+
+impl Round {
+    /// Returns the passes, in order.
+    pub(super) fn passes(self) -> &'static [Pass] {
+        use Pass::*;
+        match self {
+            Round::Sketch => &[Idle, Calm, Latest, Items, Kinds, Earlier, Idle, Clients, First],
+            Round::Thorough => &[
+                Idle,
+                Alone,
+                Kinds,
+                Latency,
+                Recent,
+                Nodes,
+                Clients,
+                Sooner,
+                Items,
+                Earlier,
+                First,
+                Triggers,
+                Operations,
+                Fates,
+                StatedFates,
+                Numbers,
+                Knobs,
+                Latencies,
+                StatedLatencies,
+                Salts,
+            ],
+            Round::Plain => &[Idle, Kinds, Nodes, Clients, Items, Triggers, Operations, Numbers, Salts],
+        }
+    }
+
+    /// Returns the limit for the [retries](Pass::retries) of a pass that begins with this case.
+    pub(super) fn retries_max(self, pass: Pass, best: &Best) -> u32 {
+        let (Some(size), Some(outcome)) = (best.size(), &best.outcome) else { return 0 };
+        match self {
+            Round::Sketch | Round::Plain => u32::from(pass == Pass::Operations),
+            // Salts mostly decide the races between nodes.
+            Round::Thorough if size.nodes == 1 && size.faults <= READABLE_FAULTS => SINGLE_NODE_RETRIES_MAX,
+            Round::Thorough if pass == Pass::Recent => u32::MAX,
+            // Long runs get fewer retries, because a later round repeats them with shorter runs.
+            Round::Thorough => u32::try_from(RETRIED_EVENTS_MAX / outcome.events.max(1)).unwrap_or(u32::MAX).max(1),
+        }
+    }
+}
+
+impl Pass {
     /// Returns the edits of this pass.
     pub(super) fn edits(self, best: &Best, spec: &Spec) -> Vec<Edit> {
         let case = &best.case;
         match self {
             Pass::Idle => idle(best),
+            Pass::Calm => vec![calm(case)],
+            Pass::Latest => latest(best),
+            Pass::Alone => alone(best),
+            Pass::Earlier => earlier(best),
+            Pass::First => first(best),
             Pass::Recent => recent(best),
             Pass::Kinds => kinds(case),
-            Pass::Items | Pass::StatedFates => case.plan.items.iter().map(|item| Edit::DropItem(item.id)).collect(),
+            Pass::Items | Pass::StatedFates => by_strike(best).into_iter().map(Edit::DropItem).collect(),
             Pass::Clients => clients(case, spec),
             Pass::Nodes => nodes(case, spec),
             Pass::Sooner => {
-                [8, 4, 2].map(|part| Edit::Heal(rounded_up(case.plan.heal.at_ns.as_nanos() / part, 1))).into()
+                [8, 4, 2].map(|part| Edit::Cut(rounded_up(case.plan.heal.at_ns.as_nanos() / part, 1))).into()
             }
             Pass::Operations => operations(best),
             Pass::Fates => vec![Edit::StateFates],
@@ -106,7 +165,7 @@ impl Pass {
             Pass::Numbers => numbers(case),
             Pass::Knobs => knobs(case, spec),
             Pass::Latency => latency(&case.network),
-            Pass::Latencies => latencies(&case.network),
+            Pass::Latencies => latencies(case),
             Pass::StatedLatencies => stated_latencies(case).map(|item| Edit::DropItem(item.id)).collect(),
             Pass::Salts => vec![Edit::Unsalt],
         }
@@ -122,23 +181,18 @@ impl Pass {
 
     /// Returns the number of other salts to try if an edit makes the failure disappear. A smaller cluster makes all
     /// decisions anew, and fails in the same way about as often as a fresh seed.
-    ///
-    /// `events` is the length of a run. Long runs get fewer retries, because a later round repeats them with shorter runs.
-    pub(super) fn retries(self, sweep: &Sweep, events: u64) -> u32 {
-        let affordable = u32::try_from(RETRIED_EVENTS_MAX / events.max(1)).unwrap_or(u32::MAX).max(1);
+    pub(super) fn retries(self, sweep: &Sweep) -> u32 {
         let is_few = sweep.singles().is_some_and(|left| left <= RETRIED_ITEMS_MAX);
-        let retries = match self {
-            Pass::Recent => return 20,
+        match self {
             Pass::Nodes => 50,
-            Pass::Sooner => 20,
+            Pass::Recent | Pass::Sooner => 20,
             Pass::Kinds | Pass::Clients | Pass::Latency => 10,
             Pass::Items | Pass::StatedFates if is_few => 50,
             Pass::StatedLatencies if is_few => 5,
             // The retry lets the operations behind the omitted ones start earlier.
             Pass::Operations => 1,
             _ => 0,
-        };
-        retries.min(affordable)
+        }
     }
 }
 
@@ -148,12 +202,69 @@ pub(super) fn stated_latencies(case: &Case) -> impl Iterator<Item = &Item> {
     case.plan.items.iter().filter(is_latency)
 }
 
+/// Cuts off the end: all at once, or else part by part. The heal follows the violation, or the last strike if the violation came
+/// after the heal.
 fn idle(best: &Best) -> Vec<Edit> {
-    let showed = best.outcome.as_ref().map(|outcome| outcome.time.as_nanos());
-    [Edit::DropIdle, Edit::DropUnstarted]
-        .into_iter()
-        .chain(showed.map(|nanos| Edit::Heal(rounded_up(nanos, 1))))
-        .collect()
+    let end = match best.fails_before_heal() {
+        Some(true) => best.outcome.as_ref().map(|outcome| outcome.time),
+        _ => best.strikes().max(),
+    };
+    let heal = end.map(|end| Edit::Cut(rounded_up(end.as_nanos(), 1)));
+    let parts: Vec<Edit> = [Edit::DropIdle, Edit::DropUnstarted].into_iter().chain(heal).collect();
+    [vec![Edit::All(parts.clone())], parts].concat()
+}
+
+/// Returns the ids of the items in the order of their strikes. So a group covers a period.
+fn by_strike(best: &Best) -> Vec<u32> {
+    let mut items: Vec<_> = best.case.plan.items.iter().map(|item| (best.struck(item.id), item.id)).collect();
+    items.sort_unstable();
+    items.into_iter().map(|(_, id)| id).collect()
+}
+
+fn calm(case: &Case) -> Edit {
+    Edit::All(case.network.kinds().chain([FaultKind::DiskDelay]).map(Edit::DropKind).collect())
+}
+
+/// Keeps only the last items: the fewest first.
+fn latest(best: &Best) -> Vec<Edit> {
+    let all: Vec<Edit> = by_strike(best).into_iter().map(Edit::DropItem).collect();
+    all_but_last(&all, &[0, 1, 2, 4])
+}
+
+/// Returns edits that make all of these changes, except for the last few.
+fn all_but_last(all: &[Edit], kept: &[usize]) -> Vec<Edit> {
+    let kept = kept.iter().filter(|kept| **kept < all.len());
+    kept.map(|kept| Edit::All(all[..all.len() - kept].into())).collect()
+}
+
+/// Tries each of the last two items alone, if the plan is still hard to read.
+fn alone(best: &Best) -> Vec<Edit> {
+    let (items, last) = (by_strike(best), best.strikes().max().unwrap_or(Time::ZERO).as_nanos());
+    if items.len() <= READABLE_FAULTS as usize || best.case.nodes.len() > 1 {
+        return Vec::new();
+    }
+    let at = |moment| {
+        let at = Time::from_nanos(last / MOMENTS * moment);
+        items.iter().rev().take(2).map(move |item| Edit::Alone { item: *item, at })
+    };
+    (1..=MOMENTS).flat_map(at).collect()
+}
+
+/// Lets the first item strike after a fraction of its time.
+fn earlier(best: &Best) -> Vec<Edit> {
+    let first = best.strikes().min().unwrap_or(Time::ZERO).as_nanos();
+    [64, 16, 4, 2].map(|part| Edit::Earlier(rounded_up(first / part, 1))).into()
+}
+
+/// Keeps only the first operations: the fewest first. A hosted client takes all of them at its boot, so only the number of
+/// invocations shows that the others did not start.
+fn first(best: &Best) -> Vec<Edit> {
+    let invoked = best.outcome.as_ref().and_then(|outcome| outcome.counts.get("invoked"));
+    let invoked = invoked.map_or(0, |invoked| u32::try_from(*invoked).unwrap_or(u32::MAX));
+    let each = invoked.div_ceil(best.case.workload.clients.len().max(1) as u32);
+    let mut kept = vec![0, 2, each / 4, each / 2, each, each.saturating_add(each / 4 + 1), invoked];
+    kept.sort_unstable();
+    kept.into_iter().map(Edit::KeepFirst).collect()
 }
 
 fn kinds(case: &Case) -> Vec<Edit> {
@@ -184,9 +295,7 @@ fn nodes(case: &Case, spec: &Spec) -> Vec<Edit> {
 
 /// Keeps only the last operations: the fewest first.
 fn recent(best: &Best) -> Vec<Edit> {
-    let all = operations(best);
-    let kept = [0, 2, 8, 32, 128, 512].into_iter().filter(|kept| *kept < all.len());
-    kept.map(|kept| Edit::All(all[..all.len() - kept].into())).collect()
+    all_but_last(&operations(best), &[0, 2, 8, 32, 128, 512])
 }
 
 /// Removes operations in the order of their starts. So a group covers a period of all clients.
@@ -194,11 +303,11 @@ fn operations(best: &Best) -> Vec<Edit> {
     let ids = |load: &ClientLoad| {
         let (client, omitted) = (load.id, load.omitted.clone());
         let there = (0..load.operations).filter(move |ordinal| omitted.binary_search(ordinal).is_err());
-        there.map(move |ordinal| (best.start(client, ordinal), client, ordinal)).collect::<Vec<_>>()
+        there.map(move |ordinal| (best.start(client, ordinal), ordinal, client)).collect::<Vec<_>>()
     };
     let mut there: Vec<_> = best.case.workload.clients.iter().flat_map(ids).collect();
     there.sort_unstable();
-    there.into_iter().map(|(_, client, ordinal)| Edit::DropOperation(client, ordinal)).collect()
+    there.into_iter().map(|(_, ordinal, client)| Edit::DropOperation(client, ordinal)).collect()
 }
 
 /// Replaces complicated triggers by times. A trigger on the first fact of its kind explains more than a time. A trigger
@@ -270,6 +379,12 @@ fn latency(network: &Network) -> Vec<Edit> {
     [rounded_up(latency_max_ns, 1), latency_max_ns].map(Edit::Latency).into()
 }
 
-fn latencies(network: &Network) -> Vec<Edit> {
-    if network.latency_min_ns < network.latency_max_ns { vec![Edit::StateLatencies] } else { Vec::new() }
+/// States the latencies, unless a single node meets planned faults. Latencies then only decide where these find the node.
+fn latencies(case: &Case) -> Vec<Edit> {
+    let may_explain = case.nodes.len() > 1 || case.plan.items.is_empty();
+    if may_explain && case.network.latency_min_ns < case.network.latency_max_ns {
+        vec![Edit::StateLatencies]
+    } else {
+        Vec::new()
+    }
 }

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::mem;
 use std::sync::Arc;
 
+use super::cause::{Cause, lacks_progress, without_faults, without_work};
 use super::edit::Best;
-use super::pass::{STATED_LATENCIES_MAX, stated_latencies};
+use super::pass::{Round, STATED_LATENCIES_MAX, stated_latencies};
 use super::size::Size;
 use super::walk::{Next, Walk};
 use super::{Candidate, Shrunk};
@@ -25,9 +26,7 @@ pub(super) struct Search {
     /// Whether the first case must fail before the heal.
     until_heal: bool,
     spec: Spec,
-    signature: String,
-    /// The identity of the violation, without its numbers.
-    identity: String,
+    cause: Cause,
     events_max: u64,
     from: Option<Size>,
     best: Best,
@@ -69,49 +68,76 @@ struct Passed {
     counted: bool,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum State {
-    /// The original case runs first. The passes need its outcome.
-    Confirming,
+    /// All further candidates depend on one run.
+    Asking(Question),
     Searching,
     /// No pass makes the case smaller any more.
     Minimal,
-    /// The budget of events is used up.
+    /// The budget of events is used up, or the sketch has ended.
     CutShort,
     /// The original case did not fail.
     NotReproduced,
 }
 
+/// A single run. The last three are the controls of the [cause](super::cause).
+enum Question {
+    /// Does the original case fail? The passes need its outcome.
+    Original,
+    OriginalWithoutFaults,
+    OriginalWithoutWork,
+    /// Does this failing candidate fail without its faults too?
+    WithoutFaults(Box<Best>),
+}
+
 impl Search {
-    /// Creates a search for smaller cases than `case`, which fails with this signature and identity. The search ends
-    /// when no smaller case is found, or when its runs have fired `events_max` events.
-    pub(super) fn new(spec: &Spec, case: &Case, signature: &str, identity: &str, events_max: u64) -> Search {
+    /// Creates the first search for smaller cases than `case`. It pauses when its runs have fired `events_max` events.
+    pub(super) fn new(spec: &Spec, case: Case, cause: Cause, events_max: u64) -> Search {
         Search {
             number: 0,
             until_heal: false,
             spec: spec.clone(),
-            signature: signature.to_owned(),
-            identity: without_numbers(identity),
+            cause,
             events_max,
             from: None,
-            best: Best { case: case.clone(), outcome: None },
-            walk: Walk::start(),
+            best: Best { case, outcome: None },
+            walk: Walk::start(Round::Sketch),
             before_latencies: None,
             pending: VecDeque::new(),
             numbers: 0,
             passed: BTreeMap::new(),
             runs: 0,
             events: 0,
-            state: State::Confirming,
+            state: State::Asking(Question::Original),
         }
+    }
+
+    /// Creates a search for the same failure that begins with another case.
+    pub(super) fn again(&self, number: u32, case: Case, events_max: u64) -> Search {
+        let until_heal = self.best.fails_before_heal().unwrap_or(false);
+        let search = Search::new(&self.spec, case, self.cause.clone(), events_max);
+        Search { number, until_heal, walk: Walk::start(Round::Thorough), ..search }
     }
 
     /// Returns the next case to run. `None` means to wait for a report, or the end of the [search](Self::is_finished).
     pub(super) fn next_candidate(&mut self) -> Option<Candidate> {
-        match self.state {
-            State::Confirming if self.pending.is_empty() => Some(self.hand_out(Arc::new(self.best.case.clone()))),
-            State::Searching => self.search(),
-            _ => None,
+        loop {
+            let case = match &self.state {
+                State::Asking(question) if self.pending.is_empty() => question.case(&self.best.case),
+                State::Searching => self.next_edited()?,
+                _ => return None,
+            };
+            let candidate = self.hand_out(Arc::new(case));
+            if matches!(self.state, State::Searching) {
+                self.walk.passed();
+            }
+            if !self.passed.contains_key(&candidate.key) {
+                return Some(candidate);
+            }
+            if let Some(last) = self.pending.back_mut() {
+                last.verdict = Some(Verdict::Passes);
+            }
+            self.judge();
         }
     }
 
@@ -120,7 +146,7 @@ impl Search {
         let events = run.as_ref().map_or(0, |outcome| outcome.events);
         let verdict = run
             .ok()
-            .filter(|outcome| self.fails_alike(outcome))
+            .filter(|outcome| self.cause.is_shown_by(outcome))
             .map_or(Verdict::Passes, |outcome| Verdict::Fails(Box::new(outcome)));
         if matches!(verdict, Verdict::Passes) {
             let fresh = Passed { events, counted: false };
@@ -132,16 +158,9 @@ impl Search {
         self.judge();
     }
 
-    /// Creates a search for the same failure that begins with another case.
-    pub(super) fn again(&self, number: u32, case: Case, events_max: u64) -> Search {
-        let until_heal = self.best.fails_before_heal().unwrap_or(false);
-        let search = Search::new(&self.spec, &case, &self.signature, &self.identity, events_max);
-        Search { number, until_heal, ..search }
-    }
-
     /// Goes on with a search that was cut short, for this many events. Returns whether it was.
     pub(super) fn resume(&mut self, events: u64) -> bool {
-        let is_cut_short = self.state == State::CutShort;
+        let is_cut_short = matches!(self.state, State::CutShort);
         if is_cut_short {
             self.events_max = self.events + events;
             self.state = State::Searching;
@@ -167,13 +186,12 @@ impl Search {
 
     /// Returns the result of the search so far, or nothing before the original case has failed.
     pub(super) fn shrunk(&self) -> Option<Shrunk> {
-        let (case, outcome) = self.best()?;
         Some(Shrunk {
             from: self.from?,
-            to: Size::of(case, outcome.time),
+            to: self.smallest().size()?,
             runs: self.runs,
             events: self.events,
-            minimal: self.state == State::Minimal,
+            minimal: matches!(self.state, State::Minimal),
         })
     }
 
@@ -181,11 +199,6 @@ impl Search {
     /// superfluous.
     fn smallest(&self) -> &Best {
         self.before_latencies.as_ref().map_or(&self.best, |(before, _)| before)
-    }
-
-    fn fails_alike(&self, outcome: &Outcome) -> bool {
-        let shown = outcome.violation().filter(|shown| shown.signature == self.signature);
-        shown.is_some_and(|shown| without_numbers(&shown.identity) == self.identity)
     }
 
     fn hand_out(&mut self, case: Arc<Case>) -> Candidate {
@@ -198,33 +211,25 @@ impl Search {
         Candidate { search: self.number, number, case, until_heal, key }
     }
 
-    /// Returns the next candidate that is not already known to pass.
-    fn search(&mut self) -> Option<Candidate> {
-        while self.state == State::Searching {
-            let case = match self.walk.next(&self.best, &self.spec) {
-                Next::Try(case) => *case,
+    /// Returns the next case of the passes.
+    fn next_edited(&mut self) -> Option<Case> {
+        loop {
+            self.state = match self.walk.next(&self.best, &self.spec) {
+                Next::Try(case) => return Some(*case),
                 // Pending candidates may still change the best case.
-                Next::DecideLatencies | Next::Finished if !self.pending.is_empty() => return None,
+                _ if !self.pending.is_empty() => return None,
                 Next::DecideLatencies => {
                     self.decide_latencies();
                     continue;
                 }
-                Next::Finished => {
-                    self.state = State::Minimal;
-                    return None;
+                Next::Sketched => {
+                    self.walk = Walk::start(Round::Thorough);
+                    State::CutShort
                 }
+                Next::Finished => State::Minimal,
             };
-            let candidate = self.hand_out(Arc::new(case));
-            self.walk.passed();
-            if !self.passed.contains_key(&candidate.key) {
-                return Some(candidate);
-            }
-            if let Some(last) = self.pending.back_mut() {
-                last.verdict = Some(Verdict::Passes);
-            }
-            self.judge();
+            return None;
         }
-        None
     }
 
     /// Keeps the latencies as items if they are few. Otherwise returns to the case before them.
@@ -245,17 +250,25 @@ impl Search {
             let Some(Pending { case, key, walk, verdict: Some(verdict), .. }) = self.pending.pop_front() else {
                 return;
             };
-            match verdict {
-                Verdict::Passes => self.count_passed(key),
+            let failed = match verdict {
+                Verdict::Passes => {
+                    self.count_passed(key);
+                    None
+                }
                 Verdict::Fails(outcome) => {
                     self.count(outcome.events);
                     // Later candidates assumed that this one passes.
                     self.pending.clear();
                     self.walk = walk;
-                    self.take(case, *outcome);
+                    Some((Arc::unwrap_or_clone(case), *outcome))
                 }
+            };
+            match (mem::replace(&mut self.state, State::Searching), failed) {
+                (State::Asking(question), failed) => self.answer(question, failed),
+                (_, Some((case, outcome))) => self.consider(case, outcome),
+                (_, None) => {}
             }
-            if self.state == State::Searching && self.events >= self.events_max {
+            if matches!(self.state, State::Searching) && self.events >= self.events_max {
                 self.state = State::CutShort;
                 if let Some(next) = self.pending.front() {
                     self.walk = next.walk.clone();
@@ -265,17 +278,46 @@ impl Search {
         }
     }
 
-    fn take(&mut self, case: Arc<Case>, outcome: Outcome) {
-        let before = (self.state == State::Searching && self.walk.states_latencies()).then(|| self.walk.clone());
-        match self.state {
-            State::Confirming => {
-                self.from = Some(Size::of(&case, outcome.time));
-                self.state = State::Searching;
+    /// Takes the run of a question, if it failed.
+    fn answer(&mut self, question: Question, failed: Option<(Case, Outcome)>) {
+        match (question, failed) {
+            (Question::Original, Some((case, outcome))) if self.cause.has_work(&case, &outcome) => {
+                if lacks_progress(&outcome) {
+                    self.state = State::Asking(Question::OriginalWithoutFaults);
+                }
+                self.best.outcome = Some(outcome);
+                self.from = self.best.size();
             }
-            _ if !self.walk.accepts(&self.best, &outcome) => return self.walk.passed(),
-            _ => self.walk.failed(),
+            (Question::Original, _) => self.state = State::NotReproduced,
+            (Question::OriginalWithoutFaults, failed) => {
+                self.cause.needs_faults = failed.is_none();
+                self.state = State::Asking(Question::OriginalWithoutWork);
+            }
+            (Question::OriginalWithoutWork, failed) => {
+                if let (Some(_), Some(outcome)) = (failed, &self.best.outcome) {
+                    self.cause.demand_work(&self.best.case, outcome);
+                }
+            }
+            (Question::WithoutFaults(_), Some(_)) => self.walk.passed(),
+            (Question::WithoutFaults(candidate), None) => self.take(*candidate),
         }
-        let best = Best { case: Arc::unwrap_or_clone(case), outcome: Some(outcome) };
+    }
+
+    /// Handles a candidate of the passes that failed.
+    fn consider(&mut self, case: Case, outcome: Outcome) {
+        if !self.walk.accepts(&self.best, &outcome) || !self.cause.has_work(&case, &outcome) {
+            return self.walk.passed();
+        }
+        let candidate = Best { case, outcome: Some(outcome) };
+        match self.cause.needs_faults {
+            true => self.state = State::Asking(Question::WithoutFaults(Box::new(candidate))),
+            false => self.take(candidate),
+        }
+    }
+
+    fn take(&mut self, best: Best) {
+        let before = self.walk.states_latencies().then(|| self.walk.clone());
+        self.walk.failed();
         let best_before = mem::replace(&mut self.best, best);
         self.before_latencies = before.map(|walk| (best_before, walk)).or(self.before_latencies.take());
     }
@@ -292,22 +334,16 @@ impl Search {
         if !counted {
             self.count(events);
         }
-        if self.state == State::Confirming {
-            self.state = State::NotReproduced;
-        }
     }
 }
 
-/// Replaces each number in the identity by `#`. A panic at index 12 of 9 counts as the same as one at index 1 of 0.
-/// Otherwise an edit that changes such a number would always be rejected.
-fn without_numbers(identity: &str) -> String {
-    let mut text = String::new();
-    for character in identity.chars() {
-        match character.is_ascii_digit() {
-            true if text.ends_with('#') => {}
-            true => text.push('#'),
-            false => text.push(character),
+impl Question {
+    fn case(&self, best: &Case) -> Case {
+        match self {
+            Question::Original => best.clone(),
+            Question::OriginalWithoutFaults => without_faults(best),
+            Question::OriginalWithoutWork => without_work(best),
+            Question::WithoutFaults(candidate) => without_faults(&candidate.case),
         }
     }
-    text
 }

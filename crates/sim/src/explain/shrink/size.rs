@@ -5,6 +5,9 @@ use serde::{Deserialize, Serialize};
 use crate::case::{Case, ClientLoad};
 use crate::vocabulary::Time;
 
+/// A reader can follow this many faults.
+pub(super) const READABLE_FAULTS: u32 = 3;
+
 /// The size of a failing case.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -29,5 +32,13 @@ impl Size {
             operations: case.workload.clients.iter().map(ClientLoad::count).sum(),
             virtual_ns: time.as_nanos(),
         }
+    }
+
+    /// Whether it has fewer faults or nodes, a quarter fewer operations, or half the time.
+    pub(super) fn is_far_below(&self, other: &Size) -> bool {
+        self.faults < other.faults
+            || self.nodes < other.nodes
+            || u64::from(self.operations) * 4 < u64::from(other.operations) * 3
+            || self.virtual_ns < other.virtual_ns / 2
     }
 }

@@ -1,7 +1,8 @@
-//! The position of the search. The passes run in order, and again from the first, until none of them succeeds.
+//! The position of the search. Rounds of passes follow each other, until no pass of a round succeeds.
 
 use super::edit::{Best, Edit, salted};
-use super::pass::Pass;
+use super::pass::{Pass, Round};
+use super::size::Size;
 use super::sweep::Sweep;
 use crate::case::Case;
 use crate::case::spec::Spec;
@@ -10,14 +11,19 @@ use crate::engine::outcome::Outcome;
 /// A position in a search.
 #[derive(Clone)]
 pub(super) struct Walk {
+    round: Round,
+    /// The size of the best case at the start of the round, once it has begun.
+    from: Option<Size>,
     pass: usize,
     /// The edits of the current pass, once it has begun.
     sweep: Option<(Sweep, std::sync::Arc<[Edit]>)>,
     /// The number of earlier attempts with the current group, without a salt or under other salts.
     tries: u32,
-    /// The number of events of the best case at the start of the pass.
-    events: u64,
-    /// Whether any candidate failed since the first pass last began.
+    /// The highest number of further attempts with a group in this pass.
+    retries_max: u32,
+    /// The number of vain candidates that a sketch may still try.
+    sketch_left: u32,
+    /// Whether any candidate failed in this round.
     found: bool,
     latencies: Latencies,
 }
@@ -38,23 +44,38 @@ pub(super) enum Next {
     /// Decide about the latencies that became items, once all pending verdicts are known: call [`Walk::keep`] or
     /// [`Walk::go_back`].
     DecideLatencies,
+    /// Pause the search, because the sketch has ended.
+    Sketched,
     /// End the search, because no pass succeeded.
     Finished,
 }
 
+/// The highest number of vain candidates in a sketch.
+const SKETCH_MAX: u32 = 64;
+
 impl Walk {
-    pub(super) fn start() -> Walk {
-        Walk { pass: 0, sweep: None, tries: 0, events: 0, found: false, latencies: Latencies::MayBeStated }
+    pub(super) fn start(round: Round) -> Walk {
+        let (sketch_left, latencies) = (SKETCH_MAX, Latencies::MayBeStated);
+        Walk { round, from: None, pass: 0, sweep: None, tries: 0, retries_max: 0, sketch_left, found: false, latencies }
     }
 
     /// Returns the next case to try. Skips edits without an effect.
     pub(super) fn next(&mut self, best: &Best, spec: &Spec) -> Next {
         loop {
-            let Some(pass) = Pass::ALL.get(self.pass).copied() else { return Next::Finished };
+            self.from = self.from.or_else(|| best.size());
+            let pass = match self.pass() {
+                Some(pass) if self.sketch_left > 0 => pass,
+                _ if self.round == Round::Sketch => return Next::Sketched,
+                _ if !self.found => return Next::Finished,
+                _ => {
+                    self.next_round(best);
+                    continue;
+                }
+            };
             let is_disabled = pass == Pass::Latencies && self.latencies == Latencies::StayDrawn;
             let (sweep, edits) = self.sweep.get_or_insert_with(|| {
                 let edits = if is_disabled { Vec::new() } else { pass.edits(best, spec) };
-                self.events = best.outcome.as_ref().map_or(0, |outcome| outcome.events);
+                self.retries_max = self.round.retries_max(pass, best);
                 (pass.sweep(edits.len()), edits.into())
             });
             let Some(group) = sweep.group() else {
@@ -64,23 +85,22 @@ impl Walk {
                 self.next_pass();
                 continue;
             };
-            match best.edited(group.iter().map(|index| &edits[*index])) {
-                Some(case) if pass == Pass::Operations && self.tries == 0 => {
-                    return Next::Try(Box::new(best.with_starts(case)));
-                }
-                Some(case) if pass == Pass::Recent => {
-                    return Next::Try(Box::new(salted(best.with_starts(case), self.tries)));
-                }
-                Some(case) if pass == Pass::Operations || self.tries == 0 => return Next::Try(Box::new(case)),
-                Some(case) => return Next::Try(Box::new(salted(case, self.tries))),
-                None => self.skip(),
-            }
+            let Some(case) = best.edited(group.iter().map(|index| &edits[*index])) else {
+                self.skip();
+                continue;
+            };
+            return Next::Try(Box::new(match pass {
+                Pass::Operations if self.tries == 0 => best.with_starts(case),
+                Pass::Operations => case,
+                Pass::Recent => salted(best.with_starts(case), self.tries),
+                _ => salted(case, self.tries),
+            }));
         }
     }
 
     /// Whether the current pass turns latencies into items.
     pub(super) fn states_latencies(&self) -> bool {
-        Pass::ALL[self.pass] == Pass::Latencies
+        self.pass() == Some(Pass::Latencies)
     }
 
     /// Keeps the latencies as items, and goes on to the next pass.
@@ -96,9 +116,9 @@ impl Walk {
 
     /// Handles a candidate that did not fail: tries another salt, or else the next group.
     pub(super) fn passed(&mut self) {
-        let Some((sweep, _)) = &self.sweep else { return };
-        let retries = Pass::ALL[self.pass].retries(sweep, self.events);
-        if self.tries < retries {
+        let (Some(pass), Some((sweep, _))) = (self.pass(), &self.sweep) else { return };
+        self.sketch_left -= u32::from(self.round == Round::Sketch);
+        if self.tries < pass.retries(sweep).min(self.retries_max) {
             self.tries += 1;
         } else {
             self.skip();
@@ -119,7 +139,11 @@ impl Walk {
     pub(super) fn accepts(&self, best: &Best, outcome: &Outcome) -> bool {
         let Some(before) = &best.outcome else { return true };
         let is_all_stated = before.fates.as_ref().is_some_and(|fates| fates.complete);
-        Pass::ALL[self.pass] != Pass::Fates || !is_all_stated || before.digest == outcome.digest
+        self.pass() != Some(Pass::Fates) || !is_all_stated || before.digest == outcome.digest
+    }
+
+    fn pass(&self) -> Option<Pass> {
+        self.round.passes().get(self.pass).copied()
     }
 
     fn skip(&mut self) {
@@ -133,9 +157,12 @@ impl Walk {
         self.sweep = None;
         self.tries = 0;
         self.pass += 1;
-        if self.pass == Pass::ALL.len() && self.found {
-            self.pass = 0;
-            self.found = false;
-        }
+    }
+
+    /// Begins a thorough round only if the last one made the case much smaller. Otherwise its attempts would be as vain as before.
+    fn next_round(&mut self, best: &Best) {
+        let has_shrunk = best.size().zip(self.from).is_some_and(|(to, from)| to.is_far_below(&from));
+        let round = if has_shrunk { Round::Thorough } else { Round::Plain };
+        *self = Walk { latencies: self.latencies, ..Walk::start(round) };
     }
 }

@@ -1,0 +1,99 @@
+//! Whether a candidate still has the cause of the original failure.
+//!
+//! A violation of safety shows its cause, because something wrong has happened. Missing progress does not: a cluster also makes
+//! none without clients, or with timeouts below its latency. Two control runs of the original case reveal these traps:
+//!
+//! | control | result | a candidate must then |
+//! |---|---|---|
+//! | without faults | passes | pass without its faults too |
+//! | without faults and operations | fails | end with an operation that has no reply, or keep all operations |
+
+use crate::case::{Case, Disks, Network, Workload};
+use crate::engine::outcome::Outcome;
+use crate::judge::check::Class;
+
+/// The marks of one failure.
+#[derive(Clone)]
+pub(super) struct Cause {
+    signature: String,
+    /// The identity of the violation, without its numbers.
+    identity: String,
+    /// Whether a candidate must pass [without its faults](without_faults).
+    pub(super) needs_faults: bool,
+    work: Work,
+}
+
+/// The operations that a candidate must have.
+#[derive(Clone)]
+enum Work {
+    Any,
+    /// One that waits for its reply at the end.
+    Waiting,
+    /// All of these, unless one waits. A client that gives up on its last operation looks like one without work.
+    All(Workload),
+}
+
+impl Cause {
+    pub(super) fn new(signature: &str, identity: &str) -> Cause {
+        let (signature, identity) = (signature.to_owned(), without_numbers(identity));
+        Cause { signature, identity, needs_faults: false, work: Work::Any }
+    }
+
+    /// Whether a run fails with the same signature and identity.
+    pub(super) fn is_shown_by(&self, outcome: &Outcome) -> bool {
+        let shown = outcome.violation().filter(|shown| shown.signature == self.signature);
+        shown.is_some_and(|shown| without_numbers(&shown.identity) == self.identity)
+    }
+
+    /// Demands the work of the original run from each candidate, because the property also fails without any.
+    pub(super) fn demand_work(&mut self, case: &Case, outcome: &Outcome) {
+        self.work = if is_waiting(outcome) { Work::Waiting } else { Work::All(case.workload.clone()) };
+    }
+
+    /// Whether a failing run had the demanded work.
+    pub(super) fn has_work(&self, case: &Case, outcome: &Outcome) -> bool {
+        match &self.work {
+            Work::Any => true,
+            Work::Waiting => is_waiting(outcome),
+            Work::All(workload) => is_waiting(outcome) || case.workload == *workload,
+        }
+    }
+}
+
+/// Whether the failure of a run needs the control runs.
+pub(super) fn lacks_progress(outcome: &Outcome) -> bool {
+    outcome.violation().is_some_and(|shown| matches!(shown.class, Class::Liveness | Class::Limit))
+}
+
+/// Returns the case without planned and random faults.
+pub(super) fn without_faults(case: &Case) -> Case {
+    let network = Network::calm(case.network.latency_min_ns..=case.network.latency_max_ns);
+    let mut calm = Case { network, disks: Disks::default(), ..case.clone() };
+    calm.plan.items.clear();
+    calm
+}
+
+/// Returns the case without faults and operations.
+pub(super) fn without_work(case: &Case) -> Case {
+    let mut idle = without_faults(case);
+    idle.workload.clients.iter_mut().for_each(|load| load.operations = 0);
+    idle
+}
+
+fn is_waiting(outcome: &Outcome) -> bool {
+    outcome.counts.get("invoked") > outcome.counts.get("responded")
+}
+
+/// Replaces each number in the identity by `#`. A panic at index 12 of 9 counts as the same as one at index 1 of 0.
+/// Otherwise an edit that changes such a number would always be rejected.
+fn without_numbers(identity: &str) -> String {
+    let mut text = String::new();
+    for character in identity.chars() {
+        match character.is_ascii_digit() {
+            true if text.ends_with('#') => {}
+            true => text.push('#'),
+            false => text.push(character),
+        }
+    }
+    text
+}
