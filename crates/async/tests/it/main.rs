@@ -10,6 +10,7 @@ mod endings;
 mod losses;
 mod network;
 mod processes;
+mod processors;
 mod report;
 mod run;
 mod system_calls;

@@ -3,6 +3,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `nursery` | starts and ends the processes of nodes |
+//! | `pinning` | keeps a thread of the engine and its processes on one processor |
 //! | `patience` | detects processes that never wait, or wait for the real kernel |
 //! | `calls` | the simulated system calls |
 //! | `traps` | catches the calls that bypass libc |
@@ -18,6 +19,7 @@ mod memory;
 mod nursery;
 mod panics;
 mod patience;
+mod pinning;
 mod process;
 mod real;
 mod traps;

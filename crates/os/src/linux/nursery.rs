@@ -15,12 +15,12 @@ use std::os::fd::{AsRawFd, FromRawFd, OwnedFd};
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use crate::linux::memory::{Ended, Memory, PLACES, Place, Turn};
 use crate::linux::patience::Patience;
+use crate::linux::pinning::{Pinned, stay_on};
 use crate::linux::{calls, process, traps};
 
 /// The time for a nursery to end its processes.
@@ -98,9 +98,9 @@ impl Nursery {
     /// # Errors
     /// Returns the error of the connection to the nursery, which must have ended.
     pub fn boot(&'static self) -> io::Result<Process> {
-        let number = self.memory.take_place();
-        self.order(Order::Boot { place: number as u16, cpu: own_cpu() as u16 })?;
-        Ok(Process { nursery: self, number, place: self.memory.place(number) })
+        let (number, pinned) = (self.memory.take_place(), Pinned::this_thread());
+        self.order(Order::Boot { place: number as u16, cpu: pinned.cpu() as u16 })?;
+        Ok(Process { nursery: self, number, place: self.memory.place(number), _pinned: pinned })
     }
 
     fn order(&self, order: Order) -> io::Result<()> {
@@ -139,6 +139,7 @@ pub struct Process {
     nursery: &'static Nursery,
     number: usize,
     place: &'static Place,
+    _pinned: Arc<Pinned>,
 }
 
 impl Process {
@@ -161,49 +162,6 @@ impl Drop for Process {
     fn drop(&mut self) {
         // Without a nursery there is no process either.
         let _ = self.nursery.order(Order::End { place: self.number as u16 });
-    }
-}
-
-/// Restricts this thread to one processor, and returns its number. A hand-over to another processor takes ten times as long.
-fn own_cpu() -> usize {
-    /// The number of threads that have asked. Each takes the next processor.
-    static THREADS: AtomicUsize = AtomicUsize::new(0);
-    thread_local! {
-        static CPU: usize = {
-            let allowed = allowed_cpus();
-            // SAFETY: the call has no arguments.
-            let current = unsafe { libc::sched_getcpu() };
-            let first = allowed.iter().position(|cpu| *cpu as i32 == current).unwrap_or(0);
-            let cpu = allowed[(first + THREADS.fetch_add(1, Ordering::Relaxed)) % allowed.len()];
-            stay_on(cpu);
-            cpu
-        };
-    }
-    CPU.with(|cpu| *cpu)
-}
-
-/// Returns the processors that this thread may use.
-fn allowed_cpus() -> Vec<usize> {
-    // SAFETY: all bits zero is an empty set, and the set lives during the call.
-    let set = unsafe {
-        let mut set: libc::cpu_set_t = std::mem::zeroed();
-        libc::sched_getaffinity(0, size_of_val(&set), &mut set);
-        set
-    };
-    // SAFETY: the numbers are within the set.
-    let mut allowed: Vec<usize> = (0..1_024).filter(|cpu| unsafe { libc::CPU_ISSET(*cpu, &set) }).collect();
-    if allowed.is_empty() {
-        allowed.push(0);
-    }
-    allowed
-}
-
-fn stay_on(cpu: usize) {
-    // SAFETY: all bits zero is an empty set, and the set lives during the call. Without the restriction all is only slower.
-    unsafe {
-        let mut set: libc::cpu_set_t = std::mem::zeroed();
-        libc::CPU_SET(cpu, &mut set);
-        libc::sched_setaffinity(0, size_of_val(&set), &set);
     }
 }
 
