@@ -37,6 +37,50 @@ fn no_shrink_stores_the_original_case() {
 }
 
 #[test]
+fn variable_turns_shrinking_off_in_tests_and_commands() {
+    for (name, line) in [("test", "SIM_BASE=1 SIM_SEEDS=2000 checks"), ("fuzz", "sim-tests fuzz canary --base 1")] {
+        let desk = Desk::new(&format!("shrinking_off_in_{name}"));
+        let ended = desk.paste(&format!("SIM_SHRINK=0 {line}"));
+        assert!(ended.stderr.contains("sim: FAILED canary") && !ended.stderr.contains("shrunk:"), "{ended:?}");
+        assert_eq!(only_case(&desk)["shrunk"], Value::Null);
+    }
+}
+
+#[test]
+fn shrunk_case_and_its_runs_do_not_depend_on_the_number_of_threads() {
+    let shrunk = |jobs: &str| {
+        let desk = Desk::new(&format!("shrunk_by_threads_{jobs}"));
+        desk.paste(&format!("SIM_JOBS={jobs} SIM_SHRINK=3600 SIM_BASE=1 SIM_SEEDS=2000 checks"));
+        let mut case = only_case(&desk);
+        case["found"]["date"].take();
+        case
+    };
+    let alone = shrunk("1");
+    assert_eq!(alone["shrunk"]["minimal"], json!(true));
+    for jobs in ["", "2", "9"] {
+        assert_eq!(shrunk(jobs), alone, "SIM_JOBS={jobs}");
+    }
+}
+
+/// Only a report of a search has its time.
+#[test]
+fn replay_of_a_test_does_not_shrink_again() {
+    let desk = Desk::new("shrunk_once");
+    let has_searched = |ended: &Ended| line_of(ended, "  shrunk: ").contains(" runs, ");
+    let found = desk.paste("SIM_BASE=1 SIM_SEEDS=2000 checks");
+    assert!(has_searched(&found), "{found:?}");
+    let (block, case) = (Block::within(&found.stderr), only_case(&desk));
+    let by_seed = format!("SIM_SEED={} checks", block.seed());
+    for line in [&format!("SIM_CASE={} checks", desk.cases()[0]), &by_seed, "checks"] {
+        let replayed = desk.paste(line);
+        assert!(!has_searched(&replayed), "{line}: {replayed:?}");
+        assert_eq!((&Block::within(&replayed.stderr), &only_case(&desk)), (&block, &case), "{line}");
+    }
+    let without_the_case = Desk::new("shrunk_by_seed").paste(&by_seed);
+    assert!(has_searched(&without_the_case), "{without_the_case:?}");
+}
+
+#[test]
 fn same_failure_of_many_seeds_is_reported_once() {
     let desk = Desk::new("one_failure");
     let ended = desk.sim(&["fuzz", "canary", "--seeds", "400", "--base", "1", "--keep-going", "--json", "report.json"]);

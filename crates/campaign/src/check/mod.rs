@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
-use std::time::Duration;
 use std::{env, panic, thread};
 
 use sim::{Checks, End, Expansion, Process, Seed, Survival};
@@ -20,7 +19,8 @@ use crate::pipeline::{
     catches_panics,
 };
 use crate::quantity::{Quantity, Span};
-use crate::run::{Failure, RunError, SHRINK_TIME, StoredCase};
+use crate::run::shrinking::ShrinkLimits;
+use crate::run::{Failure, RunError, StoredCase};
 use crate::runner::Campaign;
 use crate::scenario::{Builder, Scenario};
 use crate::story::FailureReport;
@@ -28,7 +28,7 @@ use crate::{corpus, view};
 
 impl Scenario {
     /// Runs the stored cases, then 200 fresh seeds, on the calling thread. While a label of [`goals`](Builder::goals) is missing, it
-    /// runs up to 1000.
+    /// runs up to 1000. A failure is shrunk on all cores.
     ///
     /// The `SIM_*` variables change this; the [crate's documentation](crate) lists them. A scenario with an [expected
     /// failure](crate::Expectations::must_fail) passes if the fresh seeds fail with exactly this signature.
@@ -104,7 +104,7 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
         campaign: Campaign { jobs: settings.jobs, ..Campaign::new(base, settings.seeds) },
         directory: if settings.persist { &place.corpus } else { &place.scratch }.clone(),
         finder: test.name.as_ref().map_or_else(|| "a test".to_owned(), |name| format!("test {name}")),
-        shrink_time: Some(settings.shrink.map_or(SHRINK_TIME, |seconds| Duration::from_secs(seconds.get()))),
+        shrink_time: ShrinkLimits::of_test(),
         previous: Previous::default(),
         options: Vec::new(),
     };
@@ -183,7 +183,7 @@ impl Check<'_> {
         }
         let outcome = pipeline.runs(scenario).run(&stored.case).map_err(|error| self.bug(seed, &error))?;
         match (Failure::of(scenario, &stored, &outcome), &outcome.end) {
-            (Some(failure), _) => Err(self.failed(&pipeline.store(scenario, failure, None, pipeline.shrink_time))),
+            (Some(failure), _) => Err(self.failed(&pipeline.seed_failure(scenario, failure))),
             (None, End::Undecided(reason)) => {
                 Err(Red(format!("sim: UNDECIDED {}  seed {seed}: {reason}", scenario.name())))
             }

@@ -9,6 +9,7 @@ use super::progress::{ProgressLine, interruption};
 use super::{CommandResult, Context, Exit, jobs};
 use crate::corpus;
 use crate::corpus::store::CaseStore;
+use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, RunError, Runs, SHRINK_EVENTS_MAX, Shrinking};
 use crate::story::FailureReport;
 
@@ -37,7 +38,8 @@ impl Context<'_> {
         let shrinking = Shrinking { jobs: jobs(arguments.jobs), time: arguments.time, events_max: SHRINK_EVENTS_MAX };
         let line = ProgressLine::new();
         let show = |shrunk: &Shrunk| line.shrinking(&case.scenario, &failure.signature, shrunk);
-        let failure = shrinking.shrink(&runs, failure.clone().confirmed(&runs), &interrupted, &show);
+        let failure =
+            ShrinkLimits::from(shrinking).shrink(&runs, failure.clone().confirmed(&runs), &interrupted, &show);
         drop(line);
         self.keep_shrunk(arguments, &failure, &runs)
     }

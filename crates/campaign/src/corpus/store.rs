@@ -9,7 +9,8 @@ use sim::Shrunk;
 use super::known::KnownCase;
 use super::similar::SimilarityKey;
 use super::{Earlier, list, path, read, with_origin, write};
-use crate::run::{Failure, FailureKey, Runs, Shrinking, StoredCase};
+use crate::run::shrinking::ShrinkLimits;
+use crate::run::{Failure, FailureKey, Runs, StoredCase};
 use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
 
@@ -56,7 +57,7 @@ impl CaseStore<'_> {
     pub(crate) fn shrink_and_store(
         &self,
         failure: Failure,
-        shrinking: Option<&Shrinking>,
+        shrinking: Option<&ShrinkLimits>,
         stop: &AtomicBool,
         progress: &(dyn Fn(&Shrunk) + Sync),
     ) -> Result<StoredFailure, Box<StoreError>> {
@@ -210,6 +211,7 @@ mod tests {
 
     use super::*;
     use crate::environment::Watchdog;
+    use crate::run::Shrinking;
 
     struct Ways;
 
@@ -272,7 +274,7 @@ mod tests {
         let watchdog = Watchdog::new(Duration::from_secs(60));
         let runs = Runs { scenario: &scenario, watchdog: &watchdog };
         let store = CaseStore { directory: &directory, corpus: &directory, runs, by: "a test" };
-        let shrinking = Shrinking::new(NonZeroUsize::MIN);
+        let shrinking = Shrinking::new(NonZeroUsize::MIN).into();
         let mut shown = Vec::new();
         for seed in 0..8 {
             let case = scenario.spec().expand(Hex(seed), &Expansion::default());

@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::path::PathBuf;
+use std::time::Duration;
 
 use sim::Seed;
 
@@ -18,10 +19,11 @@ pub struct Settings {
     pub only: Only,
     /// `SIM_SEEDS`: the number of fresh seeds.
     pub seeds: u64,
-    /// `SIM_JOBS`: the number of threads for each `check()`. The default is 1, because test runners already run tests
-    /// in parallel.
+    /// `SIM_JOBS`: the number of threads for the seeds of each `check()`. The default is 1, because test runners already
+    /// run tests in parallel. Without the variable, shrinking uses all cores.
     pub jobs: NonZeroUsize,
     /// `SIM_SHRINK`: the time for shrinking a failure, in seconds. Without it, the case of a stored failure stays as it is.
+    /// The value 0 turns shrinking off, and is `None` here.
     pub shrink: Option<NonZeroU64>,
     /// `SIM_BASE`: the source of the fresh seeds; random by default.
     pub base: Option<Base>,
@@ -51,7 +53,7 @@ impl Settings {
     ///
     /// # Errors
     /// Returns one line with the variable and the expected form.
-    #[expect(clippy::disallowed_methods, reason = "the only place that reads the `SIM_*` variables")]
+    #[expect(clippy::disallowed_methods, reason = "only this module reads the `SIM_*` variables")]
     pub fn from_env() -> Result<Settings, String> {
         Settings::read(|name| std::env::var_os(name))
     }
@@ -90,7 +92,7 @@ impl Settings {
             only,
             seeds: parsed(text("SIM_SEEDS")?, "SIM_SEEDS", count)?.unwrap_or(DEFAULT_SEEDS),
             jobs: parsed(text("SIM_JOBS")?, "SIM_JOBS", count)?.unwrap_or(NonZeroUsize::MIN),
-            shrink: parsed(text("SIM_SHRINK")?, "SIM_SHRINK", count)?,
+            shrink: parsed(text("SIM_SHRINK")?, "SIM_SHRINK", seconds)?.and_then(NonZeroU64::new),
             base: parsed(text("SIM_BASE")?, "SIM_BASE", Base::parse)?,
             persist: persist.unwrap_or_else(|| path("CI").is_none()),
             dir: path("SIM_DIR"),
@@ -106,6 +108,23 @@ pub(crate) fn has_seed_count() -> bool {
     std::env::var_os("SIM_SEEDS").is_some_and(|value| !value.is_empty())
 }
 
+/// The variables for shrinking. [`Settings`] refuses invalid values, but cannot tell these from the defaults.
+pub(crate) struct ShrinkVariables {
+    /// `SIM_SHRINK`.
+    pub(crate) time: Option<Duration>,
+    /// `SIM_JOBS`.
+    pub(crate) jobs: Option<NonZeroUsize>,
+}
+
+impl ShrinkVariables {
+    #[expect(clippy::disallowed_methods, reason = "the variables change no run")]
+    pub(crate) fn from_env() -> ShrinkVariables {
+        let text = |name| std::env::var(name).unwrap_or_default();
+        let time = seconds(&text("SIM_SHRINK")).ok().map(Duration::from_secs);
+        ShrinkVariables { time, jobs: count(&text("SIM_JOBS")).ok() }
+    }
+}
+
 /// Whether `RUST_BACKTRACE` asks for backtraces. The rule is that of the standard library.
 #[expect(clippy::disallowed_methods, reason = "the variable changes only a report")]
 pub(crate) fn wants_backtraces() -> bool {
@@ -118,6 +137,11 @@ fn parsed<T>(
     parse: impl FnOnce(&str) -> Result<T, String>,
 ) -> Result<Option<T>, String> {
     text.map(|text| parse(&text).map_err(|problem| format!("{name}: {problem}"))).transpose()
+}
+
+fn seconds(text: &str) -> Result<u64, String> {
+    let number = text.parse().ok().filter(|_| !text.starts_with('+'));
+    number.ok_or_else(|| format!("expected a whole number of seconds, or 0 for no shrinking; received `{text}`"))
 }
 
 /// Parses a count of at least 1.
@@ -157,6 +181,11 @@ mod tests {
             ("SIM_SEED", "abc", "SIM_SEED: expected 0x… or decimal, of 64 bits; received `abc`"),
             ("SIM_SEEDS", "0", "SIM_SEEDS: expected a whole number of at least 1; received `0`"),
             ("SIM_JOBS", "-2", "SIM_JOBS: expected a whole number of at least 1; received `-2`"),
+            (
+                "SIM_SHRINK",
+                "5m",
+                "SIM_SHRINK: expected a whole number of seconds, or 0 for no shrinking; received `5m`",
+            ),
             ("SIM_PERSIST", "no", "SIM_PERSIST: expected 0 or 1; received `no`"),
         ] {
             assert_eq!(read(&[(name, value)]).unwrap_err(), expected);

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 use std::{io, mem};
 
 use sim::{Case, End, Seed, Shrunk};
@@ -12,8 +11,8 @@ use super::{Pipeline, Progress, ScenarioResult};
 use crate::corpus;
 use crate::corpus::store::{CaseStore, StoreError};
 use crate::report::Report;
-use crate::run::shrinking::ShrinkBudget;
-use crate::run::{Failure, FailureClass, FailureKey, Shrinking, StoredCase};
+use crate::run::shrinking::{ShrinkBudget, ShrinkLimits};
+use crate::run::{Failure, FailureClass, FailureKey, StoredCase};
 use crate::scenario::Scenario;
 use crate::story::FailureReport;
 
@@ -68,7 +67,7 @@ struct Compared {
 
 impl Pipeline<'_> {
     /// Handles the failures of these scenarios, and takes what they need from the time for shrinking.
-    pub(super) fn handle_failures(&self, results: &mut [ScenarioResult<'_>], shrink_time: &mut Option<Duration>) {
+    pub(super) fn handle_failures(&self, results: &mut [ScenarioResult<'_>], shrink_time: &mut Option<ShrinkLimits>) {
         let mut all = Vec::new();
         for (index, result) in results.iter_mut().enumerate() {
             let Compared { pending, fixed, unchecked } = self.compare(result.scenario, &result.report);
@@ -155,7 +154,7 @@ impl Pipeline<'_> {
         self.campaign_of(scenario).with_options(scenario.spec().expand(seed, &self.campaign.expansion))
     }
 
-    fn handle_failure(&self, scenario: &Scenario, pending: Pending, time: Option<Duration>) -> HandledFailure {
+    fn handle_failure(&self, scenario: &Scenario, pending: Pending, time: Option<ShrinkLimits>) -> HandledFailure {
         let Pending { failure, seed, hits, found, mut history } = pending;
         let is_small = failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
         let mut handled =
@@ -167,17 +166,16 @@ impl Pipeline<'_> {
         handled
     }
 
-    /// Confirms a failure, shrinks its case for this time, and stores it with its report.
+    /// Confirms a failure, shrinks its case within these limits, and stores it with its report.
     pub(crate) fn store(
         &self,
         scenario: &Scenario,
         failure: Failure,
         found: Option<String>,
-        time: Option<Duration>,
+        shrinking: Option<ShrinkLimits>,
     ) -> HandledFailure {
         let runs = self.runs(scenario);
         let store = CaseStore { directory: &self.directory, corpus: &self.place.corpus, runs, by: &self.finder };
-        let shrinking = time.map(|time| Shrinking { time, ..Shrinking::new(self.campaign.jobs) });
         let stored = {
             let (show, signature) = (self.printer.progress(), &failure.signature.clone());
             let show = |shrunk: &Shrunk| show(Progress::Shrinking { scenario: scenario.name(), signature, shrunk });

@@ -25,7 +25,6 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::slice;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use sim::{Case, Shrunk};
 
@@ -40,6 +39,7 @@ pub(crate) use self::warning::Warning;
 use crate::environment::{Place, Watchdog};
 use crate::report::{Failed, GoalTotal, HarnessError, Report};
 use crate::run::Runs;
+use crate::run::shrinking::ShrinkLimits;
 use crate::runner::Campaign;
 use crate::scenario::{CoverageGoal, Scenario};
 
@@ -58,7 +58,7 @@ pub(crate) struct Pipeline<'a> {
     /// The finder that new cases record.
     pub(crate) finder: String,
     /// `None` stores failures as they were found.
-    pub(crate) shrink_time: Option<Duration>,
+    pub(crate) shrink_time: Option<ShrinkLimits>,
     pub(crate) previous: Previous,
     /// The options that change the run of a seed. Two campaigns are comparable only if these are equal.
     pub(crate) options: Vec<String>,

@@ -63,6 +63,19 @@ impl Pipeline<'_> {
         }
     }
 
+    /// Handles the failure of a replayed seed. It is shrunk only if no shrunk case of this seed shows it.
+    pub(crate) fn seed_failure(&self, scenario: &Scenario, failure: Failure) -> HandledFailure {
+        let shrunk_before = |directory: &PathBuf| {
+            let path = corpus::path(directory, &failure);
+            let stored = corpus::read(&path).ok().filter(|stored| stored.shrunk.is_some())?;
+            let today = self.runs(scenario).today(&stored)?;
+            let is_same = today.seed() == failure.seed() && today.shows(&failure.signature, &failure.identity);
+            is_same.then(|| self.stored_failure(scenario, &path, &stored, today))
+        };
+        let earlier = [&self.place.corpus, &self.place.scratch].into_iter().find_map(shrunk_before);
+        earlier.unwrap_or_else(|| self.store(scenario, failure, None, self.shrink_time))
+    }
+
     fn stored_failure(
         &self,
         scenario: &Scenario,

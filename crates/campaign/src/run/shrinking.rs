@@ -11,6 +11,7 @@ use sim::{Candidate, Shrinker, Shrunk};
 use super::failure::{Failure, FailureClass};
 use super::stored::StoredCase;
 use super::{RunError, Runs};
+use crate::environment::settings::ShrinkVariables;
 use crate::environment::wall::Stopwatch;
 
 /// The limits of a search for a smaller case.
@@ -24,8 +25,12 @@ pub struct Shrinking {
     pub events_max: u64,
 }
 
-/// The default time limit.
+/// The default time limit. A slow program gets up to a minute for its first 500 runs.
 pub const SHRINK_TIME: Duration = Duration::from_secs(10);
+
+/// The number of runs that leaves few faults of a typical failure, and the default time limit for them.
+const FIRST_RUNS: u64 = 500;
+const FIRST_RUNS_TIME: Duration = Duration::from_secs(60);
 
 /// The default limit of events, about one minute on one core.
 pub const SHRINK_EVENTS_MAX: u64 = 100_000_000;
@@ -34,6 +39,38 @@ impl Shrinking {
     /// Creates limits with [`SHRINK_TIME`] and [`SHRINK_EVENTS_MAX`].
     pub fn new(jobs: NonZeroUsize) -> Shrinking {
         Shrinking { jobs, time: SHRINK_TIME, events_max: SHRINK_EVENTS_MAX }
+    }
+}
+
+/// The limits of a search, with more time for a slow program.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ShrinkLimits {
+    usual: Shrinking,
+    /// The time limit until the search has had [`FIRST_RUNS`].
+    first_runs_time: Duration,
+}
+
+impl From<Shrinking> for ShrinkLimits {
+    fn from(usual: Shrinking) -> ShrinkLimits {
+        ShrinkLimits { usual, first_runs_time: usual.time }
+    }
+}
+
+impl ShrinkLimits {
+    /// Returns the limits of a test, or nothing if shrinking is off. It has failed, so it may take all cores from other tests.
+    pub(crate) fn of_test() -> Option<ShrinkLimits> {
+        let jobs = ShrinkVariables::from_env().jobs.or_else(|| thread::available_parallelism().ok());
+        ShrinkLimits::of(jobs.unwrap_or(NonZeroUsize::MIN), None)
+    }
+
+    /// Returns the limits with the time of an option, or else that of `SIM_SHRINK`, or else the default.
+    pub(crate) fn of(jobs: NonZeroUsize, option: Option<Duration>) -> Option<ShrinkLimits> {
+        let usual = Shrinking::new(jobs);
+        match (option, ShrinkVariables::from_env().time) {
+            (None, None) => Some(ShrinkLimits { usual, first_runs_time: FIRST_RUNS_TIME }),
+            (None, Some(Duration::ZERO)) => None,
+            (Some(time), _) | (None, Some(time)) => Some(Shrinking { time, ..usual }.into()),
+        }
     }
 
     /// Searches for the smallest case with the same failure, until `stop` is set. Calls `progress` after each run.
@@ -50,25 +87,23 @@ impl Shrinking {
             return failure;
         }
         let Failure { stored, signature, identity, .. } = &failure;
-        let shrinker = Shrinker::new(runs.scenario.spec(), &stored.case, signature, identity, self.events_max);
+        let shrinker = Shrinker::new(runs.scenario.spec(), &stored.case, signature, identity, self.usual.events_max);
         let search = Search {
             runs,
             shrinker: Mutex::new(shrinker),
             reported: Condvar::new(),
             started: Stopwatch::start(),
-            time: self.time,
+            limits: *self,
             stop,
             progress,
             failed: AtomicBool::new(false),
         };
-        match self.jobs.get() {
-            1 => search.work(),
-            jobs => thread::scope(|scope| {
-                for _ in 0..jobs {
-                    scope.spawn(|| search.work());
-                }
-            }),
-        }
+        thread::scope(|scope| {
+            for _ in 1..self.usual.jobs.get() {
+                scope.spawn(|| search.work());
+            }
+            search.work();
+        });
         let wall_time = search.started.elapsed();
         let shrinker = search.shrinker.into_inner().unwrap_or_else(PoisonError::into_inner);
         let smallest = shrinker.best().and_then(|(case, outcome)| {
@@ -81,28 +116,39 @@ impl Shrinking {
             None => failure,
         }
     }
+
+    /// Whether a candidate may start after this time and this number of runs.
+    fn allow(&self, elapsed: Duration, runs: u64) -> bool {
+        elapsed < if runs < FIRST_RUNS { self.first_runs_time } else { self.usual.time }
+    }
+
+    fn with_times(self, change: impl Fn(Duration) -> Duration) -> ShrinkLimits {
+        let usual = Shrinking { time: change(self.usual.time), ..self.usual };
+        ShrinkLimits { usual, first_runs_time: change(self.first_runs_time) }
+    }
 }
 
 /// The time for shrinking all failures of one campaign.
 pub(crate) struct ShrinkBudget {
     started: Stopwatch,
-    time: Duration,
+    limits: ShrinkLimits,
 }
 
 impl ShrinkBudget {
     /// Starts the budget now.
-    pub(crate) fn of(time: Duration) -> ShrinkBudget {
-        ShrinkBudget { started: Stopwatch::start(), time }
+    pub(crate) fn of(limits: ShrinkLimits) -> ShrinkBudget {
+        ShrinkBudget { started: Stopwatch::start(), limits }
     }
 
     /// Returns the remaining time.
-    pub(crate) fn left(&self) -> Duration {
-        self.time.saturating_sub(self.started.elapsed())
+    pub(crate) fn left(&self) -> ShrinkLimits {
+        let elapsed = self.started.elapsed();
+        self.limits.with_times(|time| time.saturating_sub(elapsed))
     }
 
     /// Returns an equal share for one of `left` failures. Unused time goes to the later ones.
-    pub(crate) fn share(&self, left: usize) -> Duration {
-        self.left() / u32::try_from(left.max(1)).unwrap_or(u32::MAX)
+    pub(crate) fn share(&self, left: usize) -> ShrinkLimits {
+        self.left().with_times(|time| time / u32::try_from(left.max(1)).unwrap_or(u32::MAX))
     }
 }
 
@@ -113,7 +159,7 @@ struct Search<'a> {
     /// Signals a finished run, because there may be new candidates.
     reported: Condvar,
     started: Stopwatch,
-    time: Duration,
+    limits: ShrinkLimits,
     stop: &'a AtomicBool,
     progress: &'a (dyn Fn(&Shrunk) + Sync),
     /// Whether the harness failed in a run.
@@ -142,7 +188,8 @@ impl Search<'_> {
     fn next(&self) -> Option<Candidate> {
         let mut shrinker = self.shrinker();
         loop {
-            let out_of_time = self.started.elapsed() >= self.time;
+            let runs = shrinker.shrunk().map_or(0, |shrunk| shrunk.runs);
+            let out_of_time = !self.limits.allow(self.started.elapsed(), runs);
             if out_of_time || self.stop.load(Ordering::Relaxed) || self.failed.load(Ordering::Relaxed) {
                 return None;
             }
@@ -158,5 +205,21 @@ impl Search<'_> {
 
     fn shrinker(&self) -> MutexGuard<'_, Shrinker> {
         self.shrinker.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_default_limit_waits_for_the_first_runs_of_a_slow_program() {
+        let usual = Shrinking::new(NonZeroUsize::MIN);
+        let allowed = |limits: ShrinkLimits| {
+            [(9, 9_000), (10, 499), (10, 500), (60, 499)]
+                .map(|(time, runs)| limits.allow(Duration::from_secs(time), runs))
+        };
+        assert_eq!(allowed(ShrinkLimits { usual, first_runs_time: FIRST_RUNS_TIME }), [true, true, false, false]);
+        assert_eq!(allowed(usual.into()), [true, false, false, false]);
     }
 }

@@ -26,7 +26,7 @@ use super::{CommandResult, Context, Exit, jobs};
 use crate::environment::{Base, file};
 use crate::pipeline::previous::Previous;
 use crate::pipeline::{Error, Findings, Pipeline, Rules, Seeds};
-use crate::run::SHRINK_TIME;
+use crate::run::shrinking::ShrinkLimits;
 use crate::runner::{Campaign, Shard};
 use crate::scenario::Scenario;
 
@@ -112,6 +112,7 @@ impl Context<'_> {
         let is_shard = matches!(seeds, Seeds::Shard);
         let definition = Definition { base: Some(campaign.base), ..definition.clone() };
         let terminal = Terminal::new(self, &campaign);
+        let shrink_time = ShrinkLimits::of(campaign.jobs, handling.shrink_time);
         let pipeline = Pipeline {
             rules: Rules::Command { deny_miss: definition.deny_miss },
             printer: &terminal,
@@ -122,7 +123,7 @@ impl Context<'_> {
             // In the corpus, the case of a shard would fail a second time in the merge.
             directory: out.unwrap_or_else(|| if is_shard { &place.scratch } else { &place.corpus }.clone()),
             finder: "fuzz".to_owned(),
-            shrink_time: (!definition.no_shrink && !is_shard).then(|| handling.shrink_time.unwrap_or(SHRINK_TIME)),
+            shrink_time: shrink_time.filter(|_| !definition.no_shrink && !is_shard),
             previous: previous.transpose().map_err(|error| error.of("--previous"))?.unwrap_or_default(),
             options: definition.run_words(),
         };
