@@ -81,13 +81,13 @@ impl Liveness<Numbers> for Answered {
     }
 }
 
-/// Shrinks a run of 40 operations and these crashes. Returns the result, and whether it passes with a repaired server.
+/// Shrinks a run with these crashes, and with operations until just after the heal. Returns the result, and whether it passes with a repaired server.
 fn shrunk(capacity: u64, gives_up: u64, crashes_ms: &[u64]) -> (Case, bool) {
     let knobs = vec![Knob::linear("capacity", 0..=100), Knob::linear("gives_up", gives_up..=gives_up)];
     let system = system(Spec { nodes: 1..=1, clients: 0..=1, knobs, ..Spec::new("rig") });
     let crash = |at_ms: &u64| at(at_ms * MS, Target::Node(n(1)), Fault::Crash, Some(MS));
     let mut case = with_items(calm(1), crashes_ms.iter().map(crash));
-    case.workload.clients = vec![ClientLoad::new(NodeId::client(1), 40)];
+    case.workload.clients = vec![ClientLoad::new(NodeId::client(1), 23)];
     case.knobs.extend([("capacity".into(), capacity), ("gives_up".into(), gives_up)]);
     let (least, _) = shrink_in_any_order(&system, &case);
     let mut repaired = with_items(least.clone(), []);
@@ -117,11 +117,11 @@ fn stall_after_a_crash_keeps_a_crash_and_a_waiting_operation() {
     assert_eq!((least.plan.items.len(), operations(&least), passes_if_repaired), (1, 1, true), "{least:?}");
 }
 
+/// With only one operation, the case would also fail if a correct server were down at that moment.
 #[test]
-fn client_that_gives_up_still_has_work_at_the_end() {
+fn client_that_gives_up_keeps_all_operations() {
     let (least, passes_if_repaired) = shrunk(100, 1, &[110, 330, 770]);
-    assert_eq!((least.plan.items.len(), passes_if_repaired), (1, true), "{least:?}");
-    assert!(operations(&least) > 1, "the crash alone would explain one lost operation: {least:?}");
+    assert_eq!((least.plan.items.len(), operations(&least), passes_if_repaired), (1, 23, true), "{least:?}");
 }
 
 #[test]

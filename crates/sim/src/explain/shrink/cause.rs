@@ -6,7 +6,7 @@
 //! | control | result | a candidate must then |
 //! |---|---|---|
 //! | without faults | passes | pass without its faults too |
-//! | without faults and operations | fails | end with an operation that has no reply, or keep all operations |
+//! | without faults and operations | fails | end with a waiting operation if the original does, or else keep all operations |
 
 use crate::case::{Case, Disks, Network, Workload};
 use crate::engine::outcome::Outcome;
@@ -29,7 +29,7 @@ enum Work {
     Any,
     /// One that waits for its reply at the end.
     Waiting,
-    /// All of these, unless one waits. A client that gives up on its last operation looks like one without work.
+    /// All of these. A client that gives up on its operations ends like one without work.
     All(Workload),
 }
 
@@ -55,7 +55,7 @@ impl Cause {
         match &self.work {
             Work::Any => true,
             Work::Waiting => is_waiting(outcome),
-            Work::All(workload) => is_waiting(outcome) || case.workload == *workload,
+            Work::All(workload) => case.workload == *workload,
         }
     }
 }

@@ -6,7 +6,7 @@ use super::number::{rounded_up, simpler};
 use super::size::READABLE_FAULTS;
 use super::sweep::Sweep;
 use crate::case::fault::{Fate, Fault, FaultKind};
-use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM};
+use crate::case::knobs::{FINISH_NS, Knobs, UNSYNCED_KEPT_PPM};
 use crate::case::plan::{Item, Point, When};
 use crate::case::spec::Spec;
 use crate::case::{Case, ClientLoad, Network};
@@ -102,7 +102,6 @@ impl Round {
             Round::Sketch => &[Idle, Calm, Latest, Items, Kinds, Earlier, Idle, Clients, First],
             Round::Thorough => &[
                 Idle,
-                Alone,
                 Kinds,
                 Latency,
                 Recent,
@@ -110,6 +109,7 @@ impl Round {
                 Clients,
                 Sooner,
                 Items,
+                Alone,
                 Earlier,
                 First,
                 Triggers,
@@ -366,7 +366,8 @@ fn knobs(case: &Case, spec: &Spec) -> Vec<Edit> {
     // A crash that keeps all unsynced writes is no fault, so this value is the simplest. A change to 0 would be undone
     // by a later pass, for ever.
     let is_fault_free = |(name, value): &(&String, &u64)| *name == UNSYNCED_KEPT_PPM && **value == u64::from(PPM);
-    case.knobs.iter().filter(|knob| !is_fault_free(knob)).flat_map(edits).collect()
+    // After the fix of the bug, the case must still wait for the last reads of its clients.
+    case.knobs.iter().filter(|knob| !is_fault_free(knob) && knob.0 != FINISH_NS).flat_map(edits).collect()
 }
 
 /// Gives all messages the same latency: a round one above the maximum, the maximum or the minimum. Low latencies come last,
