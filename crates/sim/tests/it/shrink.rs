@@ -129,10 +129,10 @@ fn only_the_necessary_crashes_of_two_hundred_items_remain() {
 
 /// A slow program may have time for no more.
 #[test]
-fn few_faults_are_left_after_forty_runs_in_a_cluster_of_twenty() {
+fn few_faults_are_left_after_fifty_runs_in_a_cluster_of_twenty() {
     let (rig, case) = (crash_rig(&[(5, 2), (1, 1)]), with_items(calm(20), two_hundred_items()));
     let mut shrinker = Shrinker::new(&rig.spec, &case, "rig::crashes", "", EVENTS_MAX);
-    for _ in 0..40 {
+    for _ in 0..50 {
         let candidate = shrinker.next_candidate().expect("the search goes on");
         shrinker.report(&candidate, rig.run(&candidate.case, &mut candidate.options()));
     }

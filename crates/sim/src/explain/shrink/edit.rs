@@ -173,7 +173,8 @@ impl Edit {
                 case.plan.items.iter_mut().for_each(|item| strike_from(item, *at));
             }
             Edit::Earlier(nanos) => {
-                let by_ns = best.strikes().min().map_or(0, |first| first.as_nanos().saturating_sub(*nanos));
+                let first = case.plan.items.iter().filter_map(|item| Some(best.struck(item.id)?.0)).min();
+                let by_ns = first.map_or(0, |first| first.as_nanos().saturating_sub(*nanos));
                 case.plan.items.iter_mut().for_each(|item| advance(item, by_ns));
             }
             Edit::Cut(nanos) if is_simpler(*nanos, case.plan.heal.at_ns.as_nanos()) => {

@@ -225,10 +225,13 @@ fn calm(case: &Case) -> Edit {
     Edit::All(case.network.kinds().chain([FaultKind::DiskDelay]).map(Edit::DropKind).collect())
 }
 
-/// Keeps only the last items: the fewest first.
+/// Keeps only the last items: the fewest first. They strike earlier at first, because the clients finish sooner without the others.
 fn latest(best: &Best) -> Vec<Edit> {
     let all: Vec<Edit> = by_strike(best).into_iter().map(Edit::DropItem).collect();
-    all_but_last(&all, &[0, 1, 2, 4])
+    let sooner = Edit::Earlier(rounded_up(best.strikes().max().map_or(0, |last| last.as_nanos() / 8), 1));
+    let in_place = all_but_last(&all, &[0, 1, 2, 4]);
+    let moved = in_place.iter().map(|edit| Edit::All(vec![edit.clone(), sooner.clone()]));
+    moved.chain(in_place.iter().cloned()).collect()
 }
 
 /// Returns edits that make all of these changes, except for the last few.
