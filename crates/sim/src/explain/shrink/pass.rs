@@ -1,14 +1,16 @@
 //! The passes of the shrinker: their edits, and the order of these edits. Cheap passes come first, and passes that
 //! shorten all later runs.
 
+use std::cmp::Reverse;
+
 use super::edit::{Best, Edit, ItemNumber, NetworkNumber};
 use super::number::{rounded_up, simpler};
 use super::size::READABLE_FAULTS;
 use super::sweep::Sweep;
 use crate::case::fault::{Fate, Fault, FaultKind};
-use crate::case::knobs::{FINISH_NS, Knobs, UNSYNCED_KEPT_PPM};
+use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM};
 use crate::case::plan::{Item, Point, When};
-use crate::case::spec::Spec;
+use crate::case::spec::{FINISH_NS, Spec};
 use crate::case::{Case, ClientLoad, Network};
 use crate::vocabulary::{NodeId, PPM, Time};
 
@@ -30,6 +32,8 @@ pub(super) enum Pass {
     Idle,
     /// Removes all random faults of the network and of syncs.
     Calm,
+    /// Keeps only the items of one kind.
+    OneKind,
     /// Keeps only the items that struck last.
     Latest,
     /// Keeps only one of the items that struck last, and lets it strike at other moments. Without the others, a program gets
@@ -99,7 +103,7 @@ impl Round {
     pub(super) fn passes(self) -> &'static [Pass] {
         use Pass::*;
         match self {
-            Round::Sketch => &[Idle, Calm, Latest, Items, Kinds, Earlier, Idle, Clients, First],
+            Round::Sketch => &[Idle, Calm, OneKind, Latest, Kinds, Items, Earlier, Idle, Clients, First],
             Round::Thorough => &[
                 Idle,
                 Kinds,
@@ -147,6 +151,7 @@ impl Pass {
         match self {
             Pass::Idle => idle(best),
             Pass::Calm => vec![calm(case)],
+            Pass::OneKind => one_kind(best),
             Pass::Latest => latest(best),
             Pass::Alone => alone(best),
             Pass::Earlier => earlier(best),
@@ -225,12 +230,29 @@ fn calm(case: &Case) -> Edit {
     Edit::All(case.network.kinds().chain([FaultKind::DiskDelay]).map(Edit::DropKind).collect())
 }
 
-/// Keeps only the last items: the fewest first. They strike earlier at first, because the clients finish sooner without the others.
+/// Keeps only one kind of items, if there are many: the fewest first.
+fn one_kind(best: &Best) -> Vec<Edit> {
+    let items = &best.case.plan.items;
+    let others = |kind| -> Vec<Edit> {
+        items.iter().filter(|item| item.fault.kind() != Some(kind)).map(|item| Edit::DropItem(item.id)).collect()
+    };
+    let mut all: Vec<Vec<Edit>> = FaultKind::ALL.map(others).into();
+    all.retain(|others| (1..items.len()).contains(&others.len()) && items.len() > READABLE_FAULTS as usize);
+    all.sort_by_key(|others| Reverse(others.len()));
+    all.into_iter().map(|others| with_rest_earlier(best, Edit::All(others))).collect()
+}
+
+/// Lets the remaining items strike earlier. Without the others, the clients may have finished at the old time.
+fn with_rest_earlier(best: &Best, removal: Edit) -> Edit {
+    let last_ns = best.strikes().max().map_or(0, Time::as_nanos);
+    Edit::All(vec![removal, Edit::Earlier(rounded_up(last_ns / 8, 1))])
+}
+
+/// Keeps only the last items: the fewest first.
 fn latest(best: &Best) -> Vec<Edit> {
     let all: Vec<Edit> = by_strike(best).into_iter().map(Edit::DropItem).collect();
-    let sooner = Edit::Earlier(rounded_up(best.strikes().max().map_or(0, |last| last.as_nanos() / 8), 1));
     let in_place = all_but_last(&all, &[0, 1, 2, 4]);
-    let moved = in_place.iter().map(|edit| Edit::All(vec![edit.clone(), sooner.clone()]));
+    let moved = in_place.iter().map(|edit| with_rest_earlier(best, edit.clone()));
     moved.chain(in_place.iter().cloned()).collect()
 }
 
