@@ -80,7 +80,6 @@ pub fn stay_on(cpu: usize) {
 }
 
 #[cfg(test)]
-#[expect(clippy::disallowed_methods, reason = "the test runs no simulation")]
 mod tests {
     use std::collections::BTreeSet;
     use std::sync::Barrier;

@@ -11,7 +11,8 @@
 //! | `search` | one search |
 //! | `cause` | the controls that keep a failure from turning into a trivial one |
 //! | `walk` | the position of the search in its passes |
-//! | `pass` | the passes of each round, and their edits |
+//! | `round` | the order of the passes, and their effort |
+//! | `pass` | the edits of each pass |
 //! | `sweep` | the order of a pass's edits: large groups first, then each alone |
 //! | `edit` | one change to a case, as data |
 //! | `number` | the order of numbers by simplicity |
@@ -21,6 +22,7 @@ mod cause;
 mod edit;
 mod number;
 mod pass;
+mod round;
 mod search;
 mod size;
 mod sweep;

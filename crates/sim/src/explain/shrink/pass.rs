@@ -1,5 +1,4 @@
-//! The passes of the shrinker: their edits, and the order of these edits. Cheap passes come first, and passes that
-//! shorten all later runs.
+//! The passes of the shrinker: their edits, and the order of these edits.
 
 use std::cmp::Reverse;
 
@@ -13,17 +12,6 @@ use crate::case::plan::{Item, Point, When};
 use crate::case::spec::{FINISH_NS, Spec};
 use crate::case::{Case, ClientLoad, Network};
 use crate::vocabulary::{NodeId, PPM, Time};
-
-/// A list of passes.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Round {
-    /// Cuts off the end of the run and removes large parts, in a few dozen runs. A slow program may get no more.
-    Sketch,
-    /// Has all passes, and retries edits under other salts.
-    Thorough,
-    /// Has only the passes that often succeed after a small change, and no retries.
-    Plain,
-}
 
 /// One way of making a case smaller.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -89,60 +77,8 @@ const SIMPLIFIED_STARTS_MAX: usize = 16;
 /// The maximum number of items for which a removal is retried under other salts.
 const RETRIED_ITEMS_MAX: usize = 16;
 
-/// The maximum number of events in the retries of one edit.
-const RETRIED_EVENTS_MAX: u64 = 50_000;
-
-/// The maximum number of retries of one edit if a single node meets few faults.
-const SINGLE_NODE_RETRIES_MAX: u32 = 2;
-
 /// The number of moments at which one fault is tried alone.
 const MOMENTS: u64 = 48;
-
-impl Round {
-    /// Returns the passes, in order.
-    pub(super) fn passes(self) -> &'static [Pass] {
-        use Pass::*;
-        match self {
-            Round::Sketch => &[Idle, Calm, OneKind, Latest, Kinds, Items, Earlier, Idle, Clients, First],
-            Round::Thorough => &[
-                Idle,
-                Kinds,
-                Latency,
-                Recent,
-                Nodes,
-                Clients,
-                Sooner,
-                Items,
-                Alone,
-                Earlier,
-                First,
-                Triggers,
-                Operations,
-                Fates,
-                StatedFates,
-                Numbers,
-                Knobs,
-                Latencies,
-                StatedLatencies,
-                Salts,
-            ],
-            Round::Plain => &[Idle, Kinds, Nodes, Clients, Items, Triggers, Operations, Numbers, Salts],
-        }
-    }
-
-    /// Returns the limit for the [retries](Pass::retries) of a pass that begins with this case.
-    pub(super) fn retries_max(self, pass: Pass, best: &Best) -> u32 {
-        let (Some(size), Some(outcome)) = (best.size(), &best.outcome) else { return 0 };
-        match self {
-            Round::Sketch | Round::Plain => u32::from(pass == Pass::Operations),
-            // Salts mostly decide the races between nodes.
-            Round::Thorough if size.nodes == 1 && size.faults <= READABLE_FAULTS => SINGLE_NODE_RETRIES_MAX,
-            Round::Thorough if pass == Pass::Recent => u32::MAX,
-            // Long runs get fewer retries, because a later round repeats them with shorter runs.
-            Round::Thorough => u32::try_from(RETRIED_EVENTS_MAX / outcome.events.max(1)).unwrap_or(u32::MAX).max(1),
-        }
-    }
-}
 
 impl Pass {
     /// Returns the edits of this pass.

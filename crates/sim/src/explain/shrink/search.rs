@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use super::cause::{Cause, lacks_progress, without_faults, without_work};
 use super::edit::Best;
-use super::pass::{Round, STATED_LATENCIES_MAX, stated_latencies};
+use super::pass::{STATED_LATENCIES_MAX, stated_latencies};
+use super::round::Round;
 use super::size::Size;
 use super::walk::{Next, Walk};
 use super::{Candidate, Shrunk};

@@ -1,7 +1,8 @@
 //! The position of the search. Rounds of passes follow each other, until no pass of a round succeeds.
 
 use super::edit::{Best, Edit, salted};
-use super::pass::{Pass, Round};
+use super::pass::Pass;
+use super::round::Round;
 use super::size::Size;
 use super::sweep::Sweep;
 use crate::case::Case;

@@ -1,0 +1,68 @@
+//! The order of the passes, and their effort. Cheap passes come first, and passes that shorten all later runs.
+
+use super::edit::Best;
+use super::pass::Pass;
+use super::size::READABLE_FAULTS;
+
+/// A list of passes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Round {
+    /// Cuts off the end of the run and removes large parts, in a few dozen runs. A slow program may get no more.
+    Sketch,
+    /// Has all passes, and retries edits under other salts.
+    Thorough,
+    /// Has only the passes that often succeed after a small change, and no retries.
+    Plain,
+}
+
+/// The maximum number of events in the retries of one edit.
+const RETRIED_EVENTS_MAX: u64 = 50_000;
+
+/// The maximum number of retries of one edit if a single node meets few faults.
+const SINGLE_NODE_RETRIES_MAX: u32 = 2;
+
+impl Round {
+    /// Returns the passes, in order.
+    pub(super) fn passes(self) -> &'static [Pass] {
+        use Pass::*;
+        match self {
+            Round::Sketch => &[Idle, Calm, OneKind, Latest, Kinds, Items, Earlier, Idle, Clients, First],
+            Round::Thorough => &[
+                Idle,
+                Kinds,
+                Latency,
+                Recent,
+                Nodes,
+                Clients,
+                Sooner,
+                Items,
+                Alone,
+                Earlier,
+                First,
+                Triggers,
+                Operations,
+                Fates,
+                StatedFates,
+                Numbers,
+                Knobs,
+                Latencies,
+                StatedLatencies,
+                Salts,
+            ],
+            Round::Plain => &[Idle, Kinds, Nodes, Clients, Items, Triggers, Operations, Numbers, Salts],
+        }
+    }
+
+    /// Returns the limit for the [retries](Pass::retries) of a pass that begins with this case.
+    pub(super) fn retries_max(self, pass: Pass, best: &Best) -> u32 {
+        let (Some(size), Some(outcome)) = (best.size(), &best.outcome) else { return 0 };
+        match self {
+            Round::Sketch | Round::Plain => u32::from(pass == Pass::Operations),
+            // Salts mostly decide the races between nodes.
+            Round::Thorough if size.nodes == 1 && size.faults <= READABLE_FAULTS => SINGLE_NODE_RETRIES_MAX,
+            Round::Thorough if pass == Pass::Recent => u32::MAX,
+            // Long runs get fewer retries, because a later round repeats them with shorter runs.
+            Round::Thorough => u32::try_from(RETRIED_EVENTS_MAX / outcome.events.max(1)).unwrap_or(u32::MAX).max(1),
+        }
+    }
+}
