@@ -47,6 +47,12 @@ fn variable_turns_shrinking_off_in_tests_and_commands() {
 }
 
 #[test]
+fn command_refuses_an_invalid_time_for_shrinking() {
+    let ended = Desk::new("shrinking_invalid").paste("SIM_SHRINK=5m sim-tests fuzz canary --base 1");
+    assert!(ended.exit == Some(64) && ended.stderr.starts_with("sim: SIM_SHRINK: expected "), "{ended:?}");
+}
+
+#[test]
 fn shrunk_case_and_its_runs_do_not_depend_on_the_number_of_threads() {
     let shrunk = |jobs: &str| {
         let desk = Desk::new(&format!("shrunk_by_threads_{jobs}"));

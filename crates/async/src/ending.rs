@@ -2,6 +2,8 @@
 
 use std::process::{ExitCode, Termination};
 
+const ERROR_CHARACTERS_MAX: usize = 2_000;
+
 /// Returns why a main function has failed, in one line, or none if it has succeeded.
 ///
 /// The trait shows an error only by printing it.
@@ -13,8 +15,21 @@ pub fn failure_of(result: impl Termination) -> Option<String> {
         lines.take_while(|line| *line != "Stack backtrace:").filter(|line| !line.is_empty()).collect();
     (code != ExitCode::SUCCESS).then(|| match lines[..] {
         [] => "main returned an exit code other than 0".to_owned(),
-        _ => format!("main returned an error: {}", lines.join(" ")),
+        _ => format!("main returned an error: {}", shortened(lines.join(" "))),
     })
+}
+
+/// An error can contain a whole file, and its text becomes a part of the stored case.
+fn shortened(text: String) -> String {
+    match text.char_indices().nth(ERROR_CHARACTERS_MAX) {
+        Some((end, _)) => format!("{} ({} more characters)", &text[..end], text[end..].chars().count()),
+        None => text,
+    }
+}
+
+/// Ends the run at a limit of the harness. `limit` is a sentence about the process, without its subject.
+pub fn give_up(limit: &str, way_out: &str, backtrace: &str) -> ! {
+    sim::not_simulated(&format!("{limit}.\nway out: {way_out}"), backtrace)
 }
 
 /// Returns the frames of a backtrace that belong to the program and its libraries.

@@ -8,7 +8,7 @@ use std::time::Duration;
 use os::message::{Boot, DiskError, DiskOutput, File, Input, Output, Panic, Pause, Step, StreamOutput, Time as Clocks};
 use sim::{Io, NodeId, OperationId, Process, Protocol, Refusal, Request, Time};
 
-use crate::ending::frames_of_program;
+use crate::ending::{frames_of_program, give_up};
 use crate::nurseries;
 use crate::output::Printed;
 use crate::packet::{Bytes, Packet, address_of, route};
@@ -28,10 +28,6 @@ impl Protocol for Vocabulary {
 
 /// The time of a packet from a process to itself.
 const LOOPBACK: Duration = Duration::from_micros(10);
-
-/// The way out for a program that waits in the real kernel.
-const REAL_WAIT: &str =
-    "way out: do not let the program open real pipes or devices, or call C code that waits for them";
 
 /// A hosted program, on a node or as a client. It runs in an operating system process of its own, from a boot to the next crash.
 pub struct Hosted {
@@ -165,11 +161,8 @@ impl Hosted {
     fn exchange(&mut self, message: &[u8], io: &mut Io<'_, Vocabulary>) {
         if let Err(ended) = self.process.exchange(message, &mut self.received) {
             self.printed.rescue(io);
-            match ended.blocking_call() {
-                Some(call) => sim::not_simulated(
-                    &format!("waits in {call} of the real kernel, which is not simulated.\n{REAL_WAIT}"),
-                    "",
-                ),
+            match ended.limit() {
+                Some((limit, way_out)) => give_up(&limit, way_out, ""),
                 None => sim::panic_from("", 0, ended.reason(), ""),
             }
         }
@@ -221,12 +214,9 @@ impl Hosted {
                 self.printed.finish(io);
                 io.stop(reason);
             }
-            Output::Unsupported { call, way_out } => {
+            Output::Unsupported { limit, way_out } => {
                 self.printed.rescue(io);
-                sim::not_simulated(
-                    &format!("called {call}, which is not simulated.\nway out: {way_out}"),
-                    &self.backtrace(),
-                );
+                give_up(&limit, &way_out, &self.backtrace());
             }
             Output::Backtrace(_) => unreachable!("a program sends its backtrace only on request"),
         }

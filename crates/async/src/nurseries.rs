@@ -8,6 +8,8 @@ use std::{env, thread};
 
 use os::Nursery;
 
+use crate::ending::give_up;
+
 /// The variable with the name of the program that a copy shall run.
 const PROGRAM: &str = "SQUALL_PROGRAM";
 
@@ -47,10 +49,7 @@ pub fn plan(program: &str) {
     nurseries.entry(program.to_owned()).or_insert(Copy::Planned(arguments));
 }
 
-/// Starts a process of a hosted program.
-///
-/// # Panics
-/// If the operating system refuses to start a process.
+/// Starts a process of a hosted program. The run ends if the operating system refuses that.
 pub fn boot(program: &str) -> os::Process {
     let mut nurseries = NURSERIES.lock().unwrap_or_else(PoisonError::into_inner);
     let copy = nurseries.get_mut(program).expect("a program is planned when its scenario is built");
@@ -60,11 +59,14 @@ pub fn boot(program: &str) -> os::Process {
             let mut command = Command::new(env::current_exe().expect("a running program has a path"));
             command.args(arguments).env(PROGRAM, program).envs(ENVIRONMENT);
             let nursery = Nursery::start(command).unwrap_or_else(|error| {
-                panic!("cannot start a copy of this program: {error}; Docker needs `--security-opt seccomp=unconfined`")
+                let limit = format!("cannot start a copy of this program: {error}");
+                give_up(&limit, "in Docker, use `--security-opt seccomp=unconfined`", "")
             });
             *copy = Copy::Started(nursery);
             nursery
         }
     };
-    nursery.boot().unwrap_or_else(|error| panic!("cannot start a process of `{program}`: {error}"))
+    nursery.boot().unwrap_or_else(|error| {
+        give_up(&format!("cannot start: {error}"), "allow more processes, or use fewer jobs", "")
+    })
 }

@@ -16,8 +16,8 @@ use crate::answers::Unanswered;
 use crate::ending::failure_of;
 use crate::host::{Hosted, Vocabulary};
 use crate::linearizability::Linearizable;
-use crate::nurseries;
 use crate::place::Place;
+use crate::{nurseries, record};
 
 /// A program to run on each node. It returns why it has ended, as part of a sentence.
 type Main = Box<dyn Fn(Place) -> String + Send + Sync>;
@@ -56,10 +56,10 @@ pub fn blocking_program<T: Termination>(name: &str, main: impl Fn(Place) -> T + 
 
 fn block_on<F: Future>(future: F) -> F::Output {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    // The drop of a runtime waits for its blocking tasks. One without an end would hide the panic that ends the future.
+    // The drop of a runtime waits for its blocking tasks. One without an end would hide the panic or error that ends the future.
     let runtime = ManuallyDrop::new(runtime.expect("a simulated operating system refuses no runtime"));
     let output = runtime.block_on(future);
-    drop(ManuallyDrop::into_inner(runtime));
+    ManuallyDrop::into_inner(runtime).shutdown_timeout(Duration::from_secs(1));
     output
 }
 
@@ -82,7 +82,7 @@ where
     {
         let client = Box::new(move |place| {
             block_on(async { failure_of(main(place).await).map(os::exit) });
-            crate::record::finished();
+            record::finished();
             loop {
                 std::thread::park();
             }

@@ -14,8 +14,8 @@ impl Ended {
         match self.0 {}
     }
 
-    /// The system call in which the process waits, if that is the reason.
-    pub fn blocking_call(&self) -> Option<&str> {
+    /// Returns a sentence and a way out, if the reason is a limit of the harness.
+    pub fn limit(&self) -> Option<(String, &'static str)> {
         match self.0 {}
     }
 }

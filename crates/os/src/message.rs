@@ -172,8 +172,8 @@ pub enum Output {
     },
     /// The program called a function that is not simulated. It answers the next step with its [`Backtrace`](Self::Backtrace).
     Unsupported {
-        /// The function with its arguments.
-        call: String,
+        /// What the program did or needs, as a sentence without its subject.
+        limit: String,
         /// What the user can do, as part of a sentence.
         way_out: String,
     },

@@ -1,11 +1,12 @@
 //! Programs that end or hang, which is a finding, and those that make a call that is not simulated.
 
+use std::cell::Cell;
 use std::panic::{catch_unwind, resume_unwind};
 use std::time::Duration;
 use std::{fmt, fs, thread};
 
-use sim::{Faults, NOT_SIMULATED};
-use squall_async::{Place, blocking_program, program};
+use sim::{Checker, Event, Faults, Flaw, Judgement, NOT_SIMULATED, Observed, PlanEvent};
+use squall_async::{HealthCheck, Place, Vocabulary, blocking_program, program};
 
 use crate::{report, run};
 
@@ -221,4 +222,89 @@ fn allowed_panic_that_ends_a_node_or_a_client_is_a_finding() {
         assert!(explanation.starts_with(&format!("{name} panicked at ")), "{explanation}");
         assert!(explanation.contains("endings.rs") && explanation.ends_with(": bad page"), "{explanation}");
     }
+}
+
+#[test]
+fn hook_that_replaces_ours_after_an_allowed_panic_hides_no_other() {
+    let main = async |_| {
+        let _ = catch_unwind(|| panic!("bad page"));
+        std::panic::set_hook(Box::new(|_| {}));
+        let _ = catch_unwind(|| panic!("no room"));
+        std::future::pending::<()>().await;
+    };
+    let run = run::calmly(program("late_hook", main).allow_caught_panics("bad page"));
+    assert!(run.violation().explanation.contains("only the program's own hook knows"), "{:?}", run.violation());
+}
+
+#[test]
+fn error_of_a_node_is_a_finding_although_a_task_blocks() {
+    let run = run::calmly(
+        program("node_error", async |_| {
+            tokio::task::spawn_blocking(|| thread::sleep(Duration::from_secs(100_000)));
+            tokio::time::sleep(Duration::from_millis(1)).await;
+            Err::<(), _>("no configuration")
+        })
+        .scenario(|builder| builder.safety(Duration::from_secs(2)..=Duration::from_secs(2))),
+    );
+    assert!(run.violation().explanation.ends_with("an error: \"no configuration\""), "{:?}", run.violation());
+}
+
+#[test]
+fn huge_error_and_huge_line_are_shortened() {
+    let main = |_| {
+        println!("{}", "é".repeat(50_000));
+        Err::<(), _>("é".repeat(50_000))
+    };
+    let program = blocking_program("huge", main).nodes(1..=1).scenario(|builder| builder.faults(Faults::none()));
+    let Some((report, _)) = report::of_check(&program.build()) else { return };
+    assert!(report.contains("é (48002 more characters)") && report.contains("é (98000 more bytes)"), "{report}");
+    assert!(report.len() < 30_000, "{} bytes", report.len());
+}
+
+#[test]
+fn known_error_with_the_identity_of_the_release_stays_known() {
+    let program = blocking_program("known", |_| Err::<(), _>("locked")).nodes(1..=1);
+    let scenario =
+        program.scenario(|builder| builder.faults(Faults::none()).allow(HealthCheck::NothingHappened)).build();
+    if report::of_check(&scenario).is_none() {
+        return;
+    }
+    for entry in fs::read_dir(report::corpus(&scenario).join("known")).unwrap() {
+        let path = entry.unwrap().path();
+        let text = fs::read_to_string(&path).unwrap();
+        let text = text.replace(
+            r#""identity": "main returned an error: \"locked\"""#,
+            r#""identity": "returned an error from its main function""#,
+        );
+        let text =
+            text.replace(r#""expect": "pass""#, r#""expect": {"known": "sim::stopped", "finding": "README.md"}"#);
+        assert!(
+            path.extension().unwrap() != "json" || text.contains("from its main") && text.contains("finding"),
+            "{text}"
+        );
+        fs::write(path, text).unwrap();
+    }
+    let output = report::check_again(&scenario);
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+}
+
+#[test]
+fn scenario_that_depends_on_the_thread_of_its_test_keeps_its_failure() {
+    thread_local!(static IS_TEST: Cell<bool> = const { Cell::new(false) });
+    /// Fails at the heal in the thread of the test, and at the first event in any other.
+    #[derive(Clone)]
+    struct Homesick;
+    impl Checker<Vocabulary> for Homesick {
+        fn observe(&mut self, observed: &Observed<'_, Vocabulary>) -> Judgement {
+            let is_heal = matches!(observed.what, Event::Plan(PlanEvent::Healed { .. }));
+            Judgement::holds_if(IS_TEST.get() && !is_heal, || Flaw {
+                explanation: "wrong".into(),
+                witnesses: Vec::new(),
+            })
+        }
+    }
+    IS_TEST.set(true);
+    let program = program("homesick", |_| std::future::pending::<()>()).nodes(2..=2).checker("at_home", Homesick);
+    let Some((report, _)) = report::of_check(&program.build()) else { return };
+    assert!(report.contains("sim: FAILED homesick  homesick::at_home  ") && report.contains("-> 0 faults"), "{report}");
 }

@@ -1,7 +1,7 @@
 //! Checks a program that must fail, and returns what a user sees.
 
-use std::path::Path;
-use std::process::Command;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
 use std::{env, fs, thread};
 
 use squall_async::Scenario;
@@ -18,12 +18,20 @@ pub fn of_check(scenario: &Scenario) -> Option<(String, usize)> {
         }
         return None;
     }
-    let corpus = Path::new(env!("CARGO_TARGET_TMPDIR")).join("reports").join(scenario.name());
-    let _ = fs::remove_dir_all(&corpus);
-    let mut test = Command::new(env::current_exe().unwrap());
-    test.args([thread::current().name().unwrap(), "--exact"]).env(CHECKED, scenario.name());
-    let output = test.env("SIM_DIR", &corpus).env("SIM_PERSIST", "1").env("SIM_BASE", "1").output().unwrap();
+    let _ = fs::remove_dir_all(corpus(scenario));
+    let output = check_again(scenario);
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     assert!(!output.status.success(), "{text}");
-    Some((text, fs::read_dir(corpus.join(scenario.name())).map_or(0, Iterator::count)))
+    Some((text, fs::read_dir(corpus(scenario).join(scenario.name())).map_or(0, Iterator::count)))
+}
+
+/// Runs the second process of [`of_check`], with the corpus as it is.
+pub fn check_again(scenario: &Scenario) -> Output {
+    let mut test = Command::new(env::current_exe().unwrap());
+    test.args([thread::current().name().unwrap(), "--exact"]).env(CHECKED, scenario.name());
+    test.env("SIM_DIR", corpus(scenario)).env("SIM_PERSIST", "1").env("SIM_BASE", "1").output().unwrap()
+}
+
+pub fn corpus(scenario: &Scenario) -> PathBuf {
+    Path::new(env!("CARGO_TARGET_TMPDIR")).join("reports").join(scenario.name())
 }

@@ -162,7 +162,7 @@ fn server_that_never_answers_fails_also_without_a_checker() {
 fn clients_that_never_get_to_an_operation_fail() {
     let client = async |client: ProgramContext| {
         while TcpStream::connect(client.nodes()[0].at(80)).await.is_err() {
-            sleep(Duration::from_secs(5)).await;
+            sleep(Duration::from_secs(1)).await;
         }
     };
     let program = program("deaf", |_| serve(Server::Late)).nodes(1..=1).clients(1..=1, client);

@@ -57,9 +57,9 @@ impl SimilarityKey {
         })
     }
 
-    /// Ignores the document of a known failure.
+    /// Ignores the document of a known failure, and the recorded identity: that of a release can be vaguer than today's.
     pub(crate) fn without_finding(self) -> SimilarityKey {
-        SimilarityKey { finding: None, ..self }
+        SimilarityKey { finding: None, identity: String::new(), ..self }
     }
 }
 

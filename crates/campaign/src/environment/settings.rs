@@ -117,6 +117,13 @@ pub(crate) struct ShrinkVariables {
 }
 
 impl ShrinkVariables {
+    /// Checks `SIM_SHRINK` for a command, which reads no [`Settings`].
+    #[cfg(feature = "cli")]
+    #[expect(clippy::disallowed_methods, reason = "the variable changes no run")]
+    pub(crate) fn check_time() -> Result<(), String> {
+        Settings::read(|name| std::env::var_os(name).filter(|_| name == "SIM_SHRINK")).map(drop)
+    }
+
     #[expect(clippy::disallowed_methods, reason = "the variables change no run")]
     pub(crate) fn from_env() -> ShrinkVariables {
         let text = |name| std::env::var(name).unwrap_or_default();

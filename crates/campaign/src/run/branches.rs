@@ -13,6 +13,7 @@ use sim::{
     Case, Domain, Fault, Hex, Item, ItemOutcome, Outcome, RunOptions, Seed, Spec, Target, Time, Violation, When, mix,
 };
 
+use super::triage::normalized;
 use super::{RunError, Runs};
 
 /// The moments of the first overview, equally spaced in events.
@@ -119,7 +120,9 @@ impl Branches<'_> {
         let until_heal = self.ends_before_heal();
         let outcome = self.runs.run_variant(case, RunOptions { until_heal, ..RunOptions::default() })?;
         let Violation { signature, identity, .. } = self.violation;
-        Ok(outcome.violation().is_some_and(|found| found.signature == *signature && found.identity == *identity))
+        let is_same =
+            |found: &Violation| found.signature == *signature && normalized(&found.identity) == normalized(identity);
+        Ok(outcome.violation().is_some_and(is_same))
     }
 
     /// Whether the failed run ended before its heal. The branches of other runs need the same heal.

@@ -111,8 +111,13 @@ impl ShrinkLimits {
             let stored = StoredCase { case: case.clone(), shrunk: shrinker.shrunk(), ..(**stored).clone() };
             Failure::of(runs.scenario, &stored, outcome)
         });
-        match smallest {
-            Some(smallest) => Failure { shrink_time: Some(wall_time), ..smallest.confirmed(runs) },
+        match smallest.map(|smallest| smallest.confirmed(runs)) {
+            // The processes may share a static, or read a thread-local of the test. Such a scenario is deterministic on one thread.
+            Some(smallest) if smallest.class == FailureClass::Divergence && self.usual.jobs > NonZeroUsize::MIN => {
+                let usual = Shrinking { jobs: NonZeroUsize::MIN, ..self.usual };
+                ShrinkLimits { usual, ..*self }.shrink(runs, failure, stop, progress)
+            }
+            Some(smallest) => Failure { shrink_time: Some(wall_time), ..smallest },
             None => failure,
         }
     }

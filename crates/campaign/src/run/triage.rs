@@ -42,8 +42,19 @@ impl FailureKey {
 impl Failure {
     /// Whether the failure has this signature and identity. Numbers in the identity do not matter.
     pub(crate) fn shows(&self, signature: &str, identity: &str) -> bool {
-        self.signature == signature && normalized(&self.identity) == normalized(identity)
+        self.signature == signature && is_same(&self.identity, identity)
     }
+}
+
+/// Whether today's identity is a recorded one. Release 0.1.0 had vague ones for the end of a hosted program, and each of these stands
+/// for all that have replaced it.
+fn is_same(today: &str, recorded: &str) -> bool {
+    let replaces = match recorded.split_once(": ") {
+        None => recorded == "returned an error from its main function" && today.starts_with("main returned a"),
+        // A signal or a busy loop was a panic of the harness, and has no file now.
+        Some((file, _)) => file.ends_with("/src/host.rs") && today.starts_with(": "),
+    };
+    replaces || normalized(today) == normalized(recorded)
 }
 
 /// Replaces the parts that differ between seeds: `n5 voted for n2 at 5.184s` becomes `n# voted for n# at #`. The
@@ -142,6 +153,20 @@ mod tests {
         ] {
             assert_eq!(normalized(one), normalized(other));
         }
+    }
+
+    #[test]
+    fn vague_identities_of_the_release_match_those_that_replaced_them() {
+        let (error, signal) = ("main returned an error: Corruption", ": the process was killed by signal 6");
+        let released = [
+            "returned an error from its main function",
+            "crates/async/src/host.rs: the process was killed by signal 6",
+        ];
+        assert_eq!(
+            released.map(|recorded| [error, signal].map(|today| is_same(today, recorded))),
+            [[true, false], [false, true]]
+        );
+        assert!(!is_same(error, "main returned an error: Locked"));
     }
 
     #[test]

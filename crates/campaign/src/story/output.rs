@@ -6,6 +6,7 @@ use sim::{Event, ProcessEvent, Record, Violation};
 
 /// The number of lines to keep.
 const LINES_MAX: usize = 8;
+const LINE_BYTES_MAX: usize = 2_000;
 
 /// Collects the notes of the process that has failed, since its last boot.
 pub(super) struct LastLines<'a> {
@@ -43,7 +44,9 @@ impl<'a> LastLines<'a> {
         if self.lines.len() == LINES_MAX {
             self.lines.pop_front();
         }
-        self.lines.push_back(line.to_owned());
+        let end = line.floor_char_boundary(LINE_BYTES_MAX);
+        let rest = if end < line.len() { format!(" ({} more bytes)", line.len() - end) } else { String::new() };
+        self.lines.push_back(format!("{}{rest}", &line[..end]));
     }
 
     pub(super) fn into_lines(self) -> Vec<String> {

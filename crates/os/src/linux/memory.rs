@@ -130,9 +130,19 @@ pub enum Ended {
 }
 
 impl Ended {
-    /// The system call in which the process waits, if that is the reason.
-    pub fn blocking_call(&self) -> Option<&str> {
-        if let Ended::Blocked(call) = self { Some(call) } else { None }
+    /// Returns a sentence without its subject, and a way out, if the reason is a limit of the harness.
+    pub fn limit(&self) -> Option<(String, &'static str)> {
+        match self {
+            Ended::Blocked(call) => Some((
+                format!("waits in {call} of the real kernel, which is not simulated"),
+                "do not let the program open real pipes or devices, or call C code that waits for them",
+            )),
+            Ended::Lost => Some((
+                format!("cannot start, because {}", self.reason()),
+                "let the code before `check()` be quick, and do the same each time",
+            )),
+            Ended::Status(_) | Ended::Busy(_) => None,
+        }
     }
 
     /// Returns the reason as a sentence about the process.

@@ -12,8 +12,17 @@ use crate::message::{Output, Panic};
 /// Parts of the messages of the panics that the program may catch.
 static ALLOWED: OnceLock<Vec<String>> = OnceLock::new();
 
-/// Whether a panic was allowed in this process.
+/// Whether our hook has allowed a panic in this process, and still judges all others.
 static HAS_ALLOWED: AtomicBool = AtomicBool::new(false);
+
+/// Our hook. It is dropped if the program replaces it.
+struct Hook;
+
+impl Drop for Hook {
+    fn drop(&mut self) {
+        HAS_ALLOWED.store(false, Ordering::Relaxed);
+    }
+}
 
 thread_local! {
     /// The last allowed panic of this thread. It counts after all if nothing catches it.
@@ -23,7 +32,8 @@ thread_local! {
 /// Runs the main function of a program, once in a process. It may catch the panics whose message contains one of the `allowed` texts.
 pub fn watch_panics<T>(allowed: Vec<String>, main: impl FnOnce() -> T) -> T {
     ALLOWED.set(allowed).expect("a process runs one program");
-    panic::set_hook(Box::new(|info| on_panic(message_of(info.payload()), info.location())));
+    let hook = Hook;
+    panic::set_hook(Box::new(move |info| on_panic(&hook, message_of(info.payload()), info.location())));
     let payload = match panic::catch_unwind(AssertUnwindSafe(main)) {
         Ok(result) => return result,
         Err(payload) => payload,
@@ -44,7 +54,7 @@ fn message_of(payload: &(dyn Any + Send)) -> String {
     text.or_else(|| payload.downcast_ref::<String>().cloned()).unwrap_or_else(|| "a panic without a message".into())
 }
 
-fn on_panic(message: String, place: Option<&Location<'_>>) {
+fn on_panic(_: &Hook, message: String, place: Option<&Location<'_>>) {
     if is_in_kernel() {
         abort(&format!("a bug of the simulated kernel: {message} at {place:?}"));
     }

@@ -91,8 +91,8 @@ pub fn run(place: &'static Place, trap: fn() -> Result<(), Errno>, main: impl Fn
             let is_caught = trap();
             INSIDE.store(true, Ordering::Relaxed);
             if let Err(error) = is_caught {
-                let call = format!("seccomp, and this machine does not allow it (error {error})");
-                refuse(&call, "in Docker, use `--security-opt seccomp=unconfined`");
+                let limit = format!("needs seccomp, which this machine refuses with error {error}");
+                give_up(limit, "in Docker, use `--security-opt seccomp=unconfined`");
             }
             let reason = main(argument);
             exit(reason);
@@ -132,7 +132,12 @@ pub fn fail(message: &str) -> ! {
 
 /// Ends the program, because it has called a function that is not simulated. `way_out` tells the user what to do.
 pub fn refuse(call: &str, way_out: &str) -> ! {
-    end_with_backtrace(Output::Unsupported { call: call.to_owned(), way_out: way_out.to_owned() })
+    give_up(format!("called {call}, which is not simulated"), way_out)
+}
+
+/// Ends the program at a limit of the harness. `limit` is a sentence without its subject.
+pub fn give_up(limit: String, way_out: &str) -> ! {
+    end_with_backtrace(Output::Unsupported { limit, way_out: way_out.to_owned() })
 }
 
 /// The names in a backtrace cost more time than most runs, so the engine has to ask for it with one more step.

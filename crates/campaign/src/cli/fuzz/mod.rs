@@ -23,6 +23,7 @@ use self::terminal::Terminal;
 use super::args::{Definition, Fuzz, Handling};
 use super::progress::interruption;
 use super::{CommandResult, Context, Exit, jobs};
+use crate::environment::settings::ShrinkVariables;
 use crate::environment::{Base, file};
 use crate::pipeline::previous::Previous;
 use crate::pipeline::{Error, Findings, Pipeline, Rules, Seeds};
@@ -112,6 +113,7 @@ impl Context<'_> {
         let is_shard = matches!(seeds, Seeds::Shard);
         let definition = Definition { base: Some(campaign.base), ..definition.clone() };
         let terminal = Terminal::new(self, &campaign);
+        ShrinkVariables::check_time().map_err(Error::Line)?;
         let shrink_time = ShrinkLimits::of(campaign.jobs, handling.shrink_time);
         let pipeline = Pipeline {
             rules: Rules::Command { deny_miss: definition.deny_miss },

@@ -14,7 +14,7 @@ use super::unsupported::NO_PROCESSES;
 use super::{processes, simulate, text};
 use crate::linux::kernel::Errno;
 use crate::linux::kernel::threads::Wait;
-use crate::linux::process::{Function, Start, begin_thread, is_inside, refuse, wait, with};
+use crate::linux::process::{Function, Start, begin_thread, give_up, is_inside, refuse, wait, with};
 use crate::linux::{panics, real};
 
 pub const KEEP: *const () = read as *const ();
@@ -155,7 +155,10 @@ unsafe extern "C" fn pthread_create(
     ) -> c_int);
     if is_inside() {
         if result != 0 {
-            refuse(&format!("pthread_create, and it failed with error {result}"), "start fewer or smaller threads");
+            give_up(
+                format!("needs a thread, which this machine refuses with error {result}"),
+                "start fewer or smaller threads",
+            );
         }
         // SAFETY: libc has written the id of the new thread.
         let id = unsafe { *thread };

@@ -88,12 +88,23 @@ fn is_waiting(outcome: &Outcome) -> bool {
 /// Otherwise an edit that changes such a number would always be rejected.
 fn without_numbers(identity: &str) -> String {
     let mut text = String::new();
-    for character in identity.chars() {
-        match character.is_ascii_digit() {
-            true if text.ends_with('#') => {}
-            true => text.push('#'),
-            false => text.push(character),
+    for piece in identity.split_inclusive(|character: char| !character.is_alphanumeric()) {
+        let word = piece.trim_end_matches(|character: char| !character.is_alphanumeric());
+        let is_hash = word.len() >= 8 && word.chars().all(|character| character.is_ascii_hexdigit());
+        match word.find(|character: char| character.is_ascii_digit()) {
+            Some(first) => text.extend([if is_hash { "" } else { &word[..first] }, "#", &piece[word.len()..]]),
+            None => text.push_str(piece),
         }
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_and_checksums_do_not_matter() {
+        assert_eq!(without_numbers("é: checksum a04f9c1b of n12, not 0x1f – bad"), "é: checksum # of n#, not # – bad");
+    }
 }

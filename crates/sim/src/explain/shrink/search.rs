@@ -290,6 +290,10 @@ impl Search {
                 self.from = self.best.size();
             }
             (Question::Original, _) => self.state = State::NotReproduced,
+            // Under other salts, the case lacks progress for another reason than in the first search.
+            (Question::OriginalWithoutFaults, Some(_)) if self.cause.needs_faults => {
+                (self.state, self.best.outcome, self.from) = (State::NotReproduced, None, None);
+            }
             (Question::OriginalWithoutFaults, failed) => {
                 self.cause.needs_faults = failed.is_none();
                 self.state = State::Asking(Question::OriginalWithoutWork);
