@@ -137,3 +137,17 @@ fn blocking_tasks_run_beside_the_runtime() {
     run.assert_passed();
     assert_eq!(run.lines, ["n1 30ms"]);
 }
+
+/// The copy of a test gets the shared memory as descriptor 100. The test runs again alone, so that no other takes that number first.
+#[test]
+fn program_starts_whatever_descriptors_its_test_has_open() {
+    use std::os::fd::AsRawFd;
+    if std::env::var_os("ALONE").is_none() {
+        let mut test = std::process::Command::new(std::env::current_exe().unwrap());
+        let output = test.args([std::thread::current().name().unwrap(), "--exact"]).env("ALONE", "1").output().unwrap();
+        return assert!(output.status.success(), "{output:?}");
+    }
+    let files = std::iter::repeat_with(|| std::fs::File::open("/dev/null").unwrap());
+    let _open: Vec<_> = files.take_while(|file| file.as_raw_fd() < 100).collect();
+    run::calmly(program("many_descriptors", |_| std::future::pending::<()>()).nodes(1..=1)).assert_passed();
+}

@@ -73,12 +73,14 @@ impl Nursery {
         // In a group of its own it does not receive Ctrl-C, which the engine handles.
         copy.stdin(OwnedFd::from(other)).stdout(Stdio::null()).process_group(0);
         let descriptor = memory.file().as_raw_fd();
-        // SAFETY: both calls are allowed between fork and exec.
+        // SAFETY: these calls are allowed between fork and exec.
         unsafe {
             copy.pre_exec(move || {
                 // Programs hash addresses, so they must be the same in each copy.
                 let is_ready = libc::personality(libc::ADDR_NO_RANDOMIZE as libc::c_ulong) >= 0
-                    && libc::dup2(descriptor, MEMORY) >= 0;
+                    && libc::dup2(descriptor, MEMORY) >= 0
+                    // If both numbers are equal, `dup2` does nothing, and the descriptor would be closed by the exec.
+                    && libc::fcntl(MEMORY, libc::F_SETFD, 0) >= 0;
                 if is_ready { Ok(()) } else { Err(io::Error::last_os_error()) }
             });
         }
