@@ -32,7 +32,7 @@ fn plan_of_a_case_can_be_changed_in_its_own_words() {
     assert_eq!(without.exit, Some(0), "{without:?}");
     assert!(without.stdout.ends_with("  all properties hold\n"), "{without:?}");
 
-    let item = "at 0.500s crash n3 for an instant";
+    let item = "at 0.400s crash n3 for an instant";
     let again = desk.sim(&["replay", &case, "--without-item=6", "--with", item]);
     let block = Block::within(&again.stderr);
     assert_eq!((again.exit, block.seed()), (Some(1), plan.seed()));
@@ -59,5 +59,5 @@ fn campaign_writes_a_page_for_each_failure() {
     let report = desk.read("report/canary.html");
     assert!(desk.read("report/index.html").contains("<a href=\"canary.html\">canary: 1 failure</a>"));
     let page = report.split("<a href=\"").nth(1).and_then(|rest| rest.split('"').next()).expect("a link");
-    assert!(desk.read(&format!("report/{page}")).contains("both lead term 9"), "{page}");
+    assert!(desk.read(&format!("report/{page}")).contains("both lead term 2"), "{page}");
 }

@@ -31,7 +31,10 @@ fn rows_and_total_have_the_figures_of_the_report() {
         let count = |state: &str| goals.values().filter(|goal| goal["state"] == state).count();
         let (hit, sought) = (count("hit"), goals.len() - count("exempt"));
         let row = row(&ended, scenario["name"].as_str().expect("a name"));
-        assert_eq!(row[1..7].join(" "), format!("0 5 {} {fired} {hit}/{sought} 0", scenario["events"]));
+        assert_eq!(
+            row[1..8].join(" "),
+            format!("0 5 {} {} {fired} {hit}/{sought} 0", scenario["events"], scenario["answered"])
+        );
         assert_eq!(row.last().copied(), scenario["digest"].as_str());
         events += scenario["events"].as_u64().expect("a number");
     }

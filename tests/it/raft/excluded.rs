@@ -109,17 +109,18 @@ fn permanent_loss_of_a_majority_is_no_failure() {
     let raft = registered("raft");
     let mut case = raft.spec().expand(Hex(1), &Expansion { without: FaultKind::ALL.to_vec() });
     let at_ns = Time::from_nanos(1_000_000);
-    let crash = |id: u32| Item {
-        id,
+    let crash = |nodes: &[_]| Item {
+        id: 1,
         when: When::At { at_ns },
-        target: Target::Nodes(case.nodes.clone()),
+        target: Target::Nodes(nodes.to_vec()),
         fault: Fault::Crash,
         lasts_ns: None,
         outlasts_heal: false,
     };
-    case.plan.items = vec![crash(1)];
+    case.plan.items = vec![crash(&case.nodes[1..])];
     let bounded = run(&raft, &case);
     assert_eq!((bounded.end, bounded.faults[&FaultKind::Crash].withheld), (End::Passed, 1));
+    case.plan.items = vec![crash(&case.nodes)];
     case.unbounded = true;
     case.plan.heal.core = Some(case.nodes[..1].to_vec());
     let lost = run(&raft, &case);
