@@ -1,5 +1,6 @@
 //! The scenarios in short campaigns.
 
+mod answers;
 mod mapped;
 mod statics;
 
