@@ -29,7 +29,9 @@ pub fn scenario() -> Builder<Node, Client<Wire>, impl Checks<Log<Wire>>, Durable
     elected::cluster("paxos")
         .about("a replicated log by Multi-Paxos: ballots, concurrent slots, restarts; clients that propose and retry")
         .triggers(&["accepted"])
-        .goals(&["gap_filled", "accepted_behind_gap", "overloaded"])
+        .goals(&["accepted_behind_gap", "overloaded"])
+        // 4 seeds in 1000 fill a gap.
+        .rare_goal("gap_filled", 5_000)
         .checks(consensus::paxos_safety())
         .checker("snapshot_content", SnapshotContent::default())
         .liveness("liveness", PROGRESS_BOUND, Progress::default())
