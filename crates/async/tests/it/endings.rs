@@ -6,7 +6,7 @@ use std::time::Duration;
 use std::{fmt, fs, thread};
 
 use sim::{Checker, Event, Faults, Flaw, Judgement, NOT_SIMULATED, Observed, PlanEvent};
-use squall_async::{HealthCheck, Place, Vocabulary, blocking_program, program};
+use squall_async::{HealthCheck, Place, Scenario, Vocabulary, blocking_program, program};
 
 use crate::{report, run};
 
@@ -261,31 +261,43 @@ fn huge_error_and_huge_line_are_shortened() {
     assert!(report.len() < 30_000, "{} bytes", report.len());
 }
 
+/// Stores the failure of a scenario, and marks it as known, with the identity that release 0.1.0 gave to each error. Returns whether
+/// the test passes then, and its output.
+fn check_as_known(scenario: &Scenario) -> Option<(bool, String)> {
+    report::of_check(scenario)?;
+    for entry in fs::read_dir(report::corpus(scenario).join(scenario.name())).unwrap() {
+        let path = entry.unwrap().path();
+        let text = fs::read_to_string(&path).unwrap();
+        let released = r#""identity": "returned an error from its main function""#;
+        let text = text.replace(r#""identity": "main returned an error: \"locked\"""#, released);
+        let known = r#""expect": {"known": "sim::stopped", "finding": "README.md"}"#;
+        let text = text.replace(r#""expect": "pass""#, known);
+        assert!(path.extension().unwrap() != "json" || text.contains(released) && text.contains(known), "{text}");
+        fs::write(path, text).unwrap();
+    }
+    let output = report::check_again(scenario);
+    Some((output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned()))
+}
+
 #[test]
 fn known_error_with_the_identity_of_the_release_stays_known() {
     let program = blocking_program("known", |_| Err::<(), _>("locked")).nodes(1..=1);
-    let scenario =
-        program.scenario(|builder| builder.faults(Faults::none()).allow(HealthCheck::NothingHappened)).build();
-    if report::of_check(&scenario).is_none() {
-        return;
-    }
-    for entry in fs::read_dir(report::corpus(&scenario).join("known")).unwrap() {
-        let path = entry.unwrap().path();
-        let text = fs::read_to_string(&path).unwrap();
-        let text = text.replace(
-            r#""identity": "main returned an error: \"locked\"""#,
-            r#""identity": "returned an error from its main function""#,
-        );
-        let text =
-            text.replace(r#""expect": "pass""#, r#""expect": {"known": "sim::stopped", "finding": "README.md"}"#);
-        assert!(
-            path.extension().unwrap() != "json" || text.contains("from its main") && text.contains("finding"),
-            "{text}"
-        );
-        fs::write(path, text).unwrap();
-    }
-    let output = report::check_again(&scenario);
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+    let program = program.scenario(|builder| builder.faults(Faults::none()).allow(HealthCheck::NothingHappened));
+    let Some((passes, output)) = check_as_known(&program.build()) else { return };
+    assert!(passes, "{output}");
+}
+
+#[test]
+fn known_failure_does_not_hide_a_later_error_of_the_harness() {
+    // The first seed has fewer nodes.
+    let main = |place: Place| match place.nodes().len() {
+        20 => link_the_log(place).map_err(|_| "not linked"),
+        _ => Err("locked"),
+    };
+    let program = blocking_program("known_and_limit", main).nodes(1..=20);
+    let program = program.scenario(|builder| builder.faults(Faults::none()).allow(HealthCheck::NothingHappened));
+    let Some((passes, output)) = check_as_known(&program.build()) else { return };
+    assert!(!passes && output.contains("a limit of the harness"), "{output}");
 }
 
 #[test]

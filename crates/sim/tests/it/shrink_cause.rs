@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use sim::{
     Case, ClientLoad, Event, Fault, Io, Knob, Liveness, LivenessProperty, NodeId, Observed, OperationId, PlanEvent,
-    Process, Recoverable, Refusal, Spec, System, Target, Time, Types,
+    Process, ProcessEvent, Recoverable, Refusal, Spec, System, Target, Time, Types,
 };
 
-use super::rig::{Actor, Boots, Hosted, Lenient, MS, Number, Numbers, at, calm, n, run, with_items};
+use super::rig::{Actor, Boots, Hosted, Lenient, MS, Number, Numbers, Refit, at, calm, n, rig, run, with_items};
 use super::shrink::shrink_in_any_order;
 
 /// Answers the operations below the knob `capacity`, until its first crash.
@@ -128,4 +128,39 @@ fn client_that_gives_up_keeps_all_operations() {
 fn stall_without_faults_keeps_a_waiting_operation() {
     let (least, passes_if_repaired) = shrunk(5, 0, &[]);
     assert_eq!((operations(&least), passes_if_repaired), (1, true), "{least:?}");
+}
+
+/// Makes no progress after five crashes, and none at all under other salts.
+#[derive(Clone, Default)]
+struct Worn {
+    crashes: u32,
+    is_salted: bool,
+}
+
+impl Liveness<Numbers> for Worn {
+    fn begin(&mut self, case: &Case) {
+        self.is_salted = !case.salts.is_empty();
+    }
+
+    fn observe(&mut self, observed: &Observed<'_, Numbers>) {
+        self.crashes += u32::from(matches!(observed.what, Event::Process(ProcessEvent::Died(_))));
+    }
+
+    fn met(&self) -> bool {
+        self.crashes < 5 && !self.is_salted
+    }
+
+    fn missing(&self) -> String {
+        "no progress was made".into()
+    }
+}
+
+/// With more than three faults left, the search begins again under other salts.
+#[test]
+fn later_search_keeps_the_cause_of_the_first() {
+    let worn = LivenessProperty::new("progress", Duration::from_secs(1), Worn::default());
+    let rig = rig::<Server>().checks(worn).survival(Lenient(Recoverable::Yes));
+    let crashes = (1..=8).map(|count| at(count * 10 * MS, Target::Node(n(1)), Fault::Crash, Some(MS)));
+    let (least, _) = shrink_in_any_order(&rig, &with_items(calm(1), crashes));
+    assert_eq!(least.plan.items.len(), 5);
 }
