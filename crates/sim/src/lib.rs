@@ -125,6 +125,7 @@ mod judge;
 mod vocabulary;
 
 pub use case::fault::{Family, Fate, Fault, FaultKind, FaultKinds};
+pub use case::knobs::{ABSENT_PREFIX, CHOICE_PREFIX, SIGCONT_PPM, SIGTERM_PPM};
 pub use case::plan::{Heal, Item, ItemOutcome, Plan, Point, Target, When};
 pub use case::spec::{Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec};
 pub use case::{Case, CaseError, ClientLoad, Disks, Network, Workload};
@@ -133,7 +134,7 @@ pub use engine::features::Feature;
 pub use engine::notes::{note, takes_notes};
 pub use engine::outcome::{Activity, End, Fates, FaultCount, Outcome};
 pub use engine::panics::{NOT_SIMULATED, keeps_backtrace, not_simulated, panic_from};
-pub use engine::process::{Idle, Io, MessageOf, Process};
+pub use engine::process::{Idle, Io, MessageOf, Process, Signal, Stop};
 pub use engine::run::RunOptions;
 pub use engine::system::{System, Types};
 pub use engine::timers::Timers;

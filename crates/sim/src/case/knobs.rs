@@ -5,10 +5,26 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use crate::case::spec::{FINISH_NS, Spec};
+use crate::case::spec::{FINISH_NS, Knob, Spec};
 use crate::vocabulary::PPM;
 
 const PREFIX: &str = "sim.";
+
+/// Begins the name of a choice: a knob for a behaviour that the operating system may have or not. 0 turns it off.
+///
+/// If its range begins at 0, it is off in a third of the seeds. The shrinker turns it off unless the failure needs it. Reports show
+/// the [count](crate::Io::count) under its name.
+pub const CHOICE_PREFIX: &str = "sim.os.";
+
+/// Begins the [counted](crate::Io::count) label of a system call that a program tried, and that the simulated kernel lacks.
+pub const ABSENT_PREFIX: &str = "sim.absent.";
+
+/// The choice with the chance that a stop of a running process begins with [`Signal::Terminate`](crate::Signal::Terminate).
+pub const SIGTERM_PPM: &str = "sim.os.sigterm_ppm";
+
+/// The choice with the chance that a pause ends with [`Signal::Continue`](crate::Signal::Continue).
+pub const SIGCONT_PPM: &str = "sim.os.sigcont_ppm";
+
 const MINUTE_NS: u64 = 60_000_000_000;
 
 /// The chance of an unsynced write to survive a crash.
@@ -35,6 +51,22 @@ impl Declared<'_> {
     }
 }
 
+/// Whether a knob is a [choice](CHOICE_PREFIX).
+pub(crate) fn is_choice(name: &str) -> bool {
+    name.starts_with(CHOICE_PREFIX)
+}
+
+/// Returns the values that a case may give to a knob. The range of a choice limits only fresh seeds: a scenario that turns one off
+/// must still run its stored cases.
+fn allowed(knob: &Knob) -> RangeInclusive<u64> {
+    match knob.name.as_str() {
+        FINISH_NS => 0..=u64::MAX,
+        name if is_choice(name) && name.ends_with("_ppm") => 0..=u64::from(PPM),
+        name if is_choice(name) => 0..=u64::MAX,
+        _ => knob.values.clone(),
+    }
+}
+
 /// The knobs of one scenario.
 pub(crate) struct Knobs<'a>(Vec<Declared<'a>>);
 
@@ -43,7 +75,7 @@ impl<'a> Knobs<'a> {
     pub(crate) fn of(spec: &'a Spec) -> Knobs<'a> {
         let own = spec.knobs.iter().map(|knob| Declared {
             name: &knob.name,
-            values: if knob.name == FINISH_NS { 0..=u64::MAX } else { knob.values.clone() },
+            values: allowed(knob),
             off: knob.name.starts_with(PREFIX).then_some(0),
         });
         Knobs(own.chain(ENGINE_KNOBS).collect())

@@ -16,7 +16,7 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 
 use crate::case::fault::{FaultKind, Harm};
-use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM};
+use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM, is_choice};
 use crate::case::plan::{Item, Plan};
 use crate::vocabulary::{NodeId, PPM, Salts, Seed, Time};
 
@@ -240,6 +240,14 @@ impl Case {
             _ => planned(*kind) || self.network.kinds().any(|met| met == *kind),
         };
         FaultKind::ALL.into_iter().filter(present).collect()
+    }
+
+    /// Returns the [choices](crate::CHOICE_PREFIX) that are on, with their values.
+    pub fn choices(&self) -> impl Iterator<Item = (&str, u64)> {
+        self.knobs
+            .iter()
+            .map(|(name, value)| (name.as_str(), *value))
+            .filter(|(name, value)| is_choice(name) && *value > 0)
     }
 
     /// Checks the case against the name and the knobs of a scenario.

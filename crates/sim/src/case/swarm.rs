@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use crate::case::bursts::Bursts;
 use crate::case::fault::{Family, Fault, FaultKind, Harm, TargetShape};
-use crate::case::knobs::ENGINE_KNOBS;
+use crate::case::knobs::{ENGINE_KNOBS, is_choice};
 use crate::case::plan::{Heal, Item, Plan, Point, Target, When};
 use crate::case::spec::{Expansion, Knob, Scale, Spec};
 use crate::case::stream::Stream;
@@ -18,6 +18,8 @@ use crate::vocabulary::{Channel, NodeId, PPM, Salts, Seed, Time, map_of, nanos};
 
 /// The share of seeds without a given fault kind.
 const OFF_PPM: u32 = 300_000;
+/// The share of seeds without a given choice of the operating system.
+const CHOICE_OFF_PPM: u32 = PPM / 3;
 /// The highest number of timed faults of one kind.
 const ITEMS_MAX: u64 = 64;
 /// The number of item ids reserved for each fault kind, and for each series of faults.
@@ -133,9 +135,12 @@ impl<'a> Draw<'a> {
 
     fn knob(&self, knob: &Knob) -> (String, u64) {
         let mut stream = self.stream("knob", &knob.name);
+        let may_be_off = is_choice(&knob.name) && *knob.values.start() == 0 && *knob.values.end() > 0;
+        let values = if may_be_off { 1..=*knob.values.end() } else { knob.values.clone() };
         let value = match knob.scale {
-            Scale::Linear => stream.between(&knob.values),
-            Scale::Octaves => stream.octaves(&knob.values),
+            _ if may_be_off && stream.chance(CHOICE_OFF_PPM) => 0,
+            Scale::Linear => stream.between(&values),
+            Scale::Octaves => stream.octaves(&values),
         };
         (knob.name.clone(), value)
     }

@@ -98,6 +98,15 @@ impl Observer {
         }
     }
 
+    /// Adds the files that a boot has installed to the trace, right after its record.
+    pub(crate) fn note_installed(&mut self, host: &HostState, names: &[String]) {
+        let Some(Recording::Trace(trace)) = &mut self.recording else { return };
+        let (Step { time, number: event, .. }, digest) = (self.step, self.digest);
+        for text in names.iter().filter_map(|name| host.disk.installation(name)) {
+            trace.keep(Record { event, time, node: None, causes: None, what: Event::Note { text }, digest });
+        }
+    }
+
     /// Starts to record all events.
     pub(crate) fn start_trace(&mut self) {
         self.recording = Some(Recording::Trace(Trace::default()));

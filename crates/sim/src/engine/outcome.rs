@@ -36,7 +36,7 @@ pub struct Outcome {
     pub counts: BTreeMap<&'static str, u64>,
     /// The activity that faults could affect.
     pub activity: Activity,
-    /// The number of visits to each label of [`Io::reached`](crate::Io::reached).
+    /// The number of visits to each label of [`Io::reached`](crate::Io::reached) and [`Io::count`](crate::Io::count).
     pub reached: BTreeMap<&'static str, u64>,
     /// The properties with the number of their evaluations.
     pub properties: Vec<Evaluated>,

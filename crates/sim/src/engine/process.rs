@@ -61,6 +61,52 @@ pub trait Process: Sized + 'static {
     fn on_link(&mut self, peer: NodeId, link: Link, io: &mut Io<'_, Self::Protocol>) {
         let _ = (peer, link, io);
     }
+
+    /// Handles a signal. Only a scenario with the knob [`SIGTERM_PPM`](crate::SIGTERM_PPM) or [`SIGCONT_PPM`](crate::SIGCONT_PPM) has
+    /// signals.
+    fn on_signal(&mut self, signal: Signal, io: &mut Io<'_, Self::Protocol>) {
+        let _ = (signal, io);
+    }
+
+    /// Handles the end of the process on a machine that keeps running: the fault `stop`, or [`Io::stop`]. Returns whether the value
+    /// lives on as the machine, for example to refuse connections. Otherwise the actions of this call are dropped.
+    ///
+    /// A machine still gets [`on_message`](Self::on_message) and [`on_deadline`](Self::on_deadline), and its clock goes on. It can
+    /// [`send`](Io::send), [`note`](Io::note) and count, also in this call. Its facts, operations, disk requests and delayed messages
+    /// are dropped. The node is down for checkers and the survival budget, and has no sessions. The inbox of the process is lost.
+    fn on_stop(&mut self, stop: Stop, io: &mut Io<'_, Self::Protocol>) -> bool {
+        let _ = (stop, io);
+        false
+    }
+
+    /// Starts the next process on a machine that has [lived on](Self::on_stop), in place of [`boot`](Self::boot). [`Io::now`] begins
+    /// at 0 again, and `uptime` is the present time by the old clock.
+    ///
+    /// # Errors
+    /// Like [`boot`](Self::boot). A refusal also ends the machine.
+    fn restart(self, uptime: Time, io: &mut Io<'_, Self::Protocol>) -> Result<Self, Refusal> {
+        let _ = uptime;
+        Self::boot(io)
+    }
+}
+
+/// The end of a process, for [`Process::on_stop`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Stop {
+    /// Whether some actions of the process never took effect. The stop struck between two of them or during a pause that held them, or
+    /// a message still waited for the disk. The value is then ahead of the world: it may hold an answer whose write never happened.
+    pub is_cut_short: bool,
+}
+
+/// A signal of the operating system, for [`Process::on_signal`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Signal {
+    /// SIGTERM: the process should finish its work and call [`Io::stop`]. It is killed after 2 s, or at the heal.
+    Terminate,
+    /// SIGCONT: a pause has ended. It comes before all other inputs.
+    Continue,
 }
 
 /// The message type of a process.
@@ -122,6 +168,14 @@ pub(crate) struct HostState {
     pub(crate) stopping: Option<String>,
     /// Whether the current boot waits until its files are durable.
     pub(crate) syncs_surviving: bool,
+    /// Whether the process has ended, and its value lives on.
+    pub(crate) is_machine: bool,
+    /// Whether this incarnation is the first one with its disk.
+    pub(crate) has_new_disk: bool,
+    /// The names of the files that the current boot has installed.
+    pub(crate) installed: Vec<String>,
+    /// The sums of [`Io::count`], over all incarnations.
+    pub(crate) counts: BTreeMap<&'static str, u64>,
 }
 
 /// The operations of one client.
@@ -435,6 +489,32 @@ impl<P: Protocol> Io<'_, P> {
         self.host.disk.read(name)
     }
 
+    /// Whether this process is the first one with its disk: at the first boot, and at the first one after a wipe.
+    pub fn has_new_disk(&self) -> bool {
+        self.host.has_new_disk
+    }
+
+    /// Creates or replaces a file, as if it had been there before the machine started. Its name and its bytes are durable at once,
+    /// whatever the condition of the disk, and this boot reads them correctly. From then on it is a file like any other.
+    ///
+    /// # Panics
+    /// Outside of [`Process::boot`], if this boot has already changed the file or its name, or if the file would exceed 1 GiB.
+    #[track_caller]
+    pub fn install(&mut self, name: &str, bytes: &[u8]) {
+        assert!(self.booting, "a process can install a file only at boot");
+        assert_fits(bytes.len() as u64);
+        let file = self.host.disk.file(name);
+        // These effects are carried out after the call, so they would change the installed file.
+        let changes_it = |effect: &Effect<P>| match effect {
+            Effect::Write { request, .. } | Effect::Truncate { request, .. } => Some(File(request.file)) == file,
+            Effect::Rare(rare) => matches!(&**rare, Rare::Names { change, .. } if change.concerns(name)),
+            _ => false,
+        };
+        assert!(!self.effects.list.iter().any(changes_it), "`{name}` is installed after this boot has changed it");
+        self.host.disk.install(name, bytes);
+        self.host.installed.push(name.to_owned());
+    }
+
     /// Makes all files durable before this boot acts. A process needs this if it later acts on data that it only read:
     ///
     /// 1. A node writes its vote, and its process ends before the sync. The machine keeps running.
@@ -577,6 +657,15 @@ impl<P: Protocol> Io<'_, P> {
         self.effects.list.push(Effect::Reached(label));
     }
 
+    /// Adds to the visits of a label, like [`reached`](Self::reached), but without an event: the trace and the digest stay as they
+    /// are. It counts at once, even if the call then panics or its actions are dropped.
+    pub fn count(&mut self, label: &'static str, times: u64) {
+        if times > 0 {
+            let count = self.host.counts.entry(label).or_default();
+            *count = count.saturating_add(times);
+        }
+    }
+
     /// Writes a line into the trace. Without a trace the line is not even formatted.
     pub fn note(&mut self, line: impl fmt::Display) {
         if self.tracing {
@@ -588,7 +677,8 @@ impl<P: Protocol> Io<'_, P> {
     /// after a [failed request](Process::on_disk). The machine keeps running, with all writes in its page cache. The
     /// process restarts a tenth of a second later.
     ///
-    /// A process that stops without a failed request in this incarnation violates `sim::stopped`.
+    /// After [`Signal::Terminate`], this completes the graceful stop, and the plan item decides about the restart. A process that stops
+    /// without this signal and without a failed request in this incarnation violates `sim::stopped`.
     pub fn stop(&mut self, reason: impl fmt::Display) {
         self.host.stopping.get_or_insert_with(|| reason.to_string());
     }

@@ -126,6 +126,10 @@ fn finish(world: &mut (dyn Shell + 'static), mut recoveries: Vec<Recovery>, opti
     let mut counts = map_of(tally.facts.entries().iter().copied());
     counts.extend([("invoked", tally.invoked), ("responded", tally.responded)]);
     let mut reached = map_of(tally.reached.entries().iter().copied());
+    for (label, times) in world.counted() {
+        let count = reached.entry(label).or_default();
+        *count = count.saturating_add(times);
+    }
     world.reached(&mut reached);
     if end != End::Passed {
         recoveries.clear();

@@ -27,7 +27,7 @@ pub enum ProcessEvent {
     },
     /// It ended.
     Died(Death),
-    /// Its supervisor checked on it, some time after it had stopped itself.
+    /// Its supervisor checked on it, some time after it had stopped itself, or at the late end of a graceful stop.
     Supervised {
         /// Whether the supervisor restarts it; otherwise somebody else did already.
         restarts: bool,
@@ -78,6 +78,16 @@ pub enum NameChange {
         /// The name.
         name: String,
     },
+}
+
+impl NameChange {
+    /// Whether it gives this name to a file, or takes it away.
+    pub(crate) fn concerns(&self, name: &str) -> bool {
+        match self {
+            NameChange::Create { name: own, .. } | NameChange::Remove { name: own } => own == name,
+            NameChange::Rename { from, to } => from == name || to == name,
+        }
+    }
 }
 
 /// A disk request, or damage to a disk.

@@ -88,9 +88,9 @@ impl Names {
     }
 }
 
-/// The effect of a death on one file.
+/// The effect of a death on one file, or its installation by a boot.
 ///
-/// [`Event`] cannot get a variant for it. So it is a note without a process, right after the death, and no part of the digest.
+/// [`Event`] cannot get a variant for it. So it is a note without a process, right after the death or the boot, and no part of the digest.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Loss<'a> {
     pub(crate) file: u16,
@@ -106,9 +106,12 @@ impl Loss<'_> {
     /// Begins the fate of a file that has kept its name.
     pub(crate) const UNSYNCED: &'static str = "unsynced";
 
+    /// Begins the note about a file that a boot has installed.
+    pub(crate) const INSTALLED: &'static str = "installed";
+
     /// Whether the file has lost its name, or has got an earlier one back.
     pub(crate) fn is_of_name(self) -> bool {
-        !self.fate.starts_with(Loss::UNSYNCED)
+        !self.fate.starts_with(Loss::UNSYNCED) && !self.fate.starts_with(Loss::INSTALLED)
     }
 
     pub(crate) fn of(record: &Record) -> Option<Loss<'_>> {

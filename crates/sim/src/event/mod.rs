@@ -20,6 +20,9 @@ use crate::vocabulary::{
     DiskError, Fact, Hex, Link, NodeId, OperationId, Payload, Protocol, Request, Status, content_hash, fold,
 };
 
+/// The label for a process that has not ended in time after SIGTERM.
+pub(crate) const KILLED: &str = "sim.killed";
+
 /// An event while it happens: it refers to the values of the protocol.
 pub type LiveEvent<'a, P> = Event<
     &'a <P as Protocol>::Message,
@@ -55,7 +58,8 @@ pub enum Event<M, F, O, R> {
         /// The reply.
         reply: R,
     },
-    /// A process reached a label.
+    /// A process reached a label. A signal is the label of its choice, such as [`SIGTERM_PPM`](crate::SIGTERM_PPM), and the kill
+    /// after the grace period is `sim.killed`.
     Reached {
         /// The label.
         label: &'static str,

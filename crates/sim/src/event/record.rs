@@ -5,9 +5,11 @@ use std::fmt;
 use serde::Serialize;
 
 use super::{
-    ClockEvent, Death, DiskEvent, Event, Input, NameChange, PlanEvent, ProcessEvent, SessionEvent, Taken, TracedEvent,
+    ClockEvent, Death, DiskEvent, Event, Input, KILLED, NameChange, PlanEvent, ProcessEvent, SessionEvent, Taken,
+    TracedEvent,
 };
 
+use crate::case::knobs::{SIGCONT_PPM, SIGTERM_PPM};
 use crate::vocabulary::{Digest, Epoch, Hex, NodeId, Span, Status, Time};
 
 /// One line of a trace.
@@ -101,6 +103,9 @@ impl fmt::Display for TracedEvent {
             Event::Fact(stated) => write!(f, "fact {}", stated.fact),
             Event::Invoked { id, operation } => write!(f, "invokes {id} {operation}"),
             Event::Responded { id, reply } => write!(f, "{id} answered {reply}"),
+            Event::Reached { label: SIGTERM_PPM } => f.write_str("gets SIGTERM"),
+            Event::Reached { label: SIGCONT_PPM } => f.write_str("gets SIGCONT"),
+            Event::Reached { label: KILLED } => f.write_str("is killed, because it still runs after SIGTERM"),
             Event::Reached { label } => write!(f, "reached {label}"),
             Event::Note { text } => write!(f, "| {text}"),
             Event::Status(Status { text, epoch }) => match epoch {

@@ -61,6 +61,16 @@ impl Directory {
         self.pending.push_back((request, change));
     }
 
+    /// Gives a file a durable name. Unsynced changes of this name would undo that later, so they become durable first.
+    pub(super) fn install(&mut self, name: &str, file: u16) {
+        if let Some((last, _)) = self.pending.iter().rfind(|(_, change)| change.concerns(name)) {
+            self.settle(*last);
+        }
+        let create = NameChange::Create { name: name.to_owned(), file };
+        self.see(&create);
+        self.make_durable(&create);
+    }
+
     /// Makes all changes up to this request durable.
     pub(super) fn settle(&mut self, sync: Request) {
         while let Some((_, change)) = self.pending.pop_front_if(|(request, _)| *request <= sync) {

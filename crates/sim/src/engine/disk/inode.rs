@@ -71,6 +71,12 @@ impl Inode {
         Inode { durable: Vec::with_capacity(room), cache: VecDeque::with_capacity(room), ..Inode::default() }
     }
 
+    /// Replaces the content, with all its unsynced changes, by durable bytes.
+    pub(super) fn install(&mut self, bytes: &[u8]) {
+        *self = Inode { marks: self.marks, ..Inode::new() };
+        self.durable.extend_from_slice(bytes);
+    }
+
     pub(super) fn durable(&self) -> &[u8] {
         &self.durable
     }

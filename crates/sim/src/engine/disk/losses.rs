@@ -49,6 +49,13 @@ impl<F> Disk<F> {
         losses.sort_unstable();
         losses.into_iter().map(|(_, loss)| loss).collect()
     }
+
+    /// Returns the note about an installed file.
+    pub(crate) fn installation(&self, name: &str) -> Option<String> {
+        let (_, file) = self.directory.durable().find(|(known, _)| *known == name)?;
+        let fate = format!("{} with {} bytes", Loss::INSTALLED, self.inodes[usize::from(file)].len());
+        Some(Loss { file, name, fate: &fate }.to_string())
+    }
 }
 
 /// Describes the unsynced changes of a file that has `len` bytes now.

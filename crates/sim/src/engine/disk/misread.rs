@@ -41,7 +41,8 @@ pub(crate) struct Misread {
 /// The wrong content of a file, for the current boot.
 #[derive(Clone)]
 pub(super) struct Misreading {
-    file: u16,
+    /// The file; none once the boot has replaced it.
+    file: Option<u16>,
     bytes: Vec<u8>,
     what: Misread,
     /// Whether the boot has read the file.
@@ -65,9 +66,17 @@ impl<F> Disk<F> {
         Some(misreading.what)
     }
 
+    /// Spares a file with new content the misread of this boot, and forgets its old sectors.
+    pub(super) fn spare(&mut self, file: u16) {
+        if let Some(misreading) = &mut self.misreading {
+            misreading.file.take_if(|misread| *misread == file);
+        }
+        self.read_trap.take_if(|trap| matches!(trap, ReadTrap::Remembered(old) if old.file == file));
+    }
+
     /// The wrong content of this file for the current boot, if there is any.
     pub(super) fn misread(&self, file: u16) -> Option<&[u8]> {
-        let misreading = self.misreading.as_ref().filter(|misreading| misreading.file == file)?;
+        let misreading = self.misreading.as_ref().filter(|misreading| misreading.file == Some(file))?;
         misreading.served.set(true);
         Some(&misreading.bytes)
     }
@@ -90,7 +99,12 @@ impl<F> Disk<F> {
         if read == inode.durable() || !inode.is_clean() {
             return None;
         }
-        Some(Misreading { file, bytes: read, what: Misread { name, sector, from }, served: Cell::new(false) })
+        Some(Misreading {
+            file: Some(file),
+            bytes: read,
+            what: Misread { name, sector, from },
+            served: Cell::new(false),
+        })
     }
 
     /// Selects two sectors of one file. The choice covers all files with a durable name and at least two sectors.

@@ -65,6 +65,8 @@ pub(crate) struct Disk<F> {
     read_trap: Option<ReadTrap>,
     /// The wrong data for the current boot.
     misreading: Option<Misreading>,
+    /// Whether no process has booted with this disk yet.
+    is_new: bool,
 }
 
 /// A range of failed requests.
@@ -140,6 +142,7 @@ impl<F> Disk<F> {
             write_trap: None,
             read_trap: None,
             misreading: None,
+            is_new: true,
         }
     }
 
@@ -153,6 +156,21 @@ impl<F> Disk<F> {
         self.inodes.push(Inode::new());
         let number = u16::try_from(self.inodes.len() - 1).ok().filter(|number| *number != DIRECTORY);
         File(number.expect("a disk has had fewer than 65535 files"))
+    }
+
+    /// Creates or replaces a file with a durable name and durable bytes.
+    pub(crate) fn install(&mut self, name: &str, bytes: &[u8]) {
+        let File(file) = self.file(name).unwrap_or_else(|| self.new_file());
+        self.inodes[file as usize].install(bytes);
+        self.directory.install(name, file);
+        self.spare(file);
+    }
+
+    /// Hands the disk to a booting process. Returns whether it is the first one.
+    pub(crate) fn mount(&mut self) -> bool {
+        // `on_stop` and the machine may have seen changes of names, but none of them was carried out.
+        self.directory.forget();
+        std::mem::take(&mut self.is_new)
     }
 
     /// Returns the bytes of a file as a boot finds them, or wrong data during a misread. There are none if the file does

@@ -5,7 +5,7 @@ use std::mem;
 use super::{Due, Input, Shell, Slot};
 use crate::case::fault::FaultKind;
 use crate::engine::disk::{Blow, CrashLosses, SectorFate};
-use crate::engine::process::Rare;
+use crate::engine::process::{Rare, Stop};
 use crate::engine::tickets::Ticket;
 use crate::event::{Death, Event, ProcessEvent};
 use crate::judge::survival::Service;
@@ -23,14 +23,20 @@ impl dyn Shell {
         host.state.draws.clear();
         host.state.stopping = None;
         host.state.syncs_surviving = false;
+        host.state.is_machine = false;
+        host.state.has_new_disk = host.state.disk.mount();
         host.service = Service::Up;
+        let uptime = host.clock.monotonic(now);
         host.clock.boot(now);
         host.busy_until = now;
         host.disk_busy_until = now;
         let incarnation = host.state.incarnation;
         self.emit(slot, Event::Process(ProcessEvent::Booted { incarnation }));
         self.hosts[slot].state.disk.begin_reading();
-        let called = self.call_boot(slot);
+        let called = self.call_boot(slot, uptime);
+        let state = self.state_mut();
+        let installed = mem::take(&mut state.hosts[slot].state.installed);
+        state.observer.note_installed(&state.hosts[slot].state, &installed);
         // Misreads are known only after the boot. Their events come before the effects of the boot.
         self.end_reading(slot);
         if let Ok(Ok(_)) = called {
@@ -48,6 +54,7 @@ impl dyn Shell {
             let host = &mut self.hosts[slot];
             host.failed_requests += 1;
             host.state.stopping = Some(format!("the sync at boot: {error}"));
+            host.has_effects_left = true;
             self.abandon();
         }
     }
@@ -82,7 +89,11 @@ impl dyn Shell {
     /// Ends the process. Its machine keeps running, with all unsynced data in the page cache.
     pub(super) fn stop(&mut self, slot: Slot) {
         let facts = self.hosts[slot].state.disk.lose_process();
+        let has_held = self.drop_held(slot);
+        let host = &mut self.hosts[slot];
+        let is_cut_short = mem::take(&mut host.has_effects_left) || has_held || !host.withheld.is_empty();
         self.end_process(slot, Death::Process, Blow::Unsynced(&[]), &facts);
+        self.call_stop(slot, Stop { is_cut_short });
     }
 
     /// Kills the machine. It will restart under its old name with an empty disk.
@@ -101,19 +112,25 @@ impl dyn Shell {
                 self.hosts[slot].suffered.insert(kind);
             }
         }
+        self.cancel_termination(slot);
+        self.drop_held(slot);
+        self.drop_process(slot);
         self.end_process(slot, Death::Machine { kept, dropped, torn }, blow, &losses.facts);
     }
 
-    /// Stops a process at its own request. Its supervisor will restart it.
+    /// Stops a process at its own request. Its supervisor will restart it, or the item of its graceful stop.
     fn stop_itself(&mut self, slot: Slot, reason: &str) {
         self.emit(slot, Event::Process(ProcessEvent::Stopped { reason: reason.to_owned() }));
-        let failed_requests = self.hosts[slot].failed_requests;
+        let host = &self.hosts[slot];
+        let may_stop = host.failed_requests > 0 || host.termination.is_some_and(|termination| termination.is_delivered);
+        let incarnation = host.state.incarnation;
+        let was_terminating = self.end_termination(slot);
         self.stop(slot);
-        if failed_requests == 0 {
-            return self.fail_by_stop(slot, reason);
+        if !may_stop {
+            self.fail_by_stop(slot, reason);
+        } else if !was_terminating {
+            self.schedule_after(SUPERVISOR_NS, Due::Supervised(slot as u16, incarnation));
         }
-        let incarnation = self.hosts[slot].state.incarnation;
-        self.schedule_after(SUPERVISOR_NS, Due::Supervised(slot as u16, incarnation));
     }
 
     /// Restarts a process that stopped itself, unless it has already restarted.
@@ -126,9 +143,8 @@ impl dyn Shell {
         }
     }
 
-    /// Ends a process. Only its disk remains. `facts` became true with its death.
+    /// Ends a process for the engine and the checkers. `facts` became true with its death.
     fn end_process(&mut self, slot: Slot, death: Death, blow: Blow<'_>, facts: &[Ticket]) {
-        self.drop_process(slot);
         let host = &mut self.hosts[slot];
         host.wanted = Time::MAX;
         host.service = Service::Down;

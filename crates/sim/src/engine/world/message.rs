@@ -80,6 +80,7 @@ impl<S: Types> World<S> {
         let host = &self.state.hosts[slot];
         let taken = match host.service {
             _ if self.state.network.is_over((from, slot), sent) => Taken::Reset,
+            Service::Down if host.state.is_machine => Taken::Handled,
             Service::Down | Service::Refused => Taken::Nobody,
             Service::Up if host.busy_until <= self.state.now() && host.inbox.is_empty() => Taken::Handled,
             Service::Up | Service::Paused => Taken::Waits,

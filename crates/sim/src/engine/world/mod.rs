@@ -9,6 +9,7 @@
 //! | [`World`] | the types of one system | this one | the public interface, and the next event |
 //! | | | `step` | a call to hosted code, and its effects |
 //! | | | `message` | sent and arriving messages |
+//! | | | `machine` | a machine that outlives its process |
 //! | | | `shell` | its implementation of [`Shell`] |
 //! | [`State`] | no type of the system | `state` | the creation of a run, deadlines, inboxes |
 //! | `dyn Shell` | the state, and the system through dynamic calls | `life` | the boot and the end of a process |
@@ -16,14 +17,17 @@
 //! | | | `links` | the consequences of changes to the network |
 //! | | | `strike` | the triggers and ends of plan items, and the heal |
 //! | | | `fault` | the effects of planned faults |
+//! | | | `signal` | graceful stops, and the signal after a pause |
 //! | | | `verdict` | failures found by the engine itself |
 
 mod disk;
 mod fault;
 mod life;
 mod links;
+mod machine;
 mod message;
 mod shell;
+mod signal;
 mod state;
 mod step;
 mod strike;
@@ -43,7 +47,7 @@ use crate::engine::flight::Flights;
 use crate::engine::network::Network;
 use crate::engine::observer::{Observer, Step};
 use crate::engine::panics::Panicked;
-use crate::engine::process::{Cluster, Effects, HostState};
+use crate::engine::process::{Cluster, Effects, HostState, Signal};
 use crate::engine::queue::Queue;
 use crate::engine::system::{System, Types};
 use crate::engine::tickets::{Ticket, Tickets};
@@ -57,6 +61,7 @@ use crate::vocabulary::{
 
 use self::disk::DiskChances;
 pub(crate) use self::shell::Shell;
+use self::signal::Termination;
 use self::strike::{Armed, ItemState};
 pub(crate) use self::verdict::Stuck;
 
@@ -157,6 +162,10 @@ enum Due {
     Failed(u16, Request, DiskError),
     /// The supervisor checks on a process that stopped itself in this incarnation.
     Supervised(u16, u32),
+    /// SIGTERM reaches a process.
+    Terminate(u16),
+    /// The grace period of this incarnation ends.
+    Kill(u16, u32),
     SessionBegins(u16, u16),
     /// A process, its peer, and the incarnation of the process during the session.
     SessionEnded(u16, u16, u32),
@@ -211,6 +220,12 @@ struct Host {
     suffered: FaultKinds,
     /// The last status in the trace.
     status: Option<Status>,
+    /// The graceful stop in progress.
+    termination: Option<Termination>,
+    /// Whether the current pause ends with SIGCONT.
+    gets_continue: bool,
+    /// Whether the end of the process at this moment would leave effects of its last call undone.
+    has_effects_left: bool,
 }
 
 /// The part of a process with the types of its system.
@@ -242,6 +257,8 @@ pub(crate) enum Input {
     Deadline,
     Disk(Request, Result<(), DiskError>),
     Link(u16, Link),
+    /// It never waits in an inbox.
+    Signal(Signal),
 }
 
 impl<S: Types> World<S> {
@@ -366,6 +383,8 @@ impl dyn Shell {
             Due::Synced(slot, request) => self.synced(slot as Slot, request),
             Due::Failed(slot, request, error) => self.request_failed(slot as Slot, request, error),
             Due::Supervised(slot, incarnation) => self.supervised(slot as Slot, incarnation),
+            Due::Terminate(slot) => self.deliver_terminate(slot as Slot),
+            Due::Kill(slot, incarnation) => self.grace_ends(slot as Slot, incarnation),
             Due::SessionBegins(one, other) => self.session_begins(one as Slot, other as Slot),
             Due::SessionEnded(slot, peer, life) => self.session_ended(slot as Slot, peer as Slot, life),
             Due::Boot(slot) => self.start(slot as Slot),

@@ -7,7 +7,7 @@ use std::ops::{Deref, DerefMut, RangeInclusive};
 use std::time::Duration;
 
 use super::{Called, Hosted, Input, PlainEvent, Slot, State, World};
-use crate::engine::process::Effect;
+use crate::engine::process::{Effect, Stop};
 use crate::engine::system::Types;
 use crate::engine::tickets::Ticket;
 use crate::event::Event;
@@ -20,8 +20,10 @@ pub(crate) trait Shell {
     fn state(&self) -> &State;
     fn state_mut(&mut self) -> &mut State;
 
-    /// Creates a process. Its effects wait for [`conclude`](Self::conclude).
-    fn call_boot(&mut self, slot: Slot) -> Called;
+    /// Creates a process. Its effects wait for [`conclude`](Self::conclude). `uptime` is for a machine that has lived on.
+    fn call_boot(&mut self, slot: Slot, uptime: Time) -> Called;
+    /// Tells a process of its end. It lives on as its machine, or is dropped.
+    fn call_stop(&mut self, slot: Slot, stop: Stop);
     /// Carries out the effects of a call.
     fn conclude(&mut self, slot: Slot, called: Called);
     /// Drops the effects of an unfinished call.
@@ -30,7 +32,9 @@ pub(crate) trait Shell {
     fn call(&mut self, slot: Slot, input: Input);
     /// Carries out the remaining effects of a paused process.
     fn perform_held(&mut self, slot: Slot);
-    /// Drops a process and its remaining effects.
+    /// Drops the remaining effects of a paused process. Returns whether it had any.
+    fn drop_held(&mut self, slot: Slot) -> bool;
+    /// Drops a process.
     fn drop_process(&mut self, slot: Slot);
 
     /// States the facts of the current sync. Then it sends the messages held for these requests on one file, or discards them.
@@ -97,8 +101,12 @@ impl<S: Types> Shell for World<S> {
         &mut self.state
     }
 
-    fn call_boot(&mut self, slot: Slot) -> Called {
-        World::call_boot(self, slot)
+    fn call_boot(&mut self, slot: Slot, uptime: Time) -> Called {
+        World::call_boot(self, slot, uptime)
+    }
+
+    fn call_stop(&mut self, slot: Slot, stop: Stop) {
+        World::call_stop(self, slot, stop);
     }
 
     fn conclude(&mut self, slot: Slot, called: Called) {
@@ -117,10 +125,15 @@ impl<S: Types> Shell for World<S> {
         World::perform_held(self, slot);
     }
 
+    fn drop_held(&mut self, slot: Slot) -> bool {
+        let held = &mut self.residents[slot].held;
+        let had_any = !held.list.is_empty();
+        held.discard(&mut self.flights);
+        had_any
+    }
+
     fn drop_process(&mut self, slot: Slot) {
-        let resident = &mut self.residents[slot];
-        resident.process = Hosted::Gone;
-        resident.held.discard(&mut self.flights);
+        self.residents[slot].process = Hosted::Gone;
     }
 
     fn release(&mut self, slot: Slot, requests: RangeInclusive<Request>, result: Result<(), DiskError>) {

@@ -91,6 +91,11 @@ impl State {
         self.items.iter().map(|item| item.outcome)
     }
 
+    /// The sums of [`Io::count`](crate::Io::count), for each process.
+    pub(crate) fn counted(&self) -> impl Iterator<Item = (&'static str, u64)> + '_ {
+        self.hosts.iter().flat_map(|host| &host.state.counts).map(|(label, times)| (*label, *times))
+    }
+
     pub(crate) fn disk_requests(&self) -> u64 {
         self.hosts.iter().map(|host| host.state.disk.requests()).sum()
     }
@@ -276,7 +281,8 @@ impl State {
     pub(super) fn damage(&self) -> Damage {
         let node = |host: &Host| NodeDamage {
             id: host.state.id,
-            service: host.service,
+            // A process may end at any moment after SIGTERM.
+            service: if host.termination.is_some() { Service::Down } else { host.service },
             lost_unsynced: host.suffered.contains(FaultKind::UnsyncedLoss),
             is_failing: matches!(host.state.disk.condition(), Condition::Failing | Condition::Full),
             is_damaged: host.suffered.iter().any(|kind| kind.harm() == Harm::Damage),
@@ -346,8 +352,15 @@ impl Host {
                 Time::MAX => Time::MAX,
                 due => due.max(self.busy_until).max(now),
             },
+            Service::Down if self.state.is_machine => self.deadline_of_machine(now),
             _ => Time::MAX,
         }
+    }
+
+    /// A machine is never busy.
+    #[cold]
+    fn deadline_of_machine(&self, now: Time) -> Time {
+        self.clock.when_shown(self.wanted).max(now)
     }
 
     fn new(id: NodeId, case: &Case) -> Host {
@@ -362,6 +375,10 @@ impl Host {
                 load: load.map(Load::new).unwrap_or_default(),
                 stopping: None,
                 syncs_surviving: false,
+                is_machine: false,
+                has_new_disk: false,
+                installed: Vec::new(),
+                counts: BTreeMap::new(),
             },
             wanted: Time::MAX,
             service: Service::Down,
@@ -376,6 +393,9 @@ impl Host {
             slowed_by_ns: 0,
             suffered: FaultKinds::default(),
             status: None,
+            termination: None,
+            gets_continue: false,
+            has_effects_left: false,
         }
     }
 }

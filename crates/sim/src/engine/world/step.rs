@@ -6,7 +6,7 @@ use super::{Called, FactOf, Hosted, Input, Phase, PlainEvent, Slot, World};
 use crate::engine::flight::Flights;
 use crate::engine::notes;
 use crate::engine::panics;
-use crate::engine::process::{Bytes, Cluster, Effect, Effects, Io, Load, Process, Rare};
+use crate::engine::process::{Bytes, Cluster, Effect, Effects, HostState, Io, Process, Rare, Signal, Stop};
 use crate::engine::system::Types;
 use crate::event::{self, Event};
 use crate::judge::survival::Service;
@@ -60,6 +60,7 @@ impl<S: Types> World<S> {
                     hosted.on_disk(request, result, io);
                 }
                 Input::Link(peer, link) => hosted.on_link(io.cluster.id(peer), link, io),
+                Input::Signal(signal) => hosted.on_signal(signal, io),
             }
             Ok(())
         });
@@ -77,12 +78,14 @@ impl<S: Types> World<S> {
     }
 
     /// Creates the process of a slot. Its effects wait.
-    pub(super) fn call_boot(&mut self, slot: Slot) -> Called {
+    pub(super) fn call_boot(&mut self, slot: Slot, uptime: Time) -> Called {
+        let machine = mem::replace(&mut self.residents[slot].process, Hosted::Gone);
         self.call_hosted(slot, |hosted, io| {
-            *hosted = if io.id().is_client() {
-                Hosted::Client(S::Client::boot(io)?)
-            } else {
-                Hosted::Node(S::Node::boot(io)?)
+            *hosted = match machine {
+                Hosted::Gone if io.id().is_client() => Hosted::Client(S::Client::boot(io)?),
+                Hosted::Gone => Hosted::Node(S::Node::boot(io)?),
+                Hosted::Client(machine) => Hosted::Client(machine.restart(uptime, io)?),
+                Hosted::Node(machine) => Hosted::Node(machine.restart(uptime, io)?),
             };
             Ok(())
         })
@@ -134,11 +137,12 @@ impl<S: Types> World<S> {
 
     #[cold]
     fn emit_status(&mut self, slot: Slot) {
-        self.state.emit_status(slot, self.residents[slot].process.status());
+        let is_machine = self.state.hosts[slot].state.is_machine;
+        self.state.emit_status(slot, if is_machine { None } else { self.residents[slot].process.status() });
     }
 
     #[inline]
-    fn call_hosted(
+    pub(super) fn call_hosted(
         &mut self,
         slot: Slot,
         input: impl FnOnce(&mut Hosted<S>, &mut Io<'_, S::Protocol>) -> Result<(), Refusal>,
@@ -166,7 +170,7 @@ impl<S: Types> World<S> {
                 crate::sim_break(event);
             }
             input(process, &mut io)?;
-            Ok(process.next_deadline(&io.host.load).unwrap_or(Time::MAX))
+            Ok(process.next_deadline(io.host).unwrap_or(Time::MAX))
         })
     }
 
@@ -187,6 +191,9 @@ impl<S: Types> World<S> {
     /// Carries out effects one by one. A plan item may strike between two of them, and the process may be paused or down.
     #[inline(never)]
     fn perform_watched(&mut self, slot: Slot, list: &mut Vec<Effect<S::Protocol>>) {
+        if self.state.hosts[slot].state.is_machine {
+            return self.perform_as_machine(slot, list);
+        }
         let mut strikes = self.strikes_in(slot, list);
         let incarnation = self.state.hosts[slot].state.incarnation;
         let mut left = 0;
@@ -194,7 +201,9 @@ impl<S: Types> World<S> {
             if effect.leaves() {
                 while strikes.first().is_some_and(|(after, _)| *after <= left) {
                     let (_, item) = strikes.remove(0);
+                    self.state.hosts[slot].has_effects_left = true;
                     self.body().strike(item, Some(slot));
+                    self.state.hosts[slot].has_effects_left = false;
                 }
                 left += 1;
             }
@@ -280,6 +289,7 @@ fn described<'a, M>(input: Input, flights: &'a Flights<M>, cluster: &Cluster) ->
         Input::Deadline => event::Input::Deadline,
         Input::Disk(request, result) => event::Input::Disk { request, error: result.err() },
         Input::Link(peer, state) => event::Input::Link { with: cluster.id(peer), state },
+        Input::Signal(_) => unreachable!("a signal never waits in an inbox"),
     }
 }
 
@@ -354,6 +364,22 @@ impl<S: Types> Hosted<S> {
         }
     }
 
+    fn on_signal(&mut self, signal: Signal, io: &mut Io<'_, S::Protocol>) {
+        match self {
+            Hosted::Node(node) => node.on_signal(signal, io),
+            Hosted::Client(client) => client.on_signal(signal, io),
+            Hosted::Gone => unreachable!("{CALLED_AFTER_BOOT}"),
+        }
+    }
+
+    pub(super) fn on_stop(&mut self, stop: Stop, io: &mut Io<'_, S::Protocol>) -> bool {
+        match self {
+            Hosted::Node(node) => node.on_stop(stop, io),
+            Hosted::Client(client) => client.on_stop(stop, io),
+            Hosted::Gone => unreachable!("{CALLED_AFTER_BOOT}"),
+        }
+    }
+
     fn status(&self) -> Option<Status> {
         match self {
             Hosted::Node(node) => node.status(),
@@ -363,10 +389,11 @@ impl<S: Types> Hosted<S> {
     }
 
     #[inline]
-    fn next_deadline(&self, load: &Load) -> Option<Time> {
+    fn next_deadline(&self, host: &HostState) -> Option<Time> {
         match self {
             Hosted::Node(node) => node.next_deadline(),
-            Hosted::Client(client) => client.next_deadline().map(|deadline| deadline.max(load.idles_until())),
+            Hosted::Client(machine) if host.is_machine => machine.next_deadline(),
+            Hosted::Client(client) => client.next_deadline().map(|deadline| deadline.max(host.load.idles_until())),
             Hosted::Gone => None,
         }
     }

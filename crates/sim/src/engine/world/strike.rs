@@ -25,7 +25,7 @@ pub(super) struct ItemState {
     /// The process of the trigger fact.
     pub(super) subject: Option<Slot>,
     /// The struck processes, each with its incarnation.
-    struck: Vec<(Slot, u32)>,
+    pub(super) struck: Vec<(Slot, u32)>,
     /// The cut or clogged links.
     pub(super) links: Vec<Route>,
 }
@@ -212,6 +212,7 @@ impl dyn Shell {
 
     /// Ends the safety phase. A sufficient core is healed, and all other nodes stay as they are.
     pub(super) fn heal(&mut self) {
+        self.kill_terminating();
         let address = Address::new(0, 0, 0);
         let draw = self.cluster.mixer.decide(Domain::Heal, address);
         let core = match &self.case.plan.heal.core {

@@ -55,6 +55,8 @@ pub(super) enum Edit {
     Network(NetworkNumber, u64),
     /// Simplifies a knob.
     Knob(String, u64),
+    /// Turns a choice of the operating system off.
+    DropChoice(String),
     /// Simplifies the time of the heal, in nanoseconds.
     Heal(u64),
     /// Ends the safety phase at this time, in nanoseconds. It may be far earlier.
@@ -221,6 +223,7 @@ impl Edit {
             Edit::Knob(name, value) => {
                 case.knobs.get_mut(name).into_iter().for_each(|knob| simplify(knob, *value));
             }
+            Edit::DropChoice(name) => case.knobs.get_mut(name).into_iter().for_each(|knob| *knob = 0),
             Edit::Heal(nanos) => {
                 let mut at_ns = case.plan.heal.at_ns.as_nanos();
                 simplify(&mut at_ns, *nanos);

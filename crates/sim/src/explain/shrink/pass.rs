@@ -7,7 +7,7 @@ use super::number::{rounded_up, simpler};
 use super::size::READABLE_FAULTS;
 use super::sweep::Sweep;
 use crate::case::fault::{Fate, Fault, FaultKind};
-use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM};
+use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM, is_choice};
 use crate::case::plan::{Item, Point, When};
 use crate::case::spec::{FINISH_NS, Spec};
 use crate::case::{Case, ClientLoad, Network};
@@ -20,6 +20,8 @@ pub(super) enum Pass {
     Idle,
     /// Removes all random faults of the network and of syncs.
     Calm,
+    /// Turns choices of the operating system off.
+    Choices,
     /// Keeps only the items of one kind.
     OneKind,
     /// Keeps only the items that struck last.
@@ -87,6 +89,7 @@ impl Pass {
         match self {
             Pass::Idle => idle(best),
             Pass::Calm => vec![calm(case)],
+            Pass::Choices => choices(case),
             Pass::OneKind => one_kind(best),
             Pass::Latest => latest(best),
             Pass::Alone => alone(best),
@@ -127,7 +130,7 @@ impl Pass {
         match self {
             Pass::Nodes => 50,
             Pass::Recent | Pass::Sooner => 20,
-            Pass::Kinds | Pass::Clients | Pass::Latency => 10,
+            Pass::Kinds | Pass::Choices | Pass::Clients | Pass::Latency => 10,
             Pass::Items | Pass::StatedFates if is_few => 50,
             Pass::StatedLatencies if is_few => 5,
             // The retry lets the operations behind the omitted ones start earlier.
@@ -164,6 +167,13 @@ fn by_strike(best: &Best) -> Vec<u32> {
 
 fn calm(case: &Case) -> Edit {
     Edit::All(case.network.kinds().chain([FaultKind::DiskDelay]).map(Edit::DropKind).collect())
+}
+
+/// Turns the choices off: all at once, then one by one.
+fn choices(case: &Case) -> Vec<Edit> {
+    let each: Vec<Edit> = case.choices().map(|(name, _)| Edit::DropChoice(name.to_owned())).collect();
+    let all = (each.len() > 1).then(|| Edit::All(each.clone()));
+    all.into_iter().chain(each).collect()
 }
 
 /// Keeps only one kind of items, if there are many: the fewest first.
@@ -327,8 +337,9 @@ fn knobs(case: &Case, spec: &Spec) -> Vec<Edit> {
     // A crash that keeps all unsynced writes is no fault, so this value is the simplest. A change to 0 would be undone
     // by a later pass, for ever.
     let is_fault_free = |(name, value): &(&String, &u64)| *name == UNSYNCED_KEPT_PPM && **value == u64::from(PPM);
-    // After the fix of the bug, the case must still wait for the last reads of its clients.
-    case.knobs.iter().filter(|knob| !is_fault_free(knob) && knob.0 != FINISH_NS).flat_map(edits).collect()
+    // After the fix of the bug, the case must still wait for the last reads of its clients. A choice is only on or off.
+    let is_fixed = |name: &str| name == FINISH_NS || is_choice(name);
+    case.knobs.iter().filter(|knob| !is_fault_free(knob) && !is_fixed(knob.0)).flat_map(edits).collect()
 }
 
 /// Gives all messages the same latency: a round one above the maximum, the maximum or the minimum. Low latencies come last,

@@ -26,9 +26,10 @@ impl Round {
     pub(super) fn passes(self) -> &'static [Pass] {
         use Pass::*;
         match self {
-            Round::Sketch => &[Idle, Calm, OneKind, Latest, Kinds, Items, Earlier, Idle, Clients, First],
+            Round::Sketch => &[Idle, Choices, Calm, OneKind, Latest, Kinds, Items, Earlier, Idle, Clients, First],
             Round::Thorough => &[
                 Idle,
+                Choices,
                 Kinds,
                 Latency,
                 Recent,
@@ -49,7 +50,7 @@ impl Round {
                 StatedLatencies,
                 Salts,
             ],
-            Round::Plain => &[Idle, Kinds, Nodes, Clients, Items, Triggers, Operations, Numbers, Salts],
+            Round::Plain => &[Idle, Choices, Kinds, Nodes, Clients, Items, Triggers, Operations, Numbers, Salts],
         }
     }
 

@@ -29,7 +29,7 @@ impl dyn Shell {
     /// Carries out a plan item on these processes.
     pub(super) fn strike_all(&mut self, index: usize, item: &Item, slots: &[Slot]) {
         match item.fault.kind().map(FaultKind::family) {
-            Some(Family::Process) => slots.iter().for_each(|slot| self.strike_process(item.fault, *slot)),
+            Some(Family::Process) => slots.iter().for_each(|slot| self.strike_process(item.fault, *slot, index)),
             Some(Family::Clock) => slots.iter().for_each(|slot| self.strike_clock(item.fault, *slot)),
             Some(Family::Link) => self.strike_links(index, item, slots),
             Some(Family::Disk) => slots.iter().for_each(|slot| self.strike_disk(item.fault, *slot, item.id)),

@@ -1,8 +1,9 @@
 //! Faults of processes and their machines.
 
-use std::fmt;
+use std::{fmt, mem};
 
 use crate::case::fault::{Fault, FaultKind};
+use crate::case::knobs::{SIGCONT_PPM, SIGTERM_PPM};
 use crate::engine::world::{Shell, Slot};
 use crate::event::{Event, ProcessEvent};
 use crate::judge::survival::Service;
@@ -36,16 +37,19 @@ impl dyn Shell {
         match kind {
             FaultKind::Pause => host.service == Service::Up,
             FaultKind::Slow => host.slowed_by_ns == 0,
+            FaultKind::Stop if host.termination.is_some() => false,
             _ => host.service != Service::Down,
         }
     }
 
-    pub(super) fn strike_process(&mut self, fault: Fault, slot: Slot) {
+    pub(super) fn strike_process(&mut self, fault: Fault, slot: Slot, item: usize) {
+        let is_running = self.hosts[slot].service == Service::Up;
         match fault {
             Fault::Crash | Fault::PowerLoss => self.crash(slot),
+            Fault::Stop if is_running && self.chooses(SIGTERM_PPM, item, slot) => self.terminate(slot, item),
             Fault::Stop => self.stop(slot),
             Fault::Wipe => self.wipe(slot),
-            Fault::Pause => self.pause(slot),
+            Fault::Pause => self.pause(slot, item),
             Fault::Slow { service_ns } => self.hosts[slot].slowed_by_ns = service_ns,
             _ => unreachable!("{NOT_A_PROCESS_FAULT}: {fault:?}"),
         }
@@ -58,11 +62,15 @@ impl dyn Shell {
             // The process crashed during its pause. The item of the crash restarts it.
             (Fault::Pause, _) => {}
             (_, Service::Down) if same_life => self.restart(slot),
+            (Fault::Stop, _) if same_life => {
+                self.hosts[slot].termination.iter_mut().for_each(|termination| termination.is_restart_due = true);
+            }
             _ => {}
         }
     }
 
-    fn pause(&mut self, slot: Slot) {
+    fn pause(&mut self, slot: Slot, item: usize) {
+        self.hosts[slot].gets_continue = self.chooses(SIGCONT_PPM, item, slot);
         self.hosts[slot].service = Service::Paused;
         self.set_deadline(slot, Time::MAX);
         self.emit(slot, Event::Process(ProcessEvent::Paused));
@@ -71,7 +79,9 @@ impl dyn Shell {
     pub(in crate::engine::world) fn resume(&mut self, slot: Slot) {
         self.hosts[slot].service = Service::Up;
         self.emit(slot, Event::Process(ProcessEvent::Resumed));
+        let gets_continue = mem::take(&mut self.hosts[slot].gets_continue);
         self.perform_held(slot);
+        self.deliver_after_pause(slot, gets_continue);
         self.renew_deadline(slot);
         self.queue_ready(slot);
     }

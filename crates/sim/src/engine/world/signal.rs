@@ -1,0 +1,110 @@
+//! Signals: a stop that begins with SIGTERM, and a pause that ends with SIGCONT.
+//!
+//! From the strike to the end of its process, a graceful stop is a [`Termination`]:
+//!
+//! | meanwhile | consequence |
+//! |---|---|
+//! | the process stops itself, for any reason | it stays down until the end of the item |
+//! | the item ends | the process restarts as soon as it has ended |
+//! | the grace period passes, or the heal comes | the process is killed |
+//! | a pause | the grace period goes on |
+//! | a crash or a wipe | its item restarts the process |
+//! | another stop | it finds nothing to strike |
+
+use super::{Due, Input, Shell, Slot, State};
+use crate::case::knobs::{SIGCONT_PPM, SIGTERM_PPM};
+use crate::engine::process::Signal;
+use crate::event::KILLED;
+use crate::judge::survival::Service;
+use crate::vocabulary::{Address, Chance, Domain, PPM, content_hash};
+
+/// The time from SIGTERM to SIGKILL, in nanoseconds. Real supervisors wait for 10 to 90 s, but few runs are that long.
+const GRACE_NS: u64 = 2_000_000_000;
+
+/// A graceful stop whose process still runs.
+#[derive(Clone, Copy)]
+pub(super) struct Termination {
+    /// The position of the plan item.
+    item: usize,
+    /// Whether the process has received the signal.
+    pub(super) is_delivered: bool,
+    /// Whether the item has ended.
+    pub(super) is_restart_due: bool,
+}
+
+impl State {
+    /// Decides a choice for one process of a plan item.
+    pub(super) fn chooses(&self, knob: &str, item: usize, slot: Slot) -> bool {
+        let ppm = self.cluster.knobs.get(knob).map_or(0, |ppm| u64::from(PPM).min(*ppm) as u32);
+        let address = Address::new(self.id(slot).key(), self.case.plan.items[item].id.into(), content_hash(knob));
+        self.cluster.mixer.drawn(Domain::Damage, Chance::from_ppm(ppm), address).is_some()
+    }
+
+    /// Begins a graceful stop. The signal has an event of its own, because the item may strike between two effects.
+    pub(super) fn terminate(&mut self, slot: Slot, item: usize) {
+        let host = &mut self.hosts[slot];
+        host.termination = Some(Termination { item, is_delivered: false, is_restart_due: false });
+        let incarnation = host.state.incarnation;
+        self.schedule_after(0, Due::Terminate(slot as u16));
+        self.schedule_after(GRACE_NS, Due::Kill(slot as u16, incarnation));
+    }
+
+    /// Ends a graceful stop by the end of its process. Returns whether there was one.
+    pub(super) fn end_termination(&mut self, slot: Slot) -> bool {
+        let Some(termination) = self.hosts[slot].termination.take() else { return false };
+        if termination.is_restart_due {
+            self.schedule_after(0, Due::Supervised(slot as u16, self.hosts[slot].state.incarnation));
+        }
+        true
+    }
+
+    /// Ends a graceful stop by the death of the machine. The item of the stop no longer restarts the process.
+    pub(super) fn cancel_termination(&mut self, slot: Slot) {
+        if let Some(Termination { item, .. }) = self.hosts[slot].termination.take() {
+            self.items[item].struck.retain(|(struck, _)| *struck != slot);
+        }
+    }
+}
+
+impl dyn Shell {
+    /// Delivers a pending SIGTERM. It interrupts a busy process, and waits for a paused one.
+    pub(super) fn deliver_terminate(&mut self, slot: Slot) {
+        let host = &mut self.hosts[slot];
+        let Some(termination) = &mut host.termination else { return };
+        if host.service == Service::Up && !termination.is_delivered {
+            termination.is_delivered = true;
+            self.emit_reached(slot, SIGTERM_PPM);
+            self.call(slot, Input::Signal(Signal::Terminate));
+        }
+    }
+
+    /// Delivers the signals of a process that has resumed.
+    pub(super) fn deliver_after_pause(&mut self, slot: Slot, gets_continue: bool) {
+        if gets_continue && self.hosts[slot].service == Service::Up {
+            self.emit_reached(slot, SIGCONT_PPM);
+            self.call(slot, Input::Signal(Signal::Continue));
+        }
+        self.deliver_terminate(slot);
+    }
+
+    /// Kills a process at the end of its grace period, if it still runs.
+    pub(super) fn grace_ends(&mut self, slot: Slot, incarnation: u32) {
+        if self.hosts[slot].state.incarnation == incarnation && self.end_termination(slot) {
+            self.kill(slot);
+        }
+    }
+
+    /// Kills all terminating processes before the heal. Otherwise a healed node would end while its progress is demanded.
+    pub(super) fn kill_terminating(&mut self) {
+        for slot in 0..self.hosts.len() {
+            if self.hosts[slot].termination.take().is_some() {
+                self.kill(slot);
+            }
+        }
+    }
+
+    fn kill(&mut self, slot: Slot) {
+        self.emit_reached(slot, KILLED);
+        self.stop(slot);
+    }
+}
