@@ -8,11 +8,10 @@ use std::time::Duration;
 use os::message::{Boot, DiskError, DiskOutput, File, Input, Output, Panic, Pause, Step, StreamOutput, Time as Clocks};
 use sim::{Io, NodeId, OperationId, Process, Protocol, Refusal, Request, Time};
 
+use crate::blueprint::{Prepared, prepare};
 use crate::ending::{frames_of_program, give_up};
-use crate::nurseries;
 use crate::output::Printed;
-use crate::packet::{Bytes, Packet, address_of, route};
-use crate::place::{Call, Host, Place};
+use crate::packet::{Bytes, Packet, route};
 use crate::record::{Recorded, Stated, Told, interned};
 use crate::tcp::Tcp;
 
@@ -67,24 +66,18 @@ impl Process for Hosted {
     type Protocol = Vocabulary;
 
     fn boot(io: &mut Io<'_, Vocabulary>) -> Result<Hosted, Refusal> {
+        let Prepared { process, hosts, briefing } = prepare(io);
         let (mut disk, mut files) = (Disk::default(), Vec::new());
         let names: Vec<String> = io.file_names().map(str::to_owned).collect();
         for (name, number) in names.into_iter().zip(1..) {
             files.push(File { number, bytes: io.surviving(&name).to_vec(), name: name.clone() });
             disk.files.push((number, io.open(&name)));
         }
-        let place = place(io);
         io.set_finished(false);
-        let boot = Boot {
-            seed: io.draw("process"),
-            time: clocks(io),
-            hosts: place.all().map(|host| (host.name.clone(), host.address)).collect(),
-            files,
-            argument: encode(&place),
-        };
+        let boot = Boot { seed: io.draw("process"), time: clocks(io), hosts, files, argument: encode(&briefing) };
         let mut hosted = Hosted {
             own: io.id(),
-            process: nurseries::boot(io.scenario()),
+            process,
             tcp: Tcp::new(io.id(), io.incarnation()),
             disk,
             looped: VecDeque::new(),
@@ -275,39 +268,6 @@ impl Disk {
                 self.syncs.push(Sync { request, file, ticket });
             }
         }
-    }
-}
-
-/// The ordinals of each boot of a client. A restarted one has no calls left, and must not reuse their ordinals for its final calls.
-const ORDINALS_PER_BOOT: u32 = 1 << 20;
-
-/// A client has all its calls in memory.
-const CALLS_MAX: usize = 10_000_000;
-
-/// Describes the cluster to a program. A client gets all its operations.
-fn place(io: &mut Io<'_, Vocabulary>) -> Place {
-    let mut calls = Vec::new();
-    while let Some(id) = io.next_operation() {
-        if calls.len() == CALLS_MAX {
-            let line = format!("has too many operations for a hosted program: expected at most {CALLS_MAX}");
-            sim::not_simulated(&line, "");
-        }
-        calls.push(Call { ordinal: id.ordinal, random: io.operation_draw(id, "call") });
-    }
-    let first_final_call = Call {
-        ordinal: calls.last().map_or((io.incarnation() - 1).wrapping_mul(ORDINALS_PER_BOOT), |last| last.ordinal + 1),
-        random: io.operation_draw(OperationId { client: io.id(), ordinal: 0 }, "final call"),
-    };
-    let host = |id: &NodeId| Host { name: id.to_string(), address: address_of(*id) };
-    Place {
-        own: host(&io.id()),
-        nodes: io.nodes().iter().map(host).collect(),
-        clients: io.clients().iter().map(host).collect(),
-        boot: io.incarnation(),
-        is_client: io.id().is_client(),
-        calls,
-        first_final_call,
-        heal_after: io.until_heal(),
     }
 }
 

@@ -24,13 +24,15 @@
 //! .check();
 //! ```
 //!
-//! The tutorial `docs/tutorials/hosting-async.md` tests a service with clients and a disk.
+//! The tutorial `docs/tutorials/hosting-async.md` tests a service with clients and a disk. The guide `docs/guides/services.md` gives
+//! programs their arguments and files, and runs different ones side by side.
 //!
 //! # Names by task
 //!
 //! | task | names |
 //! |---|---|
 //! | build a scenario and check it | [`program`], [`blocking_program`], [`Program`], [`Builder`], [`Scenario`], [`Limits`], [`HealthCheck`] |
+//! | set up services | [`Setup`], [`cluster`], [`Group`], [`EachGroup`] |
 //! | write a program | [`ProgramContext`], [`Host`], [`ClientCall`], [`fact`], [`reached`] |
 //! | check a property | [`Linearizable`], [`Checker`], [`Liveness`], [`Checks`], [`Steady`], [`Judgement`], [`Flaw`], [`Witness`] |
 //! | read the events of a run | [`Observed`], [`LiveEvent`], [`Event`], [`PlanEvent`], [`NodeId`], [`OperationId`], [`Time`], [`ProgramFact`], [`Recorded`] |
@@ -65,6 +67,10 @@
 //! | module | holds |
 //! |---|---|
 //! | `program` | the builder |
+//! | `group`, `budgets` | groups of nodes, and their survival budgets |
+//! | `layout` | the group and the name of each node |
+//! | `setup` | arguments, variables, the working folder and initial files |
+//! | `blueprint` | what the engine needs to boot the processes of a scenario |
 //! | `place` | what a program knows about the cluster |
 //! | `record` | facts and operations that a program records |
 //! | `linearizability` | judges the operations |
@@ -76,8 +82,12 @@
 //! | `nurseries` | the copies of this program in which the nodes run |
 
 mod answers;
+mod blueprint;
+mod budgets;
 mod ending;
+mod group;
 mod host;
+mod layout;
 mod linearizability;
 mod nurseries;
 mod output;
@@ -85,13 +95,16 @@ mod packet;
 mod place;
 mod program;
 mod record;
+mod setup;
 mod tcp;
 
+pub use budgets::EachGroup;
 #[cfg(feature = "cli")]
 #[doc(no_inline)]
 pub use campaign::cli;
 #[doc(inline)]
 pub use campaign::{Builder, HealthCheck, Scenario};
+pub use group::{Group, cluster};
 pub use host::{Hosted, Vocabulary};
 pub use linearizability::Linearizable;
 pub use oracle;
@@ -99,6 +112,7 @@ pub use packet::{Bytes, Connection, Content, Packet, Segment};
 pub use place::{Call as ClientCall, Host, Place as ProgramContext};
 pub use program::{Program, blocking_program, program};
 pub use record::{Recorded, Stated as ProgramFact, fact, reached};
+pub use setup::Setup;
 #[doc(inline)]
 pub use sim::{
     AllReturn, Case, Checker, Checks, Damage, DurableMajority, Event, Fault, FaultClass, FaultKind, Faults, Flaw,

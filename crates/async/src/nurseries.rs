@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::process::Command;
 use std::sync::{Mutex, PoisonError};
 use std::{env, thread};
 
@@ -13,22 +12,8 @@ use crate::ending::give_up;
 /// The variable with the name of the program that a copy shall run.
 const PROGRAM: &str = "SQUALL_PROGRAM";
 
-/// Settings of C libraries, which read them before the program starts.
-const ENVIRONMENT: [(&str, &str); 2] = [
-    // With several arenas, the allocator of libc reads files while it holds a lock. The simulated call would need the same lock.
-    ("MALLOC_ARENA_MAX", "1"),
-    // Libraries of TLS must not use the instruction `rdrand`, whose numbers no seed decides.
-    ("OPENSSL_ia32cap", "~0x4000000000000000"),
-];
-
-static NURSERIES: Mutex<BTreeMap<String, Copy>> = Mutex::new(BTreeMap::new());
-
-/// A copy of this program.
-enum Copy {
-    /// The arguments with which it reaches the hosted program again.
-    Planned(Vec<OsString>),
-    Started(&'static Nursery),
-}
+/// A test that builds a scenario again, for example for each seed, uses the same copy.
+static NURSERIES: Mutex<BTreeMap<Route, &'static Nursery>> = Mutex::new(BTreeMap::new());
 
 /// Returns the name of the hosted program if this process is a copy.
 #[expect(clippy::disallowed_methods, reason = "the variable decides about the process, and not about a simulation")]
@@ -36,37 +21,45 @@ pub fn program_of_copy() -> Option<String> {
     env::var(PROGRAM).ok()
 }
 
-/// Remembers how to reach the current place in a copy: by the same test, or by the same arguments.
-pub fn plan(program: &str) {
-    let thread = thread::current();
-    let arguments = match thread.name().filter(|name| *name != "main") {
-        Some(test) => {
-            [test, "--exact", "--include-ignored", "--nocapture", "--test-threads=1"].map(OsString::from).into()
-        }
-        None => env::args_os().skip(1).collect(),
-    };
-    let mut nurseries = NURSERIES.lock().unwrap_or_else(PoisonError::into_inner);
-    nurseries.entry(program.to_owned()).or_insert(Copy::Planned(arguments));
+/// How a copy reaches a hosted program again.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Route {
+    program: String,
+    arguments: Vec<OsString>,
 }
 
-/// Starts a process of a hosted program. The run ends if the operating system refuses that.
-pub fn boot(program: &str) -> os::Process {
-    let mut nurseries = NURSERIES.lock().unwrap_or_else(PoisonError::into_inner);
-    let copy = nurseries.get_mut(program).expect("a program is planned when its scenario is built");
-    let nursery = match copy {
-        Copy::Started(nursery) => *nursery,
-        Copy::Planned(arguments) => {
-            let mut command = Command::new(env::current_exe().expect("a running program has a path"));
-            command.args(arguments).env(PROGRAM, program).envs(ENVIRONMENT);
-            let nursery = Nursery::start(command).unwrap_or_else(|error| {
-                let limit = format!("cannot start a copy of this program: {error}");
-                give_up(&limit, "in Docker, use `--security-opt seccomp=unconfined`", "")
-            });
-            *copy = Copy::Started(nursery);
-            nursery
+impl Route {
+    /// Returns the route to the current place: by the same test, or by the same arguments.
+    pub fn here(program: &str) -> Route {
+        let thread = thread::current();
+        let arguments = match thread.name().filter(|name| *name != "main") {
+            Some(test) => {
+                [test, "--exact", "--include-ignored", "--nocapture", "--test-threads=1"].map(OsString::from).into()
+            }
+            None => env::args_os().skip(1).collect(),
+        };
+        Route { program: program.to_owned(), arguments }
+    }
+
+    /// Starts a process of the hosted program. The run ends if the operating system refuses that.
+    pub fn boot(&self) -> os::Process {
+        let mut nurseries = NURSERIES.lock().unwrap_or_else(PoisonError::into_inner);
+        if !nurseries.contains_key(self) {
+            nurseries.insert(self.clone(), self.start());
         }
-    };
-    nursery.boot().unwrap_or_else(|error| {
-        give_up(&format!("cannot start: {error}"), "allow more processes, or use fewer jobs", "")
-    })
+        nurseries[self].boot().unwrap_or_else(|error| {
+            give_up(&format!("cannot start: {error}"), "allow more processes, or use fewer jobs", "")
+        })
+    }
+
+    fn start(&self) -> &'static Nursery {
+        let nursery = os::copy_of_program(&self.arguments).and_then(|mut copy| {
+            copy.env(PROGRAM, &self.program);
+            Nursery::start(copy)
+        });
+        nursery.unwrap_or_else(|error| {
+            let limit = format!("cannot start a copy of this program: {error}");
+            give_up(&limit, "in Docker, use `--security-opt seccomp=unconfined`", "")
+        })
+    }
 }

@@ -1,7 +1,7 @@
 //! The place of a hosted program in the cluster.
 
 use std::fmt::Debug;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
@@ -16,6 +16,11 @@ pub struct Place {
     pub(crate) own: Host,
     pub(crate) nodes: Vec<Host>,
     pub(crate) clients: Vec<Host>,
+    /// The name and the members of each group.
+    pub(crate) groups: Vec<(String, Vec<Host>)>,
+    /// The position of this node's group.
+    pub(crate) group: Option<usize>,
+    pub(crate) knobs: Vec<(String, u64)>,
     pub(crate) boot: u32,
     pub(crate) is_client: bool,
     pub(crate) calls: Vec<Call>,
@@ -58,7 +63,8 @@ impl Call {
 /// A machine of the cluster. Its name resolves to its address.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct Host {
-    /// The name: `n1`, `n2`, … for nodes, and `c1`, `c2`, … for clients.
+    /// The name: `n1`, `n2`, … for nodes, and `c1`, `c2`, … for clients. The nodes of a [group](crate::Group) `db` are `db1`,
+    /// `db2`, …
     pub name: String,
     /// The address, which survives restarts.
     pub address: Ipv4Addr,
@@ -69,6 +75,11 @@ impl Host {
     pub fn at(&self, port: u16) -> SocketAddr {
         SocketAddr::new(IpAddr::V4(self.address), port)
     }
+
+    /// Returns the IPv6 address: `fd00::` with the IPv4 address in its last 32 bits.
+    pub fn address_v6(&self) -> Ipv6Addr {
+        Ipv6Addr::from_bits(0xfd00 << 112 | u128::from(self.address.to_bits()))
+    }
 }
 
 impl Place {
@@ -77,14 +88,38 @@ impl Place {
         &self.own
     }
 
-    /// All nodes of the cluster, in order, including this one.
+    /// All nodes of the cluster, in order, including this one and those of other groups.
     pub fn nodes(&self) -> &[Host] {
         &self.nodes
     }
 
-    /// The other nodes of the cluster, in order.
+    /// The other nodes of the cluster, in order. For a node of a [group](crate::Group), these are the other nodes of this group.
     pub fn peers(&self) -> impl Iterator<Item = &Host> {
-        self.nodes.iter().filter(|node| **node != self.own)
+        let nodes = self.group.map_or(&self.nodes, |group| &self.groups[group].1);
+        nodes.iter().filter(|node| **node != self.own)
+    }
+
+    /// The name of this node's [group](crate::Group). A client has none, and neither has a node of a scenario without groups.
+    pub fn group(&self) -> Option<&str> {
+        self.group.map(|group| self.groups[group].0.as_str())
+    }
+
+    /// The nodes of a [group](crate::Group), in order. There is at least one.
+    ///
+    /// # Panics
+    /// If the scenario has no group of this name.
+    #[track_caller]
+    pub fn members(&self, group: &str) -> &[Host] {
+        find("group", group, &self.groups).as_slice()
+    }
+
+    /// The value of one of the scenario's [knobs](campaign::Builder::knob). It is the same in all processes of a run.
+    ///
+    /// # Panics
+    /// If the scenario declares no knob of this name.
+    #[track_caller]
+    pub fn knob(&self, name: &str) -> u64 {
+        *find("knob", name, &self.knobs)
     }
 
     /// The number of starts of this program, from 1 on. It grows with each crash.
@@ -132,12 +167,25 @@ impl Place {
     }
 
     fn until_heal(&self) -> Duration {
-        self.heal_after.saturating_sub(os::uptime())
+        // A set-up runs at the moment of the boot, in the engine's process.
+        self.heal_after.saturating_sub(if os::is_inside() { os::uptime() } else { Duration::ZERO })
     }
 
-    /// This machine, and then the others.
-    pub(crate) fn all(&self) -> impl Iterator<Item = &Host> {
+    /// The name of this machine, those of the others, and then that of each group with each of its members.
+    pub(crate) fn names(&self) -> impl Iterator<Item = (&str, &Host)> {
         let others = self.nodes.iter().chain(&self.clients).filter(|host| **host != self.own);
-        std::iter::once(&self.own).chain(others)
+        let hosts = std::iter::once(&self.own).chain(others).map(|host| (host.name.as_str(), host));
+        hosts.chain(self.groups.iter().flat_map(|(name, members)| members.iter().map(|host| (name.as_str(), host))))
     }
+}
+
+#[track_caller]
+fn find<'a, T>(what: &str, name: &str, all: &'a [(String, T)]) -> &'a T {
+    let Some((_, found)) = all.iter().find(|(known, _)| known == name) else {
+        let known: Vec<&str> = all.iter().map(|(known, _)| known.as_str()).collect();
+        let known =
+            if known.is_empty() { "it has none".into() } else { format!("expected one of {}", known.join(", ")) };
+        panic!("the scenario has no {what} `{name}`: {known}")
+    };
+    found
 }

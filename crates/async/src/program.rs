@@ -4,6 +4,7 @@ use std::io::{self, Write};
 use std::mem::ManuallyDrop;
 use std::ops::RangeInclusive;
 use std::process::Termination;
+use std::thread;
 use std::time::Duration;
 
 use campaign::{Builder, Scenario};
@@ -13,23 +14,35 @@ use serde::de::DeserializeOwned;
 use sim::{Checker, Checks, FaultKind, Liveness, LivenessProperty, Property, StaticMajority, Survival};
 
 use crate::answers::Unanswered;
+use crate::blueprint::{Blueprint, Briefing, Carrier, SetupOf, Setups};
 use crate::ending::failure_of;
 use crate::host::{Hosted, Vocabulary};
+use crate::layout::Layout;
 use crate::linearizability::Linearizable;
+use crate::nurseries::{self, Route};
 use crate::place::Place;
-use crate::{nurseries, record};
+use crate::record;
+use crate::setup::Setup;
 
 /// A program to run on each node. It returns why it has ended, as part of a sentence.
-type Main = Box<dyn Fn(Place) -> String + Send + Sync>;
+pub(crate) type Main = Box<dyn Fn(Place) -> String + Send + Sync>;
 
-/// Builds a scenario from an async program; [`program`] creates it.
+/// Builds a scenario from an async program; [`program`], [`blocking_program`] or [`cluster`](crate::cluster) creates it.
 pub struct Program<K = (), V = StaticMajority>
 where
     K: Checks<Vocabulary>,
     V: Survival<Vocabulary>,
 {
     builder: Builder<Hosted, Hosted, K, V>,
-    node: Main,
+    layout: Layout,
+    setups: Setups,
+    mains: Mains,
+}
+
+/// The code that runs in the processes of a scenario.
+struct Mains {
+    /// The program of each group, or the one of all nodes.
+    nodes: Vec<Main>,
     client: Main,
     /// Parts of the messages of the panics that the program may catch.
     allowed_panics: Vec<String>,
@@ -47,14 +60,14 @@ where
 
 /// Starts a scenario whose nodes run an ordinary function. It may create runtimes and threads of its own.
 pub fn blocking_program<T: Termination>(name: &str, main: impl Fn(Place) -> T + Send + Sync + 'static) -> Program {
-    // Calls of real processes take longer than those of simulated ones, so there are fewer.
-    let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100).bursts(true);
-    let node =
-        Box::new(move |place| failure_of(main(place)).unwrap_or_else(|| "returned from its main function".into()));
-    Program { builder, node, client: Box::new(|_| String::new()), allowed_panics: Vec::new() }
+    Program::new(name, Layout::default(), vec![main_of_node(main)], Vec::new())
 }
 
-fn block_on<F: Future>(future: F) -> F::Output {
+pub(crate) fn main_of_node<T: Termination>(main: impl Fn(Place) -> T + Send + Sync + 'static) -> Main {
+    Box::new(move |place| failure_of(main(place)).unwrap_or_else(|| "returned from its main function".into()))
+}
+
+pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     // The drop of a runtime waits for its blocking tasks. One without an end would hide the panic or error that ends the future.
     let runtime = ManuallyDrop::new(runtime.expect("a simulated operating system refuses no runtime"));
@@ -63,31 +76,58 @@ fn block_on<F: Future>(future: F) -> F::Output {
     output
 }
 
+impl Program {
+    pub(crate) fn new(name: &str, layout: Layout, nodes: Vec<Main>, of_groups: Vec<Option<SetupOf>>) -> Program {
+        // Calls of real processes take longer than those of simulated ones, so there are fewer.
+        let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100).bursts(true);
+        let mains = Mains { nodes, client: Box::new(|_| String::new()), allowed_panics: Vec::new() };
+        Program { builder, layout, setups: Setups { of_groups, ..Setups::default() }, mains }
+    }
+}
+
 impl<K, V> Program<K, V>
 where
     K: Checks<Vocabulary>,
     V: Survival<Vocabulary>,
 {
-    /// Sets the number of nodes. Each seed selects one from the range.
+    /// Sets the number of nodes. Each seed selects one from the range. In a [`cluster`](crate::cluster), each group has its own.
     #[must_use]
     pub fn nodes(self, count: RangeInclusive<u16>) -> Self {
         self.scenario(|builder| builder.nodes(count))
     }
 
+    /// Sets the arguments, variables, working folder and initial files of each node. A group can have [its own](crate::Group::setup)
+    /// in place of this one.
+    ///
+    /// The function runs before each boot, outside of the simulation. So it can read real files and the variables of the host. It
+    /// must return the same for the same context, or a seed cannot be replayed.
+    #[must_use]
+    pub fn setup(mut self, setup: impl Fn(&Place) -> Setup + Send + Sync + 'static) -> Self {
+        self.setups.of_other_nodes = Some(Box::new(setup));
+        self
+    }
+
+    /// Sets the [set-up](Self::setup) of each client.
+    #[must_use]
+    pub fn client_setup(mut self, setup: impl Fn(&Place) -> Setup + Send + Sync + 'static) -> Self {
+        self.setups.of_clients = Some(Box::new(setup));
+        self
+    }
+
     /// Adds clients that run an async function. A client may end by itself. If it returns an error, the run fails.
     #[must_use]
-    pub fn clients<F>(self, count: RangeInclusive<u16>, main: impl Fn(Place) -> F + Send + Sync + 'static) -> Self
+    pub fn clients<F>(mut self, count: RangeInclusive<u16>, main: impl Fn(Place) -> F + Send + Sync + 'static) -> Self
     where
         F: Future<Output: Termination>,
     {
-        let client = Box::new(move |place| {
+        self.mains.client = Box::new(move |place| {
             block_on(async { failure_of(main(place).await).map(os::exit) });
             record::finished();
             loop {
-                std::thread::park();
+                thread::park();
             }
         });
-        Program { client, ..self.scenario(|builder| builder.clients::<Hosted>(count)) }
+        self.scenario(|builder| builder.clients::<Hosted>(count))
     }
 
     /// Sets the number of [calls](Place::calls) for each client, 1 to 100 by default.
@@ -110,7 +150,7 @@ where
     /// If the program replaces the panic hook and does not call the one before, messages are unknown, and only `""` matches.
     #[must_use]
     pub fn allow_caught_panics(mut self, text: &str) -> Self {
-        self.allowed_panics.push(text.to_owned());
+        self.mains.allowed_panics.push(text.to_owned());
         self
     }
 
@@ -142,6 +182,8 @@ where
     }
 
     /// Sets the faults that the cluster must survive. By default a majority of the nodes stays up.
+    ///
+    /// In a [`cluster`](crate::cluster), this one budget sees all nodes, and replaces [those of the groups](crate::Group::survival).
     #[must_use]
     pub fn survival<W: Survival<Vocabulary>>(self, survival: W) -> Program<K, W> {
         self.scenario(|builder| builder.survival(survival))
@@ -157,24 +199,34 @@ where
         L: Checks<Vocabulary>,
         W: Survival<Vocabulary>,
     {
-        let Program { builder, node, client, allowed_panics } = self;
-        Program { builder: change(builder), node, client, allowed_panics }
+        let Program { builder, layout, setups, mains } = self;
+        Program { builder: change(builder), layout, setups, mains }
     }
 
     /// Returns the finished scenario.
     ///
     /// Nodes run in copies of this program. A copy runs the same code as far as this call, and never returns from it.
+    ///
+    /// # Panics
+    /// Panics if the number of [nodes](Self::nodes) is not that of the groups, or if an
+    /// [ignored property](Builder::ignore_property) does not exist.
     #[track_caller]
     pub fn build(self) -> Scenario {
-        let Program { builder, node, client, allowed_panics } = self;
-        let scenario = builder.checks(Unanswered::default()).build();
-        if nurseries::program_of_copy().is_some_and(|program| program == scenario.name()) {
-            os::serve(|argument| {
-                let place: Place = postcard::from_bytes(&argument).expect("the engine sends a `Place`");
-                os::watch_panics(allowed_panics, || if place.is_client { client(place) } else { node(place) })
-            });
+        let Program { builder, layout, setups, mains } = self;
+        let carrier = Carrier::default();
+        let scenario = builder.checks(Unanswered::default()).checks(carrier.clone()).build();
+        let (name, spec) = (scenario.name(), scenario.spec());
+        assert!(
+            !layout.has_groups() || spec.nodes == layout.nodes(),
+            "scenario `{name}`: its groups have {:?} nodes, so it cannot have {:?}: set the number in each group",
+            layout.nodes(),
+            spec.nodes
+        );
+        if nurseries::program_of_copy().is_some_and(|program| program == name) {
+            os::serve(|briefing| mains.run(postcard::from_bytes(&briefing).expect("the engine sends a `Briefing`")));
         }
-        nurseries::plan(scenario.name());
+        let knobs = spec.knobs.iter().map(|knob| knob.name.clone()).filter(|knob| !knob.starts_with("sim.")).collect();
+        carrier.load(Blueprint { layout, setups, knobs, route: Route::here(name) });
         scenario
     }
 
@@ -184,6 +236,7 @@ where
     /// Panics if the check fails.
     #[track_caller]
     pub fn check(self) {
+        let layout = self.layout.clone();
         let scenario = self.build();
         if !os::IS_SUPPORTED {
             let name = scenario.name();
@@ -191,7 +244,22 @@ where
             // A test runner would hide the line of `eprintln!`, because the test passes.
             let _ = writeln!(io::stderr(), "{name}: SKIPPED, because only Linux on x86-64 can run it: {command}");
         } else if nurseries::program_of_copy().is_none() {
+            if layout.has_groups() {
+                // Reports name nodes by their ids. A test runner shows this line above that of a failure.
+                println!("sim: the nodes of {} are {layout}", scenario.name());
+            }
             scenario.check();
         }
+    }
+}
+
+impl Mains {
+    /// Runs the program of this process, and returns why it has ended.
+    fn run(self, Briefing { place, launch }: Briefing) -> String {
+        os::watch_panics(self.allowed_panics, || {
+            let main = if place.is_client { Some(&self.client) } else { self.nodes.get(place.group.unwrap_or(0)) };
+            let main = main.expect("two different scenarios of one test need different names");
+            launch.carry_out().map_or_else(|reason| reason, |()| main(place))
+        })
     }
 }

@@ -1,6 +1,7 @@
 //! The same interface for platforms without support. No value of these types exists there.
 
 use std::convert::Infallible;
+use std::ffi::{CString, OsStr};
 use std::io;
 use std::process::Command;
 
@@ -52,6 +53,29 @@ impl Process {
     pub fn exchange(&mut self, _: &[u8], _: &mut Vec<u8>) -> Result<(), Ended> {
         match self.0 {}
     }
+}
+
+/// Fails, because there is no support for this platform.
+///
+/// # Errors
+/// Always.
+pub fn copy_of_program(_: impl IntoIterator<Item: AsRef<OsStr>>) -> io::Result<Command> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
+/// Is never called, because no node runs.
+pub fn start_with(_: Vec<CString>, _: Vec<CString>, _: Vec<CString>) {
+    unreachable!("no node runs on this platform")
+}
+
+/// Returns none, because no node runs.
+pub fn arguments() -> Vec<Vec<u8>> {
+    Vec::new()
+}
+
+/// Returns none, because no node runs.
+pub fn variables() -> Vec<Vec<u8>> {
+    Vec::new()
 }
 
 /// Does nothing, because no nursery starts copies of this program.

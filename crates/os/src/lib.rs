@@ -29,6 +29,10 @@ use elsewhere as platform;
 use linux as platform;
 
 pub use platform::{Ended, Nursery, Process, exit, is_inside, printed_by, serve, tell, uptime, watch_panics};
+pub use platform::{arguments, copy_of_program, start_with, variables};
+
+/// The most arguments of a node, without the name of its program.
+pub const ARGUMENTS_MAX: usize = 1_000;
 
 /// Whether this platform can run the process of a node.
 pub const IS_SUPPORTED: bool = cfg!(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"));

@@ -3,6 +3,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `nursery` | starts and ends the processes of nodes |
+//! | `startup` | the arguments and variables of a node |
 //! | `pinning` | keeps a thread of the engine and its processes on one processor |
 //! | `patience` | detects processes that never wait, or wait for the real kernel |
 //! | `calls` | the simulated system calls |
@@ -22,9 +23,11 @@ mod patience;
 mod pinning;
 mod process;
 mod real;
+mod startup;
 mod traps;
 
 pub use memory::Ended;
 pub use nursery::{Nursery, Process, serve};
 pub use panics::watch_panics;
 pub use process::{exit, is_inside, printed_by, tell, uptime};
+pub use startup::{arguments, copy_of_program, start_with, variables};

@@ -21,13 +21,16 @@ use std::time::Duration;
 use crate::linux::memory::{Ended, Memory, PLACES, Place, Turn};
 use crate::linux::patience::Patience;
 use crate::linux::pinning::{Pinned, stay_on};
-use crate::linux::{calls, process, traps};
+use crate::linux::{calls, process, real, traps};
 
 /// The time for a nursery to end its processes.
 const END_MAX_MS: u32 = 1_000;
 
 /// The descriptor of the shared memory in the copy.
 const MEMORY: i32 = 100;
+
+/// The end of the descriptors to close one by one. The limit of a process can be a billion.
+const INHERITED_END: i32 = 1 << 16;
 
 /// The engine's side of a nursery. The nursery ends with the engine's process.
 pub struct Nursery {
@@ -63,7 +66,7 @@ impl Order {
 static NURSERIES: Mutex<Vec<&'static Nursery>> = Mutex::new(Vec::new());
 
 impl Nursery {
-    /// Starts a copy of this program, which must call [`serve`].
+    /// Starts a [copy of this program](crate::copy_of_program), which must call [`serve`].
     ///
     /// # Errors
     /// Returns the error of the operating system.
@@ -76,6 +79,7 @@ impl Nursery {
         // SAFETY: these calls are allowed between fork and exec.
         unsafe {
             copy.pre_exec(move || {
+                close_inherited_at_exec();
                 // Programs hash addresses, so they must be the same in each copy.
                 let is_ready = libc::personality(libc::ADDR_NO_RANDOMIZE as libc::c_ulong) >= 0
                     && libc::dup2(descriptor, MEMORY) >= 0
@@ -115,6 +119,20 @@ impl Nursery {
 
     fn has_ended(&self) -> bool {
         !matches!(self.copy().try_wait(), Ok(None))
+    }
+}
+
+/// Marks all descriptors from 3 on as close-on-exec. One that leaks from a shell or from cargo would change the numbers in a node.
+fn close_inherited_at_exec() {
+    let all = [3, u32::MAX as usize, libc::CLOSE_RANGE_CLOEXEC as usize, 0, 0, 0];
+    // SAFETY: the arguments are numbers, and no descriptor is closed before the exec.
+    unsafe {
+        // Linux has this flag since 5.11.
+        if real::call(libc::SYS_close_range, all) != 0 {
+            for descriptor in 3..INHERITED_END {
+                libc::fcntl(descriptor, libc::F_SETFD, libc::FD_CLOEXEC);
+            }
+        }
     }
 }
 

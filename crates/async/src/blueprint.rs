@@ -1,0 +1,158 @@
+//! What the engine needs to boot the processes of a scenario.
+
+use std::any::Any;
+use std::cell::RefCell;
+use std::net::Ipv4Addr;
+use std::panic::{self, AssertUnwindSafe};
+use std::sync::{Arc, OnceLock, Weak};
+
+use serde::{Deserialize, Serialize};
+use sim::{Case, Checks, Io, NodeId, OperationId, Protocol};
+
+use crate::layout::Layout;
+use crate::nurseries::Route;
+use crate::packet::address_of;
+use crate::place::{Call, Host, Place};
+use crate::setup::{Launch, Setup};
+
+/// The ordinals of each boot of a client. A restarted one has no calls left, and must not reuse their ordinals for its final calls.
+const ORDINALS_PER_BOOT: u32 = 1 << 20;
+
+/// A client has all its calls in memory.
+const CALLS_MAX: usize = 10_000_000;
+
+/// Returns the set-up of a process.
+pub(crate) type SetupOf = Box<dyn Fn(&Place) -> Setup + Send + Sync>;
+
+/// The set-ups of a scenario.
+#[derive(Default)]
+pub(crate) struct Setups {
+    pub(crate) of_groups: Vec<Option<SetupOf>>,
+    pub(crate) of_other_nodes: Option<SetupOf>,
+    pub(crate) of_clients: Option<SetupOf>,
+}
+
+/// The description of a scenario's processes.
+pub(crate) struct Blueprint {
+    pub(crate) layout: Layout,
+    pub(crate) setups: Setups,
+    /// The names of the scenario's own knobs.
+    pub(crate) knobs: Vec<String>,
+    pub(crate) route: Route,
+}
+
+thread_local! {
+    /// The blueprint of the run on this thread.
+    static CURRENT: RefCell<Weak<OnceLock<Blueprint>>> = const { RefCell::new(Weak::new()) };
+}
+
+/// Carries the blueprint of a scenario into its runs, as a check that checks nothing.
+///
+/// A process boots without any value of its scenario, and two scenarios can have one name. But a run begins its checks first, and stays
+/// on that thread.
+#[derive(Clone, Default)]
+pub(crate) struct Carrier(Arc<OnceLock<Blueprint>>);
+
+impl Carrier {
+    /// Adds the blueprint, which is complete only once the scenario is built.
+    pub(crate) fn load(self, blueprint: Blueprint) {
+        assert!(self.0.set(blueprint).is_ok(), "a scenario is built once");
+    }
+}
+
+impl<P: Protocol> Checks<P> for Carrier {
+    fn begin(&mut self, _: &Case) {
+        CURRENT.set(Arc::downgrade(&self.0));
+    }
+}
+
+/// The message of the engine to a program that starts.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Briefing {
+    pub(crate) place: Place,
+    pub(crate) launch: Launch,
+}
+
+/// A process that waits for its boot.
+pub(crate) struct Prepared {
+    pub(crate) process: os::Process,
+    /// Each name with each of its addresses. The first one is the name of this host.
+    pub(crate) hosts: Vec<(String, Ipv4Addr)>,
+    pub(crate) briefing: Briefing,
+}
+
+/// Starts a process, and puts the initial files on a new disk. A mistake in the set-up ends the run.
+pub(crate) fn prepare<P: Protocol>(io: &mut Io<'_, P>) -> Prepared {
+    let current = CURRENT.with_borrow(Weak::upgrade);
+    let blueprint = current.as_deref().and_then(OnceLock::get).expect("`Program::build` has built the scenario");
+    let layout = &blueprint.layout;
+    if let Some(misfit) = layout.misfit(io.nodes()) {
+        sim::not_simulated(&misfit, "");
+    }
+    let place = blueprint.place(io);
+    if place.group().is_some() {
+        sim::note(format_args!("sim: {} is {}", io.id(), place.host().name));
+    }
+    let program = place.group().unwrap_or(io.scenario());
+    let setup = blueprint.setup(io.id(), &place).split(program, &place.host().name);
+    let (launch, files) =
+        setup.unwrap_or_else(|mistake| sim::not_simulated(&format!("has a set-up with {mistake}"), ""));
+    if io.has_new_disk() {
+        files.iter().for_each(|(name, bytes)| io.install(name, bytes));
+    }
+    let ids = io.nodes().iter().filter(|_| layout.has_groups()).map(|id| (id.to_string(), address_of(*id)));
+    let hosts = place.names().map(|(name, host)| (name.to_owned(), host.address)).chain(ids).collect();
+    Prepared { process: blueprint.route.boot(), hosts, briefing: Briefing { place, launch } }
+}
+
+impl Blueprint {
+    /// Describes the cluster to a program. A client gets all its operations.
+    fn place<P: Protocol>(&self, io: &mut Io<'_, P>) -> Place {
+        let mut calls = Vec::new();
+        while let Some(id) = io.next_operation() {
+            if calls.len() == CALLS_MAX {
+                let line = format!("has too many operations for a hosted program: expected at most {CALLS_MAX}");
+                sim::not_simulated(&line, "");
+            }
+            calls.push(Call { ordinal: id.ordinal, random: io.operation_draw(id, "call") });
+        }
+        let first_final_call = Call {
+            ordinal: calls
+                .last()
+                .map_or((io.incarnation() - 1).wrapping_mul(ORDINALS_PER_BOOT), |last| last.ordinal + 1),
+            random: io.operation_draw(OperationId { client: io.id(), ordinal: 0 }, "final call"),
+        };
+        let host = |id: &NodeId| Host { name: self.layout.host_name(*id), address: address_of(*id) };
+        let members =
+            |group| io.nodes().iter().filter(|id| self.layout.group_of(**id) == Some(group)).map(host).collect();
+        Place {
+            own: host(&io.id()),
+            nodes: io.nodes().iter().map(host).collect(),
+            clients: io.clients().iter().map(host).collect(),
+            groups: self.layout.names().enumerate().map(|(group, name)| (name.to_owned(), members(group))).collect(),
+            group: self.layout.group_of(io.id()),
+            knobs: self.knobs.iter().map(|name| (name.clone(), io.knob(name))).collect(),
+            boot: io.incarnation(),
+            is_client: io.id().is_client(),
+            calls,
+            first_final_call,
+            heal_after: io.until_heal(),
+        }
+    }
+
+    fn setup(&self, id: NodeId, place: &Place) -> Setup {
+        let Setups { of_groups, of_other_nodes, of_clients } = &self.setups;
+        let of_group = place.group.and_then(|group| of_groups[group].as_ref());
+        let setup = if id.is_client() { of_clients.as_ref() } else { of_group.or(of_other_nodes.as_ref()) };
+        // The engine would blame the program for the panic, and shrink and store the case.
+        let setup = panic::catch_unwind(AssertUnwindSafe(|| setup.map(|setup| setup(place)).unwrap_or_default()));
+        setup.unwrap_or_else(|payload| {
+            sim::not_simulated(&format!("has a set-up that panicked: {}", message(&*payload)), "")
+        })
+    }
+}
+
+fn message(payload: &(dyn Any + Send)) -> String {
+    let text = payload.downcast_ref::<&str>().copied().or(payload.downcast_ref::<String>().map(String::as_str));
+    text.unwrap_or("no message").lines().map(str::trim).collect::<Vec<_>>().join(" ")
+}

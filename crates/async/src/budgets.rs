@@ -1,0 +1,123 @@
+//! The survival budget of a cluster with groups.
+
+use std::sync::Arc;
+
+use sim::{Case, Damage, NodeId, Observed, Permission, Recoverable, Strike, Survival};
+
+use crate::host::Vocabulary;
+use crate::layout::Layout;
+
+/// The survival budget of a [`cluster`](crate::cluster): each group has [its own](crate::Group::survival), which sees only the nodes
+/// of this group.
+///
+/// A fault strikes if all groups allow it, and the heal repairs the core of each group.
+#[derive(Clone)]
+pub struct EachGroup {
+    layout: Arc<Layout>,
+    budgets: Vec<Box<dyn Budget>>,
+}
+
+impl EachGroup {
+    pub(crate) fn new(layout: Layout, budgets: Vec<Box<dyn Budget>>) -> EachGroup {
+        EachGroup { layout: Arc::new(layout), budgets }
+    }
+
+    fn members(&self, group: usize, nodes: &[NodeId]) -> Vec<NodeId> {
+        nodes.iter().copied().filter(|id| self.layout.group_of(*id) == Some(group)).collect()
+    }
+
+    /// Returns the position and the budget of each group, with the damage to its nodes.
+    fn parts(&self, damage: &Damage) -> impl Iterator<Item = (usize, &dyn Budget, Damage)> {
+        self.budgets.iter().enumerate().map(move |(group, budget)| {
+            let mut part = damage.clone();
+            part.nodes.retain(|node| self.layout.group_of(node.id) == Some(group));
+            (group, &**budget, part)
+        })
+    }
+}
+
+impl Survival<Vocabulary> for EachGroup {
+    fn begin(&mut self, case: &Case) {
+        for group in 0..self.budgets.len() {
+            let nodes = self.members(group, &case.nodes);
+            // The first boot refuses a case with an empty group, and a budget need not expect one.
+            if !nodes.is_empty() {
+                self.budgets[group].begin(&Case { nodes, ..case.clone() });
+            }
+        }
+    }
+
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
+        self.budgets.iter_mut().for_each(|budget| budget.observe(observed));
+    }
+
+    fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission {
+        let mut answers = self.parts(damage).map(|(group, budget, damage)| {
+            budget.allows(&damage, &Strike { kind: strike.kind, nodes: &self.members(group, strike.nodes) })
+        });
+        answers.find(|answer| *answer != Permission::Fire).unwrap_or(Permission::Fire)
+    }
+
+    fn core(&self, damage: &Damage, draw: u64) -> Vec<NodeId> {
+        let cores =
+            self.parts(damage).flat_map(|(group, budget, part)| budget.core(&part, sim::mix(draw, group as u64)));
+        let mut core: Vec<NodeId> = cores.collect();
+        core.sort_unstable();
+        core
+    }
+
+    fn recoverable(&self, damage: &Damage) -> Recoverable {
+        let answers = self.parts(damage).map(|(_, budget, damage)| budget.recoverable(&damage));
+        let worst = answers.min_by_key(|answer| match answer {
+            Recoverable::No(_) => 0,
+            Recoverable::Unknown => 1,
+            Recoverable::Yes => 2,
+        });
+        worst.expect("a cluster has a group")
+    }
+}
+
+/// [`Survival`] as a trait object.
+pub(crate) trait Budget: Send + Sync {
+    fn boxed(&self) -> Box<dyn Budget>;
+    fn begin(&mut self, case: &Case);
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>);
+    fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission;
+    fn core(&self, damage: &Damage, draw: u64) -> Vec<NodeId>;
+    fn recoverable(&self, damage: &Damage) -> Recoverable;
+}
+
+impl Clone for Box<dyn Budget> {
+    fn clone(&self) -> Self {
+        self.boxed()
+    }
+}
+
+/// Turns a [`Survival`] into a [`Budget`].
+pub(crate) struct Boxed<V>(pub(crate) V);
+
+impl<V: Survival<Vocabulary>> Budget for Boxed<V> {
+    fn boxed(&self) -> Box<dyn Budget> {
+        Box::new(Boxed(self.0.clone()))
+    }
+
+    fn begin(&mut self, case: &Case) {
+        self.0.begin(case);
+    }
+
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
+        self.0.observe(observed);
+    }
+
+    fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission {
+        self.0.allows(damage, strike)
+    }
+
+    fn core(&self, damage: &Damage, draw: u64) -> Vec<NodeId> {
+        self.0.core(damage, draw)
+    }
+
+    fn recoverable(&self, damage: &Damage) -> Recoverable {
+        self.0.recoverable(damage)
+    }
+}

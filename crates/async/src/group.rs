@@ -1,0 +1,94 @@
+//! Groups of nodes that run different programs.
+
+use std::ops::RangeInclusive;
+use std::process::Termination;
+
+use sim::{StaticMajority, Survival};
+
+use crate::blueprint::SetupOf;
+use crate::budgets::{Boxed, Budget, EachGroup};
+use crate::host::Vocabulary;
+use crate::layout::Layout;
+use crate::place::Place;
+use crate::program::{Main, Program, block_on, main_of_node};
+use crate::setup::Setup;
+
+/// Nodes of a [`cluster`] that run one program, under one name.
+///
+/// The name of a group `db` resolves to all its nodes, and `db1`, `db2`, … to one each.
+#[must_use]
+pub struct Group {
+    name: String,
+    count: RangeInclusive<u16>,
+    main: Main,
+    setup: Option<SetupOf>,
+    budget: Box<dyn Budget>,
+}
+
+impl Group {
+    /// Creates a group whose nodes run an async function, as those of a [`program`](crate::program()) do. Each seed selects their
+    /// number from the range.
+    pub fn new<F>(name: &str, count: RangeInclusive<u16>, main: impl Fn(Place) -> F + Send + Sync + 'static) -> Group
+    where
+        F: Future<Output: Termination>,
+    {
+        Group::blocking(name, count, move |place| block_on(main(place)))
+    }
+
+    /// Creates a group whose nodes run an ordinary function, as those of a [`blocking_program`](crate::blocking_program) do.
+    pub fn blocking<T: Termination>(
+        name: &str,
+        count: RangeInclusive<u16>,
+        main: impl Fn(Place) -> T + Send + Sync + 'static,
+    ) -> Group {
+        let budget = Box::new(Boxed(StaticMajority));
+        Group { name: name.to_owned(), count, main: main_of_node(main), setup: None, budget }
+    }
+
+    /// Sets the [set-up](Program::setup) of this group's nodes.
+    pub fn setup(self, setup: impl Fn(&Place) -> Setup + Send + Sync + 'static) -> Group {
+        Group { setup: Some(Box::new(setup)), ..self }
+    }
+
+    /// Sets the faults that this group must survive. The budget sees only the nodes of this group.
+    ///
+    /// By default a majority of them stays up, so a group of one or two nodes never crashes. With [`AllReturn`](sim::AllReturn), all
+    /// may crash at once. That suits a proxy without state.
+    pub fn survival(self, survival: impl Survival<Vocabulary>) -> Group {
+        Group { budget: Box::new(Boxed(survival)), ..self }
+    }
+}
+
+/// Starts a scenario whose groups of nodes run different programs.
+///
+/// ```no_run
+/// # use squall_async::{AllReturn, Group, cluster};
+/// # mod db { pub fn main() {} }
+/// # mod proxy { pub async fn run() {} }
+/// let db = Group::blocking("db", 3..=5, |_| db::main());
+/// let proxy = Group::new("proxy", 2..=2, |_| proxy::run()).survival(AllReturn);
+/// cluster("shop", [db, proxy]).check();
+/// ```
+///
+/// Plans and reports name nodes by their ids. The fewest nodes of each group come first, and the groups then take turns. So here `db`
+/// has `n1` to `n3` and in some seeds `n6` and `n7`, and `proxy` has `n4` and `n5`. The guide `docs/guides/services.md` has the details.
+///
+/// # Panics
+/// Panics without a group, if a group can be empty, or if its name is no host name or clashes with another one.
+#[track_caller]
+pub fn cluster(name: &str, groups: impl IntoIterator<Item = Group>) -> Program<(), EachGroup> {
+    let (mut sizes, mut mains, mut setups, mut budgets) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    for Group { name, count, main, setup, budget } in groups {
+        sizes.push((name, count));
+        mains.push(main);
+        setups.push(setup);
+        budgets.push(budget);
+    }
+    let layout = match Layout::new(sizes) {
+        Ok(layout) => layout,
+        // Not in a closure: the panic would report its location in place of the caller's.
+        Err(problem) => panic!("scenario `{name}`: {problem}"),
+    };
+    let (nodes, survival) = (layout.nodes(), EachGroup::new(layout.clone(), budgets));
+    Program::new(name, layout, mains, setups).nodes(nodes).survival(survival)
+}

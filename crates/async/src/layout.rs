@@ -1,0 +1,116 @@
+//! The group and the name of each node.
+//!
+//! Both depend on the id alone, so they stay when the shrinker removes other nodes. The first ids are the fewest members of each
+//! group, because the shrinker tries to keep just those. The groups then take turns for the other ids.
+
+use std::fmt;
+use std::ops::RangeInclusive;
+
+use sim::NodeId;
+
+/// The longest label of a host name, without the digits of a member.
+const NAME_BYTES_MAX: usize = 63 - 4;
+
+/// The groups of a cluster. Without any, all nodes run one program, and are named by their ids.
+#[derive(Clone, Default)]
+pub(crate) struct Layout {
+    groups: Vec<(String, RangeInclusive<u16>)>,
+    /// The group of each node from `n1` on, and its number there.
+    members: Vec<(usize, u16)>,
+}
+
+impl Layout {
+    /// Deals the ids to groups with these names and numbers of nodes. An error is one line.
+    pub(crate) fn new(groups: Vec<(String, RangeInclusive<u16>)>) -> Result<Layout, String> {
+        for (index, (name, count)) in groups.iter().enumerate() {
+            let refusal =
+                refusal(name, count).or_else(|| groups[..index].iter().find_map(|(other, _)| clash(name, other)));
+            refusal.map_or(Ok(()), |expected| Err(format!("group {name:?}: expected {expected}")))?;
+        }
+        let most: usize = groups.iter().map(|(_, count)| usize::from(*count.end())).sum();
+        if !(1..=usize::from(NodeId::NUMBER_MAX)).contains(&most) {
+            return Err(format!("its groups have {most} nodes: expected 1 to {}", NodeId::NUMBER_MAX));
+        }
+        let all = groups.iter().enumerate();
+        let mut members: Vec<(usize, u16)> =
+            all.flat_map(|(group, (_, count))| (1..=*count.end()).map(move |number| (group, number))).collect();
+        members.sort_by_key(|(group, number)| number.saturating_sub(*groups[*group].1.start()));
+        Ok(Layout { groups, members })
+    }
+
+    pub(crate) fn has_groups(&self) -> bool {
+        !self.groups.is_empty()
+    }
+
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        self.groups.iter().map(|(name, _)| name.as_str())
+    }
+
+    /// The number of nodes in all groups.
+    pub(crate) fn nodes(&self) -> RangeInclusive<u16> {
+        self.groups.iter().map(|(_, count)| count.start()).sum()
+            ..=self.groups.iter().map(|(_, count)| count.end()).sum()
+    }
+
+    /// Returns the position of a node's group.
+    pub(crate) fn group_of(&self, id: NodeId) -> Option<usize> {
+        self.member(id).map(|(group, _)| group)
+    }
+
+    /// Returns a name such as `db2`, or the id of a process without a group.
+    pub(crate) fn host_name(&self, id: NodeId) -> String {
+        self.member(id).map_or_else(|| id.to_string(), |(group, number)| format!("{}{number}", self.groups[group].0))
+    }
+
+    /// Returns why the nodes of a case do not fit, as a sentence without its subject. The shrinker knows only the fewest nodes of the
+    /// whole cluster, so it also tries cases that leave a group too few.
+    pub(crate) fn misfit(&self, nodes: &[NodeId]) -> Option<String> {
+        if let Some(id) = nodes.iter().find(|id| self.has_groups() && self.member(**id).is_none()) {
+            return Some(format!("is in a case with {id}, which belongs to no group: expected {self}"));
+        }
+        self.groups.iter().enumerate().find_map(|(group, (name, count))| {
+            let (found, fewest) =
+                (nodes.iter().filter(|id| self.group_of(**id) == Some(group)).count(), *count.start());
+            (found < fewest.into())
+                .then(|| format!("is in a case with {found} nodes of the group `{name}`: expected at least {fewest}"))
+        })
+    }
+
+    fn member(&self, id: NodeId) -> Option<(usize, u16)> {
+        self.members.get(usize::from(id.number()) - 1).copied().filter(|_| !id.is_client())
+    }
+}
+
+/// For example `n1 = db1, n2 = proxy1, n3 = db2`.
+impl fmt::Display for Layout {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let ids = (1..=*self.nodes().end()).map(NodeId::node);
+        f.write_str(&ids.map(|id| format!("{id} = {}", self.host_name(id))).collect::<Vec<_>>().join(", "))
+    }
+}
+
+fn refusal(name: &str, count: &RangeInclusive<u16>) -> Option<String> {
+    let is_host_name = name.starts_with(|first: char| first.is_ascii_lowercase())
+        && name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'))
+        && !name.ends_with('-')
+        && name.len() <= NAME_BYTES_MAX;
+    if !is_host_name {
+        Some(format!("a host name: a small letter, then small letters, digits and inner `-`, {NAME_BYTES_MAX} at most"))
+    } else if name == "localhost" || is_numbered(name, "n") || is_numbered(name, "c") {
+        Some("another name, because `localhost`, `n1`, `n2`, … and `c1`, `c2`, … are taken".into())
+    } else if count.is_empty() || *count.start() == 0 {
+        Some(format!("at least one node, received {count:?}"))
+    } else {
+        None
+    }
+}
+
+fn clash(name: &str, other: &str) -> Option<String> {
+    (is_numbered(name, other) || is_numbered(other, name))
+        .then(|| format!("a name that differs from {other:?} by more than digits at the end"))
+}
+
+/// Whether a name is the stem, with any digits behind it.
+fn is_numbered(name: &str, stem: &str) -> bool {
+    name.strip_prefix(stem).is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_digit()))
+}

@@ -1,0 +1,191 @@
+//! The set-up of a program: its arguments, variables, working folder and initial files.
+
+use std::collections::BTreeMap;
+use std::ffi::{CString, OsStr, OsString};
+use std::path::{Component, Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+/// The largest file of a simulated disk.
+const FILE_BYTES_MAX: usize = 1 << 30;
+
+/// The folders whose content the kernel makes up.
+const FOLDERS_OF_KERNEL: [&str; 3] = ["/dev", "/proc", "/sys"];
+
+/// What a program finds at its start: arguments, variables, a working folder and files.
+///
+/// ```
+/// # use squall_async::{ProgramContext, Setup};
+/// fn setup(node: &ProgramContext) -> Setup {
+///     Setup::new()
+///         .args(["--name", &node.host().name])
+///         .env("RUST_LOG", "info")
+///         .current_dir("/data")
+///         .file("/etc/db.toml", format!("cache = {}", node.knob("cache")))
+/// }
+/// ```
+///
+/// A mistake in it, such as a NUL in an argument, ends the check with one line.
+#[derive(Clone, Debug, Default)]
+#[must_use]
+pub struct Setup {
+    arguments: Vec<OsString>,
+    variables: Vec<(OsString, OsString)>,
+    current_dir: Option<PathBuf>,
+    /// A folder has no content.
+    files: Vec<(PathBuf, Option<Vec<u8>>)>,
+}
+
+impl Setup {
+    /// Starts a set-up without arguments, variables or files.
+    pub fn new() -> Setup {
+        Setup::default()
+    }
+
+    /// Adds an argument. [`std::env::args`] returns the name of the program, and then up to 1000 of these.
+    pub fn arg(mut self, argument: impl AsRef<OsStr>) -> Setup {
+        self.arguments.push(argument.as_ref().to_owned());
+        self
+    }
+
+    /// Adds several [arguments](Self::arg).
+    pub fn args(self, arguments: impl IntoIterator<Item: AsRef<OsStr>>) -> Setup {
+        arguments.into_iter().fold(self, Setup::arg)
+    }
+
+    /// Sets a variable, in place of any other with this name.
+    ///
+    /// A program also sees `HOME`, `HOSTNAME`, `PATH` and `TZ` with invented values, and the variables that the test has set. Of the
+    /// host's variables it sees only `RUST_*` and `CARGO_*`.
+    pub fn env(mut self, name: impl AsRef<OsStr>, value: impl AsRef<OsStr>) -> Setup {
+        self.variables.push((name.as_ref().to_owned(), value.as_ref().to_owned()));
+        self
+    }
+
+    /// Sets several [variables](Self::env).
+    pub fn envs(self, variables: impl IntoIterator<Item = (impl AsRef<OsStr>, impl AsRef<OsStr>)>) -> Setup {
+        variables.into_iter().fold(self, |setup, (name, value)| setup.env(name, value))
+    }
+
+    /// Sets the working folder, by an absolute path, and creates it on the simulated disk. By default it is that of the test.
+    pub fn current_dir(self, path: impl AsRef<Path>) -> Setup {
+        Setup { current_dir: Some(path.as_ref().to_owned()), ..self }
+    }
+
+    /// Puts a file on the simulated disk, with its folders. A relative path starts in the [working folder](Self::current_dir).
+    ///
+    /// The file is durable before the first boot, and again after a wipe. In between it is like any other file: if the program changes
+    /// or removes it, a later boot finds that.
+    pub fn file(mut self, path: impl AsRef<Path>, content: impl Into<Vec<u8>>) -> Setup {
+        self.files.push((path.as_ref().to_owned(), Some(content.into())));
+        self
+    }
+
+    /// Puts an empty folder on the simulated disk, like a [file](Self::file).
+    pub fn dir(mut self, path: impl AsRef<Path>) -> Setup {
+        self.files.push((path.as_ref().to_owned(), None));
+        self
+    }
+
+    /// Checks the set-up, and splits it into the parts for the process and for the disk. An error is the end of a sentence.
+    pub(crate) fn split(self, program: &str, host: &str) -> Result<(Launch, Files), String> {
+        let Setup { arguments, variables, current_dir, files } = self;
+        if arguments.len() > os::ARGUMENTS_MAX {
+            return Err(format!("{} arguments: expected at most {}", arguments.len(), os::ARGUMENTS_MAX));
+        }
+        let arguments = [OsString::from(program)].into_iter().chain(arguments);
+        let path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+        let defaults = [("HOME", "/root"), ("HOSTNAME", host), ("PATH", path), ("TZ", "UTC")];
+        let launch = Launch {
+            arguments: arguments.map(|argument| text("argument", &argument)).collect::<Result<_, _>>()?,
+            defaults: defaults.iter().map(variable).collect::<Result<_, _>>()?,
+            variables: variables.iter().map(variable).collect::<Result<_, _>>()?,
+            current_dir: current_dir.map(|path| working_folder(&path)).transpose()?,
+        };
+        let files = named(files, launch.current_dir.as_deref())?;
+        Ok((launch, files))
+    }
+}
+
+/// The content of each initial file, by its absolute path. That of a folder ends with a slash.
+pub(crate) type Files = BTreeMap<String, Vec<u8>>;
+
+/// The part of a set-up that the process of a node carries out.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Launch {
+    arguments: Vec<CString>,
+    defaults: Vec<CString>,
+    variables: Vec<CString>,
+    current_dir: Option<String>,
+}
+
+impl Launch {
+    /// Prepares this process for its program. An error is a sentence without its subject.
+    pub(crate) fn carry_out(self) -> Result<(), String> {
+        os::start_with(self.arguments, self.defaults, self.variables);
+        let Some(folder) = self.current_dir else { return Ok(()) };
+        // An earlier boot may have removed the folder, or may have had another one.
+        let entered = std::fs::create_dir_all(&folder).and_then(|()| std::env::set_current_dir(&folder));
+        entered.map_err(|error| format!("cannot enter its working folder {folder:?}: {error}"))
+    }
+}
+
+fn text(what: &str, text: &OsStr) -> Result<CString, String> {
+    CString::new(text.as_encoded_bytes()).map_err(|_| format!("the {what} {text:?}: expected no NUL"))
+}
+
+fn variable((name, value): &(impl AsRef<OsStr>, impl AsRef<OsStr>)) -> Result<CString, String> {
+    let name = name.as_ref();
+    if name.is_empty() || name.as_encoded_bytes().contains(&b'=') {
+        return Err(format!("the variable {name:?}: expected a name that is not empty and has no `=`"));
+    }
+    text("variable", &[name, value.as_ref()].join(OsStr::new("=")))
+}
+
+fn working_folder(path: &Path) -> Result<String, String> {
+    if !path.has_root() {
+        return Err(format!("the working folder {path:?}: expected an absolute path"));
+    }
+    absolute(path, None)
+}
+
+/// Returns the one name that the simulated disk has for a path.
+fn absolute(path: &Path, current_dir: Option<&str>) -> Result<String, String> {
+    let refused = |expected: &str| Err(format!("the path {path:?}: expected {expected}"));
+    let whole: PathBuf = Path::new(current_dir.unwrap_or_default()).join(path).components().collect();
+    match whole.to_str() {
+        None => refused("UTF-8"),
+        Some(name) if name.contains('\0') => refused("no NUL"),
+        Some(_) if !whole.has_root() => refused("an absolute path, or a working folder from `current_dir`"),
+        Some(_) if whole.components().any(|part| part == Component::ParentDir) => refused("no `..`"),
+        Some(_) if FOLDERS_OF_KERNEL.iter().any(|folder| whole.starts_with(folder)) => {
+            refused("a place outside of /dev, /proc and /sys")
+        }
+        Some(name) => Ok(name.to_owned()),
+    }
+}
+
+fn named(entries: Vec<(PathBuf, Option<Vec<u8>>)>, current_dir: Option<&str>) -> Result<Files, String> {
+    let mut files = Files::new();
+    for (path, content) in entries.into_iter().chain(current_dir.map(|folder| (folder.into(), None))) {
+        let name = absolute(&path, current_dir)?;
+        match content {
+            Some(_) if name == "/" || path.as_os_str().as_encoded_bytes().ends_with(b"/") => {
+                return Err(format!("the file {path:?}: expected no slash at the end; `dir` creates a folder"));
+            }
+            Some(bytes) if bytes.len() > FILE_BYTES_MAX => {
+                return Err(format!("the file {path:?} of {} bytes: expected at most 1 GiB", bytes.len()));
+            }
+            Some(bytes) => drop(files.insert(name, bytes)),
+            None if name == "/" => {}
+            None => drop(files.insert(name + "/", Vec::new())),
+        }
+    }
+    for name in files.keys() {
+        let mut folders = name.match_indices('/').map(|(end, _)| &name[..end]);
+        if let Some(file) = folders.find(|folder| files.contains_key(*folder)) {
+            return Err(format!("the path {name:?}: expected a folder at {file:?}, which is a file"));
+        }
+    }
+    Ok(files)
+}

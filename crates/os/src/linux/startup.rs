@@ -1,0 +1,160 @@
+//! The arguments and variables of a node's process.
+//!
+//! The process is a fork, so it inherits those of the copy. The standard library keeps the number and the address of the arguments
+//! to itself, but reads the list anew each time, and stops at a null pointer. So a copy starts with spare arguments, hides them by
+//! such a pointer, and a node overwrites the list.
+
+use std::ffi::{CStr, CString, OsStr, c_char, c_int};
+use std::os::unix::ffi::OsStrExt;
+use std::process::Command;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicPtr, Ordering};
+use std::{fs, io, iter, ptr};
+
+use crate::ARGUMENTS_MAX;
+use crate::linux::process::is_inside;
+
+/// The first spare argument. The others are empty.
+const SPARE: &CStr = c"--spare-arguments-for-a-node";
+
+/// The first spare argument, one for each argument of a node, and one for the null pointer behind them.
+const SPARE_COUNT: usize = ARGUMENTS_MAX + 2;
+
+/// The room in a list of variables. Below it, the number of the host's variables does not shift the addresses of the heap.
+const VARIABLES_ROOM: usize = 512;
+
+/// The variables of the host that a node sees: those for loggers, backtraces and the folders of a package.
+const PASSED_PREFIXES: [&[u8]; 2] = [b"RUST_", b"CARGO_"];
+
+/// Settings of C libraries, which can read them before or after the program starts.
+const SETTINGS: [(&str, &str); 2] = [
+    // With several arenas, the allocator of libc reads files while it holds a lock. The simulated call would need the same lock.
+    ("MALLOC_ARENA_MAX", "1"),
+    // Libraries of TLS must not use the instruction `rdrand`, whose numbers no seed decides.
+    ("OPENSSL_ia32cap", "~0x4000000000000000"),
+];
+
+/// The list of the arguments, if this process is a copy.
+static LIST: AtomicPtr<*const c_char> = AtomicPtr::new(ptr::null_mut());
+
+static STARTED: OnceLock<Started> = OnceLock::new();
+
+struct Started {
+    arguments: Vec<&'static CStr>,
+    variables: Vec<&'static CStr>,
+}
+
+unsafe extern "C" {
+    static mut environ: *const *const c_char;
+}
+
+/// Returns a command that starts this program again, for a [`Nursery`](crate::Nursery).
+///
+/// The copy gets the variables with which this process has started. It runs the same test, so it sets the others by itself.
+///
+/// # Errors
+/// Returns the error of the operating system.
+pub fn copy_of_program(arguments: impl IntoIterator<Item: AsRef<OsStr>>) -> io::Result<Command> {
+    let mut copy = Command::new(std::env::current_exe()?);
+    copy.args(arguments).arg(OsStr::from_bytes(SPARE.to_bytes())).args(iter::repeat_n("", SPARE_COUNT - 1));
+    copy.env_clear();
+    for variable in fs::read("/proc/self/environ")?.split(|byte| *byte == 0) {
+        if let Some((name, value)) = split(variable) {
+            copy.env(OsStr::from_bytes(name), OsStr::from_bytes(value));
+        }
+    }
+    // The test runner would load the description of this terminal into the heap that all nodes inherit.
+    copy.env_remove("TERM").envs(SETTINGS);
+    Ok(copy)
+}
+
+#[used]
+#[unsafe(link_section = ".init_array")]
+static BEFORE_MAIN: unsafe extern "C" fn(c_int, *mut *const c_char) = hide_spare_arguments;
+
+/// # Safety
+/// Only glibc may call it, with the arguments of `main`.
+unsafe extern "C" fn hide_spare_arguments(count: c_int, list: *mut *const c_char) {
+    let Some(first) = usize::try_from(count).ok().and_then(|count| count.checked_sub(SPARE_COUNT)) else { return };
+    // SAFETY: the position is within the list, which is writable, and no other thread exists yet.
+    unsafe {
+        let first = list.add(first);
+        if !first.read().is_null() && CStr::from_ptr(first.read()) == SPARE {
+            first.write(ptr::null());
+            LIST.store(list, Ordering::Relaxed);
+        }
+    }
+}
+
+/// Gives this node its arguments and variables, before its program runs. The first argument is the name of the program.
+///
+/// Each variable has the form `NAME=value`. Of those with one name, the last counts, in this order: `defaults`, those of the host
+/// that a node sees, those that the test has set, and `variables`.
+///
+/// # Panics
+/// Outside of a node's process, at a second call, or with more than [`ARGUMENTS_MAX`] arguments behind the name.
+pub fn start_with(arguments: Vec<CString>, defaults: Vec<CString>, variables: Vec<CString>) {
+    let list = LIST.load(Ordering::Relaxed);
+    assert!(is_inside() && !list.is_null(), "only the process of a node has spare arguments");
+    assert!(arguments.len() < SPARE_COUNT, "the engine refuses too many arguments");
+    let leaked = |text: CString| &*Box::leak(text.into_boxed_c_str());
+    let arguments: Vec<&CStr> = arguments.into_iter().map(leaked).collect();
+    let mut merged: Vec<&CStr> = Vec::with_capacity(VARIABLES_ROOM);
+    for variable in defaults.into_iter().map(leaked).chain(inherited(list)).chain(variables.into_iter().map(leaked)) {
+        match merged.binary_search_by_key(&name(variable), |known| name(known)) {
+            Ok(position) => merged[position] = variable,
+            Err(position) => merged.insert(position, variable),
+        }
+    }
+    let mut pointers = Vec::with_capacity(VARIABLES_ROOM);
+    pointers.extend(terminated(&merged));
+    // SAFETY: the list has room for the arguments and the null pointer. All texts live for ever. The threads of a node take turns,
+    // so no other one reads either list now.
+    unsafe {
+        terminated(&arguments).enumerate().for_each(|(position, argument)| list.add(position).write(argument));
+        environ = pointers.leak().as_mut_ptr();
+    }
+    assert!(STARTED.set(Started { arguments, variables: merged }).is_ok(), "a process starts once");
+}
+
+/// The arguments with which this node has started, as in `/proc/self/cmdline`. There are none before [`start_with`].
+pub fn arguments() -> Vec<Vec<u8>> {
+    STARTED.get().iter().flat_map(|started| &started.arguments).map(|text| text.to_bytes().to_vec()).collect()
+}
+
+/// The variables with which this node has started, as in `/proc/self/environ`. There are none before [`start_with`].
+pub fn variables() -> Vec<Vec<u8>> {
+    STARTED.get().iter().flat_map(|started| &started.variables).map(|text| text.to_bytes().to_vec()).collect()
+}
+
+/// Returns the variables of the copy that a node keeps. It copies none, so their lengths do not shift the addresses of the heap.
+fn inherited(arguments: *mut *const c_char) -> impl Iterator<Item = &'static CStr> {
+    // The kernel puts the host's variables on the stack, between the list of the arguments and the name of the executable. `setenv`
+    // puts those of the test on the heap, even if the host has the same value.
+    // SAFETY: the call has no requirements.
+    let of_host = arguments.addr()..unsafe { libc::getauxval(libc::AT_EXECFN) } as usize;
+    let is_kept = move |variable: &&CStr| {
+        !of_host.contains(&variable.as_ptr().addr())
+            || PASSED_PREFIXES.iter().any(|prefix| name(variable).starts_with(prefix))
+            || SETTINGS.iter().any(|(setting, _)| name(variable) == setting.as_bytes())
+    };
+    // SAFETY: no other thread runs. The list is null or ends with a null pointer, and libc never frees its texts.
+    let all = (0..).map_while(|position| unsafe {
+        let variable = (!environ.is_null()).then(|| environ.add(position).read())?;
+        (!variable.is_null()).then(|| CStr::from_ptr(variable))
+    });
+    all.filter(is_kept)
+}
+
+fn terminated<'a>(texts: &'a [&CStr]) -> impl Iterator<Item = *const c_char> + 'a {
+    texts.iter().map(|text| text.as_ptr()).chain([ptr::null()])
+}
+
+fn name(variable: &CStr) -> &[u8] {
+    split(variable.to_bytes()).map_or(variable.to_bytes(), |(name, _)| name)
+}
+
+fn split(variable: &[u8]) -> Option<(&[u8], &[u8])> {
+    let end = variable.iter().position(|byte| *byte == b'=')?;
+    Some((&variable[..end], &variable[end + 1..]))
+}
