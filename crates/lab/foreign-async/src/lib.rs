@@ -10,11 +10,19 @@
 //! | [`chitchat`](mod@chitchat) | cluster membership by gossip over UDP |
 //! | [`openraft`](mod@openraft) | a replicated store with `openraft` |
 //! | [`sqlite`] | a web service with `axum`, and SQLite behind it |
+//! | [`hyper`](mod@hyper), [`tonic`](mod@tonic), [`rustls`], [`quinn`](mod@quinn), [`smol`](mod@smol) | one service over the transport of each library |
+//! | `service` | this service: its texts, messages and clients |
 //! | `operations` | the operations of clients that save texts |
 
 #![forbid(unsafe_code)]
 
 pub mod chitchat;
+pub mod hyper;
 pub mod openraft;
 mod operations;
+pub mod quinn;
+pub mod rustls;
+mod service;
+pub mod smol;
 pub mod sqlite;
+pub mod tonic;

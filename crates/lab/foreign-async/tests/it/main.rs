@@ -33,3 +33,28 @@ fn openraft_is_linearizable() {
 fn openraft_with_local_reads_shows_old_texts() {
     foreign_async::openraft::local_reads().check();
 }
+
+#[test]
+fn hyper() {
+    foreign_async::hyper::texts().check();
+}
+
+#[test]
+fn tonic() {
+    foreign_async::tonic::texts().check();
+}
+
+#[test]
+fn rustls() {
+    foreign_async::rustls::texts().check();
+}
+
+#[test]
+fn quinn() {
+    foreign_async::quinn::texts().check();
+}
+
+#[test]
+fn smol() {
+    foreign_async::smol::texts().check();
+}
