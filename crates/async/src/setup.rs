@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 /// The largest file of a simulated disk.
 const FILE_BYTES_MAX: usize = 1 << 30;
 
+/// A simulated disk can have 65,535 files in its life, and the program needs some.
+const FILES_MAX: usize = 10_000;
+
 /// The folders whose content the kernel makes up.
 const FOLDERS_OF_KERNEL: [&str; 3] = ["/dev", "/proc", "/sys"];
 
@@ -57,6 +60,24 @@ impl Setup {
     ///
     /// A program also sees `HOME`, `HOSTNAME`, `PATH` and `TZ` with invented values, and the variables that the test has set. Of the
     /// host's variables it sees only `RUST_*` and `CARGO_*`.
+    ///
+    /// ```standalone_crate
+    /// # use std::env;
+    /// # use squall_async::{Faults, HealthCheck, Setup, program};
+    /// // SAFETY: this program has one thread.
+    /// unsafe { env::set_var("REGION", "north") };
+    /// program("variables", async |_| {
+    ///     assert_eq!(env::var("REGION").unwrap(), "north");
+    ///     assert_eq!(env::var("PORT").unwrap(), "80");
+    ///     assert!(env::var("USER").is_err());
+    /// #   assert_eq!(env::args().collect::<Vec<_>>(), ["variables", "a", "b"]);
+    ///     std::future::pending::<()>().await
+    /// })
+    /// .setup(|_| Setup::new().env("PORT", "80").args(["a", "b"]))
+    /// # .nodes(1..=1)
+    /// # .scenario(|builder| builder.faults(Faults::none()).allow(HealthCheck::NothingHappened))
+    /// .check();
+    /// ```
     pub fn env(mut self, name: impl AsRef<OsStr>, value: impl AsRef<OsStr>) -> Setup {
         self.variables.push((name.as_ref().to_owned(), value.as_ref().to_owned()));
         self
@@ -166,6 +187,9 @@ fn absolute(path: &Path, current_dir: Option<&str>) -> Result<String, String> {
 }
 
 fn named(entries: Vec<(PathBuf, Option<Vec<u8>>)>, current_dir: Option<&str>) -> Result<Files, String> {
+    if entries.len() > FILES_MAX {
+        return Err(format!("{} files and folders: expected at most {FILES_MAX}", entries.len()));
+    }
     let mut files = Files::new();
     for (path, content) in entries.into_iter().chain(current_dir.map(|folder| (folder.into(), None))) {
         let name = absolute(&path, current_dir)?;

@@ -13,5 +13,6 @@ mod processes;
 mod processors;
 mod report;
 mod run;
+mod setup;
 mod system_calls;
 mod work;
