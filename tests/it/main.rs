@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `architecture` | rules for dependencies and sources |
 //! | `bad_input` | unusable input: one line on stderr, an exit code, and no effect |
+//! | `choices` | choices of the operating system in reports and failures |
 //! | `commands` | exit codes, failure blocks and files of the commands |
 //! | `coverage` | coverage goals and health checks |
 //! | `cycles` | sibling modules do not import each other in a cycle |
@@ -35,6 +36,7 @@
 
 mod architecture;
 mod bad_input;
+mod choices;
 mod commands;
 mod coverage;
 mod cycles;

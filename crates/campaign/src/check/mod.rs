@@ -153,6 +153,7 @@ impl Check<'_> {
             let _ = write!(line, ", {hits} known failures ({})", failure.finding().unwrap_or_default());
         }
         line += &cases;
+        report.system_lines().iter().for_each(|system| _ = write!(line, "\n  {system}"));
         for warning in
             warnings.iter().filter(|warning| matches!(warning, Warning::Health(_) | Warning::UnreadWrites { .. }))
         {

@@ -1,6 +1,6 @@
 //! The command `explain` prints the case of a seed.
 
-use sim::{Case, Disks, Expansion, FaultKind, Item, Network, When};
+use sim::{CHOICE_PREFIX, Case, Disks, Expansion, FaultKind, Item, Network, When};
 
 use super::args::Explain;
 use super::{CommandResult, Context, Exit};
@@ -25,7 +25,11 @@ fn print(case: &Case) {
     let clients =
         case.workload.clients.iter().map(|client| format!("{} ({} operations)", client.id, client.operations));
     print_line!("  clients:  {}", or_none(&names(&mut clients.into_iter())));
-    print_line!("  knobs:    {}", names(&mut case.knobs.iter().map(|(name, value)| format!("{name} {value}"))));
+    let knobs = case.knobs.iter().filter(|(name, _)| !name.starts_with(CHOICE_PREFIX));
+    print_line!("  knobs:    {}", names(&mut knobs.map(|(name, value)| format!("{name} {value}"))));
+    if case.choices().next().is_some() {
+        print_line!("  choices:  {}", names(&mut case.choices().map(|(name, value)| format!("{name} {value}"))));
+    }
     print_line!("  network:  {}", network(&case.network));
     print_line!("  disks:    {}", disks(case));
     if !case.ignored_properties.is_empty() {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use sim::{FaultClass, FaultKind};
+use sim::{CHOICE_PREFIX, FaultClass, FaultKind};
 
 use super::args::List;
 use super::{CommandResult, Context, Exit};
@@ -103,11 +103,13 @@ fn print(entry: &Entry) {
         print_line!("  must fail:  {signature}");
     }
     print_line!("  topology:   {}, {}", count(entry.nodes, "nodes"), count(entry.clients, "clients"));
-    let knobs: Vec<String> =
-        entry.knobs.iter().map(|knob| format!("{} {}..{}", knob.name, knob.min, knob.max)).collect();
+    let (choices, knobs): (Vec<_>, Vec<_>) = entry.knobs.iter().partition(|knob| knob.name.starts_with(CHOICE_PREFIX));
+    let knobs: Vec<String> = knobs.iter().map(|knob| format!("{} {}..{}", knob.name, knob.min, knob.max)).collect();
+    let choices: Vec<&str> = choices.iter().filter(|knob| knob.max > 0).map(|knob| knob.name.as_str()).collect();
     line("properties", &entry.properties.join(", "));
     line("ignores", &entry.ignored_properties.join(", "));
     line("knobs", &knobs.join(", "));
+    line("choices", &choices.join(", "));
     line("triggers", &entry.triggers.join(", "));
     let mut goals: BTreeMap<u64, Vec<&str>> = BTreeMap::new();
     entry.goals.iter().for_each(|goal| goals.entry(goal.needs_seeds).or_default().push(goal.label));

@@ -2,6 +2,7 @@
 //! number of threads.
 
 mod behaviours;
+pub(crate) mod choices;
 mod coverage;
 mod health;
 mod part;

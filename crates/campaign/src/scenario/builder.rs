@@ -102,7 +102,8 @@ where
     }
 
     /// Adds a knob of the system, with uniformly distributed values. Processes read it with
-    /// [`Io::knob`](sim::Io::knob). It replaces an earlier knob with the same name.
+    /// [`Io::knob`](sim::Io::knob). It replaces an earlier knob with the same name. So `0..=0` turns a
+    /// [choice](sim::CHOICE_PREFIX) off in fresh seeds.
     #[must_use]
     pub fn knob(self, name: &str, values: RangeInclusive<u64>) -> Self {
         self.with_knob(Knob::linear(name, values))

@@ -51,6 +51,10 @@ impl fmt::Display for Block<'_> {
                 writeln!(f, "  {what}: {rates}")?;
             }
         }
+        let choices: Vec<String> = case.choices().map(|(name, value)| format!("{name} {value}")).collect();
+        if !choices.is_empty() {
+            writeln!(f, "  choices: {}", choices.join(" · "))?;
+        }
         let is_minimal = shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
         let shown = if is_minimal { usize::MAX } else { ITEMS_SHOWN };
         writeln!(f, "  plan:   {}", self.plan(struck, case.plan.items.len(), shown))?;

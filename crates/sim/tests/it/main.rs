@@ -9,6 +9,10 @@
 //! | `disks` | disk faults and unsynced names |
 //! | `misreads` | boots that read wrong data |
 //! | `pause` | paused processes |
+//! | `machine` | machines that outlive their process |
+//! | `signals` | graceful stops, and the signal after a pause |
+//! | `choices` | choices of the operating system, and counts |
+//! | `installed` | the initial files of a disk |
 //! | `sessions` | the start and end of sessions, and their streams |
 //! | `trigger` | items that strike within a step |
 //! | `clocks` | wrong clocks |
@@ -27,6 +31,7 @@
 //! | `wipes` | wiped machines and their identities |
 //! | `validation` | invalid cases |
 
+mod choices;
 mod clocks;
 mod crash;
 mod delivery;
@@ -36,8 +41,10 @@ mod finish;
 mod heal;
 mod ignored;
 mod independence;
+mod installed;
 mod limits;
 mod lively;
+mod machine;
 mod misreads;
 mod network_faults;
 mod partition;
@@ -48,6 +55,7 @@ mod sessions;
 mod shrink;
 mod shrink_any;
 mod shrink_cause;
+mod signals;
 mod swarm;
 mod trigger;
 mod validation;

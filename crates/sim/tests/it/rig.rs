@@ -8,7 +8,8 @@ use std::time::Duration;
 use sim::{
     Case, Checks, ClientLoad, Damage, DiskError, Disks, Event, Expansion, Fact, Fault, Heal, Hex, Idle, Io, Item, Link,
     Network, NodeId, Outcome, Payload, Permission, Plan, Process, Protocol, Record, Recoverable, Refusal, Request,
-    RunOptions, Salts, Spec, StaticMajority, Strike, Survival, System, Target, Time, Types, When, Workload,
+    RunOptions, Salts, Signal, Spec, StaticMajority, Stop, Strike, Survival, System, Target, Time, Types, When,
+    Workload,
 };
 
 pub const MS: u64 = 1_000_000;
@@ -75,6 +76,12 @@ pub trait Actor: 'static {
     }
 
     fn on_link(&mut self, _peer: NodeId, _link: Link, _io: &mut Io<'_, Numbers>) {}
+    fn on_signal(&mut self, _signal: Signal, _io: &mut Io<'_, Numbers>) {}
+    fn on_stop(&mut self, _stop: Stop, _io: &mut Io<'_, Numbers>) -> bool {
+        false
+    }
+    /// Comes before the boot that replaces a machine.
+    fn on_restart(&mut self, _uptime: Time, _io: &mut Io<'_, Numbers>) {}
 }
 
 /// Adapts any actor to the engine. A type for each actor would compile the frequent paths of the engine for each.
@@ -124,6 +131,19 @@ impl Process for Hosted {
 
     fn on_link(&mut self, peer: NodeId, link: Link, io: &mut Io<'_, Numbers>) {
         self.0.on_link(peer, link, io);
+    }
+
+    fn on_signal(&mut self, signal: Signal, io: &mut Io<'_, Numbers>) {
+        self.0.on_signal(signal, io);
+    }
+
+    fn on_stop(&mut self, stop: Stop, io: &mut Io<'_, Numbers>) -> bool {
+        self.0.on_stop(stop, io)
+    }
+
+    fn restart(mut self, uptime: Time, io: &mut Io<'_, Numbers>) -> Result<Self, Refusal> {
+        self.0.on_restart(uptime, io);
+        Hosted::boot(io)
     }
 
     fn on_disk(&mut self, request: Request, result: Result<(), DiskError>, io: &mut Io<'_, Numbers>) {

@@ -17,7 +17,7 @@ use crate::pipeline::{Error, Findings, HandledFailure, Problem, ScenarioResult, 
 use crate::report::recovery::nanos;
 use crate::report::{Closest, GoalTotal, Recoveries, ShardReport};
 use crate::run::{Failure, normalized};
-use crate::sorting::sort_by_key;
+use crate::sorting::{map_of, sort_by_key};
 
 /// The format number of the file.
 const FORMAT: u32 = 1;
@@ -74,6 +74,11 @@ struct ScenarioDocument<'a> {
     wall_ns: u64,
     digest: String,
     counts: Object<CountDocument>,
+    /// Absent if no choice struck.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    choices: BTreeMap<&'static str, u64>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    absent_calls: Vec<&'static str>,
     faults: Object<FaultDocument>,
     recovery: Object<RecoveryDocument>,
     reach: Object<GoalDocument>,
@@ -361,6 +366,8 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         wall_ns: nanos(report.wall_time),
         digest: report.digest.to_string(),
         counts: Object::of(counts.collect()),
+        choices: map_of(report.choices()),
+        absent_calls: report.absent_calls().collect(),
         faults: Object::of(faults.collect()),
         recovery: Object::of(recovery.collect()),
         reach: Object::of(reach.collect()),

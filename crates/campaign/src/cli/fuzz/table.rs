@@ -2,6 +2,8 @@
 
 use std::io::{self, Write};
 
+use sim::{ABSENT_PREFIX, CHOICE_PREFIX};
+
 use crate::environment::Base;
 use crate::pipeline::{HandledFailure, ScenarioResult, Standing};
 use crate::quantity::{Quantity, ShortSpan, Span};
@@ -48,6 +50,7 @@ pub(super) fn details(out: &mut dyn Write, base: Base, result: &ScenarioResult<'
     writeln!(out, "\n{}, base {base}", report.scenario)?;
     faults(out, report)?;
     counts(out, report)?;
+    report.system_lines().iter().try_for_each(|line| writeln!(out, "  {line}"))?;
     recoveries(out, report)?;
     properties_and_goals(out, report)?;
     failures.iter().try_for_each(|handled| failure(out, report, handled))?;
@@ -75,7 +78,8 @@ fn faults(out: &mut dyn Write, report: &Report) -> io::Result<()> {
 
 fn counts(out: &mut dyn Write, report: &Report) -> io::Result<()> {
     writeln!(out, "  {:<30} {:>9} {:>9} {:>9}", "seen", "total", "median", "in seeds")?;
-    for (name, count) in report.counts.iter().filter(|(_, count)| count.total > 0) {
+    let has_own_line = |name: &str| name.starts_with(CHOICE_PREFIX) || name.starts_with(ABSENT_PREFIX);
+    for (name, count) in report.counts.iter().filter(|(name, count)| count.total > 0 && !has_own_line(name)) {
         let (total, median) = (Quantity(count.total), Quantity(report.median(name)));
         writeln!(out, "  {name:<30} {total:>9} {median:>9} {:>9}", share(count.seeds, report.seeds))?;
     }

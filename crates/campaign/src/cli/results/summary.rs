@@ -1,5 +1,6 @@
-//! The results on one screen: a row for each scenario, their total, the warnings, and the verdict.
+//! The results on one screen: a row for each scenario, their total, the choices, the warnings, and the verdict.
 
+use std::borrow::Cow;
 use std::fmt::Write;
 use std::time::Duration;
 
@@ -8,6 +9,7 @@ use serde_json::{Map, Value};
 use super::super::Exit;
 use super::{Failure, Results, Scenario};
 use crate::quantity::{Quantity, Span};
+use crate::report::choices::{ABSENT_CALLS, CHOICES, list_choices};
 
 /// The limit for the summary together with the lines about known failures. It leaves two of 40 lines to `cargo squall`.
 const LINES_MAX: usize = 38;
@@ -27,13 +29,13 @@ struct Row {
     wall_ns: u64,
 }
 
-/// The warnings of one kind, or the fixed failures.
+/// The warnings of one kind, the fixed failures, the choices, or the absent calls.
 struct Group<'a> {
     /// For example `warning: unjudged`.
     heading: String,
     advice: &'a str,
     /// Each scenario with its details.
-    items: Vec<(&'a str, &'a str)>,
+    items: Vec<(&'a str, Cow<'a, str>)>,
     /// Whether it takes one line, without the details.
     is_folded: bool,
 }
@@ -64,18 +66,31 @@ impl Results {
         text + &self.verdict(known)
     }
 
-    fn groups(&self) -> Vec<Group<'_>> {
-        let mut groups: Vec<Group<'_>> = Vec::new();
-        let mut add = |heading: String, advice, item: (_, _)| match groups.iter_mut().find(|it| it.heading == heading) {
-            Some(group) => group.items.push(item),
-            None => groups.push(Group { heading, advice, items: vec![item], is_folded: str::is_empty(item.1) }),
-        };
+    fn groups<'a>(&'a self) -> Vec<Group<'a>> {
+        let mut groups: Vec<Group<'a>> = Vec::new();
+        let mut add =
+            |heading: String, advice, item: (_, Cow<'a, str>)| match groups.iter_mut().find(|it| it.heading == heading)
+            {
+                Some(group) => group.items.push(item),
+                None => groups.push(Group { heading, advice, is_folded: item.1.is_empty(), items: vec![item] }),
+            };
+        for Scenario { name, rest, .. } in &self.scenarios {
+            let choices = rest.get("choices").and_then(Value::as_object).into_iter().flatten();
+            let choices = list_choices(choices.map(|(name, total)| (name.as_str(), number(Some(total)))));
+            let absent = rest.get("absent_calls").and_then(Value::as_array).into_iter().flatten();
+            let absent = absent.filter_map(Value::as_str).collect::<Vec<_>>().join(", ");
+            for (heading, list) in [(CHOICES, choices), (ABSENT_CALLS, absent)] {
+                if !list.is_empty() {
+                    add(heading.to_owned(), "", (name.as_str(), list.into()));
+                }
+            }
+        }
         for Scenario { name, fixed, rest, .. } in &self.scenarios {
             for warning in rest.get("warnings").and_then(Value::as_array).into_iter().flatten() {
                 let [kind, seen, advice] = ["kind", "seen", "advice"].map(|field| string(warning.get(field)));
-                add(format!("warning: {kind}"), advice, (name.as_str(), seen));
+                add(format!("warning: {kind}"), advice, (name.as_str(), seen.into()));
             }
-            fixed.iter().for_each(|fixed| add("fixed: failure".to_owned(), "", (name, &fixed.evidence)));
+            fixed.iter().for_each(|fixed| add("fixed: failure".to_owned(), "", (name, fixed.evidence.as_str().into())));
         }
         groups
     }

@@ -8,6 +8,7 @@
 //! | without faults | passes | pass without its faults too |
 //! | without faults and operations | fails | end with a waiting operation if the original does, or else keep all operations |
 
+use crate::case::knobs::is_choice;
 use crate::case::{Case, Disks, Network, Workload};
 use crate::engine::outcome::Outcome;
 use crate::judge::check::Class;
@@ -65,11 +66,12 @@ pub(super) fn lacks_progress(outcome: &Outcome) -> bool {
     outcome.violation().is_some_and(|shown| matches!(shown.class, Class::Liveness | Class::Limit))
 }
 
-/// Returns the case without planned and random faults.
+/// Returns the case without planned and random faults, and without choices.
 pub(super) fn without_faults(case: &Case) -> Case {
     let network = Network::calm(case.network.latency_min_ns..=case.network.latency_max_ns);
     let mut calm = Case { network, disks: Disks::default(), ..case.clone() };
     calm.plan.items.clear();
+    calm.knobs.iter_mut().filter(|(name, _)| is_choice(name)).for_each(|(_, value)| *value = 0);
     calm
 }
 

@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::disk::Unsynced;
 use super::events::Events;
 use super::files::Files;
-use crate::event::{DiskEvent, Event, Loss, PlanEvent, ProcessEvent, Record, TracedEvent};
+use crate::case::knobs::{SIGCONT_PPM, SIGTERM_PPM};
+use crate::event::{DiskEvent, Event, KILLED, Loss, PlanEvent, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::Violation;
 use crate::vocabulary::{NodeId, OperationId, Time};
 
@@ -147,7 +148,7 @@ fn is_state(event: &TracedEvent) -> bool {
         Event::Disk(event) => {
             matches!(event, DiskEvent::Failed { .. } | DiskEvent::Rotted { .. } | DiskEvent::Misread { .. })
         }
-        Event::Clock(_) => true,
+        Event::Clock(_) | Event::Reached { label: SIGTERM_PPM | SIGCONT_PPM | KILLED } => true,
         _ => false,
     }
 }

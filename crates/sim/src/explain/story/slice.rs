@@ -12,7 +12,8 @@ use super::phrase::{
 };
 use super::{Draft, Rank};
 use crate::case::fault::{Family, FaultKind};
-use crate::event::{ClockEvent, Death, DiskEvent, Event, ProcessEvent, Record, TracedEvent};
+use crate::case::knobs::{SIGCONT_PPM, SIGTERM_PPM};
+use crate::event::{ClockEvent, Death, DiskEvent, Event, KILLED, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::{NodeId, Time};
 
@@ -446,6 +447,11 @@ pub(super) fn phrase_alone(events: &Events, ordinal: u64, is_shown: impl Fn(u64)
             let fact = after.rfind(|(_, it)| matches!(it.what, Event::Fact(_)));
             phrase_restart(record, fact.filter(|(at, _)| !is_shown(*at)).map(|(_, fact)| fact))
         }
+        // The signal has a step of its own, after that of the strike.
+        Event::Reached { label: SIGTERM_PPM } => {
+            let mut cause = record.causes.into_iter().flat_map(|causes| events.of(causes.scheduled)).map(|(_, it)| it);
+            phrase_disruption(events, ordinal, cause.rfind(|it| stops(it) && strikes(it, record.node)))
+        }
         ref what if severity(what).is_some() => {
             let mut before = of_step.rev().filter(|(at, _)| *at < ordinal).map(|(_, it)| it);
             phrase_disruption(events, ordinal, before.find(|it| strikes(it, record.node)))
@@ -462,7 +468,8 @@ fn severity(event: &TracedEvent) -> Option<u64> {
     match event {
         Event::Process(ProcessEvent::Paused | ProcessEvent::Resumed) => Some(1),
         Event::Process(ProcessEvent::Booted { incarnation: 1 } | ProcessEvent::Supervised { .. }) => None,
-        Event::Process(_) => Some(0),
+        Event::Reached { label: SIGCONT_PPM } => Some(1),
+        Event::Process(_) | Event::Reached { label: SIGTERM_PPM | KILLED } => Some(0),
         Event::Disk(DiskEvent::Failed { .. } | DiskEvent::Rotted { .. } | DiskEvent::Misread { .. }) => Some(0),
         Event::Clock(ClockEvent::Rate { .. }) => Some(LIGHT),
         Event::Clock(ClockEvent::Jump { .. }) => Some(3),
@@ -480,6 +487,10 @@ fn served(from: Option<NodeId>, to: NodeId) -> Option<NodeId> {
 fn strikes(record: &Record, node: Option<NodeId>) -> bool {
     let Event::Plan(event) = &record.what else { return false };
     event.strike().is_some_and(|(_, struck)| node.is_some_and(|node| struck.contains(&node)))
+}
+
+fn stops(record: &Record) -> bool {
+    matches!(&record.what, Event::Plan(event) if matches!(event.strike(), Some((FaultKind::Stop, _))))
 }
 
 /// Whether a fault kind stops or delays all messages of a link.

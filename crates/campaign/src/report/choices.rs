@@ -1,0 +1,40 @@
+//! What the simulated operating system did: the choices that struck, and the calls that it lacks.
+
+use sim::{ABSENT_PREFIX, CHOICE_PREFIX};
+
+use super::Report;
+use crate::quantity::Quantity;
+
+/// The headings of both lines.
+pub(crate) const CHOICES: &str = "choices";
+pub(crate) const ABSENT_CALLS: &str = "absent calls";
+
+impl Report {
+    /// Returns the name of each [choice](CHOICE_PREFIX) that struck, and how often it did.
+    pub fn choices(&self) -> impl Iterator<Item = (&'static str, u64)> {
+        let choices = self.counts.iter().filter(|(label, _)| label.starts_with(CHOICE_PREFIX));
+        choices.map(|(label, count)| (*label, count.total))
+    }
+
+    /// Returns the system calls that a program tried, and that the simulated kernel [lacks](ABSENT_PREFIX).
+    pub fn absent_calls(&self) -> impl Iterator<Item = &'static str> {
+        self.counts.keys().filter_map(|label| label.strip_prefix(ABSENT_PREFIX))
+    }
+
+    /// Returns one line for the choices, and one for the absent calls. Empty ones are left out.
+    pub(crate) fn system_lines(&self) -> Vec<String> {
+        let absent = self.absent_calls().collect::<Vec<_>>().join(", ");
+        let lines = [(CHOICES, list_choices(self.choices())), (ABSENT_CALLS, absent)].into_iter();
+        lines.filter(|(_, list)| !list.is_empty()).map(|(heading, list)| format!("{heading}: {list}")).collect()
+    }
+}
+
+/// For example `sigterm 31, split 12.4 k`. The unit of a knob would seem to be that of its count, so it is left out.
+pub(crate) fn list_choices<'a>(counts: impl Iterator<Item = (&'a str, u64)>) -> String {
+    let entry = |(name, total): (&str, u64)| {
+        let name = name.strip_prefix(CHOICE_PREFIX).unwrap_or(name);
+        let name = ["_ppm", "_ns"].into_iter().find_map(|unit| name.strip_suffix(unit)).unwrap_or(name);
+        format!("{name} {}", Quantity(total))
+    };
+    counts.map(entry).collect::<Vec<_>>().join(", ")
+}
