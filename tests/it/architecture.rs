@@ -53,8 +53,9 @@ const RULES: [Rule; 20] = [
         outside: Only(&["crc32c", "log", "slog", "tracing-subscriber"]),
     },
     Rule { name: "campaign", inside: &["sim"], outside: Anything },
-    // The simulated operating system knows no engine, so that the engine needs no `unsafe` code.
-    Rule { name: "os", inside: &[], outside: Only(&["libc", "postcard", "serde", "serde_bytes"]) },
+    // The simulated operating system knows no engine, so that the engine needs no `unsafe` code. Only its tests use
+    // `async`: cargo would refuse the cycle otherwise.
+    Rule { name: "os", inside: &["async"], outside: Only(&["libc", "postcard", "serde", "serde_bytes"]) },
     // Only this crate and the tests of users know a runtime.
     Rule {
         name: "async",

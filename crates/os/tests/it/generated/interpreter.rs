@@ -1,0 +1,270 @@
+//! Runs the calls of one sequence. Both sides use this code, so they skip the same calls.
+
+use std::collections::BTreeMap;
+use std::ffi::c_int;
+use std::time::Duration;
+use std::{fs, io, thread};
+
+use super::addresses::Names;
+use super::arguments::{Arguments, Words, descriptor_limit};
+use super::constants::{self, ERRORS};
+use super::signals;
+
+/// What only the real side needs.
+pub trait Machine {
+    /// Finishes the work that a call on a network has started. It receives the TCP sockets.
+    fn settle(&self, streams: &[c_int]);
+
+    /// Waits until the peers of these TCP sockets have acknowledged their FINs.
+    fn await_acknowledgements(&self, streams: &[c_int]);
+
+    /// Prepares a TCP socket for the end of its sequence.
+    fn discard(&self, stream: c_int);
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Tcp,
+    Udp,
+    UnixDatagrams,
+    UnixConnection,
+    Other,
+}
+
+/// What a descriptor refers to.
+#[derive(Clone, Copy)]
+struct Object {
+    kind: Kind,
+    /// The number of the call that has created it.
+    id: usize,
+}
+
+const WRITES: [&str; 5] = ["write", "writev", "sendto", "sendmsg", "sendmmsg"];
+
+/// The other calls that wait, unless the descriptor or a flag forbids it.
+const WAITS: [&str; 8] = ["read", "readv", "recvfrom", "recvmsg", "recvmmsg", "accept", "accept4", "connect"];
+
+/// The options whose default is a sysctl of the network.
+const TUNED: [&str; 7] =
+    ["TCP_KEEPIDLE", "TCP_KEEPINTVL", "TCP_KEEPCNT", "TCP_SYNCNT", "IP_TTL", "IPV6_UNICAST_HOPS", "IPV6_V6ONLY"];
+
+/// The state of a sequence. Its drop restores that of the process.
+pub struct Interpreter<'a> {
+    machine: &'a dyn Machine,
+    words: Words,
+    open: BTreeMap<c_int, Object>,
+    calls: usize,
+    has_succeeded: bool,
+    has_network: bool,
+    has_edges: bool,
+    /// The messages and bytes that sockets have taken.
+    sent: (usize, usize),
+    sharers_of_ports: usize,
+    /// The only TCP socket that may connect from a chosen port.
+    chosen_client: Option<usize>,
+    paths: Vec<String>,
+}
+
+impl<'a> Interpreter<'a> {
+    pub fn new(names: Names, machine: &'a dyn Machine) -> Interpreter<'a> {
+        signals::reset();
+        let base = call(libc::SYS_eventfd2, &[]).expect("a descriptor is free");
+        call(libc::SYS_close, &[base]).expect("the descriptor is open");
+        limit_descriptors(base as u64 + 200);
+        Interpreter {
+            machine,
+            words: Words::new(names, base as c_int),
+            open: BTreeMap::new(),
+            calls: 0,
+            has_succeeded: true,
+            has_network: false,
+            has_edges: false,
+            sent: (0, 0),
+            sharers_of_ports: 0,
+            chosen_client: None,
+            paths: Vec::new(),
+        }
+    }
+
+    /// Makes one call, and describes all that it has returned.
+    pub fn call(&mut self, line: &str) -> String {
+        self.calls += 1;
+        let words: Vec<&str> = line.split(' ').collect();
+        let result = match &words[..] {
+            ["&&", ..] if !self.has_succeeded => None,
+            ["&&", words @ ..] | words => match words {
+                [slot, "=", name, words @ ..] => self.attempt(Words::slot(slot), name, words),
+                [name, words @ ..] => self.attempt(None, name, words),
+                [] => panic!("a call has a name"),
+            },
+        };
+        self.has_succeeded = matches!(result, Some(Ok(_)));
+        let text = match result {
+            Some(Ok(text)) => text,
+            Some(Err(error)) if ERRORS.iter().any(|known| known.1 == error) => constants::name(ERRORS, error),
+            Some(Err(error)) => format!("E{error}"),
+            None => "skipped".into(),
+        };
+        text + &signals::handled()
+    }
+
+    fn attempt(&mut self, slot: Option<usize>, name: &str, words: &[&str]) -> Option<Result<String, i64>> {
+        let mut arguments = Arguments::default();
+        for word in words {
+            arguments.push(word, &mut self.words)?;
+        }
+        let registers = &arguments.registers;
+        if name == "sigaction" {
+            return Some(
+                signals::act(registers[0] as c_int, registers[1] as usize, registers[2] as c_int).ok_or_else(errno),
+            );
+        }
+        let descriptor = words.first().and_then(|word| Words::slot(word)).map(|slot| self.words.slots[slot]);
+        let object = descriptor.and_then(|descriptor| self.open.get(&descriptor).copied());
+        if !self.is_comparable(name, words, &arguments, object) {
+            return None;
+        }
+        let result = call(constants::value(name), registers);
+        if let Ok(result) = result {
+            self.record(slot, name, words, &arguments, object, result);
+        }
+        if let (Some(descriptor), Some(Kind::Tcp | Kind::Udp)) = (descriptor, object.map(|object| object.kind)) {
+            self.words.names.seen.extend(port(descriptor));
+        }
+        if self.has_network && !name.contains("poll") && !name.starts_with("get") {
+            self.machine.settle(&self.streams());
+        }
+        // The late ACK of a FIN wakes the socket, which only an edge-triggered epoll shows.
+        self.has_edges |= name == "epoll_ctl" && words[3].contains("EPOLLET");
+        if self.has_edges && (name == "epoll_ctl" || name == "shutdown") {
+            self.machine.await_acknowledgements(&self.streams());
+        }
+        if name == "timerfd_settime" {
+            // Even a time in the past expires by an interrupt. That of this sleep comes after it.
+            thread::sleep(Duration::from_micros(1));
+        }
+        Some(result.map(|result| {
+            let value = if slot.is_some() { self.words.descriptor(result) } else { result.to_string() };
+            value + &arguments.describe(result as usize, &self.words)
+        }))
+    }
+
+    /// Whether a call returns at once, with a result that Linux always gives. The module `generated` has the reasons.
+    fn is_comparable(&mut self, name: &str, words: &[&str], arguments: &Arguments, object: Option<Object>) -> bool {
+        let network = self.words.names.network;
+        let Some(Object { kind, id }) = object else { return network.has_ipv6 || words.first() != Some(&"AF_INET6") };
+        let (descriptor, writes) = (arguments.registers[0], WRITES.contains(&name));
+        if writes || WAITS.contains(&name) {
+            let flags = call(libc::SYS_fcntl, &[descriptor, libc::F_GETFL.into()]).unwrap_or(0);
+            if flags & i64::from(libc::O_NONBLOCK) == 0 && !words.iter().any(|word| word.contains("MSG_DONTWAIT")) {
+                return false;
+            }
+        }
+        let (messages, bytes) = self.sent;
+        match (name, kind) {
+            (_, Kind::Other) => true,
+            (_, Kind::Udp) if writes => {
+                self.sharers_of_ports < 2 && messages < 20 && bytes + arguments.data_len < 80_000
+            }
+            (_, Kind::UnixDatagrams) if writes => messages < 9 && arguments.data_len < 1_000,
+            _ if writes => messages < 14 && arguments.data_len < 1_000,
+            ("connect", Kind::Tcp) => {
+                let is_chosen = port(descriptor as c_int).is_some_and(|port| self.words.names.is_chosen(port));
+                self.sharers_of_ports < 2 && (!is_chosen || *self.chosen_client.get_or_insert(id) == id)
+            }
+            ("setsockopt", Kind::UnixDatagrams | Kind::UnixConnection) => {
+                !["SO_REUSEPORT", "SO_RCVLOWAT"].contains(&words[2])
+            }
+            ("getsockopt", _) => network.is_private || !TUNED.contains(&words[2]),
+            _ => true,
+        }
+    }
+
+    /// Keeps track of a call that has succeeded.
+    fn record(
+        &mut self,
+        slot: Option<usize>,
+        name: &str,
+        words: &[&str],
+        arguments: &Arguments,
+        object: Option<Object>,
+        result: i64,
+    ) {
+        let registers = &arguments.registers;
+        let kind = match name {
+            "socket" | "socketpair" => match (words[0], words[1].contains("SOCK_DGRAM")) {
+                ("AF_UNIX", true) => Kind::UnixDatagrams,
+                ("AF_UNIX", false) => Kind::UnixConnection,
+                (_, true) => Kind::Udp,
+                (_, false) => Kind::Tcp,
+            },
+            _ => object.map_or(Kind::Other, |object| object.kind),
+        };
+        self.has_network |= matches!(kind, Kind::Tcp | Kind::Udp);
+        let id = object.filter(|_| !name.starts_with("accept")).map_or(self.calls, |object| object.id);
+        for (slot, descriptor) in arguments.pair().into_iter().chain(slot.map(|slot| (slot, result as c_int))) {
+            self.words.slots[slot] = descriptor;
+            self.open.insert(descriptor, Object { kind, id });
+        }
+        match name {
+            "close" => drop(self.open.remove(&(registers[0] as c_int))),
+            "close_range" if registers[2] == 0 => {
+                self.open.retain(|open, _| !(registers[0]..=registers[1]).contains(&i64::from(*open)));
+            }
+            "setsockopt" if words[2] == "SO_REUSEPORT" => self.sharers_of_ports += 1,
+            "bind" if words[1].starts_with("at:/") => {
+                self.paths.extend(words[1][3..].split('~').next().map(|name| self.words.names.path(name)));
+            }
+            _ if WRITES.contains(&name) && kind != Kind::Other => {
+                let messages = if name == "sendmmsg" { result as usize } else { 1 };
+                self.sent = (self.sent.0 + messages, self.sent.1 + arguments.data_len);
+            }
+            _ => {}
+        }
+    }
+
+    fn streams(&self) -> Vec<c_int> {
+        self.open.iter().filter(|(_, object)| object.kind == Kind::Tcp).map(|(descriptor, _)| *descriptor).collect()
+    }
+}
+
+impl Drop for Interpreter<'_> {
+    fn drop(&mut self) {
+        self.streams().into_iter().for_each(|stream| self.machine.discard(stream));
+        // Errors here follow from a difference that the sequence has already shown.
+        for descriptor in self.open.keys() {
+            let _ = call(libc::SYS_close, &[(*descriptor).into()]);
+        }
+        for path in &self.paths {
+            let _ = fs::remove_file(path);
+        }
+        limit_descriptors(self.words.base as u64 + 200);
+    }
+}
+
+fn limit_descriptors(count: u64) {
+    let limit = libc::rlimit { rlim_cur: count, ..descriptor_limit() };
+    // SAFETY: the structure lives during the call.
+    assert_eq!(unsafe { libc::setrlimit(libc::RLIMIT_NOFILE, &limit) }, 0);
+}
+
+/// The local port of a TCP or UDP socket.
+fn port(socket: c_int) -> Option<u16> {
+    let (mut address, mut len) = ([0_u32; 7], 28);
+    // SAFETY: the address lives during the call, and has this length.
+    let result = unsafe { libc::getsockname(socket, address.as_mut_ptr().cast(), &mut len) };
+    (result == 0).then_some(u16::from_be((address[0] >> 16) as u16))
+}
+
+fn call(number: i64, registers: &[i64]) -> Result<i64, i64> {
+    assert!(registers.len() <= 6, "call {number} has too many arguments");
+    let at = |index: usize| registers.get(index).copied().unwrap_or(0);
+    // SAFETY: the rules pass pointers that are null, or lead to a block of `Arguments` with room for the stated length. They
+    // name only descriptors above those that the rest of the process owns.
+    let result = unsafe { libc::syscall(number, at(0), at(1), at(2), at(3), at(4), at(5)) };
+    if result == -1 { Err(errno()) } else { Ok(result) }
+}
+
+fn errno() -> i64 {
+    io::Error::last_os_error().raw_os_error().expect("the error is that of a call").into()
+}
