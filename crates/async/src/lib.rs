@@ -77,13 +77,16 @@
 //! | `answers` | counts the operations without an answer |
 //! | `host` | the engine's side of a program |
 //! | `output`, `ending` | the text that a program prints, and the reason of its end |
-//! | `tcp` | TCP connections |
-//! | `packet` | the packets of the simulated network |
+//! | `disk` | the files of a program on the disk of the engine |
+//! | `choices` | the choices of the simulated Linux, as knobs |
+//! | `packet`, `wire` | the packets of the simulated network, and their translation for a node |
 //! | `nurseries` | the copies of this program in which the nodes run |
 
 mod answers;
 mod blueprint;
 mod budgets;
+mod choices;
+mod disk;
 mod ending;
 mod group;
 mod host;
@@ -96,7 +99,7 @@ mod place;
 mod program;
 mod record;
 mod setup;
-mod tcp;
+mod wire;
 
 pub use budgets::EachGroup;
 #[cfg(feature = "cli")]

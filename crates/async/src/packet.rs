@@ -4,12 +4,14 @@ use std::fmt;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
 
+use os::packet as inner;
 use sim::{NodeId, Payload};
 
 /// A packet between two processes.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub enum Packet {
-    /// A datagram of UDP.
+    /// A datagram of UDP. If its sender has the address 0.0.0.0, the bytes are a private encoding: of a datagram of IPv6, a broadcast,
+    /// a multicast, a refusal, or a datagram with a wrong checksum.
     Datagram {
         /// Its sender.
         from: SocketAddrV4,
@@ -31,7 +33,8 @@ pub struct Segment {
     pub from_opener: bool,
     /// The position in the order of segments, from 1 on; 0 if the segment may get lost.
     pub number: u32,
-    /// The number of the next segment that the sender expects.
+    /// The number of the next segment that the sender expects. In `Open` and `Accept`, a number above 2 is the sender's window, if that
+    /// is not 64 KiB.
     pub expects: u32,
     /// The boot of the process that accepted the connection; 0 while its sender does not know it. A later boot of this process must
     /// not continue the connection, even if a late duplicate opens it again.
@@ -56,17 +59,17 @@ pub struct Connection {
 /// The content of a segment.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Content {
-    /// Opens the connection, from this address.
+    /// Opens the connection, from this address. Over IPv6, the address is 0.0.0.0.
     Open(SocketAddrV4),
     /// Accepts the connection.
     Accept,
     /// Bytes of the program.
     Bytes(Bytes),
-    /// The program has read this many bytes.
+    /// The program has read this many bytes in all, modulo 2³².
     Consumed(u32),
     /// The program sends no more bytes.
     Finish,
-    /// Only the acknowledgement.
+    /// Only the acknowledgement. With a number, it is a probe of keepalive or of a closed window.
     Nothing,
     /// The connection is over. With the number 0, its sender does not know it, or no longer.
     Reset,
@@ -90,8 +93,16 @@ impl fmt::Debug for Bytes {
 /// For example `udp 9000 "ping"` and `tcp 80 connects`. The number is the port of the service.
 impl fmt::Debug for Packet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Segment { connection, content, .. } = match self {
-            Packet::Datagram { from, to, bytes } => return write!(f, "udp {} {bytes:?}", to.min(&from.port())),
+        let Segment { connection, content, number, .. } = match self {
+            Packet::Datagram { from, to, bytes } => {
+                write!(f, "udp {} ", to.min(&from.port()))?;
+                return match self.decoded().map(|datagram| (datagram.to.ip(), datagram.payload)) {
+                    None => bytes.fmt(f),
+                    Some((to, inner::Payload::Bytes(bytes))) => write!(f, "to {to} {:?}", Bytes(bytes.into())),
+                    Some((_, inner::Payload::Damaged)) => f.write_str("with a wrong checksum"),
+                    Some((_, inner::Payload::Refusal)) => f.write_str("is refused"),
+                };
+            }
             Packet::Segment(segment) => segment,
         };
         write!(f, "tcp {} ", connection.port)?;
@@ -101,8 +112,25 @@ impl fmt::Debug for Packet {
             Content::Bytes(bytes) => bytes.fmt(f),
             Content::Consumed(count) => write!(f, "has read {count} bytes"),
             Content::Finish => f.write_str("sends no more"),
+            Content::Nothing if *number > 0 => f.write_str("probes"),
             Content::Nothing => f.write_str("acknowledges"),
             Content::Reset => f.write_str("resets"),
+        }
+    }
+}
+
+impl Packet {
+    /// Encodes a datagram that the fields cannot describe.
+    pub(crate) fn encoded(datagram: &inner::Datagram) -> Packet {
+        let bytes = postcard::to_allocvec(datagram).expect("a datagram is plain data");
+        let from = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, datagram.from.port());
+        Packet::Datagram { from, to: datagram.to.port(), bytes: Bytes(bytes.into()) }
+    }
+
+    pub(crate) fn decoded(&self) -> Option<inner::Datagram> {
+        match self {
+            Packet::Datagram { from, bytes, .. } if from.ip().is_unspecified() => postcard::from_bytes(&bytes.0).ok(),
+            _ => None,
         }
     }
 }
@@ -111,7 +139,10 @@ impl Payload for Packet {
     /// The kind, the service and the direction. Its occurrence tells apart two packets with the same tag.
     fn tag(&self) -> u64 {
         let (kind, port, is_request) = match self {
-            Packet::Datagram { from, to, .. } => (0, from.port().min(*to), *to < from.port()),
+            Packet::Datagram { from, to, .. } => {
+                let is_refusal = self.decoded().is_some_and(|datagram| datagram.payload == inner::Payload::Refusal);
+                (if is_refusal { 8 } else { 0 }, from.port().min(*to), *to < from.port())
+            }
             Packet::Segment(Segment { connection, from_opener, content, .. }) => {
                 let kind = match content {
                     Content::Open(_) => 1,
@@ -136,6 +167,18 @@ impl Payload for Packet {
         };
         headers + u32::try_from(bytes).unwrap_or(u32::MAX - headers)
     }
+
+    /// The checksum hides all damage: TCP drops the segment, and a datagram can only wake its reader in vain.
+    fn corrupted(&self, _: u64) -> Option<Packet> {
+        let Packet::Datagram { from, to, .. } = self else { return None };
+        let (from, to) = match self.decoded() {
+            Some(inner::Datagram { payload: inner::Payload::Refusal, .. }) => return None,
+            Some(datagram) => (datagram.from, datagram.to),
+            // The receiver fills in its own address.
+            None => ((*from).into(), (Ipv4Addr::UNSPECIFIED, *to).into()),
+        };
+        Some(Packet::encoded(&inner::Datagram { from, to, payload: inner::Payload::Damaged }))
+    }
 }
 
 /// Returns the address of a process: `10.0.0.2` for `n2`, and `10.1.0.2` for `c2`.
@@ -144,16 +187,8 @@ pub fn address_of(id: NodeId) -> Ipv4Addr {
     Ipv4Addr::new(10, u8::from(id.is_client()), high, low)
 }
 
-/// Returns the receiver of a packet, if there can be one, and the address that it sees.
-pub fn route(own: NodeId, port: u16, to: Ipv4Addr) -> (Option<NodeId>, SocketAddrV4) {
-    if to.is_loopback() {
-        return (Some(own), SocketAddrV4::new(Ipv4Addr::LOCALHOST, port));
-    }
-    (process_at(to), SocketAddrV4::new(address_of(own), port))
-}
-
 /// Returns the process with an address, if there can be one.
-fn process_at(address: Ipv4Addr) -> Option<NodeId> {
+pub fn process_at(address: Ipv4Addr) -> Option<NodeId> {
     let [ten, kind, high, low] = address.octets();
     let number = u16::from_be_bytes([high, low]);
     match (ten, kind) {

@@ -78,7 +78,7 @@ impl Host {
 
     /// Returns the IPv6 address: `fd00::` with the IPv4 address in its last 32 bits.
     pub fn address_v6(&self) -> Ipv6Addr {
-        Ipv6Addr::from_bits(0xfd00 << 112 | u128::from(self.address.to_bits()))
+        os::packet::v6_of(self.address)
     }
 }
 

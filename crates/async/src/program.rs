@@ -80,6 +80,7 @@ impl Program {
     pub(crate) fn new(name: &str, layout: Layout, nodes: Vec<Main>, of_groups: Vec<Option<SetupOf>>) -> Program {
         // Calls of real processes take longer than those of simulated ones, so there are fewer.
         let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100).bursts(true);
+        let builder = crate::choices::declare(builder);
         let mains = Mains { nodes, client: Box::new(|_| String::new()), allowed_panics: Vec::new() };
         Program { builder, layout, setups: Setups { of_groups, ..Setups::default() }, mains }
     }

@@ -116,7 +116,7 @@ impl Setup {
         }
         let arguments = [OsString::from(program)].into_iter().chain(arguments);
         let path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-        let defaults = [("HOME", "/root"), ("HOSTNAME", host), ("PATH", path), ("TZ", "UTC")];
+        let defaults = [("HOME", "/"), ("HOSTNAME", host), ("PATH", path), ("TZ", "UTC")];
         let launch = Launch {
             arguments: arguments.map(|argument| text("argument", &argument)).collect::<Result<_, _>>()?,
             defaults: defaults.iter().map(variable).collect::<Result<_, _>>()?,

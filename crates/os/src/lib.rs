@@ -13,10 +13,14 @@
 //! | module | holds |
 //! |---|---|
 //! | [`message`] | the messages between the engine and a node |
+//! | [`packet`] | the packets between two hosts |
+//! | [`choice`] | the behaviours among which Linux may choose |
 //! | `linux` | the implementation for Linux on x86-64 with glibc |
 //! | `elsewhere` | the same interface for other platforms, where no process can be started |
 
+pub mod choice;
 pub mod message;
+pub mod packet;
 
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
 mod elsewhere;
@@ -28,6 +32,8 @@ use elsewhere as platform;
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 use linux as platform;
 
+#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+pub use linux::{Limits, limits};
 pub use platform::{Ended, Nursery, Process, exit, is_inside, printed_by, serve, tell, uptime, watch_panics};
 pub use platform::{arguments, copy_of_program, start_with, variables};
 

@@ -3,22 +3,28 @@
 //! The engine sends a [`Boot`], and then one [`Step`] after the other. The node answers each of them with a [`Pause`] once all
 //! its threads wait.
 
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::Ipv4Addr;
 
 use serde::{Deserialize, Serialize};
 
-/// The bytes that a stream's sender may be ahead of its reader.
-pub const WINDOW: u32 = 64 * 1024;
+use crate::choice::Choice;
+use crate::packet::Packet;
 
 /// The start of a node.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Boot {
     /// The seed of all random numbers of the process.
     pub seed: u64,
+    /// The number of this start, from 1 on.
+    pub number: u32,
     /// The first time.
     pub time: Time,
-    /// The name and the address of each host, with that of the node itself first.
+    /// The names and the addresses of the hosts, with those of the node itself first.
     pub hosts: Vec<(String, Ipv4Addr)>,
+    /// The value of each choice, in the order of [`Choice::ALL`].
+    pub choices: [u64; Choice::ALL.len()],
+    /// The [`Output::Remains`] of the last process, if the machine has kept running.
+    pub remains: Option<Vec<u8>>,
     /// The files on the disk. The name of a directory ends with a slash.
     pub files: Vec<File>,
     /// Bytes for the program.
@@ -41,7 +47,7 @@ pub struct File {
 /// The clocks of a node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Time {
-    /// The time since the boot.
+    /// The time since the boot of the machine.
     pub monotonic_ns: u64,
     /// The time since 1970.
     pub wall_ns: u64,
@@ -59,23 +65,8 @@ pub struct Step {
 /// An event for a node.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Input {
-    /// A datagram arrives at a port.
-    Datagram {
-        /// Its sender.
-        from: SocketAddrV4,
-        /// The port of its receiver.
-        to: u16,
-        /// Its content.
-        #[serde(with = "serde_bytes")]
-        bytes: Vec<u8>,
-    },
-    /// An event of a stream.
-    Stream {
-        /// The number of the stream.
-        stream: u64,
-        /// The event.
-        event: StreamInput,
-    },
+    /// A packet arrives.
+    Packet(Packet),
     /// A sync has ended.
     Synced {
         /// The number from [`DiskOutput::Sync`].
@@ -83,28 +74,17 @@ pub enum Input {
         /// The error, if the sync failed.
         error: Option<DiskError>,
     },
-}
-
-/// An event of a stream.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum StreamInput {
-    /// A new stream for the listener of this port.
-    Accepted {
-        /// The port of the listener.
-        port: u16,
-        /// The other end.
-        peer: SocketAddrV4,
+    /// The process receives `SIGTERM`.
+    Terminate,
+    /// The process was stopped, and receives `SIGCONT`.
+    Continue,
+    /// The process ends, and its descriptors are closed. The machine goes on answering steps.
+    Kill {
+        /// Whether all connections are reset, without repeating a segment.
+        resets: bool,
     },
-    /// The other side has accepted the stream.
-    Connected,
-    /// Bytes arrive.
-    Bytes(#[serde(with = "serde_bytes")] Vec<u8>),
-    /// No more bytes will arrive.
-    Finished,
-    /// The reader has consumed this many bytes.
-    Credit(u32),
-    /// The other side refuses or resets the stream.
-    Reset,
+    /// Asks a machine without a process for its [`Output::Remains`].
+    HandOver,
 }
 
 /// An error of a disk.
@@ -119,10 +99,12 @@ pub enum DiskError {
 /// The node waits.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Pause {
-    /// The time at which a thread stops waiting, on the clock of the node.
+    /// The time at which the node continues by itself, on its monotonic clock.
     pub deadline_ns: Option<u64>,
     /// The actions since the last pause, in order.
     pub outputs: Vec<Output>,
+    /// How often each choice has struck since the last pause, in the order of [`Choice::ALL`].
+    pub struck: [u32; Choice::ALL.len()],
     /// The name and the length of the file that the program read last, if the outputs end the program.
     pub last_read: Option<(String, u64)>,
 }
@@ -130,33 +112,8 @@ pub struct Pause {
 /// An action of a node.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Output {
-    /// Sends a datagram.
-    Datagram {
-        /// The port of its sender.
-        from: u16,
-        /// Its receiver.
-        to: SocketAddrV4,
-        /// Its content.
-        #[serde(with = "serde_bytes")]
-        bytes: Vec<u8>,
-    },
-    /// Accepts streams at an address.
-    Listen {
-        /// The address. Only the node itself can reach 127.0.0.1.
-        address: SocketAddrV4,
-    },
-    /// Accepts no more streams at a port.
-    Unlisten {
-        /// The port.
-        port: u16,
-    },
-    /// An action on a stream.
-    Stream {
-        /// The number of the stream.
-        stream: u64,
-        /// The action.
-        action: StreamOutput,
-    },
+    /// Sends a packet to other hosts.
+    Packet(Packet),
     /// An action on the disk.
     Disk(DiskOutput),
     /// The program printed this text.
@@ -170,6 +127,11 @@ pub enum Output {
         /// The reason, as part of a sentence.
         reason: String,
     },
+    /// A signal has ended the program. It may answer the next step with its [`Backtrace`](Self::Backtrace).
+    Killed {
+        /// The number of the signal.
+        signal: i32,
+    },
     /// The program called a function that is not simulated. It answers the next step with its [`Backtrace`](Self::Backtrace).
     Unsupported {
         /// What the program did or needs, as a sentence without its subject.
@@ -179,30 +141,10 @@ pub enum Output {
     },
     /// The backtrace of a program that has ended, as text.
     Backtrace(String),
-}
-
-/// An action on a stream.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum StreamOutput {
-    /// Opens the stream.
-    Connect {
-        /// The port of this side.
-        from: u16,
-        /// The other end.
-        to: SocketAddrV4,
-    },
-    /// Checks after this many idle seconds whether the other side still knows the stream; never for none.
-    KeepAlive(Option<u32>),
-    /// Sends bytes.
-    Bytes(#[serde(with = "serde_bytes")] Vec<u8>),
-    /// Sends no more bytes.
-    Finish,
-    /// The program has read this many bytes.
-    Consumed(u32),
-    /// The program neither reads nor writes any more. Unsent bytes still arrive.
-    Close,
-    /// Resets the stream.
-    Reset,
+    /// The program has probed this feature for the first time, and got the error of a kernel without it.
+    Absent(String),
+    /// The state of the machine that its next process inherits, such as connections that are still closing.
+    Remains(Vec<u8>),
 }
 
 /// An action on the disk. Files have numbers, because their names can change.
@@ -262,4 +204,14 @@ pub struct Panic {
     pub file: String,
     /// The line in the file.
     pub line: u32,
+}
+
+/// Returns a sentence about a process that a signal of Linux has ended.
+pub fn killed_by(signal: i32) -> String {
+    const NAMES: [&str; 15] = [
+        "HUP", "INT", "QUIT", "ILL", "TRAP", "ABRT", "BUS", "FPE", "KILL", "USR1", "SEGV", "USR2", "PIPE", "ALRM",
+        "TERM",
+    ];
+    let name = usize::try_from(signal - 1).ok().and_then(|index| NAMES.get(index));
+    format!("the process was killed by signal {signal}{}", name.map_or(String::new(), |name| format!(" (SIG{name})")))
 }

@@ -206,7 +206,7 @@ fn program_sees_few_variables_of_the_host() {
             seen.lines().partition(|line| line.starts_with("RUST_") || line.starts_with("CARGO_"));
         let expected = [
             "EMPTY=",
-            "HOME=/root",
+            "HOME=/",
             "HOSTNAME=n1",
             "MALLOC_ARENA_MAX=1",
             "OPENSSL_ia32cap=~0x4000000000000000",
@@ -282,7 +282,6 @@ fn working_folder_is_that_of_the_test_by_default() {
 }
 
 #[test]
-#[ignore = "needs `chdir` in the simulated kernel"]
 fn relative_paths_start_in_the_working_folder() {
     let program = single("own_folder", |_| {
         let texts = ["etc/db.toml", "/srv/squall/etc/db.toml"].map(|path| fs::read_to_string(path).unwrap());
@@ -384,7 +383,6 @@ fn nodes_keep_their_groups_and_names_without_other_nodes() {
 }
 
 #[test]
-#[ignore = "needs several addresses for a name in the simulated kernel"]
 fn name_of_a_group_resolves_to_all_its_nodes() {
     let web = Group::blocking("web", 1..=1, once(|_| println!("{:?}", resolved("db"))));
     let run = run::calmly(cluster("all_addresses", [web, idle("db", 2..=2)]));

@@ -148,17 +148,7 @@ impl Ended {
     /// Returns the reason as a sentence about the process.
     pub fn reason(&self) -> String {
         match self {
-            Ended::Status(status) if libc::WIFSIGNALED(*status) => {
-                let name = match libc::WTERMSIG(*status) {
-                    libc::SIGABRT => " (SIGABRT)",
-                    libc::SIGBUS => " (SIGBUS)",
-                    libc::SIGILL => " (SIGILL)",
-                    libc::SIGKILL => " (SIGKILL)",
-                    libc::SIGSEGV => " (SIGSEGV)",
-                    _ => "",
-                };
-                format!("the process was killed by signal {}{name}", libc::WTERMSIG(*status))
-            }
+            Ended::Status(status) if libc::WIFSIGNALED(*status) => crate::message::killed_by(libc::WTERMSIG(*status)),
             Ended::Status(status) => format!("the process ended with exit code {}", libc::WEXITSTATUS(*status)),
             Ended::Busy(time) => format!("the program ran for {} s without waiting for anything", time.as_secs()),
             Ended::Blocked(call) => format!("the program waits in {call}, which is not simulated"),

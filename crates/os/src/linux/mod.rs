@@ -10,9 +10,10 @@
 //! | `traps` | catches the calls that bypass libc |
 //! | `panics` | reports the panics of a program, or lets it catch them |
 //! | `process` | the process of a node: the switches between its threads and the engine |
+//! | `turns` | the real threads, of which one runs |
 //! | `kernel` | the state of the operating system, without `unsafe` |
 //! | `memory` | the memory that a process shares with the engine |
-//! | `real` | the real operating system |
+//! | `real`, `real_files` | the real operating system, and what a node may read of it |
 
 mod calls;
 mod kernel;
@@ -23,9 +24,12 @@ mod patience;
 mod pinning;
 mod process;
 mod real;
+mod real_files;
 mod startup;
 mod traps;
+mod turns;
 
+pub use calls::{Limits, limits};
 pub use memory::Ended;
 pub use nursery::{Nursery, Process, serve};
 pub use panics::watch_panics;

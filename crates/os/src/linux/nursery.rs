@@ -21,7 +21,7 @@ use std::time::Duration;
 use crate::linux::memory::{Ended, Memory, PLACES, Place, Turn};
 use crate::linux::patience::Patience;
 use crate::linux::pinning::{Pinned, stay_on};
-use crate::linux::{calls, process, real, traps};
+use crate::linux::{calls, process, real, real_files, traps};
 
 /// The time for a nursery to end its processes.
 const END_MAX_MS: u32 = 1_000;
@@ -199,8 +199,10 @@ pub fn serve(main: impl FnOnce(Vec<u8>) -> String + Send) {
         File::from_raw_fd(MEMORY)
     };
     let memory = Memory::map(memory).expect("the engine has passed the memory");
+    real_files::note_heritage(MEMORY);
+    let actions = traps::prepare();
     if let Some(place) = raise(&memory) {
-        process::run(place, traps::install, |argument| {
+        process::run(place, &actions, traps::install, |argument| {
             calls::check();
             main(argument)
         });

@@ -41,7 +41,7 @@ pub fn watch_panics<T>(allowed: Vec<String>, main: impl FnOnce() -> T) -> T {
     let message = message_of(payload.as_ref());
     let known = UNWINDING.take().filter(|known| known.message == message);
     // The frames of the panic are gone, so there is no backtrace.
-    with(|kernel| kernel.outputs.push(Output::Panicked(known.unwrap_or(Panic { message, ..Panic::default() }))));
+    with(|kernel| kernel.output(Output::Panicked(known.unwrap_or(Panic { message, ..Panic::default() }))));
     pause_for_ever()
 }
 

@@ -1,27 +1,41 @@
 //! The process of a node: its kernel, and the switches between its threads and the engine.
 
 use std::backtrace::Backtrace;
-use std::cell::UnsafeCell;
-use std::ffi::c_void;
-use std::sync::atomic::{AtomicBool, AtomicI32, AtomicU32, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::cell::{Cell, UnsafeCell};
+use std::ffi::{c_int, c_void};
+use std::mem::MaybeUninit;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use crate::linux::kernel::threads::Wait;
-use crate::linux::kernel::{Errno, Kernel};
+use crate::linux::kernel::base::Errno;
+use crate::linux::kernel::invented::PROCESS_ID;
+use crate::linux::kernel::machine::Kind;
+use crate::linux::kernel::process::signals::Action;
+use crate::linux::kernel::process::threads::{Ending, ThreadId, Wait};
+use crate::linux::kernel::{Kernel, Spin};
 use crate::linux::memory::{Place, Turn};
-use crate::linux::real::{self, Scope};
+use crate::linux::{real, real_files, turns};
 use crate::message::{Boot, Output, Panic, Step};
 
-/// Whether this is the process of a node. In all others, the functions of libc act as always.
-static INSIDE: AtomicBool = AtomicBool::new(false);
+/// What a thread is to the simulation.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Role {
+    /// Each thread outside of a node, and one in a node before its first turn.
+    Stranger,
+    /// It takes turns with the others, and its calls are simulated.
+    Member,
+    /// It has left, and its last calls are real: those of libc at its end, or those for a backtrace.
+    Former,
+}
+
+thread_local! {
+    static ROLE: Cell<Role> = const { Cell::new(Role::Stranger) };
+}
 
 static KERNEL: Shared = Shared { kernel: UnsafeCell::new(None), is_used: AtomicBool::new(false) };
 
 static PLACE: OnceLock<&'static Place> = OnceLock::new();
-
-/// The kernel thread id of a thread that is about to exit; 0 for none.
-static LEAVING: AtomicI32 = AtomicI32::new(0);
 
 struct Shared {
     kernel: UnsafeCell<Option<Kernel>>,
@@ -31,10 +45,14 @@ struct Shared {
 // SAFETY: only the running thread uses the kernel, and threads take turns. `with` checks it.
 unsafe impl Sync for Shared {}
 
-/// Whether this is the process of a node, outside of its kernel. The kernel allocates memory, and an allocator may read a clock.
+pub fn role() -> Role {
+    ROLE.get()
+}
+
+/// Whether this is a thread of a node, outside of its kernel. The kernel allocates memory, and an allocator may read a clock.
 #[inline]
 pub fn is_inside() -> bool {
-    INSIDE.load(Ordering::Relaxed) && !KERNEL.is_used.load(Ordering::Relaxed)
+    role() == Role::Member && !is_in_kernel()
 }
 
 /// Whether the running code is that of the kernel.
@@ -49,7 +67,9 @@ pub fn with<R>(act: impl FnOnce(&mut Kernel) -> R) -> R {
     }
     // SAFETY: the flag excludes a second reference.
     let kernel = unsafe { &mut *KERNEL.kernel.get() };
-    let result = act(kernel.as_mut().expect("the kernel exists before the program runs"));
+    let kernel = kernel.as_mut().expect("the kernel exists before the program runs");
+    let result = act(kernel);
+    kernel.settle();
     KERNEL.is_used.store(false, Ordering::Release);
     result
 }
@@ -66,30 +86,39 @@ pub fn abort(message: &str) -> ! {
 }
 
 /// Runs a program in this process, which the nursery has just forked. `trap` begins to catch its system calls.
-pub fn run(place: &'static Place, trap: fn() -> Result<(), Errno>, main: impl FnOnce(Vec<u8>) -> String + Send) {
+pub fn run(
+    place: &'static Place,
+    actions: &[(c_int, Action)],
+    trap: fn() -> Result<(), Errno>,
+    main: impl FnOnce(Vec<u8>) -> String + Send,
+) {
     let mut message = Vec::new();
     place.receive(Turn::Node, &mut message, || None).expect("the engine waits for this process");
     let mut boot: Boot = postcard::from_bytes(&message).expect("the engine sends a boot first");
     drop(message);
     PLACE.set(place).unwrap_or_else(|_| unreachable!("a process has one place"));
     let argument = std::mem::take(&mut boot.argument);
+    let heritage = real_files::heritage();
     // SAFETY: no other thread exists.
-    unsafe { *KERNEL.kernel.get() = Some(Kernel::boot(&mut boot)) };
+    unsafe { *KERNEL.kernel.get() = Some(Kernel::boot(&mut boot, heritage.folder.clone())) };
     with(|kernel| {
-        let (main, _) = kernel.threads.add();
-        kernel.threads.start(main, 0);
-        kernel.next_thread();
+        actions.iter().for_each(|(signal, action)| kernel.process.signals.set_action(*signal, *action));
+        for (number, name, position, flags) in heritage.descriptors.iter().cloned() {
+            let object = kernel.machine.open(Kind::Inherited { name, position }, flags);
+            // One beyond the limit is closed for the program.
+            let _ = kernel.describe(object, libc::O_CLOEXEC, number);
+        }
     });
+    let turn = turns::add(PROCESS_ID);
     // The program gets a thread of its own: the thread-locals of this one contain random numbers that all boots share.
-    let is_alone = AtomicU32::new(0);
     std::thread::scope(|scope| {
         let program = std::thread::Builder::new().name("main".into()).stack_size(8 << 20);
         let program = program.spawn_scoped(scope, || {
-            while is_alone.load(Ordering::Acquire) == 0 {
-                real::wait_on(&is_alone, 0, None, Scope::Process);
-            }
+            turns::wait_for(&turn);
+            // SAFETY: the call has no arguments.
+            turns::name(PROCESS_ID, unsafe { libc::pthread_self() });
             let is_caught = trap();
-            INSIDE.store(true, Ordering::Relaxed);
+            ROLE.set(Role::Member);
             if let Err(error) = is_caught {
                 let limit = format!("needs seccomp, which this machine refuses with error {error}");
                 give_up(limit, "in Docker, use `--security-opt seccomp=unconfined`");
@@ -98,8 +127,7 @@ pub fn run(place: &'static Place, trap: fn() -> Result<(), Errno>, main: impl Fn
             exit(reason);
         });
         program.expect("a process can have a second thread");
-        is_alone.store(1, Ordering::Release);
-        real::wake(&is_alone, Scope::Process);
+        turns::pass_to(PROCESS_ID);
         loop {
             // SAFETY: the call has no arguments.
             unsafe { real::call(libc::SYS_pause, [0; 6]) };
@@ -110,18 +138,18 @@ pub fn run(place: &'static Place, trap: fn() -> Result<(), Errno>, main: impl Fn
 /// Sends bytes of the program to its host. Does nothing outside of a node's process.
 pub fn tell(bytes: &[u8]) {
     if is_inside() {
-        with(|kernel| kernel.outputs.push(Output::Tell(bytes.to_vec())));
+        with(|kernel| kernel.output(Output::Tell(bytes.to_vec())));
     }
 }
 
-/// The time since the boot of this node, by its monotonic clock.
+/// The time since the start of this process, by its monotonic clock.
 pub fn uptime() -> Duration {
-    Duration::from_nanos(with(|kernel| kernel.now()).monotonic_ns)
+    Duration::from_nanos(with(|kernel| kernel.now().monotonic_ns - kernel.process.started_ns))
 }
 
 /// Ends the program for the engine. `reason` is part of a sentence.
 pub fn exit(reason: String) -> ! {
-    with(|kernel| kernel.outputs.push(Output::Exited { reason }));
+    with(|kernel| kernel.output(Output::Exited { reason }));
     pause_for_ever()
 }
 
@@ -142,125 +170,131 @@ pub fn give_up(limit: String, way_out: &str) -> ! {
 
 /// The names in a backtrace cost more time than most runs, so the engine has to ask for it with one more step.
 pub fn end_with_backtrace(end: Output) -> ! {
-    with(|kernel| kernel.outputs.push(end));
-    exchange();
+    with(|kernel| kernel.output(end));
+    if !exchange(false) {
+        pause_for_ever();
+    }
     // The backtrace reads real files, and no other thread may run in between.
-    INSIDE.store(false, Ordering::Relaxed);
+    ROLE.set(Role::Former);
     let backtrace = Backtrace::force_capture().to_string();
-    with(|kernel| kernel.outputs.push(Output::Backtrace(backtrace)));
+    with(|kernel| kernel.output(Output::Backtrace(backtrace)));
     pause_for_ever()
 }
 
-/// Lets the engine see the last outputs. It ends this process.
+/// Lets the engine see the last outputs. This thread then serves the machine, until the engine ends the real process.
 pub fn pause_for_ever() -> ! {
+    ROLE.set(Role::Former);
+    with(Kernel::end_process);
     loop {
-        exchange();
+        exchange(false);
     }
 }
 
 /// Calls a function, and returns a copy of the text that it has printed. Other threads can print at the same time.
 pub fn printed_by<T>(function: impl FnOnce() -> T) -> (T, String) {
-    with(|kernel| kernel.copied = Some((kernel.threads.running(), Vec::new())));
+    with(|kernel| kernel.copied = Some((kernel.process.threads.running(), Vec::new())));
     let result = function();
     let (_, text) = with(|kernel| kernel.copied.take()).unwrap_or_default();
     (result, String::from_utf8_lossy(&text).into_owned())
 }
 
-/// Lets the running thread wait. Returns whether its time was over first.
-pub fn wait(on: Wait, until: Option<u64>) -> bool {
-    let is_patient = with(|kernel| {
-        kernel.threads.wait(on, until);
-        until.is_none_or(|until| until > kernel.monotonic_ns()) || kernel.lose_patience()
+/// Lets the time of a call pass. If `may_switch`, another thread may run first: otherwise no seed would show a race between two calls.
+pub fn begin_call(may_switch: bool) {
+    let (is_ahead, is_preempted) = with(|kernel| {
+        let is_ahead = kernel.charge() && may_switch;
+        (is_ahead, may_switch && !is_ahead && kernel.preempt())
     });
-    if !is_patient {
-        fail("the program has waited for no time at all, a million times in a row");
+    if is_ahead && !exchange(true) {
+        pause_for_ever();
     }
-    switch();
-    with(|kernel| kernel.threads.timed_out())
-}
-
-/// Lets the other threads run before this one continues.
-pub fn give_way() {
-    if !with(|kernel| kernel.lose_patience()) {
-        fail("the program has called sched_yield a million times without waiting");
-    }
-    with(|kernel| kernel.threads.give_way());
-    switch();
-}
-
-/// Sometimes lets another thread run before a call. Otherwise no seed would show a race between two calls.
-pub fn interrupt() {
-    if with(Kernel::interrupt) {
+    if is_preempted {
         switch();
     }
 }
 
-/// Repeats an operation until it no longer returns `EAGAIN`, if `on` returns a reason to wait.
-pub fn retry<T>(
-    until: Option<u64>,
-    mut operation: impl FnMut(&mut Kernel) -> Result<T, Errno>,
-    on: impl Fn(&mut Kernel) -> Option<Wait>,
-) -> Result<T, Errno> {
+/// Lets the running thread wait.
+pub fn wait(wait: Wait) -> Ending {
+    if let Some(ending) = with(|kernel| kernel.wait(wait)) {
+        spin();
+        return ending;
+    }
+    switch();
+    with(|kernel| kernel.process.threads.own().ending)
+}
+
+/// Notes a call that has neither waited nor found anything. Returns 0, as most of them do.
+pub fn spin() -> usize {
+    match with(Kernel::spin) {
+        Spin::Continues => {}
+        Spin::Rests(rest) => _ = with(|kernel| kernel.wait(rest)).is_none().then(switch),
+        Spin::Hangs => fail("the program has polled or yielded a million times without waiting"),
+    }
+    0
+}
+
+/// Lets the other threads run before this one continues.
+pub fn give_way() {
+    spin();
+    with(|kernel| kernel.process.threads.make_runnable(kernel.process.threads.running()));
+    switch();
+}
+
+/// The type of a handler with `SA_SIGINFO`. One without ignores the last two arguments.
+pub type Handler = extern "C" fn(c_int, *mut libc::siginfo_t, *mut c_void);
+
+/// Runs the handlers of the signals that are due. Returns whether all of them let an interrupted call begin again.
+pub fn handle_signals() -> bool {
+    let mut restarts = true;
     loop {
-        let (result, reason) = with(|kernel| {
-            let result = operation(kernel);
-            let reason = matches!(result, Err(libc::EAGAIN)).then(|| on(kernel)).flatten();
-            (result, reason)
+        let (mask, due) = with(|kernel| {
+            (kernel.process.threads.own().mask, kernel.process.signals.deliver(&mut kernel.process.threads))
         });
-        match reason {
-            Some(reason) if !wait(reason, until) => {}
-            _ => return result,
+        let Some((signal, action)) = due else { return restarts };
+        if action.handler == libc::SIG_DFL {
+            end_with_backtrace(Output::Killed { signal: signal.number });
         }
+        // The thread is within a call, so its registers tell nothing about the program.
+        let (mut info, mut context) = (signal.info(), MaybeUninit::<libc::ucontext_t>::zeroed());
+        // SAFETY: the program has registered this address as a handler.
+        let handler = unsafe { std::mem::transmute::<usize, Handler>(action.handler) };
+        handler(signal.number, info.as_mut_ptr().cast(), context.as_mut_ptr().cast());
+        with(|kernel| kernel.process.threads.own().mask = mask);
+        restarts &= action.has(libc::SA_RESTART);
     }
 }
 
 /// Hands over to the next thread that can run, or to the engine if all wait. Returns when this thread can run again.
 fn switch() {
-    let me = with(|kernel| kernel.threads.running());
-    let own_turn = hand_over(me);
-    if let Some(own_turn) = own_turn {
-        await_turn(&own_turn);
+    let (me, next) = (with(|kernel| kernel.process.threads.running()), next_thread());
+    if next != me {
+        let turn = turns::of(me);
+        turns::pass_to(next);
+        turns::wait_for(&turn);
     }
 }
 
-/// Lets the next thread run. Returns the turn to wait for, or none if this thread is the next one.
-fn hand_over(me: usize) -> Option<Arc<AtomicU32>> {
+fn next_thread() -> ThreadId {
     loop {
-        let own_turn = with(|kernel| kernel.threads.turn(me));
-        match with(Kernel::next_thread) {
-            Some((next, _)) if next == me => return None,
-            Some((_, turn)) => {
-                turn.store(1, Ordering::Release);
-                real::wake(&turn, Scope::Process);
-                return Some(own_turn);
-            }
-            None => exchange(),
+        if let Some(next) = with(Kernel::next_thread) {
+            return next;
+        }
+        if !exchange(false) {
+            pause_for_ever();
         }
     }
 }
 
-fn await_turn(turn: &AtomicU32) {
-    while turn.swap(0, Ordering::Acquire) == 0 {
-        real::wait_on(turn, 0, None, Scope::Process);
-    }
-    // A thread that exits returns its memory. This must not happen at the same time as anything else.
-    let leaving = LEAVING.swap(0, Ordering::Relaxed);
-    // SAFETY: signal 0 only asks whether the thread exists.
-    while leaving != 0 && unsafe { real::call(libc::SYS_tkill, [leaving as usize, 0, 0, 0, 0, 0]) } == 0 {
-        // SAFETY: the call has no arguments.
-        unsafe { real::call(libc::SYS_sched_yield, [0; 6]) };
-    }
-}
-
-/// Gives the engine the actions of this process, and continues with its answer.
-fn exchange() {
+/// Gives the engine the actions of this process, and continues with its answer. Returns false once the process has ended.
+///
+/// All of it happens within the kernel, so that the calls of an allocator cannot start a second exchange.
+fn exchange(is_busy: bool) -> bool {
     let place = PLACE.get().expect("a process has a place before it runs");
-    let pause = with(|kernel| kernel.pause());
-    let pause = postcard::to_allocvec(&pause).expect("messages are plain data");
-    let mut step = Vec::new();
-    place.exchange(Turn::Node, &pause, &mut step, || None).expect("only the engine ends this process");
-    let step: Step = postcard::from_bytes(&step).expect("the engine sends steps");
-    with(|kernel| kernel.step(step));
+    with(|kernel| {
+        let pause = postcard::to_allocvec(&kernel.pause(is_busy)).expect("messages are plain data");
+        let mut step = Vec::new();
+        place.exchange(Turn::Node, &pause, &mut step, || None).expect("only the engine ends this process");
+        kernel.step(postcard::from_bytes::<Step>(&step).expect("the engine sends steps"))
+    })
 }
 
 /// The function that a new thread runs.
@@ -270,14 +304,15 @@ pub type Function = extern "C" fn(*mut c_void) -> *mut c_void;
 pub struct Start {
     pub function: Function,
     pub argument: *mut c_void,
-    pub turn: Arc<AtomicU32>,
+    pub turn: turns::Turn,
 }
 
 /// Runs a new thread.
 pub extern "C" fn begin_thread(start: *mut c_void) -> *mut c_void {
     // SAFETY: `pthread_create` has passed ownership of a `Start`.
     let start = unsafe { Box::from_raw(start.cast::<Start>()) };
-    await_turn(&start.turn);
+    turns::wait_for(&start.turn);
+    ROLE.set(Role::Member);
     end_with_destructors();
     let Start { function, argument, turn } = *start;
     drop(turn);
@@ -310,12 +345,11 @@ unsafe extern "C" fn end_of_round(round: *mut c_void) {
         unsafe { libc::pthread_setspecific(key, std::ptr::without_provenance(round + 1)) };
         return;
     }
-    let me = with(|kernel| {
-        kernel.threads.end();
-        kernel.threads.running()
-    });
-    // SAFETY: the call has no arguments.
-    let id = unsafe { real::call(libc::SYS_gettid, [0; 6]) };
-    LEAVING.store(id as i32, Ordering::Relaxed);
-    hand_over(me);
+    ROLE.set(Role::Former);
+    turns::leave(with(|kernel| {
+        kernel.process.threads.end();
+        kernel.process.signals.interrupt_receivers(&mut kernel.process.threads);
+        kernel.process.threads.running()
+    }));
+    turns::pass_to(next_thread());
 }

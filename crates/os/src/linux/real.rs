@@ -4,7 +4,7 @@ use std::arch::global_asm;
 use std::ffi::{CStr, c_int, c_long, c_void};
 use std::sync::atomic::{AtomicPtr, Ordering};
 
-use crate::linux::kernel::Errno;
+use crate::linux::kernel::base::Errno;
 
 // The only place from which this crate calls the kernel, so that a filter can recognise its calls.
 //
@@ -24,7 +24,27 @@ global_asm!(
     ".size squall_call, . - squall_call",
 );
 
+// Copies like `memcpy`, and returns 1. At a fault, the handler continues behind the first `ret`.
+global_asm!(
+    ".globl squall_copy, squall_copying, squall_copy_failed",
+    ".hidden squall_copy, squall_copying, squall_copy_failed",
+    ".type squall_copy, @function",
+    "squall_copy:",
+    "mov rcx, rdx",
+    "squall_copying:",
+    "rep movsb",
+    "mov eax, 1",
+    "ret",
+    "squall_copy_failed:",
+    "xor eax, eax",
+    "ret",
+    ".size squall_copy, . - squall_copy",
+);
+
 unsafe extern "C" {
+    fn squall_copy(to: usize, from: usize, len: usize) -> bool;
+    static squall_copying: u8;
+    static squall_copy_failed: u8;
     fn squall_call(a: usize, b: usize, c: usize, d: usize, e: usize, f: usize, number: c_long) -> isize;
     /// The address after the instruction.
     static squall_called: u8;
@@ -42,6 +62,20 @@ pub fn call_address() -> usize {
 pub unsafe fn call(number: c_long, [a, b, c, d, e, f]: [usize; 6]) -> isize {
     // SAFETY: the caller vouches for the arguments.
     unsafe { squall_call(a, b, c, d, e, f, number) }
+}
+
+/// Copies bytes, and returns false if an address does not allow it. Only the process of a node survives that.
+///
+/// # Safety
+/// If the destination is writable, the write must be allowed.
+pub unsafe fn copy(to: usize, from: usize, len: usize) -> bool {
+    // SAFETY: the caller vouches for the destination, and a read of any address is harmless.
+    unsafe { squall_copy(to, from, len) }
+}
+
+/// Returns where to continue after a fault at this instruction, if it belongs to [`copy`].
+pub fn after_failed_copy(instruction: usize) -> Option<usize> {
+    (instruction == &raw const squall_copying as usize).then_some(&raw const squall_copy_failed as usize)
 }
 
 /// Returns the answer of a call as a value or an error.
@@ -88,10 +122,10 @@ pub fn wait_on(word: &std::sync::atomic::AtomicU32, value: u32, timeout_ms: Opti
 }
 
 /// Wakes a thread that [waits](wait_on) on this word.
-pub fn wake(word: &std::sync::atomic::AtomicU32, scope: Scope) {
+pub fn wake(word: *const std::sync::atomic::AtomicU32, scope: Scope) {
     let operation = libc::FUTEX_WAKE | scope as c_int;
     // SAFETY: the kernel only compares the address.
-    unsafe { call(libc::SYS_futex, [word.as_ptr() as usize, operation as usize, 1, 0, 0, 0]) };
+    unsafe { call(libc::SYS_futex, [word as usize, operation as usize, 1, 0, 0, 0]) };
 }
 
 /// The threads that can wait on a word.

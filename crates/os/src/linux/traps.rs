@@ -7,35 +7,59 @@
 //! Programs can also read the processor's counter without any call. The processor reports this as a signal too.
 
 use std::ffi::{c_int, c_void};
-use std::mem::MaybeUninit;
-use std::sync::OnceLock;
 
 use libc::{sigaction, siginfo_t, sock_filter, ucontext_t};
 
-use crate::linux::kernel::Errno;
+use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::files::MAPPED_FILES;
-use crate::linux::process::with;
+use crate::linux::kernel::process::signals::{Action, SIGNAL_MAX};
+use crate::linux::process::{Handler, Role, abort, is_inside, role, with};
 use crate::linux::{calls, real};
+
+/// The signals that an instruction causes.
+const FAULTS: [c_int; 5] = [libc::SIGSEGV, libc::SIGBUS, libc::SIGFPE, libc::SIGILL, libc::SIGTRAP];
 
 /// Positions in the data of a filter.
 const NUMBER: u32 = 0;
+const ARCHITECTURE: u32 = 4;
 const ADDRESS: u32 = 8;
 const ARGUMENTS: u32 = 16;
+
+/// `AUDIT_ARCH_X86_64`. The calls of `int 0x80` have other numbers.
+const X86_64: u32 = 0xc000_003e;
+
+/// Prepares the nursery, whose processes inherit the result. Returns the actions for signals with which their programs start: the
+/// handlers of the test, and what the standard library has set.
+pub fn prepare() -> Vec<(c_int, Action)> {
+    let mut actions = Vec::new();
+    for signal in 1..=SIGNAL_MAX {
+        let mut found = [0usize; 4];
+        // SAFETY: the array has the size of an action.
+        unsafe { real::call(libc::SYS_rt_sigaction, [signal as usize, 0, found.as_mut_ptr() as usize, 8, 0, 0]) };
+        let [handler, flags, restorer, mask] = found;
+        // A shell lets its background jobs ignore other signals.
+        if handler > libc::SIG_IGN || signal == libc::SIGPIPE {
+            actions.push((signal, Action { handler, flags, restorer, mask: mask as u64 }));
+        }
+    }
+    handle(libc::SIGSYS, on_call, 0);
+    // The handler of the standard library reports an overflow of the stack, and so needs a stack of its own.
+    FAULTS.into_iter().for_each(|signal| handle(signal, on_fault, libc::SA_ONSTACK));
+    detach_pages();
+    actions
+}
 
 /// Begins to catch the calls of this thread, and of all threads that it starts.
 ///
 /// # Errors
 /// Returns the error of the real kernel if it does not allow a filter.
 pub fn install() -> Result<(), Errno> {
-    handle(libc::SIGSYS, on_call, 0);
-    // The handler of the standard library reports an overflow of the stack, and so needs a stack of its own.
-    BEFORE.get_or_init(|| handle(libc::SIGSEGV, on_fault, libc::SA_ONSTACK));
-    hide_clock_page();
-    let filter = filter();
+    let (filter, unblocked) = (filter(), 0u64);
     let program = libc::sock_fprog { len: filter.len() as u16, filter: filter.as_ptr().cast_mut() };
     let mode = [libc::SECCOMP_SET_MODE_FILTER as usize, libc::SECCOMP_FILTER_FLAG_SPEC_ALLOW as usize];
-    // SAFETY: the program lives during the calls.
+    // SAFETY: the mask and the program live during the calls.
     unsafe {
+        real::call(libc::SYS_rt_sigprocmask, [libc::SIG_SETMASK as usize, &raw const unblocked as usize, 0, 8, 0, 0]);
         real::call(libc::SYS_prctl, [libc::PR_SET_TSC as usize, libc::PR_TSC_SIGSEGV as usize, 0, 0, 0, 0]);
         real::call(libc::SYS_prctl, [libc::PR_SET_NO_NEW_PRIVS as usize, 1, 0, 0, 0, 0]);
         real::result(real::call(libc::SYS_seccomp, [mode[0], mode[1], &raw const program as usize, 0, 0, 0]))?;
@@ -62,17 +86,21 @@ fn filter() -> Vec<sock_filter> {
     let own = real::call_address();
     let mut program =
         vec![load(ADDRESS), equals(own as u32, 3), load(ADDRESS + 4), equals((own >> 32) as u32, 1), allow];
-    program.push(load(NUMBER));
-    for number in calls::HARMLESS {
+    program.extend([load(ARCHITECTURE), equals(X86_64, 1), statement(libc::BPF_JMP | libc::BPF_JA, 1)]);
+    program.extend([end(libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32), load(NUMBER)]);
+    for number in calls::PASSED {
         program.extend([equals(number as u32, 1), allow]);
     }
+    program.extend([equals(libc::SYS_prctl as u32, 2 * calls::PASSED_CONTROLS.len() as u8 + 2), load(ARGUMENTS)]);
+    program.extend(calls::PASSED_CONTROLS.into_iter().flat_map(|operation| [equals(operation as u32, 1), allow]));
+    program.push(trap);
     // Without `clone3`, libc falls back to `clone`, whose flags are visible here.
     program.extend([equals(libc::SYS_clone3 as u32, 1), end(libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32)]);
     let is_thread = contains(libc::CLONE_THREAD, 1);
     program.extend([equals(libc::SYS_clone as u32, 4), load(ARGUMENTS), is_thread, allow, trap]);
     let is_memory = contains(libc::MAP_ANONYMOUS, 1);
     program.extend([equals(libc::SYS_mmap as u32, 4), load(ARGUMENTS + 3 * 8), is_memory, allow, trap]);
-    // libc returns the stacks of ended threads while it blocks all signals, so a trap would end the process.
+    // Allocators return memory often, and only mapped files need the kernel.
     let shift = statement(libc::BPF_ALU | libc::BPF_RSH | libc::BPF_K, MAPPED_FILES.trailing_zeros() - 32);
     let is_file = equals((MAPPED_FILES >> MAPPED_FILES.trailing_zeros()) as u32, 1);
     program.extend([equals(libc::SYS_munmap as u32, 5), load(ARGUMENTS + 4), shift, is_file, trap, allow]);
@@ -80,33 +108,44 @@ fn filter() -> Vec<sock_filter> {
     program
 }
 
-/// Replaces the page in which the real kernel publishes the time by zeros.
+/// Replaces the pages that connect this process with the real machine.
 ///
-/// Some programs call the functions of the vDSO directly. These read the page, and make a system call if it shows no clock.
-fn hide_clock_page() {
+/// The real kernel publishes the time in one, and programs that call the vDSO directly read it. With zeros there, the vDSO makes a
+/// system call. A shared map of a file, which the test has made, becomes a private copy: a store would change the real file.
+fn detach_pages() {
     let maps = std::fs::read_to_string("/proc/self/maps").unwrap_or_default();
-    for line in maps.lines().filter(|line| line.ends_with("[vvar]") || line.ends_with("[vvar_vclock]")) {
+    for line in maps.lines() {
         let address = |text: &str| usize::from_str_radix(text, 16).ok();
-        let range = line.split(' ').next().and_then(|range| range.split_once('-'));
-        let Some((Some(start), Some(end))) = range.map(|(start, end)| (address(start), address(end))) else { continue };
-        let flags = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_FIXED) as usize;
-        // SAFETY: only the vDSO reads these pages, and zeros are valid for it.
-        unsafe { real::call(libc::SYS_mmap, [start, end - start, libc::PROT_READ as usize, flags, usize::MAX, 0]) };
+        let [range, access, ..] = line.split(' ').collect::<Vec<_>>()[..] else { continue };
+        let Some((Some(start), Some(end))) = range.split_once('-').map(|(start, end)| (address(start), address(end)))
+        else {
+            continue;
+        };
+        let is_clock = line.ends_with("[vvar]") || line.ends_with("[vvar_vclock]");
+        if !is_clock && (!access.ends_with('s') || line.contains("/memfd:squall")) {
+            continue;
+        }
+        let (len, flags) = (end - start, (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS) as usize);
+        let moves = (libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED) as usize;
+        // SAFETY: this process has one thread. Zeros are valid for the vDSO, and the other pages keep their content.
+        unsafe {
+            let copy = real::call(
+                libc::SYS_mmap,
+                [0, len, (libc::PROT_READ | libc::PROT_WRITE) as usize, flags, usize::MAX, 0],
+            ) as usize;
+            real::copy(copy, start, if is_clock { 0 } else { len });
+            real::call(libc::SYS_mremap, [copy, len, len, moves, start, 0]);
+        }
     }
 }
 
-type Handler = extern "C" fn(c_int, *mut siginfo_t, *mut c_void);
-
-/// Sets a handler, and returns the one before.
-fn handle(signal: c_int, handler: Handler, flags: c_int) -> sigaction {
-    let mut before = MaybeUninit::zeroed();
-    // SAFETY: all zeros is a valid value, and both structures live during the call.
+fn handle(signal: c_int, handler: Handler, flags: c_int) {
+    // SAFETY: all zeros is a valid value, and the structure lives during the call.
     unsafe {
         let mut action: sigaction = std::mem::zeroed();
         action.sa_sigaction = handler as usize;
         action.sa_flags = libc::SA_SIGINFO | libc::SA_NODEFER | flags;
-        libc::sigaction(signal, &action, before.as_mut_ptr());
-        before.assume_init()
+        libc::sigaction(signal, &action, std::ptr::null_mut());
     }
 }
 
@@ -126,28 +165,37 @@ extern "C" fn on_call(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
         let arguments = [libc::REG_RDI, libc::REG_RSI, libc::REG_RDX, libc::REG_R10, libc::REG_R8, libc::REG_R9];
         let arguments = arguments.map(|register| registers[register as usize] as usize);
         let errno = *libc::__errno_location();
-        let result = calls::simulate(registers[libc::REG_RAX as usize], arguments);
+        let result = match (registers[libc::REG_RAX as usize], role()) {
+            (number, _) if is_inside() => calls::simulate(number, arguments),
+            // libc blocks all signals at the start and the end of a thread, and the next trap would then end the process.
+            (libc::SYS_rt_sigprocmask, _) => Ok(0),
+            (number, Role::Member | Role::Former) => real::result(real::call(number, arguments)),
+            (_, Role::Stranger) => abort("a thread that `pthread_create` has not started made a system call"),
+        };
         *libc::__errno_location() = errno;
         registers[libc::REG_RAX as usize] = result.map_or_else(|error| -i64::from(error), |value| value as i64);
     }
 }
 
-/// The handler of `SIGSEGV` before this module.
-static BEFORE: OnceLock<sigaction> = OnceLock::new();
-
-/// Serves the instructions `rdtsc` and `rdtscp`.
+/// Serves the instructions `rdtsc` and `rdtscp`, and ends a copy at a bad address.
 extern "C" fn on_fault(signal: c_int, info: *mut siginfo_t, context: *mut c_void) {
     // SAFETY: the kernel has passed the pointers.
     unsafe {
         let registers = registers(context);
-        let at = registers[libc::REG_RIP as usize] as *const [u8; 3];
-        let is_own = (*info).si_code == SI_KERNEL;
-        let len = match if is_own { at.read_unaligned() } else { [0; 3] } {
+        let (at, mut instruction) = (registers[libc::REG_RIP as usize] as usize, [0u8; 3]);
+        if let Some(next) = real::after_failed_copy(at) {
+            registers[libc::REG_RIP as usize] = next as i64;
+            return;
+        }
+        if signal == libc::SIGSEGV && (*info).si_code == SI_KERNEL {
+            real::copy(instruction.as_mut_ptr() as usize, at, instruction.len());
+        }
+        let len = match instruction {
             [0x0f, 0x31, _] => 2,
             [0x0f, 0x01, 0xf9] => 3,
             _ => return pass_on(signal, info, context),
         };
-        let count = with(|kernel| kernel.count()) as i64;
+        let count = if is_inside() { with(|kernel| kernel.count()) as i64 } else { 0 };
         registers[libc::REG_RAX as usize] = count & 0xffff_ffff;
         registers[libc::REG_RDX as usize] = count >> 32;
         if len == 3 {
@@ -160,18 +208,18 @@ extern "C" fn on_fault(signal: c_int, info: *mut siginfo_t, context: *mut c_void
 /// The code of a signal that an instruction has caused, and no address.
 const SI_KERNEL: c_int = 0x80;
 
-/// Calls the handler of the standard library.
-///
-/// # Safety
-/// The arguments must be those of a signal handler.
-unsafe fn pass_on(signal: c_int, info: *mut siginfo_t, context: *mut c_void) {
-    let before = BEFORE.get().map_or(libc::SIG_DFL, |before| before.sa_sigaction);
-    if before == libc::SIG_DFL || before == libc::SIG_IGN {
-        // The instruction fails again, and then ends the process.
-        // SAFETY: the arguments are numbers.
-        unsafe { libc::signal(signal, libc::SIG_DFL) };
-        return;
+/// Calls the handler of the program for a fault, or ends the process.
+fn pass_on(signal: c_int, info: *mut siginfo_t, context: *mut c_void) {
+    let handler =
+        if is_inside() { with(|kernel| kernel.process.signals.action(signal).handler) } else { libc::SIG_DFL };
+    if handler > libc::SIG_IGN {
+        // SAFETY: the program has registered this address as a handler.
+        return unsafe { std::mem::transmute::<usize, Handler>(handler) }(signal, info, context);
     }
-    // SAFETY: the value is the address of a handler, and the caller vouches for the arguments.
-    unsafe { std::mem::transmute::<usize, Handler>(before)(signal, info, context) };
+    let default = [0usize; 4];
+    // SAFETY: the action lives during the call, and the other arguments are numbers.
+    unsafe {
+        real::call(libc::SYS_rt_sigaction, [signal as usize, default.as_ptr() as usize, 0, 8, 0, 0]);
+        real::call(libc::SYS_tkill, [real::call(libc::SYS_gettid, [0; 6]) as usize, signal as usize, 0, 0, 0, 0]);
+    }
 }

@@ -1,6 +1,6 @@
 //! Runs a function many times in a simulated node, each time with another text.
 
-use std::fs::{self, File};
+use std::fs;
 use std::os::unix::process::parent_id;
 use std::path::{Path, PathBuf};
 use std::{env, process, thread};
@@ -30,10 +30,7 @@ impl Node {
         let folder = folder(name);
         let input = folder.join("input");
         let program = blocking_program(name, move |_| {
-            // The first real file gets descriptor 0, which reads as empty.
-            let first = File::open(&input);
             let text = fs::read_to_string(&input).expect("the test has written the input");
-            drop(first);
             main(&text);
             loop {
                 thread::park();

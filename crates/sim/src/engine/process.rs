@@ -84,8 +84,9 @@ pub trait Process: Sized + 'static {
     ///
     /// # Errors
     /// Like [`boot`](Self::boot). A refusal also ends the machine.
-    fn restart(self, uptime: Time, io: &mut Io<'_, Self::Protocol>) -> Result<Self, Refusal> {
-        let _ = uptime;
+    // With `self`, it would hide a method `restart(&mut self)` of an existing process.
+    fn restart(machine: Self, uptime: Time, io: &mut Io<'_, Self::Protocol>) -> Result<Self, Refusal> {
+        let _ = (machine, uptime);
         Self::boot(io)
     }
 }

@@ -141,8 +141,8 @@ impl Process for Hosted {
         self.0.on_stop(stop, io)
     }
 
-    fn restart(mut self, uptime: Time, io: &mut Io<'_, Numbers>) -> Result<Self, Refusal> {
-        self.0.on_restart(uptime, io);
+    fn restart(mut machine: Self, uptime: Time, io: &mut Io<'_, Numbers>) -> Result<Self, Refusal> {
+        machine.0.on_restart(uptime, io);
         Hosted::boot(io)
     }
 

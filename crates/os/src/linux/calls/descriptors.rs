@@ -1,164 +1,184 @@
-//! Calls for all kinds of descriptors.
+//! The table of descriptors, and the calls that control objects of any kind.
 
 use std::ffi::c_int;
-use std::net::SocketAddrV4;
 
-use super::files;
-use crate::linux::kernel::object::{Kind, Pipe};
-use crate::linux::kernel::threads::Wait;
-use crate::linux::kernel::{Errno, Kernel};
-use crate::linux::process::{retry, with};
+use libc::{EINVAL, O_CLOEXEC, O_NONBLOCK};
 
-/// Repeats an operation of a blocking descriptor until it succeeds. `timeout` is the option with the longest time.
-pub fn blocking<T>(
-    descriptor: c_int,
-    timeout: c_int,
-    operation: impl FnMut(&mut Kernel) -> Result<T, Errno>,
-) -> Result<T, Errno> {
-    let waits_on = |kernel: &mut Kernel| {
-        kernel.descriptor(descriptor).ok().filter(|found| found.is_blocking).map(|found| Wait::Object(found.object))
-    };
-    let until = with(|kernel| {
-        let object = kernel.descriptor(descriptor).ok()?.object;
-        Some(kernel.monotonic_ns() + kernel.object(object).timeout_ns(timeout)?)
-    });
-    retry(until, operation, waits_on)
+use super::memory::{Argument, Pointer};
+use super::unsupported::Limit;
+use super::waiting::object;
+use crate::linux::kernel::Kernel;
+use crate::linux::kernel::base::{Errno, Id};
+use crate::linux::kernel::counters::EventCounter;
+use crate::linux::kernel::machine::Kind;
+use crate::linux::kernel::process::Descriptor;
+use crate::linux::kernel::process::threads::{Awaited, Breaks, Ending, Wait};
+use crate::linux::process::{wait, with};
+
+/// The flags that `F_SETFL` changes.
+const CHANGEABLE: c_int = libc::O_APPEND | O_NONBLOCK | libc::O_NOATIME | libc::O_DIRECT;
+
+/// Fails unless the flags are among the known ones.
+pub fn check_flags(flags: c_int, known: c_int) -> Result<c_int, Errno> {
+    if flags & !known == 0 { Ok(flags) } else { Err(EINVAL) }
 }
 
 /// Succeeds if the descriptor is open.
-pub fn check(descriptor: c_int) -> Result<usize, Errno> {
-    with(|kernel| kernel.descriptor(descriptor)).map(|_| 0)
+pub fn check(descriptor: c_int) -> Result<(), Errno> {
+    with(|kernel| object(kernel, descriptor)).map(drop)
 }
 
-pub fn read(descriptor: c_int, into: &mut [u8]) -> Result<usize, Errno> {
-    if descriptor == libc::STDIN_FILENO {
-        // The real one belongs to the nursery.
-        return Ok(0);
-    }
-    blocking(descriptor, libc::SO_RCVTIMEO, |kernel| match kernel.kind(descriptor)? {
-        Kind::File(_) => kernel.read_file(descriptor, None, into),
-        Kind::Random => {
-            kernel.randomise(into);
-            Ok(into.len())
-        }
-        Kind::Event(0) => Err(libc::EAGAIN),
-        Kind::Event(count) => {
-            let count = std::mem::take(count).to_ne_bytes();
-            into.get_mut(..8).ok_or(libc::EINVAL)?.copy_from_slice(&count);
-            Ok(8)
-        }
-        _ => kernel.receive(descriptor, into, false).map(|received| received.len),
-    })
-}
-
-pub fn write(descriptor: c_int, parts: &[&[u8]]) -> Result<usize, Errno> {
-    if matches!(descriptor, libc::STDOUT_FILENO | libc::STDERR_FILENO) {
-        let text = parts.concat();
-        let len = text.len();
-        with(|kernel| kernel.print(text));
-        return Ok(len);
-    }
-    if with(|kernel| kernel.file(descriptor).is_ok()) {
-        return files::write(descriptor, None, parts);
-    }
-    match with(|kernel| add_to_event(kernel, descriptor, parts))? {
-        Some(len) => Ok(len),
-        None => send(descriptor, parts, None),
-    }
-}
-
-/// Adds a number to the count of an `eventfd`. None if the descriptor is something else.
-fn add_to_event(kernel: &mut Kernel, descriptor: c_int, parts: &[&[u8]]) -> Result<Option<usize>, Errno> {
-    let object = kernel.descriptor(descriptor)?.object;
-    let Kind::Event(count) = kernel.kind(descriptor)? else { return Ok(None) };
-    let added = parts.concat().try_into().map_err(|_| libc::EINVAL)?;
-    *count = count.saturating_add(u64::from_ne_bytes(added));
-    kernel.notify(object);
-    Ok(Some(8))
-}
-
-/// Sends bytes. As on Linux, a blocking descriptor waits until all of them are accepted.
-pub fn send(descriptor: c_int, parts: &[&[u8]], to: Option<SocketAddrV4>) -> Result<usize, Errno> {
-    let operation =
-        |parts: &[&[u8]]| blocking(descriptor, libc::SO_SNDTIMEO, |kernel| kernel.send(descriptor, parts, to));
-    let mut sent = operation(parts)?;
-    let len = parts.iter().map(|part| part.len()).sum();
-    if sent < len {
-        let all = parts.concat();
-        while let Some(more) = all.get(sent..).filter(|rest| !rest.is_empty()).and_then(|rest| operation(&[rest]).ok())
-        {
-            sent += more;
-        }
-    }
-    Ok(sent)
-}
-
+/// With `SO_LINGER`, the call waits until the peer has all bytes, even on a non-blocking socket.
 pub fn close(descriptor: c_int) -> Result<(), Errno> {
-    with(|kernel| kernel.close(descriptor))
+    let (object, until) = with(|kernel| {
+        let object = kernel.object(descriptor)?;
+        let linger_ns = kernel.machine.socket(object).ok().and_then(|socket| socket.options.linger_ns());
+        kernel.close(descriptor).and(Ok((object, linger_ns.map(|linger_ns| kernel.machine.base.after(linger_ns)))))
+    })?;
+    while until.is_some()
+        && with(|kernel| kernel.machine.tcp.is_closing(object))
+        && wait(Wait { on: Awaited::Object(object), until, breaks: Breaks::ForHandlers }) == Ending::Woken
+    {}
+    Ok(())
 }
 
-pub fn fcntl(descriptor: c_int, command: c_int, argument: usize) -> Result<usize, Errno> {
+pub fn close_range(first: u32, last: u32, flags: c_int) -> Result<(), Errno> {
+    check_flags(flags, (libc::CLOSE_RANGE_CLOEXEC | libc::CLOSE_RANGE_UNSHARE) as c_int)?;
     with(|kernel| {
-        let found = kernel.descriptor(descriptor)?;
-        let non_blocking = libc::O_NONBLOCK as usize;
-        Ok(match command {
-            libc::F_DUPFD | libc::F_DUPFD_CLOEXEC => {
-                kernel.describe(found.object, found.is_blocking, argument as c_int) as usize
+        let range = Some(first..=last).filter(|range| !range.is_empty()).ok_or(EINVAL)?;
+        let open: Vec<c_int> = kernel.process.descriptors().map(|(number, _)| number).collect();
+        open.into_iter().filter(|number| range.contains(&(*number as u32))).try_for_each(|number| {
+            match flags as u32 & libc::CLOSE_RANGE_CLOEXEC {
+                0 => kernel.close(number),
+                _ => kernel.process.descriptor(number).map(|descriptor| descriptor.closes_on_exec = true),
             }
-            libc::F_GETFL => libc::O_RDWR as usize | if found.is_blocking { 0 } else { non_blocking },
-            libc::F_SETFL => {
-                kernel.set_blocking(descriptor, argument & non_blocking == 0)?;
-                0
-            }
-            libc::F_GETFD => libc::FD_CLOEXEC as usize,
-            libc::F_SETFD => 0,
-            // No other process uses the files of this node.
-            libc::F_SETLK | libc::F_SETLKW | libc::F_OFD_SETLK | libc::F_OFD_SETLKW => 0,
-            libc::F_GETLK | libc::F_OFD_GETLK => {
-                // SAFETY: the caller has promised a lock to the kernel.
-                unsafe { (*(argument as *mut libc::flock)).l_type = libc::F_UNLCK as i16 };
-                0
-            }
-            _ => return Err(libc::EINVAL),
         })
     })
 }
 
-/// # Safety
-/// The argument must be valid for this request.
-pub unsafe fn ioctl(descriptor: c_int, request: usize, argument: *const c_int) -> Result<usize, Errno> {
+/// Returns the lowest free descriptor from a number on, for the same object.
+pub fn duplicate(descriptor: c_int, from: c_int, flags: c_int) -> Result<c_int, Errno> {
     with(|kernel| {
-        kernel.descriptor(descriptor)?;
-        match request as libc::Ioctl {
-            libc::FIONBIO => {
-                // SAFETY: the caller vouches for the pointer.
-                let is_blocking = unsafe { argument.read() } == 0;
-                kernel.set_blocking(descriptor, is_blocking)?;
+        let object = object(kernel, descriptor)?;
+        kernel.machine.hold(object);
+        kernel.describe(object, flags, from)
+    })
+}
+
+/// Carries out `dup3`, or `dup2` without flags.
+pub fn duplicate_to(descriptor: c_int, to: c_int, flags: Option<c_int>) -> Result<c_int, Errno> {
+    if descriptor == to {
+        return if flags.is_some() { Err(EINVAL) } else { check(descriptor).and(Ok(to)) };
+    }
+    let closes_on_exec = check_flags(flags.unwrap_or(0), O_CLOEXEC)? != 0;
+    with(|kernel| {
+        if to as u32 as usize >= kernel.process.descriptors_end() {
+            return Err(libc::EBADF);
+        }
+        let object = object(kernel, descriptor)?;
+        kernel.machine.hold(object);
+        if let Some(before) = kernel.process.replace(to, Some(Descriptor { object, closes_on_exec })) {
+            kernel.machine.release(before.object);
+        }
+        Ok(to)
+    })
+}
+
+/// Gives two new objects their descriptors, or closes both.
+pub fn describe_pair(kernel: &mut Kernel, [one, other]: [Id; 2], flags: c_int, out: Pointer) -> Result<(), Errno> {
+    let pair = [one, other].map(|object| kernel.describe(object, flags, 0));
+    let result = pair[0].and_then(|one| out.write([one, pair[1]?]));
+    result.inspect_err(|_| pair.into_iter().flatten().for_each(|descriptor| _ = kernel.close(descriptor)))
+}
+
+pub fn open_pipe(out: Pointer, flags: c_int) -> Result<(), Errno> {
+    if check_flags(flags, O_CLOEXEC | O_NONBLOCK | libc::O_DIRECT)? & libc::O_DIRECT != 0 {
+        return Err(Limit::PacketPipe.into());
+    }
+    with(|kernel| {
+        let ends = kernel.machine.open_pipe(flags & O_NONBLOCK);
+        describe_pair(kernel, ends, flags, out)
+    })
+}
+
+pub fn open_event_counter(count: u32, flags: c_int) -> Result<c_int, Errno> {
+    let is_semaphore = check_flags(flags, O_CLOEXEC | O_NONBLOCK | libc::EFD_SEMAPHORE)? & libc::EFD_SEMAPHORE != 0;
+    let counter = EventCounter { count: count.into(), is_semaphore };
+    with(|kernel| kernel.open(Kind::Event(counter), libc::O_RDWR | flags & !libc::EFD_SEMAPHORE))
+}
+
+pub fn fcntl(descriptor: c_int, command: c_int, argument: Argument) -> Result<c_int, Errno> {
+    if let libc::F_DUPFD | libc::F_DUPFD_CLOEXEC = command {
+        check(descriptor)?;
+        if argument.int() as u32 as usize >= with(|kernel| kernel.process.descriptors_end()) {
+            return Err(EINVAL);
+        }
+        return duplicate(descriptor, argument.int(), if command == libc::F_DUPFD { 0 } else { O_CLOEXEC });
+    }
+    with(|kernel| {
+        let (id, entry) = (object(kernel, descriptor)?, kernel.process.descriptor(descriptor)?);
+        let object = kernel.machine.object_mut(id);
+        match command {
+            libc::F_GETFD => return Ok(entry.closes_on_exec.into()),
+            libc::F_SETFD => entry.closes_on_exec = argument.int() & libc::FD_CLOEXEC != 0,
+            libc::F_GETFL => return Ok(object.flags),
+            libc::F_SETFL => match (argument.int() & (libc::O_ASYNC | libc::O_DIRECT), &object.kind) {
+                (0, _) | (libc::O_DIRECT, Kind::File(_)) => {
+                    object.flags = object.flags & !CHANGEABLE | argument.int() & CHANGEABLE
+                }
+                (libc::O_DIRECT, Kind::Pipe(_)) => return Err(Limit::PacketPipe.into()),
+                (libc::O_DIRECT, _) => return Err(EINVAL),
+                _ => return Err(Limit::SignalDrivenIo.into()),
+            },
+            libc::F_GETPIPE_SZ => return Ok(kernel.machine.pipe(id).ok_or(libc::EBADF)?.0.capacity() as c_int),
+            libc::F_SETPIPE_SZ => {
+                let (pipe, base) = kernel.machine.pipe(id).ok_or(libc::EBADF)?;
+                return pipe.resize(argument.int() as u32, base).map(|len| len as c_int);
             }
-            libc::FIOCLEX | libc::FIONCLEX => {}
-            _ => return Err(libc::ENOTTY),
+            // No other process uses the files of this node.
+            libc::F_SETLK | libc::F_SETLKW | libc::F_OFD_SETLK | libc::F_OFD_SETLKW => {}
+            libc::F_GETLK | libc::F_OFD_GETLK => argument.write(libc::F_UNLCK as i16)?,
+            libc::F_GETOWN => {}
+            libc::F_SETOWN | 10 | 11 | 15 | 16 | libc::F_SETLEASE | libc::F_GETLEASE | libc::F_NOTIFY => {
+                return Err(Limit::SignalDrivenIo.into());
+            }
+            _ => return Err(EINVAL),
         }
         Ok(0)
     })
 }
 
-/// Opens two connected objects. `flags` are those of a pipe or a socket.
-///
-/// # Safety
-/// `pair` must have space for two descriptors.
-pub unsafe fn open_pair(pair: *mut c_int, flags: c_int) -> Result<usize, Errno> {
-    let is_blocking = flags & libc::O_NONBLOCK == 0;
+pub fn ioctl(descriptor: c_int, request: u32, argument: Pointer) -> Result<(), Errno> {
     with(|kernel| {
-        let first = kernel.open(Kind::Pipe(Pipe { other: None, received: Default::default() }), is_blocking);
-        let first_object = kernel.descriptor(first)?.object;
-        let other = Some(first_object);
-        let second = kernel.open(Kind::Pipe(Pipe { other, received: Default::default() }), is_blocking);
-        let second_object = kernel.descriptor(second)?.object;
-        if let Kind::Pipe(pipe) = &mut kernel.object_mut(first_object).kind {
-            pipe.other = Some(second_object);
-        }
-        // SAFETY: the caller vouches for the pointer.
-        unsafe { pair.cast::<[c_int; 2]>().write([first, second]) };
-        Ok(0)
+        let id = object(kernel, descriptor)?;
+        let machine = &mut kernel.machine;
+        let is_socket = machine.family(id).is_ok();
+        let count = match libc::Ioctl::from(request) {
+            libc::FIONBIO => {
+                let (flag, object) =
+                    (if argument.read::<c_int>()? == 0 { 0 } else { O_NONBLOCK }, machine.object_mut(id));
+                object.flags = object.flags & !O_NONBLOCK | flag;
+                return Ok(());
+            }
+            request @ (libc::FIOCLEX | libc::FIONCLEX) => {
+                return kernel
+                    .process
+                    .descriptor(descriptor)
+                    .map(|entry| entry.closes_on_exec = request == libc::FIOCLEX);
+            }
+            libc::FIOASYNC => return Err(Limit::SignalDrivenIo.into()),
+            libc::FIONREAD if is_socket => machine.queues(id)?[0]?,
+            libc::TIOCOUTQ if is_socket => machine.queues(id)?[1]?,
+            libc::FIONREAD => match machine.parts(id) {
+                (Kind::File(file), files, _) => files.len(file).saturating_sub(file.position) as usize,
+                (Kind::Epoll(_), ..) => return Err(EINVAL),
+                _ => machine.pipe(id).ok_or(libc::ENOTTY)?.0.waiting(),
+            },
+            0x8900..=0x89ff if is_socket => return Err(Limit::InterfaceRequest.into()),
+            _ if matches!(machine.object(id).kind, Kind::Epoll(_)) => return Err(EINVAL),
+            // Nothing here is a terminal, or a file system with extensions.
+            _ => return Err(libc::ENOTTY),
+        };
+        argument.write(count as c_int)
     })
 }

@@ -6,16 +6,18 @@
 use std::ffi::{c_char, c_int, c_long, c_uint, c_void};
 
 use libc::{
-    addrinfo, clockid_t, epoll_event, iovec, msghdr, pid_t, pthread_attr_t, pthread_t, sigset_t, sockaddr, socklen_t,
-    time_t, timespec, timeval,
+    clockid_t, epoll_event, iovec, msghdr, pid_t, pthread_attr_t, pthread_t, sockaddr, socklen_t, time_t, timespec,
+    timeval,
 };
 
+use super::memory::Pointer;
+use super::simulate;
 use super::unsupported::NO_PROCESSES;
-use super::{processes, simulate, text};
-use crate::linux::kernel::Errno;
-use crate::linux::kernel::threads::Wait;
-use crate::linux::process::{Function, Start, begin_thread, give_up, is_inside, refuse, wait, with};
-use crate::linux::{panics, real};
+use crate::linux::kernel::base::Errno;
+use crate::linux::kernel::invented::PROCESS_ID;
+use crate::linux::kernel::process::threads::{Awaited, Breaks, Wait};
+use crate::linux::process::{Function, Start, begin_thread, give_up, handle_signals, is_inside, refuse, wait, with};
+use crate::linux::{panics, real, turns};
 
 pub const KEEP: *const () = read as *const ();
 
@@ -113,7 +115,7 @@ unsafe extern "C" fn gettimeofday(time: *mut timeval, zone: *mut c_void) -> c_in
         return original!(gettimeofday: fn(time: *mut timeval, zone: *mut c_void) -> c_int);
     }
     // SAFETY: the caller has promised it to libc.
-    unsafe { call(libc::SYS_gettimeofday, &[time as usize]) as c_int }
+    unsafe { call(libc::SYS_gettimeofday, &[time as usize, zone as usize]) as c_int }
 }
 
 #[unsafe(no_mangle)]
@@ -145,8 +147,8 @@ unsafe extern "C" fn pthread_create(
     let (mut started, mut start_argument) = (function, argument);
     let mut number = 0;
     if is_inside() {
-        let turn;
-        (number, turn) = with(|kernel| kernel.threads.add());
+        number = with(|kernel| kernel.process.threads.add());
+        let turn = turns::add(number);
         started = begin_thread;
         start_argument = Box::into_raw(Box::new(Start { function, argument, turn })).cast();
     }
@@ -161,8 +163,8 @@ unsafe extern "C" fn pthread_create(
             );
         }
         // SAFETY: libc has written the id of the new thread.
-        let id = unsafe { *thread };
-        with(|kernel| kernel.threads.start(number, id));
+        turns::name(number, unsafe { *thread });
+        with(|kernel| kernel.process.threads.make_runnable(number));
     }
     result
 }
@@ -170,45 +172,46 @@ unsafe extern "C" fn pthread_create(
 #[unsafe(no_mangle)]
 unsafe extern "C" fn pthread_join(thread: pthread_t, result: *mut *mut c_void) -> c_int {
     if is_inside() {
-        while let Some(number) = with(|kernel| kernel.threads.alive(thread)) {
-            wait(Wait::Thread(number), None);
+        while let Some(number) = turns::find(thread) {
+            wait(Wait { on: Awaited::Thread(number), until: None, breaks: Breaks::ForHandlers });
+            handle_signals();
         }
     }
     original!(pthread_join: fn(thread: pthread_t, result: *mut *mut c_void) -> c_int)
 }
 
-// A program that blocks the signals of traps would end at the next trap.
-
-/// The signals of trapped calls and instructions.
-const TRAPS: [c_int; 2] = [libc::SIGSYS, libc::SIGSEGV];
+// libc knows only the real ids of threads and processors.
 
 #[unsafe(no_mangle)]
-unsafe extern "C" fn pthread_sigmask(how: c_int, signals: *const sigset_t, before: *mut sigset_t) -> c_int {
-    let mut signals = signals;
-    let mut others;
-    if is_inside() && !signals.is_null() {
-        // SAFETY: the caller has promised libc a valid set.
-        unsafe {
-            others = *signals;
-            for trap in TRAPS {
-                libc::sigdelset(&mut others, trap);
-            }
-        }
-        signals = &others;
+unsafe extern "C" fn pthread_kill(thread: pthread_t, signal: c_int) -> c_int {
+    if !is_inside() {
+        return original!(pthread_kill: fn(thread: pthread_t, signal: c_int) -> c_int);
     }
-    original!(pthread_sigmask: fn(how: c_int, signals: *const sigset_t, before: *mut sigset_t) -> c_int)
+    // A thread that has ended ignores the signal.
+    let Some(thread) = turns::find(thread) else { return 0 };
+    // SAFETY: the arguments are numbers.
+    unsafe { simulate(libc::SYS_tgkill, [PROCESS_ID as usize, thread as usize, signal as usize, 0, 0, 0]) }
+        .err()
+        .unwrap_or(0)
 }
 
 #[unsafe(no_mangle)]
-unsafe extern "C" fn sigprocmask(how: c_int, signals: *const sigset_t, before: *mut sigset_t) -> c_int {
+unsafe extern "C" fn pthread_getcpuclockid(thread: pthread_t, clock: *mut clockid_t) -> c_int {
+    if !is_inside() {
+        return original!(pthread_getcpuclockid: fn(thread: pthread_t, clock: *mut clockid_t) -> c_int);
+    }
+    let Some(thread) = turns::find(thread) else { return libc::ESRCH };
     // SAFETY: the caller has promised it to libc.
-    match unsafe { pthread_sigmask(how, signals, before) } {
-        0 => 0,
-        error => fail(error),
-    }
+    unsafe { clock.write(!(thread as clockid_t) << 3 | 6) };
+    0
 }
 
-// A node has no other processes. libc blocks all signals before it creates one, so a trap would only kill it.
+#[unsafe(no_mangle)]
+extern "C" fn sched_getcpu() -> c_int {
+    if is_inside() { 0 } else { original!(sched_getcpu: fn() -> c_int) }
+}
+
+// A node has no other processes. These functions name the program, and a trap would show only `clone`.
 
 #[unsafe(no_mangle)]
 extern "C" fn fork() -> pid_t {
@@ -228,50 +231,15 @@ unsafe extern "C" fn posix_spawnp(
     environment: *const *const c_char,
 ) -> c_int {
     if is_inside() {
-        // SAFETY: the caller has promised it to libc.
-        let (program, arguments) = unsafe { (text(program as usize), texts(arguments)) };
+        // SAFETY: both are only read.
+        let [program, list] = [program as usize, arguments as usize].map(|address| unsafe { Pointer::new(address) });
+        let arguments: Vec<String> = (0..).map_while(|index| list.at(index * 8).follow().ok()?.text().ok()).collect();
+        let program = program.text().unwrap_or_default();
         refuse(&format!("posix_spawnp({program:?}, {arguments:?})"), NO_PROCESSES);
     }
     original!(posix_spawnp: fn(
         pid: *mut pid_t, program: *const c_char, actions: *const c_void, attributes: *const c_void,
         arguments: *const *const c_char, environment: *const *const c_char
-    ) -> c_int)
-}
-
-/// The texts of a list that ends with a null pointer.
-///
-/// # Safety
-/// The list and its texts must be readable.
-unsafe fn texts(list: *const *const c_char) -> Vec<String> {
-    // SAFETY: the caller vouches for the list, and nothing behind its end is read.
-    unsafe { (0..).map(|index| *list.add(index) as usize).take_while(|at| *at != 0).map(|at| text(at)).collect() }
-}
-
-/// Names lead to the hosts of the simulation.
-#[unsafe(no_mangle)]
-unsafe extern "C" fn getaddrinfo(
-    node: *const c_char,
-    service: *const c_char,
-    hints: *const addrinfo,
-    found: *mut *mut addrinfo,
-) -> c_int {
-    let mut node = node;
-    let address;
-    if is_inside() && !node.is_null() {
-        // SAFETY: the caller has promised it to libc.
-        let name = unsafe { text(node as usize) };
-        match processes::find_host(&name) {
-            Some(known) => {
-                address = std::ffi::CString::new(known.to_string()).expect("an address contains no zero");
-                node = address.as_ptr();
-            }
-            None if name.parse::<std::net::IpAddr>().is_ok() => {}
-            None => return libc::EAI_NONAME,
-        }
-    }
-    // A numeric address needs no server.
-    original!(getaddrinfo: fn(
-        node: *const c_char, service: *const c_char, hints: *const addrinfo, found: *mut *mut addrinfo
     ) -> c_int)
 }
 

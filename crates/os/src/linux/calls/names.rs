@@ -4,6 +4,9 @@ use std::ffi::c_long;
 
 macro_rules! names {
     ($($number:ident)*) => {
+        /// The numbers of all calls with a name.
+        pub const ALL: &[c_long] = &[$(libc::$number),*];
+
         /// Returns the name of a system call, or its number.
         pub fn name(number: c_long) -> String {
             match number {
@@ -19,7 +22,7 @@ names! {
     SYS_brk SYS_capget SYS_capset SYS_chdir SYS_chmod SYS_chown SYS_chroot SYS_clock_adjtime SYS_clock_getres
     SYS_clock_gettime SYS_clock_nanosleep SYS_clock_settime SYS_clone SYS_clone3 SYS_close SYS_close_range SYS_connect
     SYS_copy_file_range SYS_creat SYS_delete_module SYS_dup SYS_dup2 SYS_dup3 SYS_epoll_create SYS_epoll_create1
-    SYS_epoll_ctl SYS_epoll_pwait SYS_epoll_wait SYS_eventfd SYS_eventfd2 SYS_execve SYS_execveat SYS_exit
+    SYS_epoll_ctl SYS_epoll_pwait SYS_epoll_pwait2 SYS_epoll_wait SYS_eventfd SYS_eventfd2 SYS_execve SYS_execveat SYS_exit
     SYS_exit_group SYS_faccessat SYS_faccessat2 SYS_fadvise64 SYS_fallocate SYS_fanotify_init SYS_fanotify_mark
     SYS_fchdir SYS_fchmod SYS_fchmodat SYS_fchown SYS_fchownat SYS_fcntl SYS_fdatasync SYS_fgetxattr SYS_finit_module
     SYS_flistxattr SYS_flock SYS_fork SYS_fremovexattr SYS_fsconfig SYS_fsetxattr SYS_fsmount SYS_fsopen SYS_fspick
@@ -57,4 +60,7 @@ names! {
     SYS_timer_gettime SYS_timer_settime SYS_timerfd_create SYS_timerfd_gettime SYS_timerfd_settime SYS_times SYS_tkill
     SYS_truncate SYS_umask SYS_umount2 SYS_uname SYS_unlink SYS_unlinkat SYS_unshare SYS_userfaultfd SYS_ustat SYS_utime
     SYS_utimensat SYS_utimes SYS_vfork SYS_vhangup SYS_vmsplice SYS_wait4 SYS_waitid SYS_write SYS_writev
+    SYS_fchmodat2 SYS_futex_waitv SYS_landlock_add_rule SYS_landlock_create_ruleset SYS_landlock_restrict_self
+    SYS_memfd_secret SYS_mount_setattr SYS_mseal SYS_process_madvise SYS_process_mrelease SYS_quotactl_fd
+    SYS_set_mempolicy_home_node
 }

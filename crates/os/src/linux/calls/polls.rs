@@ -1,95 +1,146 @@
-//! Waiting for descriptors: `epoll`, `poll` and `eventfd`.
+//! Waiting for descriptors: `epoll`, `poll` and `select`.
 
 use std::ffi::c_int;
 
-use libc::{epoll_event, pollfd};
+use libc::{EINVAL, epoll_event, pollfd};
 
-use crate::linux::kernel::object::{Epoll, FIRST_DESCRIPTOR, Kind, Readiness};
-use crate::linux::kernel::threads::Wait;
-use crate::linux::kernel::{Errno, Kernel, REAL};
-use crate::linux::process::{fail, refuse, retry, with};
+use super::descriptors::check_flags;
+use super::memory::{Argument, Pointer, duration};
+use super::waiting::{self, holding, masked, object};
+use crate::linux::kernel::Kernel;
+use crate::linux::kernel::base::events::{BAND, BROKEN, CLOSED, READABLE, WRITABLE};
+use crate::linux::kernel::base::{Errno, MILLISECOND_NS};
+use crate::linux::kernel::machine::Kind;
+use crate::linux::kernel::machine::epoll::Epoll;
+use crate::linux::kernel::process::threads::{Awaited, Breaks};
+use crate::linux::process::with;
 
-pub fn create_epoll() -> c_int {
-    with(|kernel| kernel.open(Kind::Epoll(Epoll::default()), true))
+/// The events that `select` reports in each of its three sets.
+const SELECTED: [u32; 3] = [READABLE | CLOSED | BROKEN, WRITABLE | BAND | BROKEN, libc::EPOLLPRI as u32];
+
+/// A timeout in milliseconds; a negative one never ends.
+pub fn millis(timeout: Argument) -> Option<u64> {
+    u64::try_from(timeout.int()).ok().map(|ms| ms * MILLISECOND_NS)
 }
 
-pub fn create_event(count: u64, flags: c_int) -> usize {
-    with(|kernel| kernel.open(Kind::Event(count), flags & libc::EFD_NONBLOCK == 0)) as usize
+pub fn open_epoll(flags: c_int) -> Result<c_int, Errno> {
+    check_flags(flags, libc::O_CLOEXEC)?;
+    with(|kernel| kernel.open(Kind::Epoll(Epoll::default()), libc::O_RDWR | flags))
 }
 
-/// Changes the interests of an epoll instance.
-///
-/// # Safety
-/// The pointer must lead to an event, or be null.
-pub unsafe fn change(epoll: c_int, operation: c_int, watched: c_int, event: *const epoll_event) -> Result<(), Errno> {
-    // SAFETY: the caller vouches for the pointer. Only `EPOLL_CTL_DEL` allows a null pointer.
-    let (events, data) = unsafe { event.as_ref() }.map_or((0, 0), |event| (event.events, event.u64));
-    with(|kernel| match operation {
-        libc::EPOLL_CTL_DEL => kernel.unwatch(epoll, watched),
-        _ => kernel.watch(epoll, watched, operation == libc::EPOLL_CTL_ADD, events, data),
+pub fn change_interest(epoll: c_int, operation: c_int, watched: c_int, event: Pointer) -> Result<(), Errno> {
+    let event = (operation != libc::EPOLL_CTL_DEL).then(|| event.read::<epoll_event>()).transpose()?;
+    let event = event.map_or((0, 0), |event| (event.events, event.u64));
+    with(|kernel| {
+        let (epoll, key) = (object(kernel, epoll)?, (watched, object(kernel, watched)?));
+        kernel.machine.change_interest(epoll, operation, key, event)
     })
 }
 
-/// Waits for events, and returns their number.
-///
-/// # Safety
-/// The pointer must have space for `count` events.
-pub unsafe fn wait(epoll: c_int, events: *mut epoll_event, count: usize, timeout_ms: c_int) -> Result<usize, Errno> {
-    let found = events_of(epoll, count, timeout_ms)?;
-    for (index, (ready, data)) in found.iter().enumerate() {
-        // SAFETY: the caller vouches for the space.
-        unsafe { events.add(index).write(epoll_event { events: *ready, u64: *data }) };
-    }
-    Ok(found.len())
+pub fn wait_for_events(epoll: c_int, out: Pointer, count: c_int, timeout_ns: Option<u64>) -> Result<usize, Errno> {
+    holding(epoll, |epoll| {
+        let size = size_of::<epoll_event>();
+        let count = usize::try_from(count)
+            .ok()
+            .filter(|count| (1..=c_int::MAX as usize / size).contains(count))
+            .ok_or(EINVAL)?;
+        let deliver = |index: usize, (events, data)| out.at(index * size).write(epoll_event { events, u64: data });
+        let look = |kernel: &mut Kernel| kernel.machine.take_events(epoll, count, deliver);
+        waiting::poll(Awaited::Object(epoll), timeout_ns, Breaks::ForStops, look)
+    })
 }
 
-/// Waits for events. No event means that the time is over.
-fn events_of(epoll: c_int, count: usize, timeout_ms: c_int) -> Result<Vec<Readiness>, Errno> {
-    let until = u64::try_from(timeout_ms).ok().map(|ms| with(|kernel| deadline(kernel, ms)));
-    let take = |kernel: &mut Kernel| match kernel.take_events(epoll, count) {
-        Ok(events) if events.is_empty() => Err(libc::EAGAIN),
-        result => result,
-    };
-    let waits_on = |kernel: &mut Kernel| {
-        if timeout_ms == 0 && !kernel.lose_patience() {
-            return None;
+/// The events of a descriptor, or none if it is not open.
+fn readiness(kernel: &mut Kernel, descriptor: c_int) -> Option<u32> {
+    kernel.object(descriptor).ok().map(|object| kernel.machine.readiness(object))
+}
+
+pub fn poll(entries: Pointer, count: u32, timeout_ns: Option<u64>) -> Result<usize, Errno> {
+    if count as usize > with(|kernel| kernel.process.descriptors_end()) {
+        return Err(EINVAL);
+    }
+    let places = (0..count as usize).map(|index| entries.at(index * size_of::<pollfd>()));
+    let mut all = places.clone().map(Pointer::read::<pollfd>).collect::<Result<Vec<_>, _>>()?;
+    let result = waiting::poll(Awaited::Objects, timeout_ns, Breaks::ForHandlers, |kernel| {
+        for entry in &mut all {
+            let wanted = u32::from(entry.events as u16) | BROKEN | CLOSED;
+            let found = readiness(kernel, entry.fd).map_or(libc::POLLNVAL, |events| (events & wanted) as i16);
+            entry.revents = if entry.fd < 0 { 0 } else { found };
         }
-        kernel.descriptor(epoll).ok().filter(|_| timeout_ms != 0).map(|epoll| Wait::Object(epoll.object))
-    };
-    let result = retry(until, take, waits_on);
-    if timeout_ms == 0 && !with(|kernel| kernel.is_patient()) {
-        fail("the program has called epoll_wait a million times without waiting");
-    }
-    match result {
-        Err(libc::EAGAIN) => Ok(Vec::new()),
-        result => result,
-    }
+        Ok(all.iter().filter(|entry| entry.revents != 0).count())
+    });
+    places.zip(all).try_for_each(|(place, entry)| place.at(6).write(entry.revents)).and(result)
 }
 
-/// The end of a time-out. Runtimes count milliseconds from their start, and ask for whole ones. So a timer that starts within a
-/// millisecond ends at the exact time if the time-out counts from the beginning of this millisecond.
-fn deadline(kernel: &Kernel, timeout_ms: u64) -> u64 {
-    (kernel.monotonic_ns() / 1_000_000 + timeout_ms) * 1_000_000
-}
-
-/// Waits for descriptors, and returns the number of those that are ready.
-pub fn poll(all: &mut [pollfd], timeout_ms: c_int) -> Result<usize, Errno> {
-    // Without descriptors, the call only waits.
-    if !all.is_empty() && all.iter().all(|polled| (0..FIRST_DESCRIPTOR).contains(&polled.fd)) {
-        return Err(REAL);
-    }
-    // A temporary epoll instance waits for all of them.
-    let epoll = create_epoll();
-    all.iter_mut().for_each(|polled| polled.revents = 0);
-    for (index, polled) in all.iter().enumerate().filter(|(_, polled)| polled.fd >= 0) {
-        if with(|kernel| kernel.watch(epoll, polled.fd, true, polled.events as u32, index as u64)).is_err() {
-            let call = format!("poll for events {:#x} of descriptor {}", polled.events, polled.fd);
-            refuse(&call, "poll only open sockets, pipes and event descriptors of the program itself");
+/// Runs a call with the timeout at an address, and writes back the rest of it.
+fn timed(
+    timeout: Pointer,
+    unit_ns: u64,
+    call: impl FnOnce(Option<u64>) -> Result<usize, Errno>,
+) -> Result<usize, Errno> {
+    let timeout_ns = match timeout.read_optional::<[i64; 2]>()? {
+        // `select` allows more than a second of microseconds.
+        Some([seconds, micros]) if unit_ns > 1 && seconds >= 0 && micros >= 0 => {
+            Some((seconds as u64).saturating_mul(1_000_000).saturating_add(micros as u64).saturating_mul(unit_ns))
         }
+        Some(_) => Some(timeout.duration_ns(unit_ns)?),
+        None => None,
+    };
+    let until = timeout_ns.filter(|ns| *ns > 0).map(|timeout_ns| with(|kernel| kernel.machine.base.after(timeout_ns)));
+    let result = call(timeout_ns);
+    if let Some(until) = until {
+        // Linux ignores a constant timeout too.
+        let _ = timeout.write(duration(with(|kernel| kernel.machine.base.until(until)), unit_ns));
     }
-    let found = events_of(epoll, all.len().max(1), timeout_ms);
-    let _ = with(|kernel| kernel.close(epoll));
-    let found = found?;
-    found.iter().for_each(|(ready, index)| all[*index as usize].revents = *ready as i16);
-    Ok(found.len())
+    result
+}
+
+pub fn poll_masked(
+    entries: Pointer,
+    count: u32,
+    timeout: Pointer,
+    mask: Pointer,
+    mask_len: usize,
+) -> Result<usize, Errno> {
+    timed(timeout, 1, |timeout_ns| masked(mask, mask_len, || poll(entries, count, timeout_ns)))
+}
+
+/// Carries out `select`, or `pselect6` with the address of its mask and length.
+pub fn select(end: c_int, sets: [Pointer; 3], timeout: Pointer, mask: Option<Pointer>) -> Result<usize, Errno> {
+    let (signals, len) = match mask.filter(|mask| !mask.is_null()) {
+        Some(mask) => (mask.follow()?, mask.at(8).read()?),
+        None => (Pointer::NULL, 0),
+    };
+    let unit_ns = if mask.is_some() { 1 } else { 1_000 };
+    timed(timeout, unit_ns, |timeout_ns| masked(signals, len, || select_from(end, sets, timeout_ns)))
+}
+
+fn select_from(end: c_int, sets: [Pointer; 3], timeout_ns: Option<u64>) -> Result<usize, Errno> {
+    // Linux ignores the descriptors beyond its table, which grows by doubling.
+    let highest = with(|kernel| kernel.process.descriptors().last().map_or(0, |(number, _)| number as usize));
+    let end =
+        usize::try_from(end).or(Err(EINVAL))?.min(if highest < 64 { 64 } else { (highest + 1).next_power_of_two() });
+    let len = end.div_ceil(64) * 8;
+    let mut asked = Vec::new();
+    for (index, set) in sets.into_iter().enumerate().filter(|(_, set)| !set.is_null()) {
+        let bits = set.bytes(len)?;
+        asked.extend((0..end).filter(|number| bits[number / 8] & 1 << (number % 8) != 0).map(|number| (index, number)));
+    }
+    with(|kernel| asked.iter().try_for_each(|(_, number)| kernel.object(*number as c_int).map(drop)))?;
+    let mut found = [(); 3].map(|()| vec![0; len]);
+    let count = waiting::poll(Awaited::Objects, timeout_ns, Breaks::ForHandlers, |kernel| {
+        let is_ready = |(index, number): &&(usize, usize)| {
+            readiness(kernel, *number as c_int).is_none_or(|it| it & SELECTED[*index] != 0)
+        };
+        Ok(asked
+            .iter()
+            .filter(is_ready)
+            .inspect(|(index, number)| found[*index][number / 8] |= 1u8 << (number % 8))
+            .count())
+    })?;
+    sets.into_iter()
+        .zip(found)
+        .filter(|(set, _)| !set.is_null())
+        .try_for_each(|(set, bits)| set.write_bytes(&bits))
+        .and(Ok(count))
 }

@@ -1,55 +1,167 @@
-//! The process itself, and its host.
+//! The process itself, and the invented machine on which it runs.
 
-use std::ffi::{c_char, c_int};
-use std::net::Ipv4Addr;
+use std::ffi::c_int;
 
-use crate::linux::kernel::{Errno, REAL};
-use crate::linux::process::{self, refuse, with};
-use crate::linux::real;
+use libc::{EINVAL, EPERM, ESRCH};
 
-pub fn exit(code: c_int) -> ! {
-    process::exit(format!("called exit({code})"))
-}
+use super::descriptors::check_flags;
+use super::memory::{Argument, Buffers, Plain, Pointer, duration};
+use super::time::UPTIME_NS;
+use super::unsupported::Limit;
+use crate::linux::kernel::Kernel;
+use crate::linux::kernel::base::{Buffer, Errno, SECOND_NS};
+use crate::linux::kernel::invented::{FREE_BYTES, MEMORY_BYTES, PROCESS_ID, RELEASE, RESIDENT_BYTES, USER_ID, VERSION};
+use crate::linux::process::with;
+
+/// The unit of `times`.
+const TICK_NS: u64 = SECOND_NS / 100;
+
+/// `nr_open`.
+const DESCRIPTORS_MAX: u64 = 1 << 20;
 
 /// Returns the id of the running thread. The real one differs from run to run.
-pub fn thread_id() -> usize {
-    with(|kernel| kernel.threads.running()) + 1
+pub fn thread_id() -> u32 {
+    with(|kernel| kernel.process.threads.running())
 }
 
-/// Sends a signal to the running thread, as libc does to abort.
-pub fn signal(thread: usize, signal: usize) -> Result<usize, Errno> {
-    if thread != thread_id() {
-        refuse(&format!("tgkill(1, {thread}, {signal}) for another thread"), "wake the thread by a channel or a pipe");
-    }
-    // SAFETY: the arguments are numbers.
-    unsafe {
-        let thread = real::result(real::call(libc::SYS_gettid, [0; 6]))?;
-        real::result(real::call(libc::SYS_tkill, [thread, signal, 0, 0, 0, 0]))
-    }
+/// Succeeds for 0, and for the id of a thread of this process.
+pub fn check_own(id: c_int) -> Result<(), Errno> {
+    let exists = id == 0 || with(|kernel| kernel.process.threads.alive.contains_key(&(id as u32)));
+    if exists { Ok(()) } else { Err(ESRCH) }
 }
 
-/// Describes a machine that is the same everywhere.
-pub fn describe_machine(machine: &mut libc::sysinfo) {
-    // SAFETY: all zeros is a valid value.
-    *machine = unsafe { std::mem::zeroed() };
-    machine.uptime = with(|kernel| kernel.now()).monotonic_ns as i64 / 1_000_000_000;
-    (machine.totalram, machine.freeram) = (16 << 30, 8 << 30);
+pub fn write_ids(outs: [Pointer; 3]) -> Result<(), Errno> {
+    outs.into_iter().try_for_each(|out| out.write(USER_ID))
+}
+
+pub fn randomise(mut into: Buffers, flags: c_int) -> Result<usize, Errno> {
+    check_flags(flags, (libc::GRND_NONBLOCK | libc::GRND_RANDOM | libc::GRND_INSECURE) as c_int)?;
+    let len = into.left();
+    with(|kernel| into.put(&kernel.machine.base.entropy.bytes(len))).and(Ok(len))
+}
+
+pub fn describe_machine(out: Pointer) -> Result<(), Errno> {
+    let mut machine = libc::sysinfo::zero();
+    machine.uptime = ((UPTIME_NS + with(Kernel::now).monotonic_ns) / SECOND_NS) as i64;
+    (machine.totalram, machine.freeram) = (MEMORY_BYTES, FREE_BYTES);
     (machine.procs, machine.mem_unit) = (1, 1);
+    out.write(machine)
 }
 
-/// Returns the address of a host of the simulation.
-pub fn find_host(name: &str) -> Option<Ipv4Addr> {
-    let known = with(|kernel| kernel.hosts.iter().find(|(known, _)| known == name).map(|(_, address)| *address));
-    known.or((name == "localhost").then_some(Ipv4Addr::LOCALHOST))
+pub fn name_system(out: Pointer) -> Result<(), Errno> {
+    let host = with(|kernel| kernel.machine.hosts[0].0.clone());
+    out.write(["Linux", &host, RELEASE, VERSION, "x86_64", "(none)"].map(|text| {
+        let mut field = [0; 65];
+        field[..64].iter_mut().zip(text.bytes()).for_each(|(into, byte)| *into = byte);
+        field
+    }))
 }
 
-/// Describes the real system with the name of the simulated host.
-pub fn name_system(system: &mut libc::utsname) -> Result<usize, Errno> {
-    // SAFETY: the structure lives during the call.
-    real::result(unsafe { real::call(libc::SYS_uname, [&raw mut *system as usize, 0, 0, 0, 0, 0]) })?;
-    system.nodename.fill(0);
-    let name = with(|kernel| kernel.hosts.first().map(|(name, _)| name.clone())).ok_or(REAL)?;
-    let space = system.nodename.len() - 1;
-    system.nodename[..space].iter_mut().zip(name.bytes()).for_each(|(into, byte)| *into = byte as c_char);
-    Ok(0)
+/// All processor time of a program is the time of its calls.
+pub fn usage(who: c_int, out: Pointer) -> Result<(), Errno> {
+    let (busy_ns, resident) = match who {
+        libc::RUSAGE_SELF => (with(|kernel| kernel.process.busy_ns), RESIDENT_BYTES),
+        libc::RUSAGE_THREAD => (with(|kernel| kernel.process.threads.own().busy_ns), RESIDENT_BYTES),
+        libc::RUSAGE_CHILDREN => (0, 0),
+        _ => return Err(EINVAL),
+    };
+    let mut usage = libc::rusage::zero();
+    [usage.ru_utime.tv_sec, usage.ru_utime.tv_usec] = duration(busy_ns, 1_000).map(|number| number as i64);
+    usage.ru_maxrss = (resident / 1_024) as i64;
+    out.write(usage)
+}
+
+pub fn times(out: Pointer) -> Result<usize, Errno> {
+    let (busy_ns, now) = with(|kernel| (kernel.process.busy_ns, kernel.now()));
+    out.write_optional([busy_ns / TICK_NS, 0, 0, 0]).and(Ok(((UPTIME_NS + now.monotonic_ns) / TICK_NS) as usize))
+}
+
+/// Carries out `prlimit`.
+pub fn change_limit(process: c_int, resource: u32, limit: Pointer, before: Pointer) -> Result<(), Errno> {
+    let new = limit.read_optional::<[u64; 2]>()?;
+    check_own(process)?;
+    with(|kernel| {
+        let limit = kernel.process.limits.get_mut(resource as usize).ok_or(EINVAL)?;
+        let old = *limit;
+        if let Some(new @ [soft, hard]) = new {
+            let is_enforced = !matches!(
+                resource,
+                libc::RLIMIT_AS | libc::RLIMIT_CPU | libc::RLIMIT_DATA | libc::RLIMIT_FSIZE | libc::RLIMIT_NPROC
+            );
+            match () {
+                () if soft > hard => return Err(EINVAL),
+                () if hard > old[1] || (resource == libc::RLIMIT_NOFILE && hard > DESCRIPTORS_MAX) => {
+                    return Err(EPERM);
+                }
+                () if soft < old[0] && !is_enforced => return Err(Limit::ResourceLimit.into()),
+                () => *limit = new,
+            }
+        }
+        before.write_optional(old)
+    })
+}
+
+/// The machine has one processor.
+pub fn affinity(thread: c_int, len: usize, out: Pointer) -> Result<usize, Errno> {
+    if len == 0 || !len.is_multiple_of(8) {
+        return Err(EINVAL);
+    }
+    check_own(thread).and_then(|()| out.write(1u64)).and(Ok(8))
+}
+
+pub fn set_affinity(thread: c_int, len: usize, set: Pointer) -> Result<(), Errno> {
+    let has_first = len > 0 && set.read::<u8>()? & 1 != 0;
+    check_own(thread).and(if has_first { Ok(()) } else { Err(EINVAL) })
+}
+
+/// Returns 20 less the nice value, as the kernel does.
+pub fn priority() -> c_int {
+    20 - with(|kernel| kernel.process.nice)
+}
+
+/// A priority is a hint. The seed decides about the order of threads.
+pub fn set_priority(nice: c_int) -> Result<(), Errno> {
+    with(|kernel| {
+        // Each thread has its own value on Linux, so only the lowest one that a thread can have is known here.
+        kernel.process.nice = Some(nice.min(19)).filter(|nice| *nice >= 0).ok_or(libc::EACCES)?;
+        Ok(())
+    })
+}
+
+/// The policies without real-time priority are hints too.
+pub fn set_policy(thread: c_int, policy: c_int) -> Result<(), Errno> {
+    check_own(thread)?;
+    match policy & !libc::SCHED_RESET_ON_FORK {
+        libc::SCHED_OTHER | libc::SCHED_BATCH | libc::SCHED_IDLE => Ok(()),
+        libc::SCHED_FIFO | libc::SCHED_RR => Err(EPERM),
+        _ => Err(EINVAL),
+    }
+}
+
+pub fn priority_range(policy: c_int) -> Result<[c_int; 2], Errno> {
+    match policy {
+        libc::SCHED_FIFO | libc::SCHED_RR => Ok([1, 99]),
+        libc::SCHED_OTHER | libc::SCHED_BATCH | libc::SCHED_IDLE | libc::SCHED_DEADLINE => Ok([0, 0]),
+        _ => Err(EINVAL),
+    }
+}
+
+/// Carries out the operations of `prctl` that do not reach the real kernel.
+pub fn control(operation: c_int, argument: Argument) -> Result<c_int, Errno> {
+    match operation {
+        // The process has no parent that could die, no child, no debugger and no core file.
+        libc::PR_SET_PDEATHSIG | libc::PR_SET_CHILD_SUBREAPER | libc::PR_SET_PTRACER | libc::PR_SET_DUMPABLE => Ok(0),
+        libc::PR_SET_NO_NEW_PRIVS | libc::PR_SET_TIMERSLACK | libc::PR_GET_SECCOMP => Ok(0),
+        libc::PR_GET_DUMPABLE | libc::PR_GET_NO_NEW_PRIVS => Ok(1),
+        libc::PR_GET_TIMERSLACK => Ok(50_000),
+        libc::PR_CAPBSET_READ if argument.number() <= 40 => Ok(0),
+        // `PR_GET_AUXV`, whose callers then read `/proc/self/auxv` or ask libc.
+        0x4155_5856 => Err(with(|kernel| kernel.machine.base.lack("PR_GET_AUXV", EINVAL))),
+        _ => Err(Limit::ProcessControl.into()),
+    }
+}
+
+/// The process leads its group and its session.
+pub fn group(process: c_int) -> Result<u32, Errno> {
+    check_own(process).and(Ok(PROCESS_ID))
 }

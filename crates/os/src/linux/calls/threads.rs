@@ -1,44 +1,66 @@
 //! Futexes, on which all locks wait.
 
 use std::ffi::c_int;
-use std::sync::atomic::{AtomicU32, Ordering};
 
-use libc::timespec;
+use libc::{EINVAL, FUTEX_WAIT, FUTEX_WAIT_BITSET, FUTEX_WAKE, FUTEX_WAKE_BITSET};
 
-use super::time;
-use crate::linux::kernel::Errno;
-use crate::linux::kernel::threads::Wait;
-use crate::linux::process::{self, refuse, wait, with};
+use super::memory::{Argument, Pointer};
+use super::time::Clock;
+use super::unsupported::Limit;
+use super::waiting::RESTART;
+use crate::choice::Choice;
+use crate::linux::kernel::base::Errno;
+use crate::linux::kernel::process::threads::{Awaited, Breaks, Ending, Wait};
+use crate::linux::process::{spin, wait, with};
 
-pub fn give_way() -> usize {
-    process::give_way();
-    0
-}
-
-/// Waits on a word, or wakes the threads that do.
-///
-/// # Safety
-/// The arguments must be valid for this call.
-pub unsafe fn futex(word: usize, operation: c_int, value: u32, timeout: *const timespec) -> Result<usize, Errno> {
-    match operation & !(libc::FUTEX_PRIVATE_FLAG | libc::FUTEX_CLOCK_REALTIME) {
-        command @ (libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET) => {
-            // SAFETY: the program waits on a word that exists.
-            if unsafe { &*(word as *const AtomicU32) }.load(Ordering::SeqCst) != value {
+/// Waits on a word, or wakes the threads that do. `extra` is a timeout or a second count.
+pub fn futex(
+    word: Pointer,
+    operation: c_int,
+    value: u32,
+    extra: Argument,
+    other: Pointer,
+    last: u32,
+) -> Result<usize, Errno> {
+    let command = operation & !(libc::FUTEX_PRIVATE_FLAG | libc::FUTEX_CLOCK_REALTIME);
+    let clock = if operation & libc::FUTEX_CLOCK_REALTIME == 0 { Clock::Monotonic } else { Clock::Wall };
+    let bits = if matches!(command, FUTEX_WAIT_BITSET | FUTEX_WAKE_BITSET) { last } else { u32::MAX };
+    if clock == Clock::Wall && command != FUTEX_WAIT_BITSET && command < libc::FUTEX_LOCK_PI {
+        return Err(libc::ENOSYS);
+    }
+    if bits == 0 || !word.number().is_multiple_of(4) {
+        return Err(EINVAL);
+    }
+    let wake = |count: usize| {
+        with(|kernel| kernel.process.threads.wake_futex(word.number(), bits, count, &mut kernel.machine.base))
+    };
+    match command {
+        FUTEX_WAIT | FUTEX_WAIT_BITSET => {
+            // The first one waits for a duration, as in parking_lot. The second one waits until a time, as in std.
+            let until = extra.timeout_ns()?.map(|time_ns| clock.deadline(time_ns, command == FUTEX_WAIT_BITSET));
+            if word.read::<u32>()? != value {
                 return Err(libc::EAGAIN);
             }
-            // SAFETY: the timeout is null or exists during the call.
-            let until = unsafe { timeout.as_ref() };
-            // The first one waits for a duration, as in parking_lot. The second one waits until a time, as in std.
-            let until =
-                until.map(|time| if command == libc::FUTEX_WAIT { time::after(time) } else { time::deadline(time) });
-            if wait(Wait::Address(word), until) { Err(libc::ETIMEDOUT) } else { Ok(0) }
+            if with(|kernel| kernel.machine.base.choices.strikes(Choice::SpuriousWake).is_some()) {
+                return Ok(spin());
+            }
+            match wait(Wait { on: Awaited::Futex(word.number(), bits), until, breaks: Breaks::ForHandlers }) {
+                Ending::Woken => Ok(0),
+                Ending::TimedOut => Err(libc::ETIMEDOUT),
+                Ending::Interrupted => Err(if until.is_some() { libc::EINTR } else { RESTART }),
+            }
         }
-        libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET => {
-            Ok(with(|kernel| kernel.threads.wake(Wait::Address(word), value as usize)))
+        // Linux wakes one thread even for a count of 0.
+        FUTEX_WAKE | FUTEX_WAKE_BITSET => Ok(wake((value as c_int).max(1) as usize)),
+        libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE => {
+            let [woken, moved] = [value as c_int, extra.int()].map(|count| usize::try_from(count).or(Err(EINVAL)));
+            let (woken, moved) = (woken?, moved?);
+            if command == libc::FUTEX_CMP_REQUEUE && word.read::<u32>()? != last {
+                return Err(libc::EAGAIN);
+            }
+            Ok(wake(woken) + with(|kernel| kernel.process.threads.requeue(word.number(), other.number(), moved)))
         }
-        other => refuse(
-            &format!("futex({word:#x}, {other}, {value})"),
-            "use a lock that only waits and wakes, such as those of `std`",
-        ),
+        libc::FUTEX_WAKE_OP..=libc::FUTEX_LOCK_PI2 => Err(Limit::FutexOperation.into()),
+        _ => Err(libc::ENOSYS),
     }
 }

@@ -1,95 +1,175 @@
-//! Clocks, sleep and random numbers.
+//! Clocks, sleep and timers.
 
 use std::ffi::c_int;
 
-use libc::{clockid_t, time_t, timespec, timeval};
+use libc::EINVAL;
 
-use crate::linux::kernel::threads::Wait;
+use super::descriptors::check_flags;
+use super::memory::{Pointer, duration};
+use super::unsupported::Limit;
+use super::waiting::object;
+use crate::linux::kernel::Kernel;
+use crate::linux::kernel::base::{Deadline, Errno, SECOND_NS};
+use crate::linux::kernel::counters::Timer;
+use crate::linux::kernel::machine::Kind;
+use crate::linux::kernel::process::threads::{Awaited, Breaks, Ending, Wait};
 use crate::linux::process::{wait, with};
-use crate::message::Time;
-
-const SECOND_NS: u64 = 1_000_000_000;
 
 /// The monotonic clock at the boot. Programs subtract durations from an `Instant`, which must not become negative.
-const UPTIME_NS: u64 = 1_000_000 * SECOND_NS;
+pub const UPTIME_NS: u64 = 1_000_000 * SECOND_NS;
 
-/// Converts a time to the format of libc.
-pub fn timespec(ns: u64) -> timespec {
-    timespec { tv_sec: (ns / SECOND_NS) as time_t, tv_nsec: (ns % SECOND_NS) as i64 }
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Clock {
+    Monotonic,
+    Wall,
+    /// The processor time of the process, and that of a thread; 0 is the running one.
+    Process,
+    Thread(u32),
 }
 
-/// Converts a duration from the format of libc.
-fn nanos(time: &timespec) -> u64 {
-    (time.tv_sec as u64).saturating_mul(SECOND_NS).saturating_add(time.tv_nsec as u64)
-}
-
-/// Converts a duration to whole milliseconds, rounded up; -1 without one.
-///
-/// # Safety
-/// The pointer must be null, or lead to a duration.
-pub unsafe fn millis(duration: *const timespec) -> c_int {
-    // SAFETY: the caller vouches for the pointer.
-    let duration = unsafe { duration.as_ref() };
-    duration.map_or(-1, |duration| c_int::try_from(nanos(duration).div_ceil(1_000_000)).unwrap_or(c_int::MAX))
-}
-
-/// The time of the kernel at which a duration ends.
-pub fn after(duration: &timespec) -> u64 {
-    with(|kernel| kernel.monotonic_ns()).saturating_add(nanos(duration))
-}
-
-/// Converts a deadline to the time of the kernel. A wall time is since 1970, and so always later than any uptime.
-pub fn deadline(time: &timespec) -> u64 {
-    let shown = nanos(time);
-    if shown < 100 * UPTIME_NS {
-        return shown.saturating_sub(UPTIME_NS);
+impl Clock {
+    fn of(id: c_int) -> Result<Clock, Errno> {
+        Ok(match id {
+            libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI => Clock::Wall,
+            libc::CLOCK_MONOTONIC | libc::CLOCK_MONOTONIC_RAW | libc::CLOCK_MONOTONIC_COARSE | libc::CLOCK_BOOTTIME => {
+                Clock::Monotonic
+            }
+            libc::CLOCK_PROCESS_CPUTIME_ID => Clock::Process,
+            libc::CLOCK_THREAD_CPUTIME_ID => Clock::Thread(0),
+            // The ids of `clock_getcpuclockid` and `pthread_getcpuclockid` contain the owner and the kind.
+            ..0 if id & 7 < 3 && !(id >> 3) <= 1 => Clock::Process,
+            ..0 if (4..7).contains(&(id & 7)) => Clock::Thread(!(id >> 3) as u32),
+            _ => return Err(EINVAL),
+        })
     }
-    let Time { monotonic_ns, wall_ns } = with(|kernel| kernel.now());
-    monotonic_ns + shown.saturating_sub(wall_ns)
-}
 
-/// Reads a clock.
-///
-/// # Safety
-/// `time` must have space for the result. The same holds for the other clocks.
-pub unsafe fn read_clock(clock: clockid_t, time: *mut timespec) -> usize {
-    let Time { monotonic_ns, wall_ns } = with(|kernel| kernel.now());
-    let is_wall = matches!(clock, libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI);
-    // SAFETY: the caller vouches for the pointer.
-    unsafe { time.write(timespec(if is_wall { wall_ns } else { UPTIME_NS + monotonic_ns })) };
-    0
-}
-
-/// # Safety
-/// As for [`read_clock`].
-pub unsafe fn read_time_of_day(time: *mut timeval) -> usize {
-    let now = timespec(with(|kernel| kernel.now()).wall_ns);
-    // SAFETY: the caller vouches for the pointer.
-    unsafe { time.write(timeval { tv_sec: now.tv_sec, tv_usec: now.tv_nsec / 1_000 }) };
-    0
-}
-
-/// Returns the seconds, and also writes them if the pointer is not null.
-///
-/// # Safety
-/// As for [`read_clock`].
-pub unsafe fn read_seconds(seconds: *mut time_t) -> usize {
-    let now = timespec(with(|kernel| kernel.now()).wall_ns).tv_sec;
-    if !seconds.is_null() {
-        // SAFETY: the caller vouches for the pointer.
-        unsafe { seconds.write(now) };
+    fn read(self, kernel: &mut Kernel) -> Result<u64, Errno> {
+        let now = kernel.now();
+        Ok(match self {
+            Clock::Monotonic => UPTIME_NS + now.monotonic_ns,
+            Clock::Wall => now.wall_ns,
+            Clock::Process => kernel.process.busy_ns,
+            Clock::Thread(0) => kernel.process.threads.own().busy_ns,
+            Clock::Thread(thread) => kernel.process.threads.alive.get(&thread).ok_or(EINVAL)?.busy_ns,
+        })
     }
-    now as usize
+
+    /// The deadline for a time on this clock, or for a duration. A jump of the wall clock does not change a duration.
+    pub fn deadline(self, time_ns: u64, is_absolute: bool) -> Deadline {
+        match self {
+            _ if !is_absolute => with(|kernel| kernel.machine.base.after(time_ns)),
+            Clock::Wall => Deadline::Wall(time_ns),
+            _ => Deadline::Monotonic(time_ns.saturating_sub(UPTIME_NS)),
+        }
+    }
+}
+
+pub fn read_clock(clock: c_int, out: Pointer) -> Result<(), Errno> {
+    out.write(duration(with(|kernel| Clock::of(clock)?.read(kernel))?, 1))
+}
+
+/// Even the coarse clocks are exact here.
+pub fn resolution(clock: c_int, out: Pointer) -> Result<(), Errno> {
+    with(|kernel| Clock::of(clock)?.read(kernel)).and_then(|_| out.write_optional(duration(1, 1)))
+}
+
+pub fn read_time_of_day(out: Pointer, zone: Pointer) -> Result<(), Errno> {
+    out.write_optional(duration(with(Kernel::now).wall_ns, 1_000)).and(zone.write_optional([0, 0]))
+}
+
+pub fn read_seconds(out: Pointer) -> Result<usize, Errno> {
+    let seconds = (with(Kernel::now).wall_ns / SECOND_NS) as usize;
+    out.write_optional(seconds).and(Ok(seconds))
 }
 
 /// Waits for a duration, or until a time. `flags` are those of `clock_nanosleep`.
-pub fn sleep(flags: c_int, request: &timespec) -> usize {
-    let until = if flags & libc::TIMER_ABSTIME != 0 { deadline(request) } else { after(request) };
-    wait(Wait::Time, Some(until));
-    0
+pub fn sleep(id: c_int, flags: c_int, request: Pointer, rest: Pointer) -> Result<(), Errno> {
+    let (clock, is_absolute) = (Clock::of(id)?, flags & libc::TIMER_ABSTIME != 0);
+    match id {
+        libc::CLOCK_REALTIME | libc::CLOCK_MONOTONIC | libc::CLOCK_BOOTTIME | libc::CLOCK_TAI => {}
+        libc::CLOCK_PROCESS_CPUTIME_ID | ..0 => return request.duration_ns(1).and(Err(Limit::ProcessorTimer.into())),
+        _ => return Err(libc::EOPNOTSUPP),
+    }
+    let until = clock.deadline(request.duration_ns(1)?, is_absolute);
+    if wait(Wait { on: Awaited::Time, until: Some(until), breaks: Breaks::ForHandlers }) == Ending::TimedOut {
+        return Ok(());
+    }
+    if !is_absolute {
+        rest.write_optional(duration(with(|kernel| kernel.machine.base.until(until)), 1))?;
+    }
+    Err(libc::EINTR)
 }
 
-pub fn randomise(buffer: &mut [u8]) -> usize {
-    with(|kernel| kernel.randomise(buffer));
-    buffer.len()
+pub fn open_timer(clock: c_int, flags: c_int) -> Result<c_int, Errno> {
+    check_flags(flags, libc::O_CLOEXEC | libc::O_NONBLOCK)?;
+    let is_wall = match clock {
+        libc::CLOCK_REALTIME => true,
+        libc::CLOCK_MONOTONIC | libc::CLOCK_BOOTTIME => false,
+        libc::CLOCK_REALTIME_ALARM | libc::CLOCK_BOOTTIME_ALARM => return Err(libc::EPERM),
+        _ => return Err(EINVAL),
+    };
+    with(|kernel| kernel.open(Kind::Timer(Timer::default(), is_wall), libc::O_RDWR | flags))
+}
+
+/// Returns the setting of a `timerfd`, and whether it runs on the wall clock. Then it replaces the timer, if there is a new one.
+fn swap_timer(descriptor: c_int, new: Option<Timer>) -> Result<([u64; 2], bool), Errno> {
+    with(|kernel| {
+        let id = object(kernel, descriptor)?;
+        let (Kind::Timer(timer, is_wall), _, base) = kernel.machine.parts(id) else { return Err(EINVAL) };
+        let before = (timer.setting(base), *is_wall);
+        new.into_iter().for_each(|new| *timer = new);
+        Ok(before)
+    })
+}
+
+pub fn read_timer(descriptor: c_int, out: Pointer) -> Result<(), Errno> {
+    out.write(swap_timer(descriptor, None)?.0.map(|ns| duration(ns, 1)))
+}
+
+pub fn set_timer(descriptor: c_int, flags: c_int, setting: Pointer, before: Pointer) -> Result<(), Errno> {
+    setting.read::<[u64; 4]>()?;
+    let (interval_ns, time_ns) = (setting.duration_ns(1)?, setting.at(16).duration_ns(1)?);
+    check_flags(flags, libc::TFD_TIMER_ABSTIME | libc::TFD_TIMER_CANCEL_ON_SET)?;
+    let clock = if swap_timer(descriptor, None)?.1 { Clock::Wall } else { Clock::Monotonic };
+    if clock == Clock::Wall && flags == libc::TFD_TIMER_ABSTIME | libc::TFD_TIMER_CANCEL_ON_SET {
+        return Err(Limit::CancelOnSet.into());
+    }
+    let next = (time_ns > 0).then(|| clock.deadline(time_ns, flags & libc::TFD_TIMER_ABSTIME != 0));
+    let (old, _) = swap_timer(descriptor, Some(Timer { next, interval_ns, count: 0 }))?;
+    before.write_optional(old.map(|ns| duration(ns, 1)))
+}
+
+/// Returns the setting of the timer for `SIGALRM`. Then it takes the new one, if there is any.
+fn swap_alarm(new: Option<[u64; 2]>) -> [u64; 2] {
+    with(|kernel| {
+        let (alarm, base) = (&mut kernel.process.alarm, &kernel.machine.base);
+        let before = [alarm.interval_ns, alarm.next.map_or(0, |next| base.until(next))];
+        match new {
+            Some([_, 0]) => *alarm = Timer::default(),
+            Some([interval_ns, time_ns]) => *alarm = Timer { next: Some(base.after(time_ns)), interval_ns, count: 0 },
+            None => {}
+        }
+        before
+    })
+}
+
+/// Returns the seconds that were left, rounded, and at least 1.
+pub fn alarm(seconds: u32) -> usize {
+    let [_, left_ns] = swap_alarm(Some([0, u64::from(seconds) * SECOND_NS]));
+    ((left_ns + SECOND_NS / 2) / SECOND_NS).max((left_ns > 0).into()) as usize
+}
+
+/// Carries out `setitimer`, or `getitimer` without a setting.
+pub fn change_alarm(which: c_int, setting: Option<Pointer>, before: Pointer) -> Result<(), Errno> {
+    let read = |setting: Pointer| match setting.is_null() {
+        true => Ok::<_, Errno>([0; 2]),
+        false => Ok([setting.duration_ns(1_000)?, setting.at(16).duration_ns(1_000)?]),
+    };
+    let old = match (which, setting.map(read).transpose()?) {
+        (libc::ITIMER_REAL, new) => swap_alarm(new),
+        (libc::ITIMER_VIRTUAL | libc::ITIMER_PROF, None | Some([_, 0])) => [0; 2],
+        (libc::ITIMER_VIRTUAL | libc::ITIMER_PROF, _) => return Err(Limit::ProcessorTimer.into()),
+        _ => return Err(EINVAL),
+    };
+    before.write_optional(old.map(|ns| duration(ns, 1_000)))
 }

@@ -1,20 +1,92 @@
-//! The message about a system call that is not simulated.
+//! What is not simulated, and the message about it.
 
-use std::ffi::{c_int, c_long};
+use std::ffi::c_long;
 
+use super::memory::Argument;
 use super::names::name;
+use crate::linux::kernel::base::Errno;
 
 /// The way out of a call that starts a process.
 pub const NO_PROCESSES: &str = "a node is one process, so do this work in a thread, or in another node";
 
-/// Returns a call with its arguments, such as `link("/a", "/b")`. `text` reads a string of the program.
-pub fn call(number: c_long, arguments: [usize; 6], text: impl Fn(usize) -> String) -> String {
+/// Defines the uses of simulated calls that are refused, each with its name and its way out.
+macro_rules! limits {
+    ($($limit:ident: $name:literal, $way_out:literal;)*) => {
+        /// A use of a simulated call that is refused. It travels as a negative error.
+        #[derive(Clone, Copy)]
+        pub enum Limit { $($limit),* }
+
+        pub const LIMITS: &[(&str, &str)] = &[$(($name, $way_out)),*];
+    };
+}
+
+limits! {
+    CancelOnSet: "`TFD_TIMER_CANCEL_ON_SET`", "compare the wall clock with the monotonic one instead";
+    DatagramInParts: "`MSG_MORE` for UDP", "send the parts with one `sendmsg`";
+    FutexOperation: "a futex with priority inheritance or `FUTEX_WAKE_OP`", "use a lock that only waits and wakes, such as those of `std`";
+    HugeFile: "a file of more than 1 GiB", "configure smaller files";
+    InheritedDescriptor: "a socket, pipe or removed file that the test has opened", "open it within the program";
+    InterfaceRequest: "an `ioctl` for network interfaces", "take the address from `ProgramContext::host`";
+    PacketPipe: "`O_DIRECT` for a pipe", "use a pair of `SOCK_SEQPACKET` sockets";
+    PassedDescriptors: "a control message of `SOL_SOCKET`, such as `SCM_RIGHTS`", "share the descriptor between threads directly";
+    ProcessControl: "a rare operation of `prctl`", "turn off the sandbox or the hardening of the program in this test";
+    ProcessorTimer: "a timer for processor time", "turn off the profiler in this test";
+    RenamedDirectory: "a directory to rename", "rename its files one by one";
+    ReopenedPipe: "a pipe in `/proc/self/fd`", "duplicate its descriptor";
+    ResourceLimit: "a lower limit for memory, processor time, file size or threads", "leave this limit as it is in this test";
+    SharedMap: "a writable shared map of a file", "choose a mode of the library that changes its files with `write`";
+    SignalDrivenIo: "signal-driven I/O, a lease or `F_NOTIFY`", "wait with `poll` or `epoll` instead";
+    SocketOption: "a rare socket option", "leave this option at its default in this test";
+    StoppingItself: "a signal that stops the process", "use the fault `pause`";
+    UrgentData: "`MSG_OOB`", "send the byte in the stream, or over a second connection";
+}
+
+impl From<Limit> for Errno {
+    fn from(limit: Limit) -> Errno {
+        -1 - limit as Errno
+    }
+}
+
+/// Returns the name and the way out of the limit that an error stands for.
+pub fn limit(error: Errno) -> Option<(&'static str, &'static str)> {
+    LIMITS.get(usize::try_from(-1 - error).ok()?).copied()
+}
+
+/// The calls that programs only probe, each with the error of a kernel or a file system without it.
+pub const ABSENT: [(c_long, Errno); 23] = [
+    (libc::SYS_clone3, libc::ENOSYS),
+    (libc::SYS_copy_file_range, libc::ENOSYS),
+    (libc::SYS_fallocate, libc::EOPNOTSUPP),
+    (libc::SYS_fanotify_init, libc::ENOSYS),
+    (libc::SYS_futex_waitv, libc::ENOSYS),
+    (libc::SYS_get_mempolicy, libc::ENOSYS),
+    (libc::SYS_inotify_init, libc::ENOSYS),
+    (libc::SYS_inotify_init1, libc::ENOSYS),
+    (libc::SYS_io_setup, libc::ENOSYS),
+    (libc::SYS_io_uring_setup, libc::ENOSYS),
+    (libc::SYS_landlock_create_ruleset, libc::ENOSYS),
+    (libc::SYS_mbind, libc::ENOSYS),
+    (libc::SYS_memfd_create, libc::ENOSYS),
+    (libc::SYS_memfd_secret, libc::ENOSYS),
+    (libc::SYS_openat2, libc::ENOSYS),
+    (libc::SYS_perf_event_open, libc::ENOSYS),
+    (libc::SYS_pidfd_open, libc::ENOSYS),
+    (libc::SYS_pkey_alloc, libc::ENOSYS),
+    (libc::SYS_sendfile, libc::ENOSYS),
+    (libc::SYS_set_mempolicy, libc::ENOSYS),
+    (libc::SYS_splice, libc::ENOSYS),
+    (libc::SYS_sync_file_range, libc::ENOSYS),
+    (libc::SYS_userfaultfd, libc::ENOSYS),
+];
+
+/// Returns a call with its arguments, such as `link("/a", "/b")`.
+pub fn call(number: c_long, arguments: [Argument; 6]) -> String {
     let shown = parameters(number).bytes().zip(arguments).map(|(kind, argument)| match kind {
-        b's' => format!("{:?}", text(argument)),
-        b'd' if argument as c_int == libc::AT_FDCWD => "AT_FDCWD".to_owned(),
-        b'd' | b'i' => (argument as c_int).to_string(),
-        b'l' => argument.to_string(),
-        _ => format!("{argument:#x}"),
+        b's' => format!("{:?}", argument.text().unwrap_or_default()),
+        b'd' if argument.int() == libc::AT_FDCWD => "AT_FDCWD".to_owned(),
+        b'd' | b'i' => argument.int().to_string(),
+        b'l' => argument.number().to_string(),
+        _ => format!("{:#x}", argument.number()),
     });
     format!("{}({})", name(number), shown.collect::<Vec<_>>().join(", "))
 }
@@ -22,31 +94,27 @@ pub fn call(number: c_long, arguments: [usize; 6], text: impl Fn(usize) -> Strin
 /// The parameters of a call: `s` is a string, `d` the descriptor of a directory, `i` an `int`, `l` a length, and `x` an address or flags.
 fn parameters(number: c_long) -> &'static str {
     match number {
-        libc::SYS_fork | libc::SYS_vfork | libc::SYS_sync | libc::SYS_inotify_init | libc::SYS_setsid => "",
-        libc::SYS_chdir | libc::SYS_chroot => "s",
-        libc::SYS_link | libc::SYS_symlink => "ss",
+        libc::SYS_fork | libc::SYS_vfork | libc::SYS_sync => "",
+        libc::SYS_chroot => "s",
+        libc::SYS_link | libc::SYS_symlink | libc::SYS_rename => "ss",
+        libc::SYS_renameat | libc::SYS_renameat2 => "dsds",
         libc::SYS_linkat => "dsdsx",
         libc::SYS_symlinkat => "sds",
         libc::SYS_truncate => "sl",
-        libc::SYS_creat | libc::SYS_memfd_create => "sx",
-        libc::SYS_execve | libc::SYS_mknod => "sxx",
-        libc::SYS_utimensat | libc::SYS_mknodat => "dsxx",
+        libc::SYS_execve | libc::SYS_mknod | libc::SYS_open => "sxx",
+        libc::SYS_utimensat | libc::SYS_mknodat | libc::SYS_openat => "dsxx",
         libc::SYS_getxattr | libc::SYS_lgetxattr => "ssxl",
-        libc::SYS_fchdir | libc::SYS_syncfs => "i",
-        libc::SYS_dup2 | libc::SYS_kill | libc::SYS_getpriority => "ii",
-        libc::SYS_dup3 => "iix",
-        libc::SYS_setpriority => "iii",
-        libc::SYS_getrusage | libc::SYS_io_uring_setup | libc::SYS_io_setup | libc::SYS_clock_getres => "ix",
-        libc::SYS_preadv | libc::SYS_pwritev => "ixil",
+        libc::SYS_syncfs => "i",
+        libc::SYS_kill | libc::SYS_ftruncate => "il",
+        libc::SYS_fcntl | libc::SYS_tgkill => "iii",
+        libc::SYS_ioctl | libc::SYS_sendmsg | libc::SYS_recvmsg | libc::SYS_prctl => "ixx",
+        libc::SYS_read | libc::SYS_write => "ixl",
+        libc::SYS_getsockopt | libc::SYS_setsockopt => "iiixx",
+        libc::SYS_sendto | libc::SYS_recvfrom => "ixlx",
         libc::SYS_preadv2 | libc::SYS_pwritev2 => "ixillx",
-        libc::SYS_sendmmsg => "ixix",
-        libc::SYS_recvmmsg => "ixixx",
-        libc::SYS_select => "ixxxx",
-        libc::SYS_pselect6 => "ixxxxx",
-        libc::SYS_inotify_init1 | libc::SYS_mlockall | libc::SYS_umask => "x",
-        libc::SYS_mlock | libc::SYS_munlock => "xl",
+        libc::SYS_mmap => "xlxxil",
+        libc::SYS_futex => "xii",
         libc::SYS_msync | libc::SYS_mincore | libc::SYS_shmget => "xlx",
-        libc::SYS_sched_setaffinity => "ilx",
         // All registers that can hold an argument.
         _ => "xxxxxx",
     }
@@ -59,8 +127,7 @@ pub fn way_out(number: c_long) -> &'static str {
         libc::SYS_link | libc::SYS_linkat | libc::SYS_symlink | libc::SYS_symlinkat => {
             "copy or rename the file instead"
         }
-        libc::SYS_io_setup | libc::SYS_io_uring_setup => "choose a mode of the library with ordinary reads and writes",
-        libc::SYS_select | libc::SYS_pselect6 => "wait with `poll` or `epoll` instead",
+        libc::SYS_timer_create => "use a `timerfd` or `setitimer` instead",
         libc::SYS_sync | libc::SYS_syncfs => "sync each file and its directory instead",
         _ => "avoid the call in this test, for example by an option or a cargo feature of the code in the backtrace",
     }

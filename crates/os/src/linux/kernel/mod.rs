@@ -1,185 +1,332 @@
-//! The state of the simulated operating system of one node. It contains no `unsafe` code.
+//! The model of Linux for one node. It contains no `unsafe` code, and does not know how calls reach it.
+//!
+//! Each module uses only those below it.
 //!
 //! | module | holds |
 //! |---|---|
-//! | here | clocks, random numbers, and the exchange with the engine |
-//! | `object`, `readiness` | descriptors, and epoll |
-//! | `sockets`, `stream` | the network |
-//! | `files` | the file system |
-//! | `threads` | the order in which threads run |
+//! | here | the passing of time, and the exchange with the engine |
+//! | `process` | descriptors, threads, signals and limits |
+//! | `machine` | open objects and epoll, with all that follows |
+//! | `net`, `unix` | TCP and UDP; Unix sockets |
+//! | `socket`, `options` | what all sockets have in common |
+//! | `pipe`, `counters` | pipes; `eventfd` and timers |
+//! | `files`, `invented` | the file system; `/proc`, `/sys`, `/dev` and parts of `/etc` |
+//! | `base` | errors, events, the clock and chance |
 
+#![forbid(unsafe_code)]
+
+pub mod base;
+pub mod counters;
 pub mod files;
-pub mod object;
-mod readiness;
-pub mod sockets;
-pub mod stream;
-pub mod threads;
+pub mod invented;
+pub mod machine;
+pub mod net;
+pub mod options;
+mod pipe;
+pub mod process;
+pub mod socket;
+pub mod unix;
 
 use std::ffi::c_int;
-use std::net::Ipv4Addr;
-use std::sync::Arc;
-use std::sync::atomic::AtomicU32;
 
-use self::files::Files;
-use self::object::{Descriptor, Object};
-use self::sockets::Ports;
-use self::threads::Threads;
-use crate::message::{Boot, Output, Pause, Step, Time};
-
-/// An error number of libc.
-pub type Errno = c_int;
-
-/// Not an error of libc: the real kernel shall answer the call, because a descriptor or a path belongs to it.
-pub const REAL: Errno = 0;
+use self::base::{Deadline, Errno, Id, MILLISECOND_NS, Random};
+use self::invented::Device;
+use self::machine::{Kind, Machine};
+use self::process::signals::{BY_KERNEL, BY_KILL, Signal};
+use self::process::threads::{Awaited, Breaks, Ending, ThreadId, Wait};
+use self::process::{Descriptor, Process};
+use crate::choice::Choice;
+use crate::message::{Boot, Input, Output, Pause, Step, Time};
 
 /// The operating system of one node.
 pub struct Kernel {
-    pub threads: Threads,
-    pub files: Files,
-    pub ports: Ports,
-    objects: Vec<Option<Object>>,
-    descriptors: Vec<Option<Descriptor>>,
-    /// The actions since the last pause.
-    pub outputs: Vec<Output>,
+    pub machine: Machine,
+    pub process: Process,
     /// A thread, and a copy of the text that it prints.
-    pub copied: Option<(usize, Vec<u8>)>,
-    pub address: Ipv4Addr,
-    pub hosts: Vec<(String, Ipv4Addr)>,
-    time: Time,
+    pub copied: Option<(ThreadId, Vec<u8>)>,
     /// The processor's counter.
     counter: u64,
-    /// The reads of a clock, and the polls without a wait, since the last pause.
-    impatience: u32,
-    random: Random,
-    /// The random numbers for the order of threads. Code that starts a thread does not change what the program draws.
+    /// The monotonic time at which the last step began.
+    stepped_ns: u64,
+    /// The reads of a clock, and the polls without a result, since a thread last waited or an event arrived.
+    reads: u32,
+    polls: u32,
+    /// The random numbers for the order of threads and the time of calls.
     order: Random,
-}
-
-/// A sequence of random numbers (SplitMix64).
-struct Random(u64);
-
-impl Random {
-    fn draw(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ self.0 >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ mixed >> 31
-    }
 }
 
 /// A thread gives way at one of this many calls, on average.
 const CALLS_PER_TURN: u64 = 8;
 
-/// The reads and polls after which each one takes a microsecond. Otherwise a program that spins until a deadline would never end.
+/// The time of a call. It varies, so that nodes which seed their generators from a clock differ.
+const CALL_NS: std::ops::Range<u64> = 50..250;
+
+/// The time for which a node may run before the engine catches up, and lets packets and the disk in.
+const AHEAD_MAX_NS: u64 = MILLISECOND_NS;
+
+/// The reads or polls after which each one takes a microsecond, so that a program which spins until a deadline gets there soon.
 const PATIENCE: u32 = 10_000;
+
+/// The polls after which a program is a busy loop, unless something can still end it.
+const POLLS_MAX: u32 = 1_000_000;
+
+/// The time for which a spinning thread gives up the processor.
+const REST_NS: u64 = 10 * MILLISECOND_NS;
 
 /// The longest time for a read of the processor's counter.
 const COUNT_MAX: u64 = 256;
 
-/// The number of polls without a wait after which a program is a busy loop.
-const IMPATIENCE_MAX: u32 = 1_000_000;
+/// What a thread does after a poll without a result.
+pub enum Spin {
+    Continues,
+    Rests(Wait),
+    /// Nothing in this node can end the loop.
+    Hangs,
+}
 
 impl Kernel {
-    pub fn boot(boot: &mut Boot) -> Kernel {
+    /// Starts a process with one thread and the three standard descriptors.
+    pub fn boot(boot: &mut Boot, folder: String) -> Kernel {
+        let mut order = Random(boot.seed.rotate_left(32));
         let mut kernel = Kernel {
-            threads: Threads::default(),
-            files: Files::surviving(std::mem::take(&mut boot.files), boot.time.wall_ns),
-            ports: Ports::default(),
-            objects: Vec::new(),
-            descriptors: Vec::new(),
-            outputs: Vec::new(),
+            machine: Machine::boot(boot, &mut order),
+            process: Process::new(folder, boot.time.monotonic_ns),
             copied: None,
-            address: boot.hosts.first().map_or(Ipv4Addr::LOCALHOST, |(_, address)| *address),
-            hosts: boot.hosts.clone(),
-            time: boot.time,
             counter: 0,
-            impatience: 0,
-            random: Random(boot.seed),
-            order: Random(!boot.seed),
+            stepped_ns: boot.time.monotonic_ns,
+            reads: 0,
+            polls: 0,
+            order,
         };
-        let random = kernel.random.draw();
-        kernel.ports.start_at(random);
+        let main = kernel.process.threads.add();
+        kernel.process.threads.make_runnable(main);
+        kernel.next_thread();
+        let output = || (Kind::Output, libc::O_WRONLY);
+        for (kind, flags) in [(Kind::Device(Device::Null), libc::O_RDONLY), output(), output()] {
+            kernel.open(kind, flags).expect("a new process has free descriptors");
+        }
         kernel
     }
 
-    /// Reads the clocks.
+    /// The object of a descriptor.
+    pub fn object(&mut self, descriptor: c_int) -> Result<Id, Errno> {
+        Ok(self.process.descriptor(descriptor)?.object)
+    }
+
+    /// Opens an object with a descriptor. `flags` are its status flags, and `O_CLOEXEC`.
+    pub fn open(&mut self, kind: Kind, flags: c_int) -> Result<c_int, Errno> {
+        let object = self.machine.open(kind, flags & !libc::O_CLOEXEC);
+        self.describe(object, flags, 0)
+    }
+
+    /// Moves a reference to the lowest free descriptor from a number on, or releases it.
+    pub fn describe(&mut self, object: Id, flags: c_int, from: c_int) -> Result<c_int, Errno> {
+        let number = self.process.free_descriptor(from).inspect_err(|_| self.machine.release(object))?;
+        self.process.replace(number, Some(Descriptor { object, closes_on_exec: flags & libc::O_CLOEXEC != 0 }));
+        Ok(number)
+    }
+
+    pub fn close(&mut self, descriptor: c_int) -> Result<(), Errno> {
+        let object = self.object(descriptor)?;
+        self.process.replace(descriptor, None);
+        self.machine.release(object);
+        Ok(())
+    }
+
+    pub fn signal(&mut self, signal: Signal) {
+        self.process.signals.send(signal, &mut self.process.threads);
+        self.machine.announce_signal();
+    }
+
+    /// Carries out what follows from the last changes: packets to this host arrive, and waiters wake up.
+    pub fn settle(&mut self) {
+        while let Some(packet) = self.machine.base.looped.pop_front() {
+            self.machine.take_packet(packet);
+        }
+        self.machine.pending_signals = self.process.signals.pending(self.process.threads.running());
+        while let Some((object, events)) = self.machine.base.woken.pop_front() {
+            self.machine.notify_watchers(object, events);
+            self.process
+                .threads
+                .end_waits(Ending::Woken, |_, wait| [Awaited::Object(object), Awaited::Objects].contains(&wait.on));
+        }
+    }
+
+    /// Lets the time of a call pass. Returns whether the engine must catch up.
+    pub fn charge(&mut self) -> bool {
+        let time_ns = CALL_NS.start + self.order.draw() % (CALL_NS.end - CALL_NS.start);
+        self.spend(time_ns);
+        self.machine.base.now() - self.stepped_ns > AHEAD_MAX_NS
+    }
+
+    fn spend(&mut self, time_ns: u64) {
+        let time = &mut self.machine.base.time;
+        (time.monotonic_ns, time.wall_ns) = (time.monotonic_ns + time_ns, time.wall_ns + time_ns);
+        self.process.busy_ns += time_ns;
+        self.process.threads.own().busy_ns += time_ns;
+        self.expire();
+    }
+
+    /// Handles the timers and timeouts that are due.
+    fn expire(&mut self) {
+        self.machine.expire();
+        if self.process.alarm.advance(&self.machine.base) {
+            self.process.alarm.count = 0;
+            self.signal(Signal { number: libc::SIGALRM, code: BY_KERNEL, sender: 0, thread: None });
+        }
+        self.process.threads.wake_by_time(&self.machine.base);
+    }
+
+    /// Reads the clocks for the program.
     pub fn now(&mut self) -> Time {
-        self.lose_patience();
-        self.time
+        self.reads = self.reads.saturating_add(1);
+        if self.reads > PATIENCE {
+            self.spend(1_000);
+        }
+        self.machine.base.time
     }
 
     /// Reads the processor's counter, which counts nanoseconds. Each read takes a different time: libraries for cryptography draw
     /// random numbers from it, and give up if all times are equal.
     pub fn count(&mut self) -> u64 {
-        self.counter = self.counter.max(self.now().monotonic_ns) + 1 + self.random.draw() % COUNT_MAX;
+        self.counter = self.counter.max(self.now().monotonic_ns) + 1 + self.machine.base.entropy.draw() % COUNT_MAX;
         self.counter
     }
 
-    /// The monotonic time, for the kernel itself.
-    pub fn monotonic_ns(&self) -> u64 {
-        self.time.monotonic_ns
-    }
-
-    /// Counts a call that lets no time pass. Returns false if there were too many.
-    pub fn lose_patience(&mut self) -> bool {
-        self.impatience += 1;
-        if self.impatience > PATIENCE {
-            self.time.monotonic_ns += 1_000;
-            self.time.wall_ns += 1_000;
+    /// Counts a poll without a result, or a yield.
+    pub fn spin(&mut self) -> Spin {
+        self.polls = self.polls.saturating_add(1);
+        if self.polls <= PATIENCE {
+            return Spin::Continues;
         }
-        self.is_patient()
+        let threads = &self.process.threads;
+        let awaits_disk = threads.any_waits(|wait| matches!(wait.on, Awaited::Sync(_)));
+        let awaits_time = || threads.any_waits(|wait| wait.until.is_some() && wait.on != Awaited::Input);
+        if awaits_disk || (self.polls >= POLLS_MAX && awaits_time()) {
+            let until = Some(self.machine.base.after(REST_NS));
+            return Spin::Rests(Wait { on: Awaited::Input, until, breaks: Breaks::ForHandlers });
+        }
+        self.spend(1_000);
+        if self.polls < POLLS_MAX { Spin::Continues } else { Spin::Hangs }
     }
 
-    /// Whether the program has waited recently.
-    pub fn is_patient(&self) -> bool {
-        self.impatience < IMPATIENCE_MAX
+    /// Lets the running thread wait once it switches. Returns the end of a wait that is over before it begins.
+    pub fn wait(&mut self, mut wait: Wait) -> Option<Ending> {
+        if wait.breaks > Breaks::Never && self.process.signals.due(&self.process.threads) != 0 {
+            return Some(Ending::Interrupted);
+        }
+        if let Some(until) = &mut wait.until {
+            if self.machine.base.until(*until) == 0 {
+                return Some(Ending::TimedOut);
+            }
+            let (Deadline::Monotonic(at) | Deadline::Wall(at)) = until;
+            *at = at.saturating_add(self.machine.base.choices.up_to(Choice::TimerSlack));
+        }
+        if wait.on != Awaited::Input {
+            (self.reads, self.polls) = (0, 0);
+        }
+        self.process.threads.wait(wait);
+        None
     }
 
-    /// Lets the next thread run. Returns its number and its turn, or none if all wait.
-    pub fn next_thread(&mut self) -> Option<(usize, Arc<AtomicU32>)> {
+    /// Lets the next thread run. None if all wait.
+    pub fn next_thread(&mut self) -> Option<ThreadId> {
         let random = self.order.draw();
-        self.threads.next(random)
+        self.process.threads.next(random)
     }
 
     /// Sometimes lets another thread run before a call. Returns whether there is one.
-    pub fn interrupt(&mut self) -> bool {
-        let interrupts = !self.threads.is_alone() && self.order.draw().is_multiple_of(CALLS_PER_TURN);
-        if interrupts {
-            self.threads.give_way();
+    pub fn preempt(&mut self) -> bool {
+        let threads = &mut self.process.threads;
+        let preempts = !threads.is_alone() && self.order.draw().is_multiple_of(CALLS_PER_TURN);
+        if preempts {
+            threads.make_runnable(threads.running());
         }
-        interrupts
+        preempts
     }
 
-    /// Fills a buffer with random bytes.
-    pub fn randomise(&mut self, buffer: &mut [u8]) {
-        buffer.chunks_mut(8).for_each(|chunk| chunk.copy_from_slice(&self.random.draw().to_le_bytes()[..chunk.len()]));
+    pub fn output(&mut self, output: Output) {
+        self.machine.base.outputs.push(output);
     }
 
     /// Writes to stdout or stderr.
     pub fn print(&mut self, text: Vec<u8>) {
-        if let Some((_, copy)) = self.copied.as_mut().filter(|(thread, _)| *thread == self.threads.running()) {
+        if let Some((_, copy)) = self.copied.as_mut().filter(|(thread, _)| *thread == self.process.threads.running()) {
             copy.extend_from_slice(&text);
         }
-        self.outputs.push(Output::Print(text));
+        self.output(Output::Print(text));
     }
 
-    /// Takes the actions for the engine.
-    pub fn pause(&mut self) -> Pause {
-        let has_ended = matches!(self.outputs.last(), Some(Output::Panicked(_) | Output::Exited { .. }));
-        let last_read = has_ended.then(|| self.files.last_read()).flatten();
-        Pause { deadline_ns: self.threads.deadline(), outputs: std::mem::take(&mut self.outputs), last_read }
-    }
-
-    /// Continues at a later time.
-    pub fn step(&mut self, step: Step) {
-        // A thread can also wait without end for no time at all.
-        if !step.inputs.is_empty() || step.time.monotonic_ns > self.time.monotonic_ns {
-            self.impatience = 0;
+    /// Takes the actions for the engine. `is_busy` tells that a thread could go on.
+    pub fn pause(&mut self, is_busy: bool) -> Pause {
+        let machine = &mut self.machine;
+        let last = machine.base.outputs.last();
+        let has_ended = matches!(last, Some(Output::Panicked(_) | Output::Exited { .. } | Output::Killed { .. }));
+        if !has_ended {
+            machine.tcp.acknowledge(&mut machine.base);
         }
-        // A program that spins is ahead of the engine.
-        let monotonic_ns = step.time.monotonic_ns.max(self.time.monotonic_ns);
-        self.time = Time { monotonic_ns, ..step.time };
-        step.inputs.into_iter().for_each(|input| self.take_input(input));
-        self.threads.wake_by_time(monotonic_ns);
+        let alarm = self.process.alarm.next.map(|next| machine.base.look_at(next));
+        let deadlines = [
+            machine.deadline(),
+            self.process.threads.deadline(&machine.base),
+            alarm,
+            is_busy.then(|| machine.base.now()),
+        ];
+        Pause {
+            deadline_ns: deadlines.into_iter().flatten().min(),
+            outputs: std::mem::take(&mut machine.base.outputs),
+            struck: std::mem::take(&mut machine.base.choices.struck),
+            last_read: has_ended.then(|| machine.files.last_read()).flatten(),
+        }
+    }
+
+    /// Continues at a later time. Returns false once the process has ended.
+    pub fn step(&mut self, Step { time, inputs }: Step) -> bool {
+        // The time of its calls has brought the node ahead of the engine.
+        let ahead_ns = self.machine.base.now().saturating_sub(time.monotonic_ns);
+        self.machine.base.time = Time { monotonic_ns: time.monotonic_ns + ahead_ns, wall_ns: time.wall_ns + ahead_ns };
+        self.stepped_ns = self.machine.base.now();
+        for input in inputs {
+            (self.reads, self.polls) = (0, 0);
+            self.process.threads.wake(Awaited::Input);
+            self.take_input(input);
+        }
+        // A wait whose event has come does not time out.
+        self.settle();
+        self.expire();
+        !self.process.threads.alive.is_empty()
+    }
+
+    fn take_input(&mut self, input: Input) {
+        let from_outside = |number| Signal { number, code: BY_KILL, sender: 0, thread: None };
+        match input {
+            Input::Packet(packet) => self.machine.take_packet(packet),
+            Input::Synced { ticket, error } => {
+                self.machine.files.synced(ticket, error);
+                self.process.threads.wake(Awaited::Sync(ticket));
+            }
+            Input::Terminate if self.process.signals.ends_process(libc::SIGTERM, &self.process.threads) => {
+                self.output(Output::Killed { signal: libc::SIGTERM });
+                self.end_process();
+            }
+            Input::Terminate => self.signal(from_outside(libc::SIGTERM)),
+            Input::Continue => {
+                self.process.threads.end_waits(Ending::Interrupted, |_, wait| wait.breaks == Breaks::ForStops);
+                self.signal(from_outside(libc::SIGCONT));
+            }
+            Input::Kill { resets } => {
+                if resets {
+                    self.machine.tcp.reset_all(&mut self.machine.base);
+                }
+                self.end_process();
+                self.machine.close_all();
+            }
+            Input::HandOver => self.output(Output::Remains(self.machine.remains())),
+        }
+    }
+
+    /// Lets no thread run again.
+    pub fn end_process(&mut self) {
+        self.process = Process::new(String::new(), self.process.started_ns);
     }
 }

@@ -78,7 +78,6 @@ use crate::node;
 const BATCH: usize = 500;
 
 #[test]
-#[ignore = "the simulation still differs"]
 fn simulation_acts_as_linux() {
     let simulated = Simulated::new("calls");
     let (network, folder) = (network(), simulated.folder());

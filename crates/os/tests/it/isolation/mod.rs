@@ -19,7 +19,6 @@ use self::targets::{Inherited, Targets};
 use crate::node::{self, Node};
 
 #[test]
-#[ignore = "some calls still reach the real machine"]
 fn program_changes_nothing_real() {
     let folder = node::folder("isolation");
     // The copy runs this code too, so its nodes inherit descriptors of the test's targets.

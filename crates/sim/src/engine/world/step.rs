@@ -84,8 +84,8 @@ impl<S: Types> World<S> {
             *hosted = match machine {
                 Hosted::Gone if io.id().is_client() => Hosted::Client(S::Client::boot(io)?),
                 Hosted::Gone => Hosted::Node(S::Node::boot(io)?),
-                Hosted::Client(machine) => Hosted::Client(machine.restart(uptime, io)?),
-                Hosted::Node(machine) => Hosted::Node(machine.restart(uptime, io)?),
+                Hosted::Client(machine) => Hosted::Client(Process::restart(machine, uptime, io)?),
+                Hosted::Node(machine) => Hosted::Node(Process::restart(machine, uptime, io)?),
             };
             Ok(())
         })

@@ -1,0 +1,41 @@
+//! The choices of the simulated Linux, as knobs of a case.
+
+use campaign::Builder;
+use os::choice::Choice;
+use sim::{Checks, Io, Process, Protocol, SIGCONT_PPM, SIGTERM_PPM, Survival};
+
+const ALWAYS: u64 = 1_000_000;
+
+/// Returns the name of the knob, and the largest value of a fresh seed.
+fn knob(choice: Choice) -> (&'static str, u64) {
+    match choice {
+        Choice::Split => ("sim.os.split_ppm", ALWAYS / 2),
+        Choice::ShortWrite => ("sim.os.short_write_ppm", ALWAYS / 4),
+        Choice::SpuriousWake => ("sim.os.spurious_wake_ppm", ALWAYS / 4),
+        Choice::WakeOrder => ("sim.os.wake_order_ppm", ALWAYS),
+        // Linux allows itself 50 µs, and then the thread has to get a processor.
+        Choice::TimerSlack => ("sim.os.timer_slack_ns", 200_000),
+    }
+}
+
+/// Adds the knobs to a scenario.
+pub(crate) fn declare<N, C, K, V>(builder: Builder<N, C, K, V>) -> Builder<N, C, K, V>
+where
+    N: Process,
+    C: Process<Protocol = N::Protocol>,
+    K: Checks<N::Protocol>,
+    V: Survival<N::Protocol>,
+{
+    let knobs = Choice::ALL.map(knob).into_iter().chain([(SIGTERM_PPM, ALWAYS), (SIGCONT_PPM, ALWAYS)]);
+    knobs.fold(builder, |builder, (name, most)| builder.knob(name, 0..=most))
+}
+
+/// The values in this case.
+pub(crate) fn values<P: Protocol>(io: &Io<'_, P>) -> [u64; Choice::ALL.len()] {
+    Choice::ALL.map(|choice| io.knob(knob(choice).0))
+}
+
+/// Counts how often each choice has struck.
+pub(crate) fn count<P: Protocol>(struck: [u32; Choice::ALL.len()], io: &mut Io<'_, P>) {
+    Choice::ALL.into_iter().zip(struck).for_each(|(choice, times)| io.count(knob(choice).0, times.into()));
+}

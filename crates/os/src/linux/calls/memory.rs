@@ -1,0 +1,219 @@
+//! The arguments of a call, and the memory of the program behind them.
+//!
+//! The kernel never holds a reference to that memory: it may be constant, overlap with another argument, or not exist. Each access
+//! is a copy, and fails with `EFAULT` as on Linux.
+
+use std::ffi::c_int;
+use std::mem::MaybeUninit;
+
+use libc::{EFAULT, EINVAL};
+
+use crate::linux::kernel::base::{Buffer, Errno, SECOND_NS};
+use crate::linux::real;
+
+/// `PATH_MAX`, `UIO_MAXIOV`, and the most bytes that one call moves.
+const PATH_MAX: usize = 4_096;
+pub const VECTORS_MAX: usize = 1_024;
+const TRANSFER_MAX: usize = 0x7fff_f000;
+
+/// A type for which each pattern of bits is a value.
+///
+/// # Safety
+/// The type must contain only numbers and raw pointers.
+pub unsafe trait Plain: Copy {
+    fn zero() -> Self {
+        // SAFETY: the trait promises it.
+        unsafe { MaybeUninit::zeroed().assume_init() }
+    }
+}
+
+macro_rules! plain {
+    ($($type:ty),*) => {$(
+        // SAFETY: it contains only numbers.
+        unsafe impl Plain for $type {}
+    )*};
+}
+
+plain!(u8, i16, i32, u32, i64, u64, usize, libc::epoll_event, libc::pollfd, libc::rusage);
+plain!(libc::stat64, libc::statfs64, libc::statx, libc::sysinfo);
+
+// SAFETY: an array has nothing but its elements.
+unsafe impl<T: Plain, const N: usize> Plain for [T; N] {}
+
+/// An argument of a call: a number, or an address that the program offers for this call.
+#[derive(Clone, Copy)]
+pub struct Argument(usize);
+
+/// An argument that is an address.
+pub type Pointer = Argument;
+
+impl Argument {
+    pub const NULL: Pointer = Argument(0);
+
+    /// # Safety
+    /// If the call writes to this address or to one that it finds there, the program must allow that.
+    pub unsafe fn new(value: usize) -> Argument {
+        Argument(value)
+    }
+
+    pub fn number(self) -> usize {
+        self.0
+    }
+
+    /// The upper half of the register can contain anything.
+    pub fn int(self) -> c_int {
+        self.0 as c_int
+    }
+
+    pub fn is_null(self) -> bool {
+        self.0 == 0
+    }
+
+    /// The address of a field or an element.
+    pub fn at(self, offset: usize) -> Pointer {
+        Argument(self.0.wrapping_add(offset))
+    }
+
+    /// Reads an address that the program has stored here.
+    pub fn follow(self) -> Result<Pointer, Errno> {
+        self.read().map(Argument)
+    }
+
+    pub fn read<T: Plain>(self) -> Result<T, Errno> {
+        let mut value = T::zero();
+        // SAFETY: the value has this size, and stays valid with any bits.
+        unsafe { real::copy(&raw mut value as usize, self.0, size_of::<T>()) }.then_some(value).ok_or(EFAULT)
+    }
+
+    /// Reads a value, or none for a null pointer.
+    pub fn read_optional<T: Plain>(self) -> Result<Option<T>, Errno> {
+        (!self.is_null()).then(|| self.read()).transpose()
+    }
+
+    pub fn write<T: Plain>(self, value: T) -> Result<(), Errno> {
+        // SAFETY: `new` allows the write.
+        unsafe { real::copy(self.0, &raw const value as usize, size_of::<T>()) }.then_some(()).ok_or(EFAULT)
+    }
+
+    pub fn write_optional<T: Plain>(self, value: T) -> Result<(), Errno> {
+        if self.is_null() { Ok(()) } else { self.write(value) }
+    }
+
+    pub fn bytes(self, len: usize) -> Result<Vec<u8>, Errno> {
+        let mut bytes = vec![0; len];
+        self.read_into(&mut bytes).and(Ok(bytes))
+    }
+
+    fn read_into(self, bytes: &mut [u8]) -> Result<(), Errno> {
+        // SAFETY: the slice has this length.
+        unsafe { real::copy(bytes.as_mut_ptr() as usize, self.0, bytes.len()) }.then_some(()).ok_or(EFAULT)
+    }
+
+    pub fn write_bytes(self, bytes: &[u8]) -> Result<(), Errno> {
+        // SAFETY: `new` allows the write.
+        unsafe { real::copy(self.0, bytes.as_ptr() as usize, bytes.len()) }.then_some(()).ok_or(EFAULT)
+    }
+
+    /// Reads a path, or another text that ends with a zero.
+    pub fn text(self) -> Result<String, Errno> {
+        let mut bytes = Vec::new();
+        while bytes.len() < PATH_MAX {
+            // An aligned piece lies within one page, and the next page may not exist.
+            let at = self.at(bytes.len());
+            let piece = at.bytes(64 - at.0 % 64)?;
+            let end = piece.iter().position(|byte| *byte == 0);
+            bytes.extend(&piece[..end.unwrap_or(piece.len())]);
+            if end.is_some() {
+                return Ok(String::from_utf8_lossy(&bytes).into_owned());
+            }
+        }
+        Err(libc::ENAMETOOLONG)
+    }
+
+    /// Reads a `timespec`, or a `timeval` if a unit of its fraction has 1000 ns.
+    pub fn duration_ns(self, unit_ns: u64) -> Result<u64, Errno> {
+        let [seconds, fraction] = self.read::<[i64; 2]>()?.map(|number| u64::try_from(number).or(Err(EINVAL)));
+        let fraction_ns = Some(fraction?.saturating_mul(unit_ns)).filter(|ns| *ns < SECOND_NS).ok_or(EINVAL)?;
+        Ok(seconds?.saturating_mul(SECOND_NS).saturating_add(fraction_ns))
+    }
+
+    /// Reads a `timespec`, or none for a null pointer.
+    pub fn timeout_ns(self) -> Result<Option<u64>, Errno> {
+        (!self.is_null()).then(|| self.duration_ns(1)).transpose()
+    }
+}
+
+/// Returns a `timespec`, or a `timeval` if a unit of its fraction has 1000 ns.
+pub fn duration(ns: u64, unit_ns: u64) -> [u64; 2] {
+    [ns / SECOND_NS, ns % SECOND_NS / unit_ns]
+}
+
+/// The buffers of a call, of which the first bytes may be used already.
+#[derive(Clone)]
+pub struct Buffers {
+    current: (Pointer, usize),
+    /// The others, the last one first.
+    later: Vec<(Pointer, usize)>,
+    left: usize,
+}
+
+impl Buffers {
+    pub fn one(start: Pointer, len: Argument) -> Buffers {
+        let left = len.0.min(TRANSFER_MAX);
+        Buffers { current: (start, left), later: Vec::new(), left }
+    }
+
+    /// Reads an array of `iovec`.
+    pub fn many(vectors: Pointer, count: usize) -> Result<Buffers, Errno> {
+        if count > VECTORS_MAX {
+            return Err(EINVAL);
+        }
+        let (mut later, mut left) = (Vec::with_capacity(count), 0usize);
+        for index in (0..count).rev() {
+            let [start, len] = vectors.at(index * 16).read::<[usize; 2]>()?;
+            isize::try_from(len).or(Err(EINVAL))?;
+            later.push((Argument(start), len));
+            left = (left + len).min(TRANSFER_MAX);
+        }
+        Ok(Buffers { current: (Argument::NULL, 0), later, left })
+    }
+
+    /// Uses the next bytes, piece by piece: the address of each, and its range among these bytes.
+    fn advance(
+        &mut self,
+        len: usize,
+        mut act: impl FnMut(Pointer, std::ops::Range<usize>) -> Result<(), Errno>,
+    ) -> Result<(), Errno> {
+        assert!(len <= self.left, "the kernel asks for the length first");
+        let mut done = 0;
+        while done < len {
+            while self.current.1 == 0 {
+                self.current = self.later.pop().expect("the buffers have the bytes that are left");
+            }
+            let (start, piece) = (self.current.0, self.current.1.min(len - done));
+            act(start, done..done + piece)?;
+            (self.current, self.left, done) =
+                ((start.at(piece), self.current.1 - piece), self.left - piece, done + piece);
+        }
+        Ok(())
+    }
+}
+
+impl Buffer for Buffers {
+    fn left(&self) -> usize {
+        self.left
+    }
+
+    fn take(&mut self, len: usize) -> Result<Vec<u8>, Errno> {
+        let mut bytes = vec![0; len];
+        self.advance(len, |start, range| start.read_into(&mut bytes[range])).and(Ok(bytes))
+    }
+
+    fn put(&mut self, bytes: &[u8]) -> Result<(), Errno> {
+        self.advance(bytes.len(), |start, range| start.write_bytes(&bytes[range]))
+    }
+
+    fn skip(&mut self, len: usize) {
+        self.advance(len, |_, _| Ok(())).expect("nothing can fail");
+    }
+}

@@ -1,0 +1,244 @@
+//! Sending and receiving on sockets.
+
+use std::ffi::c_int;
+
+use libc::{EAGAIN, EINVAL, EPIPE, MSG_DONTWAIT};
+
+use super::memory::{Buffers, Pointer, VECTORS_MAX, duration};
+use super::signals;
+use super::sockets::{find, read_address, write_address};
+use super::unsupported::Limit;
+use super::waiting::{Patience, RESTART, holding};
+use crate::linux::kernel::base::{Buffer, Errno, Id};
+use crate::linux::kernel::machine::Family;
+use crate::linux::kernel::options::{LOW_WATER, number_at};
+use crate::linux::kernel::socket::{Control, Incoming, Outgoing, Received};
+use crate::linux::process::{spin, with};
+
+/// The positions of the fields in a `msghdr`, and of the length behind it in an `mmsghdr`.
+const NAME: usize = 0;
+const NAME_LEN: usize = 8;
+const VECTORS: usize = 16;
+const VECTORS_LEN: usize = 24;
+const CONTROL: usize = 32;
+const CONTROL_LEN: usize = 40;
+const FLAGS: usize = 48;
+const TRANSFERRED: usize = 56;
+const ENTRY_LEN: usize = 64;
+
+/// The length of a `cmsghdr`, and `optmem_max`.
+const CONTROL_HEAD_LEN: usize = 16;
+const CONTROL_LEN_MAX: usize = 128 << 10;
+
+/// Sends bytes. On a blocking stream, the call goes on until all of them are accepted.
+pub fn send_to(
+    socket: Id,
+    bytes: &mut Buffers,
+    to: Option<&[u8]>,
+    controls: &[Control],
+    flags: c_int,
+) -> Result<usize, Errno> {
+    let (family, kind, patience) = with(|kernel| {
+        let (family, kind) = (kernel.machine.family(socket)?, kernel.machine.socket(socket)?.options.kind);
+        Ok::<_, Errno>((family, kind, Patience::of(kernel, socket, flags, true)))
+    })?;
+    if flags & libc::MSG_OOB != 0 {
+        return Err(if kind == libc::SOCK_STREAM { Limit::UrgentData.into() } else { libc::EOPNOTSUPP });
+    }
+    if flags & libc::MSG_MORE != 0 && family == Family::Udp {
+        return Err(Limit::DatagramInParts.into());
+    }
+    if flags & libc::MSG_FASTOPEN != 0 && family == Family::Tcp {
+        return Err(with(|kernel| kernel.machine.base.lack("TCP_FASTOPEN", libc::EOPNOTSUPP)));
+    }
+    if controls.iter().any(|control| control.level == libc::SOL_SOCKET) {
+        return Err(Limit::PassedDescriptors.into());
+    }
+    let place = to.filter(|_| family == Family::Unix).map(|to| find(socket, to));
+    let mut message = Outgoing { bytes, to, controls, flags: patience.flags(flags) };
+    let mut done = 0;
+    loop {
+        match patience.retry(|kernel| kernel.machine.send(socket, &mut message, place.clone())) {
+            // A Unix socket takes its bytes in several chunks.
+            Ok(len) if message.bytes.left() > 0 && (patience.waits || family == Family::Unix) => done += len,
+            Ok(len) => return Ok(done + len),
+            Err(error @ (libc::ECONNRESET | libc::ETIMEDOUT)) if done > 0 => {
+                // It belongs to the next call.
+                return with(|kernel| kernel.machine.socket(socket).map(|socket| socket.error = error)).and(Ok(done));
+            }
+            Err(_) if done > 0 => return Ok(done),
+            Err(error) => {
+                if error == EPIPE && kind == libc::SOCK_STREAM && flags & libc::MSG_NOSIGNAL == 0 {
+                    signals::break_pipe();
+                }
+                return Err(error);
+            }
+        }
+    }
+}
+
+/// Receives a datagram, or as many bytes of a stream as `MSG_WAITALL` and `SO_RCVLOWAT` demand.
+pub fn receive_from(socket: Id, into: &mut Buffers, flags: c_int) -> Result<Received, Errno> {
+    let (is_stream, low_water, patience) = with(|kernel| {
+        let options = &kernel.machine.socket(socket)?.options;
+        let (is_stream, low_water) = (options.kind == libc::SOCK_STREAM, options.number(LOW_WATER) as usize);
+        Ok::<_, Errno>((is_stream, low_water, Patience::of(kernel, socket, flags, false)))
+    })?;
+    // Nothing can put an urgent byte or an error into these queues.
+    if flags & libc::MSG_ERRQUEUE != 0 && with(|kernel| kernel.machine.family(socket))? != Family::Unix {
+        return Err(EAGAIN);
+    }
+    if flags & libc::MSG_OOB != 0 {
+        return Err(Limit::UrgentData.into());
+    }
+    let wanted = match is_stream && patience.waits {
+        true if flags & libc::MSG_WAITALL != 0 => into.left(),
+        true => into.left().min(low_water),
+        false => 0,
+    };
+    let mut message = Incoming { into, flags: patience.flags(flags), done: 0 };
+    let first = patience.retry(|kernel| kernel.machine.receive(socket, &mut message));
+    let mut received = first.inspect_err(|error| _ = (*error == EAGAIN && !patience.waits).then(spin))?;
+    while (1..wanted).contains(&received.len) {
+        message.done = received.len;
+        match patience.retry(|kernel| kernel.machine.receive(socket, &mut message)) {
+            Ok(more) if more.len > 0 => received.len += more.len,
+            _ => break,
+        }
+    }
+    Ok(received)
+}
+
+pub fn send(descriptor: c_int, mut bytes: Buffers, flags: c_int, to: Pointer, len: c_int) -> Result<usize, Errno> {
+    holding(descriptor, |socket| {
+        let family = with(|kernel| kernel.machine.family(socket))?;
+        let to = (!to.is_null()).then(|| read_address(to, len)).transpose()?;
+        send_to(socket, &mut bytes, to.as_deref().filter(|to| family != Family::Unix || !to.is_empty()), &[], flags)
+    })
+}
+
+pub fn receive(
+    descriptor: c_int,
+    mut into: Buffers,
+    flags: c_int,
+    from: Pointer,
+    len: Pointer,
+) -> Result<usize, Errno> {
+    let received = holding(descriptor, |socket| receive_from(socket, &mut into, flags))?;
+    if !from.is_null() {
+        write_address(&received.from, from, len)?;
+    }
+    Ok(received.len)
+}
+
+/// Returns the address and the length of the name in a `msghdr`, and its buffers.
+fn read_header(header: Pointer) -> Result<(Pointer, c_int, Result<Buffers, Errno>), Errno> {
+    header.read::<[usize; 7]>()?;
+    let name = header.at(NAME).follow()?;
+    let len = if name.is_null() { 0 } else { header.at(NAME_LEN).read()? };
+    let buffers = match header.at(VECTORS_LEN).read()? {
+        count @ ..=VECTORS_MAX => Buffers::many(header.at(VECTORS).follow()?, count),
+        _ => Err(libc::EMSGSIZE),
+    };
+    if len < 0 { Err(EINVAL) } else { Ok((name, len.min(128), buffers)) }
+}
+
+/// Returns the number of sent bytes, and whether these are all.
+fn send_one(socket: Id, header: Pointer, flags: c_int) -> Result<(usize, bool), Errno> {
+    let (name, len, buffers) = read_header(header)?;
+    let to = (len > 0).then(|| read_address(name, len)).transpose()?;
+    let mut buffers = buffers?;
+    let len = Some(header.at(CONTROL_LEN).read()?).filter(|len| *len <= CONTROL_LEN_MAX).ok_or(libc::ENOBUFS)?;
+    let bytes = header.at(CONTROL).follow()?.bytes(len)?;
+    let (mut rest, mut controls) = (&bytes[..], Vec::new());
+    while rest.len() >= CONTROL_HEAD_LEN {
+        let (len, level, kind) = (number_at(rest, 0)? as usize, number_at(rest, 8)?, number_at(rest, 12)?);
+        controls.push(Control { level, kind, bytes: rest.get(CONTROL_HEAD_LEN..len).ok_or(EINVAL)?.into() });
+        rest = rest.get(len.next_multiple_of(8)..).unwrap_or_default();
+    }
+    Ok((send_to(socket, &mut buffers, to.as_deref(), &controls, flags)?, buffers.left() == 0))
+}
+
+fn receive_one(socket: Id, header: Pointer, flags: c_int) -> Result<usize, Errno> {
+    let (name, _, buffers) = read_header(header)?;
+    let received = receive_from(socket, &mut buffers?, flags)?;
+    let mut found = flags & libc::MSG_CMSG_CLOEXEC | if received.is_truncated { libc::MSG_TRUNC } else { 0 };
+    let out = header.at(CONTROL).follow()?;
+    let (room, mut written) = (if out.is_null() { 0 } else { header.at(CONTROL_LEN).read()? }, Vec::new());
+    for Control { level, kind, bytes } in &received.controls {
+        let len = (CONTROL_HEAD_LEN + bytes.len()).min(room - written.len());
+        found |= if len < CONTROL_HEAD_LEN + bytes.len() { libc::MSG_CTRUNC } else { 0 };
+        if len >= CONTROL_HEAD_LEN {
+            written.extend(&[&len.to_ne_bytes()[..], &level.to_ne_bytes(), &kind.to_ne_bytes(), bytes].concat()[..len]);
+            written.resize(written.len().next_multiple_of(8).min(room), 0);
+        }
+    }
+    out.write_bytes(&written)?;
+    if !name.is_null() {
+        write_address(&received.from, name, header.at(NAME_LEN))?;
+    }
+    header.at(FLAGS).write(found).and(header.at(CONTROL_LEN).write(written.len())).and(Ok(received.len))
+}
+
+/// Runs a call on a socket.
+fn on_socket<T>(descriptor: c_int, call: impl FnOnce(Id) -> Result<T, Errno>) -> Result<T, Errno> {
+    holding(descriptor, |socket| with(|kernel| kernel.machine.family(socket)).and_then(|_| call(socket)))
+}
+
+pub fn send_message(descriptor: c_int, header: Pointer, flags: c_int) -> Result<usize, Errno> {
+    on_socket(descriptor, |socket| send_one(socket, header, flags)).map(|(len, _)| len)
+}
+
+pub fn receive_message(descriptor: c_int, header: Pointer, flags: c_int) -> Result<usize, Errno> {
+    on_socket(descriptor, |socket| receive_one(socket, header, flags))
+}
+
+/// Returns the number of sent messages. An error after the first one is lost.
+pub fn send_messages(descriptor: c_int, entries: Pointer, count: u32, flags: c_int) -> Result<usize, Errno> {
+    on_socket(descriptor, |socket| {
+        let count = (count as usize).min(VECTORS_MAX);
+        for (sent, entry) in (0..count).map(|index| (index, entries.at(index * ENTRY_LEN))) {
+            let result = send_one(socket, entry, flags);
+            match result.and_then(|(len, is_whole)| entry.at(TRANSFERRED).write(len as u32).and(Ok(is_whole))) {
+                Ok(true) => {}
+                Ok(false) => return Ok(sent + 1),
+                Err(error) => return if sent == 0 { Err(error) } else { Ok(sent) },
+            }
+        }
+        Ok(count)
+    })
+}
+
+/// Returns the number of received messages. Linux looks at the timeout only after each of them.
+pub fn receive_messages(
+    descriptor: c_int,
+    entries: Pointer,
+    count: u32,
+    flags: c_int,
+    timeout: Pointer,
+) -> Result<usize, Errno> {
+    let until = timeout.timeout_ns()?.map(|timeout_ns| with(|kernel| kernel.machine.base.after(timeout_ns)));
+    on_socket(descriptor, |socket| {
+        with(|kernel| kernel.machine.socket(socket)?.take_error())?;
+        let mut received = 0;
+        while received < count as usize {
+            let entry = entries.at(received * ENTRY_LEN);
+            let flags = if received > 0 && flags & libc::MSG_WAITFORONE != 0 { flags | MSG_DONTWAIT } else { flags };
+            match receive_one(socket, entry, flags).and_then(|len| entry.at(TRANSFERRED).write(len as u32)) {
+                Ok(()) => received += 1,
+                Err(error) if received == 0 => return Err(error),
+                Err(EAGAIN | RESTART) => break,
+                Err(error) => {
+                    return with(|kernel| kernel.machine.socket(socket).map(|it| it.error = error)).and(Ok(received));
+                }
+            }
+            if let Some(left_ns) = until.map(|until| with(|kernel| kernel.machine.base.until(until))) {
+                timeout.write(duration(left_ns, 1))?;
+                if left_ns == 0 {
+                    break;
+                }
+            }
+        }
+        Ok(received)
+    })
+}

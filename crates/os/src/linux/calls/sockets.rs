@@ -1,0 +1,212 @@
+//! Sockets: their creation, addresses, connections and options.
+
+use std::ffi::c_int;
+
+use libc::{AF_INET, AF_INET6, AF_UNIX, EINVAL, O_CLOEXEC, O_NONBLOCK, SOCK_DGRAM, SOCK_SEQPACKET, SOCK_STREAM};
+
+use super::descriptors::{check_flags, describe_pair};
+use super::memory::Pointer;
+use super::paths;
+use super::unsupported::Limit;
+use super::waiting::{Patience, RESTART, holding, object};
+use crate::linux::kernel::base::{Errno, Id};
+use crate::linux::kernel::machine::Family;
+use crate::linux::kernel::net::address::family;
+use crate::linux::kernel::socket::Shut;
+use crate::linux::kernel::unix::{self, Address, Place};
+use crate::linux::process::with;
+
+/// The size of `sockaddr_storage`.
+const ADDRESS_LEN_MAX: usize = 128;
+
+/// No option that is simulated has a longer value.
+const OPTION_LEN_MAX: usize = 256;
+
+pub fn read_address(address: Pointer, len: c_int) -> Result<Vec<u8>, Errno> {
+    address.bytes(usize::try_from(len).ok().filter(|len| *len <= ADDRESS_LEN_MAX).ok_or(EINVAL)?)
+}
+
+/// Writes as much of an address as fits, and its full length.
+pub fn write_address(address: &[u8], out: Pointer, len: Pointer) -> Result<(), Errno> {
+    let room = usize::try_from(len.read::<c_int>()?).or(Err(EINVAL))?;
+    out.write_bytes(&address[..address.len().min(room)]).and(len.write(address.len() as c_int))
+}
+
+/// Checks the arguments of `socket`. Returns the kind, and the flags that were part of it.
+fn check_kind(domain: c_int, kind: c_int, protocol: c_int) -> Result<(c_int, c_int), Errno> {
+    let (flags, kind) = (check_flags(kind & !0xf, O_CLOEXEC | O_NONBLOCK)?, kind & 0xf);
+    let kind = match (domain, kind, protocol) {
+        (..=-1 | 46.., ..) => return Err(libc::EAFNOSUPPORT),
+        (_, 11.., _) | (AF_INET | AF_INET6, _, ..=-1 | 263..) => return Err(EINVAL),
+        (AF_UNIX, SOCK_STREAM | SOCK_DGRAM | SOCK_SEQPACKET, 0 | AF_UNIX) => kind,
+        (AF_UNIX, libc::SOCK_RAW, 0 | AF_UNIX) => SOCK_DGRAM,
+        (AF_UNIX, _, 0 | AF_UNIX) => return Err(libc::ESOCKTNOSUPPORT),
+        (AF_INET | AF_INET6, SOCK_STREAM, 0 | libc::IPPROTO_TCP)
+        | (AF_INET | AF_INET6, SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => kind,
+        (AF_INET | AF_INET6, libc::SOCK_RAW, _) | (libc::AF_PACKET, ..) => return Err(libc::EPERM),
+        (AF_INET | AF_INET6, SOCK_STREAM | SOCK_DGRAM, _) | (AF_UNIX, ..) => return Err(libc::EPROTONOSUPPORT),
+        (AF_INET | AF_INET6, ..) => return Err(libc::ESOCKTNOSUPPORT),
+        (libc::AF_NETLINK, ..) => {
+            return Err(with(|kernel| kernel.machine.base.lack("AF_NETLINK", libc::EAFNOSUPPORT)));
+        }
+        _ => return Err(libc::EAFNOSUPPORT),
+    };
+    Ok((kind, flags))
+}
+
+pub fn open(domain: c_int, kind: c_int, protocol: c_int) -> Result<c_int, Errno> {
+    let (kind, flags) = check_kind(domain, kind, protocol)?;
+    with(|kernel| {
+        let object = kernel.machine.open_socket(domain, kind, flags & O_NONBLOCK);
+        kernel.describe(object, flags, 0)
+    })
+}
+
+pub fn open_pair(domain: c_int, kind: c_int, protocol: c_int, out: Pointer) -> Result<(), Errno> {
+    check_flags(kind & !0xf, O_CLOEXEC | O_NONBLOCK)?;
+    // Linux reserves the descriptors first.
+    let first = with(|kernel| kernel.process.free_descriptor(0))?;
+    out.write([first, with(|kernel| kernel.process.free_descriptor(first + 1))?])?;
+    let (kind, flags) = check_kind(domain, kind, protocol)?;
+    if domain != AF_UNIX {
+        return Err(libc::EOPNOTSUPP);
+    }
+    with(|kernel| {
+        let pair = [(); 2].map(|()| kernel.machine.open_socket(domain, kind, flags & O_NONBLOCK));
+        kernel.machine.unix.pair(pair[0], pair[1]);
+        describe_pair(kernel, pair, flags, out)
+    })
+}
+
+/// Returns the place to which the address of a Unix socket leads.
+pub fn find(socket: Id, address: &[u8]) -> Result<Place, Errno> {
+    Ok(match Address::read(address)? {
+        Address::Abstract(name) => {
+            Place::Abstract(with(|kernel| kernel.machine.unix.get(socket).socket.options.kind), name.into())
+        }
+        Address::Path(path) => Place::File(paths::find_socket(&String::from_utf8_lossy(path))?),
+    })
+}
+
+pub fn bind(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Errno> {
+    holding(descriptor, |socket| {
+        let family = with(|kernel| kernel.machine.family(socket))?;
+        let given = read_address(address, len)?;
+        match family {
+            Family::Tcp => with(|kernel| kernel.machine.tcp.bind(socket, &given)),
+            Family::Udp => with(|kernel| kernel.machine.udp.bind(socket, &given)),
+            Family::Unix if given == unix::FAMILY => with(|kernel| kernel.machine.unix.bind_anywhere(socket)),
+            Family::Unix => {
+                let address = Address::read(&given)?;
+                let is_bound = with(|kernel| kernel.machine.unix.get(socket).is_bound());
+                let place = match address {
+                    Address::Abstract(_) => find(socket, &given)?,
+                    Address::Path(path) => Place::File(paths::create_socket(&String::from_utf8_lossy(path), is_bound)?),
+                };
+                with(|kernel| kernel.machine.unix.bind(socket, place, &address))
+            }
+        }
+    })
+}
+
+pub fn listen(descriptor: c_int, backlog: c_int) -> Result<(), Errno> {
+    with(|kernel| object(kernel, descriptor).and_then(|socket| kernel.machine.listen(socket, backlog)))
+}
+
+pub fn connect(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Errno> {
+    holding(descriptor, |socket| {
+        let given = read_address(address, len)?;
+        let patience = with(|kernel| Patience::of(kernel, socket, 0, true));
+        match with(|kernel| kernel.machine.family(socket))? {
+            Family::Udp => with(|kernel| kernel.machine.udp.connect(socket, &given)),
+            Family::Unix => {
+                let kind = with(|kernel| kernel.machine.unix.get(socket).socket.options.kind);
+                let disconnects = kind == SOCK_DGRAM && family(&given)? == libc::AF_UNSPEC;
+                let place = (!disconnects).then(|| find(socket, &given)).transpose()?;
+                patience.retry(|kernel| kernel.machine.unix.connect(socket, place.as_ref(), &mut kernel.machine.base))
+            }
+            Family::Tcp => {
+                let mut first = None;
+                let result = patience.retry(|kernel| {
+                    match kernel.machine.tcp.connect(socket, &given, &mut kernel.machine.base) {
+                        Err(error @ (libc::EINPROGRESS | libc::EALREADY)) => {
+                            first.get_or_insert(error);
+                            // Over loopback the answer arrives before the thread waits.
+                            kernel.settle();
+                            let has_answer =
+                                patience.waits && kernel.machine.readiness(socket) & libc::EPOLLOUT as u32 != 0;
+                            match has_answer {
+                                true => kernel.machine.tcp.connect(socket, &given, &mut kernel.machine.base),
+                                false => Err(libc::EAGAIN),
+                            }
+                        }
+                        result => result,
+                    }
+                });
+                result.map_err(|error| if error == libc::EAGAIN { first.unwrap_or(RESTART) } else { error })
+            }
+        }
+    })
+}
+
+pub fn accept(descriptor: c_int, address: Pointer, len: Pointer, flags: c_int) -> Result<c_int, Errno> {
+    holding(descriptor, |listener| {
+        check_flags(flags, O_CLOEXEC | O_NONBLOCK)?;
+        let patience = with(|kernel| Patience::of(kernel, listener, 0, false));
+        patience.retry(|kernel| {
+            // Without a free descriptor, the connection stays in the queue.
+            kernel.process.free_descriptor(0)?;
+            let (accepted, peer) = kernel.machine.accept(listener, flags & O_NONBLOCK, patience.waits)?;
+            if !address.is_null() {
+                write_address(&peer, address, len).inspect_err(|_| kernel.machine.release(accepted))?;
+            }
+            kernel.describe(accepted, flags, 0)
+        })
+    })
+}
+
+pub fn own_address(descriptor: c_int, out: Pointer, len: Pointer) -> Result<(), Errno> {
+    let address = with(|kernel| object(kernel, descriptor).and_then(|socket| kernel.machine.own_address(socket)))?;
+    write_address(&address, out, len)
+}
+
+pub fn peer_address(descriptor: c_int, out: Pointer, len: Pointer) -> Result<(), Errno> {
+    let address = with(|kernel| object(kernel, descriptor).and_then(|socket| kernel.machine.peer_address(socket)))?;
+    write_address(&address, out, len)
+}
+
+pub fn shut_down(descriptor: c_int, how: c_int) -> Result<(), Errno> {
+    with(|kernel| {
+        let socket = object(kernel, descriptor)?;
+        kernel.machine.family(socket)?;
+        if !(libc::SHUT_RD..=libc::SHUT_RDWR).contains(&how) {
+            return Err(EINVAL);
+        }
+        kernel.machine.shut_down(socket, Shut { reads: how != libc::SHUT_WR, writes: how != libc::SHUT_RD })
+    })
+}
+
+pub fn option(descriptor: c_int, level: c_int, name: c_int, out: Pointer, len: Pointer) -> Result<(), Errno> {
+    with(|kernel| {
+        let socket = object(kernel, descriptor)?;
+        kernel.machine.check_level(socket, level)?;
+        // IPv6 reads the length without a sign.
+        let room = len.read::<c_int>()?;
+        let room = usize::try_from(room).or(if level == libc::IPPROTO_IPV6 { Ok(usize::MAX) } else { Err(EINVAL) })?;
+        let value = kernel.machine.option(socket, (level, name))?.ok_or(Limit::SocketOption)?;
+        // The options of IPv4 come as one byte, if there is no room for a number.
+        let is_byte = level == libc::IPPROTO_IP && (1..4).contains(&room) && matches!(value[..], [_, 0, 0, 0]);
+        let value = &value[..if is_byte { 1 } else { value.len().min(room) }];
+        out.write_bytes(value).and(len.write(value.len() as c_int))
+    })
+}
+
+pub fn set_option(descriptor: c_int, level: c_int, name: c_int, value: Pointer, len: c_int) -> Result<(), Errno> {
+    with(|kernel| {
+        let socket = object(kernel, descriptor)?;
+        kernel.machine.family(socket)?;
+        let value = value.bytes(usize::try_from(len).or(Err(EINVAL))?.min(OPTION_LEN_MAX));
+        let is_simulated = kernel.machine.set_option(socket, (level, name), value)?;
+        if is_simulated { Ok(()) } else { Err(Limit::SocketOption.into()) }
+    })
+}

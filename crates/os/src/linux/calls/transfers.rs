@@ -1,0 +1,111 @@
+//! Reads and writes, for objects of any kind.
+
+use std::ffi::c_int;
+
+use libc::{EAGAIN, EPIPE, ESPIPE};
+
+use super::memory::Buffers;
+use super::waiting::{Patience, holding};
+use super::{files, messages, signals};
+use crate::linux::kernel::Kernel;
+use crate::linux::kernel::base::{Buffer, Errno, Id};
+use crate::linux::kernel::machine::Kind;
+use crate::linux::process::with;
+
+/// Fails for a position that this kind of object cannot have.
+fn check_position(kernel: &Kernel, object: Id, at: Option<u64>) -> Result<(), Errno> {
+    match (at, &kernel.machine.object(object).kind) {
+        (Some(at), _) if i64::try_from(at).is_err() => Err(libc::EINVAL),
+        (None, _) | (_, Kind::File(_) | Kind::Device(_)) => Ok(()),
+        _ => Err(ESPIPE),
+    }
+}
+
+/// Reads at a position, or at that of the descriptor. Linux looks at the descriptor before it reads the list of buffers.
+pub fn read(
+    descriptor: c_int,
+    at: Option<u64>,
+    into: Result<Buffers, Errno>,
+    is_vectored: bool,
+) -> Result<usize, Errno> {
+    holding(descriptor, |object| {
+        let (patience, is_socket, signals) = with(|kernel| {
+            check_position(kernel, object, at).and(kernel.machine.object(object).check_readable())?;
+            let signals = match kernel.machine.object(object).kind {
+                Kind::Signals(mask) => Some(mask),
+                Kind::Epoll(_) => return Err(libc::EINVAL),
+                _ => None,
+            };
+            Ok((Patience::of(kernel, object, 0, false), kernel.machine.family(object).is_ok(), signals))
+        })?;
+        let mut into = into?;
+        match signals {
+            _ if into.left() == 0 && (is_vectored || is_socket) => Ok(0),
+            _ if is_socket => messages::receive_from(object, &mut into, 0).map(|received| received.len),
+            Some(mask) => patience.retry(|kernel| signals::read(kernel, mask, &mut into)),
+            None => patience.retry(|kernel| kernel.machine.read(object, at, &mut into)),
+        }
+    })
+}
+
+/// Writes at a position, or at that of the descriptor.
+pub fn write(
+    descriptor: c_int,
+    at: Option<u64>,
+    from: Result<Buffers, Errno>,
+    is_vectored: bool,
+) -> Result<usize, Errno> {
+    enum Way {
+        Output,
+        Socket,
+        File,
+        Other(Patience),
+    }
+    holding(descriptor, |object| {
+        let way = with(|kernel| {
+            check_position(kernel, object, at).and(kernel.machine.object(object).check_writable())?;
+            Ok(match kernel.machine.object(object).kind {
+                Kind::Output => Way::Output,
+                Kind::Socket(_) => Way::Socket,
+                Kind::File(_) => Way::File,
+                Kind::Epoll(_) | Kind::Timer(..) | Kind::Signals(_) => return Err(libc::EINVAL),
+                _ => Way::Other(Patience::of(kernel, object, 0, true)),
+            })
+        })?;
+        let mut from = from?;
+        let len = from.left();
+        match way {
+            _ if len == 0 && is_vectored => Ok(0),
+            Way::Output => from.take(len).map(|text| with(|kernel| kernel.print(text))).and(Ok(len)),
+            Way::Socket => messages::send_to(object, &mut from, None, &[], 0),
+            Way::File => {
+                with(|kernel| kernel.machine.write(object, at, &mut from)).and(files::written(object)).and(Ok(len))
+            }
+            Way::Other(patience) => write_all(object, at, from, patience),
+        }
+    })
+}
+
+/// A blocking write goes on until all bytes are accepted.
+fn write_all(object: Id, at: Option<u64>, mut from: Buffers, patience: Patience) -> Result<usize, Errno> {
+    let mut done = 0;
+    loop {
+        let result = patience.retry(|kernel| {
+            // A full `eventfd` has read the number before it refuses it.
+            let before = from.clone();
+            kernel.machine.write(object, at, &mut from).inspect_err(|error| {
+                if *error == EAGAIN {
+                    from = before
+                }
+            })
+        });
+        if result == Err(EPIPE) {
+            signals::break_pipe();
+        }
+        match result {
+            Ok(len) if from.left() > 0 && patience.waits => done += len,
+            Err(_) if done > 0 => return Ok(done),
+            result => return result.map(|len| done + len),
+        }
+    }
+}

@@ -1,0 +1,173 @@
+//! What all parts of the kernel use: errors, events, the clock, chance, and the ways out of the node.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::ffi::c_int;
+
+use crate::choice::Choice;
+use crate::message::{Boot, Output, Time};
+use crate::packet::Packet;
+
+/// An error number of Linux.
+pub type Errno = c_int;
+
+/// The number of an open object, such as a socket. No two objects of a machine have the same.
+pub type Id = u64;
+
+pub const SECOND_NS: u64 = 1_000_000_000;
+pub const MILLISECOND_NS: u64 = 1_000_000;
+
+/// The possible operations on an object, as flags of `poll` and `epoll`.
+pub mod events {
+    pub const READABLE: u32 = (libc::EPOLLIN | libc::EPOLLRDNORM) as u32;
+    pub const WRITABLE: u32 = (libc::EPOLLOUT | libc::EPOLLWRNORM) as u32;
+    /// Only TCP has no band of this kind.
+    pub const BAND: u32 = libc::EPOLLWRBAND as u32;
+    pub const FINISHED: u32 = libc::EPOLLRDHUP as u32;
+    pub const CLOSED: u32 = libc::EPOLLHUP as u32;
+    pub const BROKEN: u32 = libc::EPOLLERR as u32;
+    /// A change that concerns each waiter.
+    pub const ANY: u32 = u32::MAX;
+
+    pub fn when(is_set: bool, events: u32) -> u32 {
+        if is_set { events } else { 0 }
+    }
+}
+
+/// The memory of the program from which a call takes bytes, or into which it puts them.
+pub trait Buffer {
+    /// The bytes that are not used yet.
+    fn left(&self) -> usize;
+    /// Takes the next bytes, at most [`left`](Self::left).
+    fn take(&mut self, len: usize) -> Result<Vec<u8>, Errno>;
+    /// Appends bytes, at most [`left`](Self::left).
+    fn put(&mut self, bytes: &[u8]) -> Result<(), Errno>;
+    /// Counts bytes as used, and leaves them as they are.
+    fn skip(&mut self, len: usize);
+}
+
+/// A time on one of the two clocks. The wall clock can jump while a thread waits.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Deadline {
+    Monotonic(u64),
+    Wall(u64),
+}
+
+/// A sequence of random numbers (SplitMix64).
+pub struct Random(pub u64);
+
+impl Random {
+    pub fn draw(&mut self) -> u64 {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.0 ^ self.0 >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
+        mixed ^ mixed >> 31
+    }
+
+    pub fn below(&mut self, end: usize) -> usize {
+        (self.draw() % end as u64) as usize
+    }
+
+    pub fn bytes(&mut self, len: usize) -> Vec<u8> {
+        std::iter::repeat_with(|| self.draw().to_le_bytes()).flatten().take(len).collect()
+    }
+}
+
+/// The choices of the case. Each has its own random numbers, so the shrinker can turn one off and keep the others as they were.
+pub struct Choices {
+    values: [u64; Choice::ALL.len()],
+    randoms: [Random; Choice::ALL.len()],
+    pub struck: [u32; Choice::ALL.len()],
+}
+
+impl Choices {
+    /// Decides by the chance of a choice. If it strikes, returns random numbers for the details.
+    pub fn strikes(&mut self, choice: Choice) -> Option<&mut Random> {
+        let (value, random) = (self.values[choice as usize], &mut self.randoms[choice as usize]);
+        let strikes = value > 0 && random.draw() % 1_000_000 < value;
+        self.struck[choice as usize] += u32::from(strikes);
+        strikes.then_some(random)
+    }
+
+    /// Returns a number up to the value of a choice.
+    pub fn up_to(&mut self, choice: Choice) -> u64 {
+        let drawn = self.randoms[choice as usize].draw() % self.values[choice as usize].saturating_add(1);
+        self.struck[choice as usize] += u32::from(drawn > 0);
+        drawn
+    }
+}
+
+/// The state that all parts of the kernel share.
+pub struct Base {
+    pub time: Time,
+    pub choices: Choices,
+    /// The random numbers of the program. The kernel draws from others, so that its work does not change these.
+    pub entropy: Random,
+    /// The actions since the last pause.
+    pub outputs: Vec<Output>,
+    /// The packets from this host to itself. They arrive before the call that sends them returns, as on Linux.
+    pub looped: VecDeque<Packet>,
+    /// The objects that have changed, with the events that concern their waiters.
+    pub woken: VecDeque<(Id, u32)>,
+    pub last_id: Id,
+    absent: BTreeSet<String>,
+}
+
+impl Base {
+    pub fn new(boot: &Boot) -> Base {
+        let mut seeds = Random(!boot.seed);
+        let randoms = Choice::ALL.map(|_| Random(seeds.draw()));
+        Base {
+            time: boot.time,
+            choices: Choices { values: boot.choices, randoms, struck: Default::default() },
+            entropy: Random(boot.seed),
+            outputs: Vec::new(),
+            looped: VecDeque::new(),
+            woken: VecDeque::new(),
+            last_id: 0,
+            absent: BTreeSet::new(),
+        }
+    }
+
+    /// The monotonic time.
+    pub fn now(&self) -> u64 {
+        self.time.monotonic_ns
+    }
+
+    /// The end of a duration that begins now.
+    pub fn after(&self, duration_ns: u64) -> Deadline {
+        Deadline::Monotonic(self.now().saturating_add(duration_ns))
+    }
+
+    /// The time until a deadline, unless a clock jumps.
+    pub fn until(&self, deadline: Deadline) -> u64 {
+        match deadline {
+            Deadline::Monotonic(at) => at.saturating_sub(self.time.monotonic_ns),
+            Deadline::Wall(at) => at.saturating_sub(self.time.wall_ns),
+        }
+    }
+
+    /// The monotonic time at which to look at a deadline again. Nobody tells a node of a jump of its wall clock.
+    pub fn look_at(&self, deadline: Deadline) -> u64 {
+        match deadline {
+            Deadline::Monotonic(at) => at,
+            Deadline::Wall(_) => self.now() + self.until(deadline).min(SECOND_NS),
+        }
+    }
+
+    pub fn new_id(&mut self) -> Id {
+        self.last_id += 1;
+        self.last_id
+    }
+
+    pub fn wake(&mut self, object: Id, events: u32) {
+        self.woken.push_back((object, events));
+    }
+
+    /// Notes that the program has probed a feature which this kernel lacks. Returns the error.
+    pub fn lack(&mut self, feature: &str, error: Errno) -> Errno {
+        if self.absent.insert(feature.to_owned()) {
+            self.outputs.push(Output::Absent(feature.to_owned()));
+        }
+        error
+    }
+}

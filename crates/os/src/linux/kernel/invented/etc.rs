@@ -1,0 +1,60 @@
+//! The files of `/etc` that describe the host. The C library resolves names and users through these alone.
+
+use super::{Entry, Facts, USER_ID};
+
+pub const NAMES: [&str; 12] = [
+    "gai.conf",
+    "group",
+    "host.conf",
+    "hostname",
+    "hosts",
+    "localtime",
+    "machine-id",
+    "mtab",
+    "nsswitch.conf",
+    "passwd",
+    "resolv.conf",
+    "timezone",
+];
+
+pub fn find(name: &str, facts: &Facts) -> Option<Entry> {
+    Some(match name {
+        "gai.conf" => Entry::file(""),
+        "group" => Entry::file(format!("root:x:0:\nuser:x:{USER_ID}:\nnogroup:x:65534:\n")),
+        "host.conf" => Entry::file("multi on\n"),
+        "hostname" => Entry::file(hostname(facts)),
+        "hosts" => Entry::file(hosts(facts)),
+        "localtime" => Entry::file(utc()),
+        // It differs between hosts, and outlasts a restart.
+        "machine-id" => Entry::file(format!("{:5>24}{:08x}\n", "", facts.own_host().1.to_bits())),
+        "mtab" => Entry::Link("/proc/self/mounts".into()),
+        "nsswitch.conf" => {
+            let databases = ["passwd", "group", "shadow", "hosts", "networks", "protocols", "services"];
+            Entry::file(databases.map(|database| format!("{database}: files\n")).concat())
+        }
+        "passwd" => Entry::file(format!(
+            "root:x:0:0:root:/root:/bin/sh\nuser:x:{USER_ID}:{USER_ID}:user:/:/bin/sh\n\
+             nobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n"
+        )),
+        // The default of the C library. Some resolvers refuse a file without a server.
+        "resolv.conf" => Entry::file("nameserver 127.0.0.1\n"),
+        "timezone" => Entry::file("Etc/UTC\n"),
+        _ => return None,
+    })
+}
+
+pub fn hostname(facts: &Facts) -> String {
+    format!("{}\n", facts.own_host().0)
+}
+
+fn hosts(facts: &Facts) -> String {
+    let lines: String = facts.hosts.iter().map(|(name, address)| format!("{address}\t{name}\n")).collect();
+    format!("127.0.0.1\tlocalhost\n::1\tip6-localhost ip6-loopback\n{lines}")
+}
+
+/// A zone in version 2 of TZif: one type of local time, and no transition.
+fn utc() -> Vec<u8> {
+    let counts = [0, 0, 0, 0, 1, 4].map(u32::to_be_bytes);
+    let block = [&b"TZif2"[..], &[0; 15], counts.as_flattened(), &[0; 6], b"UTC\0"].concat();
+    [&block[..], &block, b"\nUTC0\n"].concat()
+}

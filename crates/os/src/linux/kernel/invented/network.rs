@@ -1,0 +1,51 @@
+//! The files about the interfaces `lo` and `eth0`. Their counters stay at zero.
+
+use super::{Entry, Facts, below};
+
+const COUNTERS: [&str; 8] =
+    ["rx_bytes", "rx_dropped", "rx_errors", "rx_packets", "tx_bytes", "tx_dropped", "tx_errors", "tx_packets"];
+
+/// Finds a path in `/proc/net`. The tables of sockets are missing: empty ones would be false.
+pub fn find(path: &str, facts: &Facts) -> Option<Entry> {
+    Some(match path {
+        "" => Entry::directory(["dev", "if_inet6", "route"]),
+        "dev" => Entry::file(format!(
+            "Inter-|   Receive                                                |  Transmit\n \
+             face |bytes    packets errs drop fifo frame compressed multicast\
+             |bytes    packets errs drop fifo colls carrier compressed\n    lo:{0}\n  eth0:{0}\n",
+            "       0".repeat(16)
+        )),
+        "if_inet6" => Entry::file(format!(
+            "{:032x} 01 80 10 80       lo\nfd00{:028x} 02 40 00 80     eth0\n",
+            1,
+            facts.own_host().1.to_bits()
+        )),
+        // The default route, and 10.0.0.0/8.
+        "route" => Entry::file(
+            "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n\
+             eth0\t00000000\t00000000\t0001\t0\t0\t0\t00000000\t0\t0\t0\n\
+             eth0\t0000000A\t00000000\t0001\t0\t0\t0\t000000FF\t0\t0\t0\n",
+        ),
+        _ => return None,
+    })
+}
+
+pub fn lo(path: &str, _: &Facts) -> Option<Entry> {
+    interface(path, ["00:00:00:00:00:00", "1", "0x9", "1", "65536", "unknown", "772"])
+}
+
+pub fn eth0(path: &str, facts: &Facts) -> Option<Entry> {
+    let octets = facts.own_host().1.octets().map(|octet| format!(":{octet:02x}"));
+    interface(path, [&format!("02:00{}", octets.concat()), "1", "0x1003", "2", "1500", "up", "1"])
+}
+
+/// Finds a path in a folder of `/sys/class/net`. The values belong to `NAMES`.
+fn interface(path: &str, values: [&str; 7]) -> Option<Entry> {
+    const NAMES: [&str; 7] = ["address", "carrier", "flags", "ifindex", "mtu", "operstate", "type"];
+    match below(path, "statistics") {
+        Some("") => Some(Entry::directory(COUNTERS)),
+        Some(counter) => COUNTERS.contains(&counter).then(|| Entry::file("0\n")),
+        None if path.is_empty() => Some(Entry::directory(NAMES.into_iter().chain(["statistics"]))),
+        None => NAMES.iter().position(|name| *name == path).map(|index| Entry::file(format!("{}\n", values[index]))),
+    }
+}

@@ -1,0 +1,295 @@
+//! The state that belongs to a machine, and not to one of its processes: open objects, the network and the files.
+
+pub mod epoll;
+mod sockets;
+
+use std::collections::BTreeMap;
+use std::ffi::c_int;
+use std::net::Ipv4Addr;
+
+use libc::{EBADF, EINVAL};
+use serde::{Deserialize, Serialize};
+
+use self::epoll::{Epoll, Key};
+pub use self::sockets::Family;
+use super::base::events::{READABLE, WRITABLE, when};
+use super::base::{Base, Buffer, Errno, Id, Random};
+use super::counters::{self, EventCounter, Timer};
+use super::files::{Files, OpenFile};
+use super::invented::Device;
+use super::net::address::Host;
+use super::net::connections::Connections;
+use super::net::udp::Datagrams;
+use super::pipe::Pipe;
+use super::unix::UnixSockets;
+use crate::message::Boot;
+use crate::packet::Packet;
+
+pub struct Machine {
+    pub base: Base,
+    pub hosts: Vec<(String, Ipv4Addr)>,
+    pub boot_id: u128,
+    pub files: Files,
+    pub tcp: Connections,
+    pub udp: Datagrams,
+    pub unix: UnixSockets,
+    /// The pipes, by the object of their reading end.
+    pipes: BTreeMap<Id, Pipe>,
+    objects: BTreeMap<Id, Object>,
+    /// The objects that are timers.
+    timers: Vec<Id>,
+    /// The signals that wait for the running thread, for the readiness of a `signalfd`.
+    pub pending_signals: u64,
+}
+
+/// What the next process of a machine inherits.
+#[derive(Serialize, Deserialize)]
+struct Remains<T> {
+    tcp: T,
+    last_id: Id,
+    boot_id: u128,
+}
+
+/// An open file description: all descriptors that were duplicated from one share it.
+pub struct Object {
+    pub kind: Kind,
+    /// The access mode and the status flags of `F_GETFL`.
+    pub flags: c_int,
+    /// The number of its descriptors, and of the calls that use it.
+    references: u32,
+    /// The epoll instances that watch it, each with the key of the interest.
+    watchers: Vec<(Id, Key)>,
+}
+
+pub enum Kind {
+    /// Its state has the same number in the table of its family.
+    Socket(Family),
+    /// An end of the pipe with this number.
+    Pipe(Id),
+    Event(EventCounter),
+    /// A `timerfd`, and whether it runs on the wall clock.
+    Timer(Timer, bool),
+    /// A `signalfd` for this set of signals.
+    Signals(u64),
+    Epoll(Epoll),
+    File(OpenFile),
+    Device(Device),
+    /// stdout or stderr.
+    Output,
+    /// What the test has opened before the node started, with the path that the real kernel shows for it.
+    Inherited {
+        name: String,
+        position: u64,
+    },
+}
+
+impl Object {
+    pub fn is_blocking(&self) -> bool {
+        self.flags & libc::O_NONBLOCK == 0
+    }
+
+    pub fn check_readable(&self) -> Result<(), Errno> {
+        if self.flags & libc::O_ACCMODE == libc::O_WRONLY { Err(EBADF) } else { Ok(()) }
+    }
+
+    pub fn check_writable(&self) -> Result<(), Errno> {
+        if self.flags & libc::O_ACCMODE == libc::O_RDONLY { Err(EBADF) } else { Ok(()) }
+    }
+}
+
+impl Machine {
+    pub fn boot(boot: &mut Boot, random: &mut Random) -> Machine {
+        let host = Host(boot.hosts.first().expect("the first host is the node itself").1);
+        let boot_id = u128::from(random.draw()) << 64 | u128::from(random.draw());
+        let Remains { mut tcp, last_id, boot_id } = match &boot.remains {
+            Some(remains) => postcard::from_bytes(remains).expect("the last process has written them"),
+            None => Remains { tcp: Connections::new(host), last_id: 0, boot_id },
+        };
+        tcp.start(boot.number, random);
+        let mut base = Base::new(boot);
+        base.last_id = last_id;
+        Machine {
+            base,
+            hosts: std::mem::take(&mut boot.hosts),
+            boot_id,
+            files: Files::surviving(std::mem::take(&mut boot.files), boot.time.wall_ns),
+            tcp,
+            udp: Datagrams::new(host, random),
+            unix: UnixSockets::default(),
+            pipes: BTreeMap::new(),
+            objects: BTreeMap::new(),
+            timers: Vec::new(),
+            pending_signals: 0,
+        }
+    }
+
+    /// Returns what the next process inherits.
+    pub fn remains(&self) -> Vec<u8> {
+        let remains = Remains { tcp: &self.tcp, last_id: self.base.last_id, boot_id: self.boot_id };
+        postcard::to_allocvec(&remains).expect("connections are plain data")
+    }
+
+    /// Adds an object with one reference.
+    pub fn open(&mut self, kind: Kind, flags: c_int) -> Id {
+        let id = self.base.new_id();
+        self.add(id, kind, flags);
+        id
+    }
+
+    fn add(&mut self, id: Id, kind: Kind, flags: c_int) {
+        self.timers.extend(matches!(kind, Kind::Timer(..)).then_some(id));
+        self.objects.insert(id, Object { kind, flags, references: 1, watchers: Vec::new() });
+    }
+
+    /// Returns the reading and the writing end of a new pipe.
+    pub fn open_pipe(&mut self, flags: c_int) -> [Id; 2] {
+        let [reader, writer] = [self.base.new_id(), self.base.new_id()];
+        self.pipes.insert(reader, Pipe::new(reader, writer));
+        self.add(reader, Kind::Pipe(reader), flags | libc::O_RDONLY);
+        self.add(writer, Kind::Pipe(reader), flags | libc::O_WRONLY);
+        [reader, writer]
+    }
+
+    pub fn object(&self, id: Id) -> &Object {
+        self.objects.get(&id).expect("a reference keeps its object")
+    }
+
+    pub fn object_mut(&mut self, id: Id) -> &mut Object {
+        self.objects.get_mut(&id).expect("a reference keeps its object")
+    }
+
+    /// Returns the kind of an object, with the parts of the machine that its operations need.
+    pub fn parts(&mut self, id: Id) -> (&mut Kind, &mut Files, &mut Base) {
+        (&mut self.objects.get_mut(&id).expect("a reference keeps its object").kind, &mut self.files, &mut self.base)
+    }
+
+    /// The pipe of which an object is an end.
+    pub fn pipe(&mut self, id: Id) -> Option<(&mut Pipe, &mut Base)> {
+        let Kind::Pipe(pipe) = self.object(id).kind else { return None };
+        Some((self.pipes.get_mut(&pipe).expect("an end keeps its pipe"), &mut self.base))
+    }
+
+    pub fn is_inherited(&self, id: Id) -> bool {
+        matches!(self.object(id).kind, Kind::Inherited { .. })
+    }
+
+    pub fn hold(&mut self, id: Id) {
+        self.object_mut(id).references += 1;
+    }
+
+    /// Gives up a reference. The last one closes the object.
+    pub fn release(&mut self, id: Id) {
+        let object = self.object_mut(id);
+        object.references -= 1;
+        if object.references == 0 {
+            self.close(id);
+        }
+    }
+
+    /// Closes all objects, whoever still uses them.
+    pub fn close_all(&mut self) {
+        while let Some(id) = self.objects.keys().next().copied() {
+            self.close(id);
+        }
+    }
+
+    fn close(&mut self, id: Id) {
+        self.forget_interests(id);
+        match self.objects.remove(&id).expect("an object is closed once").kind {
+            Kind::Socket(Family::Tcp) => self.tcp.close(id, &mut self.base),
+            Kind::Socket(Family::Udp) => self.udp.close(id),
+            Kind::Socket(Family::Unix) => self.unix.close(id, &mut self.base),
+            Kind::Pipe(pipe) => {
+                self.pipes.extract_if(pipe..=pipe, |_, pipe| pipe.close(id, &mut self.base)).for_each(drop)
+            }
+            Kind::Timer(..) => self.timers.retain(|timer| *timer != id),
+            Kind::File(file) => self.files.close(id, &file, &mut self.base),
+            Kind::Event(_) | Kind::Signals(_) | Kind::Epoll(_) | Kind::Device(_) => {}
+            Kind::Output | Kind::Inherited { .. } => {}
+        }
+    }
+
+    /// The possible operations on an object, as flags of `poll`.
+    pub fn readiness(&mut self, id: Id) -> u32 {
+        match &self.object(id).kind {
+            Kind::Socket(Family::Tcp) => self.tcp.get(id).readiness(),
+            Kind::Socket(Family::Udp) => self.udp.get(id).readiness(),
+            Kind::Socket(Family::Unix) => self.unix.readiness(id),
+            Kind::Pipe(pipe) => self.pipes[pipe].readiness(id),
+            Kind::Event(counter) => counter.readiness(),
+            Kind::Timer(timer, _) => when(timer.count > 0, counters::READABLE),
+            Kind::Signals(mask) => when(mask & self.pending_signals != 0, counters::READABLE),
+            Kind::Epoll(_) => when(self.has_events(id), READABLE),
+            Kind::File(_) | Kind::Device(_) | Kind::Inherited { .. } => READABLE | WRITABLE,
+            Kind::Output => WRITABLE,
+        }
+    }
+
+    /// Reads from an object that is neither a socket nor a `signalfd`. Only a file uses the position.
+    pub fn read(&mut self, id: Id, at: Option<u64>, into: &mut dyn Buffer) -> Result<usize, Errno> {
+        if let Some((pipe, base)) = self.pipe(id) {
+            return pipe.read(into, base);
+        }
+        let len = into.left();
+        match self.parts(id) {
+            (Kind::File(file), files, _) => files.read(file, at, into),
+            (Kind::Event(counter), _, base) => counter.read(id, into, base),
+            (Kind::Timer(timer, _), _, base) => timer.read(into, base),
+            (Kind::Device(Device::Null), ..) => Ok(0),
+            (Kind::Device(Device::Zero | Device::Full), ..) => into.put(&vec![0; len]).and(Ok(len)),
+            (Kind::Device(Device::Random), _, base) => into.put(&base.entropy.bytes(len)).and(Ok(len)),
+            _ => Err(EINVAL),
+        }
+    }
+
+    /// Writes to an object that is neither a socket nor the output. Only a file uses the position.
+    pub fn write(&mut self, id: Id, at: Option<u64>, from: &mut dyn Buffer) -> Result<usize, Errno> {
+        if let Some((pipe, base)) = self.pipe(id) {
+            return pipe.write(from, base);
+        }
+        let (flags, len) = (self.object(id).flags, from.left());
+        match self.parts(id) {
+            (Kind::File(file), files, base) => files.write(file, flags, at, from, base),
+            (Kind::Event(counter), _, base) => counter.write(id, from, base),
+            (Kind::Device(Device::Full), ..) => Err(libc::ENOSPC),
+            (Kind::Device(_), ..) => {
+                from.skip(len);
+                Ok(len)
+            }
+            _ => Err(EINVAL),
+        }
+    }
+
+    /// Tells each `signalfd` of a new signal.
+    pub fn announce_signal(&mut self) {
+        let readers = self.objects.iter().filter(|(_, object)| matches!(object.kind, Kind::Signals(_)));
+        readers.for_each(|(id, _)| self.base.wake(*id, u32::MAX));
+    }
+
+    pub fn take_packet(&mut self, packet: Packet) {
+        match packet {
+            Packet::Datagram(datagram) => self.udp.take(datagram, &mut self.base),
+            Packet::Segment(from, segment) => self.tcp.take(from, segment, &mut self.base),
+        }
+    }
+
+    /// The monotonic time of the next timer.
+    pub fn deadline(&self) -> Option<u64> {
+        let of_timer =
+            |id: &Id| if let Kind::Timer(timer, _) = &self.object(*id).kind { timer.deadline() } else { None };
+        self.timers.iter().filter_map(of_timer).map(|due| self.base.look_at(due)).chain(self.tcp.deadline()).min()
+    }
+
+    /// Handles the timers that are due.
+    pub fn expire(&mut self) {
+        self.tcp.expire(&mut self.base);
+        for id in &self.timers {
+            if let Some(Object { kind: Kind::Timer(timer, _), .. }) = self.objects.get_mut(id)
+                && timer.count == 0
+                && timer.advance(&self.base)
+            {
+                self.base.wake(*id, counters::READABLE);
+            }
+        }
+    }
+}

@@ -1,0 +1,273 @@
+//! The operations on a socket of any family.
+
+use std::ffi::c_int;
+use std::net::{IpAddr, SocketAddr};
+
+use libc::{AF_INET6, AF_UNIX, EINVAL, ENOPROTOOPT, EOPNOTSUPP, IPPROTO_IP, IPPROTO_IPV6, SOL_SOCKET};
+
+use super::{Kind, Machine};
+use crate::linux::kernel::base::events::ANY;
+use crate::linux::kernel::base::{Errno, Id};
+use crate::linux::kernel::invented::{PROCESS_ID, USER_ID};
+use crate::linux::kernel::net::address::{self, Host};
+use crate::linux::kernel::net::endpoint::Endpoint;
+use crate::linux::kernel::net::tcp::{State, Tcp};
+use crate::linux::kernel::options::{ABSENT, Name, V6_ONLY, number_at};
+use crate::linux::kernel::socket::{Incoming, Outgoing, Received, Shut, Socket};
+use crate::linux::kernel::unix::Place;
+
+/// The options from this number on exist at no level.
+const OPTIONS_END: c_int = 210;
+
+/// The length of `struct tcp_info` in Linux 6.12.
+const TCP_INFO_LEN: usize = 248;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Family {
+    Tcp,
+    Udp,
+    Unix,
+}
+
+impl Machine {
+    /// Opens a socket. `flags` are its status flags.
+    pub fn open_socket(&mut self, domain: c_int, kind: c_int, flags: c_int) -> Id {
+        let family = match (domain, kind) {
+            (AF_UNIX, _) => Family::Unix,
+            (_, libc::SOCK_STREAM) => Family::Tcp,
+            _ => Family::Udp,
+        };
+        let id = self.open(Kind::Socket(family), libc::O_RDWR | flags);
+        match family {
+            Family::Tcp => self.tcp.open(id, domain),
+            Family::Udp => self.udp.open(id, domain),
+            Family::Unix => self.unix.open(id, kind),
+        }
+        id
+    }
+
+    pub fn family(&self, id: Id) -> Result<Family, Errno> {
+        if let Kind::Socket(family) = self.object(id).kind { Ok(family) } else { Err(libc::ENOTSOCK) }
+    }
+
+    /// The addresses of a socket; none for a Unix socket.
+    fn endpoint(&mut self, id: Id) -> Result<Option<&mut Endpoint>, Errno> {
+        Ok(match self.family(id)? {
+            Family::Tcp => Some(&mut self.tcp.get_mut(id).endpoint),
+            Family::Udp => Some(&mut self.udp.get_mut(id).endpoint),
+            Family::Unix => None,
+        })
+    }
+
+    pub fn socket(&mut self, id: Id) -> Result<&mut Socket, Errno> {
+        Ok(match self.family(id)? {
+            Family::Tcp => &mut self.tcp.get_mut(id).endpoint.socket,
+            Family::Udp => &mut self.udp.get_mut(id).endpoint.socket,
+            Family::Unix => &mut self.unix.get_mut(id).socket,
+        })
+    }
+
+    pub fn listen(&mut self, id: Id, backlog: c_int) -> Result<(), Errno> {
+        match self.family(id)? {
+            Family::Tcp => self.tcp.listen(id, backlog),
+            Family::Udp => Err(EOPNOTSUPP),
+            Family::Unix => self.unix.listen(id, backlog),
+        }
+    }
+
+    /// Returns the next connection of a listener as a new object, with the address of its peer.
+    pub fn accept(&mut self, id: Id, flags: c_int, waits: bool) -> Result<(Id, Vec<u8>), Errno> {
+        let family = self.family(id)?;
+        let accepted = match family {
+            Family::Tcp => self.tcp.accept(id)?,
+            Family::Udp => return Err(EOPNOTSUPP),
+            Family::Unix => self.unix.accept(id, waits, &mut self.base)?,
+        };
+        self.add(accepted, Kind::Socket(family), libc::O_RDWR | flags);
+        let peer = match self.endpoint(accepted)? {
+            Some(endpoint) => address::write(endpoint.domain(), endpoint.peer.expect("a connection has a peer")),
+            None => self.unix.peer_address(accepted)?,
+        };
+        Ok((accepted, peer))
+    }
+
+    /// Makes one attempt to send. For a Unix socket, `place` is where the address of the message leads.
+    pub fn send(
+        &mut self,
+        id: Id,
+        message: &mut Outgoing<'_>,
+        place: Option<Result<Place, Errno>>,
+    ) -> Result<usize, Errno> {
+        match self.family(id)? {
+            Family::Tcp => self.tcp.change(id, &mut self.base, |tcp, base| tcp.send(message, base)),
+            Family::Udp => self.udp.send(id, message, &mut self.base),
+            Family::Unix => self.unix.send(id, message, place, &mut self.base),
+        }
+    }
+
+    /// Makes one attempt to receive.
+    pub fn receive(&mut self, id: Id, message: &mut Incoming<'_>) -> Result<Received, Errno> {
+        match self.family(id)? {
+            Family::Tcp => {
+                Ok(Received { len: self.tcp.get_mut(id).receive(message, &mut self.base)?, ..Received::default() })
+            }
+            Family::Udp => self.udp.get_mut(id).receive(message),
+            Family::Unix => self.unix.receive(id, message, &mut self.base),
+        }
+    }
+
+    pub fn shut_down(&mut self, id: Id, how: Shut) -> Result<(), Errno> {
+        match self.family(id)? {
+            Family::Tcp => self.tcp.shut_down(id, how, &mut self.base),
+            Family::Unix => {
+                self.unix.shut_down(id, how, &mut self.base);
+                Ok(())
+            }
+            Family::Udp => {
+                // Linux shuts an unconnected socket down too, and then reports an error.
+                let endpoint = &mut self.udp.get_mut(id).endpoint;
+                endpoint.socket.shut.add(how);
+                self.base.wake(id, ANY);
+                endpoint.peer.map(drop).ok_or(libc::ENOTCONN)
+            }
+        }
+    }
+
+    pub fn own_address(&mut self, id: Id) -> Result<Vec<u8>, Errno> {
+        Ok(match self.endpoint(id)? {
+            Some(endpoint) => address::write(endpoint.domain(), endpoint.local),
+            None => self.unix.get(id).own_address(),
+        })
+    }
+
+    pub fn peer_address(&mut self, id: Id) -> Result<Vec<u8>, Errno> {
+        let is_open =
+            self.family(id)? != Family::Tcp || !matches!(self.tcp.get(id).state, State::Closed | State::SynSent);
+        let Some(endpoint) = self.endpoint(id)? else { return self.unix.peer_address(id) };
+        let peer = endpoint.peer.filter(|peer| is_open && peer.port() != 0).ok_or(libc::ENOTCONN)?;
+        Ok(address::write(endpoint.domain(), peer))
+    }
+
+    /// The bytes that wait for the program, and those that wait for the peer.
+    pub fn queues(&self, id: Id) -> Result<[Result<usize, Errno>; 2], Errno> {
+        Ok(match self.family(id)? {
+            Family::Tcp if self.tcp.get(id).state == State::Listen => [Err(EINVAL); 2],
+            Family::Tcp => [Ok(self.tcp.get(id).received.len()), Ok(self.tcp.get(id).queued())],
+            Family::Udp => [Ok(self.udp.get(id).next_len()), Ok(0)],
+            Family::Unix => [self.unix.get(id).waiting(), Ok(self.unix.get(id).queued())],
+        })
+    }
+
+    /// Fails for an option that no kernel has, or that programs only probe.
+    fn check_known(&mut self, name: Name) -> Result<(), Errno> {
+        match ABSENT.iter().find(|(absent, _)| *absent == name) {
+            Some((_, feature)) => Err(self.base.lack(feature, ENOPROTOOPT)),
+            None if (1..OPTIONS_END).contains(&name.1) => Ok(()),
+            None => Err(ENOPROTOOPT),
+        }
+    }
+
+    /// Fails as `getsockopt` does, if a socket has no options of this level.
+    pub fn check_level(&mut self, id: Id, level: c_int) -> Result<(), Errno> {
+        match &self.socket(id)?.options {
+            options if options.has_level(level) => Ok(()),
+            options => Err(if options.domain == AF_INET6 { ENOPROTOOPT } else { EOPNOTSUPP }),
+        }
+    }
+
+    /// Returns the value of an option, or none if it is not simulated.
+    pub fn option(&mut self, id: Id, name: Name) -> Result<Option<Vec<u8>>, Errno> {
+        let family = self.family(id)?;
+        if let Some(value) = self.socket(id)?.options.get(name) {
+            return Ok(Some(value));
+        }
+        self.check_known(name)?;
+        let number: i32 = match (name, family) {
+            ((SOL_SOCKET, libc::SO_ERROR), _) => std::mem::take(&mut self.socket(id)?.error),
+            ((SOL_SOCKET, libc::SO_ACCEPTCONN), Family::Tcp) => (self.tcp.get(id).state == State::Listen).into(),
+            ((SOL_SOCKET, libc::SO_ACCEPTCONN), Family::Udp) => 0,
+            ((SOL_SOCKET, libc::SO_ACCEPTCONN), Family::Unix) => self.unix.get(id).listens().into(),
+            ((SOL_SOCKET, libc::SO_PEERCRED), _) => {
+                let is_known =
+                    family == Family::Unix && (self.unix.get(id).listens() || self.unix.peer_address(id).is_ok());
+                let ids = if is_known { [PROCESS_ID, USER_ID, USER_ID] } else { [0, u32::MAX, u32::MAX] };
+                return Ok(Some(ids.map(u32::to_ne_bytes).concat()));
+            }
+            ((libc::IPPROTO_TCP, libc::TCP_INFO), _) => return Ok(Some(tcp_info(self.tcp.get(id)))),
+            ((IPPROTO_IP, libc::IP_MULTICAST_IF), Family::Udp) => {
+                i32::from_ne_bytes(self.udp.get(id).interface.octets())
+            }
+            ((IPPROTO_IP, libc::IP_MTU) | (IPPROTO_IPV6, libc::IPV6_MTU), _) => {
+                let peer: SocketAddr = self.endpoint(id)?.and_then(|it| it.peer).ok_or(libc::ENOTCONN)?;
+                if Host(self.hosts[0].1).owns(peer.ip()) { 65_535 + i32::from(peer.is_ipv6()) } else { 1_500 }
+            }
+            _ => return Ok(None),
+        };
+        Ok(Some(number.to_ne_bytes().into()))
+    }
+
+    /// Sets an option. Returns false if it is not simulated.
+    pub fn set_option(&mut self, id: Id, name: Name, value: Result<Vec<u8>, Errno>) -> Result<bool, Errno> {
+        let (family, options) = (self.family(id)?, &self.socket(id)?.options);
+        if !options.has_level(name.0) {
+            return Err(if family == Family::Unix { EOPNOTSUPP } else { ENOPROTOOPT });
+        }
+        let value = &value?;
+        if matches!(name.0, SOL_SOCKET | libc::IPPROTO_TCP | libc::IPPROTO_UDP) && name.1 != libc::SO_BINDTODEVICE {
+            number_at(value, 0)?;
+        }
+        if name == V6_ONLY && self.endpoint(id)?.is_some_and(|endpoint| endpoint.has_port) {
+            return Err(EINVAL);
+        }
+        if self.socket(id)?.options.set(name, value)? {
+            if family == Family::Tcp {
+                self.tcp.change(id, &mut self.base, Tcp::adjust);
+            }
+            return Ok(true);
+        }
+        self.check_known(name)?;
+        let (group, joins): (IpAddr, bool) = match name {
+            (SOL_SOCKET, libc::SO_TYPE | libc::SO_DOMAIN | libc::SO_PROTOCOL | libc::SO_ERROR)
+            | (SOL_SOCKET, libc::SO_ACCEPTCONN | libc::SO_SNDLOWAT | libc::SO_PEERCRED)
+            | (libc::IPPROTO_TCP, libc::TCP_INFO) => return Err(ENOPROTOOPT),
+            (IPPROTO_IP, libc::IP_MULTICAST_IF) if family == Family::Udp => {
+                self.udp.get_mut(id).interface = self.interface(value, value.len() >= 8)?;
+                return Ok(true);
+            }
+            (IPPROTO_IP, libc::IP_MULTICAST_IF) => return Err(EINVAL),
+            (IPPROTO_IP, change @ (libc::IP_ADD_MEMBERSHIP | libc::IP_DROP_MEMBERSHIP)) => {
+                self.interface(value, true)?;
+                (address::v4_at(value, 0)?.into(), change == libc::IP_ADD_MEMBERSHIP)
+            }
+            (IPPROTO_IPV6, change @ (libc::IPV6_ADD_MEMBERSHIP | libc::IPV6_DROP_MEMBERSHIP)) => {
+                if !(0..=2).contains(&number_at(value, 16)?) {
+                    return Err(libc::ENODEV);
+                }
+                (address::v6_at(value, 0)?.into(), change == libc::IPV6_ADD_MEMBERSHIP)
+            }
+            _ => return Ok(false),
+        };
+        if family == Family::Tcp {
+            return Err(libc::EPROTO);
+        }
+        self.udp.get_mut(id).change_group(group, joins).and(Ok(true))
+    }
+
+    /// Reads the address of an interface from an `in_addr`, or from an `ip_mreq`.
+    fn interface(&self, value: &[u8], is_request: bool) -> Result<std::net::Ipv4Addr, Errno> {
+        let ip = address::v4_at(value, if is_request { 4 } else { 0 })?;
+        match number_at(value, 8).unwrap_or(0) {
+            0 if ip.is_unspecified() || Host(self.hosts[0].1).owns(ip.into()) => Ok(ip),
+            1 => Ok(std::net::Ipv4Addr::LOCALHOST),
+            2 => Ok(self.hosts[0].1),
+            _ => Err(if is_request { libc::ENODEV } else { libc::EADDRNOTAVAIL }),
+        }
+    }
+}
+
+/// Returns a `struct tcp_info` with the state. Its statistics are 0.
+fn tcp_info(tcp: &Tcp) -> Vec<u8> {
+    let mut info = vec![0; TCP_INFO_LEN];
+    info[0] = tcp.state as u8;
+    info
+}

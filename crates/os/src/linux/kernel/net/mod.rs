@@ -1,0 +1,17 @@
+//! TCP and UDP, over IPv4 and IPv6.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `address` | addresses as programs write them, and routes |
+//! | `endpoint` | the addresses of a socket, and the rules for sharing a port |
+//! | `udp` | all UDP sockets |
+//! | `transport` | one side of a TCP connection on the wire |
+//! | `tcp` | one TCP socket |
+//! | `connections` | all TCP sockets |
+
+pub mod address;
+pub mod connections;
+pub mod endpoint;
+pub mod tcp;
+mod transport;
+pub mod udp;

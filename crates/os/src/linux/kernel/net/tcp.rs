@@ -1,0 +1,317 @@
+//! A TCP socket: its states, and what the calls of a program return in each.
+
+use std::collections::VecDeque;
+
+use libc::{EAGAIN, ECONNRESET, ENOTCONN, EPIPE};
+use serde::{Deserialize, Serialize};
+
+use super::endpoint::Endpoint;
+use super::transport::Transport;
+use crate::choice::Choice;
+use crate::linux::kernel::base::events::{ANY, CLOSED, READABLE, WRITABLE, when};
+use crate::linux::kernel::base::{Base, Errno, Id, MILLISECOND_NS};
+use crate::linux::kernel::options::{CORK, LOW_WATER, Options, RECEIVE_BUFFER, SEND_BUFFER, UNSENT_MAX};
+use crate::linux::kernel::socket::{Incoming, Outgoing, Shut};
+use crate::packet::{Content, Segment};
+
+/// The longest time for which `TCP_CORK` and `MSG_MORE` hold back bytes.
+const CORK_NS: u64 = 200 * MILLISECOND_NS;
+
+/// The send buffers that Linux gives to a new connection over loopback, and over Ethernet.
+const LOCAL_SEND_BUFFER: i32 = 2_626_560;
+const SEND_BUFFER_BYTES: i32 = 87_040;
+
+/// The states of RFC 9293, with the numbers of Linux.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum State {
+    Established = 1,
+    SynSent,
+    SynReceived,
+    FinWait1,
+    FinWait2,
+    TimeWait,
+    Closed,
+    CloseWait,
+    LastAck,
+    Listen,
+    Closing,
+}
+
+/// What `connect` has told the program so far.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Told {
+    Unconnected,
+    Connecting,
+    Connected,
+    /// A `shutdown` has come between the attempt and its failure.
+    Disconnecting,
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct Tcp {
+    pub id: Id,
+    pub endpoint: Endpoint,
+    pub state: State,
+    pub told: Told,
+    /// Whether the program has closed the socket. The kernel keeps it until its connection ends.
+    pub is_orphan: bool,
+    pub transport: Option<Transport>,
+    pub received: VecDeque<u8>,
+    /// Whether a FIN has arrived.
+    pub is_finished: bool,
+    /// For a listener: its connections that wait for `accept`, and their limit.
+    pub queue: VecDeque<Id>,
+    pub queue_max: usize,
+    /// For a connection that nobody has accepted yet: its listener.
+    pub listener: Option<Id>,
+    /// The entry of this socket in the list of timers.
+    pub due: Option<u64>,
+}
+
+/// The bytes that a peer may be ahead of the reader. Linux reserves the other half of the buffer for its own structures.
+pub fn window(options: &Options) -> u32 {
+    options.number(RECEIVE_BUFFER) as u32 / 2
+}
+
+impl Tcp {
+    pub fn new(id: Id, endpoint: Endpoint) -> Tcp {
+        Tcp {
+            id,
+            endpoint,
+            state: State::Closed,
+            told: Told::Unconnected,
+            is_orphan: false,
+            transport: None,
+            received: VecDeque::new(),
+            is_finished: false,
+            queue: VecDeque::new(),
+            queue_max: 0,
+            listener: None,
+            due: None,
+        }
+    }
+
+    fn options(&self) -> &Options {
+        &self.endpoint.socket.options
+    }
+
+    pub fn queued(&self) -> usize {
+        self.transport.as_ref().filter(|_| self.state != State::Closed).map_or(0, Transport::queued)
+    }
+
+    /// The bytes that `send` accepts now.
+    fn room(&self) -> usize {
+        let unsent = self.transport.as_ref().map_or(0, |transport| transport.unsent.len());
+        let is_ahead = self.options().is_on(UNSENT_MAX) && unsent >= self.options().number(UNSENT_MAX) as u32 as usize;
+        if is_ahead { 0 } else { (self.options().number(SEND_BUFFER) as usize).saturating_sub(self.queued()) }
+    }
+
+    /// Linux wakes a writer only once a third of the buffer is free.
+    fn is_writable(&self) -> bool {
+        self.room() > 0 && self.room() >= self.queued() / 2
+    }
+
+    /// A full window counts, even if `SO_RCVLOWAT` asks for more.
+    fn is_readable(&self) -> bool {
+        self.received.len() >= (self.options().number(LOW_WATER) as usize).min(window(self.options()) as usize / 2)
+    }
+
+    pub fn readiness(&self) -> u32 {
+        let socket = &self.endpoint.socket;
+        match self.state {
+            State::Listen => when(!self.queue.is_empty(), READABLE),
+            State::SynSent | State::SynReceived => socket.readiness(),
+            state => {
+                socket.readiness()
+                    | when(state == State::Closed, CLOSED)
+                    | when(self.is_readable(), READABLE)
+                    | when(socket.shut.writes || self.is_writable(), WRITABLE)
+            }
+        }
+    }
+
+    /// Accepts bytes for sending, and returns their number.
+    pub fn send(&mut self, message: &mut Outgoing<'_>, base: &mut Base) -> Result<usize, Errno> {
+        let (room, is_corked) = (self.room(), self.options().is_on(CORK) || message.flags & libc::MSG_MORE != 0);
+        self.endpoint.socket.take_error()?;
+        let transport = match (self.state, &mut self.transport) {
+            (State::SynSent, _) => return Err(EAGAIN),
+            (State::Established | State::CloseWait, Some(transport)) if !self.endpoint.socket.shut.writes => transport,
+            _ => return Err(EPIPE),
+        };
+        let mut len = message.bytes.left().min(room);
+        if len == 0 && message.bytes.left() > 0 {
+            return Err(EAGAIN);
+        }
+        if len > 1
+            && !transport.is_local()
+            && message.flags & libc::MSG_DONTWAIT != 0
+            && let Some(random) = base.choices.strikes(Choice::ShortWrite)
+        {
+            len = 1 + random.below(len - 1);
+            // An edge-triggered writer waits after a short write.
+            base.wake(self.id, WRITABLE);
+        }
+        transport.unsent.extend(message.bytes.take(len)?);
+        transport.corked_until = is_corked.then(|| transport.corked_until.unwrap_or(base.now() + CORK_NS));
+        transport.flush(base);
+        Ok(len)
+    }
+
+    /// Receives bytes, and returns their number; 0 at the end.
+    pub fn receive(&mut self, message: &mut Incoming<'_>, base: &mut Base) -> Result<usize, Errno> {
+        if self.state == State::Listen {
+            return Err(ENOTCONN);
+        }
+        let start = message.peeks_at().unwrap_or(0);
+        if self.received.len() <= start {
+            let socket = &mut self.endpoint.socket;
+            // An error waits for the next call, if this one has bytes.
+            if self.is_finished || (message.done > 0 && socket.error != 0) {
+                return Ok(0);
+            }
+            socket.take_error()?;
+            return match self.state {
+                _ if socket.shut.reads => Ok(0),
+                State::Closed => Err(ENOTCONN),
+                _ => Err(EAGAIN),
+            };
+        }
+        let len = (self.received.len() - start).min(message.into.left());
+        if message.has(libc::MSG_TRUNC) {
+            message.into.skip(len);
+        } else {
+            message.into.put(&self.received.make_contiguous()[start..][..len])?;
+        }
+        if !message.has(libc::MSG_PEEK) {
+            self.received.drain(..len);
+            self.transport
+                .iter_mut()
+                .filter(|_| !self.is_finished)
+                .for_each(|transport| transport.consume(len as u32, base));
+        }
+        Ok(len)
+    }
+
+    /// Carries out what follows from changed options.
+    pub fn adjust(&mut self, base: &mut Base) {
+        let (window, is_corked) = (window(self.options()), self.options().is_on(CORK));
+        if let Some(transport) = self.transport.as_mut().filter(|transport| !transport.is_opening()) {
+            transport.resize(window, base);
+            transport.corked_until.take_if(|_| !is_corked);
+            transport.flush(base);
+        }
+    }
+
+    /// Sends a FIN after all bytes.
+    pub fn finish(&mut self, base: &mut Base) {
+        self.state = match self.state {
+            State::Established => State::FinWait1,
+            State::CloseWait => State::LastAck,
+            _ => return,
+        };
+        let transport = self.transport.as_mut().expect("a connection has a transport");
+        transport.finishes = true;
+        transport.flush(base);
+    }
+
+    /// Ends the connection at once, and tells the peer if it may still send or wait for bytes.
+    pub fn abort(&mut self, base: &mut Base) {
+        let is_awaited = match self.state {
+            State::Closed | State::Listen | State::SynSent | State::TimeWait => false,
+            State::Closing | State::LastAck => self.queued() > 0,
+            _ => true,
+        };
+        if let Some(transport) = self.transport.as_mut().filter(|_| is_awaited) {
+            transport.reset(base);
+        }
+        self.state = State::Closed;
+    }
+
+    /// Ends the connection with an error, or with 0.
+    pub fn end(&mut self, error: Errno, base: &mut Base) {
+        self.state = State::Closed;
+        self.endpoint.socket.shut = Shut::BOTH;
+        if error != 0 {
+            self.endpoint.socket.error = error;
+        }
+        base.wake(self.id, ANY);
+    }
+
+    /// Takes a segment of this connection.
+    pub fn take(&mut self, segment: Segment, base: &mut Base) {
+        let was_writable = self.is_writable();
+        let transport = self.transport.as_mut().expect("a segment has found the socket by its transport");
+        if transport.is_reset_by(&segment) {
+            return self.take_content(Content::Reset, base);
+        }
+        transport.take(segment, base);
+        self.take_acknowledgement(base);
+        while self.state != State::Closed
+            && let Some(content) = self.transport.as_mut().and_then(Transport::next)
+        {
+            self.take_content(content, base);
+        }
+        if let Some(transport) = self.transport.as_mut().filter(|_| self.state != State::Closed) {
+            transport.flush(base);
+        }
+        if !was_writable && self.is_writable() {
+            base.wake(self.id, WRITABLE);
+        }
+    }
+
+    fn take_acknowledgement(&mut self, base: &mut Base) {
+        if !self.transport.as_ref().is_some_and(Transport::is_idle) {
+            return;
+        }
+        match self.state {
+            State::SynReceived => self.establish(base),
+            State::FinWait1 => {
+                self.state = State::FinWait2;
+                base.wake(self.id, ANY);
+            }
+            State::Closing => self.state = State::TimeWait,
+            State::LastAck => self.end(0, base),
+            _ => {}
+        }
+    }
+
+    fn establish(&mut self, base: &mut Base) {
+        self.state = State::Established;
+        let is_local = self.transport.as_ref().is_some_and(Transport::is_local);
+        self.endpoint.socket.options.send_buffer = if is_local { LOCAL_SEND_BUFFER } else { SEND_BUFFER_BYTES };
+        base.wake(self.id, ANY);
+    }
+
+    fn take_content(&mut self, content: Content, base: &mut Base) {
+        match (content, self.state) {
+            (Content::Reset, State::SynSent) => self.end(libc::ECONNREFUSED, base),
+            (Content::Reset, State::CloseWait) => self.end(EPIPE, base),
+            (Content::Reset, _) => self.end(ECONNRESET, base),
+            (Content::Accept { .. }, State::SynSent) => self.establish(base),
+            // A socket that connects to its own port.
+            (Content::Open { .. }, State::SynSent) => self.state = State::SynReceived,
+            // Nobody will read these bytes.
+            (Content::Bytes(_), State::FinWait1 | State::FinWait2) if self.endpoint.socket.shut.reads => {
+                self.abort(base);
+                self.end(ECONNRESET, base);
+            }
+            (Content::Bytes(bytes), _) => {
+                self.received.extend(bytes);
+                if self.is_readable() {
+                    base.wake(self.id, READABLE);
+                }
+            }
+            (Content::Finish, state) => {
+                (self.is_finished, self.endpoint.socket.shut.reads) = (true, true);
+                self.state = match state {
+                    State::FinWait1 => State::Closing,
+                    State::FinWait2 => State::TimeWait,
+                    _ => State::CloseWait,
+                };
+                base.wake(self.id, ANY);
+            }
+            (Content::Open { .. } | Content::Accept { .. } | Content::Consumed(_) | Content::Nothing, _) => {}
+        }
+    }
+}

@@ -1,0 +1,357 @@
+//! The UDP sockets of a machine.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::ffi::c_int;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+
+use libc::{AF_INET, AF_UNSPEC, EINVAL, EMSGSIZE, IPPROTO_IP, IPPROTO_IPV6, SOL_SOCKET};
+
+use super::address::{self, Host};
+use super::endpoint::{Endpoint, Ports, receiver};
+use crate::linux::kernel::base::events::{BAND, BROKEN, READABLE, WRITABLE, when};
+use crate::linux::kernel::base::{Base, Errno, Id, Random, SECOND_NS};
+use crate::linux::kernel::options::{self, Options, number_at};
+use crate::linux::kernel::socket::{Control, Incoming, Outgoing, Received};
+use crate::message::Output;
+use crate::packet::{Datagram, Packet, Payload, is_broadcast};
+
+/// The memory that Linux charges for a datagram beside its bytes.
+const OVERHEAD: usize = 832;
+
+const MTU: usize = 1_500;
+
+/// The fields of the IP header that a receiver can ask for.
+#[derive(Clone, Copy)]
+struct Header {
+    class: u8,
+    hops: u8,
+}
+
+/// The network clears the traffic class, as many real ones do.
+const FROM_AFAR: Header = Header { class: 0, hops: 64 };
+
+struct Arrived {
+    datagram: Datagram,
+    header: Header,
+    wall_ns: u64,
+}
+
+pub struct Udp {
+    pub endpoint: Endpoint,
+    queue: VecDeque<Arrived>,
+    /// The memory of the queue.
+    charged: usize,
+    groups: Vec<IpAddr>,
+    /// The address of `IP_MULTICAST_IF`.
+    pub interface: Ipv4Addr,
+}
+
+pub struct Datagrams {
+    host: Host,
+    secret: u64,
+    sockets: BTreeMap<Id, Udp>,
+    ports: Ports,
+}
+
+fn memory(datagram: &Datagram) -> usize {
+    OVERHEAD + if let Payload::Bytes(bytes) = &datagram.payload { bytes.len() } else { 0 }
+}
+
+impl Udp {
+    pub fn readiness(&self) -> u32 {
+        self.endpoint.socket.readiness() | when(!self.queue.is_empty(), READABLE) | WRITABLE | BAND
+    }
+
+    /// The length of the next datagram.
+    pub fn next_len(&self) -> usize {
+        let intact = self.queue.iter().find(|arrived| arrived.datagram.payload != Payload::Damaged);
+        intact.map_or(0, |arrived| memory(&arrived.datagram) - OVERHEAD)
+    }
+
+    pub fn receive(&mut self, message: &mut Incoming<'_>) -> Result<Received, Errno> {
+        self.endpoint.socket.take_error()?;
+        // Linux checks the sum while it copies. So a damaged datagram wakes a reader, who then finds nothing.
+        while self.queue.pop_front_if(|arrived| arrived.datagram.payload == Payload::Damaged).is_some() {
+            self.charged -= OVERHEAD;
+        }
+        let Some(arrived @ Arrived { datagram: Datagram { from, payload: Payload::Bytes(bytes), .. }, .. }) =
+            self.queue.front()
+        else {
+            let has_ended = self.endpoint.socket.shut.reads && !message.has(libc::MSG_DONTWAIT);
+            return if has_ended { Ok(Received::default()) } else { Err(libc::EAGAIN) };
+        };
+        let from = address::write(self.endpoint.domain(), *from);
+        let controls = controls(&self.endpoint.socket.options, arrived);
+        let received = message.put_datagram(bytes).map(|received| Received { from, controls, ..received });
+        if !message.has(libc::MSG_PEEK) {
+            self.charged -= memory(&arrived.datagram);
+            self.queue.pop_front();
+        }
+        received
+    }
+
+    /// Joins or leaves a multicast group.
+    pub fn change_group(&mut self, group: IpAddr, joins: bool) -> Result<(), Errno> {
+        match (joins, self.groups.contains(&group)) {
+            (true, _) if !group.is_multicast() => return Err(EINVAL),
+            (true, true) => return Err(libc::EADDRINUSE),
+            (false, false) => return Err(libc::EADDRNOTAVAIL),
+            (true, false) => self.groups.push(group),
+            (false, true) => self.groups.retain(|known| *known != group),
+        }
+        Ok(())
+    }
+
+    /// Reads the address of `connect` or `sendto`. A socket of IPv6 takes those of IPv4 too.
+    fn read_peer(&self, given: &[u8]) -> Result<SocketAddr, Errno> {
+        let domain = if address::family(given)? == AF_INET { AF_INET } else { self.endpoint.domain() };
+        address::read(domain, given)
+    }
+
+    fn route(&self, host: Host, source: IpAddr, to: SocketAddr) -> Result<(IpAddr, SocketAddr), Errno> {
+        if to.is_ipv4() && self.endpoint.is_v6_only() {
+            return Err(libc::ENETUNREACH);
+        }
+        let (from, ip) = host.route(source, to.ip())?;
+        if is_broadcast(ip) && !self.endpoint.socket.options.is_on(options::BROADCAST) {
+            return Err(libc::EACCES);
+        }
+        Ok((from, SocketAddr::new(ip, to.port())))
+    }
+
+    /// Returns the source address and the header of a datagram, by the options and the control messages.
+    fn header(&self, to: IpAddr, controls: &[Control]) -> Result<(IpAddr, Header), Errno> {
+        let (class, hops) = match (to.is_ipv4(), to.is_multicast()) {
+            (true, false) => (options::TOS, options::TTL),
+            (true, true) => (options::TOS, options::MULTICAST_TTL),
+            (false, false) => (options::V6_CLASS, options::V6_HOPS),
+            (false, true) => (options::V6_CLASS, options::V6_MULTICAST_HOPS),
+        };
+        let [class, hops] = [class, hops].map(|name| self.endpoint.socket.options.number(name) as u8);
+        let (mut source, mut header) = (self.endpoint.local.ip(), Header { class, hops });
+        let level = if to.is_ipv4() { IPPROTO_IP } else { IPPROTO_IPV6 };
+        for Control { level, kind, bytes } in
+            controls.iter().filter(|it| it.level == level || it.kind == libc::IPV6_PKTINFO)
+        {
+            let byte =
+                || if let [byte] = bytes[..] { Ok(byte) } else { u8::try_from(number_at(bytes, 0)?).or(Err(EINVAL)) };
+            let mut named = source;
+            match (*level, *kind) {
+                (IPPROTO_IP, libc::IP_TOS) | (IPPROTO_IPV6, libc::IPV6_TCLASS) => header.class = byte()?,
+                (IPPROTO_IP, libc::IP_TTL) | (IPPROTO_IPV6, libc::IPV6_HOPLIMIT) => header.hops = byte()?,
+                (IPPROTO_IP, libc::IP_PKTINFO) => named = address::v4_at(bytes, 4)?.into(),
+                (IPPROTO_IPV6, libc::IPV6_PKTINFO) => named = address::v6_at(bytes, 0)?.to_canonical(),
+                _ => return Err(EINVAL),
+            }
+            source = if named.is_unspecified() { source } else { named };
+        }
+        Ok((source, header))
+    }
+
+    /// The most bytes in a datagram to this address.
+    fn len_max(&self, host: Host, to: IpAddr) -> usize {
+        let options = &self.endpoint.socket.options;
+        let discovery = options.number(if to.is_ipv4() { options::MTU_DISCOVERY } else { options::V6_MTU_DISCOVERY });
+        let stays_whole = (libc::IP_PMTUDISC_DO..=libc::IP_PMTUDISC_INTERFACE).contains(&discovery)
+            || (to.is_ipv6() && options.is_on(options::V6_DONT_FRAGMENT));
+        match (stays_whole && !host.owns(to), to.is_ipv4()) {
+            (true, true) => MTU - 28,
+            (true, false) => MTU - 48,
+            (false, true) => 65_507,
+            (false, false) => 65_527,
+        }
+    }
+}
+
+/// The control messages that the options of a receiver ask for, in the order of Linux.
+fn controls(options: &Options, Arrived { datagram, header, wall_ns }: &Arrived) -> Vec<Control> {
+    let mut controls = Vec::new();
+    let mut add = |option, level, kind, parts: &[&[u8]]| {
+        if options.is_on(option) {
+            controls.push(Control { level, kind, bytes: parts.concat() });
+        }
+    };
+    let (seconds, nanos) = ((wall_ns / SECOND_NS).to_ne_bytes(), wall_ns % SECOND_NS);
+    add(options::TIMESTAMP, SOL_SOCKET, libc::SCM_TIMESTAMP, &[&seconds, &(nanos / 1_000).to_ne_bytes()]);
+    add(options::TIMESTAMP_NS, SOL_SOCKET, libc::SCM_TIMESTAMPNS, &[&seconds, &nanos.to_ne_bytes()]);
+    let to = datagram.to.ip();
+    let [interface, class, hops] = [Host::interface(to), header.class.into(), header.hops.into()].map(i32::to_ne_bytes);
+    add(options::V6_PACKET_INFO, IPPROTO_IPV6, libc::IPV6_PKTINFO, &[&address::mapped(to).octets(), &interface]);
+    if let IpAddr::V4(to) = to {
+        // The first address is the one from which to answer.
+        let own = if address::is_group(to.into()) { Ipv4Addr::UNSPECIFIED } else { to };
+        add(options::PACKET_INFO, IPPROTO_IP, libc::IP_PKTINFO, &[&interface, &own.octets(), &to.octets()]);
+        add(options::RECEIVE_TTL, IPPROTO_IP, libc::IP_TTL, &[&hops]);
+        add(options::RECEIVE_TOS, IPPROTO_IP, libc::IP_TOS, &[&[header.class]]);
+    } else {
+        add(options::V6_RECEIVE_HOPS, IPPROTO_IPV6, libc::IPV6_HOPLIMIT, &[&hops]);
+        add(options::V6_RECEIVE_CLASS, IPPROTO_IPV6, libc::IPV6_TCLASS, &[&class]);
+    }
+    controls
+}
+
+impl Datagrams {
+    pub fn new(host: Host, random: &mut Random) -> Datagrams {
+        let mut ports = Ports::default();
+        ports.start_at(random.draw());
+        Datagrams { host, secret: random.draw(), sockets: BTreeMap::new(), ports }
+    }
+
+    pub fn open(&mut self, id: Id, domain: c_int) {
+        let (endpoint, interface) = (Endpoint::new(domain, libc::SOCK_DGRAM), Ipv4Addr::UNSPECIFIED);
+        self.sockets.insert(id, Udp { endpoint, queue: VecDeque::new(), charged: 0, groups: Vec::new(), interface });
+    }
+
+    pub fn get(&self, id: Id) -> &Udp {
+        self.sockets.get(&id).expect("an open socket is known")
+    }
+
+    pub fn get_mut(&mut self, id: Id) -> &mut Udp {
+        self.sockets.get_mut(&id).expect("an open socket is known")
+    }
+
+    pub fn close(&mut self, id: Id) {
+        let mut udp = self.sockets.remove(&id).expect("a socket is closed once");
+        self.ports.release(id, &mut udp.endpoint);
+    }
+
+    pub fn bind(&mut self, id: Id, given: &[u8]) -> Result<(), Errno> {
+        let mut endpoint = self.get(id).endpoint.clone();
+        let given = endpoint.check_bind(self.host, given, endpoint.peer.is_none())?;
+        endpoint.bind(given);
+        let port = if given.port() == 0 { self.ports.choose(|_| false) } else { Some(given.port()) };
+        let is_free = |port: &u16| !self.ports.users(*port).any(|id| endpoint.collides(&self.get(id).endpoint, false));
+        let port = port.filter(is_free).ok_or(libc::EADDRINUSE)?;
+        self.ports.take(id, &mut endpoint, port);
+        self.get_mut(id).endpoint = endpoint;
+        Ok(())
+    }
+
+    /// Gives a socket a port, unless it has one.
+    fn bind_anywhere(&mut self, id: Id) -> Result<&mut Udp, Errno> {
+        let udp = self.sockets.get_mut(&id).expect("an open socket is known");
+        if !udp.endpoint.has_port {
+            let port = self.ports.choose(|_| false).ok_or(libc::EAGAIN)?;
+            self.ports.take(id, &mut udp.endpoint, port);
+        }
+        Ok(udp)
+    }
+
+    pub fn connect(&mut self, id: Id, given: &[u8]) -> Result<(), Errno> {
+        if address::family(given)? == AF_UNSPEC {
+            let endpoint = &mut self.sockets.get_mut(&id).expect("an open socket is known").endpoint;
+            endpoint.disconnect();
+            if !endpoint.keeps_port {
+                self.ports.release(id, endpoint);
+                endpoint.local.set_port(0);
+            }
+            return Ok(());
+        }
+        let host = self.host;
+        let udp = self.bind_anywhere(id)?;
+        if address::family(given)? == AF_INET && udp.endpoint.is_v6_only() {
+            return Err(libc::EAFNOSUPPORT);
+        }
+        let (from, to) = udp.route(host, udp.endpoint.local.ip(), udp.read_peer(given)?)?;
+        udp.endpoint.peer = Some(to);
+        if udp.endpoint.local.ip().is_unspecified() {
+            udp.endpoint.local.set_ip(from);
+        }
+        Ok(())
+    }
+
+    pub fn send(&mut self, id: Id, message: &mut Outgoing<'_>, base: &mut Base) -> Result<usize, Errno> {
+        let (host, len) = (self.host, message.bytes.left());
+        let udp = self.bind_anywhere(id)?;
+        let is_v4 = udp.endpoint.domain() == AF_INET;
+        if is_v4 && len > usize::from(u16::MAX) {
+            return Err(EMSGSIZE);
+        }
+        let named = match message.to.map(|given| address::family(given).map(|family| (given, family))).transpose()? {
+            Some((given, AF_UNSPEC)) if is_v4 => Some(address::read_as(AF_INET, given)?),
+            None | Some((_, AF_UNSPEC)) => None,
+            Some((given, _)) => Some(udp.read_peer(given).map_err(|error| if is_v4 { error } else { EINVAL })?),
+        };
+        if named.is_some_and(|to| to.port() == 0) {
+            return Err(EINVAL);
+        }
+        let to = named.or(udp.endpoint.peer).ok_or(libc::EDESTADDRREQ)?;
+        let (source, header) = udp.header(to.ip(), message.controls)?;
+        let (from, to) = udp.route(host, source, to)?;
+        if len > udp.len_max(host, to.ip()) {
+            return Err(EMSGSIZE);
+        }
+        udp.endpoint.socket.take_error()?;
+        if udp.endpoint.socket.shut.writes {
+            return Err(libc::EPIPE);
+        }
+        let from = SocketAddr::new(from, udp.endpoint.local.port());
+        let datagram = Datagram { from, to, payload: Payload::Bytes(message.bytes.take(len)?) };
+
+        let (options, ip) = (&udp.endpoint.socket.options, to.ip());
+        let (loops, is_confined) = match ip {
+            IpAddr::V4(_) => (options.is_on(options::MULTICAST_LOOP), udp.interface.is_loopback()),
+            IpAddr::V6(_) => {
+                (options.is_on(options::V6_MULTICAST_LOOP), options.number(options::V6_MULTICAST_INTERFACE) == 1)
+            }
+        };
+        let is_confined = from.ip().is_loopback() || (ip.is_multicast() && (is_confined || header.hops == 0));
+        if !host.owns(ip) && !is_confined {
+            base.outputs.push(Output::Packet(Packet::Datagram(datagram.clone())));
+        }
+        if host.owns(ip) || is_broadcast(ip) || (ip.is_multicast() && loops) {
+            self.deliver(datagram, header, base);
+        }
+        Ok(len)
+    }
+
+    /// Takes a datagram from the network.
+    pub fn take(&mut self, datagram: Datagram, base: &mut Base) {
+        self.deliver(datagram, FROM_AFAR, base);
+    }
+
+    fn deliver(&mut self, datagram: Datagram, header: Header, base: &mut Base) {
+        let Datagram { from, to, .. } = datagram;
+        let users = self.ports.users(to.port()).map(|id| (id, &self.get(id).endpoint));
+        let candidates = users.filter(|(_, it)| it.covers(to.ip()) && it.peer.is_none_or(|peer| peer == from));
+        let receivers: Vec<Id> = if address::is_group(to.ip()) {
+            candidates.map(|(id, _)| id).filter(|id| self.hears(*id, to.ip())).collect()
+        } else {
+            let hash =
+                Random(self.secret ^ (address::mapped(from.ip()).to_bits() as u64) << 16 ^ u64::from(from.port()))
+                    .draw();
+            receiver(candidates, hash).into_iter().collect()
+        };
+        if receivers.is_empty() && !address::is_group(to.ip()) && matches!(datagram.payload, Payload::Bytes(_)) {
+            self.host.send(Packet::Datagram(Datagram { from: to, to: from, payload: Payload::Refusal }), base);
+        }
+        for id in receivers {
+            let udp = self.get_mut(id);
+            let has_room = udp.charged <= udp.endpoint.socket.options.number(options::RECEIVE_BUFFER) as usize;
+            match datagram.payload {
+                Payload::Refusal if udp.endpoint.peer.is_some() => {
+                    udp.endpoint.socket.error = libc::ECONNREFUSED;
+                    base.wake(id, BROKEN);
+                }
+                Payload::Bytes(_) | Payload::Damaged if has_room => {
+                    udp.charged += memory(&datagram);
+                    udp.queue.push_back(Arrived { datagram: datagram.clone(), header, wall_ns: base.time.wall_ns });
+                    base.wake(id, READABLE);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// By default a socket hears each multicast group that any socket of its host has joined.
+    fn hears(&self, id: Id, group: IpAddr) -> bool {
+        let all = if group.is_ipv4() { options::MULTICAST_ALL } else { options::V6_MULTICAST_ALL };
+        let has_joined = |udp: &Udp| udp.groups.contains(&group);
+        let is_automatic = matches!(group, IpAddr::V4(group) if group == Ipv4Addr::new(224, 0, 0, 1))
+            || matches!(group, IpAddr::V6(group) if group.to_bits() == 0xff02 << 112 | 1);
+        is_broadcast(group)
+            || has_joined(self.get(id))
+            || (self.get(id).endpoint.socket.options.is_on(all)
+                && (is_automatic || self.sockets.values().any(has_joined)))
+    }
+}

@@ -1,0 +1,94 @@
+//! The state that belongs to a process: its descriptors, threads, signals and limits.
+
+pub mod signals;
+pub mod threads;
+
+use std::ffi::c_int;
+
+use self::signals::Signals;
+use self::threads::Threads;
+use super::base::{Errno, Id};
+use super::counters::Timer;
+
+const UNLIMITED: [u64; 2] = [u64::MAX; 2];
+
+/// The soft and the hard limits of a service under systemd with a raised `LimitNOFILE`, by the number of the resource.
+const LIMITS: [[u64; 2]; 16] = {
+    let mut limits = [UNLIMITED; 16];
+    limits[libc::RLIMIT_STACK as usize][0] = 8 << 20;
+    limits[libc::RLIMIT_CORE as usize][0] = 0;
+    limits[libc::RLIMIT_NPROC as usize] = [65_536; 2];
+    limits[libc::RLIMIT_NOFILE as usize] = [65_536, 524_288];
+    limits[libc::RLIMIT_MEMLOCK as usize] = [8 << 20; 2];
+    limits[libc::RLIMIT_SIGPENDING as usize] = [65_536; 2];
+    limits[libc::RLIMIT_MSGQUEUE as usize] = [819_200; 2];
+    limits[libc::RLIMIT_NICE as usize] = [0; 2];
+    limits[libc::RLIMIT_RTPRIO as usize] = [0; 2];
+    limits
+};
+
+pub struct Process {
+    descriptors: Vec<Option<Descriptor>>,
+    pub threads: Threads,
+    pub signals: Signals,
+    /// The timer of `alarm` and `setitimer`.
+    pub alarm: Timer,
+    pub limits: [[u64; 2]; 16],
+    /// The working directory.
+    pub folder: String,
+    pub umask: u32,
+    pub nice: i32,
+    /// The monotonic time of its start, and its processor time.
+    pub started_ns: u64,
+    pub busy_ns: u64,
+}
+
+#[derive(Clone, Copy)]
+pub struct Descriptor {
+    pub object: Id,
+    pub closes_on_exec: bool,
+}
+
+impl Process {
+    pub fn new(folder: String, started_ns: u64) -> Process {
+        Process {
+            descriptors: Vec::new(),
+            threads: Threads::default(),
+            signals: Signals::new(),
+            alarm: Timer::default(),
+            limits: LIMITS,
+            folder,
+            umask: 0o022,
+            nice: 0,
+            started_ns,
+            busy_ns: 0,
+        }
+    }
+
+    /// The number after the highest descriptor that the process may open.
+    pub fn descriptors_end(&self) -> usize {
+        self.limits[libc::RLIMIT_NOFILE as usize][0] as usize
+    }
+
+    pub fn descriptor(&mut self, number: c_int) -> Result<&mut Descriptor, Errno> {
+        self.descriptors.get_mut(number as usize).and_then(Option::as_mut).ok_or(libc::EBADF)
+    }
+
+    pub fn descriptors(&self) -> impl Iterator<Item = (c_int, Descriptor)> {
+        (0..).zip(&self.descriptors).filter_map(|(number, descriptor)| Some((number, (*descriptor)?)))
+    }
+
+    /// The lowest free descriptor from a number on.
+    pub fn free_descriptor(&self, from: c_int) -> Result<c_int, Errno> {
+        let is_free = |number: &usize| self.descriptors.get(*number).is_none_or(Option::is_none);
+        (from as usize..self.descriptors_end()).find(is_free).map(|number| number as c_int).ok_or(libc::EMFILE)
+    }
+
+    /// Gives a number a new meaning, or none. Returns the old one.
+    pub fn replace(&mut self, number: c_int, descriptor: Option<Descriptor>) -> Option<Descriptor> {
+        if self.descriptors.len() <= number as usize {
+            self.descriptors.resize(number as usize + 1, None);
+        }
+        std::mem::replace(&mut self.descriptors[number as usize], descriptor)
+    }
+}

@@ -1,0 +1,177 @@
+//! The threads of a process, of which one runs at a time.
+//!
+//! A thread runs until it waits, or gives way. Then a random other one continues. If all wait, the process hands over to the
+//! engine. So the interleaving depends on the seed, and not on the real scheduler.
+
+use std::collections::BTreeMap;
+
+use crate::choice::Choice;
+use crate::linux::kernel::base::{Base, Deadline, Id};
+
+/// The id of a thread, as `gettid` returns it. The main thread has that of the process.
+pub type ThreadId = u32;
+
+/// The threads of a process.
+#[derive(Default)]
+pub struct Threads {
+    pub alive: BTreeMap<ThreadId, Thread>,
+    last: ThreadId,
+    runnable: Vec<ThreadId>,
+    running: ThreadId,
+    /// The longest wait comes first.
+    waiters: Vec<(ThreadId, Wait)>,
+}
+
+pub struct Thread {
+    /// The signals that it blocks.
+    pub mask: u64,
+    /// Its processor time.
+    pub busy_ns: u64,
+    /// The reason why its last wait ended.
+    pub ending: Ending,
+}
+
+#[derive(Clone, Copy)]
+pub struct Wait {
+    pub on: Awaited,
+    pub until: Option<Deadline>,
+    pub breaks: Breaks,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Awaited {
+    /// The futex at this address, with the bits of `FUTEX_WAIT_BITSET`.
+    Futex(usize, u32),
+    /// A change of an object.
+    Object(Id),
+    /// A change of any object.
+    Objects,
+    /// A sync with this ticket.
+    Sync(u64),
+    /// The end of another thread.
+    Thread(ThreadId),
+    /// A signal, which may be blocked.
+    Signal,
+    /// Any event from outside, for a thread that spins.
+    Input,
+    /// Nothing but the time.
+    Time,
+}
+
+/// The signals that end a wait, as listed in signal(7).
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Breaks {
+    Never,
+    /// Those with a handler, and those that end the process.
+    ForHandlers,
+    /// Also `SIGSTOP` and `SIGCONT`, although no handler runs.
+    ForStops,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Ending {
+    Woken,
+    TimedOut,
+    Interrupted,
+}
+
+impl Threads {
+    /// Adds a thread that cannot run yet. It blocks the same signals as the running one.
+    pub fn add(&mut self) -> ThreadId {
+        self.last += 1;
+        let mask = self.alive.get(&self.running).map_or(0, |thread| thread.mask);
+        self.alive.insert(self.last, Thread { mask, busy_ns: 0, ending: Ending::Woken });
+        self.last
+    }
+
+    /// Lets a thread run as soon as the others wait: a new one, or the running one after it switches.
+    pub fn make_runnable(&mut self, thread: ThreadId) {
+        self.runnable.push(thread);
+    }
+
+    pub fn running(&self) -> ThreadId {
+        self.running
+    }
+
+    /// The running thread.
+    pub fn own(&mut self) -> &mut Thread {
+        self.alive.get_mut(&self.running).expect("a thread that has ended makes no calls")
+    }
+
+    /// Lets the running thread wait once it [switches](Self::next).
+    pub fn wait(&mut self, wait: Wait) {
+        self.waiters.push((self.running, wait));
+    }
+
+    /// Whether no other thread can run.
+    pub fn is_alone(&self) -> bool {
+        self.runnable.is_empty()
+    }
+
+    pub fn any_waits(&self, is_meant: impl Fn(&Wait) -> bool) -> bool {
+        self.waiters.iter().any(|(_, wait)| is_meant(wait))
+    }
+
+    /// Ends the running thread.
+    pub fn end(&mut self) {
+        self.alive.remove(&self.running);
+        self.wake(Awaited::Thread(self.running));
+    }
+
+    /// Ends all waits for something.
+    pub fn wake(&mut self, on: Awaited) {
+        self.end_waits(Ending::Woken, |_, wait| wait.on == on);
+    }
+
+    /// Ends up to `count` waits for a futex, and returns their number.
+    pub fn wake_futex(&mut self, address: usize, bits: u32, count: usize, base: &mut Base) -> usize {
+        let is_meant =
+            |wait: &Wait| matches!(wait.on, Awaited::Futex(at, wanted) if at == address && wanted & bits != 0);
+        let waiting = self.waiters.iter().filter(|(_, wait)| is_meant(wait)).count();
+        let skipped = match waiting.checked_sub(count).filter(|others| *others > 0) {
+            Some(others) => base.choices.strikes(Choice::WakeOrder).map_or(0, |random| 1 + random.below(others)),
+            None => 0,
+        };
+        let mut positions = 0..;
+        self.end_waits(Ending::Woken, |_, wait| {
+            is_meant(wait) && positions.next().is_some_and(|position| (skipped..skipped + count).contains(&position))
+        });
+        waiting.min(count)
+    }
+
+    /// Lets up to `count` waiters of a futex wait for another one. Returns their number.
+    pub fn requeue(&mut self, from: usize, to: usize, count: usize) -> usize {
+        let addresses = self.waiters.iter_mut().filter_map(|(_, wait)| match &mut wait.on {
+            Awaited::Futex(address, _) if *address == from => Some(address),
+            _ => None,
+        });
+        addresses.take(count).fold(0, |moved, address| {
+            *address = to;
+            moved + 1
+        })
+    }
+
+    /// Ends the waits whose time has come.
+    pub fn wake_by_time(&mut self, base: &Base) {
+        self.end_waits(Ending::TimedOut, |_, wait| wait.until.is_some_and(|until| base.until(until) == 0));
+    }
+
+    pub fn end_waits(&mut self, ending: Ending, mut ends: impl FnMut(ThreadId, &Wait) -> bool) {
+        for (thread, _) in self.waiters.extract_if(.., |(thread, wait)| ends(*thread, wait)) {
+            self.alive.get_mut(&thread).expect("a thread ends only while it runs").ending = ending;
+            self.runnable.push(thread);
+        }
+    }
+
+    /// Chooses the next thread, and lets it be the running one. None if all wait.
+    pub fn next(&mut self, random: u64) -> Option<ThreadId> {
+        let index = random.checked_rem(self.runnable.len() as u64)?;
+        self.running = self.runnable.swap_remove(index as usize);
+        Some(self.running)
+    }
+
+    /// The monotonic time at which the next wait may end.
+    pub fn deadline(&self, base: &Base) -> Option<u64> {
+        self.waiters.iter().filter_map(|(_, wait)| wait.until).map(|until| base.look_at(until)).min()
+    }
+}

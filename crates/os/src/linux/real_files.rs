@@ -1,0 +1,168 @@
+//! What a node may know of the real machine: its ordinary files, for reading, and what the test has opened.
+//!
+//! No function here can change a file.
+
+use std::ffi::{CString, c_int};
+use std::sync::OnceLock;
+use std::{env, fs};
+
+use libc::{S_IFDIR, S_IFLNK, S_IFMT, S_IFREG, stat64};
+
+use crate::linux::kernel::base::Errno;
+use crate::linux::kernel::files::RealFile;
+use crate::linux::real;
+
+/// The file systems whose files describe the real machine. A link can lead there from anywhere.
+const OF_KERNEL: [libc::c_long; 8] = [
+    libc::PROC_SUPER_MAGIC,
+    libc::SYSFS_MAGIC,
+    libc::CGROUP_SUPER_MAGIC,
+    libc::CGROUP2_SUPER_MAGIC,
+    libc::DEBUGFS_MAGIC,
+    libc::TRACEFS_MAGIC,
+    libc::SECURITYFS_MAGIC,
+    libc::DEVPTS_SUPER_MAGIC,
+];
+
+/// What each node takes over from the copy of the test.
+pub struct Heritage {
+    pub folder: String,
+    pub executable: String,
+    /// Each open descriptor with its path, position and flags.
+    pub descriptors: Vec<(c_int, String, u64, c_int)>,
+}
+
+static HERITAGE: OnceLock<Heritage> = OnceLock::new();
+
+/// Notes the heritage, before the first node starts. `own` is a descriptor of this crate.
+pub fn note_heritage(own: c_int) {
+    let text =
+        |path: std::io::Result<std::path::PathBuf>| path.unwrap_or_else(|_| "/".into()).to_string_lossy().into_owned();
+    let mut numbers: Vec<c_int> = list("/proc/self/fd").iter().filter_map(|name| name.parse().ok()).collect();
+    numbers.sort_unstable();
+    let describe = |number: c_int| {
+        let name = text(Ok(fs::read_link(format!("/proc/self/fd/{number}")).ok()?));
+        // SAFETY: the arguments are numbers.
+        let (position, flags) = unsafe { (libc::lseek(number, 0, libc::SEEK_CUR), libc::fcntl(number, libc::F_GETFL)) };
+        // The number of a real socket differs from run to run.
+        Some((number, if name.starts_with('/') { name } else { "socket:[0]".into() }, position.max(0) as u64, flags))
+    };
+    let descriptors = numbers.into_iter().filter(|number| *number > 2 && *number != own).filter_map(describe).collect();
+    HERITAGE.get_or_init(|| Heritage {
+        folder: text(env::current_dir()),
+        executable: text(env::current_exe()),
+        descriptors,
+    });
+}
+
+pub fn heritage() -> &'static Heritage {
+    HERITAGE.get().expect("the nursery notes it before it forks")
+}
+
+/// Makes a call whose first argument is a path.
+///
+/// # Safety
+/// The other arguments must be valid for this call.
+unsafe fn call_at(number: libc::c_long, path: &str, second: usize, third: usize) -> Result<usize, Errno> {
+    let path = CString::new(path).or(Err(libc::ENOENT))?;
+    // SAFETY: the path lives during the call, and the caller vouches for the rest.
+    real::result(unsafe { real::call(number, [path.as_ptr() as usize, second, third, 0, 0, 0]) })
+}
+
+/// Returns the status of a regular file, a directory or a link. Devices, pipes and sockets do not exist for a node.
+pub fn status(path: &str, follows: bool) -> Option<stat64> {
+    // SAFETY: all zeros is a valid value of both structures, and they live during the calls.
+    unsafe {
+        let (mut status, mut system): (stat64, libc::statfs64) = (std::mem::zeroed(), std::mem::zeroed());
+        call_at(if follows { libc::SYS_stat } else { libc::SYS_lstat }, path, &raw mut status as usize, 0).ok()?;
+        let kind = status.st_mode & S_IFMT;
+        let inside = if kind == S_IFLNK { path.rsplit_once('/').map_or("", |(parent, _)| parent) } else { path };
+        call_at(libc::SYS_statfs, &format!("/{inside}"), &raw mut system as usize, 0).ok()?;
+        // Each read, and each new link, would change these.
+        (status.st_atime, status.st_atime_nsec) = (status.st_mtime, status.st_mtime_nsec);
+        (status.st_ctime, status.st_ctime_nsec) = (status.st_mtime, status.st_mtime_nsec);
+        ([S_IFREG, S_IFDIR, S_IFLNK].contains(&kind) && !OF_KERNEL.contains(&system.f_type)).then_some(status)
+    }
+}
+
+pub fn read_link(path: &str) -> Result<Vec<u8>, Errno> {
+    let mut target = vec![0; libc::PATH_MAX as usize];
+    // SAFETY: the buffer has this length.
+    let len = unsafe { call_at(libc::SYS_readlink, path, target.as_mut_ptr() as usize, target.len()) }?;
+    target.truncate(len);
+    Ok(target)
+}
+
+/// A real descriptor, open for reading.
+struct Opened(c_int);
+
+impl Opened {
+    fn new(path: &str, flags: c_int) -> Result<Opened, Errno> {
+        // SAFETY: the flags are a number.
+        let open = |more: c_int| unsafe {
+            call_at(libc::SYS_open, path, (libc::O_RDONLY | libc::O_NONBLOCK | flags | more) as usize, 0)
+        };
+        // Only the owner may keep the time of the last access.
+        open(libc::O_NOATIME).or_else(|_| open(0)).map(|descriptor| Opened(descriptor as c_int))
+    }
+
+    /// Makes a call that fills a buffer.
+    fn fill(&self, number: libc::c_long, into: &mut [u8], at: u64) -> Result<usize, Errno> {
+        // SAFETY: the buffer has this length.
+        real::result(unsafe {
+            real::call(number, [self.0 as usize, into.as_mut_ptr() as usize, into.len(), at as usize, 0, 0])
+        })
+    }
+}
+
+impl Drop for Opened {
+    fn drop(&mut self) {
+        // SAFETY: this value owns the descriptor.
+        unsafe { real::call(libc::SYS_close, [self.0 as usize, 0, 0, 0, 0, 0]) };
+    }
+}
+
+impl RealFile for (Opened, stat64) {
+    fn descriptor(&self) -> c_int {
+        self.0.0
+    }
+
+    fn status(&self) -> stat64 {
+        self.1
+    }
+
+    fn read_at(&self, at: u64, into: &mut [u8]) -> Result<usize, Errno> {
+        self.0.fill(libc::SYS_pread64, into, at)
+    }
+}
+
+pub fn open(path: &str) -> Result<Box<dyn RealFile>, Errno> {
+    let status = status(path, true).ok_or(libc::ENOENT)?;
+    Ok(Box::new((Opened::new(path, 0)?, status)))
+}
+
+pub fn read(path: &str) -> Result<Vec<u8>, Errno> {
+    let file = open(path)?;
+    let mut bytes = vec![0; file.status().st_size as usize];
+    let len = file.read_at(0, &mut bytes)?;
+    bytes.truncate(len);
+    Ok(bytes)
+}
+
+/// The names in a directory; none if it cannot be read.
+pub fn list(path: &str) -> Vec<String> {
+    let (mut names, Ok(directory)) = (Vec::new(), Opened::new(path, libc::O_DIRECTORY)) else { return Vec::new() };
+    let mut buffer = vec![0; 8 << 10];
+    while let Ok(len @ 1..) = directory.fill(libc::SYS_getdents64, &mut buffer, 0) {
+        let mut rest = &buffer[..len];
+        // An entry has its length at 16, and its name at 19.
+        while let Some((entry, later)) =
+            rest.get(16..18).map(|len| rest.split_at(u16::from_ne_bytes([len[0], len[1]]).into()))
+        {
+            let name = entry[19..].split(|byte| *byte == 0).next().unwrap_or_default();
+            names.extend((name != b"." && name != b"..").then(|| String::from_utf8_lossy(name).into_owned()));
+            rest = later;
+        }
+    }
+    names
+}

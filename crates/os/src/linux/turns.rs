@@ -1,0 +1,76 @@
+//! The real threads behind those of the kernel. Each waits on a word of its own until it may run.
+
+use std::sync::atomic::{AtomicI32, AtomicU32, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use crate::linux::kernel::process::threads::ThreadId;
+use crate::linux::real::{self, Scope};
+
+/// A word that is 1 if its thread may run.
+pub type Turn = Arc<AtomicU32>;
+
+/// The living threads, each with its id in libc. Only the running thread takes this lock.
+static THREADS: Mutex<Vec<(ThreadId, libc::pthread_t, Turn)>> = Mutex::new(Vec::new());
+
+/// The real id of a thread that is about to exit; 0 for none.
+static LEAVING: AtomicI32 = AtomicI32::new(0);
+
+fn threads() -> MutexGuard<'static, Vec<(ThreadId, libc::pthread_t, Turn)>> {
+    THREADS.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+pub fn add(thread: ThreadId) -> Turn {
+    // An allocator may make calls, and these may need the lock.
+    let (turn, mut all) = (Turn::default(), threads().clone());
+    all.push((thread, 0, Arc::clone(&turn)));
+    let _before = std::mem::replace(&mut *threads(), all);
+    turn
+}
+
+/// Notes the id that libc has given to a thread.
+pub fn name(thread: ThreadId, name: libc::pthread_t) {
+    threads().iter_mut().filter(|(known, ..)| *known == thread).for_each(|(_, known, _)| *known = name);
+}
+
+/// Returns the thread with this id of libc, unless it has ended.
+pub fn find(name: libc::pthread_t) -> Option<ThreadId> {
+    threads().iter().find(|(_, known, _)| *known == name).map(|(thread, ..)| *thread)
+}
+
+pub fn of(thread: ThreadId) -> Turn {
+    threads()
+        .iter()
+        .find(|(known, ..)| *known == thread)
+        .map(|(.., turn)| Arc::clone(turn))
+        .expect("each thread has a turn")
+}
+
+/// Forgets the calling thread.
+pub fn leave(thread: ThreadId) {
+    let _own = threads().extract_if(.., |(known, ..)| *known == thread).next();
+    // SAFETY: the call has no arguments.
+    LEAVING.store(unsafe { real::call(libc::SYS_gettid, [0; 6]) } as i32, Ordering::Relaxed);
+}
+
+pub fn pass_to(thread: ThreadId) {
+    // The other thread may end at once, so this one must not be the last owner of its turn.
+    let turn = Arc::as_ptr(&of(thread));
+    // SAFETY: the list keeps the turn until its thread has run, and the real kernel only compares the address.
+    unsafe {
+        (*turn).store(1, Ordering::Release);
+        real::wake(turn, Scope::Process);
+    }
+}
+
+pub fn wait_for(turn: &AtomicU32) {
+    while turn.swap(0, Ordering::Acquire) == 0 {
+        real::wait_on(turn, 0, None, Scope::Process);
+    }
+    // A thread that exits returns its memory. This must not happen at the same time as anything else.
+    let leaving = LEAVING.swap(0, Ordering::Relaxed);
+    // SAFETY: signal 0 only asks whether the thread exists.
+    while leaving != 0 && unsafe { real::call(libc::SYS_tkill, [leaving as usize, 0, 0, 0, 0, 0]) } == 0 {
+        // SAFETY: the call has no arguments.
+        unsafe { real::call(libc::SYS_sched_yield, [0; 6]) };
+    }
+}
