@@ -244,6 +244,11 @@ pub type Handler = extern "C" fn(c_int, *mut libc::siginfo_t, *mut c_void);
 
 /// Runs the handlers of the signals that are due. Returns whether all of them let an interrupted call begin again.
 pub fn handle_signals() -> bool {
+    handle_signals_and_block(None)
+}
+
+/// The same, and the first handler returns to this mask in place of the present one.
+pub fn handle_signals_and_block(mut after: Option<u64>) -> bool {
     let mut restarts = true;
     loop {
         let (mask, due) = with(|kernel| {
@@ -253,12 +258,14 @@ pub fn handle_signals() -> bool {
         if action.handler == libc::SIG_DFL {
             end_with_backtrace(Output::Killed { signal: signal.number });
         }
+        // Linux puts the frames of all due signals on the stack, so the last one runs first.
+        handle_signals();
         // The thread is within a call, so its registers tell nothing about the program.
         let (mut info, mut context) = (signal.info(), MaybeUninit::<libc::ucontext_t>::zeroed());
         // SAFETY: the program has registered this address as a handler.
         let handler = unsafe { std::mem::transmute::<usize, Handler>(action.handler) };
         handler(signal.number, info.as_mut_ptr().cast(), context.as_mut_ptr().cast());
-        with(|kernel| kernel.process.threads.own().mask = mask);
+        with(|kernel| kernel.process.threads.own().mask = after.take().unwrap_or(mask));
         restarts &= action.has(libc::SA_RESTART);
     }
 }

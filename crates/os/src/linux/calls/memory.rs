@@ -178,6 +178,12 @@ impl Buffers {
         Ok(Buffers { current: (Argument::NULL, 0), later, left })
     }
 
+    /// Each buffer of [`many`](Self::many) alone. Linux skips the empty ones, except for the first.
+    pub fn parts(self) -> impl Iterator<Item = Buffers> {
+        let parts = self.later.into_iter().rev().enumerate().filter(|(index, (_, len))| *index == 0 || *len > 0);
+        parts.map(|(_, (start, len))| Buffers::one(start, Argument(len)))
+    }
+
     /// Uses the next bytes, piece by piece: the address of each, and its range among these bytes.
     fn advance(
         &mut self,

@@ -55,12 +55,17 @@ pub fn send_to(
         return Err(Limit::PassedDescriptors.into());
     }
     let place = to.filter(|_| family == Family::Unix).map(|to| find(socket, to));
-    let mut message = Outgoing { bytes, to, controls, flags: patience.flags(flags) };
     let mut done = 0;
     loop {
-        match patience.retry(|kernel| kernel.machine.send(socket, &mut message, place.clone())) {
+        let result = patience.retry(|kernel| {
+            // A datagram is copied before its receiver turns out to be full.
+            let mut rest = bytes.clone();
+            let mut message = Outgoing { bytes: &mut rest, to, controls, flags: patience.flags(flags) };
+            kernel.machine.send(socket, &mut message, place.clone()).inspect(|_| *bytes = rest)
+        });
+        match result {
             // A Unix socket takes its bytes in several chunks.
-            Ok(len) if message.bytes.left() > 0 && (patience.waits || family == Family::Unix) => done += len,
+            Ok(len) if bytes.left() > 0 && (patience.waits || family == Family::Unix) => done += len,
             Ok(len) => return Ok(done + len),
             Err(error @ (libc::ECONNRESET | libc::ETIMEDOUT)) if done > 0 => {
                 // It belongs to the next call.

@@ -205,7 +205,8 @@ pub fn set_option(descriptor: c_int, level: c_int, name: c_int, value: Pointer, 
     with(|kernel| {
         let socket = object(kernel, descriptor)?;
         kernel.machine.family(socket)?;
-        let value = value.bytes(usize::try_from(len).or(Err(EINVAL))?.min(OPTION_LEN_MAX));
+        let len = usize::try_from(len).or(Err(EINVAL))?.min(OPTION_LEN_MAX);
+        let value = if value.is_null() && level == libc::IPPROTO_IPV6 { Ok(vec![0; len]) } else { value.bytes(len) };
         let is_simulated = kernel.machine.set_option(socket, (level, name), value)?;
         if is_simulated { Ok(()) } else { Err(Limit::SocketOption.into()) }
     })

@@ -4,7 +4,7 @@ use std::ffi::c_int;
 
 use libc::{EAGAIN, EPIPE, ESPIPE};
 
-use super::memory::Buffers;
+use super::memory::{Argument, Buffers};
 use super::waiting::{Patience, holding};
 use super::{files, messages, signals};
 use crate::linux::kernel::Kernel;
@@ -12,10 +12,13 @@ use crate::linux::kernel::base::{Buffer, Errno, Id};
 use crate::linux::kernel::machine::Kind;
 use crate::linux::process::with;
 
+pub fn position(at: Argument) -> Result<u64, Errno> {
+    u64::try_from(at.number() as i64).or(Err(libc::EINVAL))
+}
+
 /// Fails for a position that this kind of object cannot have.
 fn check_position(kernel: &Kernel, object: Id, at: Option<u64>) -> Result<(), Errno> {
     match (at, &kernel.machine.object(object).kind) {
-        (Some(at), _) if i64::try_from(at).is_err() => Err(libc::EINVAL),
         (None, _) | (_, Kind::File(_) | Kind::Device(_)) => Ok(()),
         _ => Err(ESPIPE),
     }
@@ -59,6 +62,8 @@ pub fn write(
         Output,
         Socket,
         File,
+        /// An `eventfd` takes each buffer as a write of its own.
+        InParts(Patience),
         Other(Patience),
     }
     holding(descriptor, |object| {
@@ -69,6 +74,7 @@ pub fn write(
                 Kind::Socket(_) => Way::Socket,
                 Kind::File(_) => Way::File,
                 Kind::Epoll(_) | Kind::Timer(..) | Kind::Signals(_) => return Err(libc::EINVAL),
+                Kind::Event(_) if is_vectored => Way::InParts(Patience::of(kernel, object, 0, true)),
                 _ => Way::Other(Patience::of(kernel, object, 0, true)),
             })
         })?;
@@ -80,6 +86,11 @@ pub fn write(
             Way::Socket => messages::send_to(object, &mut from, None, &[], 0),
             Way::File => {
                 with(|kernel| kernel.machine.write(object, at, &mut from)).and(files::written(object)).and(Ok(len))
+            }
+            Way::InParts(patience) => {
+                let mut results = from.parts().map(|part| write_all(object, at, part, patience));
+                let first = results.next().expect("there are bytes")?;
+                Ok(first + results.map_while(Result::ok).sum::<usize>())
             }
             Way::Other(patience) => write_all(object, at, from, patience),
         }

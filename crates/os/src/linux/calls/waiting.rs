@@ -9,7 +9,7 @@ use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::{Deadline, Errno, Id};
 use crate::linux::kernel::process::signals::FIXED;
 use crate::linux::kernel::process::threads::{Awaited, Breaks, Ending, Wait};
-use crate::linux::process::{handle_signals, spin, wait, with};
+use crate::linux::process::{handle_signals_and_block, spin, wait, with};
 
 /// Not an error for the program: the call begins again, unless a handler without `SA_RESTART` has run.
 pub const RESTART: Errno = 512;
@@ -93,13 +93,18 @@ pub fn poll(
         match wait(Wait { on, until, breaks }) {
             Ending::Woken => {}
             Ending::TimedOut => return with(look),
-            Ending::Interrupted => return Err(EINTR),
+            Ending::Interrupted if breaks == Breaks::ForStops || is_signalled() => return Err(EINTR),
+            Ending::Interrupted => {}
         }
     }
 }
 
+/// Whether a handler is about to run.
 fn is_signalled() -> bool {
-    with(|kernel| kernel.process.signals.due(&kernel.process.threads) != 0)
+    with(|kernel| {
+        kernel.process.signals.drop_ignored(&kernel.process.threads);
+        kernel.process.signals.due(&kernel.process.threads) != 0
+    })
 }
 
 /// Blocks a set of signals. Returns the set before.
@@ -124,7 +129,7 @@ pub fn masked<T>(mask: Pointer, len: usize, call: impl FnOnce() -> Result<T, Err
     let before = with(|kernel| set_mask(kernel, mask));
     let result = call();
     if matches!(result, Err(EINTR)) {
-        handle_signals();
+        handle_signals_and_block(Some(before));
     }
     with(|kernel| set_mask(kernel, before));
     result

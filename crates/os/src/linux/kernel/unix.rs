@@ -185,6 +185,9 @@ impl UnixSockets {
         }
         self.places.insert(place, id);
         self.get_mut(id).name = address.write();
+        // Linux looks up the name of a sender when its message is read.
+        let waiting = self.sockets.values_mut().flat_map(|unix| &mut unix.queue);
+        waiting.filter(|message| message.sender == id).for_each(|message| message.from = address.write());
         Ok(())
     }
 
@@ -312,7 +315,10 @@ impl UnixSockets {
     }
 
     fn remove(&mut self, id: Id, is_unaccepted: bool, base: &mut Base) {
-        let resets = self.discard_input(id, base) || is_unaccepted;
+        // One empty message is no loss.
+        let queue = &self.get(id).queue;
+        let resets = is_unaccepted || queue.len() > 1 || queue.iter().any(|message| !message.bytes.is_empty());
+        self.discard_input(id, base);
         let unix = self.sockets.remove(&id).expect("a socket is closed once");
         self.places.retain(|_, known| *known != id);
         self.crowded.retain(|(_, waiter)| *waiter != id);
@@ -340,7 +346,8 @@ impl UnixSockets {
         match kind {
             SOCK_STREAM if to.is_some() => return Err(if peer.is_some() { libc::EISCONN } else { EOPNOTSUPP }),
             SOCK_DGRAM if to.is_some() => _ = Address::read(message.to.unwrap_or_default())?,
-            SOCK_STREAM | SOCK_DGRAM => _ = peer.ok_or(ENOTCONN)?,
+            SOCK_DGRAM => {}
+            SOCK_STREAM => _ = peer.ok_or(ENOTCONN)?,
             _ => _ = unix.socket.take_error().and(peer.ok_or(ENOTCONN))?,
         }
         if kind == SOCK_STREAM {
@@ -361,7 +368,7 @@ impl UnixSockets {
         if unix.charged >= unix.send_buffer() {
             return Err(EAGAIN);
         }
-        let from = unix.name.clone();
+        let (from, bytes) = (unix.name.clone(), message.bytes.take(len)?);
         let receiver = match to.filter(|_| kind == SOCK_DGRAM) {
             Some(place) => self.find(id, &place?)?,
             None => peer.ok_or(ENOTCONN)?,
@@ -378,7 +385,6 @@ impl UnixSockets {
         if receiver != id && self.is_full_for(receiver, id) {
             return Err(self.wait_for_room(receiver, id));
         }
-        let bytes = message.bytes.take(len)?;
         self.get_mut(id).charged += OVERHEAD + len;
         self.get_mut(receiver).queue.push_back(Message { sender: id, from, bytes, read: 0 });
         if self.is_full_for(receiver, id) {

@@ -62,6 +62,8 @@ pub struct Interpreter<'a> {
     sharers_of_ports: usize,
     /// The only TCP socket that may connect from a chosen port.
     chosen_client: Option<usize>,
+    /// Whether each TCP socket has first tried to listen, or to connect.
+    listens: BTreeMap<usize, bool>,
     paths: Vec<String>,
 }
 
@@ -82,6 +84,7 @@ impl<'a> Interpreter<'a> {
             sent: (0, 0),
             sharers_of_ports: 0,
             chosen_client: None,
+            listens: BTreeMap::new(),
             paths: Vec::new(),
         }
     }
@@ -160,6 +163,12 @@ impl<'a> Interpreter<'a> {
                 return false;
             }
         }
+        if kind == Kind::Tcp && (name == "listen" || (name == "connect" && !words[1].contains("unspec"))) {
+            let has_listened = *self.listens.entry(id).or_insert(name == "listen");
+            if has_listened != (name == "listen") && is_closed(descriptor as c_int) {
+                return false;
+            }
+        }
         let (messages, bytes) = self.sent;
         match (name, kind) {
             (_, Kind::Other) => true,
@@ -175,6 +184,8 @@ impl<'a> Interpreter<'a> {
             ("setsockopt", Kind::UnixDatagrams | Kind::UnixConnection) => {
                 !["SO_REUSEPORT", "SO_RCVLOWAT"].contains(&words[2])
             }
+            ("setsockopt", Kind::Tcp) => words[2] != "SO_RCVLOWAT" || !words[3].starts_with("ints:-"),
+            ("getsockopt", Kind::Tcp) if words[2] == "IP_MULTICAST_TTL" => false,
             ("getsockopt", _) => network.is_private || !TUNED.contains(&words[2]),
             _ => true,
         }
@@ -207,6 +218,7 @@ impl<'a> Interpreter<'a> {
             self.open.insert(descriptor, Object { kind, id });
         }
         match name {
+            "accept" | "accept4" => drop(self.listens.insert(id, false)),
             "close" => drop(self.open.remove(&(registers[0] as c_int))),
             "close_range" if registers[2] == 0 => {
                 self.open.retain(|open, _| !(registers[0]..=registers[1]).contains(&i64::from(*open)));
@@ -254,6 +266,14 @@ fn port(socket: c_int) -> Option<u16> {
     // SAFETY: the address lives during the call, and has this length.
     let result = unsafe { libc::getsockname(socket, address.as_mut_ptr().cast(), &mut len) };
     (result == 0).then_some(u16::from_be((address[0] >> 16) as u16))
+}
+
+/// Whether a TCP socket neither listens nor has a connection.
+fn is_closed(socket: c_int) -> bool {
+    let (mut state, mut len) = (0_u8, 1);
+    // SAFETY: the state lives during the call, and has this length.
+    unsafe { libc::getsockopt(socket, libc::IPPROTO_TCP, libc::TCP_INFO, (&raw mut state).cast(), &mut len) };
+    state == 7
 }
 
 fn call(number: i64, registers: &[i64]) -> Result<i64, i64> {

@@ -46,6 +46,9 @@
 //! | timeouts of sockets in odd fractions of a second | the kernel rounds them to its tick |
 //! | the order of the events of epoll, and of signal handlers | Linux promises none |
 //! | `SO_REUSEPORT` and `SO_RCVLOWAT` on Unix sockets, unknown options, SCTP | they depend on the version or configuration of the kernel |
+//! | a TCP socket that listens after a connection, or connects after listening | new kernels forbid it, and the simulation allows it as 6.12 does |
+//! | the largest `SO_RCVLOWAT` | it is a sysctl |
+//! | `IP_MULTICAST_TTL` of TCP | it has no effect, and Linux keeps the TTL of the SYN there |
 //! | ports below 1024, hard limits | they depend on privileges |
 //! | other hosts, broadcast, multicast | the real side sends only to loopback addresses |
 //! | wild pointers other than null | the simulation runs in the memory of the program |

@@ -83,7 +83,9 @@ impl Host {
 
     /// Returns the source and the destination of packets from a socket with this local address.
     pub fn route(self, local: IpAddr, to: IpAddr) -> Result<(IpAddr, IpAddr), Errno> {
-        let source = Some(local).filter(|local| !local.is_unspecified() && !is_group(*local));
+        // A socket that `connect` has given an address of IPv6 can still send over IPv4.
+        let source = Some(local)
+            .filter(|local| !local.is_unspecified() && !is_group(*local) && (local.is_ipv4() || to.is_ipv6()));
         let loopback: IpAddr =
             if to.is_ipv4() || local.is_ipv4() { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() };
         // The wildcard means this host.
@@ -93,7 +95,7 @@ impl Host {
             IpAddr::V4(_) => self.0.into(),
             IpAddr::V6(_) => v6_of(self.0).into(),
         });
-        if from.is_ipv4() != to.is_ipv4() || (local.is_ipv4() && to.is_ipv6()) {
+        if local.is_ipv4() && to.is_ipv6() {
             Err(EAFNOSUPPORT)
         } else if !self.owns(from) {
             Err(libc::ENETUNREACH)

@@ -160,7 +160,10 @@ impl Connections {
                 let port = self.ports.choose(|_| false).ok_or(EADDRINUSE)?;
                 self.ports.take(id, &mut endpoint, port);
             }
-            port if self.is_taken(id, &endpoint, port) => return Err(EADDRINUSE),
+            port if self.is_taken(id, &endpoint, port) => {
+                self.get_mut(id).endpoint.local.set_ip(address::wildcard(endpoint.domain()));
+                return Err(EADDRINUSE);
+            }
             port => self.ports.take(id, &mut endpoint, port),
         }
         self.get_mut(id).endpoint = endpoint;

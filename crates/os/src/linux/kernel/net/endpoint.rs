@@ -27,12 +27,14 @@ pub struct Endpoint {
     /// Whether the program has named the address or the port. The socket then keeps it after a connection.
     pub keeps_ip: bool,
     pub keeps_port: bool,
+    /// Whether a TCP socket had `SO_REUSEADDR` at its `bind`. Linux remembers that for the port.
+    pub was_reusable: bool,
 }
 
 impl Endpoint {
     pub fn new(domain: c_int, kind: c_int) -> Endpoint {
         let (socket, local) = (Socket::new(domain, kind), SocketAddr::new(address::wildcard(domain), 0));
-        Endpoint { socket, local, peer: None, has_port: false, keeps_ip: false, keeps_port: false }
+        Endpoint { socket, local, peer: None, has_port: false, keeps_ip: false, keeps_port: false, was_reusable: false }
     }
 
     pub fn domain(&self) -> c_int {
@@ -70,6 +72,7 @@ impl Endpoint {
         self.local.set_ip(given.ip());
         self.keeps_ip = given.ip() != address::wildcard(self.domain());
         self.keeps_port = given.port() != 0;
+        self.was_reusable = self.socket.options.kind == libc::SOCK_STREAM && self.socket.options.is_on(REUSE_ADDRESS);
         if given.is_ipv6() && self.keeps_ip {
             self.socket.options.put(V6_ONLY, 1);
         }
@@ -96,7 +99,8 @@ impl Endpoint {
     pub fn collides(&self, other: &Endpoint, other_listens: bool) -> bool {
         let both = |option| self.socket.options.is_on(option) && other.socket.options.is_on(option);
         let overlap = self.covers(other.local.ip()) || other.covers(self.local.ip());
-        overlap && !both(REUSE_PORT) && (other_listens || !both(REUSE_ADDRESS))
+        let reuses = both(REUSE_ADDRESS) || (!self.has_port && self.was_reusable && other.was_reusable);
+        overlap && !both(REUSE_PORT) && (other_listens || !reuses)
     }
 
     /// Among the sockets that cover an address, that with the highest rank receives its packets.

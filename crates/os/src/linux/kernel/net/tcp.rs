@@ -265,7 +265,13 @@ impl Tcp {
             return;
         }
         match self.state {
-            State::SynReceived => self.establish(base),
+            State::SynReceived => {
+                self.establish(base);
+                // A `shutdown` before the connection has failed, but has left its mark.
+                if self.endpoint.socket.shut.writes {
+                    self.finish(base);
+                }
+            }
             State::FinWait1 => {
                 self.state = State::FinWait2;
                 base.wake(self.id, ANY);

@@ -34,6 +34,8 @@ struct Arrived {
     datagram: Datagram,
     header: Header,
     wall_ns: u64,
+    /// Linux notes the interface of an IPv4 datagram only if the socket asks for it at that time.
+    has_route: bool,
 }
 
 pub struct Udp {
@@ -164,7 +166,7 @@ impl Udp {
 }
 
 /// The control messages that the options of a receiver ask for, in the order of Linux.
-fn controls(options: &Options, Arrived { datagram, header, wall_ns }: &Arrived) -> Vec<Control> {
+fn controls(options: &Options, Arrived { datagram, header, wall_ns, has_route }: &Arrived) -> Vec<Control> {
     let mut controls = Vec::new();
     let mut add = |option, level, kind, parts: &[&[u8]]| {
         if options.is_on(option) {
@@ -175,11 +177,12 @@ fn controls(options: &Options, Arrived { datagram, header, wall_ns }: &Arrived) 
     add(options::TIMESTAMP, SOL_SOCKET, libc::SCM_TIMESTAMP, &[&seconds, &(nanos / 1_000).to_ne_bytes()]);
     add(options::TIMESTAMP_NS, SOL_SOCKET, libc::SCM_TIMESTAMPNS, &[&seconds, &nanos.to_ne_bytes()]);
     let to = datagram.to.ip();
-    let [interface, class, hops] = [Host::interface(to), header.class.into(), header.hops.into()].map(i32::to_ne_bytes);
+    let interface = if *has_route { Host::interface(to) } else { 0 };
+    let [interface, class, hops] = [interface, header.class.into(), header.hops.into()].map(i32::to_ne_bytes);
     add(options::V6_PACKET_INFO, IPPROTO_IPV6, libc::IPV6_PKTINFO, &[&address::mapped(to).octets(), &interface]);
     if let IpAddr::V4(to) = to {
         // The first address is the one from which to answer.
-        let own = if address::is_group(to.into()) { Ipv4Addr::UNSPECIFIED } else { to };
+        let own = if address::is_group(to.into()) || !has_route { Ipv4Addr::UNSPECIFIED } else { to };
         add(options::PACKET_INFO, IPPROTO_IP, libc::IP_PKTINFO, &[&interface, &own.octets(), &to.octets()]);
         add(options::RECEIVE_TTL, IPPROTO_IP, libc::IP_TTL, &[&hops]);
         add(options::RECEIVE_TOS, IPPROTO_IP, libc::IP_TOS, &[&[header.class]]);
@@ -270,9 +273,10 @@ impl Datagrams {
         let named = match message.to.map(|given| address::family(given).map(|family| (given, family))).transpose()? {
             Some((given, AF_UNSPEC)) if is_v4 => Some(address::read_as(AF_INET, given)?),
             None | Some((_, AF_UNSPEC)) => None,
+            Some((_, AF_INET)) if udp.endpoint.is_v6_only() => return Err(libc::ENETUNREACH),
             Some((given, _)) => Some(udp.read_peer(given).map_err(|error| if is_v4 { error } else { EINVAL })?),
         };
-        if named.is_some_and(|to| to.port() == 0) {
+        if named.is_some_and(|to| to.port() == 0 && !(to.is_ipv4() && udp.endpoint.is_v6_only())) {
             return Err(EINVAL);
         }
         let to = named.or(udp.endpoint.peer).ok_or(libc::EDESTADDRREQ)?;
@@ -287,6 +291,9 @@ impl Datagrams {
         }
         let from = SocketAddr::new(from, udp.endpoint.local.port());
         let datagram = Datagram { from, to, payload: Payload::Bytes(message.bytes.take(len)?) };
+
+        // The memory of the datagram is free again at once, which is an edge for epoll.
+        base.wake(id, WRITABLE | BAND);
 
         let (options, ip) = (&udp.endpoint.socket.options, to.ip());
         let (loops, is_confined) = match ip {
@@ -312,8 +319,9 @@ impl Datagrams {
 
     fn deliver(&mut self, datagram: Datagram, header: Header, base: &mut Base) {
         let Datagram { from, to, .. } = datagram;
+        let is_sender = |peer: SocketAddr| peer.ip() == from.ip() && [0, from.port()].contains(&peer.port());
         let users = self.ports.users(to.port()).map(|id| (id, &self.get(id).endpoint));
-        let candidates = users.filter(|(_, it)| it.covers(to.ip()) && it.peer.is_none_or(|peer| peer == from));
+        let candidates = users.filter(|(_, it)| it.covers(to.ip()) && it.peer.is_none_or(is_sender));
         let receivers: Vec<Id> = if address::is_group(to.ip()) {
             candidates.map(|(id, _)| id).filter(|id| self.hears(*id, to.ip())).collect()
         } else {
@@ -335,7 +343,14 @@ impl Datagrams {
                 }
                 Payload::Bytes(_) | Payload::Damaged if has_room => {
                     udp.charged += memory(&datagram);
-                    udp.queue.push_back(Arrived { datagram: datagram.clone(), header, wall_ns: base.time.wall_ns });
+                    let asks = |option| udp.endpoint.socket.options.is_on(option);
+                    let has_route = to.is_ipv6() || asks(options::PACKET_INFO) || asks(options::V6_PACKET_INFO);
+                    udp.queue.push_back(Arrived {
+                        datagram: datagram.clone(),
+                        header,
+                        wall_ns: base.time.wall_ns,
+                        has_route,
+                    });
                     base.wake(id, READABLE);
                 }
                 _ => {}

@@ -139,6 +139,13 @@ impl Signals {
         own.fold(0, |set, signal| set | bit(signal.number))
     }
 
+    /// Drops the signals that were blocked until now, and that the running thread ignores.
+    pub fn drop_ignored(&mut self, threads: &Threads) {
+        let ignored =
+            (1..=SIGNAL_MAX).filter(|signal| self.is_ignored(*signal)).fold(0, |set, signal| set | bit(signal));
+        while self.take(ignored & self.due(threads), threads.running()).is_some() {}
+    }
+
     /// Takes the next signal of a set: those for this thread alone first, and then by number.
     pub fn take(&mut self, set: u64, thread: ThreadId) -> Option<Signal> {
         let is_meant =
