@@ -10,28 +10,32 @@ use tokio::time::{interval, sleep};
 
 use crate::run;
 
+/// tokio rounds a deadline up to its next millisecond, and then the timeout for the kernel.
 #[test]
-fn timers_are_exact() {
+fn timers_of_tokio_are_late_by_two_of_its_ticks_at_most() {
     let run = run::calmly(
         program("timers", async |_| {
-            let start = Instant::now();
+            let check = |start: Instant, millis| {
+                let late = start.elapsed().checked_sub(Duration::from_millis(millis)).expect("no timer is early");
+                assert!(late <= Duration::from_millis(2) + run::LATE_MAX, "{late:?}");
+            };
             for millis in [1, 10, 250] {
+                let start = Instant::now();
                 sleep(Duration::from_millis(millis)).await;
-                println!("{:?}", start.elapsed());
+                check(start, millis);
             }
-            let mut ticks = interval(Duration::from_millis(7));
-            for _ in 0..3 {
+            let (start, mut ticks) = (Instant::now(), interval(Duration::from_millis(7)));
+            for tick in 0..20 {
                 ticks.tick().await;
+                check(start, 7 * tick);
             }
-            println!("{:?}", start.elapsed());
-            std::thread::sleep(Duration::from_nanos(1_234_567));
-            println!("{:?}", start.elapsed());
+            println!("ends");
             std::future::pending::<()>().await;
         })
         .nodes(1..=1),
     );
     run.assert_passed();
-    assert_eq!(run.lines, ["n1 1ms", "n1 11ms", "n1 261ms", "n1 275ms", "n1 276.234567ms"]);
+    assert_eq!(run.lines, ["n1 ends"]);
 }
 
 #[test]

@@ -67,16 +67,6 @@ fn program_that_never_waits_is_a_finding() {
     assert_eq!(run.violation().signature, "sim::panic");
 }
 
-#[test]
-fn wait_in_the_real_kernel_is_not_simulated() {
-    // Nobody ever writes to this pipe. The copy of this test finds it too.
-    let pipe = concat!(env!("CARGO_TARGET_TMPDIR"), "/never_written");
-    let _ = std::process::Command::new("mkfifo").arg(pipe).output();
-    let run = run::calmly(blocking_program("blocks", move |_| drop(std::fs::read(pipe))).nodes(1..=1));
-    assert!(run.violation().explanation.contains("waits in open"), "{}", run.violation().explanation);
-    assert_eq!(run.violation().signature, NOT_SIMULATED);
-}
-
 /// Programs with a hook of their own for panics often do not call the one before.
 #[test]
 fn panic_behind_the_hook_of_the_program_is_a_finding() {

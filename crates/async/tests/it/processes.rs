@@ -32,47 +32,41 @@ fn each_boot_has_its_own_statics() {
 
 #[test]
 fn threads_wait_for_each_other_in_virtual_time() {
-    let run = run::calmly(
-        blocking_program("threads", |_| {
-            let start = Instant::now();
-            let (numbers, received) = mpsc::channel();
-            let sender = thread::spawn(move || {
-                for number in 0..3 {
-                    thread::sleep(Duration::from_millis(5));
-                    numbers.send(number).unwrap();
-                }
-            });
-            received.iter().for_each(|number| println!("{number} after {:?}", start.elapsed()));
-            sender.join().unwrap();
-            let shared = Arc::new((Mutex::new(0), Condvar::new()));
-            let workers: Vec<_> = (1..=3u64)
-                .map(|index| {
-                    let shared = Arc::clone(&shared);
-                    thread::spawn(move || {
-                        let mut count = shared.0.lock().unwrap();
-                        // The lock is held while this thread sleeps, so the others wait for it.
-                        thread::sleep(Duration::from_millis(index));
-                        *count += 1;
-                        shared.1.notify_all();
-                    })
-                })
-                .collect();
-            let waited = shared.1.wait_while(shared.0.lock().unwrap(), |count| *count < 3).unwrap();
-            println!("{} after {:?}", *waited, start.elapsed());
-            drop(waited);
-            workers.into_iter().for_each(|worker| worker.join().unwrap());
-            let (_sender, never) = mpsc::channel::<()>();
-            println!("{:?} after {:?}", never.recv_timeout(Duration::from_millis(9)), start.elapsed());
-            loop {
-                thread::park();
+    run::to_end("threads", || {
+        let start = Instant::now();
+        let (numbers, received) = mpsc::channel();
+        let sender = thread::spawn(move || {
+            for number in 0..3 {
+                thread::sleep(Duration::from_millis(5));
+                numbers.send(number).unwrap();
             }
-        })
-        .nodes(1..=1),
-    );
-    run.assert_passed();
-    let expected =
-        ["n1 0 after 5ms", "n1 1 after 10ms", "n1 2 after 15ms", "n1 3 after 21ms", "n1 Err(Timeout) after 30ms"];
-    assert_eq!(run.lines, expected);
+        });
+        for number in 0..3 {
+            assert_eq!(received.recv(), Ok(number));
+            run::assert_on_time(start.elapsed(), 5 * u64::from(number + 1), number + 1);
+        }
+        sender.join().unwrap();
+        let shared = Arc::new((Mutex::new(0), Condvar::new()));
+        let workers: Vec<_> = (1..=3u64)
+            .map(|index| {
+                let shared = Arc::clone(&shared);
+                thread::spawn(move || {
+                    let mut count = shared.0.lock().unwrap();
+                    // The lock is held while this thread sleeps, so the others wait for it.
+                    thread::sleep(Duration::from_millis(index));
+                    *count += 1;
+                    shared.1.notify_all();
+                })
+            })
+            .collect();
+        let waited = shared.1.wait_while(shared.0.lock().unwrap(), |count| *count < 3).unwrap();
+        run::assert_on_time(start.elapsed(), 21, 6);
+        drop(waited);
+        workers.into_iter().for_each(|worker| worker.join().unwrap());
+        let (_sender, never) = mpsc::channel::<()>();
+        assert_eq!(never.recv_timeout(Duration::from_millis(9)), Err(mpsc::RecvTimeoutError::Timeout));
+        run::assert_on_time(start.elapsed(), 30, 7);
+    });
 }
 
 /// The allocator of libc reads a file when a thread returns much memory. The simulated call must not need the allocator's lock.
@@ -129,13 +123,14 @@ fn blocking_tasks_run_beside_the_runtime() {
             let (first, second, third) = (slow(30), slow(10), slow(20));
             let (first, second, third) = tokio::join!(first, second, third);
             first.and(second).and(third).unwrap();
-            println!("{:?}", start.elapsed());
+            run::assert_on_time(start.elapsed(), 30, 1);
+            println!("ends");
             std::future::pending::<()>().await;
         })
         .nodes(1..=1),
     );
     run.assert_passed();
-    assert_eq!(run.lines, ["n1 30ms"]);
+    assert_eq!(run.lines, ["n1 ends"]);
 }
 
 /// The copy of a test gets the shared memory as descriptor 100. The test runs again alone, so that no other takes that number first.

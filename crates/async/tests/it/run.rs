@@ -1,9 +1,12 @@
 //! Runs one seed of a program, and returns what it printed.
 
+use std::thread;
+use std::time::Duration;
+
 use sim::{
     Case, Checks, End, Expansion, FaultKind, Faults, Hex, Outcome, Record, RunOptions, Survival, TracedEvent, Violation,
 };
-use squall_async::{Program, Scenario, Vocabulary};
+use squall_async::{Program, Scenario, Vocabulary, blocking_program};
 
 /// The result of one run.
 pub struct Run {
@@ -31,6 +34,31 @@ impl Run {
 /// Runs a program without faults.
 pub fn calmly<K: Checks<Vocabulary>, V: Survival<Vocabulary>>(program: Program<K, V>) -> Run {
     seed(program.scenario(|builder| builder.faults(Faults::none())), 1)
+}
+
+/// Runs a function in one node without faults. It must return.
+#[track_caller]
+pub fn to_end(name: &str, main: impl Fn() + Send + Sync + 'static) {
+    let program = blocking_program(name, move |_| {
+        main();
+        println!("ends");
+        loop {
+            thread::park();
+        }
+    });
+    let run = calmly(program.nodes(1..=1));
+    run.assert_passed();
+    assert_eq!(run.lines, ["n1 ends"]);
+}
+
+/// The largest value of `sim.os.timer_slack_ns`, and the time of the calls around a wait.
+pub const LATE_MAX: Duration = Duration::from_micros(200 + 20);
+
+/// Asserts that a number of waits have not ended early, and each at most [`LATE_MAX`] late.
+#[track_caller]
+pub fn assert_on_time(elapsed: Duration, asked_ms: u64, waits: u32) {
+    let asked = Duration::from_millis(asked_ms);
+    assert!((asked..=asked + waits * LATE_MAX).contains(&elapsed), "expected {asked:?}; received {elapsed:?}");
 }
 
 /// Runs one seed of a program.

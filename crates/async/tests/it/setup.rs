@@ -360,7 +360,8 @@ fn nodes_keep_their_groups_and_names_without_other_nodes() {
         assert_eq!(names(node.nodes()), "db1 web1 web2 db4");
         assert_eq!(names(node.members("web")), "web1 web2");
         assert_eq!(resolved("n6"), resolved("db4"));
-        assert_eq!(resolved("web")[0], "10.0.0.3");
+        // libc sorts them by their distance from the own address.
+        assert_eq!(BTreeSet::from_iter(resolved("web")), ["10.0.0.3", "10.0.0.5"].map(String::from).into());
         println!("{:?}, {arguments}, {}, {}", node.group(), own.address_v6(), names(node.peers()));
     };
     let db = Group::blocking("db", 2..=4, once(describe)).setup(|_| Setup::new().arg("own"));

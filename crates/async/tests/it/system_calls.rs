@@ -14,22 +14,13 @@ use crate::run;
 
 #[test]
 fn clocks_without_libc_show_virtual_time() {
-    let run = run::calmly(
-        blocking_program("own_clock", |_| {
-            for clock in [ClockId::Monotonic, ClockId::Realtime] {
-                let start = clock_gettime(clock);
-                thread::sleep(Duration::from_millis(30));
-                let passed = clock_gettime(clock) - start;
-                println!("{clock:?} {} {}", passed.tv_sec, passed.tv_nsec);
-            }
-            loop {
-                thread::park();
-            }
-        })
-        .nodes(1..=1),
-    );
-    run.assert_passed();
-    assert_eq!(run.lines, ["n1 Monotonic 0 30000000", "n1 Realtime 0 30000000"]);
+    run::to_end("own_clock", || {
+        for clock in [ClockId::Monotonic, ClockId::Realtime] {
+            let start = clock_gettime(clock);
+            thread::sleep(Duration::from_millis(30));
+            run::assert_on_time((clock_gettime(clock) - start).try_into().unwrap(), 30, 1);
+        }
+    });
 }
 
 #[test]
@@ -52,18 +43,10 @@ fn files_without_libc_are_on_the_simulated_disk() {
 
 #[test]
 fn programs_that_block_all_signals_keep_their_system_calls() {
-    let run = run::calmly(
-        blocking_program("blocked_signals", |_| {
-            SigSet::all().thread_block().unwrap();
-            println!("{:?}", clock_gettime(ClockId::Monotonic).tv_nsec % 1_000_000);
-            loop {
-                thread::park();
-            }
-        })
-        .nodes(1..=1),
-    );
-    run.assert_passed();
-    assert_eq!(run.lines, ["n1 0"]);
+    run::to_end("blocked_signals", || {
+        SigSet::all().thread_block().unwrap();
+        assert_eq!(clock_gettime(ClockId::Monotonic).tv_sec, 1_000_000);
+    });
 }
 
 /// Libraries for cryptography collect these differences.
@@ -86,20 +69,11 @@ fn reads_of_the_processor_counter_take_different_times() {
 
 #[test]
 fn waits_without_descriptors_take_virtual_time() {
-    let run = run::calmly(
-        blocking_program("own_wait", |_| {
-            let start = Instant::now();
-            let timeout = rustix::event::Timespec { tv_sec: 3, tv_nsec: 0 };
-            rustix::event::poll(&mut [], Some(&timeout)).unwrap();
-            println!("{:?}", start.elapsed());
-            loop {
-                thread::park();
-            }
-        })
-        .nodes(1..=1),
-    );
-    run.assert_passed();
-    assert_eq!(run.lines, ["n1 3s"]);
+    run::to_end("own_wait", || {
+        let start = Instant::now();
+        rustix::event::poll(&mut [], Some(&rustix::event::Timespec { tv_sec: 3, tv_nsec: 0 })).unwrap();
+        run::assert_on_time(start.elapsed(), 3_000, 1);
+    });
 }
 
 #[test]
@@ -108,6 +82,7 @@ fn ids_and_memory_are_the_same_on_each_machine() {
         blocking_program("own_machine", |_| {
             let machine = rustix::system::sysinfo();
             let [process, thread] = [rustix::process::getpid(), rustix::thread::gettid()].map(|id| id.as_raw_nonzero());
+            assert_eq!(machine.uptime, clock_gettime(ClockId::Boottime).tv_sec);
             println!("process {process}, thread {thread}, {} GiB, {} s", machine.totalram >> 30, machine.uptime);
             loop {
                 thread::park();
@@ -116,5 +91,5 @@ fn ids_and_memory_are_the_same_on_each_machine() {
         .nodes(1..=1),
     );
     run.assert_passed();
-    assert_eq!(run.lines, ["n1 process 1, thread 1, 16 GiB, 0 s"]);
+    assert_eq!(run.lines, ["n1 process 1, thread 1, 16 GiB, 1000000 s"]);
 }
