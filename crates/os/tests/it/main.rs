@@ -5,4 +5,5 @@
 
 mod generated;
 mod isolation;
+mod manual;
 mod node;

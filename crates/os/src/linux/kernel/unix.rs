@@ -368,6 +368,25 @@ impl UnixSockets {
         if unix.charged >= unix.send_buffer() {
             return Err(EAGAIN);
         }
+        // A message that fails from here on frees its memory, which is an edge for epoll.
+        let is_writable = unix.is_writable();
+        self.enqueue(id, len, message, to, base).inspect_err(|error| {
+            if is_writable && *error != EAGAIN && kind != SOCK_STREAM {
+                base.wake(id, WRITABLE | BAND);
+            }
+        })
+    }
+
+    fn enqueue(
+        &mut self,
+        id: Id,
+        len: usize,
+        message: &mut Outgoing<'_>,
+        to: Option<Result<Place, Errno>>,
+        base: &mut Base,
+    ) -> Result<usize, Errno> {
+        let unix = self.get(id);
+        let (kind, peer) = (unix.kind(), unix.peer);
         let (from, bytes) = (unix.name.clone(), message.bytes.take(len)?);
         let receiver = match to.filter(|_| kind == SOCK_DGRAM) {
             Some(place) => self.find(id, &place?)?,
@@ -438,6 +457,10 @@ impl UnixSockets {
             unix.socket.take_error()?;
             return if unix.socket.shut.reads { Ok(Received::default()) } else { Err(EAGAIN) };
         };
+        // A call that still wants bytes takes the error, and returns only its bytes.
+        if message.has(libc::MSG_WAITALL) && message.into.left() > 0 {
+            unix.socket.error = 0;
+        }
         while let Some(chunk) = self.get_mut(id).queue.pop_front_if(|chunk| chunk.read == chunk.bytes.len()) {
             self.free(&chunk, base);
         }

@@ -9,12 +9,14 @@ use serde::{Deserialize, Serialize};
 
 use super::address::{self, Host};
 use crate::linux::kernel::base::{Errno, Id};
-use crate::linux::kernel::options::{FREE_BIND, REUSE_ADDRESS, REUSE_PORT, V6_FREE_BIND, V6_ONLY};
+use crate::linux::kernel::options::{FREE_BIND, Name, REUSE_ADDRESS, REUSE_PORT, V6_FREE_BIND, V6_ONLY};
 use crate::linux::kernel::socket::Socket;
 
 /// `ip_local_port_range`.
 const FIRST_PORT: u16 = 32_768;
 const PORTS: u16 = 60_999 - FIRST_PORT + 1;
+
+const SHARING: [Name; 2] = [REUSE_ADDRESS, REUSE_PORT];
 
 /// A socket with its addresses.
 #[derive(Clone, Serialize, Deserialize)]
@@ -27,14 +29,14 @@ pub struct Endpoint {
     /// Whether the program has named the address or the port. The socket then keeps it after a connection.
     pub keeps_ip: bool,
     pub keeps_port: bool,
-    /// Whether a TCP socket had `SO_REUSEADDR` at its `bind`. Linux remembers that for the port.
-    pub was_reusable: bool,
+    /// Whether a TCP socket had each of [`SHARING`] at its `bind`. Linux remembers that for the port.
+    pub shared: [bool; 2],
 }
 
 impl Endpoint {
     pub fn new(domain: c_int, kind: c_int) -> Endpoint {
         let (socket, local) = (Socket::new(domain, kind), SocketAddr::new(address::wildcard(domain), 0));
-        Endpoint { socket, local, peer: None, has_port: false, keeps_ip: false, keeps_port: false, was_reusable: false }
+        Endpoint { socket, local, peer: None, has_port: false, keeps_ip: false, keeps_port: false, shared: [false; 2] }
     }
 
     pub fn domain(&self) -> c_int {
@@ -72,7 +74,8 @@ impl Endpoint {
         self.local.set_ip(given.ip());
         self.keeps_ip = given.ip() != address::wildcard(self.domain());
         self.keeps_port = given.port() != 0;
-        self.was_reusable = self.socket.options.kind == libc::SOCK_STREAM && self.socket.options.is_on(REUSE_ADDRESS);
+        self.shared =
+            SHARING.map(|option| self.socket.options.kind == libc::SOCK_STREAM && self.socket.options.is_on(option));
         if given.is_ipv6() && self.keeps_ip {
             self.socket.options.put(V6_ONLY, 1);
         }
@@ -97,10 +100,14 @@ impl Endpoint {
 
     /// Whether two sockets cannot have the same port.
     pub fn collides(&self, other: &Endpoint, other_listens: bool) -> bool {
-        let both = |option| self.socket.options.is_on(option) && other.socket.options.is_on(option);
-        let overlap = self.covers(other.local.ip()) || other.covers(self.local.ip());
-        let reuses = both(REUSE_ADDRESS) || (!self.has_port && self.was_reusable && other.was_reusable);
-        overlap && !both(REUSE_PORT) && (other_listens || !reuses)
+        let [shares_address, shares_port] = [0, 1].map(|index| {
+            let both = self.socket.options.is_on(SHARING[index]) && other.socket.options.is_on(SHARING[index]);
+            both || (!self.has_port && self.shared[index] && other.shared[index])
+        });
+        // To the wildcard of IPv4, each socket that could have an IPv4 peer counts.
+        let takes_all = self.domain() == AF_INET && self.local.ip().is_unspecified() && !other.is_v6_only();
+        let overlap = takes_all || self.covers(other.local.ip()) || other.covers(self.local.ip());
+        overlap && !shares_port && (other_listens || !shares_address)
     }
 
     /// Among the sockets that cover an address, that with the highest rank receives its packets.

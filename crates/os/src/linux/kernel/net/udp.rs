@@ -272,7 +272,12 @@ impl Datagrams {
         }
         let named = match message.to.map(|given| address::family(given).map(|family| (given, family))).transpose()? {
             Some((given, AF_UNSPEC)) if is_v4 => Some(address::read_as(AF_INET, given)?),
-            None | Some((_, AF_UNSPEC)) => None,
+            // A socket of IPv6 passes an IPv4 peer on as if the program had named it, unless the program has named nothing.
+            None => udp.endpoint.peer.filter(|peer| peer.is_ipv4() && !is_v4),
+            Some((_, AF_UNSPEC)) if udp.endpoint.peer.is_some_and(|peer| peer.is_ipv4()) => {
+                return Err(libc::ENETUNREACH);
+            }
+            Some((_, AF_UNSPEC)) => None,
             Some((_, AF_INET)) if udp.endpoint.is_v6_only() => return Err(libc::ENETUNREACH),
             Some((given, _)) => Some(udp.read_peer(given).map_err(|error| if is_v4 { error } else { EINVAL })?),
         };
@@ -280,7 +285,9 @@ impl Datagrams {
             return Err(EINVAL);
         }
         let to = named.or(udp.endpoint.peer).ok_or(libc::EDESTADDRREQ)?;
-        let (source, header) = udp.header(to.ip(), message.controls)?;
+        // The wildcard of IPv6 leads to IPv4, if the socket has such an address.
+        let ip = if udp.endpoint.local.is_ipv4() && to.is_ipv6() { Ipv4Addr::LOCALHOST.into() } else { to.ip() };
+        let (source, header) = udp.header(ip, message.controls)?;
         let (from, to) = udp.route(host, source, to)?;
         if len > udp.len_max(host, to.ip()) {
             return Err(EMSGSIZE);
