@@ -4,6 +4,7 @@
 #![expect(clippy::disallowed_methods, reason = "the tests use the real machine")]
 
 mod generated;
+mod interfaces;
 mod isolation;
 mod manual;
 mod node;

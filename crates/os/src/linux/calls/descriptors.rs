@@ -11,6 +11,7 @@ use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::{Errno, Id};
 use crate::linux::kernel::counters::EventCounter;
 use crate::linux::kernel::machine::Kind;
+use crate::linux::kernel::net::netlink::INTERFACES;
 use crate::linux::kernel::process::Descriptor;
 use crate::linux::kernel::process::threads::{Awaited, Breaks, Ending, Wait};
 use crate::linux::process::{wait, with};
@@ -174,6 +175,16 @@ pub fn ioctl(descriptor: c_int, request: u32, argument: Pointer) -> Result<(), E
                 (Kind::Epoll(_), ..) => return Err(EINVAL),
                 _ => machine.pipe(id).ok_or(libc::ENOTTY)?.0.waiting(),
             },
+            // These two take an `ifreq`: a name of 16 bytes, and a number.
+            libc::SIOCGIFINDEX if is_socket => {
+                let name = argument.text()?;
+                let index = INTERFACES.iter().position(|known| *known == name).ok_or(libc::ENODEV)?;
+                return argument.at(16).write(index as c_int + 1);
+            }
+            libc::SIOCGIFNAME if is_socket => {
+                let index = (argument.at(16).read::<c_int>()? as usize).wrapping_sub(1);
+                return argument.write_bytes(format!("{}\0", INTERFACES.get(index).ok_or(libc::ENODEV)?).as_bytes());
+            }
             0x8900..=0x89ff if is_socket => return Err(Limit::InterfaceRequest.into()),
             _ if matches!(machine.object(id).kind, Kind::Epoll(_)) => return Err(EINVAL),
             // Nothing here is a terminal, or a file system with extensions.

@@ -54,6 +54,11 @@ pub fn send_to(
     if controls.iter().any(|control| control.level == libc::SOL_SOCKET) {
         return Err(Limit::PassedDescriptors.into());
     }
+    if family == Family::Netlink {
+        let request = bytes.take(bytes.left())?;
+        let is_answered = with(|kernel| kernel.machine.ask_netlink(socket, &request));
+        return if is_answered { Ok(request.len()) } else { Err(Limit::NetlinkRequest.into()) };
+    }
     let place = to.filter(|_| family == Family::Unix).map(|to| find(socket, to));
     let mut done = 0;
     loop {

@@ -132,10 +132,11 @@ pub fn limits() -> Limits {
     let absent = unsupported::ABSENT.map(|(number, _)| number);
     let others = [&PASSED[..], &absent, &[libc::SYS_mmap, libc::SYS_mremap, libc::SYS_munmap]].concat();
     let refused = names::ALL.iter().filter(|number| !table::has(**number) && !others.contains(number));
+    let absent_options = options::ABSENT.map(|(_, option)| option).into_iter().chain(unsupported::ABSENT_FLAGS);
     Limits {
         refused: refused.map(|number| name(*number)).collect(),
         refused_uses: unsupported::LIMITS.iter().map(|(limit, _)| (*limit).to_owned()).collect(),
-        absent: absent.into_iter().map(name).chain(options::ABSENT.map(|(_, option)| option.to_owned())).collect(),
+        absent: absent.into_iter().map(name).chain(absent_options.map(str::to_owned)).collect(),
     }
 }
 

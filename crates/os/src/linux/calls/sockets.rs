@@ -46,9 +46,8 @@ fn check_kind(domain: c_int, kind: c_int, protocol: c_int) -> Result<(c_int, c_i
         (AF_INET | AF_INET6, libc::SOCK_RAW, _) | (libc::AF_PACKET, ..) => return Err(libc::EPERM),
         (AF_INET | AF_INET6, SOCK_STREAM | SOCK_DGRAM, _) | (AF_UNIX, ..) => return Err(libc::EPROTONOSUPPORT),
         (AF_INET | AF_INET6, ..) => return Err(libc::ESOCKTNOSUPPORT),
-        (libc::AF_NETLINK, ..) => {
-            return Err(with(|kernel| kernel.machine.base.lack("AF_NETLINK", libc::EAFNOSUPPORT)));
-        }
+        (libc::AF_NETLINK, libc::SOCK_RAW | SOCK_DGRAM, libc::NETLINK_ROUTE) => kind,
+        (libc::AF_NETLINK, ..) => return Err(libc::EPROTONOSUPPORT),
         _ => return Err(libc::EAFNOSUPPORT),
     };
     Ok((kind, flags))
@@ -88,6 +87,14 @@ pub fn find(socket: Id, address: &[u8]) -> Result<Place, Errno> {
     })
 }
 
+/// Only the port 0 is simulated: any port for `bind`, and the kernel as a peer. No group ever has news, because no interface changes.
+fn check_netlink(address: &[u8]) -> Result<(), Errno> {
+    if address.len() < 12 || family(address)? != libc::AF_NETLINK {
+        return Err(EINVAL);
+    }
+    if address[4..8] == [0; 4] { Ok(()) } else { Err(Limit::NetlinkRequest.into()) }
+}
+
 pub fn bind(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Errno> {
     holding(descriptor, |socket| {
         let family = with(|kernel| kernel.machine.family(socket))?;
@@ -95,6 +102,7 @@ pub fn bind(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Errno
         match family {
             Family::Tcp => with(|kernel| kernel.machine.tcp.bind(socket, &given)),
             Family::Udp => with(|kernel| kernel.machine.udp.bind(socket, &given)),
+            Family::Netlink => check_netlink(&given),
             Family::Unix if given == unix::FAMILY => with(|kernel| kernel.machine.unix.bind_anywhere(socket)),
             Family::Unix => {
                 let address = Address::read(&given)?;
@@ -119,6 +127,7 @@ pub fn connect(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Er
         let patience = with(|kernel| Patience::of(kernel, socket, 0, true));
         match with(|kernel| kernel.machine.family(socket))? {
             Family::Udp => with(|kernel| kernel.machine.udp.connect(socket, &given)),
+            Family::Netlink => check_netlink(&given),
             Family::Unix => {
                 let kind = with(|kernel| kernel.machine.unix.get(socket).socket.options.kind);
                 let disconnects = kind == SOCK_DGRAM && family(&given)? == libc::AF_UNSPEC;

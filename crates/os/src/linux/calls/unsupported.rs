@@ -26,7 +26,8 @@ limits! {
     FutexOperation: "a futex with priority inheritance or `FUTEX_WAKE_OP`", "use a lock that only waits and wakes, such as those of `std`";
     HugeFile: "a file of more than 1 GiB", "configure smaller files";
     InheritedDescriptor: "a socket, pipe or removed file that the test has opened", "open it within the program";
-    InterfaceRequest: "an `ioctl` for network interfaces", "take the address from `ProgramContext::host`";
+    InterfaceRequest: "an `ioctl` for the settings of a network interface", "ask `getifaddrs` instead";
+    NetlinkRequest: "a netlink request other than for all interfaces or addresses", "ask `getifaddrs` or `ProgramContext::host` instead";
     PacketPipe: "`O_DIRECT` for a pipe", "use a pair of `SOCK_SEQPACKET` sockets";
     PassedDescriptors: "a control message of `SOL_SOCKET`, such as `SCM_RIGHTS`", "share the descriptor between threads directly";
     ProcessControl: "a rare operation of `prctl`", "turn off the sandbox or the hardening of the program in this test";
@@ -53,20 +54,16 @@ pub fn limit(error: Errno) -> Option<(&'static str, &'static str)> {
 }
 
 /// The calls that programs only probe, each with the error of a kernel or a file system without it.
-pub const ABSENT: [(c_long, Errno); 23] = [
+pub const ABSENT: [(c_long, Errno); 19] = [
     (libc::SYS_clone3, libc::ENOSYS),
     (libc::SYS_copy_file_range, libc::ENOSYS),
     (libc::SYS_fallocate, libc::EOPNOTSUPP),
-    (libc::SYS_fanotify_init, libc::ENOSYS),
     (libc::SYS_futex_waitv, libc::ENOSYS),
     (libc::SYS_get_mempolicy, libc::ENOSYS),
-    (libc::SYS_inotify_init, libc::ENOSYS),
-    (libc::SYS_inotify_init1, libc::ENOSYS),
     (libc::SYS_io_setup, libc::ENOSYS),
     (libc::SYS_io_uring_setup, libc::ENOSYS),
     (libc::SYS_landlock_create_ruleset, libc::ENOSYS),
     (libc::SYS_mbind, libc::ENOSYS),
-    (libc::SYS_memfd_create, libc::ENOSYS),
     (libc::SYS_memfd_secret, libc::ENOSYS),
     (libc::SYS_openat2, libc::ENOSYS),
     (libc::SYS_perf_event_open, libc::ENOSYS),
@@ -78,6 +75,9 @@ pub const ABSENT: [(c_long, Errno); 23] = [
     (libc::SYS_sync_file_range, libc::ENOSYS),
     (libc::SYS_userfaultfd, libc::ENOSYS),
 ];
+
+/// The flags and operations that programs only probe.
+pub const ABSENT_FLAGS: [&str; 2] = ["O_TMPFILE", "PR_GET_AUXV"];
 
 /// Returns a call with its arguments, such as `link("/a", "/b")`.
 pub fn call(number: c_long, arguments: [Argument; 6]) -> String {
@@ -94,7 +94,9 @@ pub fn call(number: c_long, arguments: [Argument; 6]) -> String {
 /// The parameters of a call: `s` is a string, `d` the descriptor of a directory, `i` an `int`, `l` a length, and `x` an address or flags.
 fn parameters(number: c_long) -> &'static str {
     match number {
-        libc::SYS_fork | libc::SYS_vfork | libc::SYS_sync => "",
+        libc::SYS_fork | libc::SYS_vfork | libc::SYS_sync | libc::SYS_inotify_init => "",
+        libc::SYS_inotify_init1 => "x",
+        libc::SYS_memfd_create => "sx",
         libc::SYS_chroot => "s",
         libc::SYS_link | libc::SYS_symlink | libc::SYS_rename => "ss",
         libc::SYS_renameat | libc::SYS_renameat2 => "dsds",
@@ -127,6 +129,7 @@ pub fn way_out(number: c_long) -> &'static str {
         libc::SYS_link | libc::SYS_linkat | libc::SYS_symlink | libc::SYS_symlinkat => {
             "copy or rename the file instead"
         }
+        libc::SYS_inotify_init | libc::SYS_inotify_init1 => "let the program poll its files instead",
         libc::SYS_timer_create => "use a `timerfd` or `setitimer` instead",
         libc::SYS_sync | libc::SYS_syncfs => "sync each file and its directory instead",
         _ => "avoid the call in this test, for example by an option or a cargo feature of the code in the backtrace",

@@ -149,7 +149,7 @@ impl Options {
 
     pub fn protocol(&self) -> c_int {
         match (self.domain, self.kind) {
-            (libc::AF_UNIX, _) => 0,
+            (libc::AF_UNIX | libc::AF_NETLINK, _) => 0,
             (_, libc::SOCK_STREAM) => IPPROTO_TCP,
             _ => IPPROTO_UDP,
         }
@@ -186,7 +186,7 @@ impl Options {
     pub fn has_level(&self, level: c_int) -> bool {
         match level {
             SOL_SOCKET => true,
-            IPPROTO_IP => self.domain != libc::AF_UNIX,
+            IPPROTO_IP => self.protocol() != 0,
             IPPROTO_IPV6 => self.domain == libc::AF_INET6,
             _ => level == self.protocol(),
         }

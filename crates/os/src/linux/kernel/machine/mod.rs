@@ -19,6 +19,7 @@ use super::files::{Files, OpenFile};
 use super::invented::Device;
 use super::net::address::Host;
 use super::net::connections::Connections;
+use super::net::netlink::Netlink;
 use super::net::udp::Datagrams;
 use super::pipe::Pipe;
 use super::unix::UnixSockets;
@@ -33,6 +34,7 @@ pub struct Machine {
     pub tcp: Connections,
     pub udp: Datagrams,
     pub unix: UnixSockets,
+    netlink: BTreeMap<Id, Netlink>,
     /// The pipes, by the object of their reading end.
     pipes: BTreeMap<Id, Pipe>,
     objects: BTreeMap<Id, Object>,
@@ -116,6 +118,7 @@ impl Machine {
             tcp,
             udp: Datagrams::new(host, random),
             unix: UnixSockets::default(),
+            netlink: BTreeMap::new(),
             pipes: BTreeMap::new(),
             objects: BTreeMap::new(),
             timers: Vec::new(),
@@ -198,6 +201,7 @@ impl Machine {
         match self.objects.remove(&id).expect("an object is closed once").kind {
             Kind::Socket(Family::Tcp) => self.tcp.close(id, &mut self.base),
             Kind::Socket(Family::Udp) => self.udp.close(id),
+            Kind::Socket(Family::Netlink) => _ = self.netlink.remove(&id),
             Kind::Socket(Family::Unix) => self.unix.close(id, &mut self.base),
             Kind::Pipe(pipe) => {
                 self.pipes.extract_if(pipe..=pipe, |_, pipe| pipe.close(id, &mut self.base)).for_each(drop)
@@ -215,6 +219,7 @@ impl Machine {
             Kind::Socket(Family::Tcp) => self.tcp.get(id).readiness(),
             Kind::Socket(Family::Udp) => self.udp.get(id).readiness(),
             Kind::Socket(Family::Unix) => self.unix.readiness(id),
+            Kind::Socket(Family::Netlink) => self.netlink[&id].readiness(),
             Kind::Pipe(pipe) => self.pipes[pipe].readiness(id),
             Kind::Event(counter) => counter.readiness(),
             Kind::Timer(timer, _) => when(timer.count > 0, counters::READABLE),

@@ -6,11 +6,12 @@ use std::net::{IpAddr, SocketAddr};
 use libc::{AF_INET6, AF_UNIX, EINVAL, ENOPROTOOPT, EOPNOTSUPP, IPPROTO_IP, IPPROTO_IPV6, SOL_SOCKET};
 
 use super::{Kind, Machine};
-use crate::linux::kernel::base::events::ANY;
+use crate::linux::kernel::base::events::{ANY, READABLE};
 use crate::linux::kernel::base::{Errno, Id};
 use crate::linux::kernel::invented::{PROCESS_ID, USER_ID};
 use crate::linux::kernel::net::address::{self, Host};
 use crate::linux::kernel::net::endpoint::Endpoint;
+use crate::linux::kernel::net::netlink::Netlink;
 use crate::linux::kernel::net::tcp::{State, Tcp};
 use crate::linux::kernel::options::{ABSENT, Name, V6_ONLY, number_at};
 use crate::linux::kernel::socket::{Incoming, Outgoing, Received, Shut, Socket};
@@ -27,6 +28,7 @@ pub enum Family {
     Tcp,
     Udp,
     Unix,
+    Netlink,
 }
 
 impl Machine {
@@ -34,6 +36,7 @@ impl Machine {
     pub fn open_socket(&mut self, domain: c_int, kind: c_int, flags: c_int) -> Id {
         let family = match (domain, kind) {
             (AF_UNIX, _) => Family::Unix,
+            (libc::AF_NETLINK, _) => Family::Netlink,
             (_, libc::SOCK_STREAM) => Family::Tcp,
             _ => Family::Udp,
         };
@@ -42,6 +45,7 @@ impl Machine {
             Family::Tcp => self.tcp.open(id, domain),
             Family::Udp => self.udp.open(id, domain),
             Family::Unix => self.unix.open(id, kind),
+            Family::Netlink => _ = self.netlink.insert(id, Netlink::new(id, kind)),
         }
         id
     }
@@ -50,13 +54,24 @@ impl Machine {
         if let Kind::Socket(family) = self.object(id).kind { Ok(family) } else { Err(libc::ENOTSOCK) }
     }
 
-    /// The addresses of a socket; none for a Unix socket.
+    /// The addresses of a socket; none for a Unix socket and for netlink.
     fn endpoint(&mut self, id: Id) -> Result<Option<&mut Endpoint>, Errno> {
         Ok(match self.family(id)? {
             Family::Tcp => Some(&mut self.tcp.get_mut(id).endpoint),
             Family::Udp => Some(&mut self.udp.get_mut(id).endpoint),
-            Family::Unix => None,
+            Family::Unix | Family::Netlink => None,
         })
+    }
+
+    fn netlink(&mut self, id: Id) -> &mut Netlink {
+        self.netlink.get_mut(&id).expect("an open socket is known")
+    }
+
+    /// Answers a request to a netlink socket. Returns false for one that is not simulated.
+    pub fn ask_netlink(&mut self, id: Id, request: &[u8]) -> bool {
+        self.base.wake(id, READABLE);
+        let host = Host(self.hosts[0].1);
+        self.netlink(id).ask(host, request)
     }
 
     pub fn socket(&mut self, id: Id) -> Result<&mut Socket, Errno> {
@@ -64,13 +79,14 @@ impl Machine {
             Family::Tcp => &mut self.tcp.get_mut(id).endpoint.socket,
             Family::Udp => &mut self.udp.get_mut(id).endpoint.socket,
             Family::Unix => &mut self.unix.get_mut(id).socket,
+            Family::Netlink => &mut self.netlink(id).socket,
         })
     }
 
     pub fn listen(&mut self, id: Id, backlog: c_int) -> Result<(), Errno> {
         match self.family(id)? {
             Family::Tcp => self.tcp.listen(id, backlog),
-            Family::Udp => Err(EOPNOTSUPP),
+            Family::Udp | Family::Netlink => Err(EOPNOTSUPP),
             Family::Unix => self.unix.listen(id, backlog),
         }
     }
@@ -80,7 +96,7 @@ impl Machine {
         let family = self.family(id)?;
         let accepted = match family {
             Family::Tcp => self.tcp.accept(id)?,
-            Family::Udp => return Err(EOPNOTSUPP),
+            Family::Udp | Family::Netlink => return Err(EOPNOTSUPP),
             Family::Unix => self.unix.accept(id, waits, &mut self.base)?,
         };
         self.add(accepted, Kind::Socket(family), libc::O_RDWR | flags);
@@ -101,6 +117,7 @@ impl Machine {
         match self.family(id)? {
             Family::Tcp => self.tcp.change(id, &mut self.base, |tcp, base| tcp.send(message, base)),
             Family::Udp => self.udp.send(id, message, &mut self.base),
+            Family::Netlink => unreachable!("a request goes to `ask_netlink`"),
             Family::Unix => self.unix.send(id, message, place, &mut self.base),
         }
     }
@@ -112,12 +129,14 @@ impl Machine {
                 Ok(Received { len: self.tcp.get_mut(id).receive(message, &mut self.base)?, ..Received::default() })
             }
             Family::Udp => self.udp.get_mut(id).receive(message),
+            Family::Netlink => self.netlink(id).receive(message),
             Family::Unix => self.unix.receive(id, message, &mut self.base),
         }
     }
 
     pub fn shut_down(&mut self, id: Id, how: Shut) -> Result<(), Errno> {
         match self.family(id)? {
+            Family::Netlink => Err(EOPNOTSUPP),
             Family::Tcp => self.tcp.shut_down(id, how, &mut self.base),
             Family::Unix => {
                 self.unix.shut_down(id, how, &mut self.base);
@@ -136,11 +155,14 @@ impl Machine {
     pub fn own_address(&mut self, id: Id) -> Result<Vec<u8>, Errno> {
         Ok(match self.endpoint(id)? {
             Some(endpoint) => address::write(endpoint.domain(), endpoint.local),
-            None => self.unix.get(id).own_address(),
+            None => self.netlink.get(&id).map_or_else(|| self.unix.get(id).own_address(), Netlink::own_address),
         })
     }
 
     pub fn peer_address(&mut self, id: Id) -> Result<Vec<u8>, Errno> {
+        if self.family(id)? == Family::Netlink {
+            return Ok(Netlink::peer_address());
+        }
         let is_open =
             self.family(id)? != Family::Tcp || !matches!(self.tcp.get(id).state, State::Closed | State::SynSent);
         let Some(endpoint) = self.endpoint(id)? else { return self.unix.peer_address(id) };
@@ -153,6 +175,7 @@ impl Machine {
         Ok(match self.family(id)? {
             Family::Tcp if self.tcp.get(id).state == State::Listen => [Err(EINVAL); 2],
             Family::Tcp => [Ok(self.tcp.get(id).received.len()), Ok(self.tcp.get(id).queued())],
+            Family::Netlink => [Err(libc::ENOTTY); 2],
             Family::Udp => [Ok(self.udp.get(id).next_len()), Ok(0)],
             Family::Unix => [self.unix.get(id).waiting(), Ok(self.unix.get(id).queued())],
         })
@@ -185,7 +208,7 @@ impl Machine {
         let number: i32 = match (name, family) {
             ((SOL_SOCKET, libc::SO_ERROR), _) => std::mem::take(&mut self.socket(id)?.error),
             ((SOL_SOCKET, libc::SO_ACCEPTCONN), Family::Tcp) => (self.tcp.get(id).state == State::Listen).into(),
-            ((SOL_SOCKET, libc::SO_ACCEPTCONN), Family::Udp) => 0,
+            ((SOL_SOCKET, libc::SO_ACCEPTCONN), Family::Udp | Family::Netlink) => 0,
             ((SOL_SOCKET, libc::SO_ACCEPTCONN), Family::Unix) => self.unix.get(id).listens().into(),
             ((SOL_SOCKET, libc::SO_PEERCRED), _) => {
                 let is_known =

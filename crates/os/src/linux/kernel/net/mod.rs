@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `address` | addresses as programs write them, and routes |
 //! | `endpoint` | the addresses of a socket, and the rules for sharing a port |
+//! | `netlink` | the lists of interfaces and addresses |
 //! | `udp` | all UDP sockets |
 //! | `transport` | one side of a TCP connection on the wire |
 //! | `tcp` | one TCP socket |
@@ -12,6 +13,7 @@
 pub mod address;
 pub mod connections;
 pub mod endpoint;
+pub mod netlink;
 pub mod tcp;
 mod transport;
 pub mod udp;
