@@ -371,7 +371,7 @@ impl UnixSockets {
         // A message that fails from here on frees its memory, which is an edge for epoll.
         let is_writable = unix.is_writable();
         self.enqueue(id, len, message, to, base).inspect_err(|error| {
-            if is_writable && *error != EAGAIN && kind != SOCK_STREAM {
+            if is_writable && *error != EAGAIN {
                 base.wake(id, WRITABLE | BAND);
             }
         })
@@ -458,7 +458,7 @@ impl UnixSockets {
             return if unix.socket.shut.reads { Ok(Received::default()) } else { Err(EAGAIN) };
         };
         // A call that still wants bytes takes the error, and returns only its bytes.
-        if message.has(libc::MSG_WAITALL) && message.into.left() > 0 {
+        if message.has(libc::MSG_WAITALL) && !is_peek && message.into.left() > 0 {
             unix.socket.error = 0;
         }
         while let Some(chunk) = self.get_mut(id).queue.pop_front_if(|chunk| chunk.read == chunk.bytes.len()) {

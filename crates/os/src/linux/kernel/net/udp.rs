@@ -44,6 +44,8 @@ pub struct Udp {
     /// The memory of the queue.
     charged: usize,
     groups: Vec<IpAddr>,
+    /// The last peer. After a disconnection, Linux still takes datagrams of IPv6 only from there.
+    last_peer: Option<IpAddr>,
     /// The address of `IP_MULTICAST_IF`.
     pub interface: Ipv4Addr,
 }
@@ -202,7 +204,10 @@ impl Datagrams {
 
     pub fn open(&mut self, id: Id, domain: c_int) {
         let (endpoint, interface) = (Endpoint::new(domain, libc::SOCK_DGRAM), Ipv4Addr::UNSPECIFIED);
-        self.sockets.insert(id, Udp { endpoint, queue: VecDeque::new(), charged: 0, groups: Vec::new(), interface });
+        self.sockets.insert(
+            id,
+            Udp { endpoint, queue: VecDeque::new(), charged: 0, groups: Vec::new(), last_peer: None, interface },
+        );
     }
 
     pub fn get(&self, id: Id) -> &Udp {
@@ -256,7 +261,7 @@ impl Datagrams {
             return Err(libc::EAFNOSUPPORT);
         }
         let (from, to) = udp.route(host, udp.endpoint.local.ip(), udp.read_peer(given)?)?;
-        udp.endpoint.peer = Some(to);
+        (udp.endpoint.peer, udp.last_peer) = (Some(to), Some(to.ip()));
         if udp.endpoint.local.ip().is_unspecified() {
             udp.endpoint.local.set_ip(from);
         }
@@ -327,7 +332,8 @@ impl Datagrams {
     fn deliver(&mut self, datagram: Datagram, header: Header, base: &mut Base) {
         let Datagram { from, to, .. } = datagram;
         let is_sender = |peer: SocketAddr| peer.ip() == from.ip() && [0, from.port()].contains(&peer.port());
-        let users = self.ports.users(to.port()).map(|id| (id, &self.get(id).endpoint));
+        let is_expected = |id: &Id| to.is_ipv4() || self.get(*id).last_peer.is_none_or(|peer| peer == from.ip());
+        let users = self.ports.users(to.port()).filter(is_expected).map(|id| (id, &self.get(id).endpoint));
         let candidates = users.filter(|(_, it)| it.covers(to.ip()) && it.peer.is_none_or(is_sender));
         let receivers: Vec<Id> = if address::is_group(to.ip()) {
             candidates.map(|(id, _)| id).filter(|id| self.hears(*id, to.ip())).collect()
