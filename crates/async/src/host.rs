@@ -155,8 +155,9 @@ impl Hosted {
         outputs.into_iter().find(|output| matches!(output, Output::Backtrace(_) | Output::Remains(_)))
     }
 
+    /// A backtrace costs more than most runs, so it is empty unless this run keeps one.
     fn backtrace(&mut self) -> String {
-        match self.ask(Vec::new()) {
+        match sim::keeps_backtrace().then(|| self.ask(Vec::new())).flatten() {
             Some(Output::Backtrace(backtrace)) => frames_of_program(&backtrace),
             _ => String::new(),
         }
@@ -164,8 +165,7 @@ impl Hosted {
 
     fn fail(&mut self, Panic { message, file, line }: Panic, io: &mut Io<'_, Vocabulary>) -> ! {
         self.printed.rescue(io);
-        let backtrace = if sim::keeps_backtrace() { self.backtrace() } else { String::new() };
-        sim::panic_from(&file, line, message, &backtrace)
+        sim::panic_from(&file, line, message, &self.backtrace())
     }
 
     fn carry_out(&mut self, output: Output, io: &mut Io<'_, Vocabulary>) {

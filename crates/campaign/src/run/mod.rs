@@ -83,10 +83,14 @@ impl Runs<'_> {
 
     pub(crate) fn run_with(&self, case: &Case, options: RunOptions<'_>) -> Result<Outcome, RunError> {
         let outcome = self.run_variant(case, options)?;
-        match outcome.violation().filter(|violation| violation.signature == NOT_SIMULATED) {
-            Some(limit) => Err(RunError::Bug(format!("{LIMIT}\n  {}", limit.explanation.replace('\n', "\n  ")))),
-            None => Ok(outcome),
-        }
+        let limit_of = |outcome: &Outcome| {
+            let limit = outcome.violation().filter(|violation| violation.signature == NOT_SIMULATED)?;
+            Some(limit.explanation.replace('\n', "\n  "))
+        };
+        let Some(limit) = limit_of(&outcome) else { return Ok(outcome) };
+        // Only a run that keeps a backtrace shows who has made the call.
+        let again = self.run_variant(case, RunOptions { backtrace: Some(&mut None), ..RunOptions::default() })?;
+        Err(RunError::Bug(format!("{LIMIT}\n  {}", limit_of(&again).unwrap_or(limit))))
     }
 
     /// Runs a variant of a failing case. A call that is not simulated is only another violation here, so a search goes on.

@@ -94,7 +94,7 @@ pub fn panic_from(file: &str, line: u32, message: String, backtrace: &str) -> ! 
     panic::resume_unwind(Box::new(message))
 }
 
-/// Whether the current run keeps the backtrace of a panic. If not, [`panic_from`] needs none.
+/// Whether the current run keeps the backtrace of a panic. If not, [`panic_from`] and [`not_simulated`] need none.
 pub fn keeps_backtrace() -> bool {
     BACKTRACE.with_borrow(Option::is_some)
 }
