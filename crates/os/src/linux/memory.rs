@@ -135,7 +135,7 @@ impl Ended {
         match self {
             Ended::Blocked(call) => Some((
                 format!("waits in {call} of the real kernel, which is not simulated"),
-                "do not let the program open real pipes or devices, or call C code that waits for them",
+                "the simulated kernel needs the allocator, so look for a call that the allocator makes with its lock held",
             )),
             Ended::Lost => Some((
                 format!("cannot start, because {}", self.reason()),

@@ -12,6 +12,7 @@
 //! | `process` | the process of a node: the switches between its threads and the engine |
 //! | `turns` | the real threads, of which one runs |
 //! | `kernel` | the state of the operating system, without `unsafe` |
+//! | `signal_stack` | the stack on which a thread handles a fault |
 //! | `memory` | the memory that a process shares with the engine |
 //! | `real`, `real_files` | the real operating system, and what a node may read of it |
 
@@ -25,6 +26,7 @@ mod pinning;
 mod process;
 mod real;
 mod real_files;
+mod signal_stack;
 mod startup;
 mod traps;
 mod turns;

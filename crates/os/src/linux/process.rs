@@ -15,7 +15,7 @@ use crate::linux::kernel::process::signals::Action;
 use crate::linux::kernel::process::threads::{Ending, ThreadId, Wait};
 use crate::linux::kernel::{Kernel, Spin};
 use crate::linux::memory::{Place, Turn};
-use crate::linux::{real, real_files, turns};
+use crate::linux::{real, real_files, signal_stack, turns};
 use crate::message::{Boot, Output, Panic, Step};
 
 /// What a thread is to the simulation.
@@ -109,7 +109,7 @@ pub fn run(
             let _ = kernel.describe(object, libc::O_CLOEXEC, number);
         }
     });
-    let turn = turns::add(PROCESS_ID);
+    let turn = with(|_| turns::add(PROCESS_ID));
     // The program gets a thread of its own: the thread-locals of this one contain random numbers that all boots share.
     std::thread::scope(|scope| {
         let program = std::thread::Builder::new().name("main".into()).stack_size(8 << 20);
@@ -117,6 +117,7 @@ pub fn run(
             turns::wait_for(&turn);
             // SAFETY: the call has no arguments.
             turns::name(PROCESS_ID, unsafe { libc::pthread_self() });
+            signal_stack::open();
             let is_caught = trap();
             ROLE.set(Role::Member);
             if let Err(error) = is_caught {
@@ -198,11 +199,23 @@ pub fn printed_by<T>(function: impl FnOnce() -> T) -> (T, String) {
     (result, String::from_utf8_lossy(&text).into_owned())
 }
 
-/// Lets the time of a call pass. If `may_switch`, another thread may run first: otherwise no seed would show a race between two calls.
-pub fn begin_call(may_switch: bool) {
+/// What may happen before a call.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Prelude {
+    /// Only its time passes. The caller may hold a lock of libc.
+    Time,
+    /// Another thread may run first: otherwise no seed would show a race between two calls. The caller may be an allocator in the
+    /// middle of its work, so the kernel puts off all that needs memory.
+    Threads,
+    /// Also, timers expire and the engine catches up.
+    All,
+}
+
+/// Lets the time of a call pass.
+pub fn begin_call(prelude: Prelude) {
     let (is_ahead, is_preempted) = with(|kernel| {
-        let is_ahead = kernel.charge() && may_switch;
-        (is_ahead, may_switch && !is_ahead && kernel.preempt())
+        let is_ahead = kernel.charge(prelude != Prelude::All) && prelude != Prelude::Time;
+        (is_ahead, prelude != Prelude::Time && !is_ahead && kernel.preempt())
     });
     if is_ahead && !exchange(true) {
         pause_for_ever();
@@ -319,6 +332,7 @@ pub extern "C" fn begin_thread(start: *mut c_void) -> *mut c_void {
     // SAFETY: `pthread_create` has passed ownership of a `Start`.
     let start = unsafe { Box::from_raw(start.cast::<Start>()) };
     turns::wait_for(&start.turn);
+    signal_stack::open();
     ROLE.set(Role::Member);
     end_with_destructors();
     let Start { function, argument, turn } = *start;
@@ -353,6 +367,7 @@ unsafe extern "C" fn end_of_round(round: *mut c_void) {
         return;
     }
     ROLE.set(Role::Former);
+    signal_stack::close();
     turns::leave(with(|kernel| {
         kernel.process.threads.end();
         kernel.process.signals.interrupt_receivers(&mut kernel.process.threads);

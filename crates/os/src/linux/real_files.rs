@@ -9,7 +9,8 @@ use std::{env, fs};
 use libc::{S_IFDIR, S_IFLNK, S_IFMT, S_IFREG, stat64};
 
 use crate::linux::kernel::base::Errno;
-use crate::linux::kernel::files::RealFile;
+use crate::linux::kernel::files::{DIRECTORY, RealFile};
+use crate::linux::kernel::invented::USER_ID;
 use crate::linux::real;
 
 /// The file systems whose files describe the real machine. A link can lead there from anywhere.
@@ -40,8 +41,14 @@ pub fn note_heritage(own: c_int) {
         |path: std::io::Result<std::path::PathBuf>| path.unwrap_or_else(|_| "/".into()).to_string_lossy().into_owned();
     let mut numbers: Vec<c_int> = list("/proc/self/fd").iter().filter_map(|name| name.parse().ok()).collect();
     numbers.sort_unstable();
+    let name_of = |number: c_int| Some(text(Ok(fs::read_link(format!("/proc/self/fd/{number}")).ok()?)));
+    // A logger may have duplicated stderr, which is a terminal on one machine and a pipe on the next.
+    let stderr = name_of(2).filter(|name| name != "/dev/null");
     let describe = |number: c_int| {
-        let name = text(Ok(fs::read_link(format!("/proc/self/fd/{number}")).ok()?));
+        let name = name_of(number)?;
+        if Some(&name) == stderr.as_ref() {
+            return Some((number, "/dev/stderr".into(), 0, libc::O_WRONLY));
+        }
         // SAFETY: the arguments are numbers.
         let (position, flags) = unsafe { (libc::lseek(number, 0, libc::SEEK_CUR), libc::fcntl(number, libc::F_GETFL)) };
         // The number of a real socket differs from run to run.
@@ -78,6 +85,12 @@ pub fn status(path: &str, follows: bool) -> Option<stat64> {
         let kind = status.st_mode & S_IFMT;
         let inside = if kind == S_IFLNK { path.rsplit_once('/').map_or("", |(parent, _)| parent) } else { path };
         call_at(libc::SYS_statfs, &format!("/{inside}"), &raw mut system as usize, 0).ok()?;
+        // These differ between machines with the same files. Each new file of any process changes a directory.
+        (status.st_uid, status.st_gid, status.st_nlink, status.st_blksize) = (USER_ID, USER_ID, 1, 4_096);
+        if kind == S_IFDIR {
+            (status.st_size, status.st_mtime, status.st_mtime_nsec) = (DIRECTORY.len as i64, 0, 0);
+        }
+        status.st_blocks = (status.st_size as u64).div_ceil(512) as i64;
         // Each read, and each new link, would change these.
         (status.st_atime, status.st_atime_nsec) = (status.st_mtime, status.st_mtime_nsec);
         (status.st_ctime, status.st_ctime_nsec) = (status.st_mtime, status.st_mtime_nsec);

@@ -6,15 +6,17 @@
 //!
 //! Programs can also read the processor's counter without any call. The processor reports this as a signal too.
 
-use std::ffi::{c_int, c_void};
+use std::ffi::{CStr, c_int, c_long, c_void};
+use std::sync::atomic::{AtomicI32, Ordering};
 
 use libc::{sigaction, siginfo_t, sock_filter, ucontext_t};
 
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::files::MAPPED_FILES;
 use crate::linux::kernel::process::signals::{Action, SIGNAL_MAX};
-use crate::linux::process::{Handler, Role, abort, is_inside, role, with};
+use crate::linux::process::{Handler, Role, abort, end_with_backtrace, is_inside, role, with};
 use crate::linux::{calls, real};
+use crate::message::Output;
 
 /// The signals that an instruction causes.
 const FAULTS: [c_int; 5] = [libc::SIGSEGV, libc::SIGBUS, libc::SIGFPE, libc::SIGILL, libc::SIGTRAP];
@@ -46,6 +48,7 @@ pub fn prepare() -> Vec<(c_int, Action)> {
     // The handler of the standard library reports an overflow of the stack, and so needs a stack of its own.
     FAULTS.into_iter().for_each(|signal| handle(signal, on_fault, libc::SA_ONSTACK));
     detach_pages();
+    close_shortcuts();
     actions
 }
 
@@ -108,10 +111,39 @@ fn filter() -> Vec<sock_filter> {
     program
 }
 
+/// The functions of the vDSO that read the real machine, each with its system call.
+const SHORTCUTS: [(&CStr, c_long); 5] = [
+    (c"__vdso_clock_getres", libc::SYS_clock_getres),
+    (c"__vdso_clock_gettime", libc::SYS_clock_gettime),
+    (c"__vdso_getcpu", libc::SYS_getcpu),
+    (c"__vdso_gettimeofday", libc::SYS_gettimeofday),
+    (c"__vdso_time", libc::SYS_time),
+];
+
+/// Lets each function of the vDSO make its system call. Otherwise the coarse clocks would show 0, and `getcpu` the real processor.
+fn close_shortcuts() {
+    // SAFETY: the names end with a zero.
+    let starts = unsafe {
+        let vdso = libc::dlopen(c"linux-vdso.so.1".as_ptr(), libc::RTLD_LAZY | libc::RTLD_NOLOAD);
+        SHORTCUTS.map(|(name, _)| if vdso.is_null() { 0 } else { libc::dlsym(vdso, name.as_ptr()) as usize })
+    };
+    // Without this alignment, a function may be shorter than its new code.
+    if starts.iter().any(|start| *start == 0 || !start.is_multiple_of(16)) {
+        return;
+    }
+    for (start, (_, number)) in starts.into_iter().zip(SHORTCUTS) {
+        // `mov eax, number`, `syscall`, `ret`
+        let [low, high] = (number as u16).to_le_bytes();
+        let code = [0xb8, low, high, 0, 0, 0x0f, 0x05, 0xc3];
+        // SAFETY: this process has one thread, and the write fails unless the code is a private copy.
+        unsafe { real::copy(start, code.as_ptr() as usize, code.len()) };
+    }
+}
+
 /// Replaces the pages that connect this process with the real machine.
 ///
-/// The real kernel publishes the time in one, and programs that call the vDSO directly read it. With zeros there, the vDSO makes a
-/// system call. A shared map of a file, which the test has made, becomes a private copy: a store would change the real file.
+/// The real kernel publishes the time and a seed for random numbers in one, for the vDSO. It gets zeros. The code of the vDSO becomes
+/// a private copy, and so does a shared map of a file that the test has made: a store would change the real file.
 fn detach_pages() {
     let maps = std::fs::read_to_string("/proc/self/maps").unwrap_or_default();
     for line in maps.lines() {
@@ -122,17 +154,16 @@ fn detach_pages() {
             continue;
         };
         let is_clock = line.ends_with("[vvar]") || line.ends_with("[vvar_vclock]");
-        if !is_clock && (!access.ends_with('s') || line.contains("/memfd:squall")) {
+        let is_code = line.ends_with("[vdso]");
+        if !is_clock && !is_code && (!access.ends_with('s') || line.contains("/memfd:squall")) {
             continue;
         }
         let (len, flags) = (end - start, (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS) as usize);
+        let access = libc::PROT_READ | libc::PROT_WRITE | if is_code { libc::PROT_EXEC } else { 0 };
         let moves = (libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED) as usize;
         // SAFETY: this process has one thread. Zeros are valid for the vDSO, and the other pages keep their content.
         unsafe {
-            let copy = real::call(
-                libc::SYS_mmap,
-                [0, len, (libc::PROT_READ | libc::PROT_WRITE) as usize, flags, usize::MAX, 0],
-            ) as usize;
+            let copy = real::call(libc::SYS_mmap, [0, len, access as usize, flags, usize::MAX, 0]) as usize;
             real::copy(copy, start, if is_clock { 0 } else { len });
             real::call(libc::SYS_mremap, [copy, len, len, moves, start, 0]);
         }
@@ -169,7 +200,12 @@ extern "C" fn on_call(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
             (number, _) if is_inside() => calls::simulate(number, arguments),
             // libc blocks all signals at the start and the end of a thread, and the next trap would then end the process.
             (libc::SYS_rt_sigprocmask, _) => Ok(0),
-            (number, Role::Member | Role::Former) => real::result(real::call(number, arguments)),
+            // The fault has struck within the allocator, whose lock nobody will return.
+            (libc::SYS_futex, _) if FATAL.load(Ordering::Relaxed) != 0 => {
+                die(FATAL.load(Ordering::Relaxed));
+                Ok(0)
+            }
+            (number, Role::Member | Role::Former) => calls::pass(number, arguments),
             (_, Role::Stranger) => abort("a thread that `pthread_create` has not started made a system call"),
         };
         *libc::__errno_location() = errno;
@@ -208,14 +244,29 @@ extern "C" fn on_fault(signal: c_int, info: *mut siginfo_t, context: *mut c_void
 /// The code of a signal that an instruction has caused, and no address.
 const SI_KERNEL: c_int = 0x80;
 
-/// Calls the handler of the program for a fault, or ends the process.
+/// The signal of a fault that is ending the program; 0 for none.
+static FATAL: AtomicI32 = AtomicI32::new(0);
+
+/// Calls the handler of the program for a fault, or ends the program.
 fn pass_on(signal: c_int, info: *mut siginfo_t, context: *mut c_void) {
-    let handler =
-        if is_inside() { with(|kernel| kernel.process.signals.action(signal).handler) } else { libc::SIG_DFL };
-    if handler > libc::SIG_IGN {
-        // SAFETY: the program has registered this address as a handler.
-        return unsafe { std::mem::transmute::<usize, Handler>(handler) }(signal, info, context);
+    if !is_inside() {
+        return die(signal);
     }
+    let (mask, action) = with(|kernel| {
+        (kernel.process.threads.own().mask, kernel.process.signals.force(signal, &mut kernel.process.threads))
+    });
+    if action.handler == libc::SIG_DFL {
+        FATAL.store(signal, Ordering::Relaxed);
+        end_with_backtrace(Output::Killed { signal });
+    }
+    // SAFETY: the program has registered this address as a handler.
+    let handler = unsafe { std::mem::transmute::<usize, Handler>(action.handler) };
+    handler(signal, info, context);
+    with(|kernel| kernel.process.threads.own().mask = mask);
+}
+
+/// Ends the process by a real signal. The engine learns its number, and nothing else.
+fn die(signal: c_int) {
     let default = [0usize; 4];
     // SAFETY: the action lives during the call, and the other arguments are numbers.
     unsafe {

@@ -19,11 +19,10 @@ fn threads() -> MutexGuard<'static, Vec<(ThreadId, libc::pthread_t, Turn)>> {
     THREADS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// Only the kernel may call this: elsewhere the allocator could make a call, and let another thread run while the lock is held.
 pub fn add(thread: ThreadId) -> Turn {
-    // An allocator may make calls, and these may need the lock.
-    let (turn, mut all) = (Turn::default(), threads().clone());
-    all.push((thread, 0, Arc::clone(&turn)));
-    let _before = std::mem::replace(&mut *threads(), all);
+    let turn = Turn::default();
+    threads().push((thread, 0, Arc::clone(&turn)));
     turn
 }
 
@@ -35,6 +34,14 @@ pub fn name(thread: ThreadId, name: libc::pthread_t) {
 /// Returns the thread with this id of libc, unless it has ended.
 pub fn find(name: libc::pthread_t) -> Option<ThreadId> {
     threads().iter().find(|(_, known, _)| *known == name).map(|(thread, ..)| *thread)
+}
+
+/// Whether a thread of this process has this id in the real kernel.
+pub fn is_real(id: i32) -> bool {
+    // SAFETY: signal 0 only asks whether the thread exists.
+    unsafe {
+        real::call(libc::SYS_tgkill, [real::call(libc::SYS_getpid, [0; 6]) as usize, id as usize, 0, 0, 0, 0]) == 0
+    }
 }
 
 pub fn of(thread: ThreadId) -> Turn {
@@ -68,8 +75,7 @@ pub fn wait_for(turn: &AtomicU32) {
     }
     // A thread that exits returns its memory. This must not happen at the same time as anything else.
     let leaving = LEAVING.swap(0, Ordering::Relaxed);
-    // SAFETY: signal 0 only asks whether the thread exists.
-    while leaving != 0 && unsafe { real::call(libc::SYS_tkill, [leaving as usize, 0, 0, 0, 0, 0]) } == 0 {
+    while leaving != 0 && is_real(leaving) {
         // SAFETY: the call has no arguments.
         unsafe { real::call(libc::SYS_sched_yield, [0; 6]) };
     }

@@ -8,3 +8,4 @@ mod interfaces;
 mod isolation;
 mod manual;
 mod node;
+mod programs;

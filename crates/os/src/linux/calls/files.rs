@@ -15,7 +15,7 @@ use super::waiting::{Patience, holding, object};
 use super::{maps, status};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::{Buffer, Errno, Id};
-use crate::linux::kernel::files::{Content, OpenFile, entry_type};
+use crate::linux::kernel::files::{Content, LEN_MAX, OpenFile, entry_type};
 use crate::linux::kernel::invented::{self, Entry};
 use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::process::threads::{Awaited, Breaks, Wait};
@@ -27,9 +27,6 @@ const OPENING: c_int = libc::O_CREAT | libc::O_EXCL | libc::O_NOCTTY | libc::O_T
 
 /// `O_LARGEFILE`, which the kernel always sets.
 const LARGE: c_int = 0o100_000;
-
-/// The longest file on the disk of the engine.
-const LEN_MAX: u64 = 1 << 30;
 
 pub fn open(directory: c_int, path: &str, flags: c_int) -> Result<c_int, Errno> {
     let has = |flag| flags & flag == flag;
@@ -92,7 +89,9 @@ pub fn adopt(descriptor: c_int) -> Result<(), Errno> {
         }
     })?;
     let opened = open(AT_FDCWD, &name, flags).or(Err(Limit::InheritedDescriptor))?;
-    seek(opened, position as i64, libc::SEEK_SET)?;
+    if position > 0 {
+        seek(opened, position as i64, libc::SEEK_SET)?;
+    }
     duplicate_to(opened, descriptor, Some(O_CLOEXEC)).and(with(|kernel| kernel.close(opened)))
 }
 
@@ -103,8 +102,10 @@ fn inode(object: Id, error: Errno) -> Result<Option<u64>, Errno> {
     )
 }
 
-/// Carries out what follows from a write.
-pub fn written(object: Id) -> Result<(), Errno> {
+/// Writes to a file, and carries out what follows from it.
+pub fn write(object: Id, at: Option<u64>, from: &mut Buffers) -> Result<(), Errno> {
+    let written = with(|kernel| kernel.machine.write(object, at, from));
+    written.map_err(|error| if error == libc::EFBIG { Limit::HugeFile.into() } else { error })?;
     maps::show(inode(object, EINVAL)?);
     let syncs = with(|kernel| kernel.machine.object(object).flags & libc::O_DSYNC != 0);
     if syncs { sync_object(object) } else { Ok(()) }
@@ -234,6 +235,7 @@ fn entries(directory: &str) -> Result<BTreeMap<String, u8>, Errno> {
     let path = |name: &str| format!("{}/{name}", directory.trim_end_matches('/'));
     let names = match find(AT_FDCWD, directory, true)?.1 {
         Found::Invented(Entry::Directory(names)) => names,
+        _ if directory == "/etc" => [real_files::list(directory), invented::IN_ETC.map(String::from).into()].concat(),
         _ => real_files::list(directory),
     };
     let type_of =

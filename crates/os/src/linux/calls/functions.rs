@@ -11,12 +11,14 @@ use libc::{
 };
 
 use super::memory::Pointer;
-use super::simulate;
 use super::unsupported::NO_PROCESSES;
+use super::{pass, simulate};
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::invented::PROCESS_ID;
 use crate::linux::kernel::process::threads::{Awaited, Breaks, Wait};
-use crate::linux::process::{Function, Start, begin_thread, give_up, handle_signals, is_inside, refuse, wait, with};
+use crate::linux::process::{
+    Function, Role, Start, begin_thread, give_up, handle_signals, is_inside, refuse, role, wait, with,
+};
 use crate::linux::{panics, real, turns};
 
 pub const KEEP: *const () = read as *const ();
@@ -29,7 +31,13 @@ unsafe fn call(number: c_long, arguments: &[usize]) -> isize {
     let mut all = [0; 6];
     all[..arguments.len()].copy_from_slice(arguments);
     // SAFETY: the caller vouches for the arguments.
-    let result = unsafe { if is_inside() { simulate(number, all) } else { real::result(real::call(number, all)) } };
+    let result = unsafe {
+        match role() {
+            Role::Stranger => real::result(real::call(number, all)),
+            _ if is_inside() => simulate(number, all),
+            _ => pass(number, all),
+        }
+    };
     match result {
         Ok(value) => value as isize,
         Err(error) => fail(error) as isize,
@@ -102,7 +110,7 @@ macro_rules! original {
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_int {
-    if !is_inside() {
+    if role() == Role::Stranger {
         return original!(clock_gettime: fn(clock: clockid_t, time: *mut timespec) -> c_int);
     }
     // SAFETY: the caller has promised it to libc.
@@ -148,7 +156,7 @@ unsafe extern "C" fn pthread_create(
     let mut number = 0;
     if is_inside() {
         number = with(|kernel| kernel.process.threads.add());
-        let turn = turns::add(number);
+        let turn = with(|_| turns::add(number));
         started = begin_thread;
         start_argument = Box::into_raw(Box::new(Start { function, argument, turn })).cast();
     }
@@ -171,7 +179,9 @@ unsafe extern "C" fn pthread_create(
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn pthread_join(thread: pthread_t, result: *mut *mut c_void) -> c_int {
-    if is_inside() {
+    // libc refuses a thread that joins itself.
+    // SAFETY: the call has no arguments.
+    if is_inside() && thread != unsafe { libc::pthread_self() } {
         while let Some(number) = turns::find(thread) {
             wait(Wait { on: Awaited::Thread(number), until: None, breaks: Breaks::ForHandlers });
             handle_signals();
@@ -196,6 +206,14 @@ unsafe extern "C" fn pthread_kill(thread: pthread_t, signal: c_int) -> c_int {
 }
 
 #[unsafe(no_mangle)]
+unsafe extern "C" fn pthread_cancel(thread: pthread_t) -> c_int {
+    if is_inside() {
+        refuse("pthread_cancel()", "let the thread look at a flag, and return");
+    }
+    original!(pthread_cancel: fn(thread: pthread_t) -> c_int)
+}
+
+#[unsafe(no_mangle)]
 unsafe extern "C" fn pthread_getcpuclockid(thread: pthread_t, clock: *mut clockid_t) -> c_int {
     if !is_inside() {
         return original!(pthread_getcpuclockid: fn(thread: pthread_t, clock: *mut clockid_t) -> c_int);
@@ -208,7 +226,7 @@ unsafe extern "C" fn pthread_getcpuclockid(thread: pthread_t, clock: *mut clocki
 
 #[unsafe(no_mangle)]
 extern "C" fn sched_getcpu() -> c_int {
-    if is_inside() { 0 } else { original!(sched_getcpu: fn() -> c_int) }
+    if role() == Role::Stranger { original!(sched_getcpu: fn() -> c_int) } else { 0 }
 }
 
 // A node has no other processes. These functions name the program, and a trap would show only `clone`.

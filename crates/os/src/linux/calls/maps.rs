@@ -37,7 +37,7 @@ pub unsafe fn map(arguments @ [start, len, access, flags, descriptor, at]: [usiz
             let flags = (libc::MAP_PRIVATE | libc::MAP_FIXED_NOREPLACE) as usize | anonymous;
             let map = Map {
                 inode,
-                start: call([files.reserve(len), len, access, flags, usize::MAX, 0])?,
+                start: call([files.reserve(len)?, len, access, flags, usize::MAX, 0])?,
                 len,
                 at: at as u64,
             };
@@ -71,9 +71,10 @@ pub fn show(inode: Option<u64>) {
 /// # Safety
 /// The arguments must be those of the program for `munmap`.
 pub unsafe fn unmap(arguments @ [start, len, ..]: [usize; 6]) -> Result<usize, Errno> {
-    with(|kernel| kernel.machine.files.maps.retain(|map| map.start + map.len <= start || start + len <= map.start));
     // SAFETY: the caller vouches for the arguments.
-    real::result(unsafe { real::call(libc::SYS_munmap, arguments) })
+    real::result(unsafe { real::call(libc::SYS_munmap, arguments) })?;
+    with(|kernel| kernel.machine.files.maps.retain(|map| map.start + map.len <= start || start + len <= map.start));
+    Ok(0)
 }
 
 /// Lets the real kernel change the size of a range of memory, but not of a mapped file. Programs then map the file again.

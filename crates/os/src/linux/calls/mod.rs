@@ -37,7 +37,7 @@ pub use self::names::name;
 use self::waiting::{INHERITED, RESTART};
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::options;
-use crate::linux::process::{begin_call, give_up, handle_signals, is_inside, refuse, uptime, with};
+use crate::linux::process::{Prelude, begin_call, give_up, handle_signals, is_inside, refuse, uptime, with};
 use crate::linux::real;
 
 /// The calls that the real kernel answers. They concern only the memory and the threads of the process.
@@ -78,12 +78,17 @@ pub unsafe fn simulate(number: c_long, raw: [usize; 6]) -> Result<usize, Errno> 
     }
     // SAFETY: the caller vouches for the arguments.
     let arguments = raw.map(|argument| unsafe { Argument::new(argument) });
-    // libc changes the mask while it holds the lock of its threads.
-    begin_call(![libc::SYS_rt_sigprocmask, libc::SYS_mmap].contains(&number));
+    begin_call(match number {
+        libc::SYS_rt_sigprocmask | libc::SYS_mmap => Prelude::Time,
+        libc::SYS_clock_gettime | libc::SYS_getrandom => Prelude::Threads,
+        _ => Prelude::All,
+    });
     loop {
-        // SAFETY: the caller vouches for the arguments.
-        let result =
-            if number == libc::SYS_mmap { Some(unsafe { maps::map(raw) }) } else { table::call(number, arguments) };
+        let result = match number {
+            // SAFETY: the caller vouches for the arguments.
+            libc::SYS_mmap => Some(unsafe { maps::map(raw) }),
+            _ => table::call(number, arguments),
+        };
         let mut result = result.unwrap_or_else(|| Err(lack(number, arguments)));
         if result == Err(INHERITED) {
             let Err(error) = files::adopt(arguments[if number == libc::SYS_mmap { 4 } else { 0 }].int()) else {
@@ -101,6 +106,24 @@ pub unsafe fn simulate(number: c_long, raw: [usize; 6]) -> Result<usize, Errno> 
             (Err(RESTART), true) => {}
             (Err(RESTART), false) => return Err(libc::EINTR),
             (result, _) => return result,
+        }
+    }
+}
+
+/// Makes a call for the allocator of the kernel, or for a thread that has left.
+///
+/// An allocator reads clocks and random numbers, and real ones would change its later calls. So these are constant.
+///
+/// # Safety
+/// As for [`simulate`].
+pub unsafe fn pass(number: c_long, raw: [usize; 6]) -> Result<usize, Errno> {
+    // SAFETY: the caller vouches for the arguments.
+    unsafe {
+        let [first, second] = [raw[0], raw[1]].map(|argument| Argument::new(argument));
+        match number {
+            libc::SYS_clock_gettime => second.write(memory::duration(time::UPTIME_NS, 1)).and(Ok(0)),
+            libc::SYS_getrandom => (0..raw[1]).try_for_each(|at| first.at(at).write(at as u8)).and(Ok(raw[1])),
+            _ => real::result(real::call(number, raw)),
         }
     }
 }

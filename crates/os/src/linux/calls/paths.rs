@@ -73,14 +73,19 @@ pub fn find(directory: c_int, path: &str, follows: bool) -> Result<(String, Foun
     let mut name = absolute(directory, path)?;
     for _ in 0..LINKS_MAX {
         if !invented::owns(&name) {
-            let found = find_file(&name, follows);
-            return Ok((name, found));
+            let own = with(|kernel| find_own(kernel, &name));
+            if own.is_none()
+                && let Some(target) = detour(&name, follows)
+            {
+                name = target;
+                continue;
+            }
+            let found = own.or_else(|| real_files::status(&name, follows).map(Found::Real));
+            return Ok((name, found.unwrap_or(Found::Nothing)));
         }
         let facts = with(facts);
-        // The first part of the path that is a link, or the whole path.
-        let mut ends = name.match_indices('/').map(|(end, _)| end).skip(1).chain([name.len()]);
-        let link = ends.find_map(|end| match invented::find(&name[..end], &facts) {
-            Some(Entry::Link(target)) if follows || end < name.len() => Some((end, target)),
+        let link = ends(&name, follows).find_map(|end| match invented::find(&name[..end], &facts) {
+            Some(Entry::Link(target)) => Some((end, target)),
             _ => None,
         });
         let Some((end, target)) = link else {
@@ -91,17 +96,41 @@ pub fn find(directory: c_int, path: &str, follows: bool) -> Result<(String, Foun
             let descriptor = name.rsplit('/').next().and_then(|number| number.parse().ok()).ok_or(ENOENT)?;
             return Ok((name, Found::Open(with(|kernel| object(kernel, descriptor))?)));
         }
-        name = normal(parent(&name[..end]), &format!("{target}{}", &name[end..]));
+        name = through(&name, end, &target);
     }
     Err(libc::ELOOP)
 }
 
-fn find_file(name: &str, follows: bool) -> Found {
-    match with(|kernel| (kernel.machine.files.status(name), kernel.machine.files.removed.contains(name))) {
-        (Ok(status), _) => Found::Own(status),
-        (_, true) => Found::Nothing,
-        _ => real_files::status(name, follows).map_or(Found::Nothing, Found::Real),
+/// None if a real file may show through.
+fn find_own(kernel: &Kernel, name: &str) -> Option<Found> {
+    let files = &kernel.machine.files;
+    let is_hidden = || files.removed.contains(name) || name.starts_with("/dev/shm/");
+    files.status(name).ok().map(Found::Own).or_else(|| is_hidden().then_some(Found::Nothing))
+}
+
+/// Returns the path to which real links lead, if it belongs to the invented machine. `/var/lib/dbus/machine-id` is such a link.
+fn detour(name: &str, follows: bool) -> Option<String> {
+    let mut name = name.to_owned();
+    for _ in 0..LINKS_MAX {
+        let read = |end| (end, real_files::read_link(&name[..end]));
+        // A file that is no link has this error.
+        let (end, target) = ends(&name, follows).map(read).find(|(_, target)| *target != Err(libc::EINVAL))?;
+        name = through(&name, end, &String::from_utf8_lossy(&target.ok()?));
+        if invented::owns(&name) || name.starts_with("/dev/") {
+            return Some(name);
+        }
     }
+    None
+}
+
+/// The ends of the parts of a path that are followed if they are links.
+fn ends(name: &str, follows: bool) -> impl Iterator<Item = usize> {
+    name.match_indices('/').map(|(end, _)| end).skip(1).chain(follows.then_some(name.len()))
+}
+
+/// Replaces the link that ends here by its target.
+fn through(name: &str, end: usize, target: &str) -> String {
+    normal(parent(&name[..end]), &format!("{target}{}", &name[end..]))
 }
 
 /// Prepares for a new file of the program. Its directory may be a real one.

@@ -12,6 +12,7 @@ use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::{Buffer, Errno, SECOND_NS};
 use crate::linux::kernel::invented::{FREE_BYTES, MEMORY_BYTES, PROCESS_ID, RELEASE, RESIDENT_BYTES, USER_ID, VERSION};
 use crate::linux::process::with;
+use crate::linux::turns;
 
 /// The unit of `times`.
 const TICK_NS: u64 = SECOND_NS / 100;
@@ -25,9 +26,14 @@ pub fn thread_id() -> u32 {
 }
 
 /// Succeeds for 0, and for the id of a thread of this process.
-pub fn check_own(id: c_int) -> Result<(), Errno> {
+fn check_own(id: c_int) -> Result<(), Errno> {
     let exists = id == 0 || with(|kernel| kernel.process.threads.alive.contains_key(&(id as u32)));
     if exists { Ok(()) } else { Err(ESRCH) }
+}
+
+/// The same for a call of the scheduler. `pthread_getattr_np` and its like make one with the real id, which libc has stored.
+pub fn check_thread(id: c_int) -> Result<(), Errno> {
+    check_own(id).or_else(|error| if turns::is_real(id) { Ok(()) } else { Err(error) })
 }
 
 pub fn write_ids(outs: [Pointer; 3]) -> Result<(), Errno> {
@@ -37,7 +43,13 @@ pub fn write_ids(outs: [Pointer; 3]) -> Result<(), Errno> {
 pub fn randomise(mut into: Buffers, flags: c_int) -> Result<usize, Errno> {
     check_flags(flags, (libc::GRND_NONBLOCK | libc::GRND_RANDOM | libc::GRND_INSECURE) as c_int)?;
     let len = into.left();
-    with(|kernel| into.put(&kernel.machine.base.entropy.bytes(len))).and(Ok(len))
+    // An allocator asks for these before it can serve a thread, so this needs no memory.
+    with(|kernel| {
+        while into.left() > 0 {
+            into.put(&kernel.machine.base.entropy.draw().to_le_bytes()[..into.left().min(8)])?;
+        }
+        Ok(len)
+    })
 }
 
 pub fn describe_machine(out: Pointer) -> Result<(), Errno> {
@@ -93,7 +105,7 @@ pub fn change_limit(process: c_int, resource: u32, limit: Pointer, before: Point
                 () if hard > old[1] || (resource == libc::RLIMIT_NOFILE && hard > DESCRIPTORS_MAX) => {
                     return Err(EPERM);
                 }
-                () if soft < old[0] && !is_enforced => return Err(Limit::ResourceLimit.into()),
+                () if soft < old[0] && !is_enforced => return Err(Limit::LowerResource.into()),
                 () => *limit = new,
             }
         }
@@ -106,12 +118,12 @@ pub fn affinity(thread: c_int, len: usize, out: Pointer) -> Result<usize, Errno>
     if len == 0 || !len.is_multiple_of(8) {
         return Err(EINVAL);
     }
-    check_own(thread).and_then(|()| out.write(1u64)).and(Ok(8))
+    check_thread(thread).and_then(|()| out.write(1u64)).and(Ok(8))
 }
 
 pub fn set_affinity(thread: c_int, len: usize, set: Pointer) -> Result<(), Errno> {
     let has_first = len > 0 && set.read::<u8>()? & 1 != 0;
-    check_own(thread).and(if has_first { Ok(()) } else { Err(EINVAL) })
+    check_thread(thread).and(if has_first { Ok(()) } else { Err(EINVAL) })
 }
 
 /// Returns 20 less the nice value, as the kernel does.
@@ -130,7 +142,7 @@ pub fn set_priority(nice: c_int) -> Result<(), Errno> {
 
 /// The policies without real-time priority are hints too.
 pub fn set_policy(thread: c_int, policy: c_int) -> Result<(), Errno> {
-    check_own(thread)?;
+    check_thread(thread)?;
     match policy & !libc::SCHED_RESET_ON_FORK {
         libc::SCHED_OTHER | libc::SCHED_BATCH | libc::SCHED_IDLE => Ok(()),
         libc::SCHED_FIFO | libc::SCHED_RR => Err(EPERM),

@@ -44,10 +44,11 @@ macro_rules! table {
         }
 
         /// Returns none for a call that is not simulated.
+        #[expect(unused_variables, reason = "few calls have six arguments")]
         pub fn call(number: c_long, arguments: [Argument; 6]) -> Option<Result<usize, Errno>> {
             // Each row is a function, so an unoptimised build needs little stack. A signal handler has only a few pages.
             let row: fn([Argument; 6]) -> Result<usize, Errno> = match number {
-                $($(libc::$number)|+ => |#[allow(unused_variables, reason = "few calls have six arguments")] $arguments| Ok($value.register()),)*
+                $($(libc::$number)|+ => |$arguments| Ok($value.register()),)*
                 _ => return None,
             };
             Some(row(arguments))
@@ -180,9 +181,9 @@ table! {
     SYS_sched_yield => process::give_way(),
     SYS_sched_getaffinity => processes::affinity(a.int(), b.int() as u32 as usize, c)?,
     SYS_sched_setaffinity => processes::set_affinity(a.int(), b.int() as u32 as usize, c)?,
-    SYS_sched_getscheduler => processes::check_own(a.int())?,
+    SYS_sched_getscheduler => processes::check_thread(a.int())?,
     SYS_sched_setscheduler => processes::set_policy(a.int(), b.int())?,
-    SYS_sched_getparam => processes::check_own(a.int()).and_then(|()| b.write(0))?,
+    SYS_sched_getparam => processes::check_thread(a.int()).and_then(|()| b.write(0))?,
     SYS_sched_get_priority_min => processes::priority_range(a.int())?[0],
     SYS_sched_get_priority_max => processes::priority_range(a.int())?[1],
     SYS_getpriority => processes::priority(),

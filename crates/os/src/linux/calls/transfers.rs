@@ -84,9 +84,7 @@ pub fn write(
             _ if len == 0 && is_vectored => Ok(0),
             Way::Output => from.take(len).map(|text| with(|kernel| kernel.print(text))).and(Ok(len)),
             Way::Socket => messages::send_to(object, &mut from, None, &[], 0),
-            Way::File => {
-                with(|kernel| kernel.machine.write(object, at, &mut from)).and(files::written(object)).and(Ok(len))
-            }
+            Way::File => files::write(object, at, &mut from).and(Ok(len)),
             Way::InParts(patience) => {
                 let mut results = from.parts().map(|part| write_all(object, at, part, patience));
                 let first = results.next().expect("there are bytes")?;

@@ -34,7 +34,7 @@ limits! {
     ProcessorTimer: "a timer for processor time", "turn off the profiler in this test";
     RenamedDirectory: "a directory to rename", "rename its files one by one";
     ReopenedPipe: "a pipe in `/proc/self/fd`", "duplicate its descriptor";
-    ResourceLimit: "a lower limit for memory, processor time, file size or threads", "leave this limit as it is in this test";
+    LowerResource: "a lower limit for memory, processor time, file size or threads", "leave this limit as it is in this test";
     SharedMap: "a writable shared map of a file", "choose a mode of the library that changes its files with `write`";
     SignalDrivenIo: "signal-driven I/O, a lease or `F_NOTIFY`", "wait with `poll` or `epoll` instead";
     SocketOption: "a rare socket option", "leave this option at its default in this test";

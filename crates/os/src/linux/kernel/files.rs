@@ -9,6 +9,9 @@ use crate::message::{DiskError, DiskOutput, File, Output};
 /// The start of the addresses at which files are mapped. A filter recognises them by their highest bits.
 pub const MAPPED_FILES: usize = 0x2000_0000_0000;
 
+/// The longest file on the disk of the engine.
+pub const LEN_MAX: u64 = 1 << 30;
+
 const PAGE_LEN: usize = 4_096;
 
 /// The disk of the engine has only regular files, so the name of a socket ends with this. No path contains two slashes.
@@ -135,10 +138,14 @@ impl Files {
     }
 
     /// Returns the address for a new mapping of this length.
-    pub fn reserve(&mut self, len: usize) -> usize {
+    pub fn reserve(&mut self, len: usize) -> Result<usize, Errno> {
+        // The addresses end at twice their start.
+        if len > MAPPED_FILES - self.mapped {
+            return Err(libc::ENOMEM);
+        }
         let start = MAPPED_FILES + self.mapped;
         self.mapped += len.next_multiple_of(PAGE_LEN);
-        start
+        Ok(start)
     }
 
     pub fn is_directory(&self, name: &str) -> bool {
@@ -335,6 +342,9 @@ impl Files {
         let start = if flags & libc::O_APPEND != 0 { content.len() as u64 } else { at.unwrap_or(file.position) };
         let end = start as usize + len;
         if len > 0 {
+            if end as u64 > LEN_MAX {
+                return Err(libc::EFBIG);
+            }
             content.resize(content.len().max(end), 0);
             content[start as usize..end].copy_from_slice(&bytes);
             *modified_ns = base.time.wall_ns;
@@ -384,7 +394,7 @@ impl Files {
             libc::SEEK_END => self.len(file),
             _ => return Err(libc::EINVAL),
         };
-        file.position = start.checked_add_signed(offset).ok_or(libc::EINVAL)?;
+        file.position = start.checked_add_signed(offset).filter(|at| *at <= i64::MAX as u64).ok_or(libc::EINVAL)?;
         Ok(file.position)
     }
 

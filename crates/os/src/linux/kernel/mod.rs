@@ -51,6 +51,8 @@ pub struct Kernel {
     /// The reads of a clock, and the polls without a result, since a thread last waited or an event arrived.
     reads: u32,
     polls: u32,
+    /// The calls since the timers were last looked at.
+    deferred: u32,
     /// The random numbers for the order of threads and the time of calls.
     order: Random,
 }
@@ -63,6 +65,9 @@ const CALL_NS: std::ops::Range<u64> = 50..250;
 
 /// The time for which a node may run before the engine catches up, and lets packets and the disk in.
 const AHEAD_MAX_NS: u64 = MILLISECOND_NS;
+
+/// A thread that only reads a clock still lets timers expire at one of this many reads.
+const DEFERRED_MAX: u32 = 256;
 
 /// The reads or polls after which each one takes a microsecond, so that a program which spins until a deadline gets there soon.
 const PATIENCE: u32 = 10_000;
@@ -96,6 +101,7 @@ impl Kernel {
             stepped_ns: boot.time.monotonic_ns,
             reads: 0,
             polls: 0,
+            deferred: 0,
             order,
         };
         let main = kernel.process.threads.add();
@@ -152,10 +158,15 @@ impl Kernel {
         }
     }
 
-    /// Lets the time of a call pass. Returns whether the engine must catch up.
-    pub fn charge(&mut self) -> bool {
+    /// Lets the time of a call pass. Returns whether the engine must catch up. If `defers`, that and the timers wait for a later call.
+    pub fn charge(&mut self, defers: bool) -> bool {
         let time_ns = CALL_NS.start + self.order.draw() % (CALL_NS.end - CALL_NS.start);
         self.spend(time_ns);
+        self.deferred = if defers { (self.deferred + 1) % DEFERRED_MAX } else { 0 };
+        if self.deferred > 0 {
+            return false;
+        }
+        self.expire();
         self.machine.base.now() - self.stepped_ns > AHEAD_MAX_NS
     }
 
@@ -164,7 +175,6 @@ impl Kernel {
         (time.monotonic_ns, time.wall_ns) = (time.monotonic_ns + time_ns, time.wall_ns + time_ns);
         self.process.busy_ns += time_ns;
         self.process.threads.own().busy_ns += time_ns;
-        self.expire();
     }
 
     /// Handles the timers and timeouts that are due.

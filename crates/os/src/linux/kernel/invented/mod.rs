@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 use std::ffi::c_int;
 use std::net::Ipv4Addr;
 
+pub use etc::NAMES as IN_ETC;
 use table::{Source, TABLE};
 
 pub const PROCESS_ID: u32 = 1;

@@ -162,12 +162,22 @@ impl Signals {
             if self.is_ignored(signal.number) {
                 continue;
             }
-            let action = self.action(signal.number);
-            threads.own().mask |= action.mask | if action.has(libc::SA_NODEFER) { 0 } else { bit(signal.number) };
-            if action.has(libc::SA_RESETHAND) {
-                self.actions[signal.number as usize - 1].handler = SIG_DFL;
-            }
-            return Some((signal, action));
+            return Some((signal, self.begin_handler(signal.number, threads)));
         }
+    }
+
+    /// Returns the action for a fault of the running thread. Nothing can block or ignore it.
+    pub fn force(&mut self, signal: c_int, threads: &mut Threads) -> Action {
+        let is_refused = threads.own().mask & bit(signal) != 0 || self.is_ignored(signal);
+        if is_refused { Action::default() } else { self.begin_handler(signal, threads) }
+    }
+
+    fn begin_handler(&mut self, signal: c_int, threads: &mut Threads) -> Action {
+        let action = self.action(signal);
+        threads.own().mask |= action.mask | if action.has(libc::SA_NODEFER) { 0 } else { bit(signal) };
+        if action.has(libc::SA_RESETHAND) {
+            self.actions[signal as usize - 1].handler = SIG_DFL;
+        }
+        action
     }
 }

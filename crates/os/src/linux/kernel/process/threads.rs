@@ -81,6 +81,8 @@ impl Threads {
         self.last += 1;
         let mask = self.alive.get(&self.running).map_or(0, |thread| thread.mask);
         self.alive.insert(self.last, Thread { mask, busy_ns: 0, ending: Ending::Woken });
+        // A switch then needs no memory.
+        self.runnable.reserve(self.alive.len());
         self.last
     }
 

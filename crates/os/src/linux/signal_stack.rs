@@ -1,0 +1,39 @@
+//! The stack on which a thread handles a fault.
+//!
+//! The standard library would give it a few pages. But a handler makes simulated calls, and one that ends the program also needs room
+//! for the exchange with the engine and for a backtrace.
+
+use std::cell::Cell;
+
+use crate::linux::real;
+
+/// Pages that nobody uses cost nothing.
+const LEN: usize = 1 << 20;
+
+thread_local! {
+    static START: Cell<usize> = const { Cell::new(0) };
+}
+
+/// Gives this thread its stack. The standard library then adds none.
+pub fn open() {
+    let (access, flags) =
+        (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_STACK);
+    // SAFETY: the kernel chooses a free range of addresses.
+    let mapped = unsafe { real::call(libc::SYS_mmap, [0, LEN, access as usize, flags as usize, usize::MAX, 0]) };
+    if let Ok(start) = real::result(mapped) {
+        START.set(start);
+        // SAFETY: the range is mapped until `close`.
+        unsafe { real::call(libc::SYS_sigaltstack, [[start, 0, LEN].as_ptr() as usize, 0, 0, 0, 0, 0]) };
+    }
+}
+
+/// Returns the stack of a thread that ends.
+pub fn close() {
+    let (start, disabled) = (START.take(), [0, libc::SS_DISABLE as usize, 0]);
+    // SAFETY: the range belongs to this thread, and the first call fails while a handler runs on it.
+    unsafe {
+        if start != 0 && real::call(libc::SYS_sigaltstack, [disabled.as_ptr() as usize, 0, 0, 0, 0, 0]) == 0 {
+            real::call(libc::SYS_munmap, [start, LEN, 0, 0, 0, 0]);
+        }
+    }
+}
