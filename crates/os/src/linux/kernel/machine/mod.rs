@@ -217,7 +217,7 @@ impl Machine {
     pub fn readiness(&mut self, id: Id) -> u32 {
         match &self.object(id).kind {
             Kind::Socket(Family::Tcp) => self.tcp.get(id).readiness(),
-            Kind::Socket(Family::Udp) => self.udp.get(id).readiness(),
+            Kind::Socket(Family::Udp) => self.udp.get(id).readiness(self.object(id).is_blocking()),
             Kind::Socket(Family::Unix) => self.unix.readiness(id),
             Kind::Socket(Family::Netlink) => self.netlink[&id].readiness(),
             Kind::Pipe(pipe) => self.pipes[pipe].readiness(id),

@@ -30,8 +30,8 @@ pub struct Connections {
     sockets: BTreeMap<Id, Tcp>,
     ports: Ports,
     sides: BTreeMap<Side, Id>,
-    /// The connections from other hosts that this boot has accepted. TCP tells late duplicates by their sequence numbers; here they
-    /// would open the connection again, and deliver its bytes twice.
+    /// The connections from other hosts whose handshake has ended in this boot. TCP tells late duplicates by their sequence numbers;
+    /// here they would open the connection again, and deliver its bytes twice.
     accepted: BTreeSet<Connection>,
     timers: BTreeSet<(u64, Id)>,
     /// The closed sockets that only wait, in the order of their ends. These need not wake the node.
@@ -91,6 +91,7 @@ impl Connections {
         let tcp = self.get_mut(id);
         let was_waiting = tcp.is_orphan && tcp.state == State::FinWait2;
         let result = change(tcp, base);
+        tcp.wake_writer(base);
         if tcp.is_orphan && tcp.state == State::FinWait2 && !was_waiting {
             self.lingering.push_back((base.now() + LINGER_NS, id));
         }
@@ -295,12 +296,14 @@ impl Connections {
         if tcp.state != State::Listen {
             return;
         }
-        (tcp.state, tcp.queue) = (State::Closed, VecDeque::new());
+        tcp.state = State::Closed;
+        // One that its peer has reset is only in the queue, and one within its handshake only has the port.
+        let mut children: BTreeSet<Id> = tcp.queue.drain(..).collect();
         let port = tcp.endpoint.local.port();
         if !tcp.endpoint.keeps_port {
             self.ports.release(id, &mut tcp.endpoint);
         }
-        let children: Vec<Id> = self.ports.users(port).filter(|child| self.get(*child).listener == Some(id)).collect();
+        children.extend(self.ports.users(port).filter(|child| self.get(*child).listener == Some(id)));
         for child in children {
             self.change(child, base, |child, base| {
                 child.is_orphan = true;
@@ -382,6 +385,7 @@ impl Connections {
         });
         self.owing.push(id);
         if let Some(listener) = listener.filter(|_| is_open) {
+            self.accepted.extend((from != self.address).then_some(side.0));
             self.get_mut(listener).queue.push_back(id);
             base.wake(listener, READABLE);
         }
@@ -430,7 +434,6 @@ impl Connections {
             (State::SynReceived, Told::Connected, Some(listener), true);
         let side = (open.connection, false);
         let transport = tcp.transport.insert(Transport::new(side, self.host(), host, window, base.now()));
-        self.accepted.extend((!transport.is_local()).then_some(open.connection));
         transport.take(open, base);
         transport.next();
         transport.acceptor = self.boot;
@@ -465,15 +468,12 @@ impl Connections {
             }
         }
         while let Some(&(_, id)) = self.timers.first().filter(|(due, _)| *due <= base.now()) {
-            let forgotten = self.change(id, base, |tcp, base| {
+            self.change(id, base, |tcp, base| {
                 let transport = tcp.transport.as_mut().expect("only a connection has a timer");
-                let (connection, is_half_open) = (transport.side.0, tcp.state == State::SynReceived);
-                transport.expire(&tcp.endpoint.socket.options, tcp.is_orphan, base).err()?;
-                tcp.end(libc::ETIMEDOUT, base);
-                is_half_open.then_some(connection)
+                if transport.expire(&tcp.endpoint.socket.options, tcp.is_orphan, base).is_err() {
+                    tcp.end(libc::ETIMEDOUT, base);
+                }
             });
-            // The opener may still repeat its SYN.
-            forgotten.iter().for_each(|connection| _ = self.accepted.remove(connection));
         }
     }
 }

@@ -66,6 +66,8 @@ pub struct Tcp {
     pub listener: Option<Id>,
     /// The entry of this socket in the list of timers.
     pub due: Option<u64>,
+    /// Whether a writer may wait for room.
+    was_full: bool,
 }
 
 /// The bytes that a peer may be ahead of the reader. Linux reserves the other half of the buffer for its own structures.
@@ -88,6 +90,7 @@ impl Tcp {
             queue_max: 0,
             listener: None,
             due: None,
+            was_full: false,
         }
     }
 
@@ -109,6 +112,14 @@ impl Tcp {
     /// Linux wakes a writer only once a third of the buffer is free.
     fn is_writable(&self) -> bool {
         self.room() > 0 && self.room() >= self.queued() / 2
+    }
+
+    /// Wakes the writers, if a segment, a timer or an option has made room.
+    pub fn wake_writer(&mut self, base: &mut Base) {
+        let is_full = !self.is_writable();
+        if std::mem::replace(&mut self.was_full, is_full) && !is_full {
+            base.wake(self.id, WRITABLE);
+        }
     }
 
     /// A full window counts, even if `SO_RCVLOWAT` asks for more.
@@ -240,7 +251,6 @@ impl Tcp {
 
     /// Takes a segment of this connection.
     pub fn take(&mut self, segment: Segment, base: &mut Base) {
-        let was_writable = self.is_writable();
         let transport = self.transport.as_mut().expect("a segment has found the socket by its transport");
         if transport.is_reset_by(&segment) {
             return self.take_content(Content::Reset, base);
@@ -254,9 +264,6 @@ impl Tcp {
         }
         if let Some(transport) = self.transport.as_mut().filter(|_| self.state != State::Closed) {
             transport.flush(base);
-        }
-        if !was_writable && self.is_writable() {
-            base.wake(self.id, WRITABLE);
         }
     }
 

@@ -1,6 +1,6 @@
 //! One side of a TCP connection on the wire: lost segments are repeated, and all arrive once and in order.
 //!
-//! The times are the defaults of Linux 6.12. There is no congestion control, and no estimate of the round trip.
+//! The times are the defaults of Linux 6.12. The congestion window is fixed, and there is no estimate of the round trip.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::Ipv4Addr;
@@ -23,6 +23,12 @@ const LINEAR_SYNS: u32 = 4;
 const ACCEPT_RETRIES: u32 = 5;
 const RETRIES: u32 = 15;
 const ORPHAN_RETRIES: u32 = 8;
+
+/// A closed socket probes a closed window until the pause has reached its limit, even if the peer answers.
+const ORPHAN_PROBES: u32 = 10;
+
+/// The segments without an acknowledgement, from which on new bytes wait and merge. Else many small writes would flood the network.
+const CONGESTION_WINDOW: usize = 32;
 
 /// The bytes in one frame of Ethernet.
 const FRAME: usize = 1_448;
@@ -124,8 +130,9 @@ impl Transport {
     }
 
     /// Whether a reset counts now. One that has overtaken other segments waits for them, or for the answer to a challenge.
+    /// But none waits for a SYN-ACK: it would acknowledge the SYN, and leave `connect` without a timer.
     pub fn is_reset_by(&self, segment: &Segment) -> bool {
-        segment.content == Content::Reset && segment.number <= self.expected
+        segment.content == Content::Reset && (segment.number <= self.expected || self.expected == 1)
     }
 
     /// Takes a segment from the network. [`next`](Self::next) returns what is then in order.
@@ -186,7 +193,7 @@ impl Transport {
         if self.consumed.wrapping_sub(self.announced) as i32 > 0 {
             self.announced = self.consumed;
         }
-        self.emit(0, if self.announced == 0 { Content::Nothing } else { Content::Consumed(self.announced) }, base);
+        self.emit(0, Content::Consumed(self.announced), base);
     }
 
     /// Acknowledges received segments, unless an answer of the program has done so.
@@ -196,11 +203,11 @@ impl Transport {
         }
     }
 
-    /// Sends as much as the peer's window allows.
+    /// Sends as much as the windows allow.
     pub fn flush(&mut self, base: &mut Base) {
         let room = self.peer_window.wrapping_add(self.peer_consumed).wrapping_sub(self.sent_bytes) as usize;
         let held = if self.corked_until.is_some() && !self.finishes { self.unsent.len() % FRAME } else { 0 };
-        let mut len = room.min(self.unsent.len() - held);
+        let mut len = if self.sent.len() < CONGESTION_WINDOW { room.min(self.unsent.len() - held) } else { 0 };
         let mut cuts = match len > 1 && !self.is_local() {
             true => base.choices.strikes(Choice::Split).map_or(Vec::new(), |random| cuts(len, random)),
             false => Vec::new(),
@@ -279,7 +286,7 @@ impl Transport {
         let seconds = |name| options.number(name) as u64 * SECOND_NS;
         let due = match self.stalled {
             Some((since, next)) => {
-                Some(user_timeout_ns(options).map_or(next, |timeout_ns| next.min(since + timeout_ns)))
+                Some(self.user_timeout_ns(options).map_or(next, |timeout_ns| next.min(since + timeout_ns)))
             }
             None if is_orphan || !options.is_on(options::KEEP_ALIVE) => None,
             None if self.probes == 0 => Some(self.heard_at + seconds(options::KEEP_IDLE_S)),
@@ -295,7 +302,8 @@ impl Transport {
             self.flush(base);
             return Ok(());
         }
-        let has_waited = |since: u64| user_timeout_ns(options).map(|timeout_ns| now >= since + timeout_ns);
+        let timeout_ns = self.user_timeout_ns(options);
+        let has_waited = |since: u64| timeout_ns.map(|timeout_ns| now >= since + timeout_ns);
         let Some((since, _)) = self.stalled else {
             let is_silent =
                 has_waited(self.heard_at).unwrap_or(self.probes >= options.number(options::KEEP_COUNT) as u32);
@@ -306,10 +314,17 @@ impl Transport {
             self.probe(base);
             return Ok(());
         };
+        let syns = options.number(options::SYN_COUNT) as u32;
         let retries = match (self.is_opening(), self.side.1) {
-            (true, true) if options.is_set(options::SYN_COUNT) => options.number(options::SYN_COUNT) as u32,
-            (true, true) => options.number(options::SYN_COUNT) as u32 + LINEAR_SYNS,
+            // Linux also gives up after the time that so many SYNs would take if each pause doubled.
+            (true, true)
+                if timeout_ns.is_none() && now.saturating_sub(since) / SECOND_NS >= (2 << syns.min(32)) - 1 =>
+            {
+                0
+            }
+            (true, true) => syns + LINEAR_SYNS,
             (true, false) => ACCEPT_RETRIES,
+            (false, _) if is_orphan && self.sent.is_empty() => ORPHAN_PROBES,
             (false, _) if is_orphan => ORPHAN_RETRIES,
             (false, _) => RETRIES,
         };
@@ -331,10 +346,12 @@ impl Transport {
         }
         Ok(())
     }
-}
 
-fn user_timeout_ns(options: &Options) -> Option<u64> {
-    Some(options.number(options::USER_TIMEOUT_MS) as u64 * MILLISECOND_NS).filter(|timeout_ns| *timeout_ns > 0)
+    /// That of a listener counts only after the handshake.
+    fn user_timeout_ns(&self, options: &Options) -> Option<u64> {
+        let timeout_ns = options.number(options::USER_TIMEOUT_MS) as u64 * MILLISECOND_NS;
+        (timeout_ns > 0 && (self.side.1 || !self.is_opening())).then_some(timeout_ns)
+    }
 }
 
 /// Returns the lengths of the first pieces of `len` bytes. They are few, so that a large transfer stays cheap.

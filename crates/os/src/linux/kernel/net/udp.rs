@@ -62,8 +62,10 @@ fn memory(datagram: &Datagram) -> usize {
 }
 
 impl Udp {
-    pub fn readiness(&self) -> u32 {
-        self.endpoint.socket.readiness() | when(!self.queue.is_empty(), READABLE) | WRITABLE | BAND
+    /// For a blocking socket Linux checks the sums first, or its reader would hang after `poll`.
+    pub fn readiness(&self, is_blocking: bool) -> u32 {
+        let is_readable = self.queue.iter().any(|it| !is_blocking || it.datagram.payload != Payload::Damaged);
+        self.endpoint.socket.readiness() | when(is_readable, READABLE) | WRITABLE | BAND
     }
 
     /// The length of the next datagram.
