@@ -3,16 +3,22 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "the programs know nothing of the simulation")]
 
+mod choices;
 mod clocks;
 mod conformance;
 mod disks;
 mod endings;
 mod losses;
 mod network;
+mod pair;
 mod processes;
 mod processors;
 mod report;
 mod run;
 mod setup;
+mod stops;
+mod streams;
 mod system_calls;
+mod tcp;
+mod udp;
 mod work;

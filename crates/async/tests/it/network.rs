@@ -3,13 +3,14 @@
 use std::io::{self, Read, Write};
 use std::time::{Duration, Instant};
 
-use sim::AllReturn;
+use sim::{AllReturn, Event, Liveness, Observed, PlanEvent};
 use socket2::{SockRef, TcpKeepalive};
-use squall_async::{Place, blocking_program, program, reached};
+use squall_async::{Place, Vocabulary, blocking_program, fact, program, reached};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream, UdpSocket, lookup_host};
 use tokio::time::{sleep, timeout};
 
+use crate::pair::Received;
 use crate::run;
 
 #[test]
@@ -72,6 +73,12 @@ fn streams_lose_and_repeat_nothing_under_faults() {
                     Ok(Ok(())) => {}
                     Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionReset => reached("reset"),
                     Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => reached("refused"),
+                    // The peer has stopped.
+                    Ok(Err(error))
+                        if matches!(error.kind(), io::ErrorKind::UnexpectedEof | io::ErrorKind::BrokenPipe) =>
+                    {
+                        reached("closed");
+                    }
                     Ok(Err(error)) => panic!("{error:?}"),
                     Err(_) => reached("timeout"),
                 }
@@ -80,7 +87,7 @@ fn streams_lose_and_repeat_nothing_under_faults() {
         }
     })
     .survival(AllReturn)
-    .scenario(|builder| builder.goals(&["finished", "reset", "timeout"]))
+    .scenario(|builder| builder.goals(&["finished", "reset", "closed", "timeout"]))
     .check();
 }
 
@@ -106,6 +113,70 @@ fn kept_alive_connection_notices_a_restart() {
     .survival(AllReturn)
     .scenario(|builder| builder.goals(&["noticed"]))
     .check();
+}
+
+/// Whether the subscriber has got news since the end of the faults.
+#[derive(Clone, Default)]
+struct News(bool);
+
+impl Liveness<Vocabulary> for News {
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
+        match observed.what {
+            Event::Fact { .. } => self.0 = true,
+            Event::Plan(PlanEvent::Healed { .. }) => self.0 = false,
+            _ => {}
+        }
+    }
+
+    fn met(&self) -> bool {
+        self.0
+    }
+
+    fn missing(&self) -> String {
+        "the subscriber got no news".into()
+    }
+}
+
+/// `n1` publishes, and `n2` only reads. So nothing tells it of a crash, except for keepalive.
+fn subscribe(name: &str, keeps_alive: bool, failure: Option<&'static str>) {
+    let second = Duration::from_secs(1);
+    blocking_program(name, move |place: Place| -> io::Result<()> {
+        if place.host().name == "n1" {
+            for mut stream in std::net::TcpListener::bind("0.0.0.0:80")?.incoming().flatten() {
+                std::thread::spawn(move || {
+                    while stream.write_all(&[1]).is_ok() {
+                        std::thread::sleep(second);
+                    }
+                });
+            }
+        }
+        loop {
+            std::thread::sleep(second / 2);
+            let Ok(mut stream) = std::net::TcpStream::connect(place.nodes()[0].at(80)) else { continue };
+            if keeps_alive {
+                SockRef::from(&stream)
+                    .set_tcp_keepalive(&TcpKeepalive::new().with_time(2 * second).with_interval(second))?;
+            }
+            while stream.read_exact(&mut [0]).is_ok() {
+                fact(&Received);
+            }
+        }
+    })
+    .nodes(2..=2)
+    .survival(AllReturn)
+    .liveness("news", 60 * second, News::default())
+    .scenario(|builder| builder.safety(2 * second..=4 * second).must_fail(failure))
+    .check();
+}
+
+#[test]
+fn subscriber_without_keepalive_is_found() {
+    subscribe("no_keepalive", false, Some("no_keepalive::news"));
+}
+
+#[test]
+fn subscriber_with_keepalive_passes() {
+    subscribe("keepalive", true, None);
 }
 
 /// tokio waits for new bytes after a read that does not fill the buffer.
