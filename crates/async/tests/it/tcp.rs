@@ -3,7 +3,7 @@
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use nix::{libc, setsockopt_impl, sockopt_impl};
 use sim::{Fate, Fault};
@@ -188,6 +188,26 @@ fn small_writes_merge_while_the_peer_is_silent() {
     let run = pair("small_writes", server, client).strike(Fault::Partition, 150, Some(2_000)).run();
     assert_eq!(run.lines, ["n1 Ok(3000)"]);
     assert!(run.outcome.activity.messages < 300, "{}", run.outcome.activity.messages);
+}
+
+#[test]
+fn slow_link_carries_a_stream_at_half_of_its_speed_or_more() {
+    let server = |_| {
+        let (stream, start) = (accept()?, Instant::now());
+        assert_eq!(drain(stream)?, 200_000);
+        println!("{}", start.elapsed().as_secs());
+        Ok(())
+    };
+    let client = |server| {
+        let mut stream = TcpStream::connect(server)?;
+        (0..200).try_for_each(|_| stream.write_all(&[0; 1_000]))
+    };
+    let mut pair = pair("slow_link", server, client);
+    let seconds = [200, 3_000, 32_000].map(|queue_bytes| {
+        (pair.case.network.bandwidth_bytes_per_s, pair.case.network.queue_max_bytes) = (10_000, queue_bytes);
+        pair.run().lines[0]["n1 ".len()..].parse::<u64>().unwrap()
+    });
+    assert!(seconds.iter().all(|seconds| (20..40).contains(seconds)), "{seconds:?}");
 }
 
 #[test]
