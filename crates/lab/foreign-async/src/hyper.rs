@@ -23,7 +23,7 @@ use crate::service::{self, Connection, GRACE, PORT, Result, Store};
 /// The service over HTTP/1.1.
 pub fn texts() -> Scenario {
     let server = program("foreign-async/hyper", |place| serve(place.host().at(PORT)));
-    service::scenario::<Pool>(server, "A service saves texts over HTTP/1.1 with `hyper`.")
+    service::scenario::<Pool>(service::graceful(server), "A service saves texts over HTTP/1.1 with `hyper`.")
 }
 
 async fn serve(address: SocketAddr) -> Result<()> {

@@ -15,7 +15,7 @@ use crate::service::{self, Connection, GRACE, PORT, Result, Store, frame, tls};
 /// The service over QUIC.
 pub fn texts() -> Scenario {
     let server = program("foreign-async/quinn", |_| serve((Ipv4Addr::UNSPECIFIED, PORT).into()));
-    service::scenario::<Quic>(server, "A service saves texts over QUIC with `quinn`.")
+    service::scenario::<Quic>(service::graceful(server), "A service saves texts over QUIC with `quinn`.")
 }
 
 async fn serve(address: SocketAddr) -> Result<()> {

@@ -18,7 +18,7 @@ use crate::service::{self, Connection, GRACE, PORT, Result, Store, frame, tls};
 /// The service over TLS.
 pub fn texts() -> Scenario {
     let server = program("foreign-async/rustls", |place| serve(place.host().at(PORT)));
-    service::scenario::<Session>(server, "A service saves texts over TLS with `rustls`.")
+    service::scenario::<Session>(service::graceful(server), "A service saves texts over TLS with `rustls`.")
 }
 
 async fn serve(address: SocketAddr) -> Result<()> {

@@ -57,6 +57,11 @@ pub fn scenario<C: Connection + 'static>(server: Program, about: &'static str) -
         .build()
 }
 
+/// Demands that a server gets `SIGTERM` in some seeds.
+pub fn graceful(server: Program) -> Program {
+    server.scenario(|builder| builder.goals(&["terminated"]))
+}
+
 /// Handles `SIGTERM` from now on. The future ends at the first one.
 pub fn terminated() -> io::Result<impl Future<Output = ()>> {
     let mut signals = signal(SignalKind::terminate())?;

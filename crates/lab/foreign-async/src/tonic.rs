@@ -24,7 +24,7 @@ const KEEPALIVE: Duration = Duration::from_secs(1);
 /// The service over gRPC.
 pub fn texts() -> Scenario {
     let server = blocking_program("foreign-async/tonic", |place| serve(place.host().at(PORT)));
-    service::scenario::<Stub>(server, "A service saves texts over gRPC with `tonic`.")
+    service::scenario::<Stub>(service::graceful(server), "A service saves texts over gRPC with `tonic`.")
 }
 
 #[tokio::main(worker_threads = 2)]

@@ -117,7 +117,9 @@ pub fn fcntl(descriptor: c_int, command: c_int, argument: Argument) -> Result<c_
         return duplicate(descriptor, argument.int(), if command == libc::F_DUPFD { 0 } else { O_CLOEXEC });
     }
     with(|kernel| {
-        let (id, entry) = (object(kernel, descriptor)?, kernel.process.descriptor(descriptor)?);
+        // std asks for these flags before it closes a descriptor, which may be an inherited one.
+        let id = if command == libc::F_GETFD { kernel.object(descriptor)? } else { object(kernel, descriptor)? };
+        let entry = kernel.process.descriptor(descriptor)?;
         let object = kernel.machine.object_mut(id);
         match command {
             libc::F_GETFD => return Ok(entry.closes_on_exec.into()),
