@@ -3,7 +3,7 @@
 use std::io::{self, Read, Write};
 use std::time::{Duration, Instant};
 
-use sim::{AllReturn, Event, Liveness, Observed, PlanEvent};
+use sim::{AllReturn, Event, FaultKind, Liveness, Observed, PlanEvent};
 use socket2::{SockRef, TcpKeepalive};
 use squall_async::{Place, Vocabulary, blocking_program, fact, program, reached};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -164,6 +164,8 @@ fn subscribe(name: &str, keeps_alive: bool, failure: Option<&'static str>) {
     })
     .nodes(2..=2)
     .survival(AllReturn)
+    // One byte in a second fills no queue.
+    .without(FaultKind::QueueOverflow)
     .liveness("news", 60 * second, News::default())
     .scenario(|builder| builder.safety(2 * second..=4 * second).must_fail(failure))
     .check();
