@@ -17,7 +17,9 @@ extern "C" fn count(signal: c_int) {
 
 /// The address of the handler.
 pub fn handler() -> usize {
-    count as extern "C" fn(c_int) as usize
+    // The optimizer can copy a function, so each mention of it could give another address.
+    static HANDLER: extern "C" fn(c_int) = count;
+    HANDLER as usize
 }
 
 /// Drops the pending signals, and lets all others reach the handler.
