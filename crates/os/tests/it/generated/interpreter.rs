@@ -8,7 +8,9 @@ use std::{fs, io, thread};
 use super::addresses::Names;
 use super::arguments::{Arguments, Words, descriptor_limit};
 use super::constants::{self, ERRORS};
+use super::objects::{self, Kind, Object, WRITES, is_closed, port};
 use super::signals;
+use super::versions::Versions;
 
 /// What only the real side needs.
 pub trait Machine {
@@ -21,25 +23,6 @@ pub trait Machine {
     /// Prepares a TCP socket for the end of its sequence.
     fn discard(&self, stream: c_int);
 }
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Kind {
-    Tcp,
-    Udp,
-    UnixDatagrams,
-    UnixConnection,
-    Other,
-}
-
-/// What a descriptor refers to.
-#[derive(Clone, Copy)]
-struct Object {
-    kind: Kind,
-    /// The number of the call that has created it.
-    id: usize,
-}
-
-const WRITES: [&str; 5] = ["write", "writev", "sendto", "sendmsg", "sendmmsg"];
 
 /// The other calls that wait, unless the descriptor or a flag forbids it.
 const WAITS: [&str; 8] = ["read", "readv", "recvfrom", "recvmsg", "recvmmsg", "accept", "accept4", "connect"];
@@ -65,6 +48,7 @@ pub struct Interpreter<'a> {
     /// Whether each TCP socket has first tried to listen, or to connect.
     listens: BTreeMap<usize, bool>,
     paths: Vec<String>,
+    versions: Versions,
 }
 
 impl<'a> Interpreter<'a> {
@@ -86,6 +70,7 @@ impl<'a> Interpreter<'a> {
             chosen_client: None,
             listens: BTreeMap::new(),
             paths: Vec::new(),
+            versions: Versions::default(),
         }
     }
 
@@ -124,10 +109,14 @@ impl<'a> Interpreter<'a> {
         }
         let descriptor = words.first().and_then(|word| Words::slot(word)).map(|slot| self.words.slots[slot]);
         let object = descriptor.and_then(|descriptor| self.open.get(&descriptor).copied());
-        if !self.is_comparable(name, words, &arguments, object) {
+        if !self.versions.agree(name, words, registers, object) || !self.is_comparable(name, words, &arguments, object)
+        {
             return None;
         }
         let result = call(constants::value(name), registers);
+        if let Some((descriptor, object)) = descriptor.zip(object) {
+            self.versions.record(name, words, descriptor, object, result.is_ok());
+        }
         if let Ok(result) = result {
             self.record(slot, name, words, &arguments, object, result);
         }
@@ -156,32 +145,32 @@ impl<'a> Interpreter<'a> {
     fn is_comparable(&mut self, name: &str, words: &[&str], arguments: &Arguments, object: Option<Object>) -> bool {
         let network = self.words.names.network;
         let Some(Object { kind, id }) = object else { return network.has_ipv6 || words.first() != Some(&"AF_INET6") };
-        let (descriptor, writes) = (arguments.registers[0], WRITES.contains(&name));
-        if writes || WAITS.contains(&name) {
-            let flags = call(libc::SYS_fcntl, &[descriptor, libc::F_GETFL.into()]).unwrap_or(0);
-            if flags & i64::from(libc::O_NONBLOCK) == 0 && !words.iter().any(|word| word.contains("MSG_DONTWAIT")) {
-                return false;
-            }
+        let (descriptor, writes) = (arguments.registers[0] as c_int, WRITES.contains(&name));
+        if (writes || WAITS.contains(&name))
+            && objects::flags(descriptor) & libc::O_NONBLOCK == 0
+            && !words.iter().any(|word| word.contains("MSG_DONTWAIT"))
+        {
+            return false;
         }
         if kind == Kind::Tcp && (name == "listen" || (name == "connect" && !words[1].contains("unspec"))) {
             let has_listened = *self.listens.entry(id).or_insert(name == "listen");
-            if has_listened != (name == "listen") && is_closed(descriptor as c_int) {
+            if has_listened != (name == "listen") && is_closed(descriptor) {
                 return false;
             }
         }
         let (messages, bytes) = self.sent;
         match (name, kind) {
-            (_, Kind::Other) => true,
+            _ if !kind.is_socket() => true,
             (_, Kind::Udp) if writes => {
                 self.sharers_of_ports < 2 && messages < 20 && bytes + arguments.data_len < 80_000
             }
             (_, Kind::UnixDatagrams) if writes => messages < 9 && arguments.data_len < 1_000,
             _ if writes => messages < 14 && arguments.data_len < 1_000,
             ("connect", Kind::Tcp) => {
-                let is_chosen = port(descriptor as c_int).is_some_and(|port| self.words.names.is_chosen(port));
+                let is_chosen = port(descriptor).is_some_and(|port| self.words.names.is_chosen(port));
                 self.sharers_of_ports < 2 && (!is_chosen || *self.chosen_client.get_or_insert(id) == id)
             }
-            ("setsockopt", Kind::UnixDatagrams | Kind::UnixConnection) => {
+            ("setsockopt", Kind::UnixDatagrams | Kind::UnixPackets | Kind::UnixStream) => {
                 !["SO_REUSEPORT", "SO_RCVLOWAT"].contains(&words[2])
             }
             ("setsockopt", Kind::Tcp) => words[2] != "SO_RCVLOWAT" || !words[3].starts_with("ints:-"),
@@ -202,20 +191,12 @@ impl<'a> Interpreter<'a> {
         result: i64,
     ) {
         let registers = &arguments.registers;
-        let kind = match name {
-            "socket" | "socketpair" => match (words[0], words[1].contains("SOCK_DGRAM")) {
-                ("AF_UNIX", true) => Kind::UnixDatagrams,
-                ("AF_UNIX", false) => Kind::UnixConnection,
-                (_, true) => Kind::Udp,
-                (_, false) => Kind::Tcp,
-            },
-            _ => object.map_or(Kind::Other, |object| object.kind),
-        };
-        self.has_network |= matches!(kind, Kind::Tcp | Kind::Udp);
+        let kind = Kind::created(name, words).or(object.map(|object| object.kind));
+        self.has_network |= matches!(kind, Some(Kind::Tcp | Kind::Udp));
         let id = object.filter(|_| !name.starts_with("accept")).map_or(self.calls, |object| object.id);
         for (slot, descriptor) in arguments.pair().into_iter().chain(slot.map(|slot| (slot, result as c_int))) {
             self.words.slots[slot] = descriptor;
-            self.open.insert(descriptor, Object { kind, id });
+            self.open.insert(descriptor, Object { kind: kind.expect("a new descriptor has a kind"), id });
         }
         match name {
             "accept" | "accept4" => drop(self.listens.insert(id, false)),
@@ -227,7 +208,7 @@ impl<'a> Interpreter<'a> {
             "bind" if words[1].starts_with("at:/") => {
                 self.paths.extend(words[1][3..].split('~').next().map(|name| self.words.names.path(name)));
             }
-            _ if WRITES.contains(&name) && kind != Kind::Other => {
+            _ if WRITES.contains(&name) && kind.is_some_and(Kind::is_socket) => {
                 let messages = if name == "sendmmsg" { result as usize } else { 1 };
                 self.sent = (self.sent.0 + messages, self.sent.1 + arguments.data_len);
             }
@@ -258,22 +239,6 @@ fn limit_descriptors(count: u64) {
     let limit = libc::rlimit { rlim_cur: count, ..descriptor_limit() };
     // SAFETY: the structure lives during the call.
     assert_eq!(unsafe { libc::setrlimit(libc::RLIMIT_NOFILE, &limit) }, 0);
-}
-
-/// The local port of a TCP or UDP socket.
-fn port(socket: c_int) -> Option<u16> {
-    let (mut address, mut len) = ([0_u32; 7], 28);
-    // SAFETY: the address lives during the call, and has this length.
-    let result = unsafe { libc::getsockname(socket, address.as_mut_ptr().cast(), &mut len) };
-    (result == 0).then_some(u16::from_be((address[0] >> 16) as u16))
-}
-
-/// Whether a TCP socket neither listens nor has a connection.
-fn is_closed(socket: c_int) -> bool {
-    let (mut state, mut len) = (0_u8, 1);
-    // SAFETY: the state lives during the call, and has this length.
-    unsafe { libc::getsockopt(socket, libc::IPPROTO_TCP, libc::TCP_INFO, (&raw mut state).cast(), &mut len) };
-    state == 7
 }
 
 fn call(number: i64, registers: &[i64]) -> Result<i64, i64> {

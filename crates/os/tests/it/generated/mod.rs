@@ -24,6 +24,8 @@
 //! | `grammar` | draws sequences from the rules in `subjects/` |
 //! | `interpreter` | runs a sequence, and skips the calls that cannot be compared |
 //! | `arguments`, `addresses`, `constants` | the words of a call |
+//! | `objects` | the kinds of descriptors |
+//! | `versions` | recognises the calls that differ between versions of Linux |
 //! | `signals` | the handlers and their counts |
 //! | `real`, `simulated` | the two sides |
 //! | `difference` | finds, shrinks and shows differences |
@@ -38,6 +40,7 @@
 //! | calls that wait, and lingering for a time | a sequence has one thread, and real time must not matter |
 //! | Nagle's algorithm, corking, delayed ACKs | they depend on real time, so the real side flushes or awaits them |
 //! | repeated segments, keepalive, timers that expire later | they take real time. A sequence that a busy machine holds up for as long is counted, and not compared |
+//! | a sequence that loses the processor during `sendmmsg` | the refusal of one message can come after the next one. It counts as held up |
 //! | the numbers of ephemeral ports and automatic names | they are random. A port must only be one that the sequence has had |
 //! | a second TCP socket that connects from a chosen port | the reuse of `TIME_WAIT` depends on the clock |
 //! | traffic once two sockets have `SO_REUSEPORT` | a hash with a secret selects the receiver |
@@ -54,6 +57,25 @@
 //! | wild pointers other than null | the simulation runs in the memory of the program |
 //! | `MSG_OOB`, `MSG_ERRQUEUE`, `MSG_MORE`, passed descriptors and credentials, `O_ASYNC`, `O_DIRECT`, raw, netlink and packet sockets, `TFD_TIMER_CANCEL_ON_SET`, other processes | the simulation refuses them |
 //! | without a namespace: traffic over `::1` and wildcards, defaults of sysctls | other programs share them |
+//!
+//! These calls differ between versions of Linux. The comparison needs 5.15 or later.
+//!
+//! | call | older kernels | newer kernels | last seen in |
+//! |---|---|---|---|
+//! | `lseek` on eventfd, timerfd, signalfd and epoll | `ESPIPE` | 0 | 5.10 |
+//! | closing descriptors after an empty `SOCK_SEQPACKET` message | if it is unread, the peer gets `ECONNRESET` | no error | 5.10 |
+//! | a write of more than 8 bytes to an eventfd | takes 8 | `EINVAL` | 6.1 |
+//! | `readv` of timerfd and signalfd, with a first buffer that is too short | `EINVAL` | fills several | 6.1 |
+//! | `readv` and `writev` of null, on a descriptor without that direction | `EFAULT` | `EBADF` or `EINVAL` | 6.1 |
+//! | `FIONREAD` on epoll | `ENOTTY` | `EINVAL` | 6.1 |
+//! | `setsockopt` with a negative length, without a socket | `EINVAL` | the error of the descriptor | 6.1 |
+//! | TCP sockets on both `::ffff:0.0.0.0` and another mapped address | can share a port | `EADDRINUSE` | 6.1 |
+//! | `epoll_wait` for no events, on a closed descriptor | `EINVAL` | `EBADF` | 6.12 |
+//! | a write of null to a pipe | leaves it readable | leaves it empty | 6.12 |
+//! | a Unix datagram without a destination, after `shutdown` or from null | `ENOTCONN` | `EPIPE` or `EFAULT` | 6.12 |
+//! | `bind` with `SO_REUSEPORT`, after sockets both with and without it | can overlook the one without | `EADDRINUSE` | 6.12 |
+//! | another `bind` or `listen` of TCP, once a bound socket has set `SO_REUSEADDR` or `SO_REUSEPORT` | may go by the earlier value | may too, in other cases | 6.12 |
+//! | a TCP socket that connects over IPv6 after it has tried IPv4 | can get no answer | works | 6.12 |
 
 mod addresses;
 mod arguments;
@@ -61,9 +83,11 @@ mod constants;
 mod difference;
 mod grammar;
 mod interpreter;
+mod objects;
 mod real;
 mod signals;
 mod simulated;
+mod versions;
 
 use std::collections::BTreeMap;
 use std::fmt::Write;

@@ -16,7 +16,7 @@ use super::interpreter::{Interpreter, Machine};
 /// TCP repeats a SYN after a second. A sequence that comes near this may have seen it.
 const DURATION_MAX: Duration = Duration::from_millis(900);
 
-/// Stands for the results of a sequence that took longer.
+/// Stands for the results of a sequence that took longer, or that lost the processor during `sendmmsg`.
 const HELD_UP: &str = "held up";
 
 /// Finds out what this machine offers.
@@ -42,14 +42,29 @@ pub fn run(sequences: &[String], network: Network, folder: &Path) -> Vec<Option<
             }
             let mut interpreter = Interpreter::new(Names::new(network, folder, ports), &linux);
             let start = Instant::now();
-            let results: Vec<String> = calls.lines().map(|call| interpreter.call(call)).collect();
-            output += &if start.elapsed() < DURATION_MAX { results.join("\n") } else { HELD_UP.to_owned() };
+            let (mut results, mut is_calm) = (Vec::new(), true);
+            for call in calls.lines() {
+                // A busy kernel leaves packets to a thread of its own, so a refusal of one message can miss the next one.
+                let before = (call.contains("sendmmsg") && calls.contains("AF_INET")).then(context_switches);
+                results.push(interpreter.call(call));
+                is_calm &= before.is_none_or(|before| before == context_switches());
+            }
+            output += &if is_calm && start.elapsed() < DURATION_MAX { results.join("\n") } else { HELD_UP.to_owned() };
             output += "\n\n";
         }
         output
     });
     let results = |text: &str| (text != HELD_UP).then(|| text.lines().map(str::to_owned).collect());
     output.split_terminator("\n\n").map(results).collect()
+}
+
+fn context_switches() -> i64 {
+    // SAFETY: the structure lives during the call, and all zeros is a valid one.
+    unsafe {
+        let mut usage: libc::rusage = mem::zeroed();
+        assert_eq!(libc::getrusage(libc::RUSAGE_THREAD, &mut usage), 0);
+        usage.ru_nvcsw + usage.ru_nivcsw
+    }
 }
 
 /// Runs a function in a process with one thread, without privileges of a terminal, and without other descriptors.
