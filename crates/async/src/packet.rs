@@ -11,7 +11,7 @@ use sim::{NodeId, Payload};
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub enum Packet {
     /// A datagram of UDP. If its sender has the address 0.0.0.0, the bytes are a private encoding: of a datagram of IPv6, a broadcast,
-    /// a multicast, a refusal, or a datagram with a wrong checksum.
+    /// a multicast, a refusal, or a datagram with a wrong checksum or another TTL than 64.
     Datagram {
         /// Its sender.
         from: SocketAddrV4,
@@ -177,7 +177,7 @@ impl Payload for Packet {
             // The receiver fills in its own address.
             None => ((*from).into(), (Ipv4Addr::UNSPECIFIED, *to).into()),
         };
-        Some(Packet::encoded(&inner::Datagram { from, to, payload: inner::Payload::Damaged }))
+        Some(Packet::encoded(&inner::Datagram { from, to, hops: inner::HOPS, payload: inner::Payload::Damaged }))
     }
 }
 

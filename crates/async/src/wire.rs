@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::sync::Arc;
 
-use os::packet::{self as inner, Payload, WINDOW, host_of, is_broadcast, v6_of};
+use os::packet::{self as inner, HOPS, Payload, WINDOW, host_of, is_broadcast, v6_of};
 use sim::NodeId;
 
 use crate::packet::{Bytes, Connection, Content, Packet, Segment, address_of, process_at};
@@ -27,7 +27,7 @@ pub(crate) fn outgoing(packet: inner::Packet) -> Option<(Receivers, Packet)> {
                 Receivers::One(process_at(host_of(to)?)?)
             };
             let packet = match (datagram.from, &receivers, &datagram.payload) {
-                (SocketAddr::V4(from), Receivers::One(_), Payload::Bytes(bytes)) => {
+                (SocketAddr::V4(from), Receivers::One(_), Payload::Bytes(bytes)) if datagram.hops == HOPS => {
                     Packet::Datagram { from, to: datagram.to.port(), bytes: Bytes(Arc::from(&bytes[..])) }
                 }
                 _ => Packet::encoded(&datagram),
@@ -68,7 +68,7 @@ pub(crate) fn incoming(sender: NodeId, receiver: NodeId, packet: Packet) -> inne
         }
         (None, Packet::Datagram { from, to, bytes }) => {
             let (from, to, payload) = (from.into(), (own, to).into(), Payload::Bytes(bytes.0.to_vec()));
-            return inner::Packet::Datagram(inner::Datagram { from, to, payload });
+            return inner::Packet::Datagram(inner::Datagram { from, to, hops: HOPS, payload });
         }
         (None, Packet::Segment(segment)) => segment,
     };

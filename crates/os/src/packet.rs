@@ -7,6 +7,9 @@ use serde::{Deserialize, Serialize};
 /// The bytes that a sender may be ahead of a reader with the default `SO_RCVBUF`.
 pub const WINDOW: u32 = 64 * 1024;
 
+/// The default TTL.
+pub const HOPS: u8 = 64;
+
 /// The address that reaches all hosts of the network 10.0.0.0/8.
 pub const BROADCAST: Ipv4Addr = Ipv4Addr::new(10, 255, 255, 255);
 
@@ -26,6 +29,8 @@ pub struct Datagram {
     pub from: SocketAddr,
     /// Its receiver, or a group of them.
     pub to: SocketAddr,
+    /// Its TTL.
+    pub hops: u8,
     /// Its content.
     pub payload: Payload,
 }

@@ -164,3 +164,39 @@ fn shared_port_spreads_senders_and_keeps_each_at_one_socket() {
     };
     pair("shared_udp_port", server, client).prints(&["n2 [true, true, true]"]);
 }
+
+#[test]
+fn membership_belongs_to_an_interface() {
+    let server = |place: Place| {
+        let socket = UdpSocket::bind("0.0.0.0:80")?;
+        socket.join_multicast_v4(&GROUP, &Ipv4Addr::LOCALHOST)?;
+        sleep(150);
+        socket.join_multicast_v4(&GROUP, &place.host().address).and_then(|()| print_all(&socket))
+    };
+    let client = |_| {
+        let socket = UdpSocket::bind("0.0.0.0:0")?;
+        socket.send_to(b"early", (GROUP, 80))?;
+        sleep(100);
+        socket.send_to(b"late", (GROUP, 80)).map(drop)
+    };
+    pair("interfaces", server, client).prints(&["n1 late from 10.0.0.2"]);
+}
+
+#[test]
+fn receiver_sees_the_ttl_of_the_sender() {
+    use nix::sys::socket::{MsgFlags, recvmsg, setsockopt, sockopt};
+    let server = |_| {
+        let (socket, mut control) = (UdpSocket::bind("0.0.0.0:80")?, [0; 64]);
+        setsockopt(&socket, sockopt::Ipv4RecvTtl, &true)?;
+        let socket = std::os::fd::AsRawFd::as_raw_fd(&socket);
+        recvmsg::<()>(socket, &mut [], Some(&mut control), MsgFlags::empty())?
+            .cmsgs()?
+            .for_each(|ttl| println!("{ttl:?}"));
+        Ok(())
+    };
+    let client = |server| {
+        let socket = UdpSocket::bind("0.0.0.0:0")?;
+        socket.set_ttl(255).and_then(|()| socket.send_to(b"", server)).map(drop)
+    };
+    pair("ttl", server, client).prints(&["n1 Ipv4Ttl(255)"]);
+}

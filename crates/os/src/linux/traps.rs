@@ -106,7 +106,9 @@ fn filter() -> Vec<sock_filter> {
     // Allocators return memory often, and only mapped files need the kernel.
     let shift = statement(libc::BPF_ALU | libc::BPF_RSH | libc::BPF_K, MAPPED_FILES.trailing_zeros() - 32);
     let is_file = equals((MAPPED_FILES >> MAPPED_FILES.trailing_zeros()) as u32, 1);
-    program.extend([equals(libc::SYS_munmap as u32, 5), load(ARGUMENTS + 4), shift, is_file, trap, allow]);
+    for number in [libc::SYS_munmap, libc::SYS_madvise] {
+        program.extend([equals(number as u32, 5), load(ARGUMENTS + 4), shift, is_file, trap, allow]);
+    }
     program.push(trap);
     program
 }

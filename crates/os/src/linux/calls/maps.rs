@@ -5,7 +5,7 @@ use std::ffi::c_int;
 use super::unsupported::Limit;
 use super::waiting::object;
 use crate::linux::kernel::base::Errno;
-use crate::linux::kernel::files::{Content, Map, OpenFile};
+use crate::linux::kernel::files::{Content, MAPPED_FILES, Map, OpenFile};
 use crate::linux::kernel::invented::Device;
 use crate::linux::kernel::machine::Kind;
 use crate::linux::process::with;
@@ -74,6 +74,27 @@ pub unsafe fn unmap(arguments @ [start, len, ..]: [usize; 6]) -> Result<usize, E
     // SAFETY: the caller vouches for the arguments.
     real::result(unsafe { real::call(libc::SYS_munmap, arguments) })?;
     with(|kernel| kernel.machine.files.maps.retain(|map| map.start + map.len <= start || start + len <= map.start));
+    Ok(0)
+}
+
+/// Passes advice on to the real kernel. That would fill a mapped file with zeros, where Linux reads the file again.
+///
+/// # Safety
+/// The arguments must be those of the program for `madvise`.
+pub unsafe fn advise(arguments @ [start, len, advice, ..]: [usize; 6]) -> Result<usize, Errno> {
+    if !(MAPPED_FILES..MAPPED_FILES * 2).contains(&start) {
+        // SAFETY: the caller vouches for the arguments.
+        return real::result(unsafe { real::call(libc::SYS_madvise, arguments) });
+    }
+    with(|kernel| {
+        let files = &kernel.machine.files;
+        for map in files.maps.iter().filter(|_| advice as c_int == libc::MADV_DONTNEED) {
+            let (from, to) = (start.max(map.start), start.saturating_add(len).min(map.start + map.len));
+            let part =
+                Map { start: from, len: to.saturating_sub(from), at: map.at + (from - map.start) as u64, ..*map };
+            copy(part, files.bytes(part.inode, part.at));
+        }
+    });
     Ok(0)
 }
 

@@ -54,6 +54,9 @@ pub fn send_to(
     if controls.iter().any(|control| control.level == libc::SOL_SOCKET) {
         return Err(Limit::PassedDescriptors.into());
     }
+    if family == Family::Udp && controls.iter().any(|control| control.level == libc::IPPROTO_UDP) {
+        return Err(with(|kernel| kernel.machine.base.lack("UDP_SEGMENT", libc::EIO)));
+    }
     if family == Family::Netlink {
         let request = bytes.take(bytes.left())?;
         let is_answered = with(|kernel| kernel.machine.ask_netlink(socket, &request));
@@ -94,20 +97,27 @@ pub fn receive_from(socket: Id, into: &mut Buffers, flags: c_int) -> Result<Rece
         let (is_stream, low_water) = (options.kind == libc::SOCK_STREAM, options.number(LOW_WATER) as usize);
         Ok::<_, Errno>((is_stream, low_water, Patience::of(kernel, socket, flags, false)))
     })?;
+    let family = with(|kernel| kernel.machine.family(socket))?;
     // Nothing can put an urgent byte or an error into these queues.
-    if flags & libc::MSG_ERRQUEUE != 0 && with(|kernel| kernel.machine.family(socket))? != Family::Unix {
+    if flags & libc::MSG_ERRQUEUE != 0 && family != Family::Unix {
         return Err(EAGAIN);
     }
     if flags & libc::MSG_OOB != 0 {
         return Err(Limit::UrgentData.into());
     }
-    let wanted = match is_stream && patience.waits {
+    // A peek at a Unix socket returns what there is.
+    let wanted = match is_stream && patience.waits && (family == Family::Tcp || flags & libc::MSG_PEEK == 0) {
         true if flags & libc::MSG_WAITALL != 0 => into.left(),
         true => into.left().min(low_water),
         false => 0,
     };
     let mut message = Incoming { into, flags: patience.flags(flags), done: 0 };
-    let first = patience.retry(|kernel| kernel.machine.receive(socket, &mut message));
+    let first = patience.retry(|kernel| {
+        kernel
+            .machine
+            .receive(socket, &mut message)
+            .inspect(|received| _ = (received.len > 0).then(|| kernel.progress()))
+    });
     let mut received = first.inspect_err(|error| _ = (*error == EAGAIN && !patience.waits).then(spin))?;
     while (1..wanted).contains(&received.len) {
         message.done = received.len;

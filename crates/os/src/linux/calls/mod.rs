@@ -41,11 +41,10 @@ use crate::linux::process::{Prelude, begin_call, give_up, handle_signals, is_ins
 use crate::linux::real;
 
 /// The calls that the real kernel answers. They concern only the memory and the threads of the process.
-pub const PASSED: [c_long; 10] = [
+pub const PASSED: [c_long; 9] = [
     libc::SYS_arch_prctl,
     libc::SYS_brk,
     libc::SYS_exit,
-    libc::SYS_madvise,
     libc::SYS_membarrier,
     libc::SYS_mprotect,
     libc::SYS_rseq,
@@ -67,6 +66,7 @@ pub unsafe fn simulate(number: c_long, raw: [usize; 6]) -> Result<usize, Errno> 
     unsafe {
         match number {
             libc::SYS_munmap => return maps::unmap(raw),
+            libc::SYS_madvise => return maps::advise(raw),
             libc::SYS_mremap => return maps::remap(raw),
             _ if PASSED.contains(&number)
                 || (number == libc::SYS_prctl && PASSED_CONTROLS.contains(&(raw[0] as c_int))) =>
@@ -90,8 +90,8 @@ pub unsafe fn simulate(number: c_long, raw: [usize; 6]) -> Result<usize, Errno> 
             _ => table::call(number, arguments),
         };
         let mut result = result.unwrap_or_else(|| Err(lack(number, arguments)));
-        if result == Err(INHERITED) {
-            let Err(error) = files::adopt(arguments[if number == libc::SYS_mmap { 4 } else { 0 }].int()) else {
+        if let Err(inherited @ INHERITED..) = result {
+            let Err(error) = files::adopt(inherited - INHERITED) else {
                 continue;
             };
             result = Err(error);
@@ -153,7 +153,8 @@ pub struct Limits {
 /// Lists what the simulated Linux does not do, for the manual.
 pub fn limits() -> Limits {
     let absent = unsupported::ABSENT.map(|(number, _)| number);
-    let others = [&PASSED[..], &absent, &[libc::SYS_mmap, libc::SYS_mremap, libc::SYS_munmap]].concat();
+    let others =
+        [&PASSED[..], &absent, &[libc::SYS_madvise, libc::SYS_mmap, libc::SYS_mremap, libc::SYS_munmap]].concat();
     let refused = names::ALL.iter().filter(|number| !table::has(**number) && !others.contains(number));
     let absent_options = options::ABSENT.map(|(_, option)| option).into_iter().chain(unsupported::ABSENT_FLAGS);
     Limits {

@@ -9,7 +9,7 @@ use super::memory::{Argument, Pointer, duration};
 use super::waiting::{self, holding, masked, object};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::events::{BAND, BROKEN, CLOSED, READABLE, WRITABLE};
-use crate::linux::kernel::base::{Errno, MILLISECOND_NS};
+use crate::linux::kernel::base::{Errno, Id, MILLISECOND_NS};
 use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::machine::epoll::Epoll;
 use crate::linux::kernel::process::threads::{Awaited, Breaks};
@@ -55,13 +55,32 @@ fn readiness(kernel: &mut Kernel, descriptor: c_int) -> Option<u32> {
     kernel.object(descriptor).ok().map(|object| kernel.machine.readiness(object))
 }
 
+/// Waits for descriptors. Their objects stay open meanwhile, so a `close` by another thread wakes nobody.
+fn watch(
+    descriptors: impl Iterator<Item = c_int>,
+    timeout_ns: Option<u64>,
+    look: impl FnMut(&mut Kernel) -> Result<usize, Errno>,
+) -> Result<usize, Errno> {
+    let polled = with(|kernel| {
+        let open = descriptors.map(|descriptor| object(kernel, descriptor)).filter(|found| *found != Err(libc::EBADF));
+        let polled: Vec<Id> = open.collect::<Result<_, _>>()?;
+        polled.iter().for_each(|object| kernel.machine.hold(*object));
+        kernel.process.threads.own().polled.clone_from(&polled);
+        Ok::<_, Errno>(polled)
+    })?;
+    let result = waiting::poll(Awaited::Objects, timeout_ns, Breaks::ForHandlers, look);
+    with(|kernel| polled.into_iter().for_each(|object| kernel.machine.release(object)));
+    result
+}
+
 pub fn poll(entries: Pointer, count: u32, timeout_ns: Option<u64>) -> Result<usize, Errno> {
     if count as usize > with(|kernel| kernel.process.descriptors_end()) {
         return Err(EINVAL);
     }
     let places = (0..count as usize).map(|index| entries.at(index * size_of::<pollfd>()));
     let mut all = places.clone().map(Pointer::read::<pollfd>).collect::<Result<Vec<_>, _>>()?;
-    let result = waiting::poll(Awaited::Objects, timeout_ns, Breaks::ForHandlers, |kernel| {
+    let descriptors: Vec<c_int> = all.iter().map(|entry| entry.fd).collect();
+    let result = watch(descriptors.into_iter(), timeout_ns, |kernel| {
         for entry in &mut all {
             let wanted = u32::from(entry.events as u16) | BROKEN | CLOSED;
             let found = readiness(kernel, entry.fd).map_or(libc::POLLNVAL, |events| (events & wanted) as i16);
@@ -128,7 +147,7 @@ fn select_from(end: c_int, sets: [Pointer; 3], timeout_ns: Option<u64>) -> Resul
     }
     with(|kernel| asked.iter().try_for_each(|(_, number)| kernel.object(*number as c_int).map(drop)))?;
     let mut found = [(); 3].map(|()| vec![0; len]);
-    let count = waiting::poll(Awaited::Objects, timeout_ns, Breaks::ForHandlers, |kernel| {
+    let count = watch(asked.iter().map(|(_, number)| *number as c_int), timeout_ns, |kernel| {
         let is_ready = |(index, number): &&(usize, usize)| {
             readiness(kernel, *number as c_int).is_none_or(|it| it & SELECTED[*index] != 0)
         };

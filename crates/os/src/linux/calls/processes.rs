@@ -160,12 +160,25 @@ pub fn priority_range(policy: c_int) -> Result<[c_int; 2], Errno> {
 
 /// Carries out the operations of `prctl` that do not reach the real kernel.
 pub fn control(operation: c_int, argument: Argument) -> Result<c_int, Errno> {
+    // These settings can be read back. They have no other effect, because the process has no parent, child, debugger or core file.
+    let setting =
+        |name: c_int, default: c_int| with(|kernel| kernel.process.settings.get(&name).copied().unwrap_or(default));
     match operation {
-        // The process has no parent that could die, no child, no debugger and no core file.
-        libc::PR_SET_PDEATHSIG | libc::PR_SET_CHILD_SUBREAPER | libc::PR_SET_PTRACER | libc::PR_SET_DUMPABLE => Ok(0),
-        libc::PR_SET_NO_NEW_PRIVS | libc::PR_SET_TIMERSLACK | libc::PR_GET_SECCOMP => Ok(0),
-        libc::PR_GET_DUMPABLE | libc::PR_GET_NO_NEW_PRIVS => Ok(1),
-        libc::PR_GET_TIMERSLACK => Ok(50_000),
+        libc::PR_SET_PDEATHSIG
+        | libc::PR_SET_CHILD_SUBREAPER
+        | libc::PR_SET_PTRACER
+        | libc::PR_SET_DUMPABLE
+        | libc::PR_SET_NO_NEW_PRIVS
+        | libc::PR_SET_TIMERSLACK => {
+            with(|kernel| kernel.process.settings.insert(operation, argument.int()));
+            Ok(0)
+        }
+        libc::PR_GET_PDEATHSIG => argument.write(setting(libc::PR_SET_PDEATHSIG, 0)).and(Ok(0)),
+        libc::PR_GET_CHILD_SUBREAPER => argument.write(setting(libc::PR_SET_CHILD_SUBREAPER, 0)).and(Ok(0)),
+        libc::PR_GET_DUMPABLE => Ok(setting(libc::PR_SET_DUMPABLE, 1)),
+        libc::PR_GET_NO_NEW_PRIVS => Ok(setting(libc::PR_SET_NO_NEW_PRIVS, 0)),
+        libc::PR_GET_TIMERSLACK => Ok(Some(setting(libc::PR_SET_TIMERSLACK, 0)).filter(|ns| *ns > 0).unwrap_or(50_000)),
+        libc::PR_GET_SECCOMP => Ok(0),
         libc::PR_CAPBSET_READ if argument.number() <= 40 => Ok(0),
         // `PR_GET_AUXV`, whose callers then read `/proc/self/auxv` or ask libc.
         0x4155_5856 => Err(with(|kernel| kernel.machine.base.lack("PR_GET_AUXV", EINVAL))),

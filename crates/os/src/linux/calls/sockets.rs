@@ -12,6 +12,7 @@ use super::waiting::{Patience, RESTART, holding, object};
 use crate::linux::kernel::base::{Errno, Id};
 use crate::linux::kernel::machine::Family;
 use crate::linux::kernel::net::address::family;
+use crate::linux::kernel::net::tcp::Told;
 use crate::linux::kernel::socket::Shut;
 use crate::linux::kernel::unix::{self, Address, Place};
 use crate::linux::process::with;
@@ -137,6 +138,10 @@ pub fn connect(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Er
             Family::Tcp => {
                 let mut first = None;
                 let result = patience.retry(|kernel| {
+                    // Another thread has shut the socket down.
+                    if first.is_some() && kernel.machine.tcp.get(socket).told == Told::Unconnected {
+                        return kernel.machine.socket(socket)?.take_error().and(Err(libc::ECONNABORTED));
+                    }
                     match kernel.machine.tcp.connect(socket, &given, &mut kernel.machine.base) {
                         Err(error @ (libc::EINPROGRESS | libc::EALREADY)) => {
                             first.get_or_insert(error);

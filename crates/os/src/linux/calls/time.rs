@@ -115,6 +115,8 @@ pub fn open_timer(clock: c_int, flags: c_int) -> Result<c_int, Errno> {
 fn swap_timer(descriptor: c_int, new: Option<Timer>) -> Result<([u64; 2], bool), Errno> {
     with(|kernel| {
         let id = object(kernel, descriptor)?;
+        // Otherwise `setting` could count an expiration, and nobody would wake the reader.
+        kernel.machine.expire();
         let (Kind::Timer(timer, is_wall), _, base) = kernel.machine.parts(id) else { return Err(EINVAL) };
         let before = (timer.setting(base), *is_wall);
         new.into_iter().for_each(|new| *timer = new);

@@ -14,13 +14,13 @@ use crate::linux::process::{handle_signals_and_block, spin, wait, with};
 /// Not an error for the program: the call begins again, unless a handler without `SA_RESTART` has run.
 pub const RESTART: Errno = 512;
 
-/// Not an error for the program: the call has met a descriptor that was open before the node started.
-pub const INHERITED: Errno = 513;
+/// Not an error for the program: the call has met a descriptor that was open before the node started. Its number is added to this.
+pub const INHERITED: Errno = 1_024;
 
 /// Returns the object of a descriptor.
 pub fn object(kernel: &mut Kernel, descriptor: c_int) -> Result<Id, Errno> {
     let object = kernel.object(descriptor)?;
-    if kernel.machine.is_inherited(object) { Err(INHERITED) } else { Ok(object) }
+    if kernel.machine.is_inherited(object) { Err(INHERITED + descriptor) } else { Ok(object) }
 }
 
 /// Runs a call on the object of a descriptor. The object stays open meanwhile, even if another thread closes the descriptor.

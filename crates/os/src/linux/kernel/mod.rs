@@ -152,9 +152,7 @@ impl Kernel {
         self.machine.pending_signals = self.process.signals.pending(self.process.threads.running());
         while let Some((object, events)) = self.machine.base.woken.pop_front() {
             self.machine.notify_watchers(object, events);
-            self.process
-                .threads
-                .end_waits(Ending::Woken, |_, wait| [Awaited::Object(object), Awaited::Objects].contains(&wait.on));
+            self.process.threads.wake_for(object);
         }
     }
 
@@ -201,6 +199,11 @@ impl Kernel {
     pub fn count(&mut self) -> u64 {
         self.counter = self.counter.max(self.now().monotonic_ns) + 1 + self.machine.base.entropy.draw() % COUNT_MAX;
         self.counter
+    }
+
+    /// Notes that the program has received bytes, so it is no busy loop.
+    pub fn progress(&mut self) {
+        self.polls = 0;
     }
 
     /// Counts a poll without a result, or a yield.

@@ -53,6 +53,7 @@ numbers! {
     RECEIVE_BUFFER_FORCED = SOL_SOCKET, SO_RCVBUFFORCE, 0, Privileged;
 
     CORK = IPPROTO_TCP, TCP_CORK, 0, Flag;
+    DEFER_ACCEPT_S = IPPROTO_TCP, TCP_DEFER_ACCEPT, 0, Within(i32::MIN, i32::MAX);
     KEEP_IDLE_S = IPPROTO_TCP, TCP_KEEPIDLE, 7_200, Within(1, 32_767);
     KEEP_INTERVAL_S = IPPROTO_TCP, TCP_KEEPINTVL, 75, Within(1, 32_767);
     KEEP_COUNT = IPPROTO_TCP, TCP_KEEPCNT, 9, Within(1, 127);
@@ -90,7 +91,6 @@ numbers! {
     // Hints: they change only the timing of packets, which the case decides.
     NO_DELAY = IPPROTO_TCP, TCP_NODELAY, 0, Flag;
     QUICK_ACK = IPPROTO_TCP, TCP_QUICKACK, 1, Flag;
-    DEFER_ACCEPT_S = IPPROTO_TCP, TCP_DEFER_ACCEPT, 0, Within(i32::MIN, i32::MAX);
     SEGMENT_MAX = IPPROTO_TCP, TCP_MAXSEG, 536, Within(0, 32_767);
     PRIORITY = SOL_SOCKET, SO_PRIORITY, 0, Within(0, 6);
 }

@@ -161,10 +161,11 @@ impl UnixSockets {
         Ok(if name.is_empty() { FAMILY.into() } else { name.clone() })
     }
 
-    pub fn readiness(&self, id: Id) -> u32 {
+    pub fn readiness(&mut self, id: Id) -> u32 {
+        let full = self.get(id).peer.filter(|peer| self.get(id).kind() == SOCK_DGRAM && self.is_full_for(*peer, id));
+        let is_crowded = full.map(|full| self.wait_for_room(full, id)).is_some();
         let unix = self.get(id);
         let has_input = !unix.queue.is_empty() || unix.backlog.as_ref().is_some_and(|(queue, _)| !queue.is_empty());
-        let is_crowded = unix.kind() == SOCK_DGRAM && unix.peer.is_some_and(|peer| self.is_full_for(peer, id));
         unix.socket.readiness()
             | when(has_input, READABLE)
             | when(unix.kind() != SOCK_DGRAM && unix.peer.is_none() && !unix.listens(), CLOSED)
@@ -346,8 +347,7 @@ impl UnixSockets {
         match kind {
             SOCK_STREAM if to.is_some() => return Err(if peer.is_some() { libc::EISCONN } else { EOPNOTSUPP }),
             SOCK_DGRAM if to.is_some() => _ = Address::read(message.to.unwrap_or_default())?,
-            SOCK_DGRAM => {}
-            SOCK_STREAM => _ = peer.ok_or(ENOTCONN)?,
+            SOCK_STREAM | SOCK_DGRAM => _ = peer.ok_or(ENOTCONN)?,
             _ => _ = unix.socket.take_error().and(peer.ok_or(ENOTCONN))?,
         }
         if kind == SOCK_STREAM {

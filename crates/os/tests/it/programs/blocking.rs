@@ -18,7 +18,7 @@ use super::run::{checked, handle, on_both, timespec};
 const MOMENT: Duration = Duration::from_millis(5);
 
 /// Makes a call in a thread, and runs `wake` once that thread sleeps.
-fn blocked<T: Send>(call: impl FnOnce() -> T + Send, wake: impl FnOnce(libc::pthread_t)) -> T {
+pub fn blocked<T: Send>(call: impl FnOnce() -> T + Send, wake: impl FnOnce(libc::pthread_t)) -> T {
     let ids = OnceLock::new();
     thread::scope(|scope| {
         let caller = scope.spawn(|| {

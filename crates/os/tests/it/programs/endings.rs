@@ -83,3 +83,23 @@ fn cancellation_of_a_thread_is_a_limit() {
         Run::new("cancel", || _ = unsafe { libc::pthread_cancel(libc::pthread_self()) }).to_failure();
     assert!(explanation.contains("called pthread_cancel(), which is not simulated"), "{explanation}");
 }
+
+#[test]
+fn fatal_signal_of_a_worker_does_not_return() {
+    let kill = || {
+        unsafe { libc::kill(libc::getpid(), libc::SIGKILL) };
+        println!("goes on");
+    };
+    let run = Run::new("worker_kills", move || thread::spawn(kill).join().unwrap());
+    let (explanation, lines) = run.to_failure();
+    assert!(explanation.ends_with("(SIGKILL)") && lines.is_empty(), "{explanation}: {lines:?}");
+}
+
+#[test]
+fn poll_of_an_inherited_socket_is_refused() {
+    let (socket, _other) = std::os::unix::net::UnixStream::pair().unwrap();
+    let poll =
+        move || _ = unsafe { libc::poll(&mut libc::pollfd { fd: socket.as_raw_fd(), events: 1, revents: 0 }, 1, 0) };
+    let (explanation, _) = Run::new("inherited_poll", poll).to_failure();
+    assert!(explanation.contains("that the test has opened"), "{explanation}");
+}

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `run` | the ways to run a program |
 //! | `blocking` | calls that wait for another thread or a signal, on both kernels |
+//! | `corners` | rare options and full queues, on both kernels |
 //! | `time` | clocks and deadlines |
 //! | `threads` | what libc does for threads, and calls of an allocator |
 //! | `machine` | the invented machine, and the real files |
@@ -11,6 +12,7 @@
 #![expect(clippy::undocumented_unsafe_blocks, reason = "each block is a plain call of libc")]
 
 mod blocking;
+mod corners;
 mod endings;
 mod machine;
 mod run;

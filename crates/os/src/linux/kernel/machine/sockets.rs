@@ -13,7 +13,7 @@ use crate::linux::kernel::net::address::{self, Host};
 use crate::linux::kernel::net::endpoint::Endpoint;
 use crate::linux::kernel::net::netlink::Netlink;
 use crate::linux::kernel::net::tcp::{State, Tcp};
-use crate::linux::kernel::options::{ABSENT, Name, V6_ONLY, number_at};
+use crate::linux::kernel::options::{ABSENT, LOW_WATER, Name, TIMESTAMP, TIMESTAMP_NS, V6_ONLY, number_at};
 use crate::linux::kernel::socket::{Incoming, Outgoing, Received, Shut, Socket};
 use crate::linux::kernel::unix::Place;
 
@@ -242,14 +242,20 @@ impl Machine {
         if name == V6_ONLY && self.endpoint(id)?.is_some_and(|endpoint| endpoint.has_port) {
             return Err(EINVAL);
         }
+        if [TIMESTAMP, TIMESTAMP_NS].contains(&name) && family != Family::Udp {
+            return Ok(false);
+        }
         if self.socket(id)?.options.set(name, value)? {
             if family == Family::Tcp {
                 self.tcp.change(id, &mut self.base, Tcp::adjust);
+                if name == LOW_WATER && self.tcp.get(id).readiness() & READABLE != 0 {
+                    self.base.wake(id, READABLE);
+                }
             }
             return Ok(true);
         }
         self.check_known(name)?;
-        let (group, joins): (IpAddr, bool) = match name {
+        let (group, is_local, joins): (IpAddr, bool, bool) = match name {
             (SOL_SOCKET, libc::SO_TYPE | libc::SO_DOMAIN | libc::SO_PROTOCOL | libc::SO_ERROR)
             | (SOL_SOCKET, libc::SO_ACCEPTCONN | libc::SO_SNDLOWAT | libc::SO_PEERCRED)
             | (libc::IPPROTO_TCP, libc::TCP_INFO) => return Err(ENOPROTOOPT),
@@ -258,22 +264,23 @@ impl Machine {
                 return Ok(true);
             }
             (IPPROTO_IP, libc::IP_MULTICAST_IF) => return Err(EINVAL),
-            (IPPROTO_IP, change @ (libc::IP_ADD_MEMBERSHIP | libc::IP_DROP_MEMBERSHIP)) => {
-                self.interface(value, true)?;
-                (address::v4_at(value, 0)?.into(), change == libc::IP_ADD_MEMBERSHIP)
-            }
+            (IPPROTO_IP, change @ (libc::IP_ADD_MEMBERSHIP | libc::IP_DROP_MEMBERSHIP)) => (
+                address::v4_at(value, 0)?.into(),
+                self.interface(value, true)?.is_loopback(),
+                change == libc::IP_ADD_MEMBERSHIP,
+            ),
             (IPPROTO_IPV6, change @ (libc::IPV6_ADD_MEMBERSHIP | libc::IPV6_DROP_MEMBERSHIP)) => {
                 if !(0..=2).contains(&number_at(value, 16)?) {
                     return Err(libc::ENODEV);
                 }
-                (address::v6_at(value, 0)?.into(), change == libc::IPV6_ADD_MEMBERSHIP)
+                (address::v6_at(value, 0)?.into(), number_at(value, 16)? == 1, change == libc::IPV6_ADD_MEMBERSHIP)
             }
             _ => return Ok(false),
         };
         if family == Family::Tcp {
             return Err(libc::EPROTO);
         }
-        self.udp.get_mut(id).change_group(group, joins).and(Ok(true))
+        self.udp.get_mut(id).change_group((group, is_local), joins).and(Ok(true))
     }
 
     /// Reads the address of an interface from an `in_addr`, or from an `ip_mreq`.

@@ -13,12 +13,15 @@ use super::tcp::{self, State, Tcp, Told};
 use super::transport::{Side, Transport};
 use crate::linux::kernel::base::events::{ANY, BROKEN, READABLE};
 use crate::linux::kernel::base::{Base, Errno, Id, Random, SECOND_NS};
-use crate::linux::kernel::options::BIND_NO_PORT;
+use crate::linux::kernel::options::{BIND_NO_PORT, DEFER_ACCEPT_S};
 use crate::linux::kernel::socket::{Shut, queue_max};
 use crate::packet::{Connection, Content, Packet, Segment, host_of};
 
 /// The time for which a closed socket waits for the peer's FIN, and that of TIME-WAIT.
 const LINGER_NS: u64 = 60 * SECOND_NS;
+
+/// `TCP_DEFER_ACCEPT` ends before the last repetition of a SYN-ACK.
+const DEFER_MAX_S: i32 = 30;
 
 #[derive(Serialize, Deserialize)]
 pub struct Connections {
@@ -29,6 +32,8 @@ pub struct Connections {
     opened: u64,
     sockets: BTreeMap<Id, Tcp>,
     ports: Ports,
+    /// The sockets among those of each port that listen.
+    listeners: BTreeSet<(u16, Id)>,
     sides: BTreeMap<Side, Id>,
     /// The connections from other hosts whose handshake has ended in this boot. TCP tells late duplicates by their sequence numbers;
     /// here they would open the connection again, and deliver its bytes twice.
@@ -49,6 +54,7 @@ impl Connections {
             opened: 0,
             sockets: BTreeMap::new(),
             ports: Ports::default(),
+            listeners: BTreeSet::new(),
             sides: BTreeMap::new(),
             accepted: BTreeSet::new(),
             timers: BTreeSet::new(),
@@ -185,6 +191,7 @@ impl Connections {
         };
         let tcp = self.sockets.get_mut(&id).expect("an open socket is known");
         self.ports.take(id, &mut tcp.endpoint, port);
+        self.listeners.insert((port, id));
         (tcp.state, tcp.queue_max) = (State::Listen, queue_max(backlog));
         Ok(())
     }
@@ -300,6 +307,7 @@ impl Connections {
         // One that its peer has reset is only in the queue, and one within its handshake only has the port.
         let mut children: BTreeSet<Id> = tcp.queue.drain(..).collect();
         let port = tcp.endpoint.local.port();
+        self.listeners.remove(&(port, id));
         if !tcp.endpoint.keeps_port {
             self.ports.release(id, &mut tcp.endpoint);
         }
@@ -370,7 +378,11 @@ impl Connections {
         let tcp = self.get(id);
         let listener = tcp.listener.filter(|_| tcp.state == State::SynReceived);
         let is_full = |listener: Id| self.get(listener).queue.len() >= self.get(listener).queue_max;
-        if listener.is_some_and(is_full) && segment.content != Content::Reset {
+        // The handshake stays open, so the peer acknowledges each repeated SYN-ACK.
+        let defer_ns = tcp.endpoint.socket.options.number(DEFER_ACCEPT_S).clamp(0, DEFER_MAX_S) as u64 * SECOND_NS;
+        let is_deferred = segment.content == Content::Nothing
+            && tcp.transport.as_ref().is_some_and(|transport| transport.silence_ns(base.now()) < defer_ns);
+        if listener.is_some_and(|listener| is_deferred || is_full(listener)) && segment.content != Content::Reset {
             return;
         }
         let is_waiting = tcp.state == State::TimeWait;
@@ -398,8 +410,8 @@ impl Connections {
             Content::Reset => return,
             Content::Open { .. } if self.accepted.contains(&connection) => return,
             Content::Open { from, to, .. } => {
-                let users = self.ports.users(connection.port).map(|id| self.get(id));
-                let listeners = users.filter(|tcp| tcp.state == State::Listen && tcp.endpoint.covers(to));
+                let users = self.listeners.range((connection.port, 0)..=(connection.port, Id::MAX));
+                let listeners = users.map(|(_, id)| self.get(*id)).filter(|tcp| tcp.endpoint.covers(to));
                 let hash = Random(self.secret ^ u64::from(host.to_bits()) << 16 ^ u64::from(from.port())).draw();
                 let listener = receiver(listeners.map(|tcp| (tcp.id, &tcp.endpoint)), hash);
                 if let Some(listener) = listener.filter(|_| self.host().owns(to)) {

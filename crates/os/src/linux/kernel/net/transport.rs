@@ -109,6 +109,11 @@ impl Transport {
         }
     }
 
+    /// The time since the last segment from the peer.
+    pub fn silence_ns(&self, now: u64) -> u64 {
+        now.saturating_sub(self.heard_at)
+    }
+
     pub fn is_local(&self) -> bool {
         self.own == self.peer
     }

@@ -13,7 +13,7 @@ use crate::linux::kernel::base::{Base, Errno, Id, Random, SECOND_NS};
 use crate::linux::kernel::options::{self, Options, number_at};
 use crate::linux::kernel::socket::{Control, Incoming, Outgoing, Received};
 use crate::message::Output;
-use crate::packet::{Datagram, Packet, Payload, is_broadcast};
+use crate::packet::{Datagram, HOPS, Packet, Payload, is_broadcast};
 
 /// The memory that Linux charges for a datagram beside its bytes.
 const OVERHEAD: usize = 832;
@@ -25,10 +25,9 @@ const MTU: usize = 1_500;
 struct Header {
     class: u8,
     hops: u8,
+    /// Whether a multicast travels on `lo`.
+    is_confined: bool,
 }
-
-/// The network clears the traffic class, as many real ones do.
-const FROM_AFAR: Header = Header { class: 0, hops: 64 };
 
 struct Arrived {
     datagram: Datagram,
@@ -38,12 +37,15 @@ struct Arrived {
     has_route: bool,
 }
 
+/// A multicast group on an interface: true for `lo`.
+pub type Group = (IpAddr, bool);
+
 pub struct Udp {
     pub endpoint: Endpoint,
     queue: VecDeque<Arrived>,
     /// The memory of the queue.
     charged: usize,
-    groups: Vec<IpAddr>,
+    groups: Vec<Group>,
     /// The last peer. After a disconnection, Linux still takes datagrams of IPv6 only from there.
     last_peer: Option<IpAddr>,
     /// The address of `IP_MULTICAST_IF`.
@@ -97,9 +99,9 @@ impl Udp {
     }
 
     /// Joins or leaves a multicast group.
-    pub fn change_group(&mut self, group: IpAddr, joins: bool) -> Result<(), Errno> {
+    pub fn change_group(&mut self, group: Group, joins: bool) -> Result<(), Errno> {
         match (joins, self.groups.contains(&group)) {
-            (true, _) if !group.is_multicast() => return Err(EINVAL),
+            (true, _) if !group.0.is_multicast() => return Err(EINVAL),
             (true, true) => return Err(libc::EADDRINUSE),
             (false, false) => return Err(libc::EADDRNOTAVAIL),
             (true, false) => self.groups.push(group),
@@ -134,7 +136,7 @@ impl Udp {
             (false, true) => (options::V6_CLASS, options::V6_MULTICAST_HOPS),
         };
         let [class, hops] = [class, hops].map(|name| self.endpoint.socket.options.number(name) as u8);
-        let (mut source, mut header) = (self.endpoint.local.ip(), Header { class, hops });
+        let (mut source, mut header) = (self.endpoint.local.ip(), Header { class, hops, is_confined: false });
         let level = if to.is_ipv4() { IPPROTO_IP } else { IPPROTO_IPV6 };
         for Control { level, kind, bytes } in
             controls.iter().filter(|it| it.level == level || it.kind == libc::IPV6_PKTINFO)
@@ -304,7 +306,7 @@ impl Datagrams {
             return Err(libc::EPIPE);
         }
         let from = SocketAddr::new(from, udp.endpoint.local.port());
-        let datagram = Datagram { from, to, payload: Payload::Bytes(message.bytes.take(len)?) };
+        let datagram = Datagram { from, to, hops: header.hops, payload: Payload::Bytes(message.bytes.take(len)?) };
 
         // The memory of the datagram is free again at once, which is an edge for epoll.
         base.wake(id, WRITABLE | BAND);
@@ -316,19 +318,21 @@ impl Datagrams {
                 (options.is_on(options::V6_MULTICAST_LOOP), options.number(options::V6_MULTICAST_INTERFACE) == 1)
             }
         };
-        let is_confined = from.ip().is_loopback() || (ip.is_multicast() && (is_confined || header.hops == 0));
-        if !host.owns(ip) && !is_confined {
+        let is_confined = from.ip().is_loopback() || (ip.is_multicast() && is_confined);
+        if !(host.owns(ip) || is_confined || (ip.is_multicast() && header.hops == 0)) {
             base.outputs.push(Output::Packet(Packet::Datagram(datagram.clone())));
         }
         if host.owns(ip) || is_broadcast(ip) || (ip.is_multicast() && loops) {
-            self.deliver(datagram, header, base);
+            self.deliver(datagram, Header { is_confined, ..header }, base);
         }
         Ok(len)
     }
 
     /// Takes a datagram from the network.
     pub fn take(&mut self, datagram: Datagram, base: &mut Base) {
-        self.deliver(datagram, FROM_AFAR, base);
+        // The network clears the traffic class, as many real ones do.
+        let header = Header { class: 0, hops: datagram.hops, is_confined: false };
+        self.deliver(datagram, header, base);
     }
 
     fn deliver(&mut self, datagram: Datagram, header: Header, base: &mut Base) {
@@ -338,7 +342,7 @@ impl Datagrams {
         let users = self.ports.users(to.port()).filter(is_expected).map(|id| (id, &self.get(id).endpoint));
         let candidates = users.filter(|(_, it)| it.covers(to.ip()) && it.peer.is_none_or(is_sender));
         let receivers: Vec<Id> = if address::is_group(to.ip()) {
-            candidates.map(|(id, _)| id).filter(|id| self.hears(*id, to.ip())).collect()
+            candidates.map(|(id, _)| id).filter(|id| self.hears(*id, (to.ip(), header.is_confined))).collect()
         } else {
             let hash =
                 Random(self.secret ^ (address::mapped(from.ip()).to_bits() as u64) << 16 ^ u64::from(from.port()))
@@ -346,7 +350,8 @@ impl Datagrams {
             receiver(candidates, hash).into_iter().collect()
         };
         if receivers.is_empty() && !address::is_group(to.ip()) && matches!(datagram.payload, Payload::Bytes(_)) {
-            self.host.send(Packet::Datagram(Datagram { from: to, to: from, payload: Payload::Refusal }), base);
+            self.host
+                .send(Packet::Datagram(Datagram { from: to, to: from, hops: HOPS, payload: Payload::Refusal }), base);
         }
         for id in receivers {
             let udp = self.get_mut(id);
@@ -374,9 +379,9 @@ impl Datagrams {
     }
 
     /// By default a socket hears each multicast group that any socket of its host has joined.
-    fn hears(&self, id: Id, group: IpAddr) -> bool {
+    fn hears(&self, id: Id, joined @ (group, _): Group) -> bool {
         let all = if group.is_ipv4() { options::MULTICAST_ALL } else { options::V6_MULTICAST_ALL };
-        let has_joined = |udp: &Udp| udp.groups.contains(&group);
+        let has_joined = |udp: &Udp| udp.groups.contains(&joined);
         let is_automatic = matches!(group, IpAddr::V4(group) if group == Ipv4Addr::new(224, 0, 0, 1))
             || matches!(group, IpAddr::V6(group) if group.to_bits() == 0xff02 << 112 | 1);
         is_broadcast(group)

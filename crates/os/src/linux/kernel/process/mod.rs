@@ -3,6 +3,7 @@
 pub mod signals;
 pub mod threads;
 
+use std::collections::BTreeMap;
 use std::ffi::c_int;
 
 use self::signals::Signals;
@@ -29,6 +30,8 @@ const LIMITS: [[u64; 2]; 16] = {
 
 pub struct Process {
     descriptors: Vec<Option<Descriptor>>,
+    /// All descriptors below this one are open.
+    lowest_free: usize,
     pub threads: Threads,
     pub signals: Signals,
     /// The timer of `alarm` and `setitimer`.
@@ -38,6 +41,8 @@ pub struct Process {
     pub folder: String,
     pub umask: u32,
     pub nice: i32,
+    /// What `prctl` has set, by its operation.
+    pub settings: BTreeMap<c_int, c_int>,
     /// The monotonic time of its start, and its processor time.
     pub started_ns: u64,
     pub busy_ns: u64,
@@ -53,6 +58,7 @@ impl Process {
     pub fn new(folder: String, started_ns: u64) -> Process {
         Process {
             descriptors: Vec::new(),
+            lowest_free: 0,
             threads: Threads::default(),
             signals: Signals::new(),
             alarm: Timer::default(),
@@ -60,6 +66,7 @@ impl Process {
             folder,
             umask: 0o022,
             nice: 0,
+            settings: BTreeMap::new(),
             started_ns,
             busy_ns: 0,
         }
@@ -81,7 +88,10 @@ impl Process {
     /// The lowest free descriptor from a number on.
     pub fn free_descriptor(&self, from: c_int) -> Result<c_int, Errno> {
         let is_free = |number: &usize| self.descriptors.get(*number).is_none_or(Option::is_none);
-        (from as usize..self.descriptors_end()).find(is_free).map(|number| number as c_int).ok_or(libc::EMFILE)
+        (self.lowest_free.max(from as usize)..self.descriptors_end())
+            .find(is_free)
+            .map(|number| number as c_int)
+            .ok_or(libc::EMFILE)
     }
 
     /// Gives a number a new meaning, or none. Returns the old one.
@@ -89,6 +99,9 @@ impl Process {
         if self.descriptors.len() <= number as usize {
             self.descriptors.resize(number as usize + 1, None);
         }
-        std::mem::replace(&mut self.descriptors[number as usize], descriptor)
+        let before = std::mem::replace(&mut self.descriptors[number as usize], descriptor);
+        self.lowest_free = self.lowest_free.min(if descriptor.is_none() { number as usize } else { usize::MAX });
+        self.lowest_free += self.descriptors[self.lowest_free..].iter().take_while(|it| it.is_some()).count();
+        before
     }
 }

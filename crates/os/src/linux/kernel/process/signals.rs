@@ -133,9 +133,13 @@ impl Signals {
         }
     }
 
-    /// The set of the signals that the running thread must handle.
+    /// The set of the signals that the running thread must handle. One that ends the process concerns each thread.
     pub fn due(&self, threads: &Threads) -> u64 {
-        let own = self.pending.iter().filter(|signal| Signals::receiver(signal, threads) == Some(threads.running()));
+        let is_fatal = |signal: c_int| self.action(signal).handler == SIG_DFL && !self.is_ignored(signal);
+        let own = self.pending.iter().filter(|signal| {
+            Signals::receiver(signal, threads)
+                .is_some_and(|thread| thread == threads.running() || is_fatal(signal.number))
+        });
         own.fold(0, |set, signal| set | bit(signal.number))
     }
 
@@ -158,7 +162,9 @@ impl Signals {
     /// Takes the next signal that the running thread must act on, and blocks what its handler demands.
     pub fn deliver(&mut self, threads: &mut Threads) -> Option<(Signal, Action)> {
         loop {
-            let signal = self.take(self.due(threads), threads.running())?;
+            let due = self.due(threads);
+            let of_another = self.pending.iter().find(|signal| due & bit(signal.number) != 0).copied();
+            let signal = self.take(due, threads.running()).or(of_another)?;
             if self.is_ignored(signal.number) {
                 continue;
             }

@@ -29,6 +29,8 @@ pub struct Thread {
     pub busy_ns: u64,
     /// The reason why its last wait ended.
     pub ending: Ending,
+    /// The objects of its last `poll` or `select`.
+    pub polled: Vec<Id>,
 }
 
 #[derive(Clone, Copy)]
@@ -44,7 +46,7 @@ pub enum Awaited {
     Futex(usize, u32),
     /// A change of an object.
     Object(Id),
-    /// A change of any object.
+    /// A change of any object that the thread polls.
     Objects,
     /// A sync with this ticket.
     Sync(u64),
@@ -80,7 +82,7 @@ impl Threads {
     pub fn add(&mut self) -> ThreadId {
         self.last += 1;
         let mask = self.alive.get(&self.running).map_or(0, |thread| thread.mask);
-        self.alive.insert(self.last, Thread { mask, busy_ns: 0, ending: Ending::Woken });
+        self.alive.insert(self.last, Thread { mask, busy_ns: 0, ending: Ending::Woken, polled: Vec::new() });
         // A switch then needs no memory.
         self.runnable.reserve(self.alive.len());
         self.last
@@ -123,6 +125,16 @@ impl Threads {
     /// Ends all waits for something.
     pub fn wake(&mut self, on: Awaited) {
         self.end_waits(Ending::Woken, |_, wait| wait.on == on);
+    }
+
+    /// Ends the waits for a change of an object.
+    pub fn wake_for(&mut self, object: Id) {
+        for (thread, wait) in &mut self.waiters {
+            if wait.on == Awaited::Objects && self.alive[thread].polled.contains(&object) {
+                wait.on = Awaited::Object(object);
+            }
+        }
+        self.wake(Awaited::Object(object));
     }
 
     /// Ends up to `count` waits for a futex, and returns their number.
