@@ -2,9 +2,10 @@
 
 use std::any::Any;
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::panic::{self, AssertUnwindSafe};
-use std::sync::{Arc, OnceLock, Weak};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
 use serde::{Deserialize, Serialize};
 use sim::{Case, Checks, Io, NodeId, OperationId, Protocol};
@@ -46,6 +47,9 @@ thread_local! {
     static CURRENT: RefCell<Weak<OnceLock<Blueprint>>> = const { RefCell::new(Weak::new()) };
 }
 
+/// The first blueprint of each name. A scenario of `Hosted` processes that no `Program` has built uses it.
+static FIRST: Mutex<BTreeMap<String, Carrier>> = Mutex::new(BTreeMap::new());
+
 /// Carries the blueprint of a scenario into its runs, as a check that checks nothing.
 ///
 /// A process boots without any value of its scenario, and two scenarios can have one name. But a run begins its checks first, and stays
@@ -56,7 +60,21 @@ pub(crate) struct Carrier(Arc<OnceLock<Blueprint>>);
 impl Carrier {
     /// Adds the blueprint, which is complete only once the scenario is built.
     pub(crate) fn load(self, blueprint: Blueprint) {
+        let name = blueprint.route.program().to_owned();
         assert!(self.0.set(blueprint).is_ok(), "a scenario is built once");
+        FIRST.lock().unwrap_or_else(PoisonError::into_inner).entry(name).or_insert(self);
+    }
+
+    /// Returns the carrier for the run on this thread. The current one is that of an earlier run if this scenario has none.
+    fn of(scenario: &str) -> Option<Carrier> {
+        let current = CURRENT.with_borrow(Weak::upgrade).map(Carrier);
+        current
+            .filter(|current| current.blueprint().route.program() == scenario)
+            .or_else(|| FIRST.lock().unwrap_or_else(PoisonError::into_inner).get(scenario).cloned())
+    }
+
+    fn blueprint(&self) -> &Blueprint {
+        self.0.get().expect("`Program::build` loads the blueprint before any run")
     }
 }
 
@@ -83,8 +101,11 @@ pub(crate) struct Prepared {
 
 /// Starts a process, and puts the initial files on a new disk. A mistake in the set-up ends the run.
 pub(crate) fn prepare<P: Protocol>(io: &mut Io<'_, P>) -> Prepared {
-    let current = CURRENT.with_borrow(Weak::upgrade);
-    let blueprint = current.as_deref().and_then(OnceLock::get).expect("`Program::build` has built the scenario");
+    let carrier = Carrier::of(io.scenario()).unwrap_or_else(|| {
+        let line = format!("has no program: expected a call of `Program::build` for the name `{}`", io.scenario());
+        sim::not_simulated(&line, "")
+    });
+    let blueprint = carrier.blueprint();
     let layout = &blueprint.layout;
     if let Some(misfit) = layout.misfit(io.nodes()) {
         sim::not_simulated(&misfit, "");
@@ -131,7 +152,7 @@ impl Blueprint {
             clients: io.clients().iter().map(host).collect(),
             groups: self.layout.names().enumerate().map(|(group, name)| (name.to_owned(), members(group))).collect(),
             group: self.layout.group_of(io.id()),
-            knobs: self.knobs.iter().map(|name| (name.clone(), io.knob(name))).collect(),
+            knobs: self.knobs.iter().filter_map(|name| Some((name.clone(), io.find_knob(name)?))).collect(),
             boot: io.incarnation(),
             is_client: io.id().is_client(),
             calls,

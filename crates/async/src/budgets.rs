@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use sim::{Case, Damage, NodeId, Observed, Permission, Recoverable, Strike, Survival};
+use sim::{Case, Damage, Event, NodeId, Observed, Permission, Recoverable, Strike, Survival};
 
 use crate::host::Vocabulary;
 use crate::layout::Layout;
 
 /// The survival budget of a [`cluster`](crate::cluster): each group has [its own](crate::Group::survival), which sees only the nodes
-/// of this group.
+/// of this group. It also sees the events of the clients and of the plan.
 ///
 /// A fault strikes if all groups allow it, and the heal repairs the core of each group.
 #[derive(Clone)]
@@ -48,7 +48,13 @@ impl Survival<Vocabulary> for EachGroup {
     }
 
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
-        self.budgets.iter_mut().for_each(|budget| budget.observe(observed));
+        // An event of the plan belongs to no node, although it names one.
+        let own = self.layout.group_of(observed.node).filter(|_| !matches!(observed.what, Event::Plan(_)));
+        for (group, budget) in self.budgets.iter_mut().enumerate() {
+            if own.is_none_or(|own| own == group) {
+                budget.observe(observed);
+            }
+        }
     }
 
     fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission {

@@ -2,7 +2,7 @@
 
 use campaign::Builder;
 use os::choice::Choice;
-use sim::{Checks, Io, Process, Protocol, SIGCONT_PPM, SIGTERM_PPM, Survival};
+use sim::{CHOICE_PREFIX, Checks, Io, Knob, Process, Protocol, SIGCONT_PPM, SIGTERM_PPM, Survival};
 
 const ALWAYS: u64 = 1_000_000;
 
@@ -18,7 +18,19 @@ fn knob(choice: Choice) -> (&'static str, u64) {
     }
 }
 
-/// Adds the knobs to a scenario.
+/// Returns all knobs, with those of the engine's signals.
+pub(crate) fn knobs() -> impl Iterator<Item = (&'static str, u64)> {
+    Choice::ALL.map(knob).into_iter().chain([(SIGTERM_PPM, ALWAYS), (SIGCONT_PPM, ALWAYS)])
+}
+
+/// Returns one line if a knob has the name of a choice that does not exist.
+pub(crate) fn refusal(declared: &[Knob]) -> Option<String> {
+    let known: Vec<&str> = knobs().map(|(name, _)| name).collect();
+    let unknown = declared.iter().find(|knob| knob.name.starts_with(CHOICE_PREFIX) && !known.contains(&&*knob.name))?;
+    Some(format!("no choice is called `{}`: expected one of {}", unknown.name, known.join(", ")))
+}
+
+/// Adds the knobs that a scenario lacks.
 pub(crate) fn declare<N, C, K, V>(builder: Builder<N, C, K, V>) -> Builder<N, C, K, V>
 where
     N: Process,
@@ -26,13 +38,12 @@ where
     K: Checks<N::Protocol>,
     V: Survival<N::Protocol>,
 {
-    let knobs = Choice::ALL.map(knob).into_iter().chain([(SIGTERM_PPM, ALWAYS), (SIGCONT_PPM, ALWAYS)]);
-    knobs.fold(builder, |builder, (name, most)| builder.knob(name, 0..=most))
+    knobs().fold(builder, |builder, (name, most)| builder.default_knob(name, 0..=most))
 }
 
-/// The values in this case.
+/// The values in this case. A scenario that no `Program` has built may lack them.
 pub(crate) fn values<P: Protocol>(io: &Io<'_, P>) -> [u64; Choice::ALL.len()] {
-    Choice::ALL.map(|choice| io.knob(knob(choice).0))
+    Choice::ALL.map(|choice| io.find_knob(knob(choice).0).unwrap_or(0))
 }
 
 /// Counts how often each choice has struck.

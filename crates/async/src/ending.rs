@@ -2,21 +2,25 @@
 
 use std::process::{ExitCode, Termination};
 
+use os::message::Exit;
+
 const ERROR_CHARACTERS_MAX: usize = 2_000;
 
-/// Returns why a main function has failed, in one line, or none if it has succeeded.
+/// Returns the end of a main function with an error or a code other than 0, in one line, or none if it has succeeded.
 ///
 /// The trait shows an error only by printing it.
-pub fn failure_of(result: impl Termination) -> Option<String> {
+pub fn failure_of(result: impl Termination) -> Option<Exit> {
     let (code, printed) = os::printed_by(|| result.report());
     // `anyhow` appends a backtrace if `RUST_BACKTRACE` is set, and a failure must be the same in each environment.
     let lines = printed.strip_prefix("Error: ").unwrap_or(&printed).lines().map(str::trim);
     let lines: Vec<&str> =
         lines.take_while(|line| *line != "Stack backtrace:").filter(|line| !line.is_empty()).collect();
-    (code != ExitCode::SUCCESS).then(|| match lines[..] {
+    let reason = match lines[..] {
         [] => "main returned an exit code other than 0".to_owned(),
         _ => format!("main returned an error: {}", shortened(lines.join(" "))),
-    })
+    };
+    (code != ExitCode::SUCCESS)
+        .then(|| Exit { reason, is_clean: Exit::CLEAN_CODES.map(ExitCode::from).contains(&code) })
 }
 
 /// An error can contain a whole file, and its text becomes a part of the stored case.

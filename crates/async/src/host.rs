@@ -2,7 +2,7 @@
 
 use std::marker::PhantomData;
 
-use os::message::{Boot, Input, Output, Panic, Pause, Step, Time as Clocks, killed_by};
+use os::message::{Answer, Boot, Exit, Input, Output, Panic, Step, Time as Clocks, killed_by};
 use sim::{ABSENT_PREFIX, Io, NodeId, OperationId, Process, Protocol, Refusal, Request, Signal, Stop, Time};
 
 use crate::blueprint::{Prepared, prepare};
@@ -105,10 +105,12 @@ impl Hosted {
             printed: Printed::default(),
             received: Vec::new(),
         };
+        // The clocks must not show less than those of the last process, which ran ahead of the engine.
+        let (now, ahead_ns) = (hosted.clocks(io), io.ahead_until().as_nanos().saturating_sub(io.now().as_nanos()));
         let boot = Boot {
             seed: io.draw("process"),
             number: io.incarnation(),
-            time: hosted.clocks(io),
+            time: Clocks { monotonic_ns: now.monotonic_ns + ahead_ns, wall_ns: now.wall_ns + ahead_ns },
             hosts,
             choices: choices::values(io),
             remains,
@@ -136,7 +138,9 @@ impl Hosted {
                 None => sim::panic_from("", 0, ended.reason(), ""),
             }
         }
-        let pause: Pause = postcard::from_bytes(&self.received).expect("the process sends a `Pause`");
+        let Answer { pause, monotonic_ns } =
+            postcard::from_bytes(&self.received).expect("the process sends an `Answer`");
+        io.set_ahead_until(Time::from_nanos(monotonic_ns - self.started_ns));
         self.wakes_at =
             pause.deadline_ns.map(|deadline_ns| Time::from_nanos(deadline_ns.saturating_sub(self.started_ns)));
         choices::count(pause.struck, io);
@@ -151,7 +155,7 @@ impl Hosted {
     /// Asks a node whose program has ended for one last answer. No time passes.
     fn ask(&mut self, inputs: Vec<Input>) -> Option<Output> {
         self.process.exchange(&encode(&Step { inputs, ..Step::default() }), &mut self.received).ok()?;
-        let outputs = postcard::from_bytes::<Pause>(&self.received).ok()?.outputs;
+        let outputs = postcard::from_bytes::<Answer>(&self.received).ok()?.pause.outputs;
         outputs.into_iter().find(|output| matches!(output, Output::Backtrace(_) | Output::Remains(_)))
     }
 
@@ -189,9 +193,9 @@ impl Hosted {
                 io.stop("SIGTERM has no handler");
             }
             Output::Killed { signal } => self.fail(Panic { message: killed_by(signal), ..Panic::default() }, io),
-            Output::Exited { reason } => {
+            Output::Exited(Exit { reason, is_clean }) => {
                 self.printed.finish(io);
-                io.stop(reason);
+                if is_clean { io.stop(reason) } else { io.stop_with_error(reason) }
             }
             Output::Unsupported { limit, way_out } => {
                 self.printed.rescue(io);

@@ -15,6 +15,9 @@ const PROGRAM: &str = "SQUALL_PROGRAM";
 /// A test that builds a scenario again, for example for each seed, uses the same copy.
 static NURSERIES: Mutex<BTreeMap<Route, &'static Nursery>> = Mutex::new(BTreeMap::new());
 
+/// The first route to each program.
+static FIRST: Mutex<BTreeMap<String, Route>> = Mutex::new(BTreeMap::new());
+
 /// Returns the name of the hosted program if this process is a copy.
 #[expect(clippy::disallowed_methods, reason = "the variable decides about the process, and not about a simulation")]
 pub fn program_of_copy() -> Option<String> {
@@ -30,6 +33,8 @@ pub struct Route {
 
 impl Route {
     /// Returns the route to the current place: by the same test, or by the same arguments.
+    ///
+    /// A thread whose name cannot be that of a test does not tell the way, so it takes the first route to this program.
     pub fn here(program: &str) -> Route {
         let thread = thread::current();
         let arguments = match thread.name().filter(|name| *name != "main") {
@@ -38,7 +43,15 @@ impl Route {
             }
             None => env::args_os().skip(1).collect(),
         };
-        Route { program: program.to_owned(), arguments }
+        let here = Route { program: program.to_owned(), arguments };
+        let mut routes = FIRST.lock().unwrap_or_else(PoisonError::into_inner);
+        let first = routes.entry(program.to_owned()).or_insert_with(|| here.clone());
+        let is_path = |name: &str| name.chars().all(|letter| letter.is_alphanumeric() || "_:#".contains(letter));
+        if thread.name().is_some_and(is_path) { here } else { first.clone() }
+    }
+
+    pub fn program(&self) -> &str {
+        &self.program
     }
 
     /// Starts a process of the hosted program. The run ends if the operating system refuses that.

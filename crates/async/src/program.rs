@@ -9,12 +9,14 @@ use std::time::Duration;
 
 use campaign::{Builder, Scenario};
 use oracle::linearizability::Model;
+use os::message::Exit;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim::{Checker, Checks, FaultKind, Liveness, LivenessProperty, Property, StaticMajority, Survival};
 
 use crate::answers::Unanswered;
 use crate::blueprint::{Blueprint, Briefing, Carrier, SetupOf, Setups};
+use crate::choices;
 use crate::ending::failure_of;
 use crate::host::{Hosted, Vocabulary};
 use crate::layout::Layout;
@@ -24,8 +26,8 @@ use crate::place::Place;
 use crate::record;
 use crate::setup::Setup;
 
-/// A program to run on each node. It returns why it has ended, as part of a sentence.
-pub(crate) type Main = Box<dyn Fn(Place) -> String + Send + Sync>;
+/// A program to run on each node. It returns why it has ended.
+pub(crate) type Main = Box<dyn Fn(Place) -> Exit + Send + Sync>;
 
 /// Builds a scenario from an async program; [`program`], [`blocking_program`] or [`cluster`](crate::cluster) creates it.
 pub struct Program<K = (), V = StaticMajority>
@@ -50,7 +52,8 @@ struct Mains {
 
 /// Starts a scenario whose nodes run an async function, each in a runtime of tokio with one thread.
 ///
-/// A node must not end by itself. If its function returns, it counts as a failure, unless a disk failed before.
+/// A node must not end by itself: the run fails if its function returns. There are two exceptions. After `SIGTERM` it may return `Ok`,
+/// or exit with the code 0 or 143. After a failed disk request it may also end with an error.
 pub fn program<F>(name: &str, main: impl Fn(Place) -> F + Send + Sync + 'static) -> Program
 where
     F: Future<Output: Termination>,
@@ -64,7 +67,8 @@ pub fn blocking_program<T: Termination>(name: &str, main: impl Fn(Place) -> T + 
 }
 
 pub(crate) fn main_of_node<T: Termination>(main: impl Fn(Place) -> T + Send + Sync + 'static) -> Main {
-    Box::new(move |place| failure_of(main(place)).unwrap_or_else(|| "returned from its main function".into()))
+    let returned = || Exit { reason: "returned from its main function".into(), is_clean: true };
+    Box::new(move |place| failure_of(main(place)).unwrap_or_else(returned))
 }
 
 pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
@@ -80,8 +84,7 @@ impl Program {
     pub(crate) fn new(name: &str, layout: Layout, nodes: Vec<Main>, of_groups: Vec<Option<SetupOf>>) -> Program {
         // Calls of real processes take longer than those of simulated ones, so there are fewer.
         let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100).bursts(true);
-        let builder = crate::choices::declare(builder);
-        let mains = Mains { nodes, client: Box::new(|_| String::new()), allowed_panics: Vec::new() };
+        let mains = Mains { nodes, client: Box::new(|_| Exit::failed(String::new())), allowed_panics: Vec::new() };
         Program { builder, layout, setups: Setups { of_groups, ..Setups::default() }, mains }
     }
 }
@@ -141,6 +144,13 @@ where
     #[must_use]
     pub fn without(self, kind: FaultKind) -> Self {
         self.scenario(|builder| builder.without(kind))
+    }
+
+    /// Turns all [choices](sim::CHOICE_PREFIX) of the simulated Linux off in fresh seeds, also `SIGTERM` and `SIGCONT`. A later
+    /// [knob](Builder::knob) turns one on again.
+    #[must_use]
+    pub fn without_choices(self) -> Self {
+        self.scenario(|builder| choices::knobs().fold(builder, |builder, (name, _)| builder.knob(name, 0..=0)))
     }
 
     /// Lets nodes and clients catch the panics whose message contains `text`. Each call adds a text, and `""` matches all panics.
@@ -210,13 +220,16 @@ where
     ///
     /// # Panics
     /// Panics if the number of [nodes](Self::nodes) is not that of the groups, or if an
-    /// [ignored property](Builder::ignore_property) does not exist.
+    /// [ignored property](Builder::ignore_property) or a [choice](sim::CHOICE_PREFIX) does not exist.
     #[track_caller]
     pub fn build(self) -> Scenario {
         let Program { builder, layout, setups, mains } = self;
         let carrier = Carrier::default();
-        let scenario = builder.checks(Unanswered::default()).checks(carrier.clone()).build();
+        let scenario = choices::declare(builder).checks(Unanswered::default()).checks(carrier.clone()).build();
         let (name, spec) = (scenario.name(), scenario.spec());
+        if let Some(refusal) = choices::refusal(&spec.knobs) {
+            panic!("scenario `{name}`: {refusal}");
+        }
         assert!(
             !layout.has_groups() || spec.nodes == layout.nodes(),
             "scenario `{name}`: its groups have {:?} nodes, so it cannot have {:?}: set the number in each group",
@@ -255,12 +268,12 @@ where
 }
 
 impl Mains {
-    /// Runs the program of this process, and returns why it has ended.
+    /// Runs the program of this process to its end. Returns only if it cannot start, with the reason.
     fn run(self, Briefing { place, launch }: Briefing) -> String {
         os::watch_panics(self.allowed_panics, || {
             let main = if place.is_client { Some(&self.client) } else { self.nodes.get(place.group.unwrap_or(0)) };
             let main = main.expect("two different scenarios of one test need different names");
-            launch.carry_out().map_or_else(|reason| reason, |()| main(place))
+            launch.carry_out().map_or_else(|reason| reason, |()| os::exit(main(place)))
         })
     }
 }

@@ -66,8 +66,9 @@ impl Setup {
     /// # use squall_async::{Faults, HealthCheck, Setup, program};
     /// // SAFETY: this program has one thread.
     /// unsafe { env::set_var("REGION", "north") };
-    /// program("variables", async |_| {
+    /// let scenario = program("variables", async |_| {
     ///     assert_eq!(env::var("REGION").unwrap(), "north");
+    /// #   assert_eq!(env::var("LATE").unwrap(), "set");
     ///     assert_eq!(env::var("PORT").unwrap(), "80");
     ///     assert!(env::var("USER").is_err());
     /// #   assert_eq!(env::args().collect::<Vec<_>>(), ["variables", "a", "b"]);
@@ -76,7 +77,11 @@ impl Setup {
     /// .setup(|_| Setup::new().env("PORT", "80").args(["a", "b"]))
     /// # .nodes(1..=1)
     /// # .scenario(|builder| builder.faults(Faults::none()).allow(HealthCheck::NothingHappened))
-    /// .check();
+    /// .build();
+    /// # // SAFETY: this program still has one thread.
+    /// # unsafe { env::set_var("LATE", "set") };
+    /// # #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+    /// scenario.check();
     /// ```
     pub fn env(mut self, name: impl AsRef<OsStr>, value: impl AsRef<OsStr>) -> Setup {
         self.variables.push((name.as_ref().to_owned(), value.as_ref().to_owned()));

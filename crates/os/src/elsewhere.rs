@@ -5,6 +5,8 @@ use std::ffi::{CString, OsStr};
 use std::io;
 use std::process::Command;
 
+use crate::message::Exit;
+
 /// The process has ended.
 #[derive(Debug)]
 pub struct Ended(Infallible);
@@ -100,7 +102,7 @@ pub fn printed_by<T>(function: impl FnOnce() -> T) -> (T, String) {
 }
 
 /// Is never called, because no program runs.
-pub fn exit(reason: String) -> ! {
+pub fn exit(Exit { reason, .. }: Exit) -> ! {
     unreachable!("no program runs on this platform, and one has ended: {reason}")
 }
 

@@ -1,6 +1,6 @@
 //! The messages between the engine's process and the process of a node.
 //!
-//! The engine sends a [`Boot`], and then one [`Step`] after the other. The node answers each of them with a [`Pause`] once all
+//! The engine sends a [`Boot`], and then one [`Step`] after the other. The node answers each of them with an [`Answer`] once all
 //! its threads wait.
 
 use std::net::Ipv4Addr;
@@ -96,6 +96,15 @@ pub enum DiskError {
     NoSpace,
 }
 
+/// The message of a node to the engine.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Answer {
+    /// What it has done.
+    pub pause: Pause,
+    /// Its monotonic clock. The time of its calls has brought it ahead of the engine.
+    pub monotonic_ns: u64,
+}
+
 /// The node waits.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Pause {
@@ -123,10 +132,7 @@ pub enum Output {
     /// The program panicked. It answers the next step with its [`Backtrace`](Self::Backtrace), if it has one.
     Panicked(Panic),
     /// The program ended. It does not continue after this pause.
-    Exited {
-        /// The reason, as part of a sentence.
-        reason: String,
-    },
+    Exited(Exit),
     /// A signal has ended the program. It may answer the next step with its [`Backtrace`](Self::Backtrace).
     Killed {
         /// The number of the signal.
@@ -193,6 +199,25 @@ pub enum DiskOutput {
         /// The number for [`Input::Synced`].
         ticket: u64,
     },
+}
+
+/// The end of a program by its own decision.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Exit {
+    /// The reason, as part of a sentence.
+    pub reason: String,
+    /// Whether its code is one of the [`CLEAN_CODES`](Self::CLEAN_CODES).
+    pub is_clean: bool,
+}
+
+impl Exit {
+    /// The exit codes of a shutdown without an error: success, and the code that a shell shows for an end by `SIGTERM`.
+    pub const CLEAN_CODES: [u8; 2] = [0, 143];
+
+    /// Returns an end by an error.
+    pub fn failed(reason: String) -> Exit {
+        Exit { reason, is_clean: false }
+    }
 }
 
 /// A panic of the program.

@@ -4,13 +4,17 @@ use std::collections::BTreeSet;
 use std::net::ToSocketAddrs;
 use std::panic::{self, AssertUnwindSafe};
 use std::process::Command;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{env, fs, io, thread};
 
-use sim::{Expansion, Hex, Item, ItemOutcome, NOT_SIMULATED, Target, When};
+use sim::{
+    Damage, Event, Expansion, Hex, Item, ItemOutcome, NOT_SIMULATED, Observed, Permission, Recoverable, Strike,
+    Survival, Target, When,
+};
 use squall_async::{
     AllReturn, Case, EachGroup, Fault, FaultKind, Faults, Group, HealthCheck, Host, NodeId, Program, ProgramContext,
-    Scenario, Setup, Time, blocking_program, cluster, reached,
+    Scenario, Setup, Time, Vocabulary, blocking_program, cluster, reached,
 };
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
@@ -434,6 +438,36 @@ fn each_group_has_its_own_budget() {
     assert_eq!(fired, [true, false, true, true]);
     assert!(matches!(core[..], [1..=2, 2..=3, 4, 5]), "{core:?}");
     assert_eq!(struck(cluster("budgets", groups()).survival(AllReturn).build()), (vec![true; 4], vec![1, 2, 3, 4, 5]));
+}
+
+/// A budget that notes the processes whose events it sees, and `None` for the plan.
+#[derive(Clone, Default)]
+struct Watches(Arc<Mutex<BTreeSet<Option<NodeId>>>>);
+
+impl Survival<Vocabulary> for Watches {
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
+        self.0.lock().unwrap().insert((!matches!(observed.what, Event::Plan(_))).then_some(observed.node));
+    }
+
+    fn allows(&self, _: &Damage, _: &Strike<'_>) -> Permission {
+        Permission::Fire
+    }
+
+    fn core(&self, damage: &Damage, _: u64) -> Vec<NodeId> {
+        damage.nodes.iter().map(|node| node.id).collect()
+    }
+
+    fn recoverable(&self, _: &Damage) -> Recoverable {
+        Recoverable::Yes
+    }
+}
+
+#[test]
+fn budget_of_a_group_sees_no_events_of_other_groups() {
+    let budget = Watches::default();
+    let program = cluster("watched", [idle("db", 1..=1), idle("proxy", 1..=1).survival(budget.clone())]);
+    run::calmly(program.clients(1..=1, async |_| ())).assert_passed();
+    assert_eq!(*budget.0.lock().unwrap(), [None, Some(NodeId::node(2)), Some(NodeId::client(1))].into());
 }
 
 /// The failure needs the last node of `db` and no proxy. A shrinker that knew only the total would remove the proxy.

@@ -3,14 +3,17 @@
 use std::fs;
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
-use std::time::Duration;
+use std::process::{self, ExitCode, Termination};
+use std::time::{Duration, SystemTime};
 
 use nix::sys::signal::{SigSet, Signal};
-use sim::{Fault, Point, SIGTERM_PPM, Target, Time, When};
-use squall_async::{Place, fact};
+use rustix::time::{ClockId, clock_gettime};
+use sim::{AllReturn, Fault, FaultKind, Faults, Item, Point, SIGTERM_PPM, Target, Time, When};
+use squall_async::{Place, blocking_program, fact};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::pair::{Kind, Pair, Received, SERVER, accept, drain, hold, pair, show, sleep, socket};
+use crate::run;
 
 /// Waits for the end of a connection, and then opens another.
 fn watch(server: SocketAddr) -> io::Result<()> {
@@ -105,7 +108,7 @@ fn handler_of_sigterm_lets_a_program_finish() {
             terminate.recv().await;
             sleep(1_000);
             stream.write_all(b"goodbye")?;
-            std::process::exit(0)
+            process::exit(0)
         })
     };
     terminated("graceful", server).prints(&["n2 old: Ok(7) after 2 s", "n2 new: Err(ConnectionRefused) after 0 s"]);
@@ -121,4 +124,73 @@ fn program_that_ignores_sigterm_is_killed() {
     let server =
         |place| SigSet::from(Signal::SIGTERM).thread_block().map_err(io::Error::from).and_then(|()| hold(place));
     terminated("stubborn", server).prints(&["n2 old: Ok(0) after 3 s", "n2 new: Err(ConnectionRefused) after 0 s"]);
+}
+
+/// Runs a node that ends with `end` after `SIGTERM`. Returns the explanation of the violation, if there is one.
+fn shutdown<T: Termination + 'static>(name: &str, has_bad_disk: bool, end: fn() -> T) -> Option<String> {
+    let program = blocking_program(name, move |_| {
+        let signals = SigSet::from(Signal::SIGTERM);
+        signals.thread_block().and_then(|()| signals.wait()).unwrap();
+        end()
+    });
+    let faults = Faults::swarm().with(FaultKind::IoError);
+    let scenario = program.nodes(1..=1).survival(AllReturn).scenario(|builder| builder.faults(faults)).build();
+    let mut case = run::calm_case(&scenario);
+    case.knobs.insert(SIGTERM_PPM.into(), 1_000_000);
+    case.plan.heal.at_ns = Time::from_nanos(5_000_000_000);
+    let faults = has_bad_disk.then_some(Fault::IoError).into_iter().chain([Fault::Stop]);
+    let item = |(fault, id): (Fault, u32)| {
+        let when = When::At { at_ns: Time::from_nanos(u64::from(id) * 1_000_000) };
+        Item { id, when, target: Target::Node(SERVER), fault, lasts_ns: Some(1_000_000_000), outlasts_heal: false }
+    };
+    case.plan.items = faults.zip(1..).map(item).collect();
+    let outcome = run::case(&scenario, &case).outcome;
+    assert_eq!((outcome.reached.get(SIGTERM_PPM), outcome.reached.get("sim.killed")), (Some(&1), None));
+    outcome.violation().map(|violation| violation.explanation.clone())
+}
+
+#[test]
+fn clean_end_after_sigterm_passes() {
+    assert_eq!(shutdown::<()>("exits_143", false, || process::exit(143)), None);
+    assert_eq!(shutdown("returns", false, || ()), None);
+    assert_eq!(shutdown("returns_ok", false, || io::Result::Ok(())), None);
+    assert_eq!(shutdown("returns_143", false, || ExitCode::from(143)), None);
+}
+
+#[test]
+fn error_after_sigterm_fails_unless_the_disk_has() {
+    let failure = |reason| Some(format!("n1 stopped, although none of its disk requests had failed: {reason}"));
+    assert_eq!(shutdown::<()>("exits_1", false, || process::exit(1)), failure("called exit(1)"));
+    assert_eq!(shutdown("returns_error", false, || Err::<(), _>(7)), failure("main returned an error: 7"));
+    assert_eq!(
+        shutdown("fails_to_sync", true, || Err::<(), _>(fs::File::create("/log").unwrap().sync_all().unwrap_err())),
+        None
+    );
+}
+
+#[test]
+fn clocks_do_not_run_backwards_across_an_instant_restart() {
+    let server = |place: Place| {
+        let is_first = place.boot() == 1;
+        // The fault strikes while this process is busy, and so ahead of the engine.
+        if is_first {
+            std::thread::sleep(Duration::from_micros(9_900));
+        }
+        for _ in 0..if is_first { u64::MAX } else { 1 } {
+            let wall = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_nanos();
+            println!("{} {wall} {}", place.boot(), clock_gettime(ClockId::Monotonic).tv_nsec);
+        }
+        Ok(())
+    };
+    let pair = pair("instant_restart", server, |_| Ok(()));
+    for fault in [Fault::Stop, Fault::Crash] {
+        let mut pair = pair.clone().strike(fault, 10, None);
+        pair.case.plan.items[0].lasts_ns = Some(1);
+        let lines = pair.run().lines;
+        let numbers =
+            |line: &String| line.split(' ').skip(1).map(|number| number.parse().unwrap()).collect::<Vec<u64>>();
+        let [old, new] = lines.last_chunk().unwrap().each_ref().map(numbers);
+        assert!(old[0] == 1 && new[0] == 2 && old[2] > 10_500_000, "{old:?} {new:?}");
+        assert!(new[1] >= old[1] && (new[2] >= old[2] || fault == Fault::Crash), "{fault:?}: {old:?} {new:?}");
+    }
 }

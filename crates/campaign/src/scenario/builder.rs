@@ -115,6 +115,12 @@ where
         self.with_knob(Knob::octaves(name, values))
     }
 
+    /// Adds a [knob](Self::knob), unless the scenario already has one with this name.
+    #[must_use]
+    pub fn default_knob(self, name: &str, values: RangeInclusive<u64>) -> Self {
+        if self.system.spec.knobs.iter().any(|known| known.name == name) { self } else { self.knob(name, values) }
+    }
+
     fn with_knob(self, knob: Knob) -> Self {
         self.specified(|spec| match spec.knobs.iter_mut().find(|known| known.name == knob.name) {
             Some(known) => *known = knob,

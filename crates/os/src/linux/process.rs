@@ -16,7 +16,7 @@ use crate::linux::kernel::process::threads::{Ending, ThreadId, Wait};
 use crate::linux::kernel::{Kernel, Spin};
 use crate::linux::memory::{Place, Turn};
 use crate::linux::{real, real_files, signal_stack, turns};
-use crate::message::{Boot, Output, Panic, Step};
+use crate::message::{Answer, Boot, Exit, Output, Panic, Step};
 
 /// What a thread is to the simulation.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -124,8 +124,7 @@ pub fn run(
                 let limit = format!("needs seccomp, which this machine refuses with error {error}");
                 give_up(limit, "in Docker, use `--security-opt seccomp=unconfined`");
             }
-            let reason = main(argument);
-            exit(reason);
+            exit(Exit::failed(main(argument)));
         });
         program.expect("a process can have a second thread");
         turns::pass_to(PROCESS_ID);
@@ -148,9 +147,9 @@ pub fn uptime() -> Duration {
     Duration::from_nanos(with(|kernel| kernel.now().monotonic_ns - kernel.process.started_ns))
 }
 
-/// Ends the program for the engine. `reason` is part of a sentence.
-pub fn exit(reason: String) -> ! {
-    with(|kernel| kernel.output(Output::Exited { reason }));
+/// Ends the program for the engine.
+pub fn exit(exit: Exit) -> ! {
+    with(|kernel| kernel.output(Output::Exited(exit)));
     pause_for_ever()
 }
 
@@ -310,9 +309,10 @@ fn next_thread() -> ThreadId {
 fn exchange(is_busy: bool) -> bool {
     let place = PLACE.get().expect("a process has a place before it runs");
     with(|kernel| {
-        let pause = postcard::to_allocvec(&kernel.pause(is_busy)).expect("messages are plain data");
+        let answer = Answer { pause: kernel.pause(is_busy), monotonic_ns: kernel.machine.base.now() };
+        let answer = postcard::to_allocvec(&answer).expect("messages are plain data");
         let mut step = Vec::new();
-        place.exchange(Turn::Node, &pause, &mut step, || None).expect("only the engine ends this process");
+        place.exchange(Turn::Node, &answer, &mut step, || None).expect("only the engine ends this process");
         kernel.step(postcard::from_bytes::<Step>(&step).expect("the engine sends steps"))
     })
 }

@@ -7,6 +7,7 @@
 use std::ffi::{CStr, CString, OsStr, c_char, c_int};
 use std::os::unix::ffi::OsStrExt;
 use std::process::Command;
+use std::ptr::NonNull;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicPtr, Ordering};
 use std::{fs, io, iter, ptr};
@@ -25,6 +26,9 @@ const VARIABLES_ROOM: usize = 512;
 
 /// The variables of the host that a node sees: those for loggers, backtraces and the folders of a package.
 const PASSED_PREFIXES: [&[u8]; 2] = [b"RUST_", b"CARGO_"];
+
+/// The variable of a copy with the names of those that the test has set. `=` separates them, because no name contains it.
+const SET_BY_TEST: &CStr = c"SQUALL_SET_BY_TEST";
 
 /// Settings of C libraries, which can read them before or after the program starts.
 const SETTINGS: [(&str, &str); 2] = [
@@ -50,19 +54,19 @@ unsafe extern "C" {
 
 /// Returns a command that starts this program again, for a [`Nursery`](crate::Nursery).
 ///
-/// The copy gets the variables with which this process has started. It runs the same test, so it sets the others by itself.
+/// The copy gets the current variables, and the names of those that this process has set since its start. It runs the test only as far
+/// as the program, so it would miss those that the test sets later.
 ///
 /// # Errors
 /// Returns the error of the operating system.
 pub fn copy_of_program(arguments: impl IntoIterator<Item: AsRef<OsStr>>) -> io::Result<Command> {
     let mut copy = Command::new(std::env::current_exe()?);
     copy.args(arguments).arg(OsStr::from_bytes(SPARE.to_bytes())).args(iter::repeat_n("", SPARE_COUNT - 1));
-    copy.env_clear();
-    for variable in fs::read("/proc/self/environ")?.split(|byte| *byte == 0) {
-        if let Some((name, value)) = split(variable) {
-            copy.env(OsStr::from_bytes(name), OsStr::from_bytes(value));
-        }
-    }
+    let at_start = fs::read("/proc/self/environ")?;
+    let at_start: Vec<_> = at_start.split(|byte| *byte == 0).filter_map(split).collect();
+    let set = std::env::vars_os().filter(|(name, value)| !at_start.contains(&(name.as_bytes(), value.as_bytes())));
+    let names: Vec<_> = set.map(|(name, _)| name).collect();
+    copy.env(OsStr::from_bytes(SET_BY_TEST.to_bytes()), names.join(OsStr::new("=")));
     // The test runner would load the description of this terminal into the heap that all nodes inherit.
     copy.env_remove("TERM").envs(SETTINGS);
     Ok(copy)
@@ -133,8 +137,12 @@ fn inherited(arguments: *mut *const c_char) -> impl Iterator<Item = &'static CSt
     // puts those of the test on the heap, even if the host has the same value.
     // SAFETY: the call has no requirements.
     let of_host = arguments.addr()..unsafe { libc::getauxval(libc::AT_EXECFN) } as usize;
+    // SAFETY: no other thread runs, and libc never frees the text of a variable.
+    let set =
+        unsafe { NonNull::new(libc::getenv(SET_BY_TEST.as_ptr())).map_or(c"", |names| CStr::from_ptr(names.as_ptr())) };
     let is_kept = move |variable: &&CStr| {
         !of_host.contains(&variable.as_ptr().addr())
+            || set.to_bytes().split(|byte| *byte == b'=').any(|set| name(variable) == set)
             || PASSED_PREFIXES.iter().any(|prefix| name(variable).starts_with(prefix))
             || SETTINGS.iter().any(|(setting, _)| name(variable) == setting.as_bytes())
     };

@@ -25,6 +25,9 @@ pub const SIGTERM_PPM: &str = "sim.os.sigterm_ppm";
 /// The choice with the chance that a pause ends with [`Signal::Continue`](crate::Signal::Continue).
 pub const SIGCONT_PPM: &str = "sim.os.sigcont_ppm";
 
+/// The knob with the time from SIGTERM to the kill, in nanoseconds. Without it, or at 0, the time is 2 s.
+pub const GRACE_NS: &str = "sim.grace_ns";
+
 const MINUTE_NS: u64 = 60_000_000_000;
 
 /// The chance of an unsynced write to survive a crash.

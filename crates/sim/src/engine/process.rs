@@ -167,6 +167,10 @@ pub(crate) struct HostState {
     pub(crate) load: Load,
     /// The reason for stopping after the current call.
     pub(crate) stopping: Option<String>,
+    /// Whether that reason is an error, which SIGTERM does not excuse.
+    pub(crate) has_error: bool,
+    /// The value of [`Io::ahead_until`].
+    pub(crate) ahead_until: Time,
     /// Whether the current boot waits until its files are durable.
     pub(crate) syncs_surviving: bool,
     /// Whether the process has ended, and its value lives on.
@@ -351,6 +355,18 @@ impl<P: Protocol> Io<'_, P> {
         clock.wall(now)
     }
 
+    /// Records that this process has already seen a later time than [`now`](Self::now). It is for a process with a clock of its own,
+    /// which runs on during a call.
+    pub fn set_ahead_until(&mut self, time: Time) {
+        self.host.ahead_until = time;
+    }
+
+    /// The time from [`set_ahead_until`](Self::set_ahead_until). At a boot it is the part that has not passed yet, so a process that
+    /// restarts at once can begin where the last one has ended.
+    pub fn ahead_until(&self) -> Time {
+        self.host.ahead_until
+    }
+
     /// The name of the scenario.
     pub fn scenario(&self) -> &str {
         &self.cluster.scenario
@@ -398,6 +414,11 @@ impl<P: Protocol> Io<'_, P> {
         // Not in a closure: the panic would report the closure's location in place of the caller's.
         let Some(value) = self.cluster.knobs.get(name) else { panic!("the scenario declares no knob `{name}`") };
         *value
+    }
+
+    /// The value of a knob, or none if the scenario does not declare it.
+    pub fn find_knob(&self, name: &str) -> Option<u64> {
+        self.cluster.knobs.get(name).copied()
     }
 
     /// A knob in milliseconds, as a duration.
@@ -682,6 +703,12 @@ impl<P: Protocol> Io<'_, P> {
     /// without this signal and without a failed request in this incarnation violates `sim::stopped`.
     pub fn stop(&mut self, reason: impl fmt::Display) {
         self.host.stopping.get_or_insert_with(|| reason.to_string());
+    }
+
+    /// Like [`stop`](Self::stop), but only a failed request excuses it. After [`Signal::Terminate`] it is a shutdown that has failed.
+    pub fn stop_with_error(&mut self, reason: impl fmt::Display) {
+        self.host.has_error |= self.host.stopping.is_none();
+        self.stop(reason);
     }
 
     fn change_names(&mut self, change: NameChange) -> Request {

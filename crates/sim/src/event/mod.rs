@@ -23,6 +23,9 @@ use crate::vocabulary::{
 /// The label for a process that has not ended in time after SIGTERM.
 pub(crate) const KILLED: &str = "sim.killed";
 
+/// The label for a process whose grace period the heal has cut short.
+pub(crate) const KILLED_AT_HEAL: &str = "sim.killed_at_heal";
+
 /// An event while it happens: it refers to the values of the protocol.
 pub type LiveEvent<'a, P> = Event<
     &'a <P as Protocol>::Message,
@@ -59,7 +62,7 @@ pub enum Event<M, F, O, R> {
         reply: R,
     },
     /// A process reached a label. A signal is the label of its choice, such as [`SIGTERM_PPM`](crate::SIGTERM_PPM), and the kill
-    /// after the grace period is `sim.killed`.
+    /// after the grace period is `sim.killed`. If the heal comes before that, it is `sim.killed_at_heal`.
     Reached {
         /// The label.
         label: &'static str,

@@ -5,8 +5,8 @@ use std::fmt;
 use serde::Serialize;
 
 use super::{
-    ClockEvent, Death, DiskEvent, Event, Input, KILLED, NameChange, PlanEvent, ProcessEvent, SessionEvent, Taken,
-    TracedEvent,
+    ClockEvent, Death, DiskEvent, Event, Input, KILLED, KILLED_AT_HEAL, NameChange, PlanEvent, ProcessEvent,
+    SessionEvent, Taken, TracedEvent,
 };
 
 use crate::case::knobs::{SIGCONT_PPM, SIGTERM_PPM};
@@ -106,6 +106,9 @@ impl fmt::Display for TracedEvent {
             Event::Reached { label: SIGTERM_PPM } => f.write_str("gets SIGTERM"),
             Event::Reached { label: SIGCONT_PPM } => f.write_str("gets SIGCONT"),
             Event::Reached { label: KILLED } => f.write_str("is killed, because it still runs after SIGTERM"),
+            Event::Reached { label: KILLED_AT_HEAL } => {
+                f.write_str("is killed, because the faults end during its shutdown")
+            }
             Event::Reached { label } => write!(f, "reached {label}"),
             Event::Note { text } => write!(f, "| {text}"),
             Event::Status(Status { text, epoch }) => match epoch {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use sim::{
-    Case, DiskError, Event, Fault, FaultKind, Faults, Io, Item, ItemOutcome, Knob, NodeId, PlanEvent, Point,
+    Case, DiskError, Event, Fault, FaultKind, Faults, GRACE_NS, Io, Item, ItemOutcome, Knob, NodeId, PlanEvent, Point,
     ProcessEvent, Refusal, Request, SIGCONT_PPM, SIGTERM_PPM, Signal, Stop, StoryTeller, Target, Time, When,
 };
 
@@ -119,6 +119,20 @@ fn process_is_killed_after_the_grace_period() {
 }
 
 #[test]
+fn knob_sets_the_grace_period() {
+    let mut system = with_signals::<Drains>();
+    system.spec.knobs.push(Knob::linear(GRACE_NS, 0..=u64::MAX));
+    for (grace_ns, killed) in
+        [(0, "2010000us"), (30 * MS, "40000us"), (4_000 * MS, "4010000us"), (u64::MAX, "5000000us")]
+    {
+        let mut case = case(NEVER_MS, &[strike(Fault::Stop, 10, 5)]);
+        case.knobs.insert(GRACE_NS.into(), grace_ns);
+        let lines = event_lines(&system, &case);
+        assert_eq!(lines.iter().find_map(|line| Some(line.split_once(" n2 is killed")?.0)), Some(killed));
+    }
+}
+
+#[test]
 fn grace_period_of_an_earlier_process_kills_no_later_one() {
     let lines = life(&case(500, &[strike(Fault::Stop, 10, 600), strike(Fault::Stop, 1_900, 600)]));
     assert_eq!(lines[4..], ["1900 gets SIGTERM", "2400 stops: drained", "2400 ends", "2500 boots again"]);
@@ -133,7 +147,15 @@ fn stop_without_an_end_lasts_until_the_heal() {
 #[test]
 fn heal_kills_first_and_restarts_only_the_core() {
     let mut case = case(500, &[strike(Fault::Stop, 4_900, 5)]);
-    assert_eq!(life(&case), ["4900 gets SIGTERM", &format!("5000 {KILLED}"), "5000 ends", "5000 boots again"]);
+    assert_eq!(
+        life(&case),
+        [
+            "4900 gets SIGTERM",
+            "5000 is killed, because the faults end during its shutdown",
+            "5000 ends",
+            "5000 boots again"
+        ]
+    );
     let lines = event_lines(&with_signals::<Drains>(), &case);
     let position = |end: &str| lines.iter().position(|line| line.ends_with(end)).expect("it happens");
     assert!(position("n2 ends") < position("healed: [n1, n2]"));
@@ -267,5 +289,5 @@ fn graceful_stops_under_the_swarm_pass_and_keep_a_majority() {
         assert!(core.iter().all(|node| !out.contains(node)), "seed {seed}");
         seen.extend(outcome.reached.into_keys());
     }
-    assert_eq!(seen, ["sim.killed", SIGCONT_PPM, SIGTERM_PPM, "stops"].into());
+    assert_eq!(seen, ["sim.killed", "sim.killed_at_heal", SIGCONT_PPM, SIGTERM_PPM, "stops"].into());
 }

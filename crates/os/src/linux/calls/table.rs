@@ -12,6 +12,7 @@ use super::{descriptors, files, messages, polls, processes, signals, sockets, st
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::invented::{PROCESS_ID, USER_ID};
 use crate::linux::process::{self, with};
+use crate::message::Exit;
 
 /// What a call returns in a register.
 trait Value {
@@ -61,7 +62,8 @@ fn fail(error: Errno) -> Result<(), Errno> {
 }
 
 fn exit(code: c_int) {
-    process::exit(format!("called exit({code})"))
+    // Linux keeps only the lowest byte of the code.
+    process::exit(Exit { reason: format!("called exit({code})"), is_clean: Exit::CLEAN_CODES.contains(&(code as u8)) })
 }
 
 table! {

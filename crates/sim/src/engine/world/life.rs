@@ -22,11 +22,13 @@ impl dyn Shell {
         host.state.incarnation += 1;
         host.state.draws.clear();
         host.state.stopping = None;
+        host.state.has_error = false;
         host.state.syncs_surviving = false;
         host.state.is_machine = false;
         host.state.has_new_disk = host.state.disk.mount();
         host.service = Service::Up;
         let uptime = host.clock.monotonic(now);
+        host.state.ahead_until = Time::from_nanos(host.state.ahead_until.as_nanos().saturating_sub(uptime.as_nanos()));
         host.clock.boot(now);
         host.busy_until = now;
         host.disk_busy_until = now;
@@ -122,7 +124,8 @@ impl dyn Shell {
     fn stop_itself(&mut self, slot: Slot, reason: &str) {
         self.emit(slot, Event::Process(ProcessEvent::Stopped { reason: reason.to_owned() }));
         let host = &self.hosts[slot];
-        let may_stop = host.failed_requests > 0 || host.termination.is_some_and(|termination| termination.is_delivered);
+        let was_asked = host.termination.is_some_and(|termination| termination.is_delivered);
+        let may_stop = host.failed_requests > 0 || (was_asked && !host.state.has_error);
         let incarnation = host.state.incarnation;
         let was_terminating = self.end_termination(slot);
         self.stop(slot);

@@ -12,14 +12,14 @@
 //! | another stop | it finds nothing to strike |
 
 use super::{Due, Input, Shell, Slot, State};
-use crate::case::knobs::{SIGCONT_PPM, SIGTERM_PPM};
+use crate::case::knobs::{GRACE_NS, SIGCONT_PPM, SIGTERM_PPM};
 use crate::engine::process::Signal;
-use crate::event::KILLED;
+use crate::event::{KILLED, KILLED_AT_HEAL};
 use crate::judge::survival::Service;
 use crate::vocabulary::{Address, Chance, Domain, PPM, content_hash};
 
-/// The time from SIGTERM to SIGKILL, in nanoseconds. Real supervisors wait for 10 to 90 s, but few runs are that long.
-const GRACE_NS: u64 = 2_000_000_000;
+/// The default time from SIGTERM to SIGKILL, in nanoseconds. Real supervisors wait for 10 to 90 s, but few runs are that long.
+const DEFAULT_GRACE_NS: u64 = 2_000_000_000;
 
 /// A graceful stop whose process still runs.
 #[derive(Clone, Copy)]
@@ -46,7 +46,8 @@ impl State {
         host.termination = Some(Termination { item, is_delivered: false, is_restart_due: false });
         let incarnation = host.state.incarnation;
         self.schedule_after(0, Due::Terminate(slot as u16));
-        self.schedule_after(GRACE_NS, Due::Kill(slot as u16, incarnation));
+        let grace_ns = self.cluster.knobs.get(GRACE_NS).copied().filter(|grace_ns| *grace_ns > 0);
+        self.schedule_after(grace_ns.unwrap_or(DEFAULT_GRACE_NS), Due::Kill(slot as u16, incarnation));
     }
 
     /// Ends a graceful stop by the end of its process. Returns whether there was one.
@@ -90,7 +91,7 @@ impl dyn Shell {
     /// Kills a process at the end of its grace period, if it still runs.
     pub(super) fn grace_ends(&mut self, slot: Slot, incarnation: u32) {
         if self.hosts[slot].state.incarnation == incarnation && self.end_termination(slot) {
-            self.kill(slot);
+            self.kill(slot, KILLED);
         }
     }
 
@@ -98,13 +99,13 @@ impl dyn Shell {
     pub(super) fn kill_terminating(&mut self) {
         for slot in 0..self.hosts.len() {
             if self.hosts[slot].termination.take().is_some() {
-                self.kill(slot);
+                self.kill(slot, KILLED_AT_HEAL);
             }
         }
     }
 
-    fn kill(&mut self, slot: Slot) {
-        self.emit_reached(slot, KILLED);
+    fn kill(&mut self, slot: Slot, label: &'static str) {
+        self.emit_reached(slot, label);
         self.stop(slot);
     }
 }

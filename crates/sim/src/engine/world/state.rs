@@ -374,6 +374,8 @@ impl Host {
                 draws: Vec::new(),
                 load: load.map(Load::new).unwrap_or_default(),
                 stopping: None,
+                has_error: false,
+                ahead_until: Time::ZERO,
                 syncs_surviving: false,
                 is_machine: false,
                 has_new_disk: false,

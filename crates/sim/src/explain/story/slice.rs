@@ -13,7 +13,7 @@ use super::phrase::{
 use super::{Draft, Rank};
 use crate::case::fault::{Family, FaultKind};
 use crate::case::knobs::{SIGCONT_PPM, SIGTERM_PPM};
-use crate::event::{ClockEvent, Death, DiskEvent, Event, KILLED, ProcessEvent, Record, TracedEvent};
+use crate::event::{ClockEvent, Death, DiskEvent, Event, KILLED, KILLED_AT_HEAL, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::{NodeId, Time};
 
@@ -469,7 +469,7 @@ fn severity(event: &TracedEvent) -> Option<u64> {
         Event::Process(ProcessEvent::Paused | ProcessEvent::Resumed) => Some(1),
         Event::Process(ProcessEvent::Booted { incarnation: 1 } | ProcessEvent::Supervised { .. }) => None,
         Event::Reached { label: SIGCONT_PPM } => Some(1),
-        Event::Process(_) | Event::Reached { label: SIGTERM_PPM | KILLED } => Some(0),
+        Event::Process(_) | Event::Reached { label: SIGTERM_PPM | KILLED | KILLED_AT_HEAL } => Some(0),
         Event::Disk(DiskEvent::Failed { .. } | DiskEvent::Rotted { .. } | DiskEvent::Misread { .. }) => Some(0),
         Event::Clock(ClockEvent::Rate { .. }) => Some(LIGHT),
         Event::Clock(ClockEvent::Jump { .. }) => Some(3),
