@@ -10,7 +10,7 @@
 //! | build a scenario and check it | [`scenario`], [`Builder`], [`Scenario`], [`Limits`], [`HealthCheck`] |
 //! | define the messages and facts | [`Protocol`], [`Payload`], [`Channel`], [`Fact`], [`NoFact`] |
 //! | write a process | [`Process`], [`Io`], [`NodeId`], [`OperationId`], [`Time`], [`Timers`], [`Status`], [`Refusal`], [`note`] |
-//! | handle the end of a process | [`Signal`], [`Stop`], [`SIGTERM_PPM`], [`SIGCONT_PPM`] |
+//! | handle the end of a process | [`Signal`], [`Stop`], [`SIGTERM_PPM`], [`SIGCONT_PPM`], [`GRACE_NS`] |
 //! | use the disk | [`File`], [`Request`], [`DiskError`] |
 //! | hash values and draw numbers | [`content_hash`], [`hash_printed`], [`sample`] |
 //! | check a property | [`Checker`], [`Liveness`], [`Checks`], [`Steady`], [`Judgement`], [`Flaw`], [`Witness`] |
@@ -123,10 +123,10 @@ pub use oracle;
 #[doc(inline)]
 pub use sim::{
     AllReturn, Case, Channel, Checker, Checks, Damage, DiskError, DurableMajority, Event, Fact, Fault, FaultClass,
-    FaultKind, Faults, File, Flaw, Io, Judgement, Limits, LiveEvent, Liveness, NoFact, NodeId, Observed, OperationId,
-    Outcome, Payload, Permission, PlanEvent, Process, Protocol, Recoverable, Refusal, Request, RunOptions, SIGCONT_PPM,
-    SIGTERM_PPM, Signal, StaticMajority, Status, Steady, Stop, Strike, Survival, Time, Timers, Witness, content_hash,
-    hash_printed, note, sample,
+    FaultKind, Faults, File, Flaw, GRACE_NS, Io, Judgement, Limits, LiveEvent, Liveness, NoFact, NodeId, Observed,
+    OperationId, Outcome, Payload, Permission, PlanEvent, Process, Protocol, Recoverable, Refusal, Request, RunOptions,
+    SIGCONT_PPM, SIGTERM_PPM, Signal, StaticMajority, Status, Steady, Stop, Strike, Survival, Time, Timers, Witness,
+    content_hash, hash_printed, note, sample,
 };
 
 // The first names of these types also mean something else, in this crate or in one that it works with.

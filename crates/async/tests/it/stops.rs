@@ -151,10 +151,11 @@ fn shutdown<T: Termination + 'static>(name: &str, has_bad_disk: bool, end: fn() 
 
 #[test]
 fn clean_end_after_sigterm_passes() {
-    assert_eq!(shutdown::<()>("exits_143", false, || process::exit(143)), None);
     assert_eq!(shutdown("returns", false, || ()), None);
     assert_eq!(shutdown("returns_ok", false, || io::Result::Ok(())), None);
     assert_eq!(shutdown("returns_143", false, || ExitCode::from(143)), None);
+    // The copy for this scenario has run the others, and has their handler for the exit.
+    assert_eq!(shutdown::<()>("exits_143", false, || process::exit(143)), None);
 }
 
 #[test]

@@ -139,6 +139,10 @@ fn close_inherited_at_exec() {
 /// Ends all nurseries with this process, and waits for them. Otherwise their last processes would outlive it for a moment.
 #[expect(clippy::disallowed_methods, reason = "no simulation runs at the end of the process")]
 extern "C" fn end_all() {
+    // A node inherits this handler if its test has run another scenario first.
+    if process::is_inside() {
+        return;
+    }
     for nursery in NURSERIES.lock().unwrap_or_else(PoisonError::into_inner).drain(..) {
         // Errors mean that the nursery has already ended.
         let _ = nursery.orders.lock().unwrap_or_else(PoisonError::into_inner).shutdown(Shutdown::Both);
