@@ -248,7 +248,7 @@ impl Machine {
         if self.socket(id)?.options.set(name, value)? {
             if family == Family::Tcp {
                 self.tcp.change(id, &mut self.base, Tcp::adjust);
-                if name == LOW_WATER && self.tcp.get(id).readiness() & READABLE != 0 {
+                if name == LOW_WATER && (self.tcp.get(id).is_readable() || self.tcp.get(id).is_finished) {
                     self.base.wake(id, READABLE);
                 }
             }

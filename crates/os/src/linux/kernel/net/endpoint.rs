@@ -26,6 +26,8 @@ pub struct Endpoint {
     pub local: SocketAddr,
     pub peer: Option<SocketAddr>,
     pub has_port: bool,
+    /// Its place in the order in which sockets have taken a port.
+    pub serial: u64,
     /// Whether the program has named the address or the port. The socket then keeps it after a connection.
     pub keeps_ip: bool,
     pub keeps_port: bool,
@@ -36,7 +38,16 @@ pub struct Endpoint {
 impl Endpoint {
     pub fn new(domain: c_int, kind: c_int) -> Endpoint {
         let (socket, local) = (Socket::new(domain, kind), SocketAddr::new(address::wildcard(domain), 0));
-        Endpoint { socket, local, peer: None, has_port: false, keeps_ip: false, keeps_port: false, shared: [false; 2] }
+        Endpoint {
+            socket,
+            local,
+            peer: None,
+            has_port: false,
+            serial: 0,
+            keeps_ip: false,
+            keeps_port: false,
+            shared: [false; 2],
+        }
     }
 
     pub fn domain(&self) -> c_int {
@@ -122,6 +133,7 @@ pub struct Ports {
     used: BTreeSet<(u16, Id)>,
     /// The position of the next search in the range of ephemeral ports.
     next: u16,
+    taken: u64,
 }
 
 impl Ports {
@@ -145,7 +157,8 @@ impl Ports {
 
     pub fn take(&mut self, id: Id, endpoint: &mut Endpoint, port: u16) {
         endpoint.local.set_port(port);
-        endpoint.has_port = true;
+        self.taken += 1;
+        (endpoint.has_port, endpoint.serial) = (true, self.taken);
         self.used.insert((port, id));
     }
 
@@ -157,10 +170,12 @@ impl Ports {
 }
 
 /// Chooses the socket for a packet among those that cover its address. A hash spreads senders over a group with `SO_REUSEPORT`.
+/// Otherwise the last one that was bound gets them all.
 pub fn receiver<'a>(candidates: impl Iterator<Item = (Id, &'a Endpoint)>, hash: u64) -> Option<Id> {
     let mut best: Vec<(Id, &Endpoint)> = candidates.collect();
     let rank = best.iter().map(|(_, endpoint)| endpoint.rank()).max()?;
     best.retain(|(_, endpoint)| endpoint.rank() == rank);
+    best.sort_by_key(|(_, endpoint)| endpoint.serial);
     let is_group = best.iter().all(|(_, endpoint)| endpoint.socket.options.is_on(REUSE_PORT));
     Some(best[if is_group { (hash % best.len() as u64) as usize } else { best.len() - 1 }].0)
 }

@@ -123,7 +123,7 @@ impl Tcp {
     }
 
     /// A full window counts, even if `SO_RCVLOWAT` asks for more.
-    fn is_readable(&self) -> bool {
+    pub fn is_readable(&self) -> bool {
         self.received.len() >= (self.options().number(LOW_WATER) as usize).min(window(self.options()) as usize / 2)
     }
 
