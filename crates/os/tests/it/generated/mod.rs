@@ -54,8 +54,9 @@
 //! | `IP_MULTICAST_TTL` of TCP | it has no effect, and Linux keeps the TTL of the SYN there |
 //! | ports below 1024, hard limits | they depend on privileges |
 //! | other hosts, broadcast, multicast | the real side sends only to loopback addresses |
-//! | wild pointers other than null | the simulation runs in the memory of the program |
-//! | `MSG_OOB`, `MSG_ERRQUEUE`, `MSG_MORE`, passed descriptors and credentials, `O_ASYNC`, `O_DIRECT`, raw, netlink and packet sockets, `TFD_TIMER_CANCEL_ON_SET`, other processes | the simulation refuses them |
+//! | wild pointers other than null | the two sides have different memory |
+//! | `MSG_OOB`, `MSG_ERRQUEUE`, `MSG_MORE`, passed descriptors and credentials, `O_ASYNC`, `O_DIRECT`, `TFD_TIMER_CANCEL_ON_SET`, other processes | the simulation refuses most of their uses |
+//! | raw, netlink and packet sockets | they depend on privileges and on the interfaces of the machine |
 //! | without a namespace: traffic over `::1` and wildcards, defaults of sysctls | other programs share them |
 //!
 //! These calls differ between versions of Linux. The comparison needs 5.15 or later.
