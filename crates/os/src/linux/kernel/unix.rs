@@ -347,7 +347,8 @@ impl UnixSockets {
         match kind {
             SOCK_STREAM if to.is_some() => return Err(if peer.is_some() { libc::EISCONN } else { EOPNOTSUPP }),
             SOCK_DGRAM if to.is_some() => _ = Address::read(message.to.unwrap_or_default())?,
-            SOCK_STREAM | SOCK_DGRAM => _ = peer.ok_or(ENOTCONN)?,
+            SOCK_DGRAM => {}
+            SOCK_STREAM => _ = peer.ok_or(ENOTCONN)?,
             _ => _ = unix.socket.take_error().and(peer.ok_or(ENOTCONN))?,
         }
         if kind == SOCK_STREAM {
