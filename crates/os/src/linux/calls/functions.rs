@@ -3,7 +3,7 @@
 //! The linker prefers these definitions to those of libc, also for code in C. Most are here only for their speed: a trap takes
 //! about a microsecond. The others make no system call that could be caught.
 
-use std::ffi::{c_char, c_int, c_long, c_uint, c_void};
+use std::ffi::{CStr, c_char, c_int, c_long, c_uint, c_void};
 
 use libc::{
     clockid_t, epoll_event, iovec, msghdr, pid_t, pthread_attr_t, pthread_t, sockaddr, socklen_t, time_t, timespec,
@@ -258,6 +258,30 @@ unsafe extern "C" fn posix_spawnp(
     original!(posix_spawnp: fn(
         pid: *mut pid_t, program: *const c_char, actions: *const c_void, attributes: *const c_void,
         arguments: *const *const c_char, environment: *const *const c_char
+    ) -> c_int)
+}
+
+/// Gives libc the address in place of the name of one host. Otherwise it would read `/etc/hosts` with nine trapped calls, and some
+/// programs resolve a name for each datagram.
+#[unsafe(no_mangle)]
+unsafe extern "C" fn getaddrinfo(
+    node: *const c_char,
+    service: *const c_char,
+    hints: *const libc::addrinfo,
+    found: *mut *mut libc::addrinfo,
+) -> c_int {
+    // SAFETY: the caller has promised libc a text or null, and hints or null.
+    let (name, wishes) = unsafe { ((!node.is_null()).then(|| CStr::from_ptr(node)), hints.as_ref()) };
+    let is_plain = wishes.is_none_or(|wishes| wishes.ai_flags == 0 && wishes.ai_family != libc::AF_INET6);
+    let address = name.filter(|_| is_inside() && is_plain).and_then(|name| {
+        with(|kernel| {
+            let mut hosts = kernel.machine.hosts.iter().filter(|(known, _)| known.as_bytes() == name.to_bytes());
+            hosts.next().filter(|_| hosts.next().is_none()).map(|(_, address)| format!("{address}\0"))
+        })
+    });
+    let node = address.as_ref().map_or(node, |address| address.as_ptr().cast());
+    original!(getaddrinfo: fn(
+        node: *const c_char, service: *const c_char, hints: *const libc::addrinfo, found: *mut *mut libc::addrinfo
     ) -> c_int)
 }
 
