@@ -43,21 +43,30 @@
 //!
 //! | module | content |
 //! |---|---|
+//! | [`bank`] | transfers between accounts: the total stays the same |
 //! | [`consensus`] | replicated logs with terms and leaders: Raft and similar protocols |
+//! | [`isolation`] | transactions: read committed, snapshot isolation, serializable and strict serializable |
 //! | [`linearizability`] | the answers that clients see, for any system |
 //! | [`membership`] | groups with failure detection: SWIM and similar protocols |
 //! | [`ring`] | keys distributed over nodes by a hash ring, with one copy each and numbered epochs |
 //! | [`versions`] | weaker promises, such as monotonic reads, for replies with version numbers |
 //!
-//! All families share three private modules: `by_node` stores a value for each node, `pending` tracks the open operations of
-//! a client, and `story` runs checkers on handwritten histories in tests.
+//! The families share these private modules: `by_node` stores a value for each node, `draw` is the input of a workload, `pending`
+//! tracks the open operations of a client, `unread` counts the writes that no read has checked, and `story` runs checkers on
+//! handwritten histories in tests.
 
+pub mod bank;
 mod by_node;
 pub mod consensus;
+mod draw;
+pub mod isolation;
 pub mod linearizability;
 pub mod membership;
 mod pending;
 pub mod ring;
 #[cfg(test)]
 mod story;
+mod unread;
 pub mod versions;
+
+pub use draw::Draw;

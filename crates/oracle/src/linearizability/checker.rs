@@ -12,7 +12,7 @@ use super::answer::Answer;
 use super::contradiction::{Call, Contradiction};
 use super::history::{History, Verdict};
 use super::model::Model;
-use super::unread::Unread;
+use crate::unread::Unread;
 
 /// A protocol whose clients use objects of a model.
 pub trait Modelled: Protocol {

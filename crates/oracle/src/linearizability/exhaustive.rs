@@ -94,8 +94,26 @@ fn compare<M: Model>(calls: &[Call<M>], draws: &mut Draws) -> bool {
             assert_explains(calls, &found.expect("the history is short"), now);
             return true;
         }
+        assert_is_order(calls, &history.order().expect("the history is short"), now);
     }
     false
+}
+
+/// Asserts that an order has each call that has returned, gives it its output, and respects real time.
+fn assert_is_order<M: Model>(calls: &[Call<M>], order: &[u64], now: usize) {
+    let end = |id: u64| calls[id as usize].end.clone().filter(|(at, answer)| *at <= now && *answer != Answer::Unknown);
+    let mut state = M::default();
+    for (place, id) in order.iter().enumerate() {
+        let (call, output) = (&calls[*id as usize], state.apply(&calls[*id as usize].operation));
+        assert!(
+            end(*id).is_none_or(|(_, answer)| answer == Answer::Returned(output)),
+            "{order:?} at {now}: {calls:#?}"
+        );
+        let is_later = |other: &u64| other != id && end(*other).is_none_or(|(at, _)| at > call.invoked);
+        assert!(order[place + 1..].iter().all(is_later), "{order:?} at {now}: {calls:#?}");
+    }
+    let mut returned = (0..calls.len() as u64).filter(|id| matches!(end(*id), Some((_, Answer::Returned(_)))));
+    assert!(returned.all(|id| order.contains(&id)), "{order:?} at {now}: {calls:#?}");
 }
 
 /// Asserts that the last answer is possible if it has one of the possible outputs instead, and that it contradicts the other

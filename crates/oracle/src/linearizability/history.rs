@@ -5,6 +5,7 @@ use super::contradiction::{self, Contradiction};
 use super::model::Model;
 use super::order::Order;
 use super::search::{Expected, OPEN, Present, Scope, Search, Step, Stop};
+use super::trail::{self, Trail};
 
 /// The most presents that one search visits, in addition to ten for each operation. Beyond this number the history remains
 /// unjudged.
@@ -151,6 +152,26 @@ impl<M: Model, T: Clone> History<M, T> {
                 Verdict::Unjudged
             }
         }
+    }
+
+    /// Returns the ids of operations in an order that explains all answers so far. It lacks the forgotten ones, and those without an
+    /// answer that it does not need. Returns `None` after a contradiction, or if the search is too long.
+    pub fn order(&self) -> Option<Vec<u64>> {
+        if matches!(self.explained, Explained::Unjudged) {
+            return None;
+        }
+        let mut starts = self.forgotten.presents.clone();
+        starts.iter_mut().for_each(|start| start.trail = Some(Trail::default()));
+        let open = self.open();
+        let found = Search::new(&self.steps, &open, &starts).find(OPEN, self.visits_max()).ok()?;
+        let is_left = |at: &usize| self.steps[*at].must_happen() && !found.has_taken(*at, &self.steps);
+        let mut order = found.trail.as_ref()?.to_vec();
+        order.extend((0..self.steps.len()).filter(is_left));
+        trail::advance_lazy(
+            &mut order,
+            &self.steps.iter().map(|step| (step.began..step.ended, step.is_lazy)).collect::<Vec<_>>(),
+        );
+        Some(order.into_iter().map(|at| self.intervals[at].id).collect())
     }
 
     fn visits_max(&self) -> u64 {

@@ -13,9 +13,9 @@
 //! | `final_answers` | after the heal, clients get answers |
 //! | `history` | the operations of one object |
 //! | `answer` | the end of an operation |
-//! | `unread` | acknowledged writes that no read has checked |
 //! | `order` | the order of effects, if the system reports it |
 //! | `search` | the search for an order |
+//! | `trail` | the order that a search found |
 //! | `contradiction` | the few operations that contradict each other |
 //!
 //! # Limits
@@ -38,7 +38,7 @@ mod order;
 mod search;
 #[cfg(test)]
 mod timeouts;
-mod unread;
+mod trail;
 
 pub use answer::Answer;
 pub use checker::{Linearizability, Modelled};

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::model::Model;
+use super::trail::Trail;
 
 /// The end of an operation without an answer.
 pub(super) const OPEN: u64 = u64::MAX;
@@ -20,7 +21,7 @@ pub(super) struct Step<M: Model> {
     pub(super) ended: u64,
     pub(super) output: Expected<M::Output>,
     /// Whether the operation can wait until another one needs it. See [`Model::yields`].
-    is_lazy: bool,
+    pub(super) is_lazy: bool,
 }
 
 /// The outputs that an operation may have.
@@ -43,6 +44,8 @@ pub(super) struct Present<M: Model> {
     left: Vec<usize>,
     /// Steps that took effect with one of several possible outputs, in their order. An explanation can have thousands.
     guessed: Vec<(usize, M::Output)>,
+    /// The order of the steps. Only a search for [the order](super::History::order) keeps it.
+    pub(super) trail: Option<Trail>,
 }
 
 /// A present that needs no further visit, and whether it is [moot](Search::is_moot).
@@ -108,7 +111,7 @@ struct Window<'a, M: Model> {
 
 impl<M: Model> Default for Present<M> {
     fn default() -> Present<M> {
-        Present { state: M::default(), next: 0, left: Vec::new(), guessed: Vec::new() }
+        Present { state: M::default(), next: 0, left: Vec::new(), guessed: Vec::new(), trail: None }
     }
 }
 
@@ -351,6 +354,7 @@ impl<M: Model> Present<M> {
 
     /// Takes note of the effect of a step.
     fn take(&mut self, at: usize, output: &M::Output, steps: &[Step<M>]) {
+        self.trail.iter_mut().for_each(|trail| trail.push(at));
         if !matches!(steps[at].output, Expected::Only(_)) {
             let place = self.guessed.partition_point(|(guessed, _)| *guessed < at);
             self.guessed.insert(place, (at, output.clone()));

@@ -1,8 +1,8 @@
 //! Acknowledged writes that no later read has checked. The system could have lost them unnoticed.
 
-/// The objects of a run, by the index of their history.
+/// The objects of a run, by their index.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Unread {
+pub(crate) struct Unread {
     objects: Vec<Object>,
     is_healed: bool,
 }
@@ -16,7 +16,7 @@ enum Object {
 
 impl Unread {
     /// Takes an answered operation. It may do both, as a compare-and-swap does.
-    pub(super) fn answered(&mut self, object: usize, reads: bool, writes: bool) {
+    pub(crate) fn answered(&mut self, object: usize, reads: bool, writes: bool) {
         if self.objects.len() <= object {
             self.objects.resize(object + 1, Object::Unwritten);
         }
@@ -30,16 +30,16 @@ impl Unread {
     }
 
     /// A read before the death of a node does not show what survived it.
-    pub(super) fn node_died(&mut self) {
+    pub(crate) fn node_died(&mut self) {
         self.objects.iter_mut().filter(|object| **object == Object::Read).for_each(|object| *object = Object::Unread);
     }
 
-    pub(super) fn healed(&mut self) {
+    pub(crate) fn healed(&mut self) {
         self.is_healed = true;
     }
 
     /// The number of objects with such a write.
-    pub(super) fn count(&self) -> u64 {
+    pub(crate) fn count(&self) -> u64 {
         self.objects.iter().filter(|object| **object == Object::Unread).count() as u64
     }
 }
