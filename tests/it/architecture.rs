@@ -52,7 +52,7 @@ const RULES: [Rule; 20] = [
         inside: &["oracle", "sim"],
         outside: Only(&["crc32c", "log", "slog", "tracing-subscriber"]),
     },
-    Rule { name: "campaign", inside: &["sim"], outside: Anything },
+    Rule { name: "campaign", inside: &["oracle", "sim"], outside: Anything },
     // The simulated operating system knows no engine, so that the engine needs no `unsafe` code. Only its tests use
     // `async`: cargo would refuse the cycle otherwise.
     Rule { name: "os", inside: &["async"], outside: Only(&["libc", "postcard", "serde", "serde_bytes"]) },

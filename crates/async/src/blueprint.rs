@@ -130,19 +130,21 @@ pub(crate) fn prepare<P: Protocol>(io: &mut Io<'_, P>) -> Prepared {
 impl Blueprint {
     /// Describes the cluster to a program. A client gets all its operations.
     fn place<P: Protocol>(&self, io: &mut Io<'_, P>) -> Place {
-        let mut calls = Vec::new();
+        let (client, mut calls) = (io.id().number(), Vec::new());
         while let Some(id) = io.next_operation() {
             if calls.len() == CALLS_MAX {
                 let line = format!("has too many operations for a hosted program: expected at most {CALLS_MAX}");
                 sim::not_simulated(&line, "");
             }
-            calls.push(Call { ordinal: id.ordinal, random: io.operation_draw(id, "call") });
+            calls.push(Call { client, ordinal: id.ordinal, random: io.operation_draw(id, "call"), is_final: false });
         }
         let first_final_call = Call {
             ordinal: calls
                 .last()
                 .map_or((io.incarnation() - 1).wrapping_mul(ORDINALS_PER_BOOT), |last| last.ordinal + 1),
             random: io.operation_draw(OperationId { client: io.id(), ordinal: 0 }, "final call"),
+            client,
+            is_final: true,
         };
         let host = |id: &NodeId| Host { name: self.layout.host_name(*id), address: address_of(*id) };
         let members =

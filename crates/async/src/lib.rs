@@ -42,7 +42,7 @@
 //! | choose the faults | [`Faults`], [`FaultKind`], [`FaultClass`], [`Fault`] |
 //! | limit the damage | [`Survival`], [`AllReturn`], [`StaticMajority`], [`DurableMajority`], [`Damage`], [`Strike`], [`Permission`], [`Recoverable`] |
 //! | run a case from your own tool | [`Case`], [`RunOptions`], [`Outcome`] |
-//! | use a ready-made model | [`oracle::linearizability`] |
+//! | use a ready-made model or workload | [`oracle::linearizability`], [`oracle::isolation`], [`oracle::bank`] |
 //!
 //! # Other names
 //!
@@ -74,7 +74,7 @@
 //! | `blueprint` | what the engine needs to boot the processes of a scenario |
 //! | `place` | what a program knows about the cluster |
 //! | `record` | facts and operations that a program records |
-//! | `linearizability` | judges the operations |
+//! | `linearizability`, `transactions` | judge the operations |
 //! | `answers` | counts the operations without an answer |
 //! | `host` | the engine's side of a program |
 //! | `output`, `ending` | the text that a program prints, and the reason of its end |
@@ -102,6 +102,7 @@ mod program;
 mod record;
 mod setup;
 pub mod storage;
+mod transactions;
 mod wire;
 
 pub use budgets::EachGroup;

@@ -1,7 +1,6 @@
 //! The linearizability of the operations that clients record.
 
 use std::collections::BTreeMap;
-use std::fmt::Debug;
 use std::marker::PhantomData;
 
 use oracle::linearizability::{Answer, Linearizability, Model, Modelled};
@@ -11,7 +10,7 @@ use sim::{Checker, Event, Extent, Judgement, Observed, Protocol};
 
 use crate::host::Vocabulary;
 use crate::packet::Packet;
-use crate::record::{Recorded, Stated};
+use crate::record::Stated;
 
 /// Judges the recorded operations by a model, such as [`Map`](oracle::linearizability::Map).
 #[derive(Clone, Debug)]
@@ -52,11 +51,11 @@ where
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>) -> Judgement {
         match observed.what {
             Event::Invoked { id, operation } => {
-                let operation: M::Operation = read(operation);
+                let operation: M::Operation = operation.expect();
                 self.judge(observed, &Event::Invoked { id: *id, operation: &operation })
             }
             Event::Responded { id, reply } => {
-                let reply: Answer<M::Output> = read(reply);
+                let reply: Answer<M::Output> = reply.expect();
                 self.judge(observed, &Event::Responded { id: *id, reply: &reply })
             }
             Event::Process(event) => self.judge(observed, &Event::Process(event.clone())),
@@ -79,9 +78,4 @@ impl<M: Model> Linearizable<M> {
         let Observed { time, event: number, node, incarnation, .. } = *observed;
         Checker::<Typed<M>>::observe(&mut self.0, &Observed::new(time, number, node, incarnation, event))
     }
-}
-
-fn read<T: DeserializeOwned + Debug>(recorded: &Recorded) -> T {
-    let value = recorded.read();
-    value.unwrap_or_else(|| panic!("clients recorded {recorded:?}: expected a {}", std::any::type_name::<T>()))
 }

@@ -5,8 +5,10 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
+use oracle::Draw;
 use oracle::linearizability::Answer;
 use serde::{Deserialize, Serialize};
+use sim::{NodeId, OperationId};
 
 use crate::record;
 
@@ -33,8 +35,10 @@ pub struct Place {
 /// One operation of a client. The shrinker removes those that do not matter for a failure.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Call {
+    pub(crate) client: u16,
     pub(crate) ordinal: u32,
     pub(crate) random: u64,
+    pub(crate) is_final: bool,
 }
 
 impl Call {
@@ -44,6 +48,13 @@ impl Call {
     /// If `end` is 0.
     pub fn below(&self, end: u64, label: &str) -> u64 {
         sim::sample::below(sim::mix(self.random, sim::content_hash(label)), end)
+    }
+
+    /// Returns the input of a ready workload, such as [`Transaction::list_append`](oracle::isolation::Transaction::list_append). For a
+    /// [final call](Place::final_call), the workload reads all its data.
+    pub fn draw(&self) -> Draw {
+        let draw = Draw::new(OperationId { client: NodeId::client(self.client), ordinal: self.ordinal }, self.random);
+        if self.is_final { draw.into_final() } else { draw }
     }
 
     /// Records an operation, from its start to its answer. If the client cannot know whether the operation took effect, the answer is
@@ -162,8 +173,8 @@ impl Place {
         while !self.is_healed() {
             tokio::time::sleep(self.until_heal()).await;
         }
-        let (Call { ordinal, random }, taken) = (self.first_final_call, TAKEN.fetch_add(1, Ordering::Relaxed));
-        Call { ordinal: ordinal + taken, random: sim::mix(random, taken.into()) }
+        let (first, taken) = (self.first_final_call, TAKEN.fetch_add(1, Ordering::Relaxed));
+        Call { ordinal: first.ordinal + taken, random: sim::mix(first.random, taken.into()), ..first }
     }
 
     fn until_heal(&self) -> Duration {

@@ -8,6 +8,8 @@ use std::thread;
 use std::time::Duration;
 
 use campaign::{Builder, Scenario};
+use oracle::bank::{Balanced, Bank};
+use oracle::isolation::{Isolation, Level};
 use oracle::linearizability::Model;
 use os::message::Exit;
 use serde::Serialize;
@@ -198,6 +200,20 @@ where
         M: Model<Operation: Serialize + DeserializeOwned, Output: Serialize + DeserializeOwned>,
     {
         self.checker("linearizability", Linearizable::default())
+    }
+
+    /// Demands this level of [isolation](oracle::isolation). Each operation that a client records is a
+    /// [`Transaction`](oracle::isolation::Transaction), and its output the [`Reads`](oracle::isolation::Reads).
+    #[must_use]
+    pub fn isolation(self, level: Level) -> Program<(K, Property<Isolation>), V> {
+        self.scenario(|builder| builder.isolation(level))
+    }
+
+    /// Demands that each read of a [bank](oracle::bank) shows its total, and no negative balance. Each answer that a client records is a
+    /// [`Reply`](oracle::bank::Reply).
+    #[must_use]
+    pub fn bank(self, bank: Bank) -> Program<(K, Property<Balanced>), V> {
+        self.scenario(|builder| builder.bank(bank))
     }
 
     /// Sets the faults that the cluster must survive. By default a majority of the nodes stays up.

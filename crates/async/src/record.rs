@@ -44,6 +44,11 @@ impl Recorded {
         (self.kind == type_name::<T>()).then(|| postcard::from_bytes(&self.bytes).ok()).flatten()
     }
 
+    /// Returns the value for a checker. With another type it would judge nothing, and the test would pass.
+    pub(crate) fn expect<T: DeserializeOwned>(&self) -> T {
+        self.read().unwrap_or_else(|| panic!("clients recorded {self:?}: expected a {}", type_name::<T>()))
+    }
+
     /// Whether this recorded [`Answer`] has an output. `postcard` puts the variant first, so the type of the output does not matter.
     pub(crate) fn is_returned(&self) -> bool {
         postcard::from_bytes(&self.bytes) == Ok(Answer::Returned(()))

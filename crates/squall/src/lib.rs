@@ -18,7 +18,7 @@
 //! | choose the faults | [`Faults`], [`FaultKind`], [`FaultClass`], [`Fault`] |
 //! | limit the damage | [`Survival`], [`AllReturn`], [`StaticMajority`], [`DurableMajority`], [`Damage`], [`Strike`], [`Permission`], [`Recoverable`] |
 //! | run a case from your own tool | [`Case`], [`RunOptions`], [`Outcome`] |
-//! | use a ready-made checker | [`oracle`]: linearizability, replicated logs, rings, group membership |
+//! | use a ready-made checker | [`oracle`]: linearizability, transactions, replicated logs, rings, group membership |
 //! | use a ready-made part | [`hosting`]: a client that retries, workloads, a journal on disk, loggers |
 //!
 //! # Example

@@ -4,6 +4,8 @@ use std::any::TypeId;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use oracle::bank::{Balanced, Bank, Banking};
+use oracle::isolation::{Isolation, Level, Transactional};
 use sim::file_system::ShowDisk;
 use sim::{
     CRASH_MODEL, Case, Checker, Checks, CrashModel, Evaluated, FaultKind, Faults, Idle, Knob, Limits, Liveness,
@@ -216,6 +218,24 @@ where
         checker: H,
     ) -> Builder<N, C, (K, Property<H>), V> {
         self.checks(Property::new(name, checker))
+    }
+
+    /// Demands this level of [isolation](oracle::isolation) for the transactions of the clients. The property is `isolation`.
+    #[must_use]
+    pub fn isolation(self, level: Level) -> Builder<N, C, (K, Property<Isolation>), V>
+    where
+        N::Protocol: Transactional,
+    {
+        self.checker("isolation", Isolation::new(level))
+    }
+
+    /// Demands that each read of a [bank](oracle::bank) shows its total, and no negative balance. The property is `bank`.
+    #[must_use]
+    pub fn bank(self, bank: Bank) -> Builder<N, C, (K, Property<Balanced>), V>
+    where
+        N::Protocol: Banking,
+    {
+        self.checker("bank", Balanced::new(bank))
     }
 
     /// Adds a liveness property: progress demanded within `bound` of virtual time after the heal.
