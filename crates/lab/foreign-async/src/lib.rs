@@ -9,7 +9,7 @@
 //! |---|---|
 //! | [`chitchat`](mod@chitchat) | cluster membership by gossip over UDP |
 //! | [`openraft`](mod@openraft) | a replicated store with `openraft` |
-//! | [`sqlite`] | a web service with `axum`, and SQLite behind it |
+//! | [`sqlite`] | web services with `axum`, and SQLite behind them: texts, lists and a bank |
 //! | [`hyper`](mod@hyper), [`tonic`](mod@tonic), [`rustls`], [`quinn`](mod@quinn), [`smol`](mod@smol) | one service over the transport of each library |
 //! | `service` | this service: its texts, messages and clients |
 //! | `operations` | the operations of clients that save texts |

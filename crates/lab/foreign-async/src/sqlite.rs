@@ -2,6 +2,12 @@
 //!
 //! No client sees a commit that a power loss can take back. That needs two precautions, and the scenarios [`few_syncs`] and
 //! [`no_checkpoint`] show the need for each.
+//!
+//! The services of [`lists`] and [`bank`] run concurrent transactions, with the same precautions.
+
+pub mod bank;
+pub mod lists;
+mod web;
 
 use std::error::Error;
 use std::net::SocketAddr;

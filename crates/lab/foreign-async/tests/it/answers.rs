@@ -35,6 +35,11 @@ fn sqlite() {
 }
 
 #[test]
+fn sqlite_lists() {
+    assert_half_answered(&foreign_async::sqlite::lists::atomic());
+}
+
+#[test]
 fn openraft() {
     assert_half_answered(&foreign_async::openraft::store());
 }

@@ -25,6 +25,26 @@ fn sqlite_without_a_checkpoint_at_its_start_forgets_answered_reads() {
 }
 
 #[test]
+fn sqlite_runs_transactions_in_a_strict_serial_order() {
+    foreign_async::sqlite::lists::atomic().check();
+}
+
+#[test]
+fn sqlite_with_reads_before_the_transaction_is_not_isolated() {
+    foreign_async::sqlite::lists::early_reads().check();
+}
+
+#[test]
+fn sqlite_keeps_a_bank_balanced() {
+    foreign_async::sqlite::bank::atomic().check();
+}
+
+#[test]
+fn sqlite_with_a_check_before_the_transfer_overdraws_an_account() {
+    foreign_async::sqlite::bank::early_check().check();
+}
+
+#[test]
 fn openraft_is_linearizable() {
     foreign_async::openraft::store().check();
 }
