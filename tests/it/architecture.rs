@@ -25,7 +25,7 @@ enum Outside {
 
 use Outside::{Anything, Only};
 
-const RULES: [Rule; 20] = [
+const RULES: [Rule; 21] = [
     // A core needs no dependency, so it can run anywhere. `serde` is optional.
     Rule { name: "raft", inside: &[], outside: Only(&["serde"]) },
     Rule { name: "paxos", inside: &[], outside: Only(&["serde"]) },
@@ -62,7 +62,9 @@ const RULES: [Rule; 20] = [
         inside: &["campaign", "oracle", "os", "sim"],
         outside: Only(&["postcard", "serde", "tokio"]),
     },
-    Rule { name: "cargo-squall", inside: &["campaign"], outside: Anything },
+    // Only its tests use the engine, for their random numbers.
+    Rule { name: "history", inside: &["campaign", "oracle", "sim"], outside: Anything },
+    Rule { name: "cargo-squall", inside: &["campaign", "history"], outside: Anything },
     // It only re-exports.
     Rule { name: "squall", inside: &["campaign", "hosting", "oracle", "sim"], outside: Only(&[]) },
     // The scenarios connect the cores with the engine. Snapshots of `kv` are JSON.
@@ -76,7 +78,7 @@ const RULES: [Rule; 20] = [
     },
     Rule {
         name: "xtask",
-        inside: &["campaign", "cargo-squall", "oracle", "ring", "scenarios", "sim", "tests"],
+        inside: &["campaign", "cargo-squall", "history", "ring", "scenarios", "sim", "tests"],
         outside: Anything,
     },
     Rule {

@@ -1,4 +1,4 @@
-//! The commands that only this repository has. All others are in `campaign`.
+//! The commands that only this repository has. All others are in `campaign` and `history`.
 //!
 //! ```
 //! // `cargo xtask mutants --help`
@@ -13,7 +13,6 @@
 //! | [`against`] | `against` runs the same cases on another commit, and reports differences in speed and waste |
 //! | [`availability`] | `availability` measures the service of the store during each kind of fault |
 //! | [`bundle`] | `campaign` gets the fully optimised program for its bundle |
-//! | [`history`] | `history` judges recorded operations of clients |
 //! | [`movement`] | `movement` counts the keys that move when a cluster grows |
 //! | [`mutants`] | `mutants` plants known bugs in a copy of the sources, and measures how fast campaigns find them |
 //! | [`novelty`] | `novelty` compares the predicted chance of a new behaviour with the observed one |
@@ -23,7 +22,6 @@ mod arguments;
 pub mod availability;
 mod builder;
 pub mod bundle;
-pub mod history;
 pub mod movement;
 pub mod mutants;
 pub mod novelty;

@@ -34,8 +34,8 @@ const COMMANDS: [Command; 9] = [
     },
     Command {
         name: "history",
-        purpose: "Judge recorded operations of clients: is there an order that explains all answers?",
-        run: |arguments| xtask::history::main(arguments.into_iter()),
+        purpose: history::PURPOSE,
+        run: |arguments| history::main("cargo xtask", arguments.into_iter()).into(),
     },
     Command {
         name: "movement",

@@ -31,6 +31,7 @@ mod test;
 mod users;
 
 use std::env;
+use std::ffi::OsString;
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitCode;
@@ -49,9 +50,14 @@ const ENDS_BISECTION: u8 = 128;
 
 /// Runs the program with the arguments of the process.
 pub fn main() -> ExitCode {
+    let mut arguments = env::args_os().skip(1).peekable();
     // `cargo squall fuzz` starts this program with the arguments `squall fuzz`.
-    let arguments = env::args_os().skip(1).enumerate().filter(|(index, word)| *index > 0 || word != "squall");
-    let arguments: Result<Vec<String>, _> = arguments.map(|(_, word)| word.into_string()).collect();
+    arguments.next_if(|word| word == "squall");
+    // It needs no project.
+    if arguments.next_if(|word| word == "history").is_some() {
+        return history::main("cargo squall", arguments).into();
+    }
+    let arguments: Result<Vec<String>, _> = arguments.map(OsString::into_string).collect();
     let Ok(arguments) = arguments else {
         eprintln!("squall: expected arguments in UTF-8");
         return Exit::Usage.into();
@@ -64,7 +70,11 @@ pub fn main() -> ExitCode {
         println!("cargo-squall {}", env!("CARGO_PKG_VERSION"));
         ExitCode::SUCCESS
     } else if has("--help") || has("-h") {
+        let lists_commands = arguments[0].starts_with('-');
         let exit = campaign::cli::main("cargo squall", &[], arguments.into_iter().map(Into::into));
+        if lists_commands {
+            drop(writeln!(io::stdout(), "\nIn any folder:\n  history   {}", history::PURPOSE));
+        }
         drop(writeln!(io::stdout(), "{}", options::HELP));
         exit
     } else if has("--bisect") {

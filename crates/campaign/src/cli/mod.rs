@@ -116,6 +116,14 @@ pub fn refusal(program: &str, arguments: impl Iterator<Item = OsString>) -> Opti
     parse(program, arguments).err().map(|error| refuse(&error))
 }
 
+/// Parses the arguments of another command. After a mistake or `--help`, it prints the text and returns the exit code.
+///
+/// It is hidden, because its bound ties it to one version of clap.
+#[doc(hidden)]
+pub fn parse_or_refuse<A: Parser>(command: &str, arguments: impl Iterator<Item = OsString>) -> Result<A, Exit> {
+    A::try_parse_from([OsString::from(command)].into_iter().chain(arguments)).map_err(|error| refuse(&error))
+}
+
 fn parse(program: &str, arguments: impl Iterator<Item = OsString>) -> Result<Command, clap::Error> {
     CommandLine::try_parse_from([OsString::from(program)].into_iter().chain(arguments)).map(|line| line.command)
 }

@@ -1,0 +1,128 @@
+//! The invocation of each answer.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use crate::event::{Client, Dialect, Error, Event, Kind, Place, name};
+use crate::read::Events;
+
+/// The receiver of the operations of a file.
+pub(crate) trait Judge {
+    /// What it needs of an invocation at its answer.
+    type Open;
+
+    fn invoke(&mut self, event: Event) -> Result<Self::Open, String>;
+
+    fn answer(&mut self, open: Self::Open, event: Event) -> Result<(), String>;
+}
+
+/// The size of a history.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Counts {
+    pub(crate) operations: u64,
+    pub(crate) unanswered: u64,
+    pub(crate) skipped_lines: u64,
+    /// Whether a line has several events.
+    pub(crate) is_crowded: bool,
+}
+
+/// The place of invocations in a file.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Invocations {
+    Recorded,
+    /// The file has only answers, and each of them repeats its operation.
+    Implied,
+}
+
+/// Gives all operations to a judge. It reads the whole file, also after a violation: a damaged file deserves no verdict.
+pub(crate) fn feed<J: Judge>(mut events: Events<'_>, invocations: Invocations, judge: &mut J) -> Result<Counts, Error> {
+    let mut open: BTreeMap<Client, (Place, J::Open)> = BTreeMap::new();
+    let mut counts = Counts::default();
+    for event in &mut events {
+        let event = event?;
+        let (place, client) = (event.place, event.client.clone());
+        let here = |cause| place.error(cause);
+        let invoked = match (open.remove(&client), event.kind) {
+            (Some((first, _)), Kind::Invoke) => {
+                return Err(here(format!("client {client} has no answer yet to its operation in {first}")));
+            }
+            (None, Kind::Invoke) => {
+                counts.operations += 1;
+                open.insert(client, (place, judge.invoke(event).map_err(here)?));
+                continue;
+            }
+            (Some((_, invoked)), _) => invoked,
+            // A second nemesis has a name of its own.
+            (None, Kind::Info) if matches!(client, Client::Name(_)) => {
+                counts.skipped_lines += 1;
+                continue;
+            }
+            (None, _) if invocations == Invocations::Implied => {
+                counts.operations += 1;
+                judge.invoke(event.clone()).map_err(here)?
+            }
+            (None, _) => return Err(here(format!("client {client} has no open operation"))),
+        };
+        counts.unanswered += u64::from(event.kind == Kind::Info);
+        judge.answer(invoked, event).map_err(here)?;
+    }
+    counts.unanswered += open.len() as u64;
+    counts.skipped_lines += events.skipped;
+    if counts.operations == 0 {
+        let skipped = counts.skipped_lines;
+        return Err(format!("expected an operation of a client, received none ({skipped} lines skipped)").into());
+    }
+    Ok(Counts { is_crowded: events.is_crowded, ..counts })
+}
+
+/// Whether the values of a Jepsen test have the form `[KEY VALUE]`, as with `jepsen.independent`.
+///
+/// `write [1 2]` may also write a pair. So the first operation without an argument decides: `read [1 nil]`, or `read nil`.
+pub(crate) fn has_keys(events: Events<'_>) -> bool {
+    let tells = |event: &Event| {
+        let has_argument =
+            ["write", "cas", "put", "append", "add", "push", "enqueue"].contains(&event.operation.as_str());
+        event.dialect == Dialect::Ours || !has_argument
+    };
+    events.map_while(Result::ok).find(tells).is_none_or(|event| key_of(&event).is_some())
+}
+
+/// Moves the key of an invocation out of its value. Returns whether it had one.
+pub(crate) fn split_key(invocation: &mut Event) -> bool {
+    let Some(key) = key_of(invocation).map(name) else { return false };
+    invocation.key = Some(key);
+    drop_key(invocation);
+    true
+}
+
+/// Removes the key from the value of an answer whose invocation had one.
+pub(crate) fn drop_key(event: &mut Event) {
+    if let Some(Value::Array(parts)) = &mut event.value
+        && parts.len() == 2
+    {
+        event.value = parts.pop();
+    }
+}
+
+fn key_of(invocation: &Event) -> Option<&Value> {
+    let [key, value] = &invocation.value().as_array()?[..] else { return None };
+    let is_keyed = match invocation.operation.as_str() {
+        "cas" => value.is_array(),
+        "txn" | "" => !key.is_array(),
+        _ => true,
+    };
+    (is_keyed && invocation.dialect == Dialect::Jepsen && invocation.key.is_none()).then_some(key)
+}
+
+impl Counts {
+    /// For example `lines 12 to 15`.
+    pub(crate) fn span(self, invoked: Place, answered: Option<Place>) -> String {
+        let (unit, number): (_, fn(Place) -> u32) =
+            if self.is_crowded { ("event", |place| place.number) } else { ("line", |place| place.line) };
+        match answered.filter(|answered| *answered != invoked) {
+            Some(answered) => format!("{unit}s {} to {}", number(invoked), number(answered)),
+            None => format!("{unit} {}", number(invoked)),
+        }
+    }
+}

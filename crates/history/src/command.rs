@@ -1,0 +1,99 @@
+//! The files, the verdicts and the exit code.
+
+use std::ffi::OsString;
+use std::fs;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+use campaign::cli::{Exit, parse_or_refuse};
+use clap::Parser;
+
+use crate::event::Error;
+use crate::judge::judge;
+use crate::options::Options;
+use crate::report::Finding;
+use crate::{page, read};
+
+/// The line of this command in a list of commands.
+pub const PURPOSE: &str = "Judge recorded operations of clients for linearizability or isolation";
+
+/// Judge recorded operations of clients for linearizability or isolation
+///
+/// A file is a history of Jepsen, Maelstrom or Porcupine in EDN, JSON or text, a whole jepsen.log, or JSON lines of your own. The exit code
+/// is 0 if all histories are valid, 1 if one is not, 5 if one cannot be decided, and 64 if one cannot be read.
+#[derive(Parser, Debug)]
+#[command(max_term_width = 100)]
+struct Arguments {
+    /// The files; `-` is standard input
+    #[arg(value_name = "FILE", required = true)]
+    files: Vec<PathBuf>,
+    #[command(flatten)]
+    options: Options,
+    /// File for the page [default: FILE.html]
+    #[arg(long, value_name = "FILE", requires = "view")]
+    out: Option<PathBuf>,
+    /// Only write the page
+    #[arg(long, requires = "view")]
+    no_open: bool,
+}
+
+/// Runs `history` with the arguments after its name. `program` is the command before it, such as `cargo squall`.
+pub fn main(program: &str, arguments: impl Iterator<Item = OsString>) -> Exit {
+    let arguments: Arguments = match parse_or_refuse(&format!("{program} history"), arguments) {
+        Ok(arguments) => arguments,
+        Err(exit) => return exit,
+    };
+    if arguments.out.is_some() && arguments.files.len() > 1 {
+        eprintln!("sim: --out: expected one history, received {}", arguments.files.len());
+        return Exit::Usage;
+    }
+    arguments.files.iter().fold(Exit::Clean, |exit, file| {
+        exit.and(report(file, &arguments).unwrap_or_else(|error| {
+            print(io::stderr(), &format!("sim: {}: {error}", file.display()));
+            Exit::Usage
+        }))
+    })
+}
+
+/// Judges a file, and prints the result.
+fn report(file: &Path, arguments: &Arguments) -> Result<Exit, Error> {
+    let text = read::load(file).map_err(|error| error.to_string())?;
+    let (model, report) = judge(&text, &arguments.options)?;
+    let guessed = if arguments.options.model.is_none() { format!("model {model}, ") } else { String::new() };
+    let heading = format!("{}: {}", file.display(), report.verdict(&guessed));
+    let Finding::Violated { explanation, html } = &report.finding else {
+        print(io::stdout(), &heading);
+        if arguments.options.view {
+            print(io::stderr(), "sim: there is no violation to draw");
+        }
+        return Ok(if matches!(report.finding, Finding::Holds(_)) { Exit::Clean } else { Exit::Undecided });
+    };
+    print(io::stdout(), &format!("{heading}:"));
+    explanation.iter().for_each(|line| print(io::stdout(), &format!("  {line}")));
+    if let Some(html) = html {
+        show(&page::whole(&heading, html), file, arguments)?;
+    }
+    Ok(Exit::Safety)
+}
+
+/// Writes the page of a history, and opens it.
+fn show(page: &str, file: &Path, arguments: &Arguments) -> Result<(), String> {
+    let beside = || if file == Path::new("-") { "history.html".into() } else { file.with_added_extension("html") };
+    let path = arguments.out.clone().unwrap_or_else(beside);
+    if fs::canonicalize(&path).is_ok_and(|path| fs::canonicalize(file).is_ok_and(|file| file == path)) {
+        return Err("--out: expected another file than the history".into());
+    }
+    fs::write(&path, page).map_err(|error| format!("{}: {error}; --out names another file", path.display()))?;
+    print(io::stdout(), &format!("  view: {}", path.display()));
+    if !arguments.no_open && open::that_detached(&path).is_err() {
+        print(io::stderr(), "sim: no browser can be started here: open the file yourself");
+    }
+    Ok(())
+}
+
+/// Prints one line. A control character from a file must not reach the terminal, and a closed pipe must not change the exit code.
+fn print(mut stream: impl Write, line: &str) {
+    let escaped =
+        |letter: char| if letter.is_control() { letter.escape_default().collect() } else { letter.to_string() };
+    drop(writeln!(stream, "{}", line.chars().map(escaped).collect::<String>()));
+}

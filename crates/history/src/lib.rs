@@ -1,0 +1,42 @@
+//! The command `history` judges recorded operations of clients, from Jepsen, Maelstrom, Porcupine or your own test.
+//!
+//! `docs/guides/recorded-histories.md` describes the files. The checkers are those of [`oracle`].
+//!
+//! ```
+//! use campaign::cli::Exit;
+//!
+//! assert_eq!(history::main("cargo squall", ["--help".into()].into_iter()), Exit::Clean);
+//! ```
+//!
+//! # Map
+//!
+//! Each module uses only those below it:
+//!
+//! | module | content |
+//! |---|---|
+//! | `command` | the files, the verdicts and the exit code |
+//! | `judge` | the judgement of one text |
+//! | `objects`, `transactions`, `bank` | the judges of linearizability, of isolation, and of balances |
+//! | `page` | the page of `--view` |
+//! | `report` | the result for one text |
+//! | `calls` | the invocation of each answer |
+//! | `options` | the model, the level and the initial value |
+//! | `read` | the formats of files |
+//! | `event` | one event of a client |
+//! | `damage` | tests with damaged files |
+
+mod bank;
+mod calls;
+mod command;
+#[cfg(test)]
+mod damage;
+mod event;
+mod judge;
+mod objects;
+mod options;
+mod page;
+mod read;
+mod report;
+mod transactions;
+
+pub use command::{PURPOSE, main};

@@ -1,0 +1,204 @@
+//! The formats of files. The content decides, and never the name.
+//!
+//! | module | content |
+//! |---|---|
+//! | `text` | encodings and line ends |
+//! | `line` | an event as a line of `history.txt` or of a log |
+//! | `edn`, `json` | an event as a record |
+//! | `record` | the fields of a record, and the limits |
+
+mod edn;
+mod json;
+mod line;
+mod record;
+mod text;
+
+pub(crate) use self::edn::whole_value;
+use self::record::{Record, SIZE_MAX, Syntax};
+#[cfg(test)]
+pub(crate) use self::text::decode;
+pub(crate) use self::text::load;
+use crate::event::{Error, Event, Place, quoted};
+
+/// The events of clients in a text. It ends after the first error.
+#[derive(Clone)]
+pub(crate) struct Events<'a> {
+    rest: &'a str,
+    layout: Layout,
+    /// The place of `rest`, and the number of events so far.
+    here: Place,
+    /// The closing bracket of the list around the events, and the place of the opening one.
+    list: Option<(u8, Place)>,
+    /// The last line of the last record, whether it was an event or not.
+    last_line: u32,
+    /// The number of lines that are neither blank nor part of a client's event.
+    pub(crate) skipped: u64,
+    /// Whether a line has several events. Then lines do not tell events apart.
+    pub(crate) is_crowded: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Layout {
+    /// Maps of EDN or objects of JSON, one after another or in a list.
+    Records,
+    /// An event is a line with Jepsen's logger. Other lines can quote events: the analysis at the end does.
+    Log,
+    /// An event is a bare line.
+    Table,
+}
+
+impl<'a> Events<'a> {
+    pub(crate) fn new(text: &'a str) -> Events<'a> {
+        let here = Place { number: 0, line: 1, column: 1 };
+        let events = Events {
+            rest: text,
+            layout: Layout::Records,
+            here,
+            list: None,
+            last_line: 0,
+            skipped: 0,
+            is_crowded: false,
+        };
+        let layout = if events.clone().begins_with_record() {
+            Layout::Records
+        } else if text
+            .lines()
+            .filter_map(line::logged)
+            .any(|message| !matches!(line::parse(message), Ok(Record::Other)))
+        {
+            Layout::Log
+        } else {
+            Layout::Table
+        };
+        Events { layout, ..events }
+    }
+
+    /// A log can begin with a bracket too: `[main] INFO`.
+    fn begins_with_record(mut self) -> bool {
+        self.skip_space();
+        if self.rest.starts_with(['[', '(']) {
+            self.advance(1);
+            self.skip_space();
+        }
+        self.rest.is_empty() || self.rest.starts_with(['{', '#', '[', '(', ']', ')'])
+    }
+
+    fn next_event(&mut self) -> Result<Option<Event>, Error> {
+        loop {
+            self.skip_space();
+            let is_first = self.last_line < self.here.line;
+            let place = Place {
+                number: self.here.number + 1,
+                column: if is_first { 0 } else { self.here.column },
+                ..self.here
+            };
+            let (record, len) = match (self.rest.bytes().next(), self.list) {
+                (None, None) => return Ok(None),
+                (None, Some((_, opened))) => {
+                    return Err(opened.error("the file is cut short: this list has no end".into()));
+                }
+                (Some(_), _) if self.layout != Layout::Records => self.line(),
+                (Some(open @ (b'[' | b'(')), None) => {
+                    self.list = Some((if open == b'[' { b']' } else { b')' }, place));
+                    self.advance(1);
+                    continue;
+                }
+                (Some(byte), Some((close, _))) if byte == close => {
+                    self.list = None;
+                    self.advance(1);
+                    continue;
+                }
+                (Some(b'{' | b'#'), _) => self.record(),
+                (Some(_), _) => self.line(),
+            }
+            .map_err(|cause| place.error(cause))?;
+            self.advance(len);
+            self.last_line = self.here.line;
+            match record {
+                Record::Event(event) => {
+                    self.here.number = place.number;
+                    self.is_crowded |= !is_first;
+                    return Ok(Some(Event { place, ..event }));
+                }
+                Record::Heading => {}
+                Record::Other => self.skipped += u64::from(self.here.line - place.line) + 1,
+            }
+        }
+    }
+
+    /// Reads a record, and returns it with its length.
+    fn record(&self) -> Result<(Record, usize), String> {
+        let text = &self.rest[..self.rest.floor_char_boundary(SIZE_MAX)];
+        let is_json = text.strip_prefix('{').is_some_and(|fields| fields.trim_start().starts_with('"'));
+        let parse = if is_json { json::fields } else { edn::fields };
+        let (fields, len) = parse(text).map_err(|syntax| {
+            // A line without its end swallows the next ones, so the parser would blame one of these.
+            let (line, after) = text.split_once('\n').unwrap_or((text, ""));
+            let is_last = after.trim_start().is_empty() && text.len() == self.rest.len();
+            match (syntax, parse(line)) {
+                (_, Err(Syntax::Cut)) if is_last || after.trim_start().starts_with('{') => {
+                    "the line is cut short".to_owned()
+                }
+                (Syntax::Cut, _) if text.len() < self.rest.len() => Syntax::Large.to_string(),
+                (syntax, _) => syntax.to_string(),
+            }
+        })?;
+        Ok((fields.into_record()?, len))
+    }
+
+    /// Reads the rest of a line, and returns it with its length.
+    fn line(&self) -> Result<(Record, usize), String> {
+        let text = self.rest.lines().next().unwrap_or_default();
+        if text.len() > SIZE_MAX {
+            return Err(Syntax::Large.to_string());
+        }
+        // Format 1 lets lines of JSON and lines of a log alternate.
+        let record = match (self.layout, line::logged(text)) {
+            (Layout::Log, None) if json::is_ours(text) => return self.record(),
+            (Layout::Table, _) => line::parse(text)?,
+            (_, Some(message)) => line::parse(message)?,
+            (Layout::Records, None) if !text.contains("jepsen") => {
+                return Err(format!(
+                    "expected an event as a map of EDN or an object of JSON, received {}",
+                    quoted(text)
+                ));
+            }
+            _ => Record::Other,
+        };
+        Ok((record, text.len()))
+    }
+
+    /// Skips blanks, commas and comments.
+    fn skip_space(&mut self) {
+        loop {
+            let rest = self.rest.trim_start_matches(|letter: char| letter.is_whitespace() || letter == ',');
+            self.advance(self.rest.len() - rest.len());
+            let line = || rest.lines().next().unwrap_or_default();
+            // `#` also begins the tag of a record: `#jepsen.history.Op{`.
+            if !(rest.starts_with(';') || rest.starts_with("//") || rest.starts_with('#') && !edn::is_tagged_map(rest))
+            {
+                return;
+            }
+            self.skipped += u64::from(self.last_line < self.here.line);
+            self.advance(line().len());
+        }
+    }
+
+    fn advance(&mut self, len: usize) {
+        let (passed, rest) = self.rest.split_at(len);
+        let mut line_start = 0;
+        for end in memchr::memchr_iter(b'\n', passed.as_bytes()) {
+            (self.here.line, self.here.column, line_start) = (self.here.line + 1, 1, end + 1);
+        }
+        self.here.column += passed[line_start..].chars().count() as u32;
+        self.rest = rest;
+    }
+}
+
+impl Iterator for Events<'_> {
+    type Item = Result<Event, Error>;
+
+    fn next(&mut self) -> Option<Result<Event, Error>> {
+        self.next_event().inspect_err(|_| (self.rest, self.list) = ("", None)).transpose()
+    }
+}

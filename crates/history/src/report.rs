@@ -1,0 +1,45 @@
+//! The result for one history.
+
+use crate::calls::Counts;
+
+/// The most characters of an operation or an output in an explanation.
+pub(crate) const SHOWN_MAX: usize = 300;
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Report {
+    /// What the history should be, such as `linearizable`.
+    pub(crate) promise: &'static str,
+    pub(crate) counts: Counts,
+    pub(crate) finding: Finding,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Finding {
+    /// The text says what the judge cannot see, or is empty.
+    Holds(&'static str),
+    /// The text is the reason.
+    Unjudged(&'static str),
+    Violated {
+        explanation: Vec<String>,
+        /// The body of the page, with `--view`.
+        html: Option<String>,
+    },
+}
+
+impl Report {
+    /// For example `linearizable (85 operations, 16 without an answer)`. The details begin with `first`.
+    pub(crate) fn verdict(&self, first: &str) -> String {
+        let Report { promise, counts: Counts { operations, unanswered, skipped_lines, .. }, finding } = self;
+        let verdict = match finding {
+            Finding::Holds(limit) => format!("{promise}{limit}"),
+            Finding::Unjudged(reason) => format!("unknown, because {reason}"),
+            Finding::Violated { .. } => format!("not {promise}"),
+        };
+        let skipped = match skipped_lines {
+            0 => String::new(),
+            1 => ", 1 line skipped".to_owned(),
+            _ => format!(", {skipped_lines} lines skipped"),
+        };
+        format!("{verdict} ({first}{operations} operations, {unanswered} without an answer{skipped})")
+    }
+}
