@@ -16,9 +16,12 @@ use squall_async::oracle::linearizability::Answer;
 use squall_async::{Call, Place, reached};
 use tokio::net::TcpListener;
 use tokio::task::spawn_blocking;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, MissedTickBehavior, interval_at, sleep, timeout};
 
 use super::{DURABLE, PORT, failed};
+
+/// The time between two requests of a client.
+const PERIOD: Duration = Duration::from_millis(50);
 
 /// The status of a request that has failed.
 pub struct Failure(StatusCode);
@@ -81,9 +84,12 @@ where
         let answer = timeout(Duration::from_millis(500), ask(&web, service, &request));
         call.record(request.clone(), async { answer.await.unwrap_or(Answer::Unknown) }).await
     };
+    // All clients send on the same ticks, so their requests overlap, whichever earlier ones the shrinker removes.
+    let mut ticks = interval_at(Instant::now() + PERIOD, PERIOD);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     for call in client.calls() {
+        ticks.tick().await;
         send(*call).await;
-        sleep(Duration::from_millis(call.below(40, "pause"))).await;
     }
     while !matches!(send(client.final_call().await).await, Answer::Returned(_)) {
         sleep(Duration::from_millis(100)).await;
