@@ -56,7 +56,7 @@ pub(crate) struct Place {
     /// The number of the event, from 1 on.
     pub(crate) number: u32,
     pub(crate) line: u32,
-    /// It is 0 for the first event of a line.
+    /// It counts bytes, and is 0 for the first event of a line.
     pub(crate) column: u32,
 }
 
@@ -102,6 +102,9 @@ impl Kind {
 }
 
 impl Place {
+    /// A place after all events.
+    pub(crate) const END: Place = Place { number: u32::MAX, line: 0, column: 0 };
+
     pub(crate) fn error(self, cause: String) -> Error {
         Error { place: Some(self), cause }
     }

@@ -23,13 +23,11 @@
 //! | `options` | the model, the level and the initial value |
 //! | `read` | the formats of files |
 //! | `event` | one event of a client |
-//! | `damage` | tests with damaged files |
+//! | `tests` | whole files, also damaged ones |
 
 mod bank;
 mod calls;
 mod command;
-#[cfg(test)]
-mod damage;
 mod event;
 mod judge;
 mod objects;
@@ -37,6 +35,8 @@ mod options;
 mod page;
 mod read;
 mod report;
+#[cfg(test)]
+mod tests;
 mod transactions;
 
 pub use command::{PURPOSE, main};

@@ -92,7 +92,7 @@ impl Model {
                         None => likely = Model::ListAppend,
                     }
                 }
-                _ if is_result && has_additions => match if has_keys { &event.value()[1] } else { event.value() } {
+                _ if is_result && has_additions => match without_key(event.value(), has_keys) {
                     Value::Null => {}
                     Value::Number(_) => return Ok(Model::Counter),
                     _ => return Ok(Model::Set),
@@ -116,6 +116,13 @@ impl Model {
         ];
         let mut names = accesses.iter().filter_map(|access| access[0].as_str());
         names.find_map(|name| models.iter().find(|(known, _)| is_word(name, known))).map(|(_, model)| *model)
+    }
+}
+
+fn without_key(value: &Value, has_keys: bool) -> &Value {
+    match value.as_array().map(Vec::as_slice) {
+        Some([_, value]) if has_keys => value,
+        _ => value,
     }
 }
 

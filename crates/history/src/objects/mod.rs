@@ -5,17 +5,19 @@
 //! | `object` | the operations of one object, their verdict and its explanation |
 //! | `recorded` | events as operations of a model |
 //! | `multi_register` | registers that one operation uses together |
+//! | `growing_set` | a set without removals, which needs no search |
+//! | `call` | one operation on an object |
 
+mod call;
+mod growing_set;
 mod multi_register;
 mod object;
 mod recorded;
 
 use std::collections::BTreeMap;
 
-use oracle::linearizability::Verdict;
-
 pub(crate) use self::multi_register::MultiRegister;
-use self::object::Object;
+use self::object::{Judged, Object};
 use self::recorded::Recorded;
 use crate::calls::{self, Invocations, Judge, feed};
 use crate::event::{Error, Event, Place, clipped};
@@ -42,18 +44,17 @@ struct Open {
 pub(crate) fn judge<M: Recorded>(events: Events<'_>, has_keys: bool, options: &Options) -> Result<Report, Error> {
     let mut objects = Objects::<M> { options, has_keys, indices: BTreeMap::new(), objects: Vec::new() };
     let counts = feed(events, Invocations::Recorded, &mut objects)?;
-    let (mut first, mut finding) = (None, Finding::Holds(""));
+    let (mut first, mut before, mut finding) = (None, Place::END, Finding::Holds(""));
     for object in &objects.objects {
         // The first contradiction of the file counts.
-        let before = first.as_ref().map(|(_, place, _): &(_, Place, _)| *place);
-        match object.replay(before).1 {
-            Some((place, Verdict::Contradiction(found))) => first = Some((object, place, found)),
-            Some(_) => finding = Finding::Unjudged("there are too many possible orders"),
-            None => {}
+        match object.judge(before) {
+            Judged::Refuted(refutation) => (before, first) = (refutation.place, Some((object, refutation))),
+            Judged::Unjudged => finding = Finding::Unjudged("there are too many possible orders"),
+            Judged::Linearizable => {}
         }
     }
-    if let Some((object, place, found)) = first {
-        finding = object.explain(place, found.as_deref(), counts, options.view);
+    if let Some((object, refutation)) = first {
+        finding = object.explain(refutation, counts, options.view);
     }
     Ok(Report { promise: "linearizable", counts, finding })
 }
@@ -69,7 +70,7 @@ impl<M: Recorded> Judge for Objects<'_, M> {
             let initial = self.options.initial.as_ref();
             let operations = M::initial(initial, &event).map_err(|cause| format!("--initial: {cause}"))?;
             let text = initial.map_or("nothing".to_owned(), |value| clipped(value.to_string(), SHOWN_MAX));
-            self.objects.push(Object::new(event.key.filter(|_| !M::NAMES_KEY), text, operations));
+            self.objects.push(Object::new(event.key.filter(|_| !M::IS_MAP), text, operations));
         }
         Ok(Open { object, call: self.objects[object].invoke(event.client, operation, event.place), has_key })
     }

@@ -4,6 +4,7 @@ use std::fmt::Debug;
 
 use oracle::linearizability::{Answer, Contradiction, History, Verdict};
 
+use super::call::{Call, Refutation};
 use super::recorded::Recorded;
 use crate::calls::Counts;
 use crate::event::{Client, Place, clipped};
@@ -24,16 +25,11 @@ pub(super) struct Object<M: Recorded> {
     events: Vec<usize>,
 }
 
-struct Call<M: Recorded> {
-    /// The initial value has none.
-    client: Option<Client>,
-    operation: M::Operation,
-    invoked: Place,
-    end: Option<(Place, Answer<M::Output>)>,
+pub(super) enum Judged {
+    Linearizable,
+    Unjudged,
+    Refuted(Refutation),
 }
-
-/// The first answer that is not explained, or else the first that is not judged.
-type Trouble<M> = Option<(Place, Verdict<M, usize>)>;
 
 impl<M: Recorded> Object<M> {
     /// Creates an object with the initial value that these operations make.
@@ -63,71 +59,61 @@ impl<M: Recorded> Object<M> {
         self.calls[call].end = Some((place, answer));
     }
 
-    /// Judges the events before an answer, or all.
-    ///
-    /// It leaves out the rejected operations. While they are open, they would explain wrong answers, and multiply the orders.
-    pub(super) fn replay(&self, before: Option<Place>) -> (History<M, usize>, Trouble<M>) {
-        let (mut history, mut trouble, mut invoked) = (History::default(), None, 0);
-        for index in self.events.iter().copied() {
-            let Call { operation, end, .. } = &self.calls[index];
-            let is_invocation = index == invoked;
-            invoked += usize::from(is_invocation);
-            if matches!(end, Some((_, Answer::Rejected))) {
-                continue;
-            }
-            if is_invocation {
-                history.invoke(index as u64, operation.clone(), index);
-                continue;
-            }
-            let Some((place, answer)) = end.clone().filter(|(place, _)| before.is_none_or(|before| *place < before))
-            else {
-                break;
-            };
-            match history.answer(index as u64, answer, index) {
-                Verdict::Linearizable => {}
-                Verdict::Unjudged => _ = trouble.get_or_insert((place, Verdict::Unjudged)),
-                contradiction => return (history, Some((place, contradiction))),
-            }
+    /// Judges the answers before a place.
+    pub(super) fn judge(&self, before: Place) -> Judged {
+        match M::shortcut(&self.calls) {
+            Some(shortcut) => (shortcut.refute)(&self.calls, before).map_or(Judged::Linearizable, Judged::Refuted),
+            None => self.search(before).1,
         }
-        (history, trouble)
     }
 
-    /// Explains the contradiction in the answer at this place.
-    pub(super) fn explain(
-        &self,
-        place: Place,
-        found: Option<&Contradiction<M, usize>>,
-        counts: Counts,
-        view: bool,
-    ) -> Finding {
-        let last = self.calls.iter().position(|call| call.end.as_ref().is_some_and(|(end, _)| *end == place));
-        let last = last.expect("the place is that of an answer");
-        let others: Vec<usize> = found.iter().flat_map(|found| &found.others).map(|call| call.invoked).collect();
-        let output = found.and_then(|found| found.last.output.as_ref());
-        let reason = match found.map_or(&[][..], |found| &found.possible) {
-            [] => "no order of operations explains this answer".to_owned(),
-            possible => {
-                output.and_then(|output| M::difference(output, possible)).map(|text| unquoted(&text)).unwrap_or_else(
-                    || format!("only {} was possible", possible.iter().map(shown).collect::<Vec<_>>().join(" or ")),
-                )
+    /// Returns an order that explains the answers before a place.
+    fn order(&self, before: Place) -> Option<Vec<usize>> {
+        match M::shortcut(&self.calls) {
+            Some(shortcut) => (shortcut.order)(&self.calls, before),
+            None => Some(self.search(before).0.order()?.into_iter().map(|id| id as usize).collect()),
+        }
+    }
+
+    /// It leaves out the rejected operations. While they are open, they would explain wrong answers, and multiply the orders.
+    fn search(&self, before: Place) -> (History<M, usize>, Judged) {
+        let (mut history, mut judged, mut invoked) = (History::default(), Judged::Linearizable, 0);
+        for index in self.events.iter().copied() {
+            let (call, is_invocation) = (&self.calls[index], index == invoked);
+            invoked += usize::from(is_invocation);
+            match call.end.clone().filter(|_| !is_invocation) {
+                _ if call.is_rejected() => {}
+                None => history.invoke(index as u64, call.operation.clone(), index),
+                Some((place, _)) if place >= before => break,
+                Some((place, answer)) => match history.answer(index as u64, answer, index) {
+                    Verdict::Linearizable => {}
+                    Verdict::Unjudged => judged = Judged::Unjudged,
+                    Verdict::Contradiction(found) => {
+                        return (history, Judged::Refuted(refutation(place, index, found)));
+                    }
+                },
             }
-        };
+        }
+        (history, judged)
+    }
+
+    pub(super) fn explain(&self, refutation: Refutation, counts: Counts, view: bool) -> Finding {
+        let Refutation { place, last, others, reason } = refutation;
         let (hidden, named) = others.split_at(others.len().saturating_sub(NAMED_MAX));
         let hidden = (!hidden.is_empty()).then(|| format!("{} earlier answers, and", hidden.len()));
         let mut explanation: Vec<String> =
             hidden.into_iter().chain(named.iter().map(|call| self.sentence(*call, counts))).collect();
         explanation.dedup();
+        let reason =
+            reason.map_or("no order of operations explains this answer".to_owned(), |reason| plain::<M>(reason));
         explanation.push(format!("{}, but {reason}", self.sentence(last, counts)));
         let html = view.then(|| {
-            let role = |call| match call {
-                _ if call == last => Role::Breaks,
-                _ if others.contains(&call) => Role::Evidence,
-                _ => Role::Plain,
-            };
-            let begun = (0..self.calls.len()).take_while(|call| self.calls[*call].invoked < place);
-            let bars: Vec<Bar> = begun.map(|call| self.bar(call, role(call), place, counts)).collect();
-            let order = self.replay(Some(place)).0.order();
-            page::timeline(&explanation, &bars, order.map(|order| order.into_iter().map(|id| id as usize).collect()))
+            let mut roles = vec![Role::Plain; self.calls.partition_point(|call| call.invoked < place)];
+            others.iter().for_each(|call| roles[*call] = Role::Evidence);
+            roles[last] = Role::Breaks;
+            let bars: Vec<Bar> =
+                roles.into_iter().enumerate().map(|(call, role)| self.bar(call, role, place, counts)).collect();
+            page::timeline(&explanation, &bars, self.order(place))
         });
         Finding::Violated { explanation, html }
     }
@@ -138,41 +124,116 @@ impl<M: Recorded> Object<M> {
         let key = self.key.as_ref().map_or(String::new(), |key| format!(" on key {}", clipped(key.clone(), SHOWN_MAX)));
         let Some(client) = client else { return format!("the initial value is {}{key}", self.initial) };
         let output = match end {
-            Some((_, Answer::Returned(output))) => shown(output),
+            Some((_, Answer::Returned(output))) => shown::<M>(output),
             Some((_, Answer::Rejected)) => "a rejection".to_owned(),
             _ => "no answer".to_owned(),
         };
         let span = counts.span(*invoked, end.as_ref().map(|(place, _)| *place));
-        format!("{span}: client {client} got {output} for {}{key}", shown(operation))
+        format!("{span}: client {client} got {output} for {}{key}", shown::<M>(operation))
     }
 
     /// Returns the bar of a call, as far as it is known at this place.
     fn bar(&self, call: usize, role: Role, now: Place, counts: Counts) -> Bar {
         let Call { client, operation, invoked, end } = &self.calls[call];
-        // The search knows of a later rejection too.
-        let end = end.as_ref().filter(|(place, answer)| *place <= now || *answer == Answer::Rejected);
         Bar {
-            client: client.as_ref().map_or("initial".to_owned(), |client| format!("client {client}")),
-            operation: shown(operation),
-            answer: match end.map(|(_, answer)| answer) {
-                Some(Answer::Returned(output)) => Answer::Returned(shown(output)),
-                Some(Answer::Rejected) => Answer::Rejected,
+            client: client.as_ref().map_or("initial value".to_owned(), |client| format!("client {client}")),
+            operation: shown::<M>(operation),
+            answer: match end {
+                Some((place, Answer::Returned(output))) if *place <= now => Answer::Returned(shown::<M>(output)),
+                // The search knows of a later rejection too.
+                Some((_, Answer::Rejected)) => Answer::Rejected,
                 _ => Answer::Unknown,
             },
             began: invoked.number,
-            ended: end.map(|(place, _)| place.number).filter(|ended| *ended <= now.number),
+            ended: end.as_ref().filter(|(place, _)| *place <= now).map(|(place, _)| place.number),
             sentence: self.sentence(call, counts),
             role,
         }
     }
 }
 
-fn shown(value: &impl Debug) -> String {
-    unquoted(&format!("{value:?}"))
+fn refutation<M: Recorded>(place: Place, last: usize, found: Option<Box<Contradiction<M, usize>>>) -> Refutation {
+    let others = found.iter().flat_map(|found| &found.others).map(|call| call.invoked).collect();
+    let possible: Vec<String> =
+        found.iter().flat_map(|found| &found.possible).map(|output| format!("{output:?}")).collect();
+    let reason = (!possible.is_empty()).then(|| format!("only {} was possible", possible.join(" or ")));
+    Refutation { place, last, others, reason }
 }
 
-/// Values are JSON texts. Only their inner quotes say something: `"1"` is not `1`.
-fn unquoted(text: &str) -> String {
-    let text = text.split("\\\"").map(|part| part.replace('"', "")).collect::<Vec<_>>().join("\"");
-    if text.is_empty() { "an empty text".to_owned() } else { clipped(text, SHOWN_MAX) }
+fn shown<M: Recorded>(value: &impl Debug) -> String {
+    plain::<M>(format!("{value:?}"))
+}
+
+/// Removes the quotes that `Debug` puts around each value.
+///
+/// The values of most models are JSON texts, so their inner quotes stay: `"1"` is not `1`. A text of a map keeps its quotes if it is not
+/// one word.
+fn plain<M: Recorded>(text: String) -> String {
+    let is_word = |value: &str| !value.is_empty() && !value.contains([' ', '\\']);
+    if M::IS_MAP && !text.split('"').skip(1).step_by(2).all(is_word) {
+        return clipped(text, SHOWN_MAX);
+    }
+    clipped(text.split("\\\"").map(|part| part.replace('"', "")).collect::<Vec<_>>().join("\""), SHOWN_MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use oracle::linearizability::model::set::Operation;
+    use oracle::linearizability::{Model, Output, Set};
+    use sim::mix;
+
+    use super::*;
+
+    /// Returns a history of three clients. Each operation takes effect when it begins, but some reads flip an element.
+    fn random_set(seed: u64) -> Object<Set<String>> {
+        let mut object = Object::new(None, String::new(), Vec::new());
+        let (mut state, mut open) = (Set::default(), [const { None }; 3]);
+        for number in 1..24 {
+            let draw = |label: u64, end: u64| mix(mix(seed, number.into()), label) % end;
+            let (client, place) = (draw(0, 3), Place { number, ..Place::default() });
+            if let Some((call, output)) = open[client as usize].take() {
+                let answers = [Answer::Unknown, Answer::Unknown, Answer::Rejected];
+                object.answer(
+                    call,
+                    answers.get(draw(1, 16) as usize).cloned().unwrap_or(Answer::Returned(output)),
+                    place,
+                );
+                continue;
+            }
+            let element = draw(2, 5).to_string();
+            let operation = if draw(3, 2) == 0 { Operation::Read } else { Operation::Add(element.clone()) };
+            let mut output = state.apply(&operation);
+            if let Output::Found(Some(found)) = &mut output
+                && draw(4, 4) == 0
+                && !found.remove(&element)
+            {
+                found.insert(element);
+            }
+            open[client as usize] = Some((object.invoke(Client::Number(client), operation, place), output));
+        }
+        object
+    }
+
+    #[test]
+    fn a_growing_set_has_the_verdict_of_the_search_and_an_order_that_works() {
+        let place = |judged| if let Judged::Refuted(refutation) = judged { refutation.place } else { Place::END };
+        let mut refuted = 0;
+        for seed in 0..3_000 {
+            let object = random_set(seed);
+            let end = place(object.judge(Place::END));
+            assert_eq!(end, place(object.search(Place::END).1), "seed {seed}");
+            refuted += u32::from(end != Place::END);
+
+            let (order, mut state, mut now) = (object.order(end).expect("an order"), Set::default(), Place::default());
+            for call in order.iter().map(|call| &object.calls[*call]) {
+                let output = state.apply(&call.operation);
+                now = now.max(call.invoked);
+                assert!(call.returned(end).is_none_or(|(ended, got)| now < ended && *got == output), "seed {seed}");
+            }
+            assert!(
+                (0..object.calls.len()).all(|call| object.calls[call].returned(end).is_none() || order.contains(&call))
+            );
+        }
+        assert!((600..2_400).contains(&refuted), "{refuted}");
+    }
 }

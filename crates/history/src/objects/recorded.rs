@@ -6,14 +6,16 @@ use oracle::linearizability::model::{counter, lock, map, queue, register, set};
 use oracle::linearizability::{Answer, Counter, Lock, Map, Model, Output, Queue, Register, Set};
 use serde_json::Value;
 
+use super::call::{Call, Shortcut};
+use super::growing_set;
 use super::multi_register::{Access, Accesses, MultiRegister, Results};
 use crate::event::{Dialect, Event, Kind, is_word, name, quoted};
 use crate::options::{self, Options};
 
 /// A model with names for its operations. Values are JSON texts.
 pub(crate) trait Recorded: Model {
-    /// Whether the text of an operation has its key.
-    const NAMES_KEY: bool = false;
+    /// Whether each operation has its key, and values are plain texts.
+    const IS_MAP: bool = false;
 
     /// Returns the invoked operation.
     fn operation(event: &Event, options: &Options) -> Result<Self::Operation, String>;
@@ -33,8 +35,8 @@ pub(crate) trait Recorded: Model {
         None
     }
 
-    /// Says how an output differs from all possible ones, if that is shorter than these.
-    fn difference(_: &Self::Output, _: &[Self::Output]) -> Option<String> {
+    /// Returns a way to judge these calls without a search.
+    fn shortcut(_: &[Call<Self>]) -> Option<Shortcut<Self>> {
         None
     }
 
@@ -125,7 +127,7 @@ impl Recorded for MultiRegister {
 
 /// In Porcupine's logs a missing text is empty. So in Jepsen's dialect, the two are the same.
 impl Recorded for Map {
-    const NAMES_KEY: bool = true;
+    const IS_MAP: bool = true;
 
     fn operation(event: &Event, _: &Options) -> Result<map::Operation, String> {
         let action = match event.operation.as_str() {
@@ -220,18 +222,9 @@ impl Recorded for Set<String> {
         }))
     }
 
-    fn difference(output: &Self::Output, possible: &[Self::Output]) -> Option<String> {
-        let elements = |output: &Self::Output| if let Output::Found(found) = output { found.clone() } else { None };
-        let (found, possible) = (elements(output)?, possible.iter().map(elements).collect::<Option<Vec<_>>>()?);
-        let is_needed = |element: &&String| possible.iter().all(|set| set.contains(*element));
-        let lost: BTreeSet<_> = possible.first()?.difference(&found).filter(is_needed).collect();
-        let extra: BTreeSet<_> =
-            found.iter().filter(|element| !possible.iter().any(|set| set.contains(*element))).collect();
-        match (lost.is_empty(), extra.is_empty()) {
-            (false, _) => Some(format!("it lacks {lost:?}")),
-            (true, false) => Some(format!("it cannot have {extra:?}")),
-            (true, true) => None,
-        }
+    fn shortcut(calls: &[Call<Self>]) -> Option<Shortcut<Self>> {
+        let order = |calls: &[Call<Self>], before| growing_set::order(calls, before).ok();
+        growing_set::only_grows(calls).then_some(Shortcut { refute: growing_set::refute, order })
     }
 }
 

@@ -89,7 +89,7 @@ pub(crate) fn timeline(explanation: &[String], bars: &[Bar], order: Option<Vec<u
         "<ul class=\"explanation\">\n{lines}</ul>\n\
          <p class=\"soft\">Time runs to the right. The numbered points are the longest order that works: it explains all answers before the \
          <span class=\"alarm\">red one</span>. <mark>Marked</mark> operations contradict that answer. Dashed ones have no answer, and \
-         may take effect at any later time. Grey ones failed.{hidden}</p>\n\
+         may take effect at any later time. Crossed-out ones failed.{hidden}</p>\n\
          <div class=\"scroller\"><svg width=\"{width}\" height=\"{height}\" role=\"img\" aria-label=\"the operations over time\">\n\
          {drawn}<polyline points=\"{path}\"/>\n{points}</svg></div>\n\
          <details><summary>The longest order that works</summary>\n{listed}</details>\n"

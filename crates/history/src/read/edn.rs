@@ -20,7 +20,8 @@ pub(super) fn fields(text: &str) -> Result<(Fields, usize), Syntax> {
         } else {
             Field::named(&name(&parser.value(1)?))
         };
-        let value = parser.value(1)?;
+        parser.skip_space(1)?;
+        let value = parser.natural().map_or_else(|| parser.value(1), |number| Ok(number.into()))?;
         field.map_or(Ok(()), |field| fields.set(field, value))?;
     }
     Ok((fields, parser.at))
@@ -97,9 +98,29 @@ impl<'a> Parser<'a> {
     fn items(&mut self, close: u8, depth: usize) -> Result<Vec<Value>, Syntax> {
         let mut items = Vec::new();
         while !self.closes(close, depth)? {
-            items.push(self.value(depth)?);
+            match self.natural() {
+                Some(number) => items.push(number.into()),
+                None => items.push(self.value(depth)?),
+            }
         }
         Ok(items)
+    }
+
+    /// Reads a short number without a sign, if one comes next. Most of a history consists of these.
+    #[inline]
+    fn natural(&mut self) -> Option<u64> {
+        let mut number = 0;
+        for (len, byte) in self.text.as_bytes()[self.at..].iter().take(19).enumerate() {
+            match byte {
+                b'0'..=b'9' => number = number * 10 + u64::from(byte - b'0'),
+                b' ' | b',' | b']' | b'}' if len > 0 => {
+                    self.at += len;
+                    return Some(number);
+                }
+                _ => break,
+            }
+        }
+        None
     }
 
     fn map(&mut self, depth: usize) -> Result<Value, Syntax> {
@@ -144,6 +165,7 @@ impl<'a> Parser<'a> {
     }
 
     /// Passes the closing bracket, if it comes next.
+    #[inline]
     fn closes(&mut self, close: u8, depth: usize) -> Result<bool, Syntax> {
         self.skip_space(depth)?;
         let is_end = self.peek() == Some(close);
@@ -152,19 +174,25 @@ impl<'a> Parser<'a> {
     }
 
     /// Skips blanks, commas, comments and discarded values.
+    #[inline]
     fn skip_space(&mut self, depth: usize) -> Result<(), Syntax> {
         loop {
             match self.text.as_bytes()[self.at..] {
                 [b' ' | b',' | b'\n' | b'\t' | b'\r', ..] => self.at += 1,
-                [b';', ..] => self.at += self.text[self.at..].lines().next().unwrap_or_default().len(),
-                [b'#', b'_', ..] if depth >= NESTING_MAX => return Err(Syntax::Deep),
-                [b'#', b'_', ..] => {
-                    self.at += 2;
-                    self.value(depth + 1)?;
-                }
+                [b';', ..] | [b'#', b'_', ..] => self.skip_comment(depth)?,
                 _ => return Ok(()),
             }
         }
+    }
+
+    #[cold]
+    fn skip_comment(&mut self, depth: usize) -> Result<(), Syntax> {
+        if self.peek() == Some(b';') {
+            self.at += self.text[self.at..].lines().next().unwrap_or_default().len();
+            return Ok(());
+        }
+        self.at += "#_".len();
+        if depth < NESTING_MAX { self.value(depth + 1).map(drop) } else { Err(Syntax::Deep) }
     }
 
     fn token(&mut self) -> &'a str {
@@ -184,11 +212,11 @@ impl<'a> Parser<'a> {
 
 /// A symbol, a ratio and a number beyond 64 bits stay texts. So they equal only themselves.
 fn atom(token: &str) -> Value {
-    if let Ok(integer) = token.parse::<i64>() {
-        return integer.into();
-    }
     if let Some(keyword) = token.strip_prefix(':') {
         return keyword.into();
+    }
+    if let Ok(integer) = token.parse::<i64>() {
+        return integer.into();
     }
     let words = [("nil", Value::Null), ("true", true.into()), ("false", false.into())];
     let word = words.into_iter().find(|(word, _)| token.eq_ignore_ascii_case(word)).map(|(_, value)| value);

@@ -28,7 +28,7 @@ pub(super) fn fields(text: &str) -> Result<(Fields, usize), Syntax> {
 
 /// Whether a line looks like an event of our own format.
 pub(super) fn is_ours(line: &str) -> bool {
-    line.starts_with('{') && line.contains("\"client\"") && line.contains("\"type\"")
+    line.starts_with('{') && ["\"client\"", "\"type\""].iter().all(|field| line.to_ascii_lowercase().contains(field))
 }
 
 impl<'de> Deserialize<'de> for Fields {

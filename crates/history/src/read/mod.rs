@@ -157,7 +157,7 @@ impl<'a> Events<'a> {
             (Layout::Log, None) if json::is_ours(text) => return self.record(),
             (Layout::Table, _) => line::parse(text)?,
             (_, Some(message)) => line::parse(message)?,
-            (Layout::Records, None) if !text.contains("jepsen") => {
+            (Layout::Records, None) if !text.to_ascii_lowercase().contains("jepsen") => {
                 return Err(format!(
                     "expected an event as a map of EDN or an object of JSON, received {}",
                     quoted(text)
@@ -190,7 +190,7 @@ impl<'a> Events<'a> {
         for end in memchr::memchr_iter(b'\n', passed.as_bytes()) {
             (self.here.line, self.here.column, line_start) = (self.here.line + 1, 1, end + 1);
         }
-        self.here.column += passed[line_start..].chars().count() as u32;
+        self.here.column += (len - line_start) as u32;
         self.rest = rest;
     }
 }

@@ -128,7 +128,8 @@ impl Isolation {
     }
 
     fn violated(&self, anomaly: &Anomaly) -> Judgement {
-        let mut explanation = format!("{} violates {}: {}", anomaly.name(), self.level, anomaly.summary);
+        let mut explanation =
+            format!("{}, which the level `{}` forbids: {}", anomaly.name(), self.level, anomaly.summary);
         anomaly.cycle.iter().for_each(|edge| explanation.push_str(&format!(". {}", edge.sentence)));
         let calls = anomaly.transactions.iter().map(|involved| &self.calls[involved.id as usize]);
         Judgement::Violated(Box::new(Flaw { explanation, witnesses: calls.flat_map(Call::witnesses).collect() }))
