@@ -10,6 +10,8 @@ pub(crate) struct Usage {
     pub(crate) allocations: u64,
     /// The bytes allocated and not freed.
     pub(crate) live_bytes: i64,
+    /// The most live bytes at any moment.
+    pub(crate) peak_bytes: i64,
 }
 
 /// Returns the use of the heap by some work on this thread. The product of the work counts as live.
@@ -27,7 +29,8 @@ thread_local! {
 fn count(allocations: u64, allocated: usize, freed: usize) {
     if let Some(usage) = USAGE.get() {
         let live_bytes = usage.live_bytes + allocated as i64 - freed as i64;
-        USAGE.set(Some(Usage { allocations: usage.allocations + allocations, live_bytes }));
+        let peak_bytes = usage.peak_bytes.max(live_bytes);
+        USAGE.set(Some(Usage { allocations: usage.allocations + allocations, live_bytes, peak_bytes }));
     }
 }
 
@@ -72,6 +75,6 @@ mod tests {
             drop(black_box(vec![1_u8; 100]));
             black_box(vec![0_u8; 30])
         });
-        assert_eq!(used, Usage { allocations: 2, live_bytes: 30 });
+        assert_eq!(used, Usage { allocations: 2, live_bytes: 30, peak_bytes: 100 });
     }
 }

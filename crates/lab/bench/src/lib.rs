@@ -19,6 +19,7 @@
 //! | `builds` | the clean build of a small project |
 //! | `histories`, `history_floor`, `recording` | our search for linearizability beside a plain one |
 //! | `logs` | histories with known verdicts: generated ones, and those of other projects |
+//! | `transactions` | our analysis of isolation beside `adya`: the speed, and a test of the verdicts |
 //! | `heartbeats` | async programs under our simulation, beside `turmoil` |
 //! | `instructions` | the recorded instruction counts that CI checks |
 //! | `callgrind` | the instructions of a program, in total and by layer |
@@ -45,6 +46,7 @@ mod row;
 mod shell;
 mod steady;
 mod suite;
+mod transactions;
 mod turns;
 
 pub use command::run;

@@ -5,7 +5,7 @@ use clap::ValueEnum;
 
 use crate::row::Results;
 use crate::turns::Effort;
-use crate::{builds, campaigns, cores, heartbeats, histories, ping_pong, rings, steady};
+use crate::{builds, campaigns, cores, heartbeats, histories, ping_pong, rings, steady, transactions};
 
 /// A benchmark.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
@@ -28,6 +28,8 @@ pub(crate) enum Bench {
     Builds,
     /// Our search for linearizability beside a plain search
     History,
+    /// Our analysis of isolation beside adya
+    Transactions,
     /// Async programs under our simulation and under turmoil
     Async,
 }
@@ -62,6 +64,7 @@ impl Bench {
             }
             Bench::Builds => builds::measure()?,
             Bench::History => histories::measure(effort)?,
+            Bench::Transactions => transactions::measure(effort)?,
             Bench::Async => heartbeats::measure(effort),
         })
     }
