@@ -33,6 +33,7 @@
 //! | `silence` | the estimates for further seeds |
 //! | `story` | stories of failures |
 //! | `survival` | campaigns with a wrong survival budget |
+//! | `transactions` | the isolation of a database with snapshots, under each level and workload |
 //! | `sources` | a helper for tests that read the repository's code |
 //!
 //! Slow tests are in `xtask/tests/slow`, because they compile other projects.
@@ -70,6 +71,7 @@ mod sources;
 mod story;
 mod summary;
 mod survival;
+mod transactions;
 
 use tests::program;
 

@@ -58,7 +58,7 @@ fn each_line_of_a_trace_fits_its_schema() {
 #[test]
 fn documented_history_is_judged_and_fits_its_schema() {
     let desk = Desk::new("formats/history");
-    let document = fs::read_to_string(root().join("docs/guides/client-histories.md")).expect("a document");
+    let document = fs::read_to_string(root().join("docs/guides/recorded-histories.md")).expect("a document");
     let example = document.split("```json\n").nth(1).and_then(|rest| rest.split("```").next()).expect("an example");
     let history = format!("{{\"format\": 1}}\n{example}");
     desk.write("history.jsonl", &history);

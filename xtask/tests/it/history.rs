@@ -3,6 +3,9 @@
 #[path = "../../../crates/lab/bench/src/logs.rs"]
 mod logs;
 
+use std::path::Path;
+use std::{env, fs};
+
 use tests::program::Desk;
 
 use self::logs::Log;
@@ -15,6 +18,10 @@ fn generated_and_recorded_histories_have_their_known_verdicts() {
     for Log { name, text, is_linearizable, operations } in generated.iter().chain(&recorded) {
         desk.write("history.log", text);
         let ended = xtask(&desk, &["history", "--model", "register", "history.log"]);
+        if *operations == 0 {
+            assert!(ended.exit == Some(64) && ended.stderr.contains("expected an operation"), "{name}: {ended:?}");
+            continue;
+        }
         let (exit, verdict) = if *is_linearizable { (0, "linearizable") } else { (1, "not linearizable") };
         let expected = format!("history.log: {verdict} ({operations} operations, ");
         assert!(ended.exit == Some(exit) && ended.stdout.starts_with(&expected), "{name}: {ended:?}");
@@ -97,4 +104,38 @@ fn invalid_line_is_reported_with_its_number() {
     }
     let missing = xtask(&desk, &["history", "--model", "register", "nowhere"]);
     assert!(missing.exit == Some(64) && missing.stderr.starts_with("sim: nowhere: "), "{missing:?}");
+}
+
+/// The files of Jepsen, Knossos and Elle that `jepsen/index.tsv` lists, each with its model and the verdict of its author.
+#[test]
+fn public_histories_have_the_verdicts_of_their_authors() {
+    #[expect(clippy::disallowed_methods, reason = "the variable selects test data, and no run reads it")]
+    let Some(folder) = env::var_os("SQUALL_HISTORIES").map(|folder| Path::new(&folder).join("jepsen")) else { return };
+    let (desk, index) = (Desk::new("public"), fs::read_to_string(folder.join("index.tsv")).expect("an index"));
+    for line in index.lines().skip(1) {
+        let [file, model, verdict, ..] = line.split('\t').collect::<Vec<_>>()[..] else { panic!("{line}") };
+        let path = folder.join(file);
+        let mut arguments = vec!["history", "--model", model, path.to_str().expect("a path in UTF-8")];
+        arguments.extend(
+            ["--initial", "0", "--nil-is-unknown"].iter().filter(|_| file.starts_with("knossos/") && model != "mutex"),
+        );
+        // The author's tool overlooks a read of a value that nobody wrote.
+        let is_valid = verdict == "valid" && !line.contains("DISPUTED");
+        let ended = xtask(&desk, &arguments);
+        assert_eq!(ended.exit, Some(i32::from(!is_valid)), "{file}: {ended:?}");
+    }
+}
+
+#[test]
+fn view_writes_a_page_beside_the_history_and_never_over_it() {
+    let desk = Desk::new("view");
+    let text = "0 :invoke :get [\"\u{1b}[2J\" nil]\n0 :ok :get \"a\"\n";
+    desk.write("history.txt", text);
+    let ended = xtask(&desk, &["history", "history.txt", "--view", "--no-open"]);
+    assert!(ended.stdout.starts_with("history.txt: not linearizable (model map, 1 operations"), "{ended:?}");
+    assert!(ended.exit == Some(1) && ended.stdout.ends_with("  view: history.txt.html\n"), "{ended:?}");
+    assert!(ended.stdout.contains("get \\u{1b}[2J") && desk.read("history.txt.html").contains("class=\"breaks\""));
+
+    let ended = xtask(&desk, &["history", "history.txt", "--view", "--out", "./history.txt"]);
+    assert_eq!((ended.exit, desk.read("history.txt").as_str()), (Some(64), text), "{ended:?}");
 }

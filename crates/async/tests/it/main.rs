@@ -24,5 +24,6 @@ mod storage;
 mod streams;
 mod system_calls;
 mod tcp;
+mod transactions;
 mod udp;
 mod work;
