@@ -41,12 +41,16 @@ impl Recorded {
 
     /// Returns the value, or `None` if it has another type.
     pub fn read<T: DeserializeOwned>(&self) -> Option<T> {
-        (self.kind == type_name::<T>()).then(|| postcard::from_bytes(&self.bytes).ok()).flatten()
+        // A reference has the bytes of its value.
+        let is_same = self.kind.trim_start_matches('&') == type_name::<T>();
+        is_same.then(|| postcard::from_bytes(&self.bytes).ok()).flatten()
     }
 
     /// Returns the value for a checker. With another type it would judge nothing, and the test would pass.
     pub(crate) fn expect<T: DeserializeOwned>(&self) -> T {
-        self.read().unwrap_or_else(|| panic!("clients recorded {self:?}: expected a {}", type_name::<T>()))
+        self.read().unwrap_or_else(|| {
+            panic!("clients recorded {self:?}: expected a {}, received a {}", type_name::<T>(), self.kind)
+        })
     }
 
     /// Whether this recorded [`Answer`] has an output. `postcard` puts the variant first, so the type of the output does not matter.

@@ -52,7 +52,8 @@ where
         }
         let call = client.final_call().await;
         println!("{:?}", draw(call.draw()));
-        call.record(draw(call.draw()), answer(draw(call.draw()))).await;
+        // A reference to an operation is as good as the operation.
+        call.record(&draw(call.draw()), answer(draw(call.draw()))).await;
     };
     program(name, server).nodes(1..=1).clients(3..=3, client).operations(20..=20).without_choices()
 }

@@ -130,7 +130,11 @@ impl Isolation {
     fn violated(&self, anomaly: &Anomaly) -> Judgement {
         let mut explanation =
             format!("{}, which the level `{}` forbids: {}", anomaly.name(), self.level, anomaly.summary);
-        anomaly.cycle.iter().for_each(|edge| explanation.push_str(&format!(". {}", edge.sentence)));
+        for (at, edge) in anomaly.cycle.iter().enumerate() {
+            let [from, to] =
+                [at, (at + 1) % anomaly.cycle.len()].map(|at| self.transaction(anomaly.transactions[at].id));
+            explanation.push_str(&format!(". {from} comes before {to}: {}", edge.sentence));
+        }
         let calls = anomaly.transactions.iter().map(|involved| &self.calls[involved.id as usize]);
         Judgement::Violated(Box::new(Flaw { explanation, witnesses: calls.flat_map(Call::witnesses).collect() }))
     }

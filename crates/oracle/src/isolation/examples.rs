@@ -88,7 +88,8 @@ fn duplicate_element() {
 #[test]
 fn incompatible_order() {
     let said = shows("incompatible order", ReadCommitted, "x+1; x+2; x:12; x:21", "x+1; x+2; x:12; x:1");
-    assert_eq!(said, ["T4 read [2 1] from x, and T3 read [1 2] from x: value number 1 is both 2 and 1"]);
+    let place = "so the 2 that T2 appended and the 1 that T1 appended have the same place";
+    assert_eq!(said, [format!("T4 read [2 1] from x, and T3 read [1 2] from x, {place}")]);
     let said = shows("incompatible order", ReadCommitted, "x+1 x+2; x:21", "x+1 x+2; x:12");
     assert_eq!(said, ["T2 read [2 1] from x, where the 2 that T1 appended does not follow its 1"]);
 }

@@ -54,9 +54,12 @@ impl Writer<'_> {
                 (Kind::DuplicateElement, read, format!("with {} twice", self.the(write)))
             }
             Flaw::Diverged { read, other, index } => {
-                let [own, others] = [read, other].map(|read| self.names.value(self.values(read)[index]));
-                let (other, place) = (self.read(other), index + 1);
-                (Kind::IncompatibleOrder, read, format!("and {other}: value number {place} is both {own} and {others}"))
+                let [own, others] = [read, other].map(|read| {
+                    let write = self.ledger.source(read, self.values(read)[index]).expect("the analysis found it");
+                    self.the(write)
+                });
+                let other = self.read(other);
+                (Kind::IncompatibleOrder, read, format!("and {other}, so {own} and {others} have the same place"))
             }
             Flaw::Gap { read, write } => {
                 let earlier = self.value(self.ledger[write].own_write.expect("it is missing"));
