@@ -1,6 +1,5 @@
 //! The judge of balances: each read shows the same total, and no negative balance.
 
-use oracle::bank::Imbalance;
 use serde_json::Value;
 
 use crate::calls::{Invocations, Judge, feed};
@@ -14,8 +13,8 @@ struct Auditor {
     /// The total of `--initial`, or else that of the first read.
     total: Option<i128>,
     first: Option<Read>,
-    /// The first wrong read, and its fault.
-    wrong: Option<(Read, Imbalance)>,
+    /// The first wrong read, after the one that it contradicts, and its fault.
+    wrong: Option<(Vec<Read>, String)>,
     has_read: bool,
 }
 
@@ -24,8 +23,11 @@ struct Read {
     client: Client,
     invoked: Place,
     answered: Place,
-    accounts: Vec<(String, i64)>,
+    accounts: Vec<Account>,
 }
+
+/// A name, and a balance unless the read found none.
+type Account = (String, Option<i64>);
 
 pub(crate) fn judge(events: Events<'_>, options: &Options) -> Result<Report, Error> {
     let total =
@@ -33,26 +35,20 @@ pub(crate) fn judge(events: Events<'_>, options: &Options) -> Result<Report, Err
     let total = options.initial.as_ref().map(total).transpose().map_err(|cause| format!("--initial: {cause}"))?;
     let mut auditor = Auditor { total, first: None, wrong: None, has_read: false };
     let counts = feed(events, Invocations::Recorded, &mut auditor)?;
-    let finding = match auditor {
-        Auditor { wrong: Some((wrong, imbalance)), total: Some(total), first, .. } => {
-            let (first, fault) = match imbalance {
-                Imbalance::Negative(at) => {
-                    (None, format!("the balance of account {} is negative", wrong.accounts[at].0))
-                }
-                _ => (first, format!("the total is {}, and not {total}", sum(&wrong.accounts))),
-            };
-            let heading =
-                |read: &Read| format!("{}: client {}", counts.span(read.invoked, Some(read.answered)), read.client);
-            let reads: Vec<_> = first.iter().chain([&wrong]).map(|read| (heading(read), &read.accounts[..])).collect();
-            let mut explanation: Vec<String> =
-                reads.iter().map(|(heading, all)| format!("{heading} read {}", shown(all))).collect();
-            explanation.last_mut().into_iter().for_each(|last| last.push_str(&format!(", but {fault}")));
-            Finding::Violated { explanation, html: options.view.then(|| page::balances(&fault, &reads)) }
-        }
-        Auditor { has_read: false, .. } => Finding::Unjudged("no read has an answer"),
-        _ => Finding::Holds(""),
-    };
-    Ok(Report { promise: "balanced", counts, finding })
+    let finding = auditor.wrong.map_or(Finding::Holds(""), |(reads, fault)| {
+        let heading =
+            |read: &Read| format!("{}: client {}", counts.span(read.invoked, Some(read.answered)), read.client);
+        let reads: Vec<_> =
+            reads.iter().map(|read| (heading(read), shown(&read.accounts), sum(&read.accounts))).collect();
+        let line = |(heading, accounts, _): &(String, Vec<[String; 2]>, _)| {
+            let accounts: Vec<String> = accounts.iter().map(|account| account.join(": ")).collect();
+            format!("{heading} read {{{}}}", clipped(accounts.join(", "), SHOWN_MAX))
+        };
+        let mut explanation: Vec<String> = reads.iter().map(line).collect();
+        explanation.last_mut().into_iter().for_each(|last| last.push_str(&format!(", but {fault}")));
+        Finding::Violated { explanation, html: options.view.then(|| page::balances(&fault, &reads)) }
+    });
+    Ok(Report { promise: "balanced", counts, keys: 0, has_read: auditor.has_read, finding })
 }
 
 impl Judge for Auditor {
@@ -72,16 +68,21 @@ impl Judge for Auditor {
         let read = Read { accounts: accounts(event.result()?)?, client: event.client, invoked, answered: event.place };
         self.has_read = true;
         let total = *self.total.get_or_insert_with(|| sum(&self.first.insert(read.clone()).accounts));
-        let balances: Vec<i64> = read.accounts.iter().map(|(_, balance)| *balance).collect();
-        if self.wrong.is_none() {
-            self.wrong = Imbalance::of(&balances, total).map(|imbalance| (read, imbalance));
-        }
+        let (first, fault) = match read.accounts.iter().find(|(_, balance)| balance.is_none_or(|balance| balance < 0)) {
+            _ if self.wrong.is_some() => return Ok(()),
+            _ if read.accounts.is_empty() => (None, "a bank has accounts".to_owned()),
+            Some((name, None)) => (None, format!("account {name} has no balance")),
+            Some((name, Some(_))) => (None, format!("the balance of account {name} is negative")),
+            None if sum(&read.accounts) == total => return Ok(()),
+            None => (self.first.take(), format!("the total is {}, and not {total}", sum(&read.accounts))),
+        };
+        self.wrong = Some((first.into_iter().chain([read]).collect(), fault));
         Ok(())
     }
 }
 
-/// Reads the balances by account, or in a list. A missing balance is no money.
-fn accounts(value: &Value) -> Result<Vec<(String, i64)>, String> {
+/// Reads the balances by account, or in a list.
+fn accounts(value: &Value) -> Result<Vec<Account>, String> {
     let mut named: Vec<(String, &Value)> = match value {
         Value::Object(accounts) => accounts.iter().map(|(name, balance)| (name.clone(), balance)).collect(),
         Value::Array(balances) => (0_u32..).map(|number| number.to_string()).zip(balances).collect(),
@@ -91,17 +92,19 @@ fn accounts(value: &Value) -> Result<Vec<(String, i64)>, String> {
     // Account 10 comes after account 9.
     named.sort_by_key(|(name, _)| name.len());
     let account = |(name, balance): (String, &Value)| match balance.as_i64() {
-        Some(balance) => Ok((name, balance)),
-        None => Err(format!("expected an integer as a balance, received {}", quoted(balance))),
+        None if !balance.is_null() => Err(format!("expected an integer as a balance, received {}", quoted(balance))),
+        balance => Ok((clipped(name, SHOWN_MAX), balance)),
     };
-    named.into_iter().filter(|(_, balance)| !balance.is_null()).map(account).collect()
+    named.into_iter().map(account).collect()
 }
 
-fn sum(accounts: &[(String, i64)]) -> i128 {
-    accounts.iter().map(|(_, balance)| i128::from(*balance)).sum()
+fn sum(accounts: &[Account]) -> i128 {
+    accounts.iter().filter_map(|(_, balance)| balance.map(i128::from)).sum()
 }
 
-fn shown(accounts: &[(String, i64)]) -> String {
-    let accounts: Vec<String> = accounts.iter().map(|(name, balance)| format!("{name}: {balance}")).collect();
-    format!("{{{}}}", clipped(accounts.join(", "), SHOWN_MAX))
+fn shown(accounts: &[Account]) -> Vec<[String; 2]> {
+    accounts
+        .iter()
+        .map(|(name, balance)| [name.clone(), balance.map_or("nothing".to_owned(), |it| it.to_string())])
+        .collect()
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use crate::event::{Client, Dialect, Error, Event, Kind, Place, name};
+use crate::event::{Client, Dialect, Error, Event, Kind, Place, name, quoted};
 use crate::read::Events;
 
 /// The receiver of the operations of a file.
@@ -76,36 +76,34 @@ pub(crate) fn feed<J: Judge>(mut events: Events<'_>, invocations: Invocations, j
     Ok(Counts { is_crowded: events.is_crowded, ..counts })
 }
 
-/// Whether the values of a Jepsen test have the form `[KEY VALUE]`, as with `jepsen.independent`.
-///
-/// `write [1 2]` may also write a pair. So the first operation without an argument decides: `read [1 nil]`, or `read nil`.
-pub(crate) fn has_keys(events: Events<'_>) -> bool {
-    let tells = |event: &Event| {
-        let has_argument =
-            ["write", "cas", "put", "append", "add", "push", "enqueue"].contains(&event.operation.as_str());
-        event.dialect == Dialect::Ours || !has_argument
-    };
-    events.map_while(Result::ok).find(tells).is_none_or(|event| key_of(&event).is_some())
-}
-
 /// Moves the key of an invocation out of its value. Returns whether it had one.
 pub(crate) fn split_key(invocation: &mut Event) -> bool {
     let Some(key) = key_of(invocation).map(name) else { return false };
+    invocation.value = invocation.value.take().map(|mut pair| pair[1].take());
     invocation.key = Some(key);
-    drop_key(invocation);
     true
 }
 
-/// Removes the key from the value of an answer whose invocation had one.
-pub(crate) fn drop_key(event: &mut Event) {
-    if let Some(Value::Array(parts)) = &mut event.value
+/// Removes the key from the value of an answer whose invocation had this one.
+pub(crate) fn drop_key(answer: &mut Event, key: &str) -> Result<(), String> {
+    if let Some(Value::Array(parts)) = &mut answer.value
         && parts.len() == 2
+        && answer.kind == Kind::Ok
     {
-        event.value = parts.pop();
+        if name(&parts[0]) != key {
+            return Err(format!(
+                "expected the key {} of the invocation, received {}",
+                quoted(key),
+                quoted(name(&parts[0]))
+            ));
+        }
+        answer.value = parts.pop();
     }
+    Ok(())
 }
 
-fn key_of(invocation: &Event) -> Option<&Value> {
+/// Returns the key of an invocation whose value may have the form `[KEY VALUE]`.
+pub(crate) fn key_of(invocation: &Event) -> Option<&Value> {
     let [key, value] = &invocation.value().as_array()?[..] else { return None };
     let is_keyed = match invocation.operation.as_str() {
         "cas" => value.is_array(),

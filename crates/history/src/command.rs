@@ -63,6 +63,12 @@ fn report(file: &Path, arguments: &Arguments) -> Result<Exit, Error> {
     let heading = format!("{}: {}", file.display(), report.verdict(&guessed));
     let Finding::Violated { explanation, html } = &report.finding else {
         print(io::stdout(), &heading);
+        if !report.has_read {
+            print(
+                io::stderr(),
+                &format!("sim: {}: warning: no read has an answer, so this proves nothing", file.display()),
+            );
+        }
         if arguments.options.view {
             print(io::stderr(), "sim: there is no violation to draw");
         }

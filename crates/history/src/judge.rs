@@ -7,13 +7,13 @@ use crate::objects::{self, MultiRegister};
 use crate::options::{Model, Options};
 use crate::read::Events;
 use crate::report::Report;
-use crate::{bank, calls, transactions};
+use crate::{bank, guess, transactions};
 
 /// Returns the model of a history, and the result.
 pub(crate) fn judge(text: &str, options: &Options) -> Result<(Model, Report), Error> {
     let events = Events::new(text);
-    let has_keys = calls::has_keys(events.clone());
-    let model = options.model.map_or_else(|| Model::of(events.clone(), has_keys), Ok)?;
+    let has_keys = options.independent.unwrap_or_else(|| guess::has_keys(events.clone()));
+    let model = options.model.map_or_else(|| guess::model(events.clone(), has_keys), Ok)?;
     let misfits = [
         ("--level", options.level.is_some() && !matches!(model, Model::ListAppend | Model::RwRegister)),
         ("--initial", options.initial.is_some() && matches!(model, Model::ListAppend | Model::Lock | Model::Mutex)),
@@ -31,7 +31,7 @@ pub(crate) fn judge(text: &str, options: &Options) -> Result<(Model, Report), Er
         Model::Set => objects::judge::<Set<String>>(events, has_keys, options),
         Model::Queue => objects::judge::<Queue<String>>(events, has_keys, options),
         Model::Lock | Model::Mutex => objects::judge::<Lock<String>>(events, has_keys, options),
-        Model::ListAppend | Model::RwRegister => transactions::judge(events, options),
+        Model::ListAppend | Model::RwRegister => transactions::judge(events, has_keys, options),
         Model::Bank => bank::judge(events, options),
     };
     Ok((model, report?))

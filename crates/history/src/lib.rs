@@ -19,6 +19,7 @@
 //! | `objects`, `transactions`, `bank` | the judges of linearizability, of isolation, and of balances |
 //! | `page` | the page of `--view` |
 //! | `report` | the result for one text |
+//! | `guess` | the model that fits a history |
 //! | `calls` | the invocation of each answer |
 //! | `options` | the model, the level and the initial value |
 //! | `read` | the formats of files |
@@ -29,6 +30,7 @@ mod bank;
 mod calls;
 mod command;
 mod event;
+mod guess;
 mod judge;
 mod objects;
 mod options;

@@ -7,8 +7,7 @@ use clap::{Args, ValueEnum};
 use oracle::isolation::Level;
 use serde_json::Value;
 
-use crate::event::{Dialect, Error, Event, Kind, is_word};
-use crate::read::{Events, whole_value};
+use crate::read::whole_value;
 
 #[derive(Args, Clone, Debug, Default)]
 pub(crate) struct Options {
@@ -21,6 +20,9 @@ pub(crate) struct Options {
     /// The value of each object before the first operation, in EDN or JSON; for a bank, the total [default: empty]
     #[arg(long, value_name = "VALUE", value_parser = whole_value, allow_negative_numbers = true)]
     pub(crate) initial: Option<Value>,
+    /// Whether each value has the form [KEY VALUE], as with jepsen.independent [default: as the reads suggest]
+    #[arg(long, value_name = "BOOL")]
+    pub(crate) independent: Option<bool>,
     /// Let a read of nil match any value of a register, as Knossos does
     #[arg(long)]
     pub(crate) nil_is_unknown: bool,
@@ -64,66 +66,6 @@ fn level() -> impl TypedValueParser<Value = Level> {
         let level = Level::ALL.iter().find(|level| level.to_string().eq_ignore_ascii_case(&name.replace('-', " ")));
         level.copied().ok_or("expected a level")
     })
-}
-
-impl Model {
-    /// Returns the model of the first event that fits only one. With keys, each value has the form `[KEY VALUE]`.
-    pub(crate) fn of(events: Events<'_>, has_keys: bool) -> Result<Model, Error> {
-        // The best fit for the events that several models have.
-        let (mut likely, mut has_additions) = (Model::Register, false);
-        for event in events {
-            let event = event?;
-            let is_result = event.kind == Kind::Ok && matches!(event.operation.as_str(), "read" | "");
-            match event.operation.as_str() {
-                "write" => return Ok(Model::Register),
-                "get" | "put" | "append" | "delete" => return Ok(Model::Map),
-                "add_and_read" => return Ok(Model::Counter),
-                "has" | "remove" => return Ok(Model::Set),
-                "push" | "pop" | "enqueue" | "dequeue" => return Ok(Model::Queue),
-                "acquire" | "release" if event.dialect == Dialect::Jepsen => return Ok(Model::Mutex),
-                "acquire" | "release" => return Ok(Model::Lock),
-                "transfer" => return Ok(Model::Bank),
-                "add" if !has_additions => (likely, has_additions) = (Model::Set, true),
-                "txn" | ""
-                    if event.value().as_array().is_some_and(|parts| parts.last().is_some_and(Value::is_array)) =>
-                {
-                    match Model::of_transaction(&event) {
-                        Some(model) => return Ok(model),
-                        None => likely = Model::ListAppend,
-                    }
-                }
-                _ if is_result && has_additions => match without_key(event.value(), has_keys) {
-                    Value::Null => {}
-                    Value::Number(_) => return Ok(Model::Counter),
-                    _ => return Ok(Model::Set),
-                },
-                "read" if is_result && event.value().is_object() => likely = Model::Bank,
-                _ => {}
-            }
-        }
-        Ok(likely)
-    }
-
-    fn of_transaction(event: &Event) -> Option<Model> {
-        let parts = event.value().as_array()?;
-        // With independent keys, the accesses follow the key.
-        let accesses = if parts[0].is_array() { parts } else { parts.last()?.as_array()? };
-        let models = [
-            ("append", Model::ListAppend),
-            ("w", Model::RwRegister),
-            ("write", Model::MultiRegister),
-            ("read", Model::MultiRegister),
-        ];
-        let mut names = accesses.iter().filter_map(|access| access[0].as_str());
-        names.find_map(|name| models.iter().find(|(known, _)| is_word(name, known))).map(|(_, model)| *model)
-    }
-}
-
-fn without_key(value: &Value, has_keys: bool) -> &Value {
-    match value.as_array().map(Vec::as_slice) {
-        Some([_, value]) if has_keys => value,
-        _ => value,
-    }
 }
 
 impl fmt::Display for Model {

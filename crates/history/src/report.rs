@@ -10,6 +10,10 @@ pub(crate) struct Report {
     /// What the history should be, such as `linearizable`.
     pub(crate) promise: &'static str,
     pub(crate) counts: Counts,
+    /// The number of keys that were taken from values. The user must see that guess.
+    pub(crate) keys: usize,
+    /// Whether an answer tells anything about the state. Without one, each history is valid.
+    pub(crate) has_read: bool,
     pub(crate) finding: Finding,
 }
 
@@ -29,7 +33,7 @@ pub(crate) enum Finding {
 impl Report {
     /// For example `linearizable (85 operations, 16 without an answer)`. The details begin with `first`.
     pub(crate) fn verdict(&self, first: &str) -> String {
-        let Report { promise, counts: Counts { operations, unanswered, skipped_lines, .. }, finding } = self;
+        let Report { promise, counts: Counts { operations, unanswered, skipped_lines, .. }, finding, .. } = self;
         let verdict = match finding {
             Finding::Holds(limit) => format!("{promise}{limit}"),
             Finding::Unjudged(reason) => format!("unknown, because {reason}"),
@@ -40,6 +44,7 @@ impl Report {
             1 => ", 1 line skipped".to_owned(),
             _ => format!(", {skipped_lines} lines skipped"),
         };
-        format!("{verdict} ({first}{operations} operations, {unanswered} without an answer{skipped})")
+        let keys = if self.keys > 1 { format!("{} keys, ", self.keys) } else { String::new() };
+        format!("{verdict} ({first}{keys}{operations} operations, {unanswered} without an answer{skipped})")
     }
 }

@@ -6,7 +6,7 @@ use oracle::isolation::{Access, Anomaly, History, Kind as AnomalyKind, Level, Na
 use oracle::linearizability::Answer;
 use serde_json::Value;
 
-use crate::calls::{Counts, Invocations, Judge, feed};
+use crate::calls::{Counts, Invocations, Judge, drop_key, feed, split_key};
 use crate::event::{Client, Error, Event, Kind, Place, clipped, is_word, name, quoted};
 use crate::options::{Model, Options};
 use crate::page::{self, Card};
@@ -18,12 +18,22 @@ const FIRST_NAMED: u64 = 1 << 63;
 
 struct Analysis<'a> {
     options: &'a Options,
+    has_keys: bool,
+    has_read: bool,
     history: History,
     verdict: Verdict,
     calls: Vec<Call>,
     numbers: Numbers,
     /// The answers, if they wait for the last invocation.
     delayed: Option<Vec<(u64, Answer<Reads>)>>,
+}
+
+/// A transaction without an answer yet.
+struct Open {
+    id: u64,
+    transaction: Transaction,
+    /// The key in front of its accesses, with `jepsen.independent`.
+    key: Option<String>,
 }
 
 struct Call {
@@ -39,21 +49,40 @@ struct Numbers {
     values: Vec<Value>,
 }
 
-pub(crate) fn judge(events: Events<'_>, options: &Options) -> Result<Report, Error> {
-    let mut level = options.level.unwrap_or(Level::StrictSerializable);
-    let has_invocations = events.clone().map_while(Result::ok).any(|event| event.kind == Kind::Invoke);
-    let invocations = if has_invocations { Invocations::Recorded } else { Invocations::Implied };
-    if !has_invocations {
-        // Nothing is known about real time.
-        level = level.min(Level::Serializable);
-    }
-    let (mut analysis, mut counts) = Analysis::of(events.clone(), invocations, level, options, !has_invocations)?;
-    let mut anomaly = analysis.history.anomaly(&analysis);
+pub(crate) fn judge(events: Events<'_>, has_keys: bool, options: &Options) -> Result<Report, Error> {
+    let has_invocations =
+        events.clone().find(|event| event.as_ref().map_or(true, |it| it.kind == Kind::Invoke)).transpose()?.is_some();
+    let (invocations, level) = match (has_invocations, options.level) {
+        (true, level) => (Invocations::Recorded, level.unwrap_or(Level::StrictSerializable)),
+        (false, Some(Level::StrictSerializable)) => {
+            return Err("--level: expected invocations, which show the order of real time, received none"
+                .to_owned()
+                .into());
+        }
+        (false, level) => (Invocations::Implied, level.unwrap_or(Level::Serializable)),
+    };
+    let analyse = |delays_answers: bool| {
+        let mut analysis = Analysis {
+            options,
+            has_keys,
+            history: History::new(level),
+            verdict: Verdict::Holds,
+            calls: Vec::new(),
+            numbers: Numbers::default(),
+            delayed: delays_answers.then(Vec::new),
+            has_read: false,
+        };
+        let counts = feed(events.clone(), invocations, &mut analysis)?;
+        for (id, answer) in analysis.delayed.take().unwrap_or_default() {
+            analysis.judge(id, answer).map_err(|cause| analysis.calls[id as usize].invoked.error(cause))?;
+        }
+        Ok::<_, Error>((analysis.history.anomaly(&analysis), analysis, counts))
+    };
+    let (mut anomaly, mut analysis, mut counts) = analyse(!has_invocations)?;
     // The order of lines matters only for real time. If the logs of clients are concatenated, a write can follow its read.
     let is_garbage = anomaly.as_ref().is_some_and(|anomaly| anomaly.kind == AnomalyKind::GarbageRead);
-    if is_garbage && has_invocations && level < Level::StrictSerializable {
-        (analysis, counts) = Analysis::of(events, invocations, level, options, true)?;
-        anomaly = analysis.history.anomaly(&analysis);
+    if is_garbage && has_invocations && level != Level::StrictSerializable {
+        (anomaly, analysis, counts) = analyse(true)?;
     }
     let finding = match anomaly {
         Some(anomaly) => analysis.explain(&anomaly, counts),
@@ -61,45 +90,18 @@ pub(crate) fn judge(events: Events<'_>, options: &Options) -> Result<Report, Err
         None if options.model == Some(Model::RwRegister) => Finding::Holds(", as far as registers show"),
         None => Finding::Holds(""),
     };
-    let promise = match level {
-        Level::ReadCommitted => "read committed",
-        Level::SnapshotIsolation => "snapshot isolated",
-        Level::Serializable => "serializable",
-        _ => "strict serializable",
-    };
-    Ok(Report { promise, counts, finding })
+    let promise = if level == Level::SnapshotIsolation { "snapshot isolated" } else { level.name() };
+    Ok(Report { promise, counts, keys: 0, has_read: analysis.has_read, finding })
 }
 
-impl<'a> Analysis<'a> {
-    fn of(
-        events: Events<'_>,
-        invocations: Invocations,
-        level: Level,
-        options: &'a Options,
-        delays_answers: bool,
-    ) -> Result<(Analysis<'a>, Counts), Error> {
-        let mut analysis = Analysis {
-            options,
-            history: History::new(level),
-            verdict: Verdict::Holds,
-            calls: Vec::new(),
-            numbers: Numbers::default(),
-            delayed: delays_answers.then(Vec::new),
-        };
-        let counts = feed(events, invocations, &mut analysis)?;
-        for (id, answer) in analysis.delayed.take().unwrap_or_default() {
-            analysis.judge(id, answer).map_err(|cause| analysis.calls[id as usize].invoked.error(cause))?;
-        }
-        Ok((analysis, counts))
-    }
-
+impl Analysis<'_> {
     fn judge(&mut self, id: u64, answer: Answer<Reads>) -> Result<(), String> {
         self.verdict = self.history.answer(id, answer).map_err(|misuse| misuse.explain(self))?;
         Ok(())
     }
 
-    /// Returns an access, and its third part.
-    fn access<'v>(&mut self, access: &'v Value) -> Result<(Access, &'v Value), String> {
+    /// Returns an access, and its third part unless that is the initial value. `outer` is the key of the whole transaction.
+    fn access<'v>(&mut self, access: &'v Value, outer: Option<&str>) -> Result<(Access, Option<&'v Value>), String> {
         let has_lists = self.options.model == Some(Model::ListAppend);
         let misfit = || {
             let write = if has_lists { "append" } else { "w" };
@@ -110,40 +112,51 @@ impl<'a> Analysis<'a> {
             Some([Value::String(action), key]) => (action, key, &Value::Null),
             _ => return Err(misfit()),
         };
-        let (key, is) = (self.numbers.of(key), |word| is_word(action, word));
+        let initial = match &self.options.initial {
+            Some(Value::Object(by_key)) => by_key.get(&name(key)),
+            initial => initial.as_ref(),
+        };
+        let is_initial = value == initial.unwrap_or(&Value::Null);
+        let key = match outer {
+            Some(outer) => self.numbers.of(&format!("key {outer}/{}", name(key)).into()),
+            None => self.numbers.of(key),
+        };
+        let is = |word| is_word(action, word);
         let access = match has_lists {
             _ if is("r") || is("read") => Access::Read { key },
-            _ if self.is_empty(value) => {
+            _ if is_initial => {
                 return Err(format!("expected a new value in each write, received {}", quoted(access)));
             }
             true if is("append") => Access::Append { key, value: self.numbers.of(value) },
             false if is("w") || is("write") => Access::Write { key, value: self.numbers.of(value) },
             _ => return Err(misfit()),
         };
-        Ok((access, value))
+        Ok((access, Some(value).filter(|_| !is_initial)))
     }
 
-    fn reads(&mut self, transaction: &Transaction, event: &Event) -> Result<Reads, String> {
-        let (accesses, mut reads) = (accesses(event)?, Reads::new());
-        let mut invoked = transaction.accesses.iter();
+    fn reads(&mut self, Open { transaction, key, .. }: &Open, event: &Event) -> Result<Reads, String> {
+        let (mut invoked, mut reads) = (transaction.accesses.iter(), Reads::new());
+        if event.value().is_null() && !invoked.clone().any(|access| matches!(access, Access::Read { .. })) {
+            return Ok(reads);
+        }
         let differs = || format!("expected the accesses of the invocation, received {}", quoted(event.value()));
-        for access in accesses {
-            let (access, found) = self.access(access)?;
+        for access in accesses(event)? {
+            let (access, found) = self.access(access, key.as_deref())?;
             match found {
                 _ if invoked.next() != Some(&access) => return Err(differs()),
                 _ if !matches!(access, Access::Read { .. }) => {}
-                _ if self.is_empty(found) => reads.push(Vec::new()),
-                _ if self.options.model == Some(Model::RwRegister) => reads.push(vec![self.numbers.of(found)]),
-                Value::Array(values) => reads.push(values.iter().map(|value| self.numbers.of(value)).collect()),
-                _ => return Err(format!("expected a list as the result of a read, received {}", quoted(found))),
+                None => reads.push(Vec::new()),
+                Some(found) if self.options.model == Some(Model::RwRegister) => {
+                    reads.push(vec![self.numbers.of(found)])
+                }
+                Some(Value::Array(values)) => reads.push(values.iter().map(|value| self.numbers.of(value)).collect()),
+                Some(found) => {
+                    return Err(format!("expected a list as the result of a read, received {}", quoted(found)));
+                }
             }
         }
+        self.has_read |= !reads.is_empty();
         if invoked.next().is_some() { Err(differs()) } else { Ok(reads) }
-    }
-
-    /// Whether a value is that of a key before its first write.
-    fn is_empty(&self, value: &Value) -> bool {
-        value.is_null() && self.options.initial.is_none() || self.options.initial.as_ref() == Some(value)
     }
 
     fn explain(&self, anomaly: &Anomaly, counts: Counts) -> Finding {
@@ -178,21 +191,26 @@ fn accesses(event: &Event) -> Result<&Vec<Value>, String> {
 }
 
 impl Judge for Analysis<'_> {
-    type Open = (u64, Transaction);
+    type Open = Open;
 
-    fn invoke(&mut self, event: Event) -> Result<(u64, Transaction), String> {
-        let accesses = accesses(&event)?.iter().map(|access| Ok(self.access(access)?.0));
+    fn invoke(&mut self, mut event: Event) -> Result<Open, String> {
+        let key = (self.has_keys && !event.value()[0].is_array() && split_key(&mut event))
+            .then(|| event.key.take())
+            .flatten();
+        let accesses = accesses(&event)?.iter().map(|access| Ok(self.access(access, key.as_deref())?.0));
         let transaction = Transaction::new(accesses.collect::<Result<Vec<Access>, String>>()?);
         let id = self.calls.len() as u64;
         self.calls.push(Call { client: event.client, invoked: event.place, end: None });
         self.history.invoke(id, &transaction).map_err(|misuse| misuse.explain(self))?;
-        Ok((id, transaction))
+        Ok(Open { id, transaction, key })
     }
 
-    fn answer(&mut self, (id, transaction): (u64, Transaction), event: Event) -> Result<(), String> {
+    fn answer(&mut self, open: Open, mut event: Event) -> Result<(), String> {
+        let id = open.id;
         self.calls[id as usize].end = Some((event.place, event.kind));
+        open.key.iter().try_for_each(|key| drop_key(&mut event, key))?;
         let answer = match event.kind {
-            Kind::Ok => Answer::Returned(self.reads(&transaction, &event)?),
+            Kind::Ok => Answer::Returned(self.reads(&open, &event)?),
             Kind::Fail => Answer::Rejected,
             Kind::Info | Kind::Invoke => Answer::Unknown,
         };

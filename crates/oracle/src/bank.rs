@@ -39,25 +39,6 @@ pub enum Operation {
 /// The end of an [`Operation`].
 pub type Reply = Answer<Output<Vec<i64>>>;
 
-/// The fault in the balances of one read.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub enum Imbalance {
-    /// The balances have this sum, which is not the total.
-    Total(i128),
-    /// The balance with this index is negative.
-    Negative(usize),
-}
-
-impl Imbalance {
-    /// Returns the fault in these balances, if they have one.
-    pub fn of(balances: &[i64], total: i128) -> Option<Imbalance> {
-        let sum = balances.iter().copied().map(i128::from).sum();
-        let negative = || balances.iter().position(|balance| *balance < 0).map(Imbalance::Negative);
-        (sum != total).then_some(Imbalance::Total(sum)).or_else(negative)
-    }
-}
-
 impl Bank {
     /// Creates a bank whose accounts each begin with `balance`.
     ///
@@ -90,10 +71,11 @@ impl Bank {
             return Some(format!("the bank has {} accounts", self.accounts));
         }
         let total = i128::from(self.accounts) * i128::from(self.balance);
-        Imbalance::of(balances, total).map(|imbalance| match imbalance {
-            Imbalance::Total(sum) => format!("their sum is {sum}, and not {total}"),
-            Imbalance::Negative(account) => format!("that of account {account} is negative"),
-        })
+        let sum: i128 = balances.iter().copied().map(i128::from).sum();
+        if sum != total {
+            return Some(format!("their sum is {sum}, and not {total}"));
+        }
+        balances.iter().position(|balance| *balance < 0).map(|account| format!("that of account {account} is negative"))
     }
 }
 
@@ -196,7 +178,7 @@ mod tests {
 
     #[test]
     fn a_sum_does_not_wrap_around() {
-        assert_eq!(Imbalance::of(&[i64::MAX, i64::MAX, 2], 0), Some(Imbalance::Total(1 << 64)));
+        assert!(Bank::new(3, 10).fault(&[i64::MAX, i64::MAX, 32]).is_some());
     }
 
     #[test]

@@ -16,11 +16,13 @@ mod recorded;
 
 use std::collections::BTreeMap;
 
+use oracle::linearizability::Answer;
+
 pub(crate) use self::multi_register::MultiRegister;
 use self::object::{Judged, Object};
 use self::recorded::Recorded;
 use crate::calls::{self, Invocations, Judge, feed};
-use crate::event::{Error, Event, Place, clipped};
+use crate::event::{Dialect, Error, Event, Place, clipped, quoted};
 use crate::options::Options;
 use crate::read::Events;
 use crate::report::{Finding, Report, SHOWN_MAX};
@@ -32,17 +34,28 @@ struct Objects<'a, M: Recorded> {
     /// Every event may have a key, and not only those of maps.
     indices: BTreeMap<Option<String>, usize>,
     objects: Vec<Object<M>>,
+    has_split_keys: bool,
+    has_read: bool,
 }
 
 /// An operation without an answer yet.
 struct Open {
     object: usize,
     call: usize,
-    has_key: bool,
+    name: String,
+    /// The key, if it was a part of the value.
+    key: Option<String>,
 }
 
 pub(crate) fn judge<M: Recorded>(events: Events<'_>, has_keys: bool, options: &Options) -> Result<Report, Error> {
-    let mut objects = Objects::<M> { options, has_keys, indices: BTreeMap::new(), objects: Vec::new() };
+    let mut objects = Objects::<M> {
+        options,
+        has_keys,
+        indices: BTreeMap::new(),
+        objects: Vec::new(),
+        has_split_keys: false,
+        has_read: false,
+    };
     let counts = feed(events, Invocations::Recorded, &mut objects)?;
     let (mut first, mut before, mut finding) = (None, Place::END, Finding::Holds(""));
     for object in &objects.objects {
@@ -56,14 +69,16 @@ pub(crate) fn judge<M: Recorded>(events: Events<'_>, has_keys: bool, options: &O
     if let Some((object, refutation)) = first {
         finding = object.explain(refutation, counts, options.view);
     }
-    Ok(Report { promise: "linearizable", counts, finding })
+    let keys = if objects.has_split_keys { objects.objects.len() } else { 0 };
+    Ok(Report { promise: "linearizable", counts, keys, has_read: objects.has_read, finding })
 }
 
 impl<M: Recorded> Judge for Objects<'_, M> {
     type Open = Open;
 
     fn invoke(&mut self, mut event: Event) -> Result<Open, String> {
-        let has_key = self.has_keys && calls::split_key(&mut event);
+        let key = (self.has_keys && calls::split_key(&mut event)).then(|| event.key.clone()).flatten();
+        self.has_split_keys |= key.is_some();
         let operation = M::operation(&event, self.options)?;
         let object = *self.indices.entry(event.key.clone()).or_insert(self.objects.len());
         if object == self.objects.len() {
@@ -72,15 +87,27 @@ impl<M: Recorded> Judge for Objects<'_, M> {
             let text = initial.map_or("nothing".to_owned(), |value| clipped(value.to_string(), SHOWN_MAX));
             self.objects.push(Object::new(event.key.filter(|_| !M::IS_MAP), text, operations));
         }
-        Ok(Open { object, call: self.objects[object].invoke(event.client, operation, event.place), has_key })
+        Ok(Open {
+            object,
+            call: self.objects[object].invoke(event.client, operation, event.place),
+            name: event.operation,
+            key,
+        })
     }
 
-    fn answer(&mut self, Open { object, call, has_key }: Open, mut event: Event) -> Result<(), String> {
-        if has_key {
-            calls::drop_key(&mut event);
+    fn answer(&mut self, Open { object, call, name, key }: Open, mut event: Event) -> Result<(), String> {
+        // A log that has lost two lines would pair an answer with the wrong invocation. Our format never demanded the same name.
+        if event.dialect == Dialect::Jepsen && !event.operation.is_empty() && event.operation != name {
+            return Err(format!(
+                "expected the answer to {}, received one to {}",
+                quoted(name),
+                quoted(event.operation)
+            ));
         }
+        key.iter().try_for_each(|key| calls::drop_key(&mut event, key))?;
         let object = &mut self.objects[object];
         let answer = M::answer(object.operation_mut(call), &event, self.options)?;
+        self.has_read |= matches!(answer, Answer::Returned(_)) && M::reads(object.operation_mut(call));
         object.answer(call, answer, event.place);
         Ok(())
     }

@@ -24,17 +24,16 @@ pub(crate) fn whole(heading: &str, body: &str) -> String {
     )
 }
 
-/// Returns the body for reads of a bank, each with its heading. The last one has the fault.
-pub(crate) fn balances(fault: &str, reads: &[(String, &[(String, i64)])]) -> String {
-    let table = |(heading, accounts): &(String, &[(String, i64)])| {
-        let row = |(name, balance): &(String, i64)| {
-            format!("<tr class=\"{}\"><td>{}<td>{balance}\n", if *balance < 0 { "alarm" } else { "" }, Text(name))
+/// Returns the body for reads of a bank. Each has a heading, its accounts with their balances, and its total. The last one has the fault.
+pub(crate) fn balances(fault: &str, reads: &[(String, Vec<[String; 2]>, i128)]) -> String {
+    let table = |(heading, accounts, total): &(String, Vec<[String; 2]>, i128)| {
+        let row = |[name, balance]: &[String; 2]| {
+            let class = if balance.parse::<u64>().is_ok() { "" } else { "alarm" };
+            format!("<tr class=\"{class}\"><td>{}<td>{balance}\n", Text(name))
         };
-        let total: i128 = accounts.iter().map(|(_, balance)| i128::from(*balance)).sum();
-        let rows: String = accounts.iter().map(row).collect();
+        let (heading, rows) = (Text(heading), accounts.iter().map(row).collect::<String>());
         format!(
-            "<table>\n<caption>{}</caption>\n<tr><th>account<th>balance\n{rows}<tr><th>total<th>{total}\n</table>\n",
-            Text(heading)
+            "<table>\n<caption>{heading}</caption>\n<tr><th>account<th>balance\n{rows}<tr><th>total<th>{total}\n</table>\n"
         )
     };
     format!("<p class=\"alarm\">{}</p>\n{}", Text(fault), reads.iter().map(table).collect::<String>())

@@ -12,7 +12,13 @@ use crate::event::{name, quoted};
 
 /// Reads the map at the beginning of a text, which may have a tag. Returns its fields and its length.
 pub(super) fn fields(text: &str) -> Result<(Fields, usize), Syntax> {
-    let mut parser = Parser { text, at: text.find('{').ok_or(Syntax::Cut)? + 1 };
+    let mut parser = Parser { text, at: 0 };
+    let tag = parser.token();
+    parser.skip_space(1)?;
+    if parser.peek().ok_or(Syntax::Cut)? != b'{' {
+        return Err(Syntax::Other(format!("expected a map after {}", quoted(tag))));
+    }
+    parser.at += 1;
     let mut fields = Fields::default();
     while !parser.closes(b'}', 1)? {
         let field = if parser.peek() == Some(b':') {
@@ -39,12 +45,6 @@ pub(crate) fn whole_value(text: &str) -> Result<Value, String> {
         Ok((value, len)) if text[len..].trim().is_empty() => Ok(value),
         _ => Err("expected one value in EDN or JSON".to_owned()),
     })
-}
-
-/// Whether a text begins like `#jepsen.history.Op{`.
-pub(super) fn is_tagged_map(text: &str) -> bool {
-    let mut parser = Parser { text, at: 0 };
-    parser.token().len() > 1 && text[parser.at..].trim_start_matches(' ').starts_with('{')
 }
 
 struct Parser<'a> {

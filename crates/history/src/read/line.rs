@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::edn;
 use super::record::{self, Record, Syntax};
-use crate::event::{Client, Dialect, Event, Kind, Place};
+use crate::event::{Client, Dialect, Event, Kind, Place, quoted};
 
 /// The loggers of events, in old and in current versions of Jepsen.
 const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
@@ -14,7 +14,19 @@ pub(super) fn logged(line: &str) -> Option<&str> {
     let lower = line.to_ascii_lowercase();
     let end = LOGGERS.iter().filter_map(|logger| Some(lower.find(logger)? + logger.len())).min()?;
     let message = line[end..].strip_prefix(':').unwrap_or(&line[end..]).trim_start();
-    Some(message.strip_prefix('-').unwrap_or(message))
+    Some(message.trim_start_matches('-'))
+}
+
+/// Parses a line of `history.txt`. Its other lines are titles and the rest of errors, so one that resembles an event is damaged.
+pub(super) fn parse_bare(line: &str) -> Result<Record, String> {
+    let mut words = line.split_whitespace();
+    let is_numbered = words.next().is_some_and(|word| word.parse::<u64>().is_ok()) && words.count() >= 3;
+    match parse(line)? {
+        Record::Other if is_numbered || line.starts_with("{:") && line.contains(":type") => {
+            Err(format!("expected CLIENT :TYPE :OPERATION VALUE, received {}", quoted(line)))
+        }
+        record => Ok(record),
+    }
 }
 
 pub(super) fn parse(mut rest: &str) -> Result<Record, String> {
@@ -38,6 +50,10 @@ pub(super) fn parse(mut rest: &str) -> Result<Record, String> {
     // The value of a failure means nothing. Old versions put any error in its place.
     let value = match (kind, edn::value(rest)) {
         (Kind::Fail | Kind::Info, _) => Value::Null,
+        // A cut `nil` would be a symbol.
+        (_, Ok((Value::String(symbol), _))) if rest.trim_start().starts_with(char::is_alphabetic) => {
+            return Err(format!("expected a value, received {}", quoted(symbol)));
+        }
         (_, Ok((value, _))) => value,
         (_, Err(Syntax::Cut)) => return cut("a whole value"),
         (_, Err(syntax)) => return Err(syntax.to_string()),

@@ -18,7 +18,7 @@ use self::record::{Record, SIZE_MAX, Syntax};
 #[cfg(test)]
 pub(crate) use self::text::decode;
 pub(crate) use self::text::load;
-use crate::event::{Error, Event, Place, quoted};
+use crate::event::{Dialect, Error, Event, Place, quoted};
 
 /// The events of clients in a text. It ends after the first error.
 #[derive(Clone)]
@@ -31,6 +31,8 @@ pub(crate) struct Events<'a> {
     list: Option<(u8, Place)>,
     /// The last line of the last record, whether it was an event or not.
     last_line: u32,
+    /// Whether an event was a record with Jepsen's names. Such a file has no lines of a log.
+    has_maps: bool,
     /// The number of lines that are neither blank nor part of a client's event.
     pub(crate) skipped: u64,
     /// Whether a line has several events. Then lines do not tell events apart.
@@ -56,6 +58,7 @@ impl<'a> Events<'a> {
             here,
             list: None,
             last_line: 0,
+            has_maps: false,
             skipped: 0,
             is_crowded: false,
         };
@@ -80,7 +83,7 @@ impl<'a> Events<'a> {
             self.advance(1);
             self.skip_space();
         }
-        self.rest.is_empty() || self.rest.starts_with(['{', '#', '[', '(', ']', ')'])
+        self.rest.is_empty() || self.rest.starts_with(['{', '#', ']', ')'])
     }
 
     fn next_event(&mut self) -> Result<Option<Event>, Error> {
@@ -112,11 +115,13 @@ impl<'a> Events<'a> {
                 (Some(_), _) => self.line(),
             }
             .map_err(|cause| place.error(cause))?;
+            let is_map = self.rest.starts_with(['{', '#']);
             self.advance(len);
             self.last_line = self.here.line;
             match record {
                 Record::Event(event) => {
                     self.here.number = place.number;
+                    self.has_maps |= is_map && event.dialect == Dialect::Jepsen;
                     self.is_crowded |= !is_first;
                     return Ok(Some(Event { place, ..event }));
                 }
@@ -129,6 +134,11 @@ impl<'a> Events<'a> {
     /// Reads a record, and returns it with its length.
     fn record(&self) -> Result<(Record, usize), String> {
         let text = &self.rest[..self.rest.floor_char_boundary(SIZE_MAX)];
+        if let Some(discarded) = text.strip_prefix("#_") {
+            return edn::value(discarded)
+                .map(|(_, len)| (Record::Other, "#_".len() + len))
+                .map_err(|syntax| syntax.to_string());
+        }
         let is_json = text.strip_prefix('{').is_some_and(|fields| fields.trim_start().starts_with('"'));
         let parse = if is_json { json::fields } else { edn::fields };
         let (fields, len) = parse(text).map_err(|syntax| {
@@ -154,16 +164,18 @@ impl<'a> Events<'a> {
         }
         // Format 1 lets lines of JSON and lines of a log alternate.
         let record = match (self.layout, line::logged(text)) {
-            (Layout::Log, None) if json::is_ours(text) => return self.record(),
-            (Layout::Table, _) => line::parse(text)?,
-            (_, Some(message)) => line::parse(message)?,
-            (Layout::Records, None) if !text.to_ascii_lowercase().contains("jepsen") => {
+            _ if json::is_ours(text) => return self.record(),
+            (Layout::Table, _) => line::parse_bare(text)?,
+            (Layout::Log, None) => Record::Other,
+            (Layout::Log, Some(message)) => line::parse(message)?,
+            (Layout::Records, Some(message)) if !self.has_maps => line::parse(message)?,
+            (Layout::Records, _) if !self.has_maps && text.to_ascii_lowercase().contains("jepsen") => Record::Other,
+            (Layout::Records, _) => {
                 return Err(format!(
                     "expected an event as a map of EDN or an object of JSON, received {}",
                     quoted(text)
                 ));
             }
-            _ => Record::Other,
         };
         Ok((record, text.len()))
     }
@@ -175,8 +187,10 @@ impl<'a> Events<'a> {
             self.advance(self.rest.len() - rest.len());
             let line = || rest.lines().next().unwrap_or_default();
             // `#` also begins the tag of a record: `#jepsen.history.Op{`.
-            if !(rest.starts_with(';') || rest.starts_with("//") || rest.starts_with('#') && !edn::is_tagged_map(rest))
-            {
+            let is_hash = rest
+                .strip_prefix('#')
+                .is_some_and(|after| !after.starts_with(|next: char| next.is_alphabetic() || next == '_'));
+            if !(rest.starts_with(';') || rest.starts_with("//") || is_hash) {
                 return;
             }
             self.skipped += u64::from(self.last_line < self.here.line);

@@ -39,6 +39,7 @@ pub(super) enum Field {
     Process,
     Client,
     Type,
+    Function,
     Operation,
     Key,
     Value,
@@ -48,7 +49,7 @@ pub(super) enum Field {
 
 /// The known fields of a record.
 #[derive(Default)]
-pub(super) struct Fields([Option<Value>; 8]);
+pub(super) struct Fields([Option<Value>; 9]);
 
 impl Field {
     pub(super) fn named(name: &str) -> Option<Field> {
@@ -56,7 +57,7 @@ impl Field {
             ("process", Field::Process),
             ("client", Field::Client),
             ("type", Field::Type),
-            ("f", Field::Operation),
+            ("f", Field::Function),
             ("operation", Field::Operation),
             ("key", Field::Key),
             ("value", Field::Value),
@@ -85,7 +86,8 @@ impl Fields {
             (Some(process), ..) => (Dialect::Jepsen, process),
             (None, Some(client), _) => (Dialect::Ours, client),
             (None, None, Some(format)) => return heading(&format),
-            (None, None, None) => return Err("expected a field `process` or `client`".into()),
+            // The examples of Elle have one client without a name.
+            (None, None, None) => (Dialect::Jepsen, 0.into()),
         };
         let client = client.as_u64().map(Client::Number).or_else(|| Client::named(&name(&client)));
         let Some(client) = client else { return Ok(Record::Other) };
@@ -95,7 +97,9 @@ impl Fields {
             dialect,
             client,
             kind: Kind::named(&into_name(kind))?,
-            operation: operation(take(Field::Operation).map(into_name).unwrap_or_default()),
+            operation: operation(
+                take(Field::Function).or_else(|| take(Field::Operation)).map(into_name).unwrap_or_default(),
+            ),
             key: take(Field::Key).map(into_name),
             // In Clojure, a missing value is nil.
             value: value.or((dialect == Dialect::Jepsen).then_some(Value::Null)),

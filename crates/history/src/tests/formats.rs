@@ -205,14 +205,53 @@ fn a_malformed_file_gets_the_place_and_the_cause() {
         ("{\"process\": 0 \"type\": \"ok\"}", "invalid JSON: expected `,` or `}`"),
         ("{:process 0, :value 1, :value 2}", "expected each field once, received a second value after `1`"),
         ("{:process 0}", "expected a field `type`"),
-        ("{:type :ok}", "expected a field `process` or `client`"),
+        ("#jepsen.history.O", "the line is cut short"),
         ("{\"format\": 2}", "format 2 is too new: expected at most 1"),
         ("hello", "expected an event as a map of EDN or an object of JSON, received `hello`"),
-        ("jepsen.util - 0 :ok", "the line is cut short: expected an operation"),
-        ("jepsen.util - 0 :ok :read [1", "the line is cut short: expected a whole value"),
-        ("jepsen.util - 0 :o", "expected the type invoke, ok, fail or info, received `:o`"),
+        (":node \"jepsen\"}", "expected an event as a map of EDN or an object of JSON, received `:node \"jepsen\"}`"),
+        ("{:process 0, :type :ok, :f :write}", "expected the answer to `read`, received one to `write`"),
     ] {
         assert_eq!(said(format!("{first}{second}"), ""), [format!("line 2: {cause}")], "{second}");
+    }
+}
+
+#[test]
+fn a_damaged_line_of_a_table_or_a_log_gets_the_place_and_the_cause() {
+    for (second, cause) in [
+        ("0 :ok", "the line is cut short: expected an operation"),
+        ("0 :ok :read [1", "the line is cut short: expected a whole value"),
+        ("0 :ok :read ni", "expected a value, received `ni`"),
+        ("0 :o", "expected the type invoke, ok, fail or info, received `:o`"),
+        ("0 :ok :read [2 3]", "expected the key `1` of the invocation, received `2`"),
+    ] {
+        for logger in ["", "[[main]] jepsen.util -- "] {
+            assert_eq!(
+                said(format!("{logger}0 :invoke :read [1 nil]\n{logger}{second}"), ""),
+                [format!("line 2: {cause}")]
+            );
+        }
+    }
+    for second in ["0 okay read 2", "{:process 0, :type :ok}"] {
+        let error = format!("line 2: expected CLIENT :TYPE :OPERATION VALUE, received `{second}`");
+        assert_eq!(said(format!("0 :invoke :read nil\n{second}"), ""), [error]);
+    }
+}
+
+#[test]
+fn rare_forms_keep_their_meaning() {
+    let read = r#"{"client":0,"type":"invoke","operation":"read","f":null}"#;
+    for (text, verdict) in [
+        (format!("INFO jepsen.core - start\n{read}\n{}", r#"{"client":0,"type":"ok","value":4}"#), "not linearizable"),
+        (
+            format!(
+                "jepsen.util - 1 :invoke :read nil\n{read}\n{}",
+                r#"{"client":0,"type":"ok","value":"jepsen.util"}"#
+            ),
+            "not linearizable",
+        ),
+        ("{:type :invoke, :f :read}\n#_{:type :ok, :f :read, :value 2}\n{:type :ok}".to_owned(), "linearizable"),
+    ] {
+        assert!(said(text.as_str(), "")[0].starts_with(verdict), "{text}");
     }
 }
 

@@ -4,7 +4,7 @@ use super::{in_turns, judged, said};
 use crate::options::Model;
 
 /// The options, the operations, and the right and a wrong text for their `?`.
-pub(super) const MODELS: [(Model, &str, &[&str], [&str; 2]); 21] = [
+pub(super) const MODELS: [(Model, &str, &[&str], [&str; 2]); 27] = [
     (Model::Register, "", &["cas [nil 1]", "write nil", "read nil -> ?"], ["nil", "1"]),
     (Model::Register, "", &["write [1 2]", "write [3 4]", "read nil -> ?"], ["[3 4]", "[1 2]"]),
     (Model::Register, "", &["write [:a 1]", "write [:b 2]", "read [:a nil] -> [:a ?]"], ["1", "2"]),
@@ -54,6 +54,27 @@ pub(super) const MODELS: [(Model, &str, &[&str], [&str; 2]); 21] = [
         "",
         &["read nil -> {0 9, 1 1}", "transfer {:from 0, :to 1, :amount 1}", "read nil -> {0 8, 1 ?}"],
         ["2", "1"],
+    ),
+    (Model::Bank, "", &["transfer nil", "read nil -> ?"], ["{0 10, 1 0}", "nil"]),
+    (Model::Bank, "", &["read nil -> {0 10, 1 ?}"], ["0", "nil"]),
+    (Model::Register, "", &["cas [nil {:a 1}]", "read nil -> {:a ?}"], ["1", "2"]),
+    (
+        Model::ListAppend,
+        "",
+        &["txn [1 [[:append 0 5]]]", "txn [2 [[:append 0 5]]]", "txn [1 [[:r 0 nil]]] -> [1 [[:r 0 ?]]]"],
+        ["[5]", "[]"],
+    ),
+    (
+        Model::RwRegister,
+        "",
+        &["write [[:w 0 1]]", "read [[:r 0 nil] [:r 1 nil]] -> [[:r 0 ?] [:r 1 nil]]"],
+        ["1", "nil"],
+    ),
+    (
+        Model::RwRegister,
+        r#"--initial {"x":0}"#,
+        &["txn [[:r :x nil] [:r :y nil]] -> [[:r :x ?] [:r :y nil]]", "txn [[:w :x 1]]"],
+        ["0", "2"],
     ),
     (Model::Bank, "--initial 10", &["transfer nil", "read nil -> ?"], ["[10 0]", "[11 -1]"]),
 ];
@@ -163,12 +184,33 @@ fn transactions_without_invocations_have_no_real_time() {
         )
     };
     assert_eq!(said(answers("[[:r :x nil]]"), ""), ["serializable (2 operations, 0 without an answer)"]);
+    assert!(
+        said(answers("[[:r :x nil]]"), "--level strict-serializable")[0].starts_with("--level: expected invocations")
+    );
     assert!(said(answers("[[:r :x nil] [:r :y [1]]]"), "")[1].starts_with("G-single: "));
 }
 
 #[test]
-fn a_bank_without_a_read_is_not_judged() {
-    assert!(said(in_turns(&["transfer nil"]), "")[0].starts_with("unknown, because no read has an answer"));
+fn a_history_without_a_result_of_a_read_is_marked() {
+    for (write, read) in
+        [("transfer nil", "read nil -> [1]"), ("add 1", "read nil -> [1]"), ("txn [[:w 1 1]]", "txn [[:r 1 1]]")]
+    {
+        let has_read = |text: String| judged(text, "").map(|(_, report)| report.has_read);
+        assert_eq!(has_read(in_turns(&[write, read])), Ok(true), "{read}");
+        assert_eq!(has_read(in_turns(&[write]) + &in_turns(&[read]).replace(":ok", ":fail")), Ok(false), "{read}");
+    }
+}
+
+#[test]
+fn only_invocations_and_the_option_decide_about_independent_keys() {
+    let keyed = format!(
+        ":killer :info :kill nil\n{}",
+        in_turns(&["read nil", "write [1 5]", "write [2 6]", "read [1 nil] -> [1 5]"])
+    );
+    assert!(said(keyed, "")[0].starts_with("linearizable (3 keys, "));
+    let pairs = in_turns(&["write [1 2]", "cas [[1 2] [3 4]]"]);
+    assert!(said(pairs.as_str(), "")[0].starts_with("not linearizable (2 keys, "));
+    assert!(said(pairs, "--independent false")[0].starts_with("linearizable (2 operations"));
 }
 
 #[test]

@@ -19,7 +19,7 @@ pub struct Anomaly {
 }
 
 /// The kind of an anomaly, with the names of Adya and of Elle.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
 pub enum Kind {
     /// A read found a value that no transaction had written.

@@ -64,7 +64,7 @@ impl Names for Letters {
 fn shows(name: &str, weakest: Level, history: &str, near: &str) -> Vec<String> {
     for level in Level::ALL.iter().copied() {
         let found = judge(level, history).expect("a valid workload").map(|anomaly| anomaly.name());
-        assert_eq!(found.as_deref(), (level >= weakest).then_some(name), "{level}: {history}");
+        assert_eq!(found.as_deref(), (level as u8 >= weakest as u8).then_some(name), "{level}: {history}");
         assert_eq!(judge(level, near), Ok(None), "{level}: {near}");
     }
     let anomaly = judge(weakest, history).ok().flatten().expect("it is refused");

@@ -71,12 +71,15 @@ impl History {
     ///
     /// # Errors
     /// If it repeats a value, or uses a key as another datatype. The history then remains unjudged.
+    ///
+    /// # Panics
+    /// If a transaction with this `id` is open.
     pub fn invoke(&mut self, id: u64, transaction: &Transaction) -> Result<(), Misuse> {
         if !matches!(self.state, State::Judging) {
             return Ok(());
         }
         let txn = self.ledger.add(id, transaction).inspect_err(|_| self.state = State::Unjudged)?;
-        self.open.insert(id, txn);
+        assert!(self.open.insert(id, txn).is_none(), "transaction {id} is open already");
         self.dependencies.begin();
         self.lists.resize_with(self.ledger.key_count(), List::default);
         self.registers.resize_with(self.ledger.key_count(), Register::default);

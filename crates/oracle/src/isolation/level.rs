@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-/// A promise about concurrent transactions. Each level includes those before it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+/// A promise about concurrent transactions.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
 pub enum Level {
     /// A read sees only committed transactions and its own, and the writes of two transactions do not interleave.
@@ -17,23 +17,28 @@ pub enum Level {
 }
 
 impl Level {
-    /// All levels, from the weakest on.
+    /// All levels. None comes before a weaker one.
     pub const ALL: &[Level] =
         &[Level::ReadCommitted, Level::SnapshotIsolation, Level::Serializable, Level::StrictSerializable];
 
+    /// The name, such as `read committed`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Level::ReadCommitted => "read committed",
+            Level::SnapshotIsolation => "snapshot isolation",
+            Level::Serializable => "serializable",
+            Level::StrictSerializable => "strict serializable",
+        }
+    }
+
     /// Whether all reads of a transaction see the same state.
     pub(super) fn has_snapshots(self) -> bool {
-        self >= Level::SnapshotIsolation
+        self != Level::ReadCommitted
     }
 }
 
 impl fmt::Display for Level {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Level::ReadCommitted => "read committed",
-            Level::SnapshotIsolation => "snapshot isolation",
-            Level::Serializable => "serializable",
-            Level::StrictSerializable => "strict serializable",
-        })
+        f.write_str(self.name())
     }
 }

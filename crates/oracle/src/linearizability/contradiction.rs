@@ -129,6 +129,7 @@ impl<M: Model> Past<'_, M> {
         if self.steps[self.last].output == Expected::Nothing {
             return possible;
         }
+        steps[self.last].is_asked = true;
         while possible.len() <= POSSIBLE_MAX {
             steps[self.last].output = Expected::Not(possible.clone());
             let present = match self.judge(&steps, &mut 0) {

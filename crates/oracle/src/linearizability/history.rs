@@ -332,6 +332,17 @@ mod tests {
     }
 
     #[test]
+    fn a_stale_read_after_very_many_writes_is_explained() {
+        let mut history = History::<Register<u64>, ()>::default();
+        assert!((0..100_000).all(|id| call(&mut history, id, register::Operation::Write(id), Output::Done)));
+        history.invoke(100_000, register::Operation::Read, ());
+        let stale = history.answer(100_000, Answer::Returned(Output::Found(Some(5))), ());
+        assert!(
+            matches!(stale, Verdict::Contradiction(Some(found)) if found.possible == [Output::Found(Some(99_999))])
+        );
+    }
+
+    #[test]
     fn a_long_history_without_reads_is_no_contradiction() {
         let append = |text: &str| map::Operation { key: "x".into(), action: map::Action::Append(text.into()) };
         let mut history = History::<Map, ()>::default();

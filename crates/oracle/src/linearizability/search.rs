@@ -22,6 +22,8 @@ pub(super) struct Step<M: Model> {
     pub(super) output: Expected<M::Output>,
     /// Whether the operation can wait until another one needs it. See [`Model::yields`].
     pub(super) is_lazy: bool,
+    /// Whether a search must keep its output although it has ended. For all such steps, each present would copy thousands of outputs.
+    pub(super) is_asked: bool,
 }
 
 /// The outputs that an operation may have.
@@ -42,7 +44,7 @@ pub(super) struct Present<M: Model> {
     next: usize,
     /// Earlier steps that have ended and still must take effect.
     left: Vec<usize>,
-    /// Steps that took effect with one of several possible outputs, in their order. An explanation can have thousands.
+    /// The open or [asked](Step::is_asked) steps that took effect, in their order, with their outputs.
     guessed: Vec<(usize, M::Output)>,
     /// The order of the steps. Only a search for [the order](super::History::order) keeps it.
     pub(super) trail: Option<Trail>,
@@ -355,7 +357,7 @@ impl<M: Model> Present<M> {
     /// Takes note of the effect of a step.
     fn take(&mut self, at: usize, output: &M::Output, steps: &[Step<M>]) {
         self.trail.iter_mut().for_each(|trail| trail.push(at));
-        if !matches!(steps[at].output, Expected::Only(_)) {
+        if steps[at].ended == OPEN || steps[at].is_asked {
             let place = self.guessed.partition_point(|(guessed, _)| *guessed < at);
             self.guessed.insert(place, (at, output.clone()));
         }
@@ -423,7 +425,7 @@ impl<M: Model> Step<M> {
     /// Returns an open step.
     pub(super) fn new(operation: M::Operation, began: u64) -> Step<M> {
         let is_lazy = M::yields(&operation, None);
-        Step { operation, began, ended: OPEN, output: Expected::Not(Vec::new()), is_lazy }
+        Step { operation, began, ended: OPEN, output: Expected::Not(Vec::new()), is_lazy, is_asked: false }
     }
 
     pub(super) fn end(&mut self, now: u64, output: Expected<M::Output>) {

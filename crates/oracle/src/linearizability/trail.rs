@@ -38,8 +38,8 @@ impl Drop for Trail {
 pub(super) fn advance_lazy(order: &mut [usize], steps: &[(Range<u64>, bool)]) {
     for place in 0..order.len() {
         let (interval, is_lazy) = &steps[order[place]];
-        let first_later = order[..place].iter().position(|other| *is_lazy && steps[*other].0.start > interval.end);
-        if let Some(first) = first_later {
+        let is_later = |other: &usize| steps[*other].0.start > interval.end;
+        if *is_lazy && let Some(first) = order[..place].iter().position(is_later) {
             order[first..=place].sort_by_key(|step| !steps[*step].1);
         }
     }

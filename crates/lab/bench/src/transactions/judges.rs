@@ -45,7 +45,7 @@ impl Parsed {
         let workload = if self.kind == Kind::ListAppend { Workload::ListAppend } else { Workload::RwRegister };
         let options = Opts {
             models: vec![level.to_string().replace(' ', "-")],
-            wfr_keys: level >= Level::SnapshotIsolation,
+            wfr_keys: level != Level::ReadCommitted,
             linearizable_keys: level == Level::StrictSerializable,
             ..Opts::default()
         };
