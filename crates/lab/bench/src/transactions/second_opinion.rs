@@ -29,7 +29,7 @@ struct Counts {
 fn with_lists_we_find_all_that_adya_finds_and_only_real_anomalies() {
     for (level, counts) in compare(Kind::ListAppend) {
         // Snapshot isolation needs a read of each append, and these histories have no final reads.
-        assert!(counts.both_miss == 0 || level == Level::SnapshotIsolation, "{level}: {counts:?}");
+        assert!(counts.both_miss == 0 || level == Level::SnapshotIsolation.name(), "{level}: {counts:?}");
     }
 }
 
@@ -38,15 +38,15 @@ fn with_registers_we_find_all_that_adya_finds_and_only_real_anomalies() {
     compare(Kind::RwRegister);
 }
 
-fn compare(kind: Kind) -> BTreeMap<Level, Counts> {
-    let mut all = BTreeMap::<Level, Counts>::new();
+fn compare(kind: Kind) -> BTreeMap<&'static str, Counts> {
+    let mut all = BTreeMap::<_, Counts>::new();
     for seed in 0..SEEDS {
         let transactions = if seed % 5 == 4 { 10 + seed % 41 } else { 2 + seed % (SEARCHED_MAX - 1) };
         for text in samples::all(kind, transactions, seed) {
             let history = Parsed::new(kind, &text);
             for level in Level::ALL.iter().copied() {
                 let is_valid = (transactions <= SEARCHED_MAX).then(|| search::is_valid(&history, level));
-                let counted = all.entry(level).or_default().add(&history, level, is_valid);
+                let counted = all.entry(level.name()).or_default().add(&history, level, is_valid);
                 assert_eq!(counted, Ok(()), "{level}:\n{text}");
             }
         }
