@@ -28,7 +28,10 @@ fn stored_cases_of_findings_still_show_their_bugs() {
     }
     findings.sort();
     findings.dedup();
-    let written = fs::read_dir(root.join("docs/results/findings")).expect("docs/results/findings exists").count();
+    let documents = fs::read_dir(root.join("docs/results/findings")).expect("docs/results/findings exists");
+    let texts = documents.map(|entry| fs::read_to_string(entry.expect("an entry").path()).expect("a document"));
+    // The cases of storage engines and servers belong to other scenarios.
+    let written = texts.filter(|text| text.contains("sim-seeds/foreign/")).count();
     assert_eq!(findings.len(), written, "each finding needs a stored case, found {findings:?}");
 }
 
