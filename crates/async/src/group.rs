@@ -1,6 +1,7 @@
 //! Groups of nodes that run different programs.
 
 use std::ops::RangeInclusive;
+use std::path::PathBuf;
 use std::process::Termination;
 
 use sim::{StaticMajority, Survival};
@@ -10,7 +11,7 @@ use crate::budgets::{Boxed, Budget, EachGroup};
 use crate::host::Vocabulary;
 use crate::layout::Layout;
 use crate::place::Place;
-use crate::program::{Main, Program, block_on, main_of_node};
+use crate::program::{Main, Program, block_on, main_of_executable, main_of_node};
 use crate::setup::Setup;
 
 /// Nodes of a [`cluster`] that run one program, under one name.
@@ -41,8 +42,16 @@ impl Group {
         count: RangeInclusive<u16>,
         main: impl Fn(Place) -> T + Send + Sync + 'static,
     ) -> Group {
-        let budget = Box::new(Boxed(StaticMajority));
-        Group { name: name.to_owned(), count, main: main_of_node(main), setup: None, budget }
+        Group::with_main(name, count, main_of_node(main))
+    }
+
+    /// Creates a group whose nodes run an [`executable`](crate::executable).
+    pub fn executable(name: &str, count: RangeInclusive<u16>, path: impl Into<PathBuf>) -> Group {
+        Group::with_main(name, count, main_of_executable(path.into()))
+    }
+
+    fn with_main(name: &str, count: RangeInclusive<u16>, main: Main) -> Group {
+        Group { name: name.to_owned(), count, main, setup: None, budget: Box::new(Boxed(StaticMajority)) }
     }
 
     /// Sets the [set-up](Program::setup) of this group's nodes.

@@ -31,7 +31,7 @@
 //!
 //! | task | names |
 //! |---|---|
-//! | build a scenario and check it | [`program`], [`blocking_program`], [`Program`], [`Builder`], [`Scenario`], [`Limits`], [`HealthCheck`] |
+//! | build a scenario and check it | [`program`], [`blocking_program`], [`executable`], [`Program`], [`Builder`], [`Scenario`], [`Limits`], [`HealthCheck`] |
 //! | test a storage engine against crashes and disk errors | [`storage`] |
 //! | set up services | [`Setup`], [`cluster`], [`Group`], [`EachGroup`] |
 //! | write a program | [`ProgramContext`], [`Host`], [`ClientCall`], [`fact`], [`reached`] |
@@ -117,7 +117,7 @@ pub use linearizability::Linearizable;
 pub use oracle;
 pub use packet::{Bytes, Connection, Content, Packet, Segment};
 pub use place::{Call as ClientCall, Host, Place as ProgramContext};
-pub use program::{Program, blocking_program, program};
+pub use program::{Program, blocking_program, executable, program};
 pub use record::{Recorded, Stated as ProgramFact, fact, reached};
 pub use setup::Setup;
 #[doc(inline)]

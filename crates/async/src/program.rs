@@ -3,6 +3,7 @@
 use std::io::{self, Write};
 use std::mem::ManuallyDrop;
 use std::ops::RangeInclusive;
+use std::path::PathBuf;
 use std::process::Termination;
 use std::thread;
 use std::time::Duration;
@@ -33,7 +34,7 @@ use crate::setup::Setup;
 /// A program to run on each node. It returns why it has ended.
 pub(crate) type Main = Box<dyn Fn(Place) -> Exit + Send + Sync>;
 
-/// Builds a scenario from an async program; [`program`], [`blocking_program`] or [`cluster`](crate::cluster) creates it.
+/// Builds a scenario from an async program; [`program`], [`blocking_program`], [`executable`] or [`cluster`](crate::cluster) creates it.
 pub struct Program<K = (), V = StaticMajority>
 where
     K: Checks<Vocabulary>,
@@ -68,6 +69,18 @@ where
 /// Starts a scenario whose nodes run an ordinary function. It may create runtimes and threads of its own.
 pub fn blocking_program<T: Termination>(name: &str, main: impl Fn(Place) -> T + Send + Sync + 'static) -> Program {
     Program::new(name, Layout::default(), vec![main_of_node(main)], Vec::new())
+}
+
+/// Starts a scenario whose nodes run an executable as it is, in any language. A name without a slash is searched in the `PATH` of the node.
+///
+/// The [set-up](Program::setup) gives it its arguments. It must be one process, for x86-64. The guide `docs/guides/executables.md` has the
+/// details.
+pub fn executable(name: &str, path: impl Into<PathBuf>) -> Program {
+    Program::new(name, Layout::default(), vec![main_of_executable(path.into())], Vec::new())
+}
+
+pub(crate) fn main_of_executable(path: PathBuf) -> Main {
+    Box::new(move |_| os::exec(&path))
 }
 
 pub(crate) fn main_of_node<T: Termination>(main: impl Fn(Place) -> T + Send + Sync + 'static) -> Main {

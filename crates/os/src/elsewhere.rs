@@ -70,6 +70,11 @@ pub fn start_with(_: Vec<CString>, _: Vec<CString>, _: Vec<CString>) {
     unreachable!("no node runs on this platform")
 }
 
+/// Is never called, because no node runs.
+pub fn exec(_: &std::path::Path) -> Exit {
+    unreachable!("no node runs on this platform")
+}
+
 /// Returns none, because no node runs.
 pub fn arguments() -> Vec<Vec<u8>> {
     Vec::new()

@@ -37,7 +37,7 @@ use linux as platform;
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 pub use linux::{Limits, limits};
 pub use platform::{Ended, Nursery, Process, exit, is_inside, printed_by, serve, tell, uptime, watch_panics};
-pub use platform::{arguments, copy_of_program, has_disk_error, start_with, variables};
+pub use platform::{arguments, copy_of_program, exec, has_disk_error, start_with, variables};
 
 /// The most arguments of a node, without the name of its program.
 pub const ARGUMENTS_MAX: usize = 1_000;

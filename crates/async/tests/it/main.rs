@@ -9,6 +9,7 @@ mod clocks;
 mod conformance;
 mod disks;
 mod endings;
+mod executables;
 mod export;
 mod logs;
 mod losses;

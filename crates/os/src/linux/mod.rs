@@ -3,14 +3,16 @@
 //! | module | holds |
 //! |---|---|
 //! | `nursery` | starts and ends the processes of nodes |
+//! | `loader` | runs an executable in place of a linked program |
 //! | `startup` | the arguments and variables of a node |
 //! | `pinning` | keeps a thread of the engine and its processes on one processor |
 //! | `patience` | detects processes that never wait, or wait for the real kernel |
 //! | `calls` | the simulated system calls |
-//! | `traps` | catches the calls that bypass libc |
+//! | `traps`, `filter` | catch the calls that bypass libc |
 //! | `panics` | reports the panics of a program, or lets it catch them |
 //! | `process` | the process of a node: the switches between its threads and the engine |
 //! | `turns` | the real threads, of which one runs |
+//! | `coroutines` | the threads of an executable, on one real thread |
 //! | `mappings` | the memory that shows files, and the stores to it |
 //! | `kernel` | the state of the operating system, without `unsafe` |
 //! | `signal_stack` | the stack on which a thread handles a fault |
@@ -18,7 +20,10 @@
 //! | `real`, `real_files` | the real operating system, and what a node may read of it |
 
 mod calls;
+mod coroutines;
+mod filter;
 mod kernel;
+mod loader;
 mod mappings;
 mod memory;
 mod nursery;
@@ -34,6 +39,7 @@ mod traps;
 mod turns;
 
 pub use calls::{Limits, limits};
+pub use loader::exec;
 pub use memory::Ended;
 pub use nursery::{Nursery, Process, serve};
 pub use panics::watch_panics;

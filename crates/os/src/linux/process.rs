@@ -8,6 +8,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use crate::linux::coroutines::{self, Delivery};
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::files::Folder;
 use crate::linux::kernel::invented::PROCESS_ID;
@@ -194,7 +195,11 @@ pub fn end_with_backtrace(end: Output) -> ! {
     }
     // The backtrace reads real files, and no other thread may run in between.
     ROLE.set(Role::Former);
-    let backtrace = Backtrace::force_capture().to_string();
+    let backtrace = if coroutines::is_active() {
+        format!("   0: the instruction at {:#x}\n", coroutines::own(|guest| guest.registers[libc::REG_RIP]))
+    } else {
+        Backtrace::force_capture().to_string()
+    };
     with(|kernel| kernel.output(Output::Backtrace(backtrace)));
     pause_for_ever()
 }
@@ -276,6 +281,8 @@ pub fn give_way() {
 pub type Handler = extern "C" fn(c_int, *mut libc::siginfo_t, *mut c_void);
 
 /// Runs the handlers of the signals that are due. Returns whether all of them let an interrupted call begin again.
+///
+/// Those of an executable run later, when its call has returned.
 pub fn handle_signals() -> bool {
     handle_signals_and_block(None)
 }
@@ -291,6 +298,12 @@ pub fn handle_signals_and_block(mut after: Option<u64>) -> bool {
         if action.handler == libc::SIG_DFL {
             end_with_backtrace(Output::Killed { signal: signal.number });
         }
+        restarts &= action.has(libc::SA_RESTART);
+        if coroutines::is_active() {
+            let delivery = Delivery { info: signal.info(), action, mask: after.take().unwrap_or(mask) };
+            coroutines::own(|guest| guest.due.push(delivery));
+            continue;
+        }
         // Linux puts the frames of all due signals on the stack, so the last one runs first.
         handle_signals();
         // The thread is within a call, so its registers tell nothing about the program.
@@ -299,21 +312,23 @@ pub fn handle_signals_and_block(mut after: Option<u64>) -> bool {
         let handler = unsafe { std::mem::transmute::<usize, Handler>(action.handler) };
         handler(signal.number, info.as_mut_ptr().cast(), context.as_mut_ptr().cast());
         with(|kernel| kernel.process.threads.own().mask = after.take().unwrap_or(mask));
-        restarts &= action.has(libc::SA_RESTART);
     }
 }
 
 /// Hands over to the next thread that can run, or to the engine if all wait. Returns when this thread can run again.
 fn switch() {
     let (me, next) = (with(|kernel| kernel.process.threads.running()), next_thread());
-    if next != me {
+    if next != me && coroutines::is_active() {
+        coroutines::switch_to(next);
+    } else if next != me {
         let turn = turns::of(me);
         turns::pass_to(next);
         turns::wait_for(&turn);
     }
 }
 
-fn next_thread() -> ThreadId {
+/// Returns the next thread that can run. The engine runs until there is one.
+pub fn next_thread() -> ThreadId {
     loop {
         if let Some(next) = with(Kernel::next_thread) {
             return next;

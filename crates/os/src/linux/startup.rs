@@ -43,9 +43,16 @@ static LIST: AtomicPtr<*const c_char> = AtomicPtr::new(ptr::null_mut());
 
 static STARTED: OnceLock<Started> = OnceLock::new();
 
+/// The path, the arguments and the variables of an executable that has replaced the program.
+static REPLACED: OnceLock<(String, Texts, Texts)> = OnceLock::new();
+
+type Texts = Vec<Vec<u8>>;
+
 struct Started {
     arguments: Vec<&'static CStr>,
     variables: Vec<&'static CStr>,
+    /// Those of them that it has from the host's shell.
+    of_shell: Vec<&'static CStr>,
 }
 
 unsafe extern "C" {
@@ -110,6 +117,8 @@ pub fn start_with(arguments: Vec<CString>, defaults: Vec<CString>, variables: Ve
             Err(position) => merged.insert(position, variable),
         }
     }
+    let mut of_shell = Vec::with_capacity(VARIABLES_ROOM);
+    of_shell.extend(inherited(list).filter(|variable| is_passed(variable)));
     let mut pointers = Vec::with_capacity(VARIABLES_ROOM);
     pointers.extend(terminated(&merged));
     // SAFETY: the list has room for the arguments and the null pointer. All texts live for ever. The threads of a node take turns,
@@ -118,17 +127,40 @@ pub fn start_with(arguments: Vec<CString>, defaults: Vec<CString>, variables: Ve
         terminated(&arguments).enumerate().for_each(|(position, argument)| list.add(position).write(argument));
         environ = pointers.leak().as_mut_ptr();
     }
-    assert!(STARTED.set(Started { arguments, variables: merged }).is_ok(), "a process starts once");
+    assert!(STARTED.set(Started { arguments, variables: merged, of_shell }).is_ok(), "a process starts once");
 }
 
 /// The arguments with which this node has started, as in `/proc/self/cmdline`. There are none before [`start_with`].
 pub fn arguments() -> Vec<Vec<u8>> {
+    if let Some((_, arguments, _)) = REPLACED.get() {
+        return arguments.clone();
+    }
     STARTED.get().iter().flat_map(|started| &started.arguments).map(|text| text.to_bytes().to_vec()).collect()
 }
 
 /// The variables with which this node has started, as in `/proc/self/environ`. There are none before [`start_with`].
 pub fn variables() -> Vec<Vec<u8>> {
+    if let Some((.., variables)) = REPLACED.get() {
+        return variables.clone();
+    }
     STARTED.get().iter().flat_map(|started| &started.variables).map(|text| text.to_bytes().to_vec()).collect()
+}
+
+/// The variables of this node without those from the host's shell. They lie on the stack of an executable, and would shift its addresses.
+pub fn own_variables() -> Vec<Vec<u8>> {
+    let Started { variables, of_shell, .. } = STARTED.get().expect("the node has started");
+    let is_own = |variable: &&&CStr| !of_shell.iter().any(|known| ptr::eq(**variable, *known));
+    variables.iter().filter(is_own).map(|text| text.to_bytes().to_vec()).collect()
+}
+
+/// Notes that an executable has replaced the program, for `/proc/self`.
+pub fn replace(path: String, arguments: Texts, variables: Texts) {
+    assert!(REPLACED.set((path, arguments, variables)).is_ok(), "a process loads one executable");
+}
+
+/// The path of the executable that has replaced the program.
+pub fn executable() -> Option<String> {
+    REPLACED.get().map(|(path, ..)| path.clone())
 }
 
 /// Returns the variables of the copy that a node keeps. It copies none, so their lengths do not shift the addresses of the heap.
@@ -143,7 +175,7 @@ fn inherited(arguments: *mut *const c_char) -> impl Iterator<Item = &'static CSt
     let is_kept = move |variable: &&CStr| {
         !of_host.contains(&variable.as_ptr().addr())
             || set.to_bytes().split(|byte| *byte == b'=').any(|set| name(variable) == set)
-            || PASSED_PREFIXES.iter().any(|prefix| name(variable).starts_with(prefix))
+            || is_passed(variable)
             || SETTINGS.iter().any(|(setting, _)| name(variable) == setting.as_bytes())
     };
     // SAFETY: no other thread runs. The list is null or ends with a null pointer, and libc never frees its texts.
@@ -152,6 +184,10 @@ fn inherited(arguments: *mut *const c_char) -> impl Iterator<Item = &'static CSt
         (!variable.is_null()).then(|| CStr::from_ptr(variable))
     });
     all.filter(is_kept)
+}
+
+fn is_passed(variable: &CStr) -> bool {
+    PASSED_PREFIXES.iter().any(|prefix| name(variable).starts_with(prefix))
 }
 
 fn terminated<'a>(texts: &'a [&CStr]) -> impl Iterator<Item = *const c_char> + 'a {

@@ -9,25 +9,16 @@
 use std::ffi::{CStr, c_int, c_long, c_void};
 use std::sync::atomic::{AtomicI32, Ordering};
 
-use libc::{sigaction, siginfo_t, sock_filter, ucontext_t};
+use libc::{sigaction, siginfo_t, ucontext_t};
 
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::process::signals::{Action, SIGNAL_MAX};
 use crate::linux::process::{Handler, Role, abort, end_with_backtrace, is_in_kernel, is_inside, role, with};
-use crate::linux::{calls, mappings, real};
+use crate::linux::{calls, filter, mappings, real};
 use crate::message::Output;
 
 /// The signals that an instruction causes.
 const FAULTS: [c_int; 5] = [libc::SIGSEGV, libc::SIGBUS, libc::SIGFPE, libc::SIGILL, libc::SIGTRAP];
-
-/// Positions in the data of a filter.
-const NUMBER: u32 = 0;
-const ARCHITECTURE: u32 = 4;
-const ADDRESS: u32 = 8;
-const ARGUMENTS: u32 = 16;
-
-/// `AUDIT_ARCH_X86_64`. The calls of `int 0x80` have other numbers.
-const X86_64: u32 = 0xc000_003e;
 
 /// Prepares the nursery, whose processes inherit the result. Returns the actions for signals with which their programs start: the
 /// handlers of the test, and what the standard library has set.
@@ -56,64 +47,30 @@ pub fn prepare() -> Vec<(c_int, Action)> {
 /// # Errors
 /// Returns the error of the real kernel if it does not allow a filter.
 pub fn install() -> Result<(), Errno> {
-    let (filter, unblocked) = (filter(), 0u64);
-    let program = libc::sock_fprog { len: filter.len() as u16, filter: filter.as_ptr().cast_mut() };
-    let mode = [libc::SECCOMP_SET_MODE_FILTER as usize, libc::SECCOMP_FILTER_FLAG_SPEC_ALLOW as usize];
-    // SAFETY: the mask and the program live during the calls.
+    let unblocked = 0u64;
+    // SAFETY: the mask lives during the calls.
     unsafe {
         real::call(libc::SYS_rt_sigprocmask, [libc::SIG_SETMASK as usize, &raw const unblocked as usize, 0, 8, 0, 0]);
         real::call(libc::SYS_prctl, [libc::PR_SET_TSC as usize, libc::PR_TSC_SIGSEGV as usize, 0, 0, 0, 0]);
         real::call(libc::SYS_prctl, [libc::PR_SET_NO_NEW_PRIVS as usize, 1, 0, 0, 0, 0]);
-        real::result(real::call(libc::SYS_seccomp, [mode[0], mode[1], &raw const program as usize, 0, 0, 0]))?;
     }
-    Ok(())
+    filter::add(&filter::for_linked_program())
 }
 
-/// The program of the filter.
-fn filter() -> Vec<sock_filter> {
-    // SAFETY: these functions only put numbers together.
-    let (statement, jump) = unsafe {
-        (
-            |code: u32, value| libc::BPF_STMT(code as u16, value),
-            |code: u32, value, no| libc::BPF_JUMP(code as u16, value, 0, no),
-        )
-    };
-    let load = |position| statement(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, position);
-    let end = |verdict| statement(libc::BPF_RET | libc::BPF_K, verdict);
-    let (allow, trap) = (end(libc::SECCOMP_RET_ALLOW), end(libc::SECCOMP_RET_TRAP));
-    // Otherwise the program jumps over `no` statements.
-    let equals = |value, no| jump(libc::BPF_JMP | libc::BPF_JEQ | libc::BPF_K, value, no);
-    let contains = |flag: c_int, no| jump(libc::BPF_JMP | libc::BPF_JSET | libc::BPF_K, flag as u32, no);
-
-    let own = real::call_address();
-    let mut program =
-        vec![load(ADDRESS), equals(own as u32, 3), load(ADDRESS + 4), equals((own >> 32) as u32, 1), allow];
-    program.extend([load(ARCHITECTURE), equals(X86_64, 1), statement(libc::BPF_JMP | libc::BPF_JA, 1)]);
-    program.extend([end(libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32), load(NUMBER)]);
-    for number in calls::PASSED {
-        program.extend([equals(number as u32, 1), allow]);
+/// Catches all calls from the addresses below `end` too, and gives each trap and fault to another handler.
+pub fn divert(end: usize, handler: Handler) -> Result<(), Errno> {
+    // The stacks of Go have no room for the frame of a signal.
+    let flags = (libc::SA_SIGINFO | libc::SA_NODEFER | libc::SA_ONSTACK) as usize;
+    for signal in FAULTS.into_iter().chain([libc::SIGSYS]) {
+        let mut action = [0usize; 4];
+        // SAFETY: the array has the size of an action. The functions of libc would make simulated calls.
+        unsafe {
+            real::call(libc::SYS_rt_sigaction, [signal as usize, 0, action.as_mut_ptr() as usize, 8, 0, 0]);
+            (action[0], action[1]) = (handler as usize, action[1] | flags);
+            real::call(libc::SYS_rt_sigaction, [signal as usize, action.as_ptr() as usize, 0, 8, 0, 0]);
+        }
     }
-    program.extend([equals(libc::SYS_prctl as u32, 2 * calls::PASSED_CONTROLS.len() as u8 + 2), load(ARGUMENTS)]);
-    program.extend(calls::PASSED_CONTROLS.into_iter().flat_map(|operation| [equals(operation as u32, 1), allow]));
-    program.push(trap);
-    // Without `clone3`, libc falls back to `clone`, whose flags are visible here.
-    program.extend([equals(libc::SYS_clone3 as u32, 1), end(libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32)]);
-    let is_thread = contains(libc::CLONE_THREAD, 1);
-    program.extend([equals(libc::SYS_clone as u32, 4), load(ARGUMENTS), is_thread, allow, trap]);
-    // Allocators change their memory often, and only mapped files need the kernel.
-    let bits = mappings::ADDRESSES.start.trailing_zeros();
-    let shift = statement(libc::BPF_ALU | libc::BPF_RSH | libc::BPF_K, bits - 32);
-    let traps_files = [load(ARGUMENTS + 4), shift, equals((mappings::ADDRESSES.start >> bits) as u32, 1), trap];
-    program.push(equals(libc::SYS_mmap as u32, 8));
-    program.extend(traps_files);
-    program.extend([load(ARGUMENTS + 3 * 8), contains(libc::MAP_ANONYMOUS, 1), allow, trap]);
-    for number in calls::MAP_CHANGES {
-        program.push(equals(number as u32, 5));
-        program.extend(traps_files);
-        program.push(allow);
-    }
-    program.push(trap);
-    program
+    filter::add(&filter::for_addresses_below(end))
 }
 
 /// The functions of the vDSO that read the real machine, each with its system call.
@@ -194,7 +151,7 @@ unsafe fn registers<'a>(context: *mut c_void) -> &'a mut [i64; 23] {
     unsafe { &mut (*context.cast::<ucontext_t>()).uc_mcontext.gregs }
 }
 
-extern "C" fn on_call(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
+pub extern "C" fn on_call(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
     // SAFETY: the kernel has passed the pointer, and the program the arguments.
     unsafe {
         let registers = registers(context);
@@ -218,20 +175,31 @@ extern "C" fn on_call(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
     }
 }
 
-/// Notes a store to a mapped file, serves the instructions `rdtsc` and `rdtscp`, and ends a copy at a bad address.
 extern "C" fn on_fault(signal: c_int, info: *mut siginfo_t, context: *mut c_void) {
     // SAFETY: the kernel has passed the pointers.
+    if !unsafe { serve_fault(signal, info, context) } {
+        pass_on(signal, info, context);
+    }
+}
+
+/// Notes a store to a mapped file, serves the instructions `rdtsc` and `rdtscp`, and ends a copy at a bad address. Returns false for any
+/// other fault.
+///
+/// # Safety
+/// The pointers must be those of a signal handler.
+pub unsafe fn serve_fault(signal: c_int, info: *mut siginfo_t, context: *mut c_void) -> bool {
+    // SAFETY: the caller vouches for the pointers.
     unsafe {
         let registers = registers(context);
         let (at, mut instruction) = (registers[libc::REG_RIP as usize] as usize, [0u8; 3]);
         let address = (*info).si_addr() as usize;
         let is_store = signal == libc::SIGSEGV && registers[libc::REG_ERR as usize] & STORE != 0;
         if is_store && mappings::ADDRESSES.contains(&address) && allow_store(address) {
-            return;
+            return true;
         }
         if let Some(next) = real::after_failed_copy(at) {
             registers[libc::REG_RIP as usize] = next as i64;
-            return;
+            return true;
         }
         if signal == libc::SIGSEGV && (*info).si_code == SI_KERNEL {
             real::copy(instruction.as_mut_ptr() as usize, at, instruction.len());
@@ -239,7 +207,7 @@ extern "C" fn on_fault(signal: c_int, info: *mut siginfo_t, context: *mut c_void
         let len = match instruction {
             [0x0f, 0x31, _] => 2,
             [0x0f, 0x01, 0xf9] => 3,
-            _ => return pass_on(signal, info, context),
+            _ => return false,
         };
         let count = if is_inside() { with(|kernel| kernel.count()) as i64 } else { 0 };
         registers[libc::REG_RAX as usize] = count & 0xffff_ffff;
@@ -249,6 +217,7 @@ extern "C" fn on_fault(signal: c_int, info: *mut siginfo_t, context: *mut c_void
         }
         registers[libc::REG_RIP as usize] += len;
     }
+    true
 }
 
 fn allow_store(address: usize) -> bool {
@@ -291,7 +260,7 @@ fn pass_on(signal: c_int, info: *mut siginfo_t, context: *mut c_void) {
 }
 
 /// Ends the process by a real signal. The engine learns its number, and nothing else.
-fn die(signal: c_int) {
+pub fn die(signal: c_int) {
     let default = [0usize; 4];
     // SAFETY: the action lives during the call, and the other arguments are numbers.
     unsafe {

@@ -38,8 +38,11 @@ use std::time::Instant;
 
 pub use self::maps::CHANGES as MAP_CHANGES;
 use self::memory::Argument;
+pub use self::memory::Pointer;
 pub use self::names::name;
-use self::waiting::{INHERITED, RESTART};
+use self::waiting::INHERITED;
+pub use self::waiting::{RESTART, set_mask};
+use crate::linux::coroutines::has_due_handlers;
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::invented::UPTIME_NS;
 use crate::linux::kernel::options;
@@ -62,7 +65,7 @@ pub const PASSED: [c_long; 8] = [
 pub const PASSED_CONTROLS: [c_int; 5] =
     [libc::PR_SET_NAME, libc::PR_GET_NAME, libc::PR_SET_VMA, libc::PR_SET_THP_DISABLE, libc::PR_GET_THP_DISABLE];
 
-/// Simulates a system call of the running thread.
+/// Simulates a system call of the running thread. For an executable it returns [`RESTART`] if the call begins again after a handler.
 ///
 /// # Safety
 /// The program must allow what this call does to its memory on Linux.
@@ -106,7 +109,7 @@ pub unsafe fn simulate(number: c_long, raw: [usize; 6]) -> Result<usize, Errno> 
             );
         }
         match (result, handle_signals()) {
-            (Err(RESTART), true) => {}
+            (Err(RESTART), true) if !has_due_handlers() => {}
             (Err(RESTART), false) => return Err(libc::EINTR),
             (result, _) => return result,
         }

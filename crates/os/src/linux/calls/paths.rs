@@ -324,7 +324,7 @@ fn facts(kernel: &mut Kernel) -> Facts {
         thread: process.threads.running(),
         descriptors: process.descriptors().map(|(number, descriptor)| (number, target(descriptor.object))).collect(),
         folder: folder_path(kernel, &process.folder),
-        executable: real_files::heritage().executable.clone(),
+        executable: startup::executable().unwrap_or_else(|| real_files::heritage().executable.clone()),
         arguments: startup::arguments(),
         variables: startup::variables(),
         limits: process.limits,

@@ -5,6 +5,7 @@ use std::ffi::c_int;
 use libc::{EAGAIN, EINTR};
 
 use super::memory::Pointer;
+use crate::linux::coroutines::has_due_handlers;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::{Deadline, Errno, Id};
 use crate::linux::kernel::process::signals::FIXED;
@@ -135,6 +136,9 @@ pub fn masked<T>(mask: Pointer, len: usize, call: impl FnOnce() -> Result<T, Err
     if matches!(result, Err(EINTR)) {
         handle_signals_and_block(Some(before));
     }
-    with(|kernel| set_mask(kernel, before));
+    // Otherwise the end of the first handler restores the mask.
+    if !has_due_handlers() {
+        with(|kernel| set_mask(kernel, before));
+    }
     result
 }

@@ -1,0 +1,183 @@
+//! Executables as nodes. The guests are small programs in C, which the tests compile.
+
+use std::path::{Path, PathBuf};
+use std::process::{self, Command};
+use std::{fs, thread};
+
+use sim::{End, Expansion, FaultKind, Faults, Hex};
+use squall_async::{AllReturn, Fault, Group, PlannedFault, Program, Setup, Target, Time, When, cluster, executable};
+
+use crate::run::{self, Run, calmly};
+
+/// Returns the path of a file for this test. Its copy for the nodes has the same one.
+fn scratch(name: &str) -> PathBuf {
+    let test = thread::current().name().unwrap_or_default().replace("::", "-");
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("executables").join(test);
+    fs::create_dir_all(&folder).expect("a folder for the test");
+    folder.join(name)
+}
+
+/// Compiles a guest. A node may be running the last build, so the new one replaces it by a rename.
+fn guest(name: &str, flags: &[&str]) -> PathBuf {
+    let (path, new) = (scratch(name), scratch(&format!("{name}.{}", process::id())));
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/it/guests/{name}.c"));
+    let mut cc = Command::new("cc");
+    let status = cc.args(["-O1", "-Wall", "-Wextra"]).args(flags).arg(source).arg("-o").arg(&new).status();
+    assert!(status.expect("a C compiler").success());
+    fs::rename(new, &path).expect("a rename within a folder");
+    path
+}
+
+fn probe(path: &Path, function: &'static str) -> Program {
+    executable(function, path).nodes(1..=1).without_choices().setup(move |_| Setup::new().args([function, "waits"]))
+}
+
+fn run_probe(function: &'static str) -> Run {
+    calmly(probe(&guest("probe", &["-pthread"]), function))
+}
+
+/// Asserts that a function prints the same as on the real kernel.
+#[track_caller]
+fn acts_as_on_linux(function: &'static str) {
+    let run = run_probe(function);
+    run.assert_passed();
+    let real = Command::new(scratch("probe")).arg(function).output().expect("the guest runs");
+    let real: Vec<String> = String::from_utf8_lossy(&real.stdout).lines().map(|line| format!("n1 {line}")).collect();
+    assert!(real.len() > 3 && real.ends_with(&["n1 done".into()]), "{real:?}");
+    assert_eq!(run.lines, real);
+}
+
+/// Returns the text of a run that the harness has ended.
+#[track_caller]
+fn refusal(run: &Run) -> &str {
+    assert_eq!(run.violation().signature, "sim::not_simulated", "{:?}", run.violation());
+    &run.violation().explanation
+}
+
+#[test]
+fn a_static_program_at_a_fixed_address_gets_its_arguments() {
+    let path = guest("bare", &["-static", "-nostdlib", "-no-pie", "-fno-stack-protector", "-fno-builtin"]);
+    let run =
+        calmly(executable("bare", path).nodes(2..=2).setup(|node| Setup::new().args(["--name", &node.host().name])));
+    run.assert_passed();
+    assert_eq!(run.lines, ["n1 n1", "n2 n2"]);
+}
+
+#[test]
+fn threads_keep_their_registers_and_thread_locals() {
+    acts_as_on_linux("threads");
+}
+
+#[test]
+fn handlers_get_their_stacks_and_masks_and_restart_calls() {
+    acts_as_on_linux("signals");
+}
+
+#[test]
+fn a_handler_can_change_the_registers_of_a_fault_or_jump_away() {
+    acts_as_on_linux("faults");
+}
+
+#[test]
+fn maps_and_the_heap_grow_and_shrink() {
+    acts_as_on_linux("memory");
+}
+
+#[test]
+fn addresses_times_random_numbers_and_the_order_of_threads_depend_only_on_the_seed() {
+    let scenario =
+        probe(&guest("probe", &["-pthread"]), "chance").scenario(|builder| builder.faults(Faults::none())).build();
+    let lines = |seed| run::case(&scenario, &scenario.spec().expand(Hex(seed), &Expansion::default())).lines;
+    let (first, other) = (lines(1), lines(2));
+    assert_eq!((&first, first.len()), (&lines(1), 8));
+    assert_eq!(first[5], other[5], "the loader chooses each address");
+    let differing = first[6].split(' ').zip(other[6].split(' ')).filter(|(one, other)| one != other);
+    assert_eq!(differing.count(), 5, "{first:?} {other:?}");
+}
+
+#[test]
+fn a_script_in_the_path_runs_its_interpreter_without_the_variables_of_the_shell() {
+    let path = guest("probe", &["-pthread"]);
+    let script = format!("#!{} itself\n", path.display());
+    let setup = move |_: &_| {
+        Setup::new().file("/opt/bin/script", script.as_str()).env("PATH", "/nowhere:/opt/bin").env("RUST_LOG", "info")
+    };
+    let run = calmly(executable("script", "script").nodes(1..=1).setup(setup));
+    run.assert_passed();
+    assert_eq!(run.lines[0], format!("n1 {}", fs::canonicalize(path).expect("it exists").display()));
+    assert!(
+        run.lines.contains(&"n1 RUST_LOG=info".into()) && !run.lines.iter().any(|line| line.contains(" CARGO_")),
+        "{:?}",
+        run.lines
+    );
+}
+
+#[test]
+fn a_crash_loses_what_an_executable_has_not_synced() {
+    let path = guest("probe", &["-pthread"]);
+    let group = |name, variable: &'static str| {
+        let setup = move |_: &_| Setup::new().args(["boots", "waits"]).env(variable, "yes");
+        Group::executable(name, 1..=1, &path).setup(setup).survival(AllReturn)
+    };
+    let scenario = cluster("boots", [group("careful", "SYNC"), group("careless", "OTHER")]).build();
+    let mut case = run::calm_case(&scenario);
+    case.plan.items.extend((0..).zip(case.nodes.clone()).map(|(id, node)| PlannedFault {
+        id,
+        when: When::At { at_ns: Time::from_nanos(case.plan.heal.at_ns.as_nanos() / 2) },
+        target: Target::Node(node),
+        fault: Fault::Crash,
+        lasts_ns: Some(1_000_000),
+        outlasts_heal: false,
+    }));
+    let last_boots = |seed| {
+        case.disks = scenario.spec().expand(Hex(seed), &Expansion { without: vec![FaultKind::TornWrite] }).disks;
+        let run = run::case(&scenario, &case);
+        ["n1 boot", "n2 boot"]
+            .map(|start| run.lines.iter().rfind(|line| line.starts_with(start)).cloned().unwrap_or_default())
+    };
+    let all: Vec<[String; 2]> = (0..10).map(last_boots).collect();
+    assert!(
+        all.iter().all(|[careful, _]| careful == "n1 boot 2")
+            && all.iter().any(|[_, careless]| careless == "n2 boot 1"),
+        "{all:?}"
+    );
+}
+
+#[test]
+fn an_exit_and_a_fatal_signal_fail_the_run() {
+    let path = guest("probe", &["-pthread"]);
+    for (function, reason) in [("exits", "called exit(3)"), ("crashes", "killed by signal 11 (SIGSEGV)")] {
+        let run = calmly(probe(&path, function));
+        assert!(run.violation().explanation.contains(reason), "{:?}", run.violation());
+    }
+}
+
+#[test]
+fn memory_ends_at_its_limit() {
+    let run = run_probe("allocates");
+    assert_eq!((run.outcome.end, run.lines), (End::Passed, vec!["n1 4 GiB".to_owned(), "n1 done".to_owned()]));
+}
+
+#[test]
+fn a_second_process_is_refused() {
+    assert!(refusal(&run_probe("forks")).contains("a node is one process"));
+}
+
+#[test]
+fn a_file_that_is_no_program_for_this_machine_gets_one_line() {
+    let program = fs::read(guest("probe", &["-pthread"])).expect("the guest");
+    let changed = |at: usize, byte: u8| [&program[..at], &[byte], &program[at + 1..]].concat();
+    let linker = program.windows(4).position(|bytes| bytes == b"/lib").expect("the path of the dynamic linker");
+    for (name, content, cause) in [
+        ("missing", None, "No such file or directory"),
+        ("text", Some(b"hello".to_vec()), "expected an ELF file or a script"),
+        ("arm", Some(changed(18, 183)), "expected a program for x86-64, received one for the ELF machine 183"),
+        ("cut", Some(program[..2_000].to_vec()), "expected segments within the file"),
+        ("unlinked", Some(changed(linker + 1, b'?')), "its dynamic linker: No such file or directory"),
+    ] {
+        let setup =
+            move |_: &_| content.iter().fold(Setup::new(), |setup, content| setup.file("/server", content.clone()));
+        let run = calmly(executable(name, "/server").nodes(1..=1).setup(setup));
+        assert!(refusal(&run).contains(&format!("cannot run \"/server\": {cause}")), "{name}: {}", refusal(&run));
+    }
+}

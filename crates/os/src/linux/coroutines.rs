@@ -1,0 +1,307 @@
+//! The threads of a loaded executable. All of them share one real thread.
+//!
+//! Each has the registers of its guest, and a stack on which the kernel serves its calls. So a call that waits is straight code, as
+//! for a linked program, and a switch needs no real call. The guest owns the register FS, which points to the thread-locals of this
+//! program everywhere else.
+
+use std::arch::{asm, global_asm};
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::ops::{Index, IndexMut};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+
+use crate::linux::kernel::base::Errno;
+use crate::linux::kernel::process::signals::Action;
+use crate::linux::kernel::process::threads::ThreadId;
+use crate::linux::real;
+
+const STACK_LEN: usize = 256 << 10;
+const GUARD_LEN: usize = 4_096;
+
+/// The parts of the vector state that a guest keeps: x87, SSE, AVX and AVX-512. They end before this length.
+const FEATURES: u64 = 0xe7;
+pub const VECTORS_LEN: usize = 2_752;
+
+/// Positions in the area of `xsave`.
+const CONTROL: usize = 24;
+const HEADER: usize = 512;
+
+// `squall_swap(save, load)` leaves one kernel stack for another. `squall_enter(stack, function)` begins anew on a stack.
+// `squall_resume(registers, vectors)` goes on in the guest. Only `iretq` sets the flags, the stack and the instruction at once.
+global_asm!(
+    ".globl squall_swap, squall_enter, squall_resume",
+    ".hidden squall_swap, squall_enter, squall_resume",
+    "squall_swap:",
+    "push rbx; push rbp; push r12; push r13; push r14; push r15",
+    "mov [rdi], rsp",
+    "mov rsp, rsi",
+    "pop r15; pop r14; pop r13; pop r12; pop rbp; pop rbx",
+    "ret",
+    "squall_enter:",
+    "mov rsp, rdi",
+    "push 0",
+    "jmp rsi",
+    "squall_resume:",
+    "mov eax, {features}",
+    "xor edx, edx",
+    "xrstor64 [rsi]",
+    "mov eax, ss; push rax",
+    "push [rdi + 120]; push [rdi + 136]",
+    "mov eax, cs; push rax",
+    "push [rdi + 128]",
+    "mov r8, [rdi]; mov r9, [rdi + 8]; mov r10, [rdi + 16]; mov r11, [rdi + 24]",
+    "mov r12, [rdi + 32]; mov r13, [rdi + 40]; mov r14, [rdi + 48]; mov r15, [rdi + 56]",
+    "mov rsi, [rdi + 72]; mov rbp, [rdi + 80]; mov rbx, [rdi + 88]; mov rdx, [rdi + 96]",
+    "mov rax, [rdi + 104]; mov rcx, [rdi + 112]; mov rdi, [rdi + 64]",
+    "iretq",
+    features = const FEATURES,
+);
+
+unsafe extern "C" {
+    fn squall_swap(save: *mut usize, load: usize);
+    fn squall_enter(stack: usize, function: Entry) -> !;
+    fn squall_resume(registers: *const Registers, vectors: *const Vectors) -> !;
+}
+
+/// The first function on a kernel stack.
+pub type Entry = extern "C" fn() -> !;
+
+/// The general registers, in the order of `mcontext_t`.
+#[derive(Clone, Copy, Default)]
+#[repr(C)]
+pub struct Registers(pub [usize; 23]);
+
+/// The registers for floats and vectors, as `xsave` stores them.
+#[derive(Clone)]
+#[repr(C, align(64))]
+pub struct Vectors(pub [u8; VECTORS_LEN]);
+
+/// What a guest has of the processor, and what it has told the kernel about its thread.
+#[derive(Clone)]
+pub struct Guest {
+    pub registers: Registers,
+    pub vectors: Vectors,
+    pub fs: usize,
+    /// The start and the length of the stack for signals.
+    pub signal_stack: Option<(usize, usize)>,
+    /// The address of a word that becomes 0 at the end of the thread, or 0.
+    pub cleared_at_end: usize,
+    /// The handlers that begin when the guest goes on.
+    pub due: Vec<Delivery>,
+}
+
+/// A signal for its handler.
+#[derive(Clone, Copy)]
+pub struct Delivery {
+    pub info: [u64; 16],
+    pub action: Action,
+    /// The mask after the handler.
+    pub mask: u64,
+}
+
+struct Coroutine {
+    guest: Guest,
+    stack: Stack,
+    /// The stack pointer while another one runs.
+    suspended: usize,
+}
+
+/// The lowest address of a mapped stack.
+struct Stack(usize);
+
+struct Coroutines {
+    all: BTreeMap<ThreadId, Box<Coroutine>>,
+    running: ThreadId,
+    /// The last one that has ended. It was still on its stack then.
+    ended: Option<Box<Coroutine>>,
+}
+
+thread_local! {
+    static COROUTINES: RefCell<Coroutines> =
+        const { RefCell::new(Coroutines { all: BTreeMap::new(), running: 0, ended: None }) };
+}
+
+/// The register FS of this program, or 0 while it has loaded no executable.
+static OWN_FS: AtomicUsize = AtomicUsize::new(0);
+
+static IS_IN_GUEST: AtomicBool = AtomicBool::new(false);
+
+/// Whether this process runs a loaded executable.
+pub fn is_active() -> bool {
+    OWN_FS.load(Ordering::Relaxed) != 0
+}
+
+/// Makes the caller the first coroutine.
+pub fn start(thread: ThreadId, guest: Guest, entry: Entry) -> Result<(), Errno> {
+    add(thread, guest, entry)?;
+    COROUTINES.with_borrow_mut(|coroutines| coroutines.running = thread);
+    OWN_FS.store(read_fs(), Ordering::Relaxed);
+    Ok(())
+}
+
+/// Adds a coroutine. It begins with `entry` at its first turn.
+pub fn add(thread: ThreadId, guest: Guest, entry: Entry) -> Result<(), Errno> {
+    let stack = Stack::new()?;
+    // `squall_swap` takes six registers and the entry from here, and leaves an empty return address.
+    let suspended = stack.top() - 8 * size_of::<usize>();
+    // SAFETY: the word lies within the new stack.
+    unsafe { (suspended as *mut usize).add(6).write(entry as usize) };
+    COROUTINES
+        .with_borrow_mut(|coroutines| coroutines.all.insert(thread, Box::new(Coroutine { guest, stack, suspended })));
+    Ok(())
+}
+
+/// Uses the guest of the running thread. The closure must not switch.
+pub fn own<R>(act: impl FnOnce(&mut Guest) -> R) -> R {
+    COROUTINES.with_borrow_mut(|coroutines| act(&mut coroutines.own().guest))
+}
+
+/// Whether the guest must begin a handler before its call can go on.
+pub fn has_due_handlers() -> bool {
+    is_active() && own(|guest| !guest.due.is_empty())
+}
+
+/// Lets another coroutine run. Returns at the next turn of this one.
+pub fn switch_to(next: ThreadId) {
+    let (save, load) = COROUTINES.with_borrow_mut(|coroutines| {
+        let save = &raw mut coroutines.own().suspended;
+        coroutines.running = next;
+        (save, coroutines.own().suspended)
+    });
+    // SAFETY: the box keeps the first word in place. The second is where `add` or this function left a stack.
+    unsafe { squall_swap(save, load) }
+}
+
+/// Ends the running coroutine, and lets another one run.
+pub fn end(next: ThreadId) -> ! {
+    let load = COROUTINES.with_borrow_mut(|coroutines| {
+        coroutines.ended = coroutines.all.remove(&coroutines.running);
+        coroutines.running = next;
+        coroutines.own().suspended
+    });
+    // SAFETY: as in `switch_to`.
+    unsafe { squall_swap(&mut 0, load) };
+    unreachable!("an ended coroutine gets no turn")
+}
+
+/// Gives this program its thread-locals back, at the start of a real signal handler. Returns the FS of the guest, if it was running.
+#[inline(always)]
+pub fn interrupt() -> Option<usize> {
+    IS_IN_GUEST.swap(false, Ordering::Relaxed).then(|| {
+        let fs = read_fs();
+        write_fs(OWN_FS.load(Ordering::Relaxed));
+        fs
+    })
+}
+
+/// Undoes [`interrupt`].
+///
+/// # Safety
+/// No code may use a thread-local until the guest runs.
+#[inline(always)]
+pub unsafe fn continue_with(fs: usize) {
+    IS_IN_GUEST.store(true, Ordering::Relaxed);
+    write_fs(fs);
+}
+
+/// Leaves the stack of a real signal handler for that of the running coroutine. No frame of the caller is dropped.
+pub fn enter(entry: Entry) -> ! {
+    let top = COROUTINES.with_borrow_mut(|coroutines| coroutines.own().stack.top());
+    // SAFETY: the guest was running, so nothing lives on this stack.
+    unsafe { squall_enter(top, entry) }
+}
+
+/// Lets the guest of the running thread go on. No frame of the caller is dropped.
+pub fn resume() -> ! {
+    let (registers, vectors, fs) = own(|guest| (&raw const guest.registers, &raw const guest.vectors, guest.fs));
+    // SAFETY: the box keeps both in place, and `Vectors::repair` has made the second one valid.
+    unsafe {
+        continue_with(fs);
+        squall_resume(registers, vectors)
+    }
+}
+
+#[inline(always)]
+fn read_fs() -> usize {
+    let fs;
+    // SAFETY: the loader has checked that the kernel allows this instruction.
+    unsafe { asm!("rdfsbase {}", out(reg) fs, options(nostack, preserves_flags)) };
+    fs
+}
+
+#[inline(always)]
+fn write_fs(fs: usize) {
+    // SAFETY: as above. The callers know whose thread-locals come next.
+    unsafe { asm!("wrfsbase {}", in(reg) fs, options(nostack, preserves_flags)) };
+}
+
+impl Coroutines {
+    fn own(&mut self) -> &mut Coroutine {
+        self.all.get_mut(&self.running).expect("each thread has a coroutine")
+    }
+}
+
+impl Guest {
+    /// Returns a thread at the start of a program.
+    pub fn new(instruction: usize, stack: usize) -> Guest {
+        let mut registers = Registers::default();
+        (registers[libc::REG_RIP], registers[libc::REG_RSP], registers[libc::REG_EFL]) = (instruction, stack, 0x202);
+        Guest { registers, vectors: Vectors::initial(), fs: 0, signal_stack: None, cleared_at_end: 0, due: Vec::new() }
+    }
+}
+
+impl Vectors {
+    pub fn initial() -> Vectors {
+        let mut vectors = Vectors([0; VECTORS_LEN]);
+        vectors.0[CONTROL..][..4].copy_from_slice(&0x1f80_u32.to_le_bytes());
+        vectors
+    }
+
+    /// Clears the bits at which `xrstor` would fault. A guest can change the copy in the frame of a signal.
+    pub fn repair(&mut self) {
+        self.0[CONTROL + 2..][..2].fill(0);
+        self.0[HEADER] &= FEATURES as u8;
+        self.0[HEADER + 1..][..63].fill(0);
+    }
+}
+
+impl Index<i32> for Registers {
+    type Output = usize;
+
+    fn index(&self, register: i32) -> &usize {
+        &self.0[register as usize]
+    }
+}
+
+impl IndexMut<i32> for Registers {
+    fn index_mut(&mut self, register: i32) -> &mut usize {
+        &mut self.0[register as usize]
+    }
+}
+
+impl Stack {
+    fn new() -> Result<Stack, Errno> {
+        let (access, flags) =
+            (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_STACK);
+        // SAFETY: the kernel chooses a free range of addresses, whose first page then guards the others.
+        unsafe {
+            let start = real::result(real::call(
+                libc::SYS_mmap,
+                [0, STACK_LEN, access as usize, flags as usize, usize::MAX, 0],
+            ))?;
+            real::call(libc::SYS_mprotect, [start, GUARD_LEN, 0, 0, 0, 0]);
+            Ok(Stack(start))
+        }
+    }
+
+    fn top(&self) -> usize {
+        self.0 + STACK_LEN
+    }
+}
+
+impl Drop for Stack {
+    fn drop(&mut self) {
+        // SAFETY: its coroutine has ended, and another one runs.
+        unsafe { real::call(libc::SYS_munmap, [self.0, STACK_LEN, 0, 0, 0, 0]) };
+    }
+}

@@ -1,0 +1,121 @@
+//! The addresses of the guest. The loader chooses each one, so they are the same in each run.
+//!
+//! | addresses | content |
+//! |---|---|
+//! | below [`BREAK`] | an executable with fixed addresses, and the maps that a guest places itself |
+//! | from [`BREAK`] | the heap of `brk` |
+//! | [`MAPS`] | all other memory; no address is used twice |
+//! | [`ADDRESSES`] | the files of the node |
+//! | below [`END`] | the first stack |
+
+use std::ffi::c_long;
+use std::ops::Range;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use libc::{EINVAL, ENOMEM, MAP_ANONYMOUS, MAP_FIXED, MAP_FIXED_NOREPLACE, MAP_PRIVATE, MREMAP_FIXED, MREMAP_MAYMOVE};
+
+use crate::linux::calls::{Pointer, simulate};
+use crate::linux::kernel::base::Errno;
+use crate::linux::mappings::ADDRESSES;
+pub use crate::linux::mappings::PAGE_LEN;
+
+const BREAK: usize = 0x0f00_0000_0000;
+const MAPS: Range<usize> = 0x1000_0000_0000..ADDRESSES.start;
+pub const END: usize = 0x5000_0000_0000;
+
+pub const WRITABLE: i32 = libc::PROT_READ | libc::PROT_WRITE;
+
+static UNUSED: AtomicUsize = AtomicUsize::new(MAPS.start);
+static HEAP_END: AtomicUsize = AtomicUsize::new(BREAK);
+
+/// Makes a call for addresses of the guest.
+fn call(number: c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
+    // SAFETY: each caller has checked that the call replaces no memory beyond `END`, where all of this program lies.
+    unsafe { simulate(number, arguments) }
+}
+
+fn check(start: usize, len: usize, error: Errno) -> Result<(), Errno> {
+    start.checked_add(len).filter(|end| *end <= END).map(drop).ok_or(error)
+}
+
+/// Returns addresses that were never used. `alignment` is a power of two.
+pub fn reserve(len: usize, alignment: usize) -> Result<usize, Errno> {
+    let start = UNUSED.load(Ordering::Relaxed).next_multiple_of(alignment.max(PAGE_LEN));
+    let end = start.checked_add(len).filter(|end| *end <= MAPS.end).ok_or(ENOMEM)?;
+    UNUSED.store(end, Ordering::Relaxed);
+    Ok(start)
+}
+
+/// Maps zeros.
+pub fn clear(addresses: Range<usize>, access: i32) -> Result<(), Errno> {
+    let flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED;
+    let arguments = [addresses.start, addresses.len(), access as usize, flags as usize, usize::MAX, 0];
+    if addresses.is_empty() { Ok(()) } else { map(arguments).map(drop) }
+}
+
+/// Carries out `mmap`.
+pub fn map(mut arguments: [usize; 6]) -> Result<usize, Errno> {
+    let [hint, len, _, flags, ..] = arguments;
+    if flags as i32 & (MAP_FIXED | MAP_FIXED_NOREPLACE) != 0 {
+        return check(hint, len, ENOMEM).and_then(|()| call(libc::SYS_mmap, arguments));
+    }
+    // Whether there are huge pages depends on the real machine.
+    if flags as i32 & libc::MAP_HUGETLB != 0 {
+        return Err(ENOMEM);
+    }
+    for is_hinted in [true, false] {
+        arguments[0] = match is_hinted {
+            true if hint == 0 || hint.saturating_add(len) > BREAK => continue,
+            true => hint,
+            false => reserve(len, PAGE_LEN)?,
+        };
+        // The real kernel follows a hint if the addresses are free, and otherwise takes some of this program.
+        match call(libc::SYS_mmap, arguments)? {
+            start @ ..END => return Ok(start),
+            start => _ = call(libc::SYS_munmap, [start, len, 0, 0, 0, 0]),
+        }
+    }
+    Err(ENOMEM)
+}
+
+/// Carries out `munmap`, `mprotect`, `madvise` or `mremap`.
+pub fn change(number: c_long, mut arguments: [usize; 6]) -> Result<usize, Errno> {
+    let [start, len, third, flags, target, _] = arguments;
+    check(start, len, if number == libc::SYS_munmap { EINVAL } else { ENOMEM })?;
+    match number {
+        // Such pages would keep their content until the real machine needs memory.
+        libc::SYS_madvise if third as i32 == libc::MADV_FREE => arguments[2] = libc::MADV_DONTNEED as usize,
+        libc::SYS_mremap if flags as i32 & MREMAP_FIXED != 0 => check(target, third, EINVAL)?,
+        // The addresses behind a map may belong to a later one.
+        libc::SYS_mremap
+            if !ADDRESSES.contains(&start) && (third > len || flags as i32 & libc::MREMAP_DONTUNMAP != 0) =>
+        {
+            let flags = Some(flags as i32).filter(|flags| flags & MREMAP_MAYMOVE != 0).ok_or(ENOMEM)?;
+            (arguments[3], arguments[4]) = ((flags | MREMAP_FIXED) as usize, reserve(third, PAGE_LEN)?);
+        }
+        _ => {}
+    }
+    call(number, arguments)
+}
+
+/// Carries out `brk`. A failure leaves the end as it was.
+pub fn move_break(end: usize) -> usize {
+    let before = HEAP_END.load(Ordering::Relaxed);
+    if !(BREAK..MAPS.start).contains(&end) {
+        return before;
+    }
+    let [old, new] = [before, end].map(|end| end.next_multiple_of(PAGE_LEN));
+    let moved = if new < old {
+        change(libc::SYS_munmap, [new, old - new, 0, 0, 0, 0]).map(drop)
+    } else {
+        clear(old..new, WRITABLE)
+    };
+    HEAP_END.store(moved.map_or(before, |()| end), Ordering::Relaxed);
+    HEAP_END.load(Ordering::Relaxed)
+}
+
+/// Returns an address of the guest for a copy. One of this program becomes an address at which each copy fails.
+pub fn pointer(address: usize) -> Pointer {
+    // SAFETY: the guest allows each write to its own memory that a call makes on Linux.
+    unsafe { Pointer::new(if address < END { address } else { usize::MAX / 2 }) }
+}

@@ -1,0 +1,87 @@
+//! The calls that start and end the threads of a guest.
+
+use libc::{CLONE_CHILD_CLEARTID, CLONE_CHILD_SETTID, CLONE_PARENT_SETTID, CLONE_SETTLS, REG_RAX, REG_RSP};
+
+use super::space::{END, pointer};
+use crate::linux::calls::simulate;
+use crate::linux::coroutines::{self, Entry, Guest};
+use crate::linux::kernel::base::Errno;
+use crate::linux::process::{next_thread, with};
+
+/// The flags of `clone` that make a thread.
+pub const SHARES_ALL: i32 =
+    libc::CLONE_VM | libc::CLONE_FS | libc::CLONE_FILES | libc::CLONE_SIGHAND | libc::CLONE_THREAD;
+
+/// Beyond so many threads, `clone` fails as at `RLIMIT_NPROC`.
+const THREADS_MAX: usize = 4_096;
+
+/// The operations of `arch_prctl` for the register FS.
+const SET_FS: usize = 0x1002;
+const GET_FS: usize = 0x1003;
+
+/// Carries out `clone` for a thread. It begins with `entry`.
+pub fn start([flags, stack, parent_id, child_id, fs, _]: [usize; 6], entry: Entry) -> Result<usize, Errno> {
+    let has = |flag: i32| flags as i32 & flag != 0;
+    if has(CLONE_SETTLS) && fs >= END {
+        return Err(libc::EPERM);
+    }
+    let mut guest = coroutines::own(|parent| Guest {
+        fs: if has(CLONE_SETTLS) { fs } else { parent.fs },
+        signal_stack: None,
+        cleared_at_end: if has(CLONE_CHILD_CLEARTID) { child_id } else { 0 },
+        ..parent.clone()
+    });
+    guest.registers[REG_RAX] = 0;
+    if stack != 0 {
+        guest.registers[REG_RSP] = stack;
+    }
+    let thread = with(|kernel| {
+        let threads = &mut kernel.process.threads;
+        let thread = (threads.alive.len() < THREADS_MAX).then(|| threads.add()).ok_or(libc::EAGAIN)?;
+        coroutines::add(thread, guest, entry).inspect_err(|_| _ = threads.alive.remove(&thread))?;
+        threads.make_runnable(thread);
+        Ok::<_, Errno>(thread)
+    })?;
+    // Linux ignores a bad address here.
+    for (_, address) in
+        [(CLONE_PARENT_SETTID, parent_id), (CLONE_CHILD_SETTID, child_id)].into_iter().filter(|(flag, _)| has(*flag))
+    {
+        _ = pointer(address).write(thread);
+    }
+    Ok(thread as usize)
+}
+
+/// Carries out `exit`. The last thread ends the process.
+pub fn end(code: usize) -> ! {
+    if with(|kernel| kernel.process.threads.alive.len()) == 1 {
+        // SAFETY: the argument is a number.
+        _ = unsafe { simulate(libc::SYS_exit_group, [code, 0, 0, 0, 0, 0]) };
+    }
+    let word = coroutines::own(|guest| guest.cleared_at_end);
+    _ = pointer(word).write_optional(0_u32);
+    with(|kernel| {
+        kernel.process.threads.wake_futex(word, u32::MAX, 1, &mut kernel.machine.base);
+        kernel.process.threads.end();
+        kernel.process.signals.interrupt_receivers(&mut kernel.process.threads);
+    });
+    coroutines::end(next_thread())
+}
+
+/// Carries out `set_tid_address`.
+pub fn clear_at_end(word: usize) -> usize {
+    coroutines::own(|guest| guest.cleared_at_end = word);
+    with(|kernel| kernel.process.threads.running()) as usize
+}
+
+/// Carries out `arch_prctl`.
+pub fn control(operation: usize, address: usize) -> Result<usize, Errno> {
+    coroutines::own(|guest| match operation {
+        SET_FS if address >= END => Err(libc::EPERM),
+        SET_FS => {
+            guest.fs = address;
+            Ok(0)
+        }
+        GET_FS => pointer(address).write(guest.fs).and(Ok(0)),
+        _ => Err(libc::EINVAL),
+    })
+}
