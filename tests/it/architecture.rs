@@ -59,12 +59,12 @@ const RULES: [Rule; 21] = [
     // Only this crate and the tests of users know a runtime.
     Rule {
         name: "async",
-        inside: &["campaign", "oracle", "os", "sim"],
-        outside: Only(&["postcard", "serde", "tokio"]),
+        inside: &["campaign", "hosting", "oracle", "os", "sim"],
+        outside: Only(&["humantime", "postcard", "regex-lite", "serde", "serde_json", "tokio", "toml"]),
     },
     // Only its tests use the engine, for their random numbers.
     Rule { name: "history", inside: &["campaign", "oracle", "sim"], outside: Anything },
-    Rule { name: "cargo-squall", inside: &["campaign", "history"], outside: Anything },
+    Rule { name: "cargo-squall", inside: &["async", "campaign", "history"], outside: Anything },
     // It only re-exports.
     Rule { name: "squall", inside: &["campaign", "hosting", "oracle", "sim"], outside: Only(&[]) },
     // The scenarios connect the cores with the engine. Snapshots of `kv` are JSON.

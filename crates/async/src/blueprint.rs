@@ -16,6 +16,7 @@ use crate::nurseries::Route;
 use crate::packet::address_of;
 use crate::place::{Call, Host, Place};
 use crate::setup::{Launch, Setup};
+use crate::supervisor::{Supervised, Supervisor};
 
 /// The ordinals of each boot of a client. A restarted one has no calls left, and must not reuse their ordinals for its final calls.
 const ORDINALS_PER_BOOT: u32 = 1 << 20;
@@ -32,6 +33,8 @@ pub(crate) struct Setups {
     pub(crate) of_groups: Vec<Option<SetupOf>>,
     pub(crate) of_other_nodes: Option<SetupOf>,
     pub(crate) of_clients: Option<SetupOf>,
+    /// It takes the place of all others.
+    pub(crate) supervised: Option<Supervised>,
 }
 
 /// The description of a scenario's processes.
@@ -98,6 +101,7 @@ pub(crate) struct Prepared {
     /// Each name with each of its addresses. The first one is the name of this host.
     pub(crate) hosts: Vec<(String, Ipv4Addr)>,
     pub(crate) briefing: Briefing,
+    pub(crate) supervisor: Option<Box<dyn Supervisor>>,
 }
 
 /// Starts a process, and puts the initial files on a new disk. A mistake in the set-up ends the run.
@@ -116,7 +120,11 @@ pub(crate) fn prepare<P: Protocol>(io: &mut Io<'_, P>) -> Prepared {
         sim::note(format_args!("sim: {} is {}", io.id(), place.host().name));
     }
     let program = place.group().unwrap_or(io.scenario());
-    let setup = blueprint.setup(io.id(), &place).split(program, &place.host().name);
+    let (setup, supervisor) = match &blueprint.setups.supervised {
+        Some(supervised) => (supervised.start)(io.id(), &place),
+        None => (blueprint.setup(io.id(), &place), None),
+    };
+    let setup = setup.split(program, &place.host().name);
     let (launch, files) =
         setup.unwrap_or_else(|mistake| sim::not_simulated(&format!("has a set-up with {mistake}"), ""));
     if io.has_new_disk() {
@@ -124,7 +132,7 @@ pub(crate) fn prepare<P: Protocol>(io: &mut Io<'_, P>) -> Prepared {
     }
     let ids = io.nodes().iter().filter(|_| layout.has_groups()).map(|id| (id.to_string(), address_of(*id)));
     let hosts = place.names().map(|(name, host)| (name.to_owned(), host.address)).chain(ids).collect();
-    Prepared { process: blueprint.route.boot(), hosts, briefing: Briefing { place, launch } }
+    Prepared { process: blueprint.route.boot(), hosts, briefing: Briefing { place, launch }, supervisor }
 }
 
 impl Blueprint {
@@ -165,7 +173,7 @@ impl Blueprint {
     }
 
     fn setup(&self, id: NodeId, place: &Place) -> Setup {
-        let Setups { of_groups, of_other_nodes, of_clients } = &self.setups;
+        let Setups { of_groups, of_other_nodes, of_clients, .. } = &self.setups;
         let of_group = place.group.and_then(|group| of_groups[group].as_ref());
         let setup = if id.is_client() { of_clients.as_ref() } else { of_group.or(of_other_nodes.as_ref()) };
         // The engine would blame the program for the panic, and shrink and store the case.

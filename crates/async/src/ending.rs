@@ -19,8 +19,8 @@ pub fn failure_of(result: impl Termination) -> Option<Exit> {
         [] => "main returned an exit code other than 0".to_owned(),
         _ => format!("main returned an error: {}", shortened(lines.join(" "))),
     };
-    (code != ExitCode::SUCCESS)
-        .then(|| Exit { reason, is_clean: Exit::CLEAN_CODES.map(ExitCode::from).contains(&code) })
+    // An `ExitCode` does not tell its number.
+    (1..=u8::MAX).find(|number| ExitCode::from(*number) == code).map(|code| Exit { reason, code })
 }
 
 /// An error can contain a whole file, and its text becomes a part of the stored case.

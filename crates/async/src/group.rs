@@ -11,7 +11,7 @@ use crate::budgets::{Boxed, Budget, EachGroup};
 use crate::host::Vocabulary;
 use crate::layout::Layout;
 use crate::place::Place;
-use crate::program::{Main, Program, block_on, main_of_executable, main_of_node};
+use crate::program::{Main, Program, block_on, main_of_node};
 use crate::setup::Setup;
 
 /// Nodes of a [`cluster`] that run one program, under one name.
@@ -47,10 +47,10 @@ impl Group {
 
     /// Creates a group whose nodes run an [`executable`](crate::executable).
     pub fn executable(name: &str, count: RangeInclusive<u16>, path: impl Into<PathBuf>) -> Group {
-        Group::with_main(name, count, main_of_executable(path.into()))
+        Group::with_main(name, count, Main::Executable(path.into()))
     }
 
-    fn with_main(name: &str, count: RangeInclusive<u16>, main: Main) -> Group {
+    pub(crate) fn with_main(name: &str, count: RangeInclusive<u16>, main: Main) -> Group {
         Group { name: name.to_owned(), count, main, setup: None, budget: Box::new(Boxed(StaticMajority)) }
     }
 

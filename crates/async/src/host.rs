@@ -12,6 +12,7 @@ use crate::ending::{frames_of_program, give_up};
 use crate::output::Printed;
 use crate::packet::Packet;
 use crate::record::{Recorded, Stated, Told, interned};
+use crate::supervisor::{Order, Supervision};
 use crate::wire::{self, Receivers};
 
 /// The vocabulary of hosted programs.
@@ -39,6 +40,8 @@ pub struct Hosted {
     wakes_at: Option<Time>,
     has_got_sigterm: bool,
     printed: Printed,
+    /// It ends with the program.
+    supervision: Option<Supervision>,
     /// The buffer for messages.
     received: Vec<u8>,
 }
@@ -67,7 +70,12 @@ impl Process for Hosted {
     }
 
     fn on_deadline(&mut self, io: &mut Io<'_, Vocabulary>) {
-        self.run(None, io);
+        // The deadline may be that of the supervisor alone.
+        if self.supervision.is_none() || self.wakes_at.is_some_and(|time| time <= io.now()) {
+            self.run(None, io);
+        } else {
+            self.supervise(io);
+        }
     }
 
     fn on_disk(&mut self, request: Request, result: Result<(), sim::DiskError>, io: &mut Io<'_, Vocabulary>) {
@@ -81,19 +89,20 @@ impl Process for Hosted {
     }
 
     fn on_stop(&mut self, stop: Stop, io: &mut Io<'_, Vocabulary>) -> bool {
+        self.supervision = None;
         // After a cut, TCP could repeat an answer whose write never reached the disk.
         self.run(Some(Input::Kill { resets: stop.is_cut_short }), io);
         true
     }
 
     fn next_deadline(&self) -> Option<Time> {
-        self.wakes_at
+        self.wakes_at.into_iter().chain(self.supervision.as_ref().and_then(Supervision::deadline)).min()
     }
 }
 
 impl Hosted {
     fn start(started_ns: u64, remains: Option<Vec<u8>>, io: &mut Io<'_, Vocabulary>) -> Hosted {
-        let Prepared { process, hosts, briefing } = prepare(io);
+        let Prepared { process, hosts, briefing, supervisor } = prepare(io);
         let (disk, mount) = Disk::boot(io);
         io.set_finished(false);
         let mut hosted = Hosted {
@@ -104,6 +113,7 @@ impl Hosted {
             wakes_at: None,
             has_got_sigterm: false,
             printed: Printed::default(),
+            supervision: supervisor.map(Supervision::new),
             received: Vec::new(),
         };
         // The clocks must not show less than those of the last process, which ran ahead of the engine.
@@ -115,10 +125,12 @@ impl Hosted {
             hosts,
             choices: choices::values(io),
             remains,
+            has_input: hosted.supervision.as_ref().is_some_and(Supervision::gives_input),
             disk: mount,
             argument: encode(&briefing),
         };
         hosted.exchange(&encode(&boot), io);
+        hosted.supervise(io);
         hosted
     }
 
@@ -129,6 +141,30 @@ impl Hosted {
     fn run(&mut self, input: Option<Input>, io: &mut Io<'_, Vocabulary>) {
         let step = Step { time: self.clocks(io), trouble: disk::trouble(io), inputs: input.into_iter().collect() };
         self.exchange(&encode(&step), io);
+        self.supervise(io);
+    }
+
+    fn supervise(&mut self, io: &mut Io<'_, Vocabulary>) {
+        match self.supervision.as_mut().and_then(|supervision| supervision.act(io)) {
+            Some(Order::Write(text)) => self.run(Some(Input::Text(text)), io),
+            Some(Order::Restart(reason)) => {
+                self.supervision = None;
+                self.printed.finish(io);
+                io.stop_to_restart(reason);
+            }
+            None => {}
+        }
+    }
+
+    /// Tells the supervisor of the program's end. Returns whether it starts the next program.
+    fn is_replaced(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> bool {
+        let is_replaced = self.supervision.take().is_some_and(|supervision| supervision.end(exit, io));
+        if is_replaced {
+            self.printed.last_read = None;
+            self.printed.finish(io);
+            io.stop_to_restart(&exit.reason);
+        }
+        is_replaced
     }
 
     /// Lets the node run until it waits, and carries out its actions.
@@ -187,7 +223,10 @@ impl Hosted {
             },
             Output::Absent(feature) => io.count(interned(&format!("{ABSENT_PREFIX}{feature}")), 1),
             Output::Disk(output) => self.disk.carry_out(output, io.file_system()),
-            Output::Print(text) => self.printed.print(&text, io),
+            Output::Print(stream, text) => {
+                self.printed.print(&text, io);
+                self.supervision.iter_mut().for_each(|supervision| supervision.hear(stream, &text, io));
+            }
             Output::Tell(message) => self.listen(&message, io),
             Output::Panicked(panic) => self.fail(panic, io),
             Output::Killed { signal: SIGTERM } if self.has_got_sigterm => {
@@ -195,9 +234,10 @@ impl Hosted {
                 io.stop("SIGTERM has no handler");
             }
             Output::Killed { signal } => self.fail(Panic { message: killed_by(signal), ..Panic::default() }, io),
-            Output::Exited(Exit { reason, is_clean }) => {
+            Output::Exited(exit) if self.is_replaced(&exit, io) => {}
+            Output::Exited(exit) => {
                 self.printed.finish(io);
-                if is_clean { io.stop(reason) } else { io.stop_with_error(reason) }
+                if exit.is_clean() { io.stop(exit.reason) } else { io.stop_with_error(exit.reason) }
             }
             Output::Unsupported { limit, way_out } => {
                 self.printed.rescue(io);

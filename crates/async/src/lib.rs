@@ -77,6 +77,9 @@
 //! | `linearizability`, `transactions` | judge the operations |
 //! | `answers` | counts the operations without an answer |
 //! | `host` | the engine's side of a program |
+//! | `supervisor` | the engine's side of a program's input and output |
+//! | `fingerprints` | the hashes of executables and libraries, as knobs |
+//! | `scenario_file` | scenarios of executables from a TOML file, with the feature `toml` |
 //! | `output`, `ending` | the text that a program prints, and the reason of its end |
 //! | `disk` | the files of a program on the disk of the engine |
 //! | `choices` | the choices of the simulated Linux, as knobs |
@@ -90,6 +93,7 @@ mod budgets;
 mod choices;
 mod disk;
 mod ending;
+mod fingerprints;
 mod group;
 mod host;
 mod layout;
@@ -100,8 +104,11 @@ mod packet;
 mod place;
 mod program;
 mod record;
+#[cfg(feature = "toml")]
+pub mod scenario_file;
 mod setup;
 pub mod storage;
+mod supervisor;
 mod transactions;
 mod wire;
 

@@ -29,13 +29,15 @@ pub fn program_of_copy() -> Option<String> {
 pub struct Route {
     program: String,
     arguments: Vec<OsString>,
+    /// Whether a process runs a function of this program, and so sees its addresses.
+    is_linked: bool,
 }
 
 impl Route {
     /// Returns the route to the current place: by the same test, or by the same arguments.
     ///
     /// A thread whose name cannot be that of a test does not tell the way, so it takes the first route to this program.
-    pub fn here(program: &str) -> Route {
+    pub fn here(program: &str, is_linked: bool) -> Route {
         let thread = thread::current();
         let arguments = match thread.name().filter(|name| *name != "main") {
             Some(test) => {
@@ -43,7 +45,7 @@ impl Route {
             }
             None => env::args_os().skip(1).collect(),
         };
-        let here = Route { program: program.to_owned(), arguments };
+        let here = Route { program: program.to_owned(), arguments, is_linked };
         let mut routes = FIRST.lock().unwrap_or_else(PoisonError::into_inner);
         let first = routes.entry(program.to_owned()).or_insert_with(|| here.clone());
         let is_path = |name: &str| name.chars().all(|letter| letter.is_alphanumeric() || "_:#".contains(letter));
@@ -68,7 +70,7 @@ impl Route {
     fn start(&self) -> &'static Nursery {
         let nursery = os::copy_of_program(&self.arguments).and_then(|mut copy| {
             copy.env(PROGRAM, &self.program);
-            Nursery::start(copy)
+            Nursery::start(copy, self.is_linked)
         });
         nursery.unwrap_or_else(|error| {
             let limit = format!("cannot start a copy of this program: {error}");

@@ -23,6 +23,7 @@ use crate::answers::Unanswered;
 use crate::blueprint::{Blueprint, Briefing, Carrier, SetupOf, Setups};
 use crate::choices;
 use crate::ending::failure_of;
+use crate::fingerprints::Fingerprints;
 use crate::host::{Hosted, Vocabulary};
 use crate::layout::Layout;
 use crate::linearizability::Linearizable;
@@ -31,8 +32,14 @@ use crate::place::Place;
 use crate::record;
 use crate::setup::Setup;
 
-/// A program to run on each node. It returns why it has ended.
-pub(crate) type Main = Box<dyn Fn(Place) -> Exit + Send + Sync>;
+/// What a process runs.
+pub(crate) enum Main {
+    /// A function, which returns why it has ended.
+    Linked(Box<dyn Fn(Place) -> Exit + Send + Sync>),
+    Executable(PathBuf),
+    /// Nothing, unless its set-up names an executable.
+    Idle,
+}
 
 /// Builds a scenario from an async program; [`program`], [`blocking_program`], [`executable`] or [`cluster`](crate::cluster) creates it.
 pub struct Program<K = (), V = StaticMajority>
@@ -42,7 +49,7 @@ where
 {
     builder: Builder<Hosted, Hosted, K, V>,
     layout: Layout,
-    setups: Setups,
+    pub(crate) setups: Setups,
     mains: Mains,
 }
 
@@ -76,16 +83,12 @@ pub fn blocking_program<T: Termination>(name: &str, main: impl Fn(Place) -> T + 
 /// The [set-up](Program::setup) gives it its arguments. It must be one process, for x86-64. The guide `docs/guides/executables.md` has the
 /// details.
 pub fn executable(name: &str, path: impl Into<PathBuf>) -> Program {
-    Program::new(name, Layout::default(), vec![main_of_executable(path.into())], Vec::new())
-}
-
-pub(crate) fn main_of_executable(path: PathBuf) -> Main {
-    Box::new(move |_| os::exec(&path))
+    Program::new(name, Layout::default(), vec![Main::Executable(path.into())], Vec::new())
 }
 
 pub(crate) fn main_of_node<T: Termination>(main: impl Fn(Place) -> T + Send + Sync + 'static) -> Main {
-    let returned = || Exit { reason: "returned from its main function".into(), is_clean: true };
-    Box::new(move |place| failure_of(main(place)).unwrap_or_else(returned))
+    let returned = || Exit { reason: "returned from its main function".into(), code: 0 };
+    Main::Linked(Box::new(move |place| failure_of(main(place)).unwrap_or_else(returned)))
 }
 
 pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
@@ -101,7 +104,7 @@ impl Program {
     pub(crate) fn new(name: &str, layout: Layout, nodes: Vec<Main>, of_groups: Vec<Option<SetupOf>>) -> Program {
         // Calls of real processes take longer than those of simulated ones, so there are fewer.
         let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100).bursts(true);
-        let mains = Mains { nodes, client: Box::new(|_| Exit::failed(String::new())), allowed_panics: Vec::new() };
+        let mains = Mains { nodes, client: Main::Idle, allowed_panics: Vec::new() };
         Program { builder, layout, setups: Setups { of_groups, ..Setups::default() }, mains }
     }
 }
@@ -141,13 +144,11 @@ where
     where
         F: Future<Output: Termination>,
     {
-        self.mains.client = Box::new(move |place| {
+        self.mains.client = Main::Linked(Box::new(move |place| {
             block_on(async { failure_of(main(place).await).map(os::exit) });
             record::finished();
-            loop {
-                thread::park();
-            }
-        });
+            idle()
+        }));
         self.scenario(|builder| builder.clients::<Hosted>(count))
     }
 
@@ -264,7 +265,10 @@ where
         let carrier = Carrier::default();
         // With this knob, the report of a failure tells whether it also happens on ext4.
         let builder = builder.default_knob(CRASH_MODEL, 0..=0);
-        let scenario = choices::declare(builder).checks(Unanswered::default()).checks(carrier.clone()).build();
+        let supervised = setups.supervised.iter().flat_map(|supervised| &supervised.executables);
+        let fingerprints = Fingerprints::of(mains.executables().chain(supervised));
+        let builder = fingerprints.declare(choices::declare(builder));
+        let scenario = builder.checks((Unanswered::default(), fingerprints)).checks(carrier.clone()).build();
         let (name, spec) = (scenario.name(), scenario.spec());
         if let Some(refusal) = choices::refusal(&spec.knobs) {
             panic!("scenario `{name}`: {refusal}");
@@ -275,11 +279,12 @@ where
             layout.nodes(),
             spec.nodes
         );
+        let is_linked = mains.all().any(|main| matches!(main, Main::Linked(_)));
         if nurseries::program_of_copy().is_some_and(|program| program == name) {
             os::serve(|briefing| mains.run(postcard::from_bytes(&briefing).expect("the engine sends a `Briefing`")));
         }
         let knobs = spec.knobs.iter().map(|knob| knob.name.clone()).filter(|knob| !knob.starts_with("sim.")).collect();
-        carrier.load(Blueprint { layout, setups, knobs, route: Route::here(name) });
+        carrier.load(Blueprint { layout, setups, knobs, route: Route::here(name, is_linked) });
         scenario
     }
 
@@ -307,12 +312,34 @@ where
 }
 
 impl Mains {
+    fn all(&self) -> impl Iterator<Item = &Main> {
+        self.nodes.iter().chain([&self.client])
+    }
+
+    fn executables(&self) -> impl Iterator<Item = &PathBuf> {
+        self.all().filter_map(|main| if let Main::Executable(path) = main { Some(path) } else { None })
+    }
+
     /// Runs the program of this process to its end. Returns only if it cannot start, with the reason.
-    fn run(self, Briefing { place, launch }: Briefing) -> String {
+    fn run(self, Briefing { place, mut launch }: Briefing) -> String {
         os::watch_panics(self.allowed_panics, || {
             let main = if place.is_client { Some(&self.client) } else { self.nodes.get(place.group.unwrap_or(0)) };
             let main = main.expect("two different scenarios of one test need different names");
-            launch.carry_out().map_or_else(|reason| reason, |()| os::exit(main(place)))
+            let replaced = launch.executable.take().map(|path| Main::Executable(path.into()));
+            if let Err(reason) = launch.carry_out() {
+                return reason;
+            }
+            os::exit(match replaced.as_ref().unwrap_or(main) {
+                Main::Linked(function) => function(place),
+                Main::Executable(path) => os::exec(path),
+                Main::Idle => idle(),
+            })
         })
+    }
+}
+
+fn idle() -> ! {
+    loop {
+        thread::park();
     }
 }

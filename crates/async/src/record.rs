@@ -33,10 +33,16 @@ pub struct Recorded {
 }
 
 impl Recorded {
-    fn new<T: Serialize + Debug>(value: &T) -> Recorded {
+    pub(crate) fn new<T: Serialize + Debug>(value: &T) -> Recorded {
         let bytes = postcard::to_allocvec(value);
         let bytes = bytes.unwrap_or_else(|error| panic!("cannot serialise {}: {error}", type_name::<T>()));
         Recorded { kind: type_name::<T>().into(), text: format!("{value:?}"), bytes }
+    }
+
+    /// Records a `String` that a trace shows without quotes.
+    #[cfg(feature = "toml")]
+    pub(crate) fn of_text(text: String) -> Recorded {
+        Recorded { text: text.clone(), ..Recorded::new(&text) }
     }
 
     /// Returns the value, or `None` if it has another type.

@@ -15,6 +15,9 @@ const FILES_MAX: usize = 10_000;
 /// The folders whose content the kernel makes up.
 const FOLDERS_OF_KERNEL: [&str; 3] = ["/dev", "/proc", "/sys"];
 
+/// The default folders of a node's executables.
+pub(crate) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
 /// What a program finds at its start: arguments, variables, a working folder and files.
 ///
 /// ```
@@ -37,6 +40,8 @@ pub struct Setup {
     current_dir: Option<PathBuf>,
     /// A folder has no content.
     files: Vec<(PathBuf, Option<Vec<u8>>)>,
+    /// What the process runs in place of its program.
+    pub(crate) executable: Option<PathBuf>,
 }
 
 impl Setup {
@@ -115,18 +120,18 @@ impl Setup {
 
     /// Checks the set-up, and splits it into the parts for the process and for the disk. An error is the end of a sentence.
     pub(crate) fn split(self, program: &str, host: &str) -> Result<(Launch, Files), String> {
-        let Setup { arguments, variables, current_dir, files } = self;
+        let Setup { arguments, variables, current_dir, files, executable } = self;
         if arguments.len() > os::ARGUMENTS_MAX {
             return Err(format!("{} arguments: expected at most {}", arguments.len(), os::ARGUMENTS_MAX));
         }
         let arguments = [OsString::from(program)].into_iter().chain(arguments);
-        let path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-        let defaults = [("HOME", "/"), ("HOSTNAME", host), ("PATH", path), ("TZ", "UTC")];
+        let defaults = [("HOME", "/"), ("HOSTNAME", host), ("PATH", PATH), ("TZ", "UTC")];
         let launch = Launch {
             arguments: arguments.map(|argument| text("argument", &argument)).collect::<Result<_, _>>()?,
             defaults: defaults.iter().map(variable).collect::<Result<_, _>>()?,
             variables: variables.iter().map(variable).collect::<Result<_, _>>()?,
             current_dir: current_dir.map(|path| working_folder(&path)).transpose()?,
+            executable: executable.map(PathBuf::into_os_string),
         };
         let files = named(files, launch.current_dir.as_deref())?;
         Ok((launch, files))
@@ -150,6 +155,7 @@ pub(crate) struct Launch {
     defaults: Vec<CString>,
     variables: Vec<CString>,
     current_dir: Option<String>,
+    pub(crate) executable: Option<OsString>,
 }
 
 impl Launch {

@@ -26,6 +26,8 @@ pub struct Boot {
     pub choices: [u64; Choice::ALL.len()],
     /// The [`Output::Remains`] of the last process, if the machine has kept running.
     pub remains: Option<Vec<u8>>,
+    /// Whether stdin is a pipe for [`Input::Text`], and not `/dev/null`.
+    pub has_input: bool,
     /// The files.
     pub disk: Mount,
     /// Bytes for the program.
@@ -65,6 +67,8 @@ pub enum Input {
         /// The error, if the sync failed.
         error: Option<DiskError>,
     },
+    /// Text for stdin. What does not fit into the pipe is lost.
+    Text(String),
     /// The process receives `SIGTERM`.
     Terminate,
     /// The process was stopped, and receives `SIGCONT`.
@@ -108,7 +112,7 @@ pub enum Output {
     /// An action on the disk.
     Disk(DiskOutput),
     /// The program printed this text.
-    Print(#[serde(with = "serde_bytes")] Vec<u8>),
+    Print(Stream, #[serde(with = "serde_bytes")] Vec<u8>),
     /// Bytes of the program for the host.
     Tell(#[serde(with = "serde_bytes")] Vec<u8>),
     /// The program panicked. It answers the next step with its [`Backtrace`](Self::Backtrace), if it has one.
@@ -135,13 +139,22 @@ pub enum Output {
     Remains(Vec<u8>),
 }
 
+/// An output of a program.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Stream {
+    /// The standard output.
+    Stdout,
+    /// The standard error.
+    Stderr,
+}
+
 /// The end of a program by its own decision.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Exit {
     /// The reason, as part of a sentence.
     pub reason: String,
-    /// Whether its code is one of the [`CLEAN_CODES`](Self::CLEAN_CODES).
-    pub is_clean: bool,
+    /// Its exit code.
+    pub code: u8,
 }
 
 impl Exit {
@@ -150,7 +163,12 @@ impl Exit {
 
     /// Returns an end by an error.
     pub fn failed(reason: String) -> Exit {
-        Exit { reason, is_clean: false }
+        Exit { reason, code: 1 }
+    }
+
+    /// Whether its code is one of the [`CLEAN_CODES`](Self::CLEAN_CODES).
+    pub fn is_clean(&self) -> bool {
+        Exit::CLEAN_CODES.contains(&self.code)
     }
 }
 

@@ -66,11 +66,12 @@ impl Order {
 static NURSERIES: Mutex<Vec<&'static Nursery>> = Mutex::new(Vec::new());
 
 impl Nursery {
-    /// Starts a [copy of this program](crate::copy_of_program), which must call [`serve`].
+    /// Starts a [copy of this program](crate::copy_of_program), which must call [`serve`]. If its nodes only
+    /// [run executables](crate::exec), it needs no `fixed_addresses`. Docker refuses them.
     ///
     /// # Errors
     /// Returns the error of the operating system.
-    pub fn start(mut copy: Command) -> io::Result<&'static Nursery> {
+    pub fn start(mut copy: Command, fixed_addresses: bool) -> io::Result<&'static Nursery> {
         let memory = Memory::new()?;
         let (orders, other) = UnixStream::pair()?;
         // In a group of its own it does not receive Ctrl-C, which the engine handles.
@@ -81,7 +82,7 @@ impl Nursery {
             copy.pre_exec(move || {
                 close_inherited_at_exec();
                 // Programs hash addresses, so they must be the same in each copy.
-                let is_ready = libc::personality(libc::ADDR_NO_RANDOMIZE as libc::c_ulong) >= 0
+                let is_ready = (!fixed_addresses || libc::personality(libc::ADDR_NO_RANDOMIZE as libc::c_ulong) >= 0)
                     && libc::dup2(descriptor, MEMORY) >= 0
                     // If both numbers are equal, `dup2` does nothing, and the descriptor would be closed by the exec.
                     && libc::fcntl(MEMORY, libc::F_SETFD, 0) >= 0;

@@ -29,6 +29,9 @@ pub const SIGCONT_PPM: &str = "sim.os.sigcont_ppm";
 /// The knob with the time from SIGTERM to the kill, in nanoseconds. Without it, or at 0, the time is 2 s.
 pub const GRACE_NS: &str = "sim.grace_ns";
 
+/// The prefix of knobs that only record a hash of an input, such as an executable. A case may have any of them, with any value.
+pub const FINGERPRINT_PREFIX: &str = "sim.fingerprint.";
+
 const MINUTE_NS: u64 = 60_000_000_000;
 
 /// The chance of an unsynced write to survive a crash.
@@ -64,6 +67,11 @@ pub(crate) fn is_choice(name: &str) -> bool {
     name.starts_with(CHOICE_PREFIX)
 }
 
+/// Whether a knob is a [fingerprint](FINGERPRINT_PREFIX).
+pub(crate) fn is_fingerprint(name: &str) -> bool {
+    name.starts_with(FINGERPRINT_PREFIX)
+}
+
 /// Returns the values that a case may give to a knob. The range of a choice limits only fresh seeds: a scenario that turns one off
 /// must still run its stored cases.
 fn allowed(knob: &Knob) -> RangeInclusive<u64> {
@@ -82,7 +90,7 @@ pub(crate) struct Knobs<'a>(Vec<Declared<'a>>);
 impl<'a> Knobs<'a> {
     /// Layers above the engine declare their knobs in the `Spec`. 0 turns each of them off.
     pub(crate) fn of(spec: &'a Spec) -> Knobs<'a> {
-        let own = spec.knobs.iter().map(|knob| Declared {
+        let own = spec.knobs.iter().filter(|knob| !is_fingerprint(&knob.name)).map(|knob| Declared {
             name: &knob.name,
             values: allowed(knob),
             off: knob.name.starts_with(PREFIX).then_some(0),
@@ -95,9 +103,9 @@ impl<'a> Knobs<'a> {
         let mut absent = self.absent(values).peekable();
         // The search is slow, and shrinking validates thousands of short runs.
         let is_suspect = absent.peek().is_some() || values.len() > self.0.len();
-        let unknown = values
-            .keys()
-            .find(|name| is_suspect && *name != CRASH_MODEL && self.0.iter().all(|knob| knob.name != *name));
+        let is_free = |name: &str| name == CRASH_MODEL || is_fingerprint(name);
+        let unknown =
+            values.keys().find(|name| is_suspect && !is_free(name) && self.0.iter().all(|knob| knob.name != *name));
         let outside = |knob @ Declared { name, values: range, .. }: &Declared<'_>| {
             let value = values.get(*name).filter(|value| !knob.allows(**value))?;
             Some(format!("knob `{name}` is {value}: expected {} to {}", range.start(), range.end()))
@@ -111,7 +119,7 @@ impl<'a> Knobs<'a> {
 
     /// Adds the missing knobs to values that fit.
     pub(crate) fn complete(&self, values: &mut BTreeMap<String, u64>) {
-        if values.len() < self.0.len() + usize::from(values.contains_key(CRASH_MODEL)) {
+        if self.absent(values).next().is_some() {
             for knob in &self.0 {
                 knob.off.into_iter().for_each(|off| _ = values.entry(knob.name.to_owned()).or_insert(off));
             }

@@ -125,7 +125,7 @@ pub fn write_back(descriptor: c_int, at: i64, len: i64, flags: u32) -> Result<()
 /// Checks the hint of `fadvise`.
 pub fn advise(descriptor: c_int, at: i64, len: i64, advice: c_int) -> Result<(), Errno> {
     with(|kernel| match object(kernel, descriptor).map(|object| &kernel.machine.object(object).kind)? {
-        Kind::Pipe(_) | Kind::Output => Err(ESPIPE),
+        Kind::Pipe(_) | Kind::Output(_) => Err(ESPIPE),
         _ if at < 0 || len < 0 || !(libc::POSIX_FADV_NORMAL..=libc::POSIX_FADV_NOREUSE).contains(&advice) => {
             Err(EINVAL)
         }
@@ -146,7 +146,7 @@ pub fn seek(descriptor: c_int, offset: i64, whence: c_int) -> Result<u64, Errno>
     with(|kernel| match object(kernel, descriptor).map(|object| kernel.machine.parts(object))? {
         _ if !(libc::SEEK_SET..=libc::SEEK_HOLE).contains(&whence) => Err(EINVAL),
         (Kind::File(file), files, _) => files.seek(file, offset, whence),
-        (Kind::Socket(_) | Kind::Pipe(_) | Kind::Output, ..) => Err(ESPIPE),
+        (Kind::Socket(_) | Kind::Pipe(_) | Kind::Output(_), ..) => Err(ESPIPE),
         _ => Ok(0),
     })
 }
@@ -180,7 +180,7 @@ pub fn allocate(descriptor: c_int, mode: c_int, at: i64, len: i64) -> Result<(),
             0 | FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE => kernel.machine.object(object).check_writable(),
             _ => Err(kernel.machine.base.lack("FALLOC_FL_COLLAPSE_RANGE", libc::EOPNOTSUPP)),
         }?;
-        let is_pipe = matches!(kernel.machine.object(object).kind, Kind::Pipe(_) | Kind::Output);
+        let is_pipe = matches!(kernel.machine.object(object).kind, Kind::Pipe(_) | Kind::Output(_));
         let file = regular(kernel, object).ok_or(if is_pipe { ESPIPE } else { libc::ENODEV })?;
         kernel.machine.files.allocate(file, mode, at as u64..at as u64 + len as u64, &mut kernel.machine.base)
     })

@@ -94,7 +94,7 @@ fn existing(kernel: &mut Kernel, spot: &Spot, found: Found, flags: c_int) -> Res
         Found::Invented(path, _) => Kind::File(OpenFile::invented(path, None)),
         // A link of `/proc/self/fd`, such as `/dev/stderr`.
         Found::Open(object) => match kernel.machine.object(object).kind {
-            Kind::Output => Kind::Output,
+            Kind::Output(stream) => Kind::Output(stream),
             Kind::Pipe(_) => return Err(Limit::ReopenedPipe.into()),
             _ => return Err(libc::ENXIO),
         },

@@ -306,7 +306,7 @@ fn facts(kernel: &mut Kernel) -> Facts {
         Kind::Device(device) => device_path(*device).into(),
         Kind::Socket(_) => format!("socket:[{id}]"),
         Kind::Pipe(pipe) => format!("pipe:[{pipe}]"),
-        Kind::Output => format!("pipe:[{id}]"),
+        Kind::Output(_) => format!("pipe:[{id}]"),
         Kind::Event(_) => "anon_inode:[eventfd]".into(),
         Kind::Timer(..) => "anon_inode:[timerfd]".into(),
         Kind::Signals(_) => "anon_inode:[signalfd]".into(),

@@ -71,7 +71,7 @@ pub fn of(kernel: &Kernel, found: &Found) -> Result<stat64, Errno> {
         Found::Open(id) => match kernel.machine.object(id).kind {
             Kind::Socket(_) => plain(id, S_IFSOCK | 0o777),
             Kind::Pipe(pipe) => plain(pipe, S_IFIFO | 0o600),
-            Kind::Output => plain(id, S_IFIFO | 0o600),
+            Kind::Output(_) => plain(id, S_IFIFO | 0o600),
             _ => plain(id, 0o600),
         },
         Found::Nothing => return Err(libc::ENOENT),

@@ -69,7 +69,7 @@ fn fail(error: Errno) -> Result<(), Errno> {
 
 fn exit(code: c_int) {
     // Linux keeps only the lowest byte of the code.
-    process::exit(Exit { reason: format!("called exit({code})"), is_clean: Exit::CLEAN_CODES.contains(&(code as u8)) })
+    process::exit(Exit { reason: format!("called exit({code})"), code: code as u8 })
 }
 
 table! {

@@ -4,6 +4,7 @@ use std::ffi::c_int;
 
 use libc::{EAGAIN, EPIPE, ESPIPE};
 
+use crate::message::Stream;
 use super::memory::{Argument, Buffers};
 use super::paths::opened;
 use super::waiting::{Patience, holding};
@@ -131,7 +132,7 @@ fn write_as(
     wishes: c_int,
 ) -> Result<usize, Errno> {
     enum Way {
-        Output,
+        Output(Stream),
         Socket,
         File,
         /// An `eventfd` takes each buffer as a write of its own.
@@ -142,7 +143,7 @@ fn write_as(
         let (flags, way) = with(|kernel| {
             check_position(kernel, object, at).and(kernel.machine.object(object).check_writable())?;
             let way = match kernel.machine.object(object).kind {
-                Kind::Output => Way::Output,
+                Kind::Output(stream) => Way::Output(stream),
                 Kind::Socket(_) => Way::Socket,
                 Kind::File(_) => Way::File,
                 Kind::Epoll(_) | Kind::Timer(..) | Kind::Signals(_) => return Err(libc::EINVAL),
@@ -158,7 +159,7 @@ fn write_as(
         }
         check_wishes(object, at, len, wishes)?;
         match way {
-            Way::Output => from.take(len).map(|text| with(|kernel| kernel.print(text))).and(Ok(len)),
+            Way::Output(stream) => from.take(len).map(|text| with(|kernel| kernel.print(stream, text))).and(Ok(len)),
             Way::Socket => messages::send_to(object, &mut from, None, &[], 0),
             Way::File => files::write(object, granted(flags, wishes), at, &mut from),
             Way::InParts(patience) => {

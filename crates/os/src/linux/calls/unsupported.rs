@@ -30,7 +30,7 @@ limits! {
     InheritedDescriptor: "a socket, pipe or removed file that the test has opened", "open it within the program";
     InterfaceRequest: "an `ioctl` for the settings of a network interface", "ask `getifaddrs` instead";
     NamedPipe: "a named pipe", "use a Unix socket";
-    NetlinkRequest: "a netlink request other than for all interfaces or addresses", "ask `getifaddrs` or `ProgramContext::host` instead";
+    NetlinkRequest: "a netlink request other than for all interfaces, addresses or routes", "ask `getifaddrs` or `ProgramContext::host` instead";
     PacketPipe: "`O_DIRECT` for a pipe", "use a pair of `SOCK_SEQPACKET` sockets";
     PassedDescriptors: "a control message of `SOL_SOCKET`, such as `SCM_RIGHTS`", "share the descriptor between threads directly";
     PathEncoding: "a path that is not UTF-8", "choose another name in this test";

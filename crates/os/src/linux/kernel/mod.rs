@@ -40,7 +40,7 @@ use self::process::threads::{Awaited, Breaks, Ending, ThreadId, Wait};
 use self::process::{Descriptor, Process};
 use crate::choice::Choice;
 use crate::disk::ROOT;
-use crate::message::{Boot, Input, Output, Pause, Step, Time};
+use crate::message::{Boot, Input, Output, Pause, Step, Stream, Time};
 
 /// The operating system of one node.
 pub struct Kernel {
@@ -48,6 +48,8 @@ pub struct Kernel {
     pub process: Process,
     /// A thread, and a copy of the text that it prints.
     pub copied: Option<(ThreadId, Vec<u8>)>,
+    /// The other end of stdin, if that is a pipe.
+    input: Option<Id>,
     /// The processor's counter.
     counter: u64,
     /// The monotonic time at which the last step began.
@@ -101,6 +103,7 @@ impl Kernel {
             machine: Machine::boot(boot, real, &mut order),
             process: Process::new(boot.time.monotonic_ns),
             copied: None,
+            input: None,
             counter: 0,
             stepped_ns: boot.time.monotonic_ns,
             reads: 0,
@@ -112,9 +115,17 @@ impl Kernel {
         let main = kernel.process.threads.add();
         kernel.process.threads.make_runnable(main);
         kernel.next_thread();
-        let output = || (Kind::Output, libc::O_WRONLY);
-        for (kind, flags) in [(Kind::Device(Device::Null), libc::O_RDONLY), output(), output()] {
-            kernel.open(kind, flags).expect("a new process has free descriptors");
+        let stdin = if boot.has_input {
+            let [reader, writer] = kernel.machine.open_pipe(0);
+            kernel.input = Some(writer);
+            reader
+        } else {
+            kernel.machine.open(Kind::Device(Device::Null), libc::O_RDONLY)
+        };
+        let [stdout, stderr] =
+            [Stream::Stdout, Stream::Stderr].map(|stream| kernel.machine.open(Kind::Output(stream), libc::O_WRONLY));
+        for object in [stdin, stdout, stderr] {
+            kernel.describe(object, 0, 0).expect("a new process has free descriptors");
         }
         kernel
     }
@@ -285,12 +296,11 @@ impl Kernel {
         self.machine.base.outputs.push(output);
     }
 
-    /// Writes to stdout or stderr.
-    pub fn print(&mut self, text: Vec<u8>) {
+    pub fn print(&mut self, stream: Stream, text: Vec<u8>) {
         if let Some((_, copy)) = self.copied.as_mut().filter(|(thread, _)| *thread == self.process.threads.running()) {
             copy.extend_from_slice(&text);
         }
-        self.output(Output::Print(text));
+        self.output(Output::Print(stream, text));
     }
 
     /// Takes the actions for the engine. `is_busy` tells that a thread could go on.
@@ -345,6 +355,11 @@ impl Kernel {
                 self.machine.files.synced(ticket, error, &mut self.machine.base);
                 self.process.threads.wake(Awaited::Sync(ticket));
             }
+            Input::Text(text) => {
+                if let Some((pipe, base)) = self.input.and_then(|writer| self.machine.pipe(writer)) {
+                    pipe.offer(text.as_bytes(), base);
+                }
+            }
             Input::Terminate if self.process.signals.ends_process(libc::SIGTERM, &self.process.threads) => {
                 self.output(Output::Killed { signal: libc::SIGTERM });
                 self.end_process();
@@ -368,5 +383,6 @@ impl Kernel {
     /// Lets no thread run again.
     pub fn end_process(&mut self) {
         self.process = Process::new(self.process.started_ns);
+        self.input = None;
     }
 }

@@ -86,6 +86,14 @@ impl Pipe {
         Ok(room - into.left())
     }
 
+    /// Writes bytes from outside of the node, as far as they fit.
+    pub fn offer(&mut self, bytes: &[u8], base: &mut Base) {
+        let Some(reader) = self.reader else { return };
+        let room = self.pages_max.saturating_sub(self.pages.len());
+        self.pages.extend(bytes.chunks(PAGE_LEN).take(room).map(|page| (page.to_vec(), 0)));
+        base.wake(reader, READABLE);
+    }
+
     pub fn write(&mut self, from: &mut dyn Buffer, base: &mut Base) -> Result<usize, Errno> {
         let len = from.left();
         if len == 0 {

@@ -53,6 +53,9 @@ pub fn exec(program: &Path) -> Exit {
             "link it as a position-independent executable",
         );
     }
+    if (libc::qsort as *const () as usize) < space::END {
+        give_up("needs the low addresses, where Linux has put libc".into(), "limit the stack, as with `ulimit -s 8192`");
+    }
     match load(program).and_then(entry::begin) {
         Ok(()) => coroutines::resume(),
         Err(error) if has_disk_error() => Exit::failed(format!("cannot load {program:?}: {error}")),

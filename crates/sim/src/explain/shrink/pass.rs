@@ -8,7 +8,7 @@ use super::size::READABLE_FAULTS;
 use super::sweep::Sweep;
 use crate::case::crash_model::CRASH_MODEL;
 use crate::case::fault::{Fate, Fault, FaultKind};
-use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM, is_choice};
+use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM, is_choice, is_fingerprint};
 use crate::case::moment::{Moment, ON_RECOVERY};
 use crate::case::plan::{Item, Point, When};
 use crate::case::spec::{FINISH_NS, Spec};
@@ -352,7 +352,7 @@ fn knobs(case: &Case, spec: &Spec) -> Vec<Edit> {
     let is_fault_free = |(name, value): &(&String, &u64)| *name == UNSYNCED_KEPT_PPM && **value == u64::from(PPM);
     // After the fix of the bug, the case must still wait for the last reads of its clients. A choice is only on or off.
     // No crash model is simpler than another.
-    let is_fixed = |name: &str| name == FINISH_NS || name == CRASH_MODEL || is_choice(name);
+    let is_fixed = |name: &str| name == FINISH_NS || name == CRASH_MODEL || is_choice(name) || is_fingerprint(name);
     case.knobs.iter().filter(|knob| !is_fault_free(knob) && !is_fixed(knob.0)).flat_map(edits).collect()
 }
 

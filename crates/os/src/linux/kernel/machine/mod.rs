@@ -25,7 +25,7 @@ use super::net::udp::Datagrams;
 use super::pipe::Pipe;
 use super::unix::UnixSockets;
 use crate::disk::FileId;
-use crate::message::Boot;
+use crate::message::{Boot, Stream};
 use crate::packet::Packet;
 
 pub struct Machine {
@@ -78,8 +78,7 @@ pub enum Kind {
     Epoll(Epoll),
     File(OpenFile),
     Device(Device),
-    /// stdout or stderr.
-    Output,
+    Output(Stream),
     /// What the test has opened before the node started, with the path that the real kernel shows for it.
     Inherited {
         name: String,
@@ -221,7 +220,7 @@ impl Machine {
             Kind::Timer(..) => self.timers.retain(|timer| *timer != id),
             Kind::File(file) => self.files.close(id, &file, &mut self.base),
             Kind::Event(_) | Kind::Signals(_) | Kind::Epoll(_) | Kind::Device(_) => {}
-            Kind::Output | Kind::Inherited { .. } => {}
+            Kind::Output(_) | Kind::Inherited { .. } => {}
         }
     }
 
@@ -238,7 +237,7 @@ impl Machine {
             Kind::Signals(mask) => when(mask & self.pending_signals != 0, counters::READABLE),
             Kind::Epoll(_) => when(self.has_events(id), READABLE),
             Kind::File(_) | Kind::Device(_) | Kind::Inherited { .. } => READABLE | WRITABLE,
-            Kind::Output => WRITABLE,
+            Kind::Output(_) => WRITABLE,
         }
     }
 

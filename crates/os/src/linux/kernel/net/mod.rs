@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `address` | addresses as programs write them, and routes |
 //! | `endpoint` | the addresses of a socket, and the rules for sharing a port |
-//! | `netlink` | the lists of interfaces and addresses |
+//! | `netlink` | the lists of interfaces, addresses and routes |
 //! | `udp` | all UDP sockets |
 //! | `transport` | one side of a TCP connection on the wire |
 //! | `tcp` | one TCP socket |

@@ -1,4 +1,4 @@
-//! Sockets of rtnetlink, as far as `getifaddrs` needs them: they list the interfaces and their addresses.
+//! Sockets of rtnetlink, as far as a server needs them to find its address: they list interfaces, addresses and routes.
 
 use std::collections::VecDeque;
 use std::net::{Ipv4Addr, Ipv6Addr};
@@ -54,6 +54,7 @@ impl Netlink {
             _ if flags & libc::NLM_F_DUMP as u16 == 0 => return false,
             libc::RTM_GETLINK => (libc::RTM_NEWLINK, links(host.0)),
             libc::RTM_GETADDR => (libc::RTM_NEWADDR, addresses(host.0)),
+            libc::RTM_GETROUTE => (libc::RTM_NEWROUTE, routes(host.0)),
             _ => return false,
         };
         bodies.retain(|body| kind == libc::RTM_NEWLINK || family == 0 || body[0] == family);
@@ -127,5 +128,20 @@ fn addresses(host: Ipv4Addr) -> Vec<Vec<u8>> {
         ),
         address(AF_INET6, 128, 1, &[(peer, &Ipv6Addr::LOCALHOST.octets())]),
         address(AF_INET6, 64, 2, &[(peer, &v6_of(host).octets())]),
+    ]
+}
+
+/// Returns the main table. All hosts share one link, so no route has a gateway, and none is a default route.
+fn routes(host: Ipv4Addr) -> Vec<Vec<u8>> {
+    let route = |family: i32, prefix: u8, scope: u8, attributes: &[(u16, &[u8])]| {
+        let fixed = [family as u8, prefix, 0, 0, libc::RT_TABLE_MAIN, libc::RTPROT_KERNEL, scope, libc::RTN_UNICAST];
+        let (table, interface) = (u32::from(libc::RT_TABLE_MAIN).to_ne_bytes(), 2_u32.to_ne_bytes());
+        let attributes = [&[(libc::RTA_TABLE, &table[..])], attributes, &[(libc::RTA_OIF, &interface)]].concat();
+        body(&[&fixed, &[0; 4]], &attributes)
+    };
+    let (own, own_v6) = (host.octets(), v6_of(host).to_bits());
+    vec![
+        route(AF_INET, 8, libc::RT_SCOPE_LINK, &[(libc::RTA_DST, &[own[0], 0, 0, 0]), (libc::RTA_PREFSRC, &own)]),
+        route(AF_INET6, 64, libc::RT_SCOPE_UNIVERSE, &[(libc::RTA_DST, &(own_v6 >> 64 << 64).to_be_bytes())]),
     ]
 }

@@ -1,0 +1,214 @@
+//! The stages of a client's machine: it waits for the nodes, runs the set-up, the client and the check.
+//!
+//! A process runs one executable, so each stage is a boot of its own. The disk stays.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use os::message::{Exit, Stream};
+use sim::{Io, NodeId, Time};
+
+use super::command::Command;
+use super::dialogue::{Dialogue, Rules};
+use super::format::{Description, Program};
+use super::progress::{self, Stage, of_client, state};
+use super::properties::{CHECK, CHECK_PASSED, CLIENT};
+use crate::ending::shortened;
+use crate::host::Vocabulary;
+use crate::place::Place;
+use crate::setup::Setup;
+use crate::supervisor::{Order, Supervisor};
+
+/// The time between two looks at the other processes.
+const POLL: Duration = Duration::from_millis(50);
+
+/// The longest try of the set-up. Its connection to a node that has crashed would hang for minutes.
+const SETUP_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The programs of the clients' machines.
+pub(super) struct Clients {
+    setup: Option<Command>,
+    client: Option<Command>,
+    check: Option<Command>,
+    rules: Option<Rules>,
+}
+
+impl Clients {
+    /// `command` checks the program of a key.
+    pub(super) fn new(
+        description: &Description,
+        mut command: impl FnMut(&str, Program) -> Result<Command, String>,
+    ) -> Result<Clients, String> {
+        let Description { setup, check, clients, .. } = description;
+        let mut of = |key, words: Option<_>| words.map(|words| command(key, description.of_client(words))).transpose();
+        Ok(Clients {
+            setup: of("setup", setup.as_ref())?,
+            client: of("clients", clients.as_ref().map(|clients| &clients.command))?,
+            check: of("check", check.as_ref())?,
+            rules: clients.as_ref().and_then(Rules::of),
+        })
+    }
+
+    pub(super) fn commands(&self) -> impl Iterator<Item = &Command> {
+        [&self.setup, &self.client, &self.check].into_iter().flatten()
+    }
+
+    pub(super) fn boot(self: &Arc<Self>, id: NodeId, place: &Place) -> (Setup, Option<Box<dyn Supervisor>>) {
+        let stage = of_client(id, |machine| {
+            // Only the first boot has calls.
+            machine.planned.extend(place.calls.iter().map(|call| call.ordinal));
+            machine.stage
+        });
+        let command = match stage {
+            Stage::SettingUp => self.setup.as_ref(),
+            Stage::Working => self.client.as_ref(),
+            Stage::Checking => self.check.as_ref(),
+            Stage::Waiting | Stage::Resting | Stage::Done => None,
+        };
+        // Only the first boot installs files.
+        let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, place));
+        let setup = command.into_iter().fold(setup, |setup, command| command.launch(setup, place));
+        let dialogue = self.rules.clone().filter(|_| stage == Stage::Working).map(Dialogue::new);
+        (setup, Some(Box::new(Client { clients: self.clone(), stage, dialogue, last_line: None, deadline: None })))
+    }
+
+    fn after_work(&self) -> Stage {
+        if self.check.is_some() { Stage::Resting } else { Stage::Done }
+    }
+}
+
+/// The supervisor for one boot.
+struct Client {
+    clients: Arc<Clients>,
+    stage: Stage,
+    dialogue: Option<Dialogue>,
+    last_line: Option<String>,
+    deadline: Option<Time>,
+}
+
+impl Client {
+    fn enter(&mut self, stage: Stage, io: &mut Io<'_, Vocabulary>) {
+        self.stage = stage;
+        of_client(io.id(), |machine| (machine.stage, machine.setback) = (stage, None));
+        if stage == Stage::Done {
+            state("finished", 0, format_args!("has finished"), io);
+        }
+    }
+
+    fn start(&mut self, stage: Stage, what: &str, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        self.enter(stage, io);
+        Some(Order::Restart(format!("the {what} starts")))
+    }
+
+    fn poll(&mut self, io: &Io<'_, Vocabulary>) -> Option<Order> {
+        self.deadline = Some(io.now() + POLL);
+        None
+    }
+
+    /// Describes the end of a program, as a sentence without its subject.
+    fn ending(&self, exit: &Exit) -> String {
+        let printed = self.last_line.clone().map(|line| format!(" after the line {:?}", shortened(line)));
+        format!("{}{}", exit.reason, printed.unwrap_or_default())
+    }
+
+    fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        match progress::with(|progress| (progress.has_started(), progress.is_set_up)) {
+            (true, false) if io.id() == io.clients()[0] => self.start(Stage::SettingUp, "set-up", io),
+            (true, true) if self.clients.client.is_some() => self.start(Stage::Working, "client", io),
+            (true, true) => {
+                self.enter(self.clients.after_work(), io);
+                self.act(io)
+            }
+            _ => self.poll(io),
+        }
+    }
+
+    fn work(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        match &mut self.dialogue {
+            Some(dialogue) if dialogue.is_over(io) => {
+                self.enter(self.clients.after_work(), io);
+                self.act(io)
+            }
+            Some(dialogue) => {
+                let order = dialogue.act(io);
+                self.deadline = Some(dialogue.deadline);
+                order
+            }
+            None if io.is_healed() => {
+                self.enter(self.clients.after_work(), io);
+                Some(Order::Restart("the faults have ended".into()))
+            }
+            None => {
+                self.deadline = Some(io.now() + io.until_heal().max(Duration::from_nanos(1)));
+                None
+            }
+        }
+    }
+}
+
+impl Supervisor for Client {
+    fn gives_input(&self) -> bool {
+        self.dialogue.is_some()
+    }
+
+    fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
+        match &mut self.dialogue {
+            _ if line.trim().is_empty() => {}
+            Some(dialogue) if stream == Stream::Stdout => dialogue.hear(line, io),
+            _ => self.last_line = Some(line.to_owned()),
+        }
+    }
+
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> bool {
+        let ending = self.ending(exit);
+        match (self.stage, exit.code) {
+            _ if self.dialogue.is_some() => return false,
+            (Stage::SettingUp, 0) => {
+                progress::with(|progress| progress.is_set_up = true);
+                state("set_up", 0, format_args!("has set the service up"), io);
+                self.enter(if self.clients.client.is_some() { Stage::Working } else { Stage::Waiting }, io);
+            }
+            // Faults strike during the set-up too.
+            (Stage::SettingUp, _) => of_client(io.id(), |machine| machine.setback = Some(ending)),
+            (Stage::Working, code) => {
+                if code != 0 {
+                    state(CLIENT.broken, 0, format_args!("ran its script, which {ending}"), io);
+                }
+                self.enter(self.clients.after_work(), io);
+            }
+            (Stage::Checking, code) => {
+                let label = if code == 0 { CHECK_PASSED } else { CHECK.broken };
+                state(label, 0, format_args!("ran the check, which {ending}"), io);
+                self.enter(Stage::Done, io);
+            }
+            (Stage::Waiting | Stage::Resting | Stage::Done, _) => return false,
+        }
+        true
+    }
+
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        // The property `recovery` lets the run wait.
+        io.set_finished(true);
+        self.deadline = None;
+        match self.stage {
+            Stage::Waiting => self.wait(io),
+            Stage::SettingUp if io.now().as_duration() >= SETUP_TIMEOUT => {
+                let what = format!("did not end within {SETUP_TIMEOUT:?}");
+                of_client(io.id(), |machine| machine.setback = Some(what.clone()));
+                Some(Order::Restart(format!("the set-up {what}")))
+            }
+            Stage::SettingUp => {
+                self.deadline = Some(Time::from_duration(SETUP_TIMEOUT));
+                None
+            }
+            Stage::Working => self.work(io),
+            Stage::Resting if progress::with(|progress| progress.is_at_rest()) => self.start(Stage::Checking, "check", io),
+            Stage::Resting => self.poll(io),
+            Stage::Checking | Stage::Done => None,
+        }
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        self.deadline
+    }
+}

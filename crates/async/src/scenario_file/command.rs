@@ -1,0 +1,137 @@
+//! An executable with its arguments and files.
+//!
+//! A process works in [`FOLDER`], with copies of the files that it needs. In the real folder of the scenario, its run would depend on that
+//! path, and on each case that a campaign stores there.
+
+use std::collections::BTreeMap;
+use std::io::Read;
+use std::path::{Component, Path, PathBuf};
+use std::{env, fs};
+
+use serde::{Deserialize, Serialize};
+
+use super::format::{Description, Program};
+use crate::fingerprints::find;
+use crate::place::Place;
+use crate::setup::{self, Setup};
+
+const FOLDER: &str = "/work";
+
+/// Each first boot writes them to its disk.
+const COPY_BYTES_MAX: u64 = 16 << 20;
+
+/// The files beside a scenario file, as far as it names them.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Inputs {
+    /// None once they are packed: another machine lacks the folder.
+    #[serde(skip)]
+    folder: Option<PathBuf>,
+    copies: BTreeMap<String, Vec<u8>>,
+    /// The path of each executable that stays where it is.
+    executables: BTreeMap<String, PathBuf>,
+}
+
+impl Inputs {
+    pub(super) fn in_folder(folder: PathBuf) -> Inputs {
+        Inputs { folder: Some(folder), copies: BTreeMap::new(), executables: BTreeMap::new() }
+    }
+
+    /// Returns the content of the file that a word names, if there is one in the folder or below it.
+    fn copy(&mut self, word: &str) -> Result<Option<Vec<u8>>, String> {
+        let is_below = Path::new(word).components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir));
+        let path = self.folder.as_ref().map(|folder| folder.join(word));
+        if let Some(path) = path.filter(|path| is_below && path.is_file()) {
+            let content = read(&path, COPY_BYTES_MAX).map_err(|mistake| format!("{word:?}: {mistake}"))?;
+            self.copies.insert(word.to_owned(), content);
+        }
+        Ok(self.copies.get(word).cloned())
+    }
+
+    /// Returns the real path of a command's first word, or none for a script that is copied.
+    #[expect(clippy::disallowed_methods, reason = "users expect the program that their shell runs, and a case records its hash")]
+    fn executable(&mut self, word: &str) -> Result<Option<PathBuf>, String> {
+        let Some(folder) = &self.folder else { return Ok(self.executables.get(word).cloned()) };
+        let mut folders = env::var_os("PATH").unwrap_or_default();
+        folders.extend([":".as_ref(), std::ffi::OsStr::new(setup::PATH)]);
+        let name = if word.contains('/') { folder.join(word) } else { word.into() };
+        let path = find(&name, &folders).ok_or_else(|| match word.contains('/') {
+            true => format!("cannot run {word:?}: there is no such file"),
+            false => format!("cannot run {word:?}: it is in no folder of PATH; a file beside this one needs \"./\""),
+        })?;
+        let mut start = [0; 2];
+        let is_script = fs::File::open(&path).and_then(|mut file| file.read_exact(&mut start)).is_ok() && start == *b"#!";
+        if is_script && word.contains('/') && self.copy(word)?.is_some() {
+            return Ok(None);
+        }
+        self.executables.insert(word.to_owned(), path.clone());
+        Ok(Some(path))
+    }
+}
+
+/// Reads a file that is no longer than `bytes_max`.
+pub(super) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
+    let mut content = Vec::new();
+    let read = fs::File::open(path).and_then(|file| file.take(bytes_max + 1).read_to_end(&mut content));
+    match read.map_err(|error| error.to_string())? as u64 > bytes_max {
+        true => Err(format!("expected at most {} MiB", bytes_max >> 20)),
+        false => Ok(content),
+    }
+}
+
+pub(super) struct Command {
+    program: Program,
+    path: PathBuf,
+    copies: BTreeMap<String, Vec<u8>>,
+}
+
+impl Command {
+    /// Checks a program, and reads its files.
+    pub(super) fn new(program: Program, description: &Description, inputs: &mut Inputs) -> Result<Command, String> {
+        let Program { command, env, files, folders } = &program;
+        let groups: Vec<&str> = description.nodes.keys().map(String::as_str).collect();
+        let knobs: Vec<&str> = description.knobs.keys().map(String::as_str).collect();
+        let mut templates = command.arguments.iter().chain(env.values()).chain(files.values()).chain(folders);
+        templates.find_map(|template| template.refusal(&groups, &knobs)).map_or(Ok(()), Err)?;
+
+        let mut copies = BTreeMap::new();
+        for name in &description.copy {
+            let missing = || format!("copy {name:?}: expected a file beside this one, or in a folder there");
+            copies.insert(name.clone(), inputs.copy(name)?.ok_or_else(missing)?);
+        }
+        let installed = inputs.executable(&command.executable)?;
+        let script = installed.is_none().then_some(command.executable.as_str());
+        for word in command.arguments.iter().filter_map(|word| word.plain()).chain(script) {
+            copies.extend(inputs.copy(word)?.map(|content| (word.to_owned(), content)));
+        }
+        let path = installed.unwrap_or_else(|| Path::new(FOLDER).join(&command.executable).components().collect());
+        Ok(Command { program, path, copies })
+    }
+
+    /// The real file that the process runs: for a script that is copied, its interpreter.
+    pub(super) fn executable(&self) -> PathBuf {
+        let script = self.copies.get(&self.program.command.executable).filter(|_| self.path.starts_with(FOLDER));
+        let script = script.map(|content| String::from_utf8_lossy(content));
+        let interpreter = script.as_ref().and_then(|text| text.strip_prefix("#!")?.split_whitespace().next());
+        interpreter.map_or_else(|| self.path.clone(), PathBuf::from)
+    }
+
+    pub(super) fn setup(&self, place: &Place) -> Setup {
+        self.launch(self.install(Setup::new(), place), place)
+    }
+
+    /// Adds the files that the program needs.
+    pub(super) fn install(&self, setup: Setup, place: &Place) -> Setup {
+        let Program { files, folders, .. } = &self.program;
+        let setup = folders.iter().fold(setup.current_dir(FOLDER).dir(FOLDER), |setup, it| setup.dir(it.fill(place)));
+        let setup = self.copies.iter().fold(setup, |setup, (name, content)| setup.file(name, content.as_slice()));
+        files.iter().fold(setup, |setup, (name, content)| setup.file(name, content.fill(place)))
+    }
+
+    /// Adds the executable, its arguments and its variables.
+    pub(super) fn launch(&self, mut setup: Setup, place: &Place) -> Setup {
+        let Program { command, env, .. } = &self.program;
+        setup.executable = Some(self.path.clone());
+        let variables = env.iter().map(|(name, value)| (name, value.fill(place)));
+        setup.args(command.arguments.iter().map(|word| word.fill(place))).envs(variables)
+    }
+}

@@ -1,0 +1,136 @@
+//! The operations and answers of one client program.
+//!
+//! Each operation has a time of its own, by its ordinal. So the others keep theirs when the shrinker removes it.
+
+use std::time::Duration;
+
+use sim::{Io, OperationId, Time, sample};
+
+use super::INTERVAL_MS;
+use super::format::ClientSettings;
+use super::progress::{self, of_client};
+use super::workload::{Model, Request};
+use crate::ending::give_up;
+use crate::host::Vocabulary;
+use crate::record::Recorded;
+use crate::supervisor::Order;
+
+/// Long enough for a program that waits a second or two itself, and then reports its error.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The ordinals after the heal begin here, times the number of final reads.
+const FIRST_FINAL: u32 = 1_000_000;
+
+/// The time between a final read without an answer and the next one.
+const RETRY: Duration = Duration::from_millis(250);
+
+const SHOWN_CHARACTERS_MAX: usize = 200;
+
+#[derive(Clone)]
+pub(super) struct Rules {
+    model: Model,
+    skip: Vec<String>,
+    timeout: Duration,
+}
+
+impl Rules {
+    pub(super) fn of(clients: &ClientSettings) -> Option<Rules> {
+        let timeout = clients.timeout.map_or(TIMEOUT, |span| span.0);
+        Some(Rules { model: clients.model?, skip: clients.skip.clone(), timeout })
+    }
+}
+
+pub(super) struct Dialogue {
+    rules: Rules,
+    open: Option<(OperationId, Request)>,
+    /// The timeout of the open operation, or else the earliest time of the next one.
+    pub(super) deadline: Time,
+}
+
+impl Dialogue {
+    pub(super) fn new(rules: Rules) -> Dialogue {
+        Dialogue { rules, open: None, deadline: Time::ZERO }
+    }
+
+    /// Whether the client has read all data after the heal.
+    pub(super) fn is_over(&self, io: &Io<'_, Vocabulary>) -> bool {
+        of_client(io.id(), |machine| machine.final_reads == self.rules.model.final_reads())
+    }
+
+    /// Takes a line from the program's stdout.
+    pub(super) fn hear(&mut self, line: &str, io: &mut Io<'_, Vocabulary>) {
+        let shown: String = line.chars().take(SHOWN_CHARACTERS_MAX).collect();
+        let Some((id, request)) = self.open.take() else {
+            give_up(&format!("printed {shown:?} without an operation"), "print only answers to stdout, and logs to stderr", "");
+        };
+        let Some(reply) = request.reply(line) else {
+            let Request { line: asked, example, .. } = request;
+            let way_out = format!("print a line such as `{example}`, `rejected` or `unknown`, and logs to stderr");
+            give_up(&format!("printed {shown:?}, which is no answer to `{asked}`"), &way_out, "");
+        };
+        self.answer(id, reply, &format!("printed {shown:?}"), io);
+    }
+
+    fn answer(&mut self, id: OperationId, reply: Recorded, what: &str, io: &mut Io<'_, Vocabulary>) {
+        let is_final = id.ordinal >= FIRST_FINAL;
+        of_client(io.id(), |machine| {
+            machine.final_reads += u32::from(is_final && reply.is_returned() && !self.rules.model.has_more(&reply));
+            machine.setback = (!reply.is_returned()).then(|| what.to_owned());
+        });
+        self.deadline = if is_final && !reply.is_returned() { io.now() + RETRY } else { Time::ZERO };
+        io.respond(id, reply);
+    }
+
+    pub(super) fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        if io.now() < self.deadline {
+            return None;
+        }
+        if let Some((id, request)) = self.open.take() {
+            // A late answer would count for the next operation.
+            let what = format!("printed no answer within {:?}, or did not flush it", self.rules.timeout);
+            self.answer(id, request.unknown(), &what, io);
+            return Some(Order::Restart(what));
+        }
+        let (id, request) = self.next(io)?;
+        let line = format!("{}\n", request.line);
+        io.invoke(id, request.operation.clone());
+        (self.open, self.deadline) = (Some((id, request)), io.now() + self.rules.timeout);
+        Some(Order::Write(line))
+    }
+
+    /// Returns the operation that is due, or else sets the deadline.
+    fn next(&mut self, io: &Io<'_, Vocabulary>) -> Option<(OperationId, Request)> {
+        let (Rules { model, skip, .. }, client) = (&self.rules, io.id());
+        if io.is_healed() {
+            let ordinal = of_client(client, |machine| {
+                machine.final_tries += 1;
+                (FIRST_FINAL + machine.final_tries) * model.final_reads() + machine.final_reads
+            });
+            let id = OperationId { client, ordinal };
+            return Some((id, model.draw(id, io)));
+        }
+        let mut wait = io.until_heal();
+        while let Some(ordinal) = of_client(client, |machine| machine.planned.front().copied()) {
+            let id = OperationId { client, ordinal };
+            let due_in = start(id, io).saturating_sub(progress::elapsed(io));
+            if !due_in.is_zero() {
+                wait = wait.min(due_in);
+                break;
+            }
+            of_client(client, |machine| machine.planned.pop_front());
+            let request = model.draw(id, io);
+            if !skip.iter().any(|verb| verb == request.verb()) {
+                return Some((id, request));
+            }
+        }
+        self.deadline = io.now() + wait.max(Duration::from_nanos(1));
+        None
+    }
+}
+
+/// Returns the time of an operation. In half of all intervals it is their start, so that the operations of several clients overlap.
+fn start(id: OperationId, io: &Io<'_, Vocabulary>) -> Duration {
+    let interval_ns = io.knob(INTERVAL_MS) * 1_000_000;
+    let delay_ns = sample::below(io.operation_draw(id, "start"), 2 * interval_ns).saturating_sub(interval_ns);
+    Duration::from_nanos(u64::from(id.ordinal).saturating_mul(interval_ns).saturating_add(delay_ns))
+}

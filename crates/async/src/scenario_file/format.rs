@@ -1,0 +1,310 @@
+//! The keys of a scenario file.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use oracle::isolation::Level;
+use regex_lite::Regex;
+use serde::de::{DeserializeOwned, Error as _};
+use serde::{Deserialize, Deserializer};
+use sim::{CrashModel, FaultKind, Faults};
+
+use super::INTERVAL_MS;
+use super::template::Template;
+use super::workload::Model;
+
+/// The limit for the nodes of a group, and that for the clients. Each one is a process.
+const COUNT_MAX: u16 = 100;
+
+const OPERATIONS_MAX: u128 = 100_000;
+
+const SPAN: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_secs(86_400);
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Description {
+    /// The time with faults. A server needs seconds to start, so it is longer than that of other scenarios.
+    #[serde(default = "seconds_between::<5, 20>")]
+    duration: Between<Span>,
+    #[serde(default = "seconds::<60>")]
+    pub(super) recover_within: Span,
+    pub(super) setup: Option<Words>,
+    pub(super) check: Option<Words>,
+    #[serde(default)]
+    pub(super) copy: Vec<String>,
+    #[serde(default)]
+    pub(super) faults: FaultSettings,
+    #[serde(default)]
+    pub(super) knobs: BTreeMap<String, Between<u64>>,
+    pub(super) nodes: BTreeMap<String, Nodes>,
+    pub(super) clients: Option<ClientSettings>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Nodes {
+    #[serde(default = "one")]
+    pub(super) count: Between<u16>,
+    command: Words,
+    #[serde(default)]
+    env: Texts,
+    #[serde(default)]
+    files: Texts,
+    #[serde(default)]
+    folders: Vec<Template>,
+    pub(super) ready: Option<Pattern>,
+    pub(super) fail_on: Option<Pattern>,
+    #[serde(default)]
+    pub(super) survival: Budget,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ClientSettings {
+    #[serde(default = "one")]
+    count: Between<u16>,
+    pub(super) command: Words,
+    #[serde(default)]
+    env: Texts,
+    #[serde(default)]
+    files: Texts,
+    pub(super) model: Option<Model>,
+    pub(super) isolation: Option<Isolation>,
+    #[serde(default)]
+    pub(super) skip: Vec<String>,
+    interval: Option<Between<Span>>,
+    pub(super) timeout: Option<Span>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct FaultSettings {
+    only: Option<Vec<FaultKind>>,
+    #[serde(default)]
+    with: Vec<FaultKind>,
+    #[serde(default)]
+    without: Vec<FaultKind>,
+    crash_model: Option<FileSystem>,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum FileSystem {
+    Ext4,
+    Posix,
+}
+
+/// With [`Majority`](Self::Majority) as the default, a single server would never crash.
+#[derive(Clone, Copy, Default, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Budget {
+    Majority,
+    #[default]
+    DurableMajority,
+    AllReturn,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Isolation {
+    ReadCommitted,
+    #[serde(rename = "snapshot-isolation")]
+    Snapshot,
+    Serializable,
+    StrictSerializable,
+}
+
+pub(super) type Texts = BTreeMap<String, Template>;
+
+/// What a process runs, and what it finds.
+pub(super) struct Program {
+    pub(super) command: Words,
+    pub(super) env: Texts,
+    pub(super) files: Texts,
+    pub(super) folders: Vec<Template>,
+}
+
+impl Description {
+    /// Returns the first mistake, with its line if it lies in one value.
+    pub(super) fn parse(text: &str) -> Result<Description, String> {
+        let description: Description = toml::from_str(text).map_err(|error| {
+            let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
+            format!("line {}: {}", before.matches('\n').count() + 1, error.message().trim())
+        })?;
+        description.refusal().map_or(Ok(description), Err)
+    }
+
+    fn refusal(&self) -> Option<String> {
+        let groups = self.nodes.iter().map(|(name, nodes)| (format!("nodes.{name}"), nodes.count));
+        let mut counts = groups.chain(self.clients.iter().map(|clients| ("clients".into(), clients.count)));
+        let is_plain = |name: &str| name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
+        let operations = self.interval_ms().map_or(0, |ms| self.duration().end().as_millis() / u128::from(*ms.start()));
+        if self.nodes.is_empty() {
+            Some("expected at least one table [nodes.NAME]".into())
+        } else if let Some((key, _)) = counts.find(|(_, count)| count.0 == 0 || count.1 > COUNT_MAX) {
+            Some(format!("{key}.count: expected 1 to {COUNT_MAX}"))
+        } else if let Some(name) = self.knobs.keys().find(|name| !is_plain(name) || *name == INTERVAL_MS) {
+            Some(format!("knob {name:?}: expected a name of letters, digits, `_` and `-`, other than {INTERVAL_MS}"))
+        } else if operations > OPERATIONS_MAX {
+            Some(format!("clients.interval: expected at most {OPERATIONS_MAX} operations in `duration`; received {operations}"))
+        } else {
+            self.clients.as_ref().and_then(ClientSettings::refusal)
+        }
+    }
+
+    pub(super) fn duration(&self) -> RangeInclusive<Duration> {
+        self.duration.0.0..=self.duration.1.0
+    }
+
+    /// The number of machines for clients. The commands `setup` and `check` need one.
+    pub(super) fn clients(&self) -> RangeInclusive<u16> {
+        let needed = u16::from(self.setup.is_some() || self.check.is_some());
+        self.clients.as_ref().map_or(needed..=needed, |clients| clients.count.range())
+    }
+
+    /// The time between two operations, if the clients have a model.
+    pub(super) fn interval_ms(&self) -> Option<RangeInclusive<u64>> {
+        let clients = self.clients.as_ref().filter(|clients| clients.model.is_some())?;
+        let ms = |span: Span| span.0.as_millis() as u64;
+        Some(clients.interval.map_or(20..=500, |Between(shortest, longest)| ms(shortest)..=ms(longest)))
+    }
+
+    /// Returns a command on the machine of a client.
+    pub(super) fn of_client(&self, command: &Words) -> Program {
+        let (env, files) = self.clients.as_ref().map(|it| (it.env.clone(), it.files.clone())).unwrap_or_default();
+        Program { command: command.clone(), env, files, folders: Vec::new() }
+    }
+}
+
+impl Nodes {
+    pub(super) fn program(&self) -> Program {
+        let Nodes { command, env, files, folders, .. } = self;
+        Program { command: command.clone(), env: env.clone(), files: files.clone(), folders: folders.clone() }
+    }
+}
+
+impl ClientSettings {
+    fn refusal(&self) -> Option<String> {
+        let Some(model) = self.model else {
+            let is_set = self.isolation.is_some() || self.interval.is_some() || self.timeout.is_some();
+            return (is_set || !self.skip.is_empty())
+                .then(|| "clients: expected a `model` beside `isolation`, `skip`, `interval` or `timeout`".into());
+        };
+        let optional = model.optional_verbs();
+        if let Some(verb) = self.skip.iter().find(|verb| !optional.contains(&verb.as_str())) {
+            return Some(format!("clients.skip: expected some of {optional:?}; received {verb:?}"));
+        }
+        (model.has_transactions() != self.isolation.is_some())
+            .then(|| "clients: expected `isolation` with the models list-append and registers, and with no other".into())
+    }
+}
+
+impl FaultSettings {
+    pub(super) fn kinds(&self) -> Faults {
+        let base = if self.only.is_some() { Faults::none() } else { Faults::swarm() };
+        let with = self.only.iter().flatten().chain(&self.with).copied().fold(base, Faults::with);
+        self.without.iter().copied().fold(with, Faults::without)
+    }
+
+    pub(super) fn crash_model(&self) -> Option<CrashModel> {
+        self.crash_model.map(|model| match model {
+            FileSystem::Ext4 => CrashModel::Ext4,
+            FileSystem::Posix => CrashModel::Posix,
+        })
+    }
+}
+
+impl Isolation {
+    pub(super) fn level(self) -> Level {
+        match self {
+            Isolation::ReadCommitted => Level::ReadCommitted,
+            Isolation::Snapshot => Level::SnapshotIsolation,
+            Isolation::Serializable => Level::Serializable,
+            Isolation::StrictSerializable => Level::StrictSerializable,
+        }
+    }
+}
+
+/// A command: an executable and its arguments.
+#[derive(Clone)]
+pub(super) struct Words {
+    pub(super) executable: String,
+    pub(super) arguments: Vec<Template>,
+}
+
+impl<'de> Deserialize<'de> for Words {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Words, D::Error> {
+        const EXPECTED: &str = "expected a list of words such as [\"server\", \"--port\", \"80\"], because no shell runs";
+        let toml::Value::Array(words) = toml::Value::deserialize(deserializer)? else {
+            return Err(D::Error::custom(EXPECTED));
+        };
+        let template = |word: &toml::Value| Template::try_from(word.as_str().ok_or(EXPECTED)?.to_owned());
+        let mut words: Vec<Template> = words.iter().map(template).collect::<Result<_, _>>().map_err(D::Error::custom)?;
+        let executable = words.first().and_then(Template::plain).map(str::to_owned);
+        let executable = executable.ok_or_else(|| D::Error::custom("expected an executable first, without placeholders"))?;
+        Ok(Words { executable, arguments: words.split_off(1) })
+    }
+}
+
+/// One value, or a list of the lowest and the highest one.
+#[derive(Clone, Copy)]
+pub(super) struct Between<T>(T, T);
+
+impl<T: Copy> Between<T> {
+    pub(super) fn range(self) -> RangeInclusive<T> {
+        self.0..=self.1
+    }
+}
+
+impl<'de, T: DeserializeOwned + Copy + Ord> Deserialize<'de> for Between<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Between<T>, D::Error> {
+        let end = |value: &toml::Value| T::deserialize(value.clone()).map_err(|error| D::Error::custom(error.message()));
+        let between = match toml::Value::deserialize(deserializer)? {
+            toml::Value::Array(ends) if ends.len() == 2 => Some(Between(end(&ends[0])?, end(&ends[1])?)),
+            toml::Value::Array(_) => None,
+            value => Some(Between(end(&value)?, end(&value)?)),
+        };
+        let sorted = between.filter(|Between(lowest, highest)| lowest <= highest);
+        sorted.ok_or_else(|| D::Error::custom("expected one value, or [LOWEST, HIGHEST]"))
+    }
+}
+
+/// A virtual time, such as `1.5s`.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Deserialize)]
+#[serde(try_from = "toml::Value")]
+pub(super) struct Span(pub(super) Duration);
+
+impl TryFrom<toml::Value> for Span {
+    type Error = &'static str;
+
+    fn try_from(value: toml::Value) -> Result<Span, &'static str> {
+        let span = value.as_str().and_then(|text| humantime::parse_duration(text).ok());
+        span.filter(|span| SPAN.contains(span)).map(Span).ok_or("expected a time from \"1ms\" to \"24h\", in quotes")
+    }
+}
+
+/// A regular expression.
+#[derive(Clone, Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct Pattern(pub(super) Regex);
+
+impl TryFrom<String> for Pattern {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Pattern, String> {
+        Regex::new(&text).map(Pattern).map_err(|error| format!("expected a regular expression: {error}"))
+    }
+}
+
+fn one() -> Between<u16> {
+    Between(1, 1)
+}
+
+fn seconds<const SECONDS: u64>() -> Span {
+    Span(Duration::from_secs(SECONDS))
+}
+
+fn seconds_between<const LOWEST: u64, const HIGHEST: u64>() -> Between<Span> {
+    Between(seconds::<LOWEST>(), seconds::<HIGHEST>())
+}

@@ -1,0 +1,189 @@
+//! Scenarios of executables from a TOML file, as the program `squall` runs them.
+//!
+//! ```no_run
+//! use squall_async::scenario_file::ScenarioFile;
+//!
+//! // In a project, put this into a `#[test]`.
+//! ScenarioFile::read("tests/etcd.toml")?.build().check();
+//! # Ok::<(), squall_async::scenario_file::Error>(())
+//! ```
+//!
+//! The reference `docs/reference/scenario-files.md` has the format.
+//!
+//! # Map
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | the file, and the scenario that it describes |
+//! | `client` | the stages of a client's machine |
+//! | `dialogue` | the operations and answers of one client program |
+//! | `node` | the watch over a node's output |
+//! | `properties` | the checkers of a scenario |
+//! | `progress` | how far a run has come |
+//! | `workload` | the operations of each model, as lines |
+//! | `command` | an executable with its arguments and files |
+//! | `format` | the keys of the file |
+//! | `template` | texts with placeholders |
+
+mod client;
+mod command;
+mod dialogue;
+mod format;
+mod node;
+mod progress;
+mod properties;
+mod template;
+mod workload;
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use campaign::Scenario;
+use serde::{Deserialize, Serialize};
+use sim::{AllReturn, Case, DurableMajority, NodeId, StaticMajority};
+
+use self::client::Clients;
+use self::command::{Command, Inputs};
+use self::format::{Budget, Description};
+use self::node::Patterns;
+use self::progress::Recovered;
+use crate::group::{Group, cluster};
+use crate::host::Hosted;
+use crate::layout::Layout;
+use crate::place::Place;
+use crate::program::Main;
+use crate::supervisor::Supervised;
+
+/// The knob with the time between two operations of a client.
+const INTERVAL_MS: &str = "client_interval_ms";
+
+const FILE_BYTES_MAX: u64 = 1 << 20;
+
+/// A valid scenario file, with the files that it names.
+pub struct ScenarioFile {
+    source: Source,
+    description: Description,
+    nodes: Vec<Command>,
+    clients: Clients,
+}
+
+/// All that a scenario needs from the machine, apart from installed files.
+#[derive(Serialize, Deserialize)]
+struct Source {
+    name: String,
+    text: String,
+    inputs: Inputs,
+}
+
+/// The reason why a file describes no scenario. It is one line.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Error(String);
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for Error {}
+
+impl ScenarioFile {
+    /// Reads a file. Its name, without `.toml`, is that of the scenario.
+    ///
+    /// # Errors
+    /// Returns the first mistake in the file, such as an unknown key or a missing executable.
+    pub fn read(path: impl AsRef<Path>) -> Result<ScenarioFile, Error> {
+        let path = path.as_ref();
+        let read = || {
+            let text = String::from_utf8(command::read(path, FILE_BYTES_MAX)?).or(Err("expected UTF-8"))?;
+            let path = std::path::absolute(path).map_err(|error| error.to_string())?;
+            let name = path.file_stem().and_then(|stem| stem.to_str()).unwrap_or_default().to_owned();
+            let is_plain = |letter: char| letter.is_alphanumeric() || "-_. ".contains(letter);
+            if !name.starts_with(char::is_alphanumeric) || !name.chars().all(is_plain) {
+                return Err("expected a file name of letters, digits, and inner `-`, `_`, `.` and spaces".into());
+            }
+            let inputs = Inputs::in_folder(path.parent().map(PathBuf::from).unwrap_or_default());
+            ScenarioFile::parse(Source { name, text, inputs })
+        };
+        read().map_err(|mistake: String| Error(format!("{}: {mistake}", path.display()).replace(char::is_control, " ")))
+    }
+
+    /// The name of the scenario.
+    pub fn name(&self) -> &str {
+        &self.source.name
+    }
+
+    /// Returns the file with all that it copies to the nodes, for another process of this same build.
+    #[doc(hidden)]
+    pub fn pack(&self) -> Vec<u8> {
+        postcard::to_allocvec(&self.source).expect("a source is plain data")
+    }
+
+    /// Opens the result of [`pack`](Self::pack).
+    #[doc(hidden)]
+    pub fn unpack(packed: &[u8]) -> Result<ScenarioFile, Error> {
+        let source = postcard::from_bytes(packed).or(Err(Error("the packed scenario is damaged".into())))?;
+        ScenarioFile::parse(source).map_err(Error)
+    }
+
+    fn parse(mut source: Source) -> Result<ScenarioFile, String> {
+        let description = Description::parse(&source.text)?;
+        Layout::new(description.nodes.iter().map(|(name, group)| (name.clone(), group.count.range())).collect())?;
+        let mut command = |key: &str, program| {
+            Command::new(program, &description, &mut source.inputs).map_err(|mistake| format!("{key}: {mistake}"))
+        };
+        let nodes = description.nodes.iter().map(|(name, group)| command(&format!("nodes.{name}"), group.program()));
+        let nodes = nodes.collect::<Result<_, _>>()?;
+        let clients = Clients::new(&description, command)?;
+        Ok(ScenarioFile { source, description, nodes, clients })
+    }
+
+    /// Returns the scenario. As with [`Program::build`](crate::Program::build), a copy of this program never returns from this call.
+    pub fn build(self) -> Scenario {
+        let ScenarioFile { source, description, nodes, clients } = self;
+        let groups = description.nodes.iter().map(|(name, nodes)| {
+            let group = Group::with_main(name, nodes.count.range(), Main::Idle);
+            match nodes.survival {
+                Budget::Majority => group.survival(StaticMajority),
+                Budget::DurableMajority => group.survival(DurableMajority),
+                Budget::AllReturn => group.survival(AllReturn),
+            }
+        });
+        let mut program = cluster(&source.name, groups).scenario(|mut builder| {
+            for (name, values) in &description.knobs {
+                builder = builder.knob(name, values.range());
+            }
+            if let Some(interval_ms) = description.interval_ms() {
+                builder = builder.knob_octaves(INTERVAL_MS, interval_ms);
+            }
+            if let Some(model) = description.faults.crash_model() {
+                builder = builder.crash_model(model);
+            }
+            builder
+                .clients::<Hosted>(description.clients())
+                .operations(1..=1)
+                .arrange(fill_with_operations)
+                .safety(description.duration())
+                .faults(description.faults.kinds())
+                .checks(properties::of(&description))
+                .liveness("recovery", description.recover_within.0, Recovered::new(&description))
+        });
+        let executables = nodes.iter().chain(clients.commands()).map(Command::executable).collect();
+        let patterns: Vec<_> = description.nodes.values().map(Patterns::of).collect();
+        let clients = Arc::new(clients);
+        let start = move |id: NodeId, place: &Place| match place.group {
+            Some(group) => (nodes[group].setup(place), Some(patterns[group].watch(group))),
+            None => clients.boot(id, place),
+        };
+        program.setups.supervised = Some(Supervised { start: Box::new(start), executables });
+        program.build()
+    }
+}
+
+/// Gives each client an operation for each interval before the heal.
+fn fill_with_operations(case: &mut Case) {
+    let intervals = case.knobs.get(INTERVAL_MS).map_or(0, |ms| case.plan.heal.at_ns.as_nanos() / 1_000_000 / ms);
+    let operations = u32::try_from(intervals).expect("the file limits the operations");
+    case.workload.clients.iter_mut().for_each(|client| client.operations = operations);
+}

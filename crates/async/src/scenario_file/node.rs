@@ -1,0 +1,61 @@
+//! The watch over a node's output.
+
+use os::message::Stream;
+use sim::Io;
+
+use super::format::{Nodes, Pattern};
+use super::progress::{READY, state};
+use super::properties::OUTPUT;
+use crate::ending::shortened;
+use crate::host::Vocabulary;
+use crate::supervisor::{Order, Supervisor};
+
+/// The lines that matter in the output of a group.
+#[derive(Clone)]
+pub(super) struct Patterns {
+    ready: Option<Pattern>,
+    fail_on: Option<Pattern>,
+}
+
+impl Patterns {
+    pub(super) fn of(nodes: &Nodes) -> Patterns {
+        Patterns { ready: nodes.ready.clone(), fail_on: nodes.fail_on.clone() }
+    }
+
+    /// Returns the supervisor for one boot of a node.
+    pub(super) fn watch(&self, group: usize) -> Box<dyn Supervisor> {
+        Box::new(Watch { patterns: self.clone(), group, is_ready: false })
+    }
+}
+
+struct Watch {
+    patterns: Patterns,
+    group: usize,
+    is_ready: bool,
+}
+
+impl Watch {
+    fn become_ready(&mut self, io: &mut Io<'_, Vocabulary>) {
+        self.is_ready = true;
+        state(READY, self.group as u64, format_args!("is ready"), io);
+    }
+}
+
+impl Supervisor for Watch {
+    fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
+        let matches = |pattern: &Option<Pattern>| pattern.as_ref().is_some_and(|pattern| pattern.0.is_match(line));
+        if matches(&self.patterns.fail_on) {
+            state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
+        }
+        if !self.is_ready && matches(&self.patterns.ready) {
+            self.become_ready(io);
+        }
+    }
+
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        if !self.is_ready && self.patterns.ready.is_none() {
+            self.become_ready(io);
+        }
+        None
+    }
+}

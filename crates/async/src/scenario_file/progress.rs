@@ -1,0 +1,155 @@
+//! How far a run has come. The supervisors of its processes share this, as the control node of a real test would know it.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use sim::{Case, Event, Fact, Io, Liveness, NodeId, Observed, PlanEvent, ProcessEvent, Time};
+
+use super::format::Description;
+use crate::host::Vocabulary;
+use crate::record::{Recorded, Stated};
+
+/// The label of the fact that a node is ready. Its subject is the position of the node's group.
+pub(super) const READY: &str = "ready";
+
+thread_local! {
+    /// That of the run on this thread. A run begins its checks before its first boot, and stays on one thread.
+    static PROGRESS: RefCell<Progress> = RefCell::default();
+}
+
+#[derive(Default)]
+pub(super) struct Progress {
+    groups: usize,
+    /// The groups of which a node has been ready.
+    started: BTreeSet<u64>,
+    /// The nodes that are ready now.
+    ready: BTreeSet<NodeId>,
+    /// The healed nodes.
+    core: Option<Vec<NodeId>>,
+    heal_at: Time,
+    pub(super) is_set_up: bool,
+    pub(super) clients: BTreeMap<NodeId, Machine>,
+}
+
+/// What outlasts the programs of a client.
+#[derive(Default)]
+pub(super) struct Machine {
+    pub(super) stage: Stage,
+    /// The ordinals of the operations before the heal.
+    pub(super) planned: VecDeque<u32>,
+    /// The operations after the heal, and those of them that have read their part.
+    pub(super) final_tries: u32,
+    pub(super) final_reads: u32,
+    /// The last thing that went wrong, as a sentence without its subject.
+    pub(super) setback: Option<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub(super) enum Stage {
+    /// For the nodes, or for the set-up on another machine.
+    #[default]
+    Waiting,
+    SettingUp,
+    Working,
+    /// Until the check can begin.
+    Resting,
+    Checking,
+    Done,
+}
+
+pub(super) fn with<T>(action: impl FnOnce(&mut Progress) -> T) -> T {
+    PROGRESS.with_borrow_mut(action)
+}
+
+pub(super) fn of_client<T>(id: NodeId, action: impl FnOnce(&mut Machine) -> T) -> T {
+    with(|progress| action(progress.clients.get_mut(&id).expect("the case has this client")))
+}
+
+/// Returns the time since the start of the run, until the heal. The clock of a process begins anew with each boot.
+pub(super) fn elapsed(io: &Io<'_, Vocabulary>) -> Duration {
+    with(|progress| progress.heal_at.as_duration()).saturating_sub(io.until_heal())
+}
+
+/// States a fact whose text is this sentence.
+pub(super) fn state(label: &str, subject: u64, sentence: std::fmt::Arguments<'_>, io: &mut Io<'_, Vocabulary>) {
+    io.fact(Stated::new(label, subject, Recorded::of_text(sentence.to_string())));
+}
+
+impl Progress {
+    pub(super) fn has_started(&self) -> bool {
+        self.started.len() == self.groups
+    }
+
+    /// Whether the healed nodes are ready, and all clients have done their work.
+    pub(super) fn is_at_rest(&self) -> bool {
+        self.core.is_some() && self.unready().is_none() && self.clients.values().all(|it| it.stage > Stage::Working)
+    }
+
+    fn unready(&self) -> Option<NodeId> {
+        self.core.iter().flatten().find(|id| !self.ready.contains(id)).copied()
+    }
+}
+
+/// Demands that the healed nodes are ready, and that each client comes to its end.
+#[derive(Clone)]
+pub(super) struct Recovered {
+    groups: usize,
+    has_setup: bool,
+}
+
+impl Recovered {
+    pub(super) fn new(description: &Description) -> Recovered {
+        Recovered { groups: description.nodes.len(), has_setup: description.setup.is_some() }
+    }
+}
+
+impl Liveness<Vocabulary> for Recovered {
+    fn begin(&mut self, case: &Case) {
+        PROGRESS.set(Progress {
+            groups: self.groups,
+            heal_at: case.plan.heal.at_ns,
+            is_set_up: !self.has_setup,
+            clients: case.workload.clients.iter().map(|load| (load.id, Machine::default())).collect(),
+            ..Progress::default()
+        });
+    }
+
+    /// A crash can drop the actions of a node's last step. So a node is ready only once its fact is seen.
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
+        match observed.what {
+            Event::Fact(fact) if fact.label() == READY => with(|progress| {
+                progress.started.insert(fact.subject());
+                progress.ready.insert(observed.node);
+            }),
+            Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. }) => {
+                with(|progress| progress.ready.remove(&observed.node));
+            }
+            Event::Plan(PlanEvent::Healed { core }) => with(|progress| progress.core = Some(core.clone())),
+            _ => {}
+        }
+    }
+
+    fn met(&self) -> bool {
+        with(|progress| progress.is_at_rest() && progress.clients.values().all(|it| it.stage == Stage::Done))
+    }
+
+    fn missing(&self) -> String {
+        with(|progress| {
+            if let Some(node) = progress.unready() {
+                return format!("{node} printed no line that matches `ready`");
+            }
+            // Those that wait or rest depend on the others.
+            let is_busy = |stage| [Stage::SettingUp, Stage::Working, Stage::Checking].contains(&stage);
+            let Some((id, machine)) = progress.clients.iter().find(|(_, it)| is_busy(it.stage)) else {
+                return "the clients did not begin".into();
+            };
+            let setback = machine.setback.as_ref().map_or(String::new(), |setback| format!(" (it last {setback})"));
+            match machine.stage {
+                Stage::SettingUp => format!("the set-up on {id}{setback} did not succeed"),
+                Stage::Working => format!("{id}{setback} got no answers to its final reads"),
+                _ => format!("the check on {id} did not end"),
+            }
+        })
+    }
+}

@@ -1,0 +1,150 @@
+//! The checkers of a scenario. A file selects them at run time, and the engine is compiled once for all files.
+
+use std::collections::BTreeMap;
+
+use oracle::bank::Balanced;
+use oracle::isolation::Isolation;
+use oracle::linearizability::{Counter, Lock, Map, Queue, Register, Set};
+use sim::{
+    Case, Checker, Checks, Evaluated, Event, Extent, Fact, Finding, Flaw, Judgement, Observed, PlanEvent, Property,
+};
+
+use super::format::{ClientSettings, Description};
+use super::workload::{BANK, Model};
+use crate::host::Vocabulary;
+use crate::linearizability::Linearizable;
+
+/// A property that a supervisor judges. It states a fact with the label `broken` for a violation.
+#[derive(Clone, Copy)]
+pub(super) struct Reported {
+    name: &'static str,
+    pub(super) broken: &'static str,
+}
+
+pub(super) const OUTPUT: Reported = Reported { name: "output", broken: "forbidden_output" };
+pub(super) const CLIENT: Reported = Reported { name: "client", broken: "client_failed" };
+pub(super) const CHECK: Reported = Reported { name: "check", broken: "check_failed" };
+
+/// The label of the fact that a check has passed.
+pub(super) const CHECK_PASSED: &str = "check_passed";
+
+impl Checker<Vocabulary> for Reported {
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) -> Judgement {
+        let is_check = self.name == CHECK.name;
+        match observed.what {
+            Event::Fact(fact) if fact.label() == self.broken => Judgement::holds_if(false, || Flaw {
+                explanation: format!("{} {fact:?}", observed.node),
+                witnesses: vec![observed.witness(fact.subject())],
+            }),
+            Event::Fact(fact) if is_check && fact.label() == CHECK_PASSED => Judgement::Holds,
+            Event::Plan(PlanEvent::Healed { .. }) if !is_check => Judgement::Holds,
+            _ => Judgement::Irrelevant,
+        }
+    }
+}
+
+#[derive(Clone)]
+pub(super) struct Properties(Vec<Property<Box<dyn AnyChecker>>>);
+
+pub(super) fn of(description: &Description) -> Properties {
+    let has_pattern = description.nodes.values().any(|nodes| nodes.fail_on.is_some());
+    let stated = |property: Reported| named(property.name, property);
+    let of_clients = description.clients.as_ref().map(|clients| of_model(clients).unwrap_or_else(|| stated(CLIENT)));
+    let all = [of_clients, has_pattern.then(|| stated(OUTPUT)), description.check.as_ref().map(|_| stated(CHECK))];
+    Properties(all.into_iter().flatten().collect())
+}
+
+fn of_model(clients: &ClientSettings) -> Option<Property<Box<dyn AnyChecker>>> {
+    const NAME: &str = "linearizability";
+    Some(match clients.model? {
+        Model::Register => named(NAME, Linearizable::<Register<u64>>::default()),
+        Model::Map => named(NAME, Linearizable::<Map>::default()),
+        Model::Counter => named(NAME, Linearizable::<Counter>::default()),
+        Model::Set => named(NAME, Linearizable::<Set<u64>>::default()),
+        Model::Queue => named(NAME, Linearizable::<Queue<u64>>::default()),
+        Model::Lock => named(NAME, Linearizable::<Lock<u64>>::default()),
+        Model::ListAppend | Model::Registers => {
+            named("isolation", Isolation::new(clients.isolation.expect("the file demands a level").level()))
+        }
+        Model::Bank => named("bank", Balanced::new(BANK)),
+    })
+}
+
+fn named(name: &'static str, checker: impl Checker<Vocabulary>) -> Property<Box<dyn AnyChecker>> {
+    Property::new(name, Box::new(Boxed(checker)))
+}
+
+impl Checks<Vocabulary> for Properties {
+    fn begin(&mut self, case: &Case) {
+        self.0.iter_mut().for_each(|property| property.begin(case));
+    }
+
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<Finding>) {
+        self.0.iter_mut().for_each(|property| property.observe(observed, found));
+    }
+
+    fn properties(&self, properties: &mut Vec<Evaluated>) {
+        self.0.iter().for_each(|property| property.properties(properties));
+    }
+
+    fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
+        self.0.iter().for_each(|property| property.reached(goals));
+    }
+}
+
+/// [`Checker`] as a trait object.
+trait AnyChecker: Send + Sync {
+    fn boxed(&self) -> Box<dyn AnyChecker>;
+    fn begin(&mut self, case: &Case);
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) -> Judgement;
+    fn extent(&self) -> Extent;
+    fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>);
+}
+
+struct Boxed<C>(C);
+
+impl<C: Checker<Vocabulary>> AnyChecker for Boxed<C> {
+    fn boxed(&self) -> Box<dyn AnyChecker> {
+        Box::new(Boxed(self.0.clone()))
+    }
+
+    fn begin(&mut self, case: &Case) {
+        self.0.begin(case);
+    }
+
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) -> Judgement {
+        self.0.observe(observed)
+    }
+
+    fn extent(&self) -> Extent {
+        self.0.extent()
+    }
+
+    fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>) {
+        self.0.add_counts(counts);
+    }
+}
+
+impl Clone for Box<dyn AnyChecker> {
+    fn clone(&self) -> Self {
+        (**self).boxed()
+    }
+}
+
+impl Checker<Vocabulary> for Box<dyn AnyChecker> {
+    fn begin(&mut self, case: &Case) {
+        (**self).begin(case);
+    }
+
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) -> Judgement {
+        (**self).observe(observed)
+    }
+
+    fn extent(&self) -> Extent {
+        (**self).extent()
+    }
+
+    fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>) {
+        (**self).add_counts(counts);
+    }
+}

@@ -1,0 +1,108 @@
+//! The engine's side of a program's input and output.
+//!
+//! A linked program records its own facts and operations. An executable cannot, so a *supervisor* does that for it, from the lines that it
+//! prints.
+
+use std::path::PathBuf;
+
+use os::message::{Exit, Stream};
+use sim::{Io, NodeId, Time};
+
+use crate::host::Vocabulary;
+use crate::place::Place;
+use crate::setup::Setup;
+
+/// A longer line counts as several.
+const LINE_BYTES_MAX: usize = 1 << 20;
+
+/// The processes of a scenario with supervisors.
+pub(crate) struct Supervised {
+    pub(crate) start: Start,
+    /// All executables that a set-up can name.
+    pub(crate) executables: Vec<PathBuf>,
+}
+
+/// Returns the set-up and the supervisor for the next boot of a process.
+pub(crate) type Start = Box<dyn Fn(NodeId, &Place) -> (Setup, Option<Box<dyn Supervisor>>) + Send + Sync>;
+
+/// Watches a program from its boot to its end.
+pub(crate) trait Supervisor: Send {
+    /// Whether the program's stdin is a pipe.
+    fn gives_input(&self) -> bool {
+        false
+    }
+
+    /// Receives a line that the program has printed, without its end.
+    fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>);
+
+    /// Receives the end of the program. Returns whether the process boots again. If not, the rules for any hosted program apply.
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> bool {
+        let _ = (exit, io);
+        false
+    }
+
+    /// Runs whenever the program waits, and at the deadline.
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order>;
+
+    fn deadline(&self) -> Option<Time> {
+        None
+    }
+}
+
+/// What a supervisor does to its program.
+#[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only scenario files have supervisors"))]
+pub(crate) enum Order {
+    /// Writes to its stdin.
+    Write(String),
+    /// Kills it for this reason. The process boots again.
+    Restart(String),
+}
+
+/// A supervisor with the lines that its program has begun.
+pub(crate) struct Supervision {
+    supervisor: Box<dyn Supervisor>,
+    begun: [Vec<u8>; 2],
+}
+
+impl Supervision {
+    pub(crate) fn new(supervisor: Box<dyn Supervisor>) -> Supervision {
+        Supervision { supervisor, begun: Default::default() }
+    }
+
+    pub(crate) fn gives_input(&self) -> bool {
+        self.supervisor.gives_input()
+    }
+
+    pub(crate) fn hear(&mut self, stream: Stream, text: &[u8], io: &mut Io<'_, Vocabulary>) {
+        for part in text.split_inclusive(|byte| *byte == b'\n') {
+            let line = &mut self.begun[stream as usize];
+            line.extend_from_slice(part);
+            if line.ends_with(b"\n") || line.len() >= LINE_BYTES_MAX {
+                self.end_line(stream, io);
+            }
+        }
+    }
+
+    fn end_line(&mut self, stream: Stream, io: &mut Io<'_, Vocabulary>) {
+        let line = &mut self.begun[stream as usize];
+        if !line.is_empty() {
+            self.supervisor.on_line(stream, String::from_utf8_lossy(line).trim_end_matches(['\r', '\n']), io);
+            line.clear();
+        }
+    }
+
+    /// Returns whether the process boots again.
+    pub(crate) fn end(mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> bool {
+        self.end_line(Stream::Stdout, io);
+        self.end_line(Stream::Stderr, io);
+        self.supervisor.on_exit(exit, io)
+    }
+
+    pub(crate) fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        self.supervisor.act(io)
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Time> {
+        self.supervisor.deadline()
+    }
+}
