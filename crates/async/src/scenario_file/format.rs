@@ -167,7 +167,7 @@ impl Description {
     pub(super) fn interval_ms(&self) -> Option<RangeInclusive<u64>> {
         let clients = self.clients.as_ref().filter(|clients| clients.model.is_some())?;
         let ms = |span: Span| span.0.as_millis() as u64;
-        Some(clients.interval.map_or(20..=500, |Between(shortest, longest)| ms(shortest)..=ms(longest)))
+        Some(clients.interval.map_or(50..=1_000, |Between(shortest, longest)| ms(shortest)..=ms(longest)))
     }
 
     /// Returns a command on the machine of a client.

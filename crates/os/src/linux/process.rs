@@ -333,7 +333,9 @@ pub fn next_thread() -> ThreadId {
         if let Some(next) = with(Kernel::next_thread) {
             return next;
         }
-        if !exchange(false) {
+        // Naps would change the stored cases of linked programs.
+        let has_napped = coroutines::is_active() && with(Kernel::nap);
+        if !has_napped && !exchange(false) {
             pause_for_ever();
         }
     }

@@ -54,6 +54,8 @@ pub struct Kernel {
     counter: u64,
     /// The monotonic time at which the last step began.
     stepped_ns: u64,
+    /// The engine's time at that step. It is earlier if the node was ahead.
+    engine_ns: u64,
     /// The reads of a clock, and the polls without a result, since a thread last waited or an event arrived.
     reads: u32,
     polls: u32,
@@ -71,6 +73,9 @@ const CALL_NS: std::ops::Range<u64> = 50..250;
 
 /// The time for which a node may run before the engine catches up, and lets packets and the disk in.
 const AHEAD_MAX_NS: u64 = MILLISECOND_NS;
+
+/// The longest wait that can pass without the engine.
+const NAP_MAX_NS: u64 = 250_000;
 
 /// A thread that only reads a clock still lets timers expire at one of this many reads.
 const DEFERRED_MAX: u32 = 256;
@@ -106,6 +111,7 @@ impl Kernel {
             input: None,
             counter: 0,
             stepped_ns: boot.time.monotonic_ns,
+            engine_ns: boot.time.monotonic_ns,
             reads: 0,
             polls: 0,
             deferred: 0,
@@ -202,7 +208,7 @@ impl Kernel {
         self.machine.base.now() - self.stepped_ns > AHEAD_MAX_NS
     }
 
-    fn spend(&mut self, time_ns: u64) {
+    pub fn spend(&mut self, time_ns: u64) {
         let time = &mut self.machine.base.time;
         (time.monotonic_ns, time.wall_ns) = (time.monotonic_ns + time_ns, time.wall_ns + time_ns);
         self.process.busy_ns += time_ns;
@@ -282,6 +288,20 @@ impl Kernel {
         self.process.threads.next(random)
     }
 
+    /// Lets a short wait pass while all threads wait, as far as the node may run ahead. Returns whether there was one.
+    ///
+    /// After each event, the monitor thread of Go sleeps 50 times for 20 µs. That would be two thirds of all steps.
+    pub fn nap(&mut self) -> bool {
+        let base = &mut self.machine.base;
+        let latest = (base.now() + NAP_MAX_NS).min(self.engine_ns + AHEAD_MAX_NS);
+        let Some(end) = self.process.threads.deadline(base).filter(|end| (base.now() + 1..=latest).contains(end)) else {
+            return false;
+        };
+        base.time = Time { monotonic_ns: end, wall_ns: base.time.wall_ns + (end - base.now()) };
+        self.expire();
+        true
+    }
+
     /// Sometimes lets another thread run before a call. Returns whether there is one.
     pub fn preempt(&mut self) -> bool {
         let threads = &mut self.process.threads;
@@ -335,7 +355,7 @@ impl Kernel {
         // The time of its calls has brought the node ahead of the engine.
         let ahead_ns = self.machine.base.now().saturating_sub(time.monotonic_ns);
         self.machine.base.time = Time { monotonic_ns: time.monotonic_ns + ahead_ns, wall_ns: time.wall_ns + ahead_ns };
-        self.stepped_ns = self.machine.base.now();
+        (self.stepped_ns, self.engine_ns) = (self.machine.base.now(), time.monotonic_ns);
         for input in inputs {
             (self.reads, self.polls) = (0, 0);
             self.process.threads.wake(Awaited::Input);

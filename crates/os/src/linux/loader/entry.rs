@@ -10,7 +10,7 @@ use std::io;
 use libc::{REG_EFL, REG_RAX, REG_RIP, siginfo_t, ucontext_t};
 
 use super::space::{self, END};
-use super::{frames, threads};
+use super::{frames, threads, vdso};
 use crate::linux::calls::{MAP_CHANGES, RESTART, simulate};
 use crate::linux::coroutines::{self, Delivery, Guest, Registers, VECTORS_LEN};
 use crate::linux::kernel::base::Errno;
@@ -92,6 +92,7 @@ unsafe fn serve_trap(signal: c_int, info: *mut siginfo_t, context: *mut c_void, 
         }
     });
     FAULT.set(info);
+    vdso::charge();
     coroutines::enter(if signal == libc::SIGSYS { on_call } else { on_fault })
 }
 
@@ -149,6 +150,11 @@ extern "C" fn on_fault() -> ! {
 extern "C" fn leave() -> ! {
     handle_signals();
     coroutines::own(frames::push_all).unwrap_or_else(|_| kill(libc::SIGSEGV));
+    resume()
+}
+
+pub fn resume() -> ! {
+    vdso::publish();
     coroutines::resume()
 }
 

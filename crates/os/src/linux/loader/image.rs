@@ -5,6 +5,7 @@ use std::os::fd::AsRawFd;
 
 use super::elf::{Elf, SEGMENT_LEN, Segment};
 use super::space::{self, END, PAGE_LEN, WRITABLE, pointer};
+use super::vdso;
 use crate::linux::coroutines::Guest;
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::invented::USER_ID;
@@ -21,6 +22,7 @@ const SIGNAL_STACK_MIN: usize = 3_584;
 /// Maps an executable and its dynamic linker, and returns the first thread.
 pub fn build(executable: Elf, linker: Option<Elf>, arguments: &[Vec<u8>], variables: &[Vec<u8>]) -> io::Result<Guest> {
     let build = || {
+        vdso::map()?;
         let base = load(&executable)?;
         let linker = linker.as_ref().map(|linker| load(linker).map(|base| (base, base + linker.entry))).transpose()?;
         let has_table = |segment: &&Segment| (segment.at..segment.at + segment.file_len).contains(&executable.table);
@@ -64,8 +66,6 @@ fn load(elf: &Elf) -> Result<usize, Errno> {
 }
 
 /// Writes the arguments, the variables and the auxiliary vector. Returns the stack pointer.
-///
-/// There is no vDSO, so a guest reads each clock by a call.
 fn first_stack(arguments: &[Vec<u8>], variables: &[Vec<u8>], facts: &[(u64, usize)]) -> Result<usize, Errno> {
     space::clear(END - STACK_LEN..END, WRITABLE)?;
     let random = with(|kernel| kernel.machine.base.entropy.bytes(16));
@@ -83,6 +83,7 @@ fn first_stack(arguments: &[Vec<u8>], variables: &[Vec<u8>], facts: &[(u64, usiz
     let [random, platform, lists @ .., path] = &addresses[..] else { unreachable!("three texts are always there") };
     let ids = [libc::AT_UID, libc::AT_EUID, libc::AT_GID, libc::AT_EGID].map(|name| (name, USER_ID as usize));
     let others = [
+        (libc::AT_SYSINFO_EHDR, vdso::START),
         (libc::AT_PAGESZ, PAGE_LEN),
         (libc::AT_CLKTCK, 100),
         (libc::AT_MINSIGSTKSZ, SIGNAL_STACK_MIN),

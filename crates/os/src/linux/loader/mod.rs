@@ -10,6 +10,7 @@
 //! | `threads` | the calls that start and end threads |
 //! | `frames` | the frames of signal handlers |
 //! | `image` | the segments and the first stack of a program |
+//! | `vdso` | the clocks without a trap |
 //! | `elf` | the headers of an executable |
 //! | `space` | the addresses of the guest |
 
@@ -19,13 +20,14 @@ mod frames;
 mod image;
 mod space;
 mod threads;
+mod vdso;
 
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use self::elf::Elf;
-use crate::linux::coroutines::{self, Guest};
+use crate::linux::coroutines::Guest;
 use crate::linux::kernel::invented::PROCESS_ID;
 use crate::linux::kernel::process::signals::{Action, SIGNAL_MAX};
 use crate::linux::process::{give_up, has_disk_error, with};
@@ -57,7 +59,7 @@ pub fn exec(program: &Path) -> Exit {
         give_up("needs the low addresses, where Linux has put libc".into(), "limit the stack, as with `ulimit -s 8192`");
     }
     match load(program).and_then(entry::begin) {
-        Ok(()) => coroutines::resume(),
+        Ok(()) => entry::resume(),
         Err(error) if has_disk_error() => Exit::failed(format!("cannot load {program:?}: {error}")),
         Err(error) => give_up(format!("cannot run {program:?}: {error}"), "install it for x86-64, or correct the path"),
     }

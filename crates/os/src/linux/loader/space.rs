@@ -2,7 +2,7 @@
 //!
 //! | addresses | content |
 //! |---|---|
-//! | below [`BREAK`] | an executable with fixed addresses, and the maps that a guest places itself |
+//! | below [`BREAK`] | an executable with fixed addresses, the maps that a guest places itself, and at last the vDSO |
 //! | from [`BREAK`] | the heap of `brk` |
 //! | [`MAPS`] | all other memory; no address is used twice |
 //! | [`ADDRESSES`] | the files of the node |
@@ -19,7 +19,7 @@ use crate::linux::kernel::base::Errno;
 use crate::linux::mappings::ADDRESSES;
 pub use crate::linux::mappings::PAGE_LEN;
 
-const BREAK: usize = 0x0f00_0000_0000;
+pub const BREAK: usize = 0x0f00_0000_0000;
 const MAPS: Range<usize> = 0x1000_0000_0000..ADDRESSES.start;
 pub const END: usize = 0x5000_0000_0000;
 

@@ -1,0 +1,125 @@
+//! The guest's vDSO, which reads the two common clocks without a trap. Half of all calls of a server in Go are such reads.
+//!
+//! The kernel leaves the time in a page whenever the guest goes on. The guest counts its reads there, and the kernel charges them at the
+//! next trap.
+
+use std::arch::global_asm;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use super::space::{self, BREAK, PAGE_LEN, WRITABLE, pointer};
+use crate::linux::kernel::base::{Errno, SECOND_NS};
+use crate::linux::kernel::invented::UPTIME_NS;
+use crate::linux::process::with;
+
+/// The pages of the library and of the clocks.
+pub const START: usize = BREAK - 2 * PAGE_LEN;
+const CLOCKS: usize = START + PAGE_LEN;
+
+/// The time of a read.
+const READ_NS: u64 = 100;
+
+/// The next read traps, so that a loop on the clock gives way.
+const READS_MAX: u64 = 63;
+
+const CODE_LEN: usize = 128;
+
+#[repr(C)]
+struct Clocks {
+    reads: AtomicU64,
+    /// By the id of the clock: `CLOCK_REALTIME` and `CLOCK_MONOTONIC`.
+    times_ns: [AtomicU64; 2],
+}
+
+// `clock_gettime(id, out)`, as data.
+global_asm!(
+    ".pushsection .rodata",
+    ".globl squall_clock_gettime",
+    ".hidden squall_clock_gettime",
+    "squall_clock_gettime:",
+    "movabs r8, {clocks}",
+    "mov edi, edi",
+    "cmp edi, 1; ja 2f",
+    "cmp qword ptr [r8], {reads_max}; jae 2f",
+    "inc qword ptr [r8]",
+    "imul rax, qword ptr [r8], {read_ns}",
+    "add rax, [r8 + 8 + 8 * rdi]",
+    "xor edx, edx; mov ecx, {second_ns}; div rcx",
+    "mov [rsi], rax; mov [rsi + 8], rdx",
+    "xor eax, eax; ret",
+    "2: mov eax, {call}; syscall; ret",
+    ".org squall_clock_gettime + {len}",
+    ".popsection",
+    clocks = const CLOCKS,
+    reads_max = const READS_MAX,
+    read_ns = const READ_NS,
+    second_ns = const SECOND_NS,
+    call = const libc::SYS_clock_gettime,
+    len = const CODE_LEN,
+);
+
+unsafe extern "C" {
+    #[link_name = "squall_clock_gettime"]
+    safe static CODE: [u8; CODE_LEN];
+}
+
+pub fn map() -> Result<(), Errno> {
+    space::clear(START..BREAK, WRITABLE)?;
+    pointer(START).write_bytes(&library())?;
+    space::change(libc::SYS_mprotect, [START, PAGE_LEN, (libc::PROT_READ | libc::PROT_EXEC) as usize, 0, 0, 0]).map(drop)
+}
+
+/// Lets the time of the guest's reads pass.
+pub fn charge() {
+    let reads = clocks().reads.swap(0, Ordering::Relaxed).min(READS_MAX);
+    with(|kernel| kernel.spend(reads * READ_NS));
+}
+
+/// Shows the guest the current time.
+pub fn publish() {
+    let time = with(|kernel| kernel.machine.base.time);
+    let [wall, monotonic] = &clocks().times_ns;
+    wall.store(time.wall_ns, Ordering::Relaxed);
+    monotonic.store(UPTIME_NS + time.monotonic_ns, Ordering::Relaxed);
+}
+
+fn clocks() -> &'static Clocks {
+    // SAFETY: `map` has run before the guest, and any bytes are valid. A guest that unmaps the page dies of the fault.
+    unsafe { &*(CLOCKS as *const Clocks) }
+}
+
+/// Returns a shared object with one symbol. It has one segment, because glibc ignores a vDSO with two. Its dynamic section is read-only,
+/// because glibc would relocate it, and Go then crashes.
+fn library() -> Vec<u8> {
+    const NAMES: &[u8] = b"\0linux-vdso.so.1\0__vdso_clock_gettime\0LINUX_2.6\0";
+    let (symbol_name, version_name, version_hash) = (17, 38, 0x3ae_75f6);
+    let [segments, dynamic, hash, symbols, versions, version, names, code] = [64, 176, 336, 360, 408, 416, 448, 512];
+    let (end, symbol_len) = (code + CODE_LEN as u64, 24);
+    let halves = |low: u32, high: u32| u64::from(low) | u64::from(high) << 32;
+    let quarters = |parts: [u16; 4]| parts.into_iter().rev().fold(0, |word, part| word << 16 | u64::from(part));
+    let ident = u64::from_le_bytes(*b"\x7fELF\x02\x01\x01\0");
+    let parts: [(u64, &[u64]); 10] = [
+        (0, &[ident, 0, quarters([libc::ET_DYN, libc::EM_X86_64, 1, 0]), 0, segments, 0]),
+        // No flags; the lengths of this header and of a segment's; two segments.
+        (48, &[quarters([0, 0, 64, 56]), 2]),
+        (segments, &[halves(libc::PT_LOAD, libc::PF_R | libc::PF_X), 0, 0, 0, end, end, PAGE_LEN as u64]),
+        (segments + 56, &[halves(libc::PT_DYNAMIC, libc::PF_R), dynamic, dynamic, dynamic, 160, 160, 8]),
+        // DT_HASH, DT_STRTAB, DT_SYMTAB, DT_STRSZ, DT_SYMENT and DT_SONAME.
+        (dynamic, &[4, hash, 5, names, 6, symbols, 10, NAMES.len() as u64, 11, symbol_len, 14, 1]),
+        // DT_VERSYM, DT_VERDEF and DT_VERDEFNUM. Go crashes without versions.
+        (dynamic + 96, &[0x6fff_fff0, versions, 0x6fff_fffc, version, 0x6fff_fffd, 1]),
+        (versions, &[quarters([0, 2, 0, 0])]),
+        (version, &[quarters([1, 0, 2, 1]), halves(version_hash, 20), halves(0, version_name)]),
+        // A global function in section 1.
+        (symbols + symbol_len, &[symbol_name | 0x12 << 32 | 1 << 48, code, CODE_LEN as u64]),
+        // One bucket for two symbols, and it begins with the second one.
+        (hash, &[halves(1, 2), 1]),
+    ];
+    let mut bytes = vec![0; end as usize];
+    let mut put = |at: u64, part: &[u8]| bytes[at as usize..][..part.len()].copy_from_slice(part);
+    for (at, words) in parts {
+        put(at, &words.iter().flat_map(|word| word.to_le_bytes()).collect::<Vec<u8>>());
+    }
+    put(names, NAMES);
+    put(code, &CODE);
+    bytes
+}
