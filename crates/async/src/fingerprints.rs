@@ -59,7 +59,8 @@ impl Fingerprints {
 
 impl<P: Protocol> Checks<P> for Fingerprints {
     fn begin(&mut self, case: &Case) {
-        let recorded = case.knobs.iter().filter_map(|(name, hash)| Some((name.strip_prefix(FINGERPRINT_PREFIX)?, hash)));
+        let recorded =
+            case.knobs.iter().filter_map(|(name, hash)| Some((name.strip_prefix(FINGERPRINT_PREFIX)?, hash)));
         let others: Vec<&str> =
             recorded.filter(|(name, hash)| self.hashes.get(*name) != Some(hash)).map(|(name, _)| name).collect();
         if !others.is_empty() {

@@ -12,7 +12,7 @@ use crate::ending::{frames_of_program, give_up};
 use crate::output::Printed;
 use crate::packet::Packet;
 use crate::record::{Recorded, Stated, Told, interned};
-use crate::supervisor::{Order, Supervision};
+use crate::supervisor::{Ending, Order, Supervision};
 use crate::wire::{self, Receivers};
 
 /// The vocabulary of hosted programs.
@@ -156,15 +156,15 @@ impl Hosted {
         }
     }
 
-    /// Tells the supervisor of the program's end. Returns whether it starts the next program.
-    fn is_replaced(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> bool {
-        let is_replaced = self.supervision.take().is_some_and(|supervision| supervision.end(exit, io));
-        if is_replaced {
-            self.printed.last_read = None;
-            self.printed.finish(io);
-            io.stop_to_restart(&exit.reason);
+    fn exit(&mut self, exit: Exit, io: &mut Io<'_, Vocabulary>) {
+        let ending = self.supervision.take().map_or(Ending::of(&exit), |supervision| supervision.end(&exit, io));
+        self.printed.last_read.take_if(|_| ending == Ending::Planned);
+        self.printed.finish(io);
+        match ending {
+            Ending::Planned => io.stop_to_restart(exit.reason),
+            Ending::Clean => io.stop(exit.reason),
+            Ending::Failed => io.stop_with_error(exit.reason),
         }
-        is_replaced
     }
 
     /// Lets the node run until it waits, and carries out its actions.
@@ -230,15 +230,12 @@ impl Hosted {
             Output::Tell(message) => self.listen(&message, io),
             Output::Panicked(panic) => self.fail(panic, io),
             Output::Killed { signal: SIGTERM } if self.has_got_sigterm => {
+                self.supervision = None;
                 self.printed.finish(io);
                 io.stop("SIGTERM has no handler");
             }
             Output::Killed { signal } => self.fail(Panic { message: killed_by(signal), ..Panic::default() }, io),
-            Output::Exited(exit) if self.is_replaced(&exit, io) => {}
-            Output::Exited(exit) => {
-                self.printed.finish(io);
-                if exit.is_clean() { io.stop(exit.reason) } else { io.stop_with_error(exit.reason) }
-            }
+            Output::Exited(exit) => self.exit(exit, io),
             Output::Unsupported { limit, way_out } => {
                 self.printed.rescue(io);
                 give_up(&limit, &way_out, &self.backtrace());

@@ -35,11 +35,7 @@ pub(crate) trait Supervisor: Send {
     /// Receives a line that the program has printed, without its end.
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>);
 
-    /// Receives the end of the program. Returns whether the process boots again. If not, the rules for any hosted program apply.
-    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> bool {
-        let _ = (exit, io);
-        false
-    }
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending;
 
     /// Runs whenever the program waits, and at the deadline.
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order>;
@@ -56,6 +52,23 @@ pub(crate) enum Order {
     Write(String),
     /// Kills it for this reason. The process boots again.
     Restart(String),
+}
+
+/// What the end of a program means.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Ending {
+    /// The process boots again.
+    #[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only scenario files have supervisors"))]
+    Planned,
+    /// It is correct after `SIGTERM`.
+    Clean,
+    Failed,
+}
+
+impl Ending {
+    pub(crate) fn of(exit: &Exit) -> Ending {
+        if exit.is_clean() { Ending::Clean } else { Ending::Failed }
+    }
 }
 
 /// A supervisor with the lines that its program has begun.
@@ -91,8 +104,7 @@ impl Supervision {
         }
     }
 
-    /// Returns whether the process boots again.
-    pub(crate) fn end(mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> bool {
+    pub(crate) fn end(mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
         self.end_line(Stream::Stdout, io);
         self.end_line(Stream::Stderr, io);
         self.supervisor.on_exit(exit, io)

@@ -17,7 +17,10 @@ use crate::ending::shortened;
 use crate::host::Vocabulary;
 use crate::place::Place;
 use crate::setup::Setup;
-use crate::supervisor::{Order, Supervisor};
+use crate::supervisor::{Ending, Order, Supervisor};
+
+/// The label of the fact that a script runs before the heal. It is a coverage goal: nodes that start too slowly would leave no time for it.
+pub(super) const SCRIPT_STARTED: &str = "script_started";
 
 /// The time between two looks at the other processes.
 const POLL: Duration = Duration::from_millis(50);
@@ -69,7 +72,17 @@ impl Clients {
         let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, place));
         let setup = command.into_iter().fold(setup, |setup, command| command.launch(setup, place));
         let dialogue = self.rules.clone().filter(|_| stage == Stage::Working).map(Dialogue::new);
-        (setup, Some(Box::new(Client { clients: self.clone(), stage, dialogue, last_line: None, deadline: None })))
+        (
+            setup,
+            Some(Box::new(Client {
+                clients: self.clone(),
+                stage,
+                dialogue,
+                has_begun: false,
+                last_line: None,
+                deadline: None,
+            })),
+        )
     }
 
     fn after_work(&self) -> Stage {
@@ -82,6 +95,7 @@ struct Client {
     clients: Arc<Clients>,
     stage: Stage,
     dialogue: Option<Dialogue>,
+    has_begun: bool,
     last_line: Option<String>,
     deadline: Option<Time>,
 }
@@ -100,13 +114,19 @@ impl Client {
         Some(Order::Restart(format!("the {what} starts")))
     }
 
+    fn begin_script(&mut self, io: &mut Io<'_, Vocabulary>) {
+        if !std::mem::replace(&mut self.has_begun, true) && !io.is_healed() {
+            state(SCRIPT_STARTED, 0, format_args!("starts its script"), io);
+        }
+    }
+
     fn poll(&mut self, io: &Io<'_, Vocabulary>) -> Option<Order> {
         self.deadline = Some(io.now() + POLL);
         None
     }
 
     /// Describes the end of a program, as a sentence without its subject.
-    fn ending(&self, exit: &Exit) -> String {
+    fn describe(&self, exit: &Exit) -> String {
         let printed = self.last_line.clone().map(|line| format!(" after the line {:?}", shortened(line)));
         format!("{}{}", exit.reason, printed.unwrap_or_default())
     }
@@ -139,6 +159,7 @@ impl Client {
                 Some(Order::Restart("the faults have ended".into()))
             }
             None => {
+                self.begin_script(io);
                 self.deadline = Some(io.now() + io.until_heal().max(Duration::from_nanos(1)));
                 None
             }
@@ -159,10 +180,10 @@ impl Supervisor for Client {
         }
     }
 
-    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> bool {
-        let ending = self.ending(exit);
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+        let ending = self.describe(exit);
         match (self.stage, exit.code) {
-            _ if self.dialogue.is_some() => return false,
+            _ if self.dialogue.is_some() => return Ending::Failed,
             (Stage::SettingUp, 0) => {
                 progress::with(|progress| progress.is_set_up = true);
                 state("set_up", 0, format_args!("has set the service up"), io);
@@ -171,6 +192,7 @@ impl Supervisor for Client {
             // Faults strike during the set-up too.
             (Stage::SettingUp, _) => of_client(io.id(), |machine| machine.setback = Some(ending)),
             (Stage::Working, code) => {
+                self.begin_script(io);
                 if code != 0 {
                     state(CLIENT.broken, 0, format_args!("ran its script, which {ending}"), io);
                 }
@@ -181,9 +203,9 @@ impl Supervisor for Client {
                 state(label, 0, format_args!("ran the check, which {ending}"), io);
                 self.enter(Stage::Done, io);
             }
-            (Stage::Waiting | Stage::Resting | Stage::Done, _) => return false,
+            (Stage::Waiting | Stage::Resting | Stage::Done, _) => return Ending::Failed,
         }
-        true
+        Ending::Planned
     }
 
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
@@ -202,7 +224,9 @@ impl Supervisor for Client {
                 None
             }
             Stage::Working => self.work(io),
-            Stage::Resting if progress::with(|progress| progress.is_at_rest()) => self.start(Stage::Checking, "check", io),
+            Stage::Resting if progress::with(|progress| progress.is_at_rest()) => {
+                self.start(Stage::Checking, "check", io)
+            }
             Stage::Resting => self.poll(io),
             Stage::Checking | Stage::Done => None,
         }

@@ -38,7 +38,8 @@ impl Inputs {
 
     /// Returns the content of the file that a word names, if there is one in the folder or below it.
     fn copy(&mut self, word: &str) -> Result<Option<Vec<u8>>, String> {
-        let is_below = Path::new(word).components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir));
+        let is_below =
+            Path::new(word).components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir));
         let path = self.folder.as_ref().map(|folder| folder.join(word));
         if let Some(path) = path.filter(|path| is_below && path.is_file()) {
             let content = read(&path, COPY_BYTES_MAX).map_err(|mistake| format!("{word:?}: {mistake}"))?;
@@ -48,7 +49,10 @@ impl Inputs {
     }
 
     /// Returns the real path of a command's first word, or none for a script that is copied.
-    #[expect(clippy::disallowed_methods, reason = "users expect the program that their shell runs, and a case records its hash")]
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "users expect the program that their shell runs, and a case records its hash"
+    )]
     fn executable(&mut self, word: &str) -> Result<Option<PathBuf>, String> {
         let Some(folder) = &self.folder else { return Ok(self.executables.get(word).cloned()) };
         let mut folders = env::var_os("PATH").unwrap_or_default();
@@ -59,7 +63,8 @@ impl Inputs {
             false => format!("cannot run {word:?}: it is in no folder of PATH; a file beside this one needs \"./\""),
         })?;
         let mut start = [0; 2];
-        let is_script = fs::File::open(&path).and_then(|mut file| file.read_exact(&mut start)).is_ok() && start == *b"#!";
+        let is_script =
+            fs::File::open(&path).and_then(|mut file| file.read_exact(&mut start)).is_ok() && start == *b"#!";
         if is_script && word.contains('/') && self.copy(word)?.is_some() {
             return Ok(None);
         }
@@ -89,7 +94,8 @@ impl Command {
     pub(super) fn new(program: Program, description: &Description, inputs: &mut Inputs) -> Result<Command, String> {
         let Program { command, env, files, folders } = &program;
         let groups: Vec<&str> = description.nodes.keys().map(String::as_str).collect();
-        let knobs: Vec<&str> = description.knobs.keys().map(String::as_str).collect();
+        let knobs: Vec<&str> =
+            description.knobs.keys().map(String::as_str).filter(|it| !it.starts_with("sim.")).collect();
         let mut templates = command.arguments.iter().chain(env.values()).chain(files.values()).chain(folders);
         templates.find_map(|template| template.refusal(&groups, &knobs)).map_or(Ok(()), Err)?;
 

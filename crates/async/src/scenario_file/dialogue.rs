@@ -61,7 +61,11 @@ impl Dialogue {
     pub(super) fn hear(&mut self, line: &str, io: &mut Io<'_, Vocabulary>) {
         let shown: String = line.chars().take(SHOWN_CHARACTERS_MAX).collect();
         let Some((id, request)) = self.open.take() else {
-            give_up(&format!("printed {shown:?} without an operation"), "print only answers to stdout, and logs to stderr", "");
+            give_up(
+                &format!("printed {shown:?} without an operation"),
+                "print only answers to stdout, and logs to stderr",
+                "",
+            );
         };
         let Some(reply) = request.reply(line) else {
             let Request { line: asked, example, .. } = request;

@@ -13,9 +13,13 @@ use sim::{CrashModel, FaultKind, Faults};
 use super::INTERVAL_MS;
 use super::template::Template;
 use super::workload::Model;
+use crate::choices;
 
 /// The limit for the nodes of a group, and that for the clients. Each one is a process.
 const COUNT_MAX: u16 = 100;
+
+/// A chance of 1, or a millisecond of timer slack.
+const CHOICE_MAX: u64 = 1_000_000;
 
 const OPERATIONS_MAX: u128 = 100_000;
 
@@ -55,6 +59,8 @@ pub(super) struct Nodes {
     folders: Vec<Template>,
     pub(super) ready: Option<Pattern>,
     pub(super) fail_on: Option<Pattern>,
+    #[serde(default)]
+    pub(super) sigterm_code: u8,
     #[serde(default)]
     pub(super) survival: Budget,
 }
@@ -138,16 +144,17 @@ impl Description {
     fn refusal(&self) -> Option<String> {
         let groups = self.nodes.iter().map(|(name, nodes)| (format!("nodes.{name}"), nodes.count));
         let mut counts = groups.chain(self.clients.iter().map(|clients| ("clients".into(), clients.count)));
-        let is_plain = |name: &str| name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
         let operations = self.interval_ms().map_or(0, |ms| self.duration().end().as_millis() / u128::from(*ms.start()));
         if self.nodes.is_empty() {
             Some("expected at least one table [nodes.NAME]".into())
         } else if let Some((key, _)) = counts.find(|(_, count)| count.0 == 0 || count.1 > COUNT_MAX) {
             Some(format!("{key}.count: expected 1 to {COUNT_MAX}"))
-        } else if let Some(name) = self.knobs.keys().find(|name| !is_plain(name) || *name == INTERVAL_MS) {
-            Some(format!("knob {name:?}: expected a name of letters, digits, `_` and `-`, other than {INTERVAL_MS}"))
+        } else if let Some(refusal) = self.knobs.iter().find_map(|(name, values)| refusal_of_knob(name, values.1)) {
+            Some(refusal)
         } else if operations > OPERATIONS_MAX {
-            Some(format!("clients.interval: expected at most {OPERATIONS_MAX} operations in `duration`; received {operations}"))
+            Some(format!(
+                "clients.interval: expected at most {OPERATIONS_MAX} operations in `duration`; received {operations}"
+            ))
         } else {
             self.clients.as_ref().and_then(ClientSettings::refusal)
         }
@@ -177,6 +184,17 @@ impl Description {
     }
 }
 
+fn refusal_of_knob(name: &str, highest: u64) -> Option<String> {
+    let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
+    match choices::knobs().find(|(choice, _)| *choice == name) {
+        Some(_) => (highest > CHOICE_MAX).then(|| format!("knob {name:?}: expected at most {CHOICE_MAX}")),
+        None if is_plain && name != INTERVAL_MS => None,
+        None => {
+            Some(format!("knob {name:?}: expected a choice of Linux, or a new name of letters, digits, `_` and `-`"))
+        }
+    }
+}
+
 impl Nodes {
     pub(super) fn program(&self) -> Program {
         let Nodes { command, env, files, folders, .. } = self;
@@ -195,8 +213,9 @@ impl ClientSettings {
         if let Some(verb) = self.skip.iter().find(|verb| !optional.contains(&verb.as_str())) {
             return Some(format!("clients.skip: expected some of {optional:?}; received {verb:?}"));
         }
-        (model.has_transactions() != self.isolation.is_some())
-            .then(|| "clients: expected `isolation` with the models list-append and registers, and with no other".into())
+        (model.has_transactions() != self.isolation.is_some()).then(|| {
+            "clients: expected `isolation` with the models list-append and registers, and with no other".into()
+        })
     }
 }
 
@@ -235,14 +254,17 @@ pub(super) struct Words {
 
 impl<'de> Deserialize<'de> for Words {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Words, D::Error> {
-        const EXPECTED: &str = "expected a list of words such as [\"server\", \"--port\", \"80\"], because no shell runs";
+        const EXPECTED: &str =
+            "expected a list of words such as [\"server\", \"--port\", \"80\"], because no shell runs";
         let toml::Value::Array(words) = toml::Value::deserialize(deserializer)? else {
             return Err(D::Error::custom(EXPECTED));
         };
         let template = |word: &toml::Value| Template::try_from(word.as_str().ok_or(EXPECTED)?.to_owned());
-        let mut words: Vec<Template> = words.iter().map(template).collect::<Result<_, _>>().map_err(D::Error::custom)?;
+        let mut words: Vec<Template> =
+            words.iter().map(template).collect::<Result<_, _>>().map_err(D::Error::custom)?;
         let executable = words.first().and_then(Template::plain).map(str::to_owned);
-        let executable = executable.ok_or_else(|| D::Error::custom("expected an executable first, without placeholders"))?;
+        let executable =
+            executable.ok_or_else(|| D::Error::custom("expected an executable first, without placeholders"))?;
         Ok(Words { executable, arguments: words.split_off(1) })
     }
 }
@@ -259,7 +281,8 @@ impl<T: Copy> Between<T> {
 
 impl<'de, T: DeserializeOwned + Copy + Ord> Deserialize<'de> for Between<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Between<T>, D::Error> {
-        let end = |value: &toml::Value| T::deserialize(value.clone()).map_err(|error| D::Error::custom(error.message()));
+        let end =
+            |value: &toml::Value| T::deserialize(value.clone()).map_err(|error| D::Error::custom(error.message()));
         let between = match toml::Value::deserialize(deserializer)? {
             toml::Value::Array(ends) if ends.len() == 2 => Some(Between(end(&ends[0])?, end(&ends[1])?)),
             toml::Value::Array(_) => None,

@@ -43,7 +43,7 @@ use campaign::Scenario;
 use serde::{Deserialize, Serialize};
 use sim::{AllReturn, Case, DurableMajority, NodeId, StaticMajority};
 
-use self::client::Clients;
+use self::client::{Clients, SCRIPT_STARTED};
 use self::command::{Command, Inputs};
 use self::format::{Budget, Description};
 use self::node::Patterns;
@@ -156,6 +156,9 @@ impl ScenarioFile {
             }
             if let Some(interval_ms) = description.interval_ms() {
                 builder = builder.knob_octaves(INTERVAL_MS, interval_ms);
+            }
+            if description.clients.as_ref().is_some_and(|clients| clients.model.is_none()) {
+                builder = builder.goals(&[SCRIPT_STARTED]);
             }
             if let Some(model) = description.faults.crash_model() {
                 builder = builder.crash_model(model);

@@ -1,6 +1,6 @@
 //! The watch over a node's output.
 
-use os::message::Stream;
+use os::message::{Exit, Stream};
 use sim::Io;
 
 use super::format::{Nodes, Pattern};
@@ -8,18 +8,19 @@ use super::progress::{READY, state};
 use super::properties::OUTPUT;
 use crate::ending::shortened;
 use crate::host::Vocabulary;
-use crate::supervisor::{Order, Supervisor};
+use crate::supervisor::{Ending, Order, Supervisor};
 
-/// The lines that matter in the output of a group.
+/// What matters in the output and the end of a node.
 #[derive(Clone)]
 pub(super) struct Patterns {
     ready: Option<Pattern>,
     fail_on: Option<Pattern>,
+    sigterm_code: u8,
 }
 
 impl Patterns {
     pub(super) fn of(nodes: &Nodes) -> Patterns {
-        Patterns { ready: nodes.ready.clone(), fail_on: nodes.fail_on.clone() }
+        Patterns { ready: nodes.ready.clone(), fail_on: nodes.fail_on.clone(), sigterm_code: nodes.sigterm_code }
     }
 
     /// Returns the supervisor for one boot of a node.
@@ -50,6 +51,10 @@ impl Supervisor for Watch {
         if !self.is_ready && matches(&self.patterns.ready) {
             self.become_ready(io);
         }
+    }
+
+    fn on_exit(&mut self, exit: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
+        if exit.code == self.patterns.sigterm_code { Ending::Clean } else { Ending::of(exit) }
     }
 
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {

@@ -70,9 +70,9 @@ impl Template {
             Part::Knob(name) if !knobs.contains(&name.as_str()) => {
                 Some(format!("{{knob.{name}}}: expected one of the knobs {knobs:?}"))
             }
-            Part::Each(name, _) if !groups.contains(&name.as_str()) => {
-                Some(format!("a placeholder names the group `{name}`: expected one of {groups:?}, or `{{{{` for a brace"))
-            }
+            Part::Each(name, _) if !groups.contains(&name.as_str()) => Some(format!(
+                "a placeholder names the group `{name}`: expected one of {groups:?}, or `{{{{` for a brace"
+            )),
             Part::Each(_, inner) => inner.refusal(groups, knobs),
             _ => None,
         })

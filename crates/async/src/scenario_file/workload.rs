@@ -79,7 +79,9 @@ impl Model {
             Model::Set => of_set(Set::operation(id, io)),
             Model::Queue => of_queue(Queue::operation(id, io)),
             Model::Lock => of_lock(Lock::operation(id, io)),
-            Model::ListAppend => of_transaction::<Vec<u64>>(Transaction::list_append(Draw::of(id, io)), "ok [[1, 2], []]"),
+            Model::ListAppend => {
+                of_transaction::<Vec<u64>>(Transaction::list_append(Draw::of(id, io)), "ok [[1, 2], []]")
+            }
             Model::Registers => of_transaction::<Option<u64>>(Transaction::registers(Draw::of(id, io)), "ok [1, null]"),
             Model::Bank => of_bank(BANK.operation(Draw::of(id, io))),
         }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::{self, Command};
 use std::{fs, thread};
 
-use sim::{End, Expansion, FaultKind, Faults, Hex};
+use sim::{End, Expansion, Faults, Hex};
 use squall_async::{AllReturn, Fault, Group, PlannedFault, Program, Setup, Target, Time, When, cluster, executable};
 
 use crate::run::{self, Run, calmly};
@@ -130,7 +130,8 @@ fn a_crash_loses_what_an_executable_has_not_synced() {
         outlasts_heal: false,
     }));
     let last_boots = |seed| {
-        case.disks = scenario.spec().expand(Hex(seed), &Expansion { without: vec![FaultKind::TornWrite] }).disks;
+        case.seed = Hex(seed);
+        case.knobs.insert("sim.unsynced_kept_ppm".into(), 0);
         let run = run::case(&scenario, &case);
         ["n1 boot", "n2 boot"]
             .map(|start| run.lines.iter().rfind(|line| line.starts_with(start)).cloned().unwrap_or_default())
@@ -168,16 +169,21 @@ fn a_file_that_is_no_program_for_this_machine_gets_one_line() {
     let program = fs::read(guest("probe", &["-pthread"])).expect("the guest");
     let changed = |at: usize, byte: u8| [&program[..at], &[byte], &program[at + 1..]].concat();
     let linker = program.windows(4).position(|bytes| bytes == b"/lib").expect("the path of the dynamic linker");
-    for (name, content, cause) in [
+    let cases = [
         ("missing", None, "No such file or directory"),
         ("text", Some(b"hello".to_vec()), "expected an ELF file or a script"),
         ("arm", Some(changed(18, 183)), "expected a program for x86-64, received one for the ELF machine 183"),
         ("cut", Some(program[..2_000].to_vec()), "expected segments within the file"),
         ("unlinked", Some(changed(linker + 1, b'?')), "its dynamic linker: No such file or directory"),
-    ] {
+    ];
+    // The copy of this test for a scenario would run all before it.
+    let scenarios = cases.map(|(name, content, cause)| {
         let setup =
             move |_: &_| content.iter().fold(Setup::new(), |setup, content| setup.file("/server", content.clone()));
-        let run = calmly(executable(name, "/server").nodes(1..=1).setup(setup));
+        (name, executable(name, "/server").nodes(1..=1).setup(setup).build(), cause)
+    });
+    for (name, scenario, cause) in scenarios {
+        let run = run::case(&scenario, &run::calm_case(&scenario));
         assert!(refusal(&run).contains(&format!("cannot run \"/server\": {cause}")), "{name}: {}", refusal(&run));
     }
 }

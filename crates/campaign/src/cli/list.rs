@@ -67,11 +67,8 @@ fn entry(scenario: &Scenario) -> Entry {
         classed.map(FaultKind::name).collect()
     };
     let knobs = spec.knobs.iter().filter(|knob| !knob.name.starts_with(sim::FINGERPRINT_PREFIX));
-    let knobs = knobs.map(|knob| KnobEntry {
-        name: knob.name.clone(),
-        min: *knob.values.start(),
-        max: *knob.values.end(),
-    });
+    let knobs =
+        knobs.map(|knob| KnobEntry { name: knob.name.clone(), min: *knob.values.start(), max: *knob.values.end() });
     Entry {
         name: spec.name.clone(),
         about,

@@ -49,7 +49,8 @@ fn run(mut arguments: Vec<OsString>) -> Result<ExitCode, String> {
     let program = format!("squall {}", shell_quoted(&path));
     let exit = cli::main(&program, &[file.build()], arguments.iter().cloned());
     // A workflow for GitHub has no bundle.
-    if let Some(packed) = packed.filter(|_| exit == ExitCode::SUCCESS && arguments.iter().all(|word| word != "github")) {
+    if let Some(packed) = packed.filter(|_| exit == ExitCode::SUCCESS && arguments.iter().all(|word| word != "github"))
+    {
         let path = bundle(&arguments).join("bin").join(PACKED);
         fs::write(&path, packed).map_err(|error| format!("{}: {error}", path.display()))?;
     }

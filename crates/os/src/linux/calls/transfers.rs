@@ -4,7 +4,6 @@ use std::ffi::c_int;
 
 use libc::{EAGAIN, EPIPE, ESPIPE};
 
-use crate::message::Stream;
 use super::memory::{Argument, Buffers};
 use super::paths::opened;
 use super::waiting::{Patience, holding};
@@ -14,6 +13,7 @@ use crate::linux::kernel::base::{Buffer, Errno, Id};
 use crate::linux::kernel::files::data::check_end;
 use crate::linux::kernel::machine::Kind;
 use crate::linux::process::with;
+use crate::message::Stream;
 
 pub fn position(at: Argument) -> Result<u64, Errno> {
     u64::try_from(at.number() as i64).or(Err(libc::EINVAL))

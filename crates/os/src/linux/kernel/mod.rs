@@ -294,7 +294,8 @@ impl Kernel {
     pub fn nap(&mut self) -> bool {
         let base = &mut self.machine.base;
         let latest = (base.now() + NAP_MAX_NS).min(self.engine_ns + AHEAD_MAX_NS);
-        let Some(end) = self.process.threads.deadline(base).filter(|end| (base.now() + 1..=latest).contains(end)) else {
+        let Some(end) = self.process.threads.deadline(base).filter(|end| (base.now() + 1..=latest).contains(end))
+        else {
             return false;
         };
         base.time = Time { monotonic_ns: end, wall_ns: base.time.wall_ns + (end - base.now()) };

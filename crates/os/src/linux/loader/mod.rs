@@ -56,7 +56,10 @@ pub fn exec(program: &Path) -> Exit {
         );
     }
     if (libc::qsort as *const () as usize) < space::END {
-        give_up("needs the low addresses, where Linux has put libc".into(), "limit the stack, as with `ulimit -s 8192`");
+        give_up(
+            "needs the low addresses, where Linux has put libc".into(),
+            "limit the stack, as with `ulimit -s 8192`",
+        );
     }
     match load(program).and_then(entry::begin) {
         Ok(()) => entry::resume(),

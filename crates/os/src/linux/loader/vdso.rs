@@ -65,7 +65,8 @@ unsafe extern "C" {
 pub fn map() -> Result<(), Errno> {
     space::clear(START..BREAK, WRITABLE)?;
     pointer(START).write_bytes(&library())?;
-    space::change(libc::SYS_mprotect, [START, PAGE_LEN, (libc::PROT_READ | libc::PROT_EXEC) as usize, 0, 0, 0]).map(drop)
+    space::change(libc::SYS_mprotect, [START, PAGE_LEN, (libc::PROT_READ | libc::PROT_EXEC) as usize, 0, 0, 0])
+        .map(drop)
 }
 
 /// Lets the time of the guest's reads pass.

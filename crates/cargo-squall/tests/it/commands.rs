@@ -1,0 +1,73 @@
+//! The commands, and the processes that they start.
+
+use std::fs;
+use std::path::Path;
+use std::process::Stdio;
+use std::time::Duration;
+
+use crate::folder::{Folder, SQUALL, service};
+
+#[test]
+fn a_lost_write_shrinks_to_one_crash_and_its_printed_commands_work() {
+    let folder = Folder::with(service("counter", "flawed"));
+    let found = folder.run("squall fuzz s.toml --base 1 --jobs 1 --seeds 200");
+    found.shows(1, "-> 1 faults").shows(1, "crash");
+    let replay = found.after("replay:");
+    let replayed = folder.run(replay);
+    assert_eq!(replayed.shows(1, "").after("sim: FAILED"), found.after("sim: FAILED"));
+    assert!(!replayed.text.contains("other builds"), "{}", replayed.text);
+    folder.run(&format!("{} --no-open", found.after("view:"))).shows(0, ".html");
+
+    // Bytes behind its end change nothing in a program.
+    folder.write("service", [fs::read(folder.0.join("service")).expect("the server"), vec![0]].concat());
+    folder.run(replay).shows(1, "the case was recorded with other builds of [\"service\"]");
+}
+
+#[test]
+fn two_processes_agree_under_the_filter_of_docker() {
+    let folder = Folder::with(service("map", "sound"));
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/guests/confined.c");
+    assert!(folder.command("cc").arg(source).args(["-o", "confined"]).status().expect("a C compiler").success());
+    folder.run("./confined \"$(command -v setarch)\" -R true").shows(1, "not permitted");
+    folder.run("./confined \"$0\" twin s.toml --seeds 5 --base 1").shows(0, "");
+}
+
+#[test]
+fn two_shards_of_a_bundle_equal_one_process() {
+    let folder = Folder::with(service("set", "sound"));
+    folder.run("squall campaign scripts s.toml --seeds 6 --shards 2 --dir bundle").shows(0, "wrote bundle");
+    folder.run("squall fuzz s.toml --seeds 6 --night 7 --json one.json").shows(0, "");
+    fs::remove_file(folder.0.join("s.toml")).expect("the bundle has its own copy");
+    folder.run("bundle/shard 7 1 && bundle/shard 7 2 && bundle/merge 7").shows(0, "");
+    let digests = |files: &str| folder.run(&format!("grep -h '\"digest\"' {files}")).shows(0, "digest").text.clone();
+    assert_eq!(digests("bundle/nights/7/report.json"), digests("one.json"));
+}
+
+#[test]
+fn no_process_outlives_an_interruption_or_a_kill() {
+    for signal in ["INT", "KILL"] {
+        let folder = Folder::with(service("map", "sound"));
+        let mut campaign = folder.command(SQUALL);
+        campaign.args(["fuzz", "s.toml", "--time", "2m", "--jobs", "1"]).stdout(Stdio::null()).stderr(Stdio::null());
+        let mut campaign = campaign.spawn().expect("the program starts");
+        // The campaign, its fork server, and at least one node.
+        let has_started = happens(|| processes_in(&folder.0) >= 3);
+        folder.run(&format!("kill -{signal} {}", campaign.id())).shows(0, "");
+        campaign.wait().expect("the program ends");
+        assert!(has_started && happens(|| processes_in(&folder.0) == 0), "{signal}");
+    }
+}
+
+fn processes_in(folder: &Path) -> usize {
+    let folder = fs::canonicalize(folder).ok();
+    let processes = fs::read_dir("/proc").expect("the list of processes").flatten();
+    processes.filter(|process| fs::read_link(process.path().join("cwd")).ok() == folder).count()
+}
+
+/// Waits for up to a minute.
+fn happens(condition: impl Fn() -> bool) -> bool {
+    (0..6_000).any(|_| {
+        std::thread::park_timeout(Duration::from_millis(10));
+        condition()
+    })
+}

@@ -1,0 +1,62 @@
+//! Files with a mistake, and files as editors save them.
+
+use crate::folder::{Folder, service};
+
+const NODE: &str = "[nodes.db]\ncommand = ['./service']\n";
+
+#[test]
+fn a_mistake_gets_one_line() {
+    let node = |rest: &str| format!("{NODE}{rest}");
+    let command = |words: &str| format!("[nodes.db]\ncommand = {words}");
+    let clients = |rest: &str| node(&format!("[clients]\ncommand = ['./service']\n{rest}"));
+    for (scenario, cause) in [
+        (String::new(), "missing field `nodes`"),
+        ("[nodes]".into(), "expected at least one table [nodes.NAME]"),
+        (node("cuont = 3"), "line 3: unknown field `cuont`, expected one of `count`"),
+        (node("count = [3, 2]"), "line 3: expected one value, or [LOWEST, HIGHEST]"),
+        (node("count = 0"), "nodes.db.count: expected 1 to 100"),
+        (node("ready = '('"), "line 3: expected a regular expression"),
+        (node("[faults]\nwithout = ['crush']"), "line 4: unknown variant `crush`"),
+        (node("[knobs]\n'sim.os.splat_ppm' = 1"), "expected a choice of Linux"),
+        (format!("duration = 5\n{NODE}"), "line 1: expected a time from"),
+        (format!("copy = ['../s.toml']\n{NODE}"), "copy \"../s.toml\": expected a file beside this one"),
+        (NODE.replace("db", "DB"), "group \"DB\": expected a host name"),
+        (command("'./service --fast'"), "line 2: expected a list of words"),
+        (command("[]"), "expected an executable first"),
+        (command("['no-such-server']"), "nodes.db: cannot run \"no-such-server\": it is in no folder of PATH"),
+        (command("['./service', '{adress}']"), "line 2: unknown placeholder {adress}"),
+        (command("['./service', '{bd.names}']"), "names the group `bd`"),
+        (command("['./service', '{db: {name}']"), "expected a `}`"),
+        (command("['./service', '{knob.x}']"), "{knob.x}: expected one of the knobs []"),
+        (clients("model = 'stack'"), "line 5: unknown variant `stack`"),
+        (clients("model = 'list-append'"), "expected `isolation` with"),
+        (clients("model = 'map'\nskip = ['get']"), "clients.skip: expected some of"),
+        (clients("timeout = '1s'"), "expected a `model`"),
+        (format!("duration = '1h'\n{}", clients("model = 'map'\ninterval = '1ms'")), "at most 100000 operations"),
+        (format!("x = {}", "[".repeat(100_000)), "line 1: "),
+        (node(&"#".repeat(1 << 20)), "expected at most 1 MiB"),
+    ] {
+        let ended = Folder::with(scenario).fuzz(1);
+        ended.shows(64, cause).shows(64, "squall: s.toml: ");
+        assert_eq!(ended.text.lines().count(), 1, "{}", ended.text);
+    }
+}
+
+#[test]
+fn a_command_without_its_file_gets_one_line() {
+    let folder = Folder::with([0xff, 0xfe, b'a', 0]);
+    folder.run("squall fuzz").shows(64, "expected a scenario file");
+    folder.run("squall fuzz other.toml").shows(64, "other.toml: No such file");
+    folder.run("squall fuzz s.toml").shows(64, "s.toml: expected UTF-8");
+    folder.run("squall s.toml").shows(64, "expected a command");
+    folder.run("squall --help").shows(0, "history");
+}
+
+#[test]
+fn a_byte_order_mark_and_line_ends_change_nothing() {
+    let digest = |scenario: String| {
+        Folder::with(scenario).fuzz(2).shows(0, "").after("s  ").split(' ').next_back().map(str::to_owned)
+    };
+    let plain = service("counter", "sound");
+    assert_eq!(digest(format!("\u{feff}{}", plain.replace('\n', "\r\n"))), digest(plain));
+}

@@ -1,0 +1,104 @@
+//! What a scenario file can demand.
+
+use crate::folder::{Folder, service};
+
+const SCRIPTS: &str = r#"duration = "2s"
+    setup = ["./service", "ask", "{db.addresses}", "add 1000"]
+    check = ["./service", "check", "{db.addresses}"]
+    nodes.db = { command = ["./service", "serve", "counter", "QUALITY"], ready = "listening" }
+    clients = { count = 2, command = ["./service", "add", "{db.addresses}"] }
+"#;
+
+#[test]
+fn each_model_accepts_a_sound_server_and_refuses_a_flawed_one() {
+    for model in ["register", "map", "counter", "set", "queue", "lock", "list-append", "registers", "bank"] {
+        let (property, level) = match model {
+            "list-append" | "registers" => ("isolation", "isolation = 'strict-serializable'"),
+            "bank" => ("bank", ""),
+            _ => ("linearizability", ""),
+        };
+        Folder::with(service(model, "sound") + level).fuzz(8).shows(0, "2 of 2 properties were evaluated");
+        Folder::with(service(model, "flawed") + level).fuzz(200).shows(1, &format!("FAILED s  s::{property} "));
+    }
+}
+
+#[test]
+fn skipped_operations_never_reach_the_client() {
+    let trace = |skip: &str| {
+        Folder::with(service("map", "sound") + skip).run("squall replay s.toml --scenario s --seed 1 --trace text").text
+    };
+    assert!(trace("").contains("\"append ") && !trace("skip = ['append']").contains("\"append "));
+}
+
+#[test]
+fn a_check_finds_what_the_set_up_and_the_scripts_have_written() {
+    let sound = Folder::with(SCRIPTS.replace("QUALITY", "sound")).fuzz(10);
+    assert!(sound.shows(0, "script_started").after("check_passed").starts_with("20 "), "{}", sound.text);
+    let flawed = Folder::with(SCRIPTS.replace("QUALITY", "flawed")).fuzz(200);
+    flawed.shows(1, "FAILED s  s::check ").shows(1, "ran the check, which called exit(1) after the line \"added ");
+}
+
+#[test]
+fn each_kind_of_failure_names_its_cause() {
+    let idle = "nodes.db.command = ['./service', 'hello']\nfaults.only = []\nduration = '1s'\nrecover_within = '15s'\n";
+    let client = |words: &str| format!("{idle}clients = {{ model = 'counter', command = ['./service', {words}] }}");
+    for (scenario, code, cause) in [
+        ("nodes.db.command = ['./service', 'exit', '0']".into(), 1, "n1 stopped, although none of its disk requests"),
+        (format!("{idle}nodes.db.fail_on = 'l+o$'"), 1, "n1 printed \"hello\""),
+        (format!("{idle}nodes.db.ready = 'never'"), 2, "n1 printed no line that matches `ready` within 15s"),
+        (format!("setup = ['./service', 'exit', '3']\n{idle}"), 2, "the set-up on c1 (it last called exit(3)) did not"),
+        (format!("setup = ['./service']\n{idle}"), 2, "the set-up on c1 (it last did not end within 10s)"),
+        (format!("check = ['./service']\n{idle}"), 2, "the check on c1 did not end"),
+        (format!("{idle}clients.command = ['./service', 'exit', '143']"), 1, "ran its script, which called exit(143)"),
+        (client("'exit', '0'"), 1, "c1 stopped"),
+        (client("'answer', 'rejected today'"), 2, "c1 (it last printed \"rejected today\") got no answers"),
+        (client("'answer', ''"), 2, "printed no answer within 5s, or did not flush it"),
+    ] {
+        Folder::with(scenario).fuzz(1).shows(code, cause);
+    }
+}
+
+#[test]
+fn a_client_that_prints_garbage_ends_the_campaign_without_a_case() {
+    for (words, cause) in [("'answer', 'ok maybe'", "which is no answer to `"), ("'Welcome'", "without an operation")] {
+        let client = format!("clients = {{ model = 'register', command = ['./service', {words}] }}");
+        let folder = Folder::with(format!("nodes.db.command = ['./service']\n{client}"));
+        let ended = folder.fuzz(1);
+        assert!(ended.code > Some(2) && ended.text.contains(cause) && !folder.0.join("found").exists(), "{ended:?}");
+    }
+}
+
+#[test]
+fn a_process_gets_its_placeholders_variables_and_files() {
+    let folder = Folder::with(
+        r#"copy = ["notes.txt"]
+        duration = "10ms"
+        faults.only = []
+        knobs = { cache = 64, "sim.os.split_ppm" = 0 }
+        nodes.proxy.command = ["./script"]
+        [nodes.db]
+        count = 2
+        command = [
+            "./service", "{name} {number} {address} {knob.cache}", "{db.names} {proxy.addresses}", "{db: <{number}@{address}>}",
+            '{"a":{"b":{{name}}}', "/etc/db.conf", "/work/notes.txt", "/proc/self/environ",
+        ]
+        env.ID = "id-{number}"
+        files."/etc/db.conf" = "name = {name}"
+        "#,
+    );
+    folder.write("notes.txt", "copied {name}");
+    folder.write("script", "#!/bin/sh\necho from a script; while read line; do :; done; exit 7\n");
+    let ended = folder.run("squall replay s.toml --scenario s --seed 1 --trace text");
+    for line in [
+        "db2 2 10.0.0.2 64",
+        "db1,db2 10.0.0.3",
+        "<1@10.0.0.1>,<2@10.0.0.2>",
+        r#"{"a":{"b":{name}}}"#,
+        "name = db2",
+        "copied {name}",
+        "ID=id-2",
+        "from a script",
+    ] {
+        ended.shows(1, line);
+    }
+}
