@@ -1,7 +1,7 @@
 //! The hashes of a scenario's executables and libraries, as knobs. They are inputs of a run, like its seed.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{BufRead, BufReader, Read};
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,6 +15,9 @@ use crate::{nurseries, setup};
 /// JavaScript and `jq` round larger numbers.
 const BITS: u32 = 48;
 
+/// The content of files, by their relative paths.
+pub(crate) type Copies = BTreeMap<String, Vec<u8>>;
+
 /// Warns of a case that was recorded with other files.
 #[derive(Clone, Default)]
 pub(crate) struct Fingerprints {
@@ -26,22 +29,24 @@ pub(crate) struct Fingerprints {
 
 impl Fingerprints {
     /// Reads these executables, the interpreters of scripts, and the libraries that they load at their start. It skips what it cannot read:
-    /// the first boot reports that.
-    pub(crate) fn of<'a>(executables: impl Iterator<Item = &'a PathBuf>) -> Fingerprints {
+    /// the first boot reports that. `copies` are further files with their content.
+    pub(crate) fn of<'a>(executables: impl Iterator<Item = &'a PathBuf>, copies: &Copies) -> Fingerprints {
         if nurseries::program_of_copy().is_some() {
             return Fingerprints::default();
         }
-        let mut files: BTreeSet<PathBuf> = executables.filter_map(|name| find(name, setup::PATH.as_ref())).collect();
-        files.extend(files.iter().filter_map(|file| interpreter(file)).collect::<Vec<_>>());
+        let found = |name: &Path| find(name, setup::PATH.as_ref());
+        let mut files: BTreeSet<PathBuf> = executables.filter_map(|name| found(name)).collect();
+        let interpreters = files.iter().filter_map(|file| found(&interpreter(&start_of(file))?));
+        files.extend(interpreters.collect::<Vec<_>>());
         files.extend(files.iter().flat_map(|file| libraries(file)).collect::<Vec<_>>());
         let mut hashes = BTreeMap::<String, u64>::new();
-        for file in files {
-            if let (Some(name), Ok(content)) = (file.file_name(), fs::read(&file)) {
-                // Two versions of a server have one name.
-                let hash = hashes.entry(name.to_string_lossy().into_owned()).or_default();
-                *hash = content_hash(&(*hash, content)) >> (u64::BITS - BITS);
-            }
-        }
+        let mut add = |file: &Path, content: &[u8]| {
+            // Two versions of a server have one name.
+            let hash = hashes.entry(file.file_name().unwrap_or_default().to_string_lossy().into_owned()).or_default();
+            *hash = content_hash(&(*hash, content)) >> (u64::BITS - BITS);
+        };
+        files.iter().for_each(|file| add(file, &fs::read(file).unwrap_or_default()));
+        copies.iter().for_each(|(name, content)| add(name.as_ref(), content));
         Fingerprints { hashes: Arc::new(hashes), ..Fingerprints::default() }
     }
 
@@ -65,7 +70,7 @@ impl<P: Protocol> Checks<P> for Fingerprints {
             recorded.filter(|(name, hash)| self.hashes.get(*name) != Some(hash)).map(|(name, _)| name).collect();
         if !others.is_empty() {
             let line = format!(
-                "sim: {}  seed {}: the case was recorded with other builds of {others:?}, so its run can differ",
+                "sim: {}  seed {}: the case was recorded with other versions of {others:?}, so its run can differ",
                 case.scenario, case.seed
             );
             if self.printed.lock().unwrap_or_else(PoisonError::into_inner).insert(line.clone()) {
@@ -83,10 +88,17 @@ pub(crate) fn find(name: &Path, folders: &std::ffi::OsStr) -> Option<PathBuf> {
     env::split_paths(folders).map(|folder| folder.join(name)).find(|path| path.is_absolute() && path.is_file())
 }
 
-fn interpreter(script: &Path) -> Option<PathBuf> {
-    let mut line = String::new();
-    BufReader::new(fs::File::open(script).ok()?.take(256)).read_line(&mut line).ok()?;
-    line.strip_prefix("#!")?.split_whitespace().next().map(PathBuf::from)
+/// Returns as much of a file as Linux reads of a script, or nothing.
+pub(crate) fn start_of(file: &Path) -> Vec<u8> {
+    let mut start = Vec::new();
+    drop(fs::File::open(file).and_then(|file| file.take(256).read_to_end(&mut start)));
+    start
+}
+
+/// Returns the program that runs a script.
+pub(crate) fn interpreter(script: &[u8]) -> Option<PathBuf> {
+    let line = String::from_utf8_lossy(script.strip_prefix(b"#!")?.split(|byte| *byte == b'\n').next()?);
+    line.split_whitespace().find(|word| !word.ends_with("/env")).map(PathBuf::from)
 }
 
 fn libraries(executable: &Path) -> Vec<PathBuf> {

@@ -266,7 +266,8 @@ where
         // With this knob, the report of a failure tells whether it also happens on ext4.
         let builder = builder.default_knob(CRASH_MODEL, 0..=0);
         let supervised = setups.supervised.iter().flat_map(|supervised| &supervised.executables);
-        let fingerprints = Fingerprints::of(mains.executables().chain(supervised));
+        let copies = setups.supervised.as_ref().map(|supervised| supervised.copies.clone()).unwrap_or_default();
+        let fingerprints = Fingerprints::of(mains.executables().chain(supervised), &copies);
         let builder = fingerprints.declare(choices::declare(builder));
         let scenario = builder.checks((Unanswered::default(), fingerprints)).checks(carrier.clone()).build();
         let (name, spec) = (scenario.name(), scenario.spec());

@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use os::message::{Exit, Stream};
 use sim::{Io, NodeId, Time};
 
+use crate::fingerprints::Copies;
 use crate::host::Vocabulary;
 use crate::place::Place;
 use crate::setup::Setup;
@@ -20,6 +21,7 @@ pub(crate) struct Supervised {
     pub(crate) start: Start,
     /// All executables that a set-up can name.
     pub(crate) executables: Vec<PathBuf>,
+    pub(crate) copies: Copies,
 }
 
 /// Returns the set-up and the supervisor for the next boot of a process.

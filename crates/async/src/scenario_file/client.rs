@@ -13,24 +13,20 @@ use super::dialogue::{Dialogue, Rules};
 use super::format::{Description, Program};
 use super::progress::{self, Stage, of_client, state};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
+use super::workload::SCRIPT_STARTED;
 use crate::ending::shortened;
 use crate::host::Vocabulary;
 use crate::place::Place;
 use crate::setup::Setup;
 use crate::supervisor::{Ending, Order, Supervisor};
 
-/// The label of the fact that a script runs before the heal. It is a coverage goal: nodes that start too slowly would leave no time for it.
-pub(super) const SCRIPT_STARTED: &str = "script_started";
-
 /// The time between two looks at the other processes.
 const POLL: Duration = Duration::from_millis(50);
-
-/// The longest try of the set-up. Its connection to a node that has crashed would hang for minutes.
-const SETUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The programs of the clients' machines.
 pub(super) struct Clients {
     setup: Option<Command>,
+    setup_timeout: Duration,
     client: Option<Command>,
     check: Option<Command>,
     rules: Option<Rules>,
@@ -45,9 +41,10 @@ impl Clients {
         let Description { setup, check, clients, .. } = description;
         let mut of = |key, words: Option<_>| words.map(|words| command(key, description.of_client(words))).transpose();
         Ok(Clients {
-            setup: of("setup", setup.as_ref())?,
+            setup: of("setup", setup.as_ref().map(|setup| &setup.command))?,
+            setup_timeout: setup.as_ref().map_or(Duration::ZERO, |setup| setup.timeout.0),
             client: of("clients", clients.as_ref().map(|clients| &clients.command))?,
-            check: of("check", check.as_ref())?,
+            check: of("check", check.as_ref().map(|check| &check.command))?,
             rules: clients.as_ref().and_then(Rules::of),
         })
     }
@@ -214,13 +211,13 @@ impl Supervisor for Client {
         self.deadline = None;
         match self.stage {
             Stage::Waiting => self.wait(io),
-            Stage::SettingUp if io.now().as_duration() >= SETUP_TIMEOUT => {
-                let what = format!("did not end within {SETUP_TIMEOUT:?}");
+            Stage::SettingUp if io.now().as_duration() >= self.clients.setup_timeout => {
+                let what = format!("ran for its whole `timeout` of {:?}", self.clients.setup_timeout);
                 of_client(io.id(), |machine| machine.setback = Some(what.clone()));
                 Some(Order::Restart(format!("the set-up {what}")))
             }
             Stage::SettingUp => {
-                self.deadline = Some(Time::from_duration(SETUP_TIMEOUT));
+                self.deadline = Some(Time::from_duration(self.clients.setup_timeout));
                 None
             }
             Stage::Working => self.work(io),

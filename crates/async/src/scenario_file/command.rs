@@ -11,7 +11,7 @@ use std::{env, fs};
 use serde::{Deserialize, Serialize};
 
 use super::format::{Description, Program};
-use crate::fingerprints::find;
+use crate::fingerprints::{Copies, find, interpreter, start_of};
 use crate::place::Place;
 use crate::setup::{self, Setup};
 
@@ -19,6 +19,7 @@ const FOLDER: &str = "/work";
 
 /// Each first boot writes them to its disk.
 const COPY_BYTES_MAX: u64 = 16 << 20;
+const COPIES_MAX: usize = 1_000;
 
 /// The files beside a scenario file, as far as it names them.
 #[derive(Serialize, Deserialize)]
@@ -26,7 +27,7 @@ pub(super) struct Inputs {
     /// None once they are packed: another machine lacks the folder.
     #[serde(skip)]
     folder: Option<PathBuf>,
-    copies: BTreeMap<String, Vec<u8>>,
+    pub(super) copies: Copies,
     /// The path of each executable that stays where it is.
     executables: BTreeMap<String, PathBuf>,
 }
@@ -36,16 +37,50 @@ impl Inputs {
         Inputs { folder: Some(folder), copies: BTreeMap::new(), executables: BTreeMap::new() }
     }
 
-    /// Returns the content of the file that a word names, if there is one in the folder or below it.
-    fn copy(&mut self, word: &str) -> Result<Option<Vec<u8>>, String> {
-        let is_below =
-            Path::new(word).components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir));
-        let path = self.folder.as_ref().map(|folder| folder.join(word));
-        if let Some(path) = path.filter(|path| is_below && path.is_file()) {
-            let content = read(&path, COPY_BYTES_MAX).map_err(|mistake| format!("{word:?}: {mistake}"))?;
-            self.copies.insert(word.to_owned(), content);
+    /// Returns the real path of a word that stays within the folder.
+    fn below(&self, word: &str) -> Option<PathBuf> {
+        let is_below = |part| matches!(part, Component::Normal(_) | Component::CurDir);
+        self.folder.as_ref().filter(|_| Path::new(word).components().all(is_below)).map(|folder| folder.join(word))
+    }
+
+    /// Returns the text file that a word of a command names. In `--db data.db`, the rest of a run by hand must not become the initial state.
+    fn text(&mut self, word: &str) -> Result<Option<Vec<u8>>, String> {
+        if let Some(path) = self.below(word).filter(|path| path.is_file() && !start_of(path).contains(&0)) {
+            self.add(word, &path)?;
         }
         Ok(self.copies.get(word).cloned())
+    }
+
+    /// Returns the file with this name, or all files below the folder with it.
+    fn tree(&mut self, name: &str) -> Result<Copies, String> {
+        let mut names = vec![name.to_owned()];
+        while let Some((path, next)) = names.pop().and_then(|next| Some((self.below(&next)?, next))) {
+            if path.is_file() {
+                self.add(&next, &path)?;
+            } else if next == name || !path.is_symlink() {
+                let entries = fs::read_dir(&path).into_iter().flatten().flatten();
+                names.extend(entries.map(|entry| Path::new(&next).join(entry.file_name()).display().to_string()));
+            }
+        }
+        Ok(self
+            .copies
+            .iter()
+            .filter(|(path, _)| Path::new(path).starts_with(name))
+            .map(|(path, content)| (path.clone(), content.clone()))
+            .collect())
+    }
+
+    fn add(&mut self, name: &str, path: &Path) -> Result<(), String> {
+        let content = read(path, COPY_BYTES_MAX).map_err(|mistake| format!("{name:?}: {mistake}"))?;
+        self.copies.insert(name.to_owned(), content);
+        let bytes: usize = self.copies.values().map(Vec::len).sum();
+        if bytes as u64 > COPY_BYTES_MAX || self.copies.len() > COPIES_MAX {
+            return Err(format!(
+                "{name:?}: expected at most {COPIES_MAX} copied files, with {} MiB in all",
+                COPY_BYTES_MAX >> 20
+            ));
+        }
+        Ok(())
     }
 
     /// Returns the real path of a command's first word, or none for a script that is copied.
@@ -62,10 +97,7 @@ impl Inputs {
             true => format!("cannot run {word:?}: there is no such file"),
             false => format!("cannot run {word:?}: it is in no folder of PATH; a file beside this one needs \"./\""),
         })?;
-        let mut start = [0; 2];
-        let is_script =
-            fs::File::open(&path).and_then(|mut file| file.read_exact(&mut start)).is_ok() && start == *b"#!";
-        if is_script && word.contains('/') && self.copy(word)?.is_some() {
+        if start_of(&path).starts_with(b"#!") && word.contains('/') && self.text(word)?.is_some() {
             return Ok(None);
         }
         self.executables.insert(word.to_owned(), path.clone());
@@ -86,7 +118,7 @@ pub(super) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
 pub(super) struct Command {
     program: Program,
     path: PathBuf,
-    copies: BTreeMap<String, Vec<u8>>,
+    copies: Copies,
 }
 
 impl Command {
@@ -101,13 +133,16 @@ impl Command {
 
         let mut copies = BTreeMap::new();
         for name in &description.copy {
-            let missing = || format!("copy {name:?}: expected a file beside this one, or in a folder there");
-            copies.insert(name.clone(), inputs.copy(name)?.ok_or_else(missing)?);
+            let files = Some(inputs.tree(name)?).filter(|files| !files.is_empty());
+            copies
+                .extend(files.ok_or_else(|| {
+                    format!("copy {name:?}: expected a file beside this one, or a folder with files")
+                })?);
         }
         let installed = inputs.executable(&command.executable)?;
         let script = installed.is_none().then_some(command.executable.as_str());
         for word in command.arguments.iter().filter_map(|word| word.plain()).chain(script) {
-            copies.extend(inputs.copy(word)?.map(|content| (word.to_owned(), content)));
+            copies.extend(inputs.text(word)?.map(|content| (word.to_owned(), content)));
         }
         let path = installed.unwrap_or_else(|| Path::new(FOLDER).join(&command.executable).components().collect());
         Ok(Command { program, path, copies })
@@ -116,9 +151,7 @@ impl Command {
     /// The real file that the process runs: for a script that is copied, its interpreter.
     pub(super) fn executable(&self) -> PathBuf {
         let script = self.copies.get(&self.program.command.executable).filter(|_| self.path.starts_with(FOLDER));
-        let script = script.map(|content| String::from_utf8_lossy(content));
-        let interpreter = script.as_ref().and_then(|text| text.strip_prefix("#!")?.split_whitespace().next());
-        interpreter.map_or_else(|| self.path.clone(), PathBuf::from)
+        script.and_then(|content| interpreter(content)).unwrap_or_else(|| self.path.clone())
     }
 
     pub(super) fn setup(&self, place: &Place) -> Setup {

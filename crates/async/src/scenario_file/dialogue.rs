@@ -9,7 +9,7 @@ use sim::{Io, OperationId, Time, sample};
 use super::INTERVAL_MS;
 use super::format::ClientSettings;
 use super::progress::{self, of_client};
-use super::workload::{Model, Request};
+use super::workload::{Model, Request, goal_of};
 use crate::ending::give_up;
 use crate::host::Vocabulary;
 use crate::record::Recorded;
@@ -72,6 +72,7 @@ impl Dialogue {
             let way_out = format!("print a line such as `{example}`, `rejected` or `unknown`, and logs to stderr");
             give_up(&format!("printed {shown:?}, which is no answer to `{asked}`"), &way_out, "");
         };
+        io.count(goal_of(request.verb()), (reply.is_returned() && id.ordinal < FIRST_FINAL).into());
         self.answer(id, reply, &format!("printed {shown:?}"), io);
     }
 

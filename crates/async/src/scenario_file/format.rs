@@ -12,7 +12,7 @@ use sim::{CrashModel, FaultKind, Faults};
 
 use super::INTERVAL_MS;
 use super::template::Template;
-use super::workload::Model;
+use super::workload::{Model, SCRIPT_STARTED, goal_of};
 use crate::choices;
 
 /// The limit for the nodes of a group, and that for the clients. Each one is a process.
@@ -33,8 +33,8 @@ pub(super) struct Description {
     duration: Between<Span>,
     #[serde(default = "seconds::<60>")]
     pub(super) recover_within: Span,
-    pub(super) setup: Option<Words>,
-    pub(super) check: Option<Words>,
+    pub(super) setup: Option<SetupSettings>,
+    pub(super) check: Option<CheckSettings>,
     #[serde(default)]
     pub(super) copy: Vec<String>,
     #[serde(default)]
@@ -83,6 +83,21 @@ pub(super) struct ClientSettings {
     pub(super) timeout: Option<Span>,
 }
 
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct SetupSettings {
+    pub(super) command: Words,
+    /// The longest try. Its connection to a node that has crashed would hang for minutes.
+    #[serde(default = "seconds::<10>")]
+    pub(super) timeout: Span,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct CheckSettings {
+    pub(super) command: Words,
+}
+
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct FaultSettings {
@@ -101,13 +116,13 @@ enum FileSystem {
     Posix,
 }
 
-/// With [`Majority`](Self::Majority) as the default, a single server would never crash.
+/// Only the default suits each service: the others can leave the one node down that a client needs.
 #[derive(Clone, Copy, Default, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Budget {
     Majority,
-    #[default]
     DurableMajority,
+    #[default]
     AllReturn,
 }
 
@@ -203,6 +218,17 @@ impl Nodes {
 }
 
 impl ClientSettings {
+    /// The coverage goals that show work before the heal.
+    pub(super) fn goals(&self) -> Vec<&'static str> {
+        let Some(model) = self.model else { return vec![SCRIPT_STARTED] };
+        model
+            .verbs()
+            .iter()
+            .filter(|verb| !self.skip.iter().any(|skipped| skipped == *verb))
+            .map(|verb| goal_of(verb))
+            .collect()
+    }
+
     fn refusal(&self) -> Option<String> {
         let Some(model) = self.model else {
             let is_set = self.isolation.is_some() || self.interval.is_some() || self.timeout.is_some();

@@ -43,9 +43,9 @@ use campaign::Scenario;
 use serde::{Deserialize, Serialize};
 use sim::{AllReturn, Case, DurableMajority, NodeId, StaticMajority};
 
-use self::client::{Clients, SCRIPT_STARTED};
+use self::client::Clients;
 use self::command::{Command, Inputs};
-use self::format::{Budget, Description};
+use self::format::{Budget, ClientSettings, Description};
 use self::node::Patterns;
 use self::progress::Recovered;
 use crate::group::{Group, cluster};
@@ -57,6 +57,9 @@ use crate::supervisor::Supervised;
 
 /// The knob with the time between two operations of a client.
 const INTERVAL_MS: &str = "client_interval_ms";
+
+/// The seeds within which clients must reach their goals. Most seeds reach all of them.
+const GOAL_SEEDS: u64 = 50;
 
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
@@ -157,8 +160,8 @@ impl ScenarioFile {
             if let Some(interval_ms) = description.interval_ms() {
                 builder = builder.knob_octaves(INTERVAL_MS, interval_ms);
             }
-            if description.clients.as_ref().is_some_and(|clients| clients.model.is_none()) {
-                builder = builder.goals(&[SCRIPT_STARTED]);
+            for goal in description.clients.iter().flat_map(ClientSettings::goals) {
+                builder = builder.rare_goal(goal, GOAL_SEEDS);
             }
             if let Some(model) = description.faults.crash_model() {
                 builder = builder.crash_model(model);
@@ -179,7 +182,8 @@ impl ScenarioFile {
             Some(group) => (nodes[group].setup(place), Some(patterns[group].watch(group))),
             None => clients.boot(id, place),
         };
-        program.setups.supervised = Some(Supervised { start: Box::new(start), executables });
+        program.setups.supervised =
+            Some(Supervised { start: Box::new(start), executables, copies: source.inputs.copies });
         program.build()
     }
 }

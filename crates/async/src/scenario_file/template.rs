@@ -40,20 +40,31 @@ impl Template {
     /// Parses all of `rest`, or if it `is_inner`, as far as the closing brace.
     fn parse(rest: &mut &str, is_inner: bool) -> Result<Template, String> {
         let mut parts = Vec::new();
+        let begins_word = |text: &str| text.starts_with(|first: char| first.is_ascii_lowercase());
         while let Some(letter) = rest.chars().next() {
             *rest = &rest[letter.len_utf8()..];
-            match letter {
-                '}' if is_inner => return Ok(Template(parts)),
-                '{' if rest.starts_with(|first: char| first.is_ascii_lowercase()) => {
+            let escaped = rest.strip_prefix('{').filter(|inner| begins_word(inner));
+            let text = match (letter, escaped) {
+                ('}', _) if is_inner => return Ok(Template(parts)),
+                ('{', _) if begins_word(rest) => {
                     parts.push(Part::parse(rest, is_inner)?);
+                    continue;
                 }
-                _ => {
-                    *rest = rest.strip_prefix('{').filter(|_| letter == '{').unwrap_or(rest);
-                    match parts.last_mut() {
-                        Some(Part::Text(text)) => text.push(letter),
-                        _ => parts.push(Part::Text(letter.into())),
-                    }
+                ('{', Some(escaped)) => {
+                    let (inner, behind) = escaped.split_once("}}").ok_or("expected `}}` behind `{{`")?;
+                    *rest = behind;
+                    format!("{{{inner}}}")
                 }
+                // A variable of a shell.
+                ('$', Some(variable)) => {
+                    *rest = variable;
+                    "${".into()
+                }
+                _ => letter.into(),
+            };
+            match parts.last_mut() {
+                Some(Part::Text(before)) => before.push_str(&text),
+                _ => parts.push(Part::Text(text)),
             }
         }
         if is_inner { Err("expected a `}` at the end of {GROUP: TEXT}".into()) } else { Ok(Template(parts)) }
@@ -71,7 +82,7 @@ impl Template {
                 Some(format!("{{knob.{name}}}: expected one of the knobs {knobs:?}"))
             }
             Part::Each(name, _) if !groups.contains(&name.as_str()) => Some(format!(
-                "a placeholder names the group `{name}`: expected one of {groups:?}, or `{{{{` for a brace"
+                "a placeholder names the group `{name}`: expected one of {groups:?}, or double braces for a text"
             )),
             Part::Each(_, inner) => inner.refusal(groups, knobs),
             _ => None,
@@ -111,7 +122,7 @@ impl Part {
     fn parse(rest: &mut &str, is_inner: bool) -> Result<Part, String> {
         let end = rest.find(|letter: char| !letter.is_alphanumeric() && !"._-".contains(letter)).unwrap_or(rest.len());
         let (word, behind) = rest.split_at(end);
-        let unknown = || format!("unknown placeholder {{{word}}}: expected {EXPECTED}, or `{{{{` for a brace");
+        let unknown = || format!("unknown placeholder {{{word}}}: expected {EXPECTED}, or double braces for a text");
         if let Some(inner) = behind.strip_prefix(':').filter(|_| !is_inner) {
             *rest = inner.trim_start();
             return Ok(Part::Each(word.to_owned(), Template::parse(rest, true)?));

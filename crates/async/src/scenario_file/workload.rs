@@ -14,10 +14,18 @@ use serde::{Deserialize, Serialize};
 use sim::{Io, OperationId};
 
 use crate::host::Vocabulary;
-use crate::record::Recorded;
+use crate::record::{Recorded, interned};
 
 /// The accounts 0 to 4 begin with 100 each.
 pub(super) const BANK: Bank = Bank::new(5, 100);
+
+/// The coverage goal that a script runs before the heal.
+pub(super) const SCRIPT_STARTED: &str = "script_started";
+
+/// Returns the coverage goal that an operation succeeds before the heal. Without it, a client that rejects each write would pass.
+pub(super) fn goal_of(verb: &str) -> &'static str {
+    interned(&format!("ok_{}", verb.replace('-', "_")))
+}
 
 #[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -48,6 +56,21 @@ type Record = dyn Fn(Answer<&str>) -> Option<Recorded> + Send;
 impl Model {
     pub(super) fn has_transactions(self) -> bool {
         matches!(self, Model::ListAppend | Model::Registers)
+    }
+
+    /// The first words of its operations.
+    pub(super) fn verbs(self) -> &'static [&'static str] {
+        match self {
+            Model::Register => &["read", "write", "swap"],
+            Model::Map => &["get", "put", "append", "swap", "delete"],
+            Model::Counter => &["read", "add", "add-and-read"],
+            Model::Set => &["read", "has", "add", "remove"],
+            Model::Queue => &["push", "pop"],
+            Model::Lock => &["acquire", "release"],
+            Model::ListAppend => &["read", "append"],
+            Model::Registers => &["read", "write"],
+            Model::Bank => &["read", "transfer"],
+        }
     }
 
     /// The operations that a server may lack. The others are enough to write and to read.

@@ -79,6 +79,11 @@ fn a_handler_can_change_the_registers_of_a_fault_or_jump_away() {
 }
 
 #[test]
+fn the_vdso_and_the_call_show_the_same_clocks() {
+    acts_as_on_linux("clocks");
+}
+
+#[test]
 fn maps_and_the_heap_grow_and_shrink() {
     acts_as_on_linux("memory");
 }

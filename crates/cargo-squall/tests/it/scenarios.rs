@@ -3,8 +3,8 @@
 use crate::folder::{Folder, service};
 
 const SCRIPTS: &str = r#"duration = "2s"
-    setup = ["./service", "ask", "{db.addresses}", "add 1000"]
-    check = ["./service", "check", "{db.addresses}"]
+    setup.command = ["./service", "ask", "{db.addresses}", "add 1000"]
+    check.command = ["./service", "check", "{db.addresses}"]
     nodes.db = { command = ["./service", "serve", "counter", "QUALITY"], ready = "listening" }
     clients = { count = 2, command = ["./service", "add", "{db.addresses}"] }
 "#;
@@ -46,9 +46,17 @@ fn each_kind_of_failure_names_its_cause() {
         ("nodes.db.command = ['./service', 'exit', '0']".into(), 1, "n1 stopped, although none of its disk requests"),
         (format!("{idle}nodes.db.fail_on = 'l+o$'"), 1, "n1 printed \"hello\""),
         (format!("{idle}nodes.db.ready = 'never'"), 2, "n1 printed no line that matches `ready` within 15s"),
-        (format!("setup = ['./service', 'exit', '3']\n{idle}"), 2, "the set-up on c1 (it last called exit(3)) did not"),
-        (format!("setup = ['./service']\n{idle}"), 2, "the set-up on c1 (it last did not end within 10s)"),
-        (format!("check = ['./service']\n{idle}"), 2, "the check on c1 did not end"),
+        (
+            format!("setup.command = ['./service', 'exit', '3']\n{idle}"),
+            2,
+            "the set-up on c1 (it last called exit(3)) did not",
+        ),
+        (
+            format!("setup = {{ command = ['./service'], timeout = '2s' }}\n{idle}"),
+            2,
+            "the set-up on c1 (it last ran for its whole `timeout` of 2s)",
+        ),
+        (format!("check.command = ['./service']\n{idle}"), 2, "the check on c1 did not end"),
         (format!("{idle}clients.command = ['./service', 'exit', '143']"), 1, "ran its script, which called exit(143)"),
         (client("'exit', '0'"), 1, "c1 stopped"),
         (client("'answer', 'rejected today'"), 2, "c1 (it last printed \"rejected today\") got no answers"),
@@ -71,7 +79,7 @@ fn a_client_that_prints_garbage_ends_the_campaign_without_a_case() {
 #[test]
 fn a_process_gets_its_placeholders_variables_and_files() {
     let folder = Folder::with(
-        r#"copy = ["notes.txt"]
+        r#"copy = ["notes"]
         duration = "10ms"
         faults.only = []
         knobs = { cache = 64, "sim.os.split_ppm" = 0 }
@@ -80,25 +88,44 @@ fn a_process_gets_its_placeholders_variables_and_files() {
         count = 2
         command = [
             "./service", "{name} {number} {address} {knob.cache}", "{db.names} {proxy.addresses}", "{db: <{number}@{address}>}",
-            '{"a":{"b":{{name}}}', "/etc/db.conf", "/work/notes.txt", "/proc/self/environ",
+            '{"a":{"b":{{name}}}} {{.Go}} ${name}', "/etc/db.conf", "/work/notes/a.txt", "data.db", "/proc/self/environ",
         ]
         env.ID = "id-{number}"
         files."/etc/db.conf" = "name = {name}"
         "#,
     );
-    folder.write("notes.txt", "copied {name}");
-    folder.write("script", "#!/bin/sh\necho from a script; while read line; do :; done; exit 7\n");
+    std::fs::create_dir(folder.0.join("notes")).expect("a new folder");
+    folder.write("notes/a.txt", "copied {name}");
+    folder.write("data.db", "left\0over");
+    folder.write("script", "#!/usr/bin/env sh\necho from a script; while read line; do :; done; exit 7\n");
     let ended = folder.run("squall replay s.toml --scenario s --seed 1 --trace text");
     for line in [
         "db2 2 10.0.0.2 64",
         "db1,db2 10.0.0.3",
         "<1@10.0.0.1>,<2@10.0.0.2>",
-        r#"{"a":{"b":{name}}}"#,
+        r#"{"a":{"b":{name}}} {{.Go}} ${name}"#,
         "name = db2",
         "copied {name}",
+        "| data.db",
         "ID=id-2",
         "from a script",
     ] {
         ended.shows(1, line);
     }
+}
+
+#[test]
+fn clients_that_do_no_work_during_the_faults_miss_a_goal() {
+    let late =
+        format!("setup.command = ['./service', 'exit', '0']\n{}", service("counter", "flawed").replace("2s", "100ms"));
+    let ended = Folder::with(late).run("squall fuzz s.toml --base 1 --jobs 1 --seeds 50 --deny-miss");
+    assert!(ended.code > Some(2) && ended.text.contains("ok_add"), "{ended:?}");
+    Folder::with(service("map", "sound")).fuzz(8).shows(0, "ok_delete");
+}
+
+#[test]
+fn by_default_a_client_may_depend_on_one_node() {
+    let scenario =
+        service("counter", "sound").replace("{db.addresses}", "10.0.0.1").replace("ready =", "count = 3, ready =");
+    Folder::with(scenario).fuzz(30).shows(0, "no failure in 30");
 }

@@ -148,8 +148,25 @@ static void chance(void) {
     clock_gettime(CLOCK_REALTIME, &now);
     if (getrandom(&random, sizeof random, 0) < 0) abort();
     threads();
-    printf("%p %p %p %p %p\n", (void *)&local, malloc(1), malloc(1 << 20), (void *)chance, (void *)printf);
+    void *low = mmap(NULL, 1, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS | MAP_32BIT, -1, 0);
+    if ((unsigned long)low >> 31) abort();
+    printf("%p %p %p %p %p %p\n", low, (void *)&local, malloc(1), malloc(1 << 20), (void *)chance, (void *)printf);
     printf("%ld %lx %lx %llx %s\n", now.tv_nsec, random, *(long *)getauxval(AT_RANDOM), __rdtsc(), order);
+}
+
+// Reads with a trap and without one take turns, and a loop on the clock ends.
+static void clocks(void) {
+    for (int id = CLOCK_REALTIME; id <= CLOCK_MONOTONIC; id++) {
+        long first = 0, last = 0, fell = 0;
+        for (int reads = 0; last - first < 3000000; reads++) {
+            struct timespec now;
+            if (reads % 100 ? clock_gettime(id, &now) : syscall(SYS_clock_gettime, id, &now)) abort();
+            long next = now.tv_sec * 1000000000 + now.tv_nsec;
+            fell += next < last, last = next, first = first ? first : next;
+        }
+        printf("clock %d fell %ld times\n", id, fell);
+    }
+    printf("vDSO %d\n", getauxval(AT_SYSINFO_EHDR) != 0);
 }
 
 static void itself(void) {
@@ -182,7 +199,7 @@ static void allocates(void) {
 int main(int count, char **arguments) {
 #define NAMED(function) {#function, function}
     struct { char *name; void (*run)(void); } all[] = {
-        NAMED(threads), NAMED(signals), NAMED(faults), NAMED(memory), NAMED(chance), NAMED(itself),
+        NAMED(threads), NAMED(signals), NAMED(faults), NAMED(memory), NAMED(chance), NAMED(clocks), NAMED(itself),
         NAMED(boots), NAMED(exits), NAMED(crashes), NAMED(forks), NAMED(allocates),
     };
     setvbuf(stdout, NULL, _IOLBF, 0);

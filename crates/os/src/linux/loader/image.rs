@@ -13,6 +13,9 @@ use crate::linux::process::with;
 
 const STACK_LEN: usize = 8 << 20;
 
+/// The room for arguments and variables grows in such steps, so that the length of a path does not shift the stack.
+const TEXTS_ROOM: usize = 64 << 10;
+
 /// A larger alignment would only waste addresses.
 const ALIGNMENT_MAX: usize = 1 << 30;
 
@@ -76,7 +79,7 @@ fn first_stack(arguments: &[Vec<u8>], variables: &[Vec<u8>], facts: &[(u64, usiz
     if bytes.len() > STACK_LEN / 4 {
         return Err(libc::E2BIG);
     }
-    let start = END - size_of::<usize>() - bytes.len();
+    let start = END - (size_of::<usize>() + bytes.len()).next_multiple_of(TEXTS_ROOM);
     pointer(start).write_bytes(&bytes)?;
     let addresses: Vec<usize> =
         texts.iter().scan(start, |next, text| Some(std::mem::replace(next, *next + text.len() + 1))).collect();

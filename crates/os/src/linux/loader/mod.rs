@@ -24,6 +24,7 @@ mod vdso;
 
 use std::fs::{self, File};
 use std::io::{self, Read};
+use std::os::fd::AsRawFd;
 use std::path::{Path, PathBuf};
 
 use self::elf::Elf;
@@ -73,15 +74,24 @@ fn load(program: &Path) -> io::Result<Guest> {
     let mut path = find(program, &variables)?;
     let mut arguments = startup::arguments();
     arguments[0] = bytes(&path);
-    if let Some(command) = interpreter(&path)? {
+    if let Some(mut command) = interpreter(&path)? {
+        // `env` would start a second executable.
+        if let [_, name] = &command[..]
+            && command[0].ends_with("/env")
+            && !name.starts_with('-')
+        {
+            command = vec![find(Path::new(name), &variables)?.to_string_lossy().into_owned()];
+        }
         path = PathBuf::from(&command[0]);
         arguments.splice(..0, command.into_iter().map(String::into_bytes));
     }
     let executable = Elf::open(&path)?;
     let in_linker = |error: io::Error| io::Error::other(format!("its dynamic linker: {error}"));
     let linker = executable.linker()?.map(|linker| Elf::open(&linker).map_err(in_linker)).transpose()?;
+    // `canonicalize` makes a call for each folder, so the run would depend on the depth of a checkout.
+    let real_path = fs::read_link(format!("/proc/self/fd/{}", executable.file.as_raw_fd()))?;
     let guest = image::build(executable, linker, &arguments, &variables)?;
-    startup::replace(fs::canonicalize(&path)?.to_string_lossy().into_owned(), arguments, variables);
+    startup::replace(real_path.to_string_lossy().into_owned(), arguments, variables);
     with(|kernel| {
         assert!(
             kernel.process.threads.alive.keys().eq(&[PROCESS_ID]),

@@ -26,6 +26,9 @@ pub const END: usize = 0x5000_0000_0000;
 pub const WRITABLE: i32 = libc::PROT_READ | libc::PROT_WRITE;
 
 static UNUSED: AtomicUsize = AtomicUsize::new(MAPS.start);
+/// `MAP_32BIT` uses the second GiB.
+static UNUSED_LOW: AtomicUsize = AtomicUsize::new(LOW_END / 2);
+const LOW_END: usize = 2 << 30;
 static HEAP_END: AtomicUsize = AtomicUsize::new(BREAK);
 
 /// Makes a call for addresses of the guest.
@@ -40,9 +43,13 @@ fn check(start: usize, len: usize, error: Errno) -> Result<(), Errno> {
 
 /// Returns addresses that were never used. `alignment` is a power of two.
 pub fn reserve(len: usize, alignment: usize) -> Result<usize, Errno> {
-    let start = UNUSED.load(Ordering::Relaxed).next_multiple_of(alignment.max(PAGE_LEN));
-    let end = start.checked_add(len).filter(|end| *end <= MAPS.end).ok_or(ENOMEM)?;
-    UNUSED.store(end, Ordering::Relaxed);
+    take(&UNUSED, MAPS.end, len, alignment)
+}
+
+fn take(unused: &AtomicUsize, limit: usize, len: usize, alignment: usize) -> Result<usize, Errno> {
+    let start = unused.load(Ordering::Relaxed).next_multiple_of(alignment.max(PAGE_LEN));
+    let end = start.checked_add(len).filter(|end| *end <= limit).ok_or(ENOMEM)?;
+    unused.store(end, Ordering::Relaxed);
     Ok(start)
 }
 
@@ -62,6 +69,12 @@ pub fn map(mut arguments: [usize; 6]) -> Result<usize, Errno> {
     // Whether there are huge pages depends on the real machine.
     if flags as i32 & libc::MAP_HUGETLB != 0 {
         return Err(ENOMEM);
+    }
+    if flags as i32 & libc::MAP_32BIT != 0 {
+        // The real kernel would choose a random address.
+        (arguments[0], arguments[3]) =
+            (take(&UNUSED_LOW, LOW_END, len, PAGE_LEN)?, flags | MAP_FIXED_NOREPLACE as usize);
+        return call(libc::SYS_mmap, arguments).or(Err(ENOMEM));
     }
     for is_hinted in [true, false] {
         arguments[0] = match is_hinted {
