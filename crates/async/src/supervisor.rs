@@ -60,7 +60,6 @@ pub(crate) enum Order {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Ending {
     /// The process boots again.
-    #[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only scenario files have supervisors"))]
     Planned,
     /// It is correct after `SIGTERM`.
     Clean,

@@ -80,6 +80,7 @@ fn a_database_that_forgets_a_list_is_refused() {
     assert_eq!(run.violation().signature, "forgetful::isolation");
 }
 
+#[expect(clippy::ptr_arg, reason = "it is the `Apply` for a state of this type")]
 fn teller<const CHECKS: bool>(balances: &mut Vec<i64>, operation: Operation) -> Output<Vec<i64>> {
     let Operation::Transfer { from, to, amount } = operation else { return Output::Found(Some(balances.clone())) };
     let is_covered = !CHECKS || balances[from as usize] >= amount;

@@ -143,7 +143,7 @@ pub fn start(thread: ThreadId, guest: Guest, entry: Entry) -> Result<(), Errno> 
 pub fn add(thread: ThreadId, guest: Guest, entry: Entry) -> Result<(), Errno> {
     let stack = Stack::new()?;
     // `squall_swap` takes six registers and the entry from here, and leaves an empty return address.
-    let suspended = stack.top() - 8 * size_of::<usize>();
+    let suspended = stack.top() - size_of::<[usize; 8]>();
     // SAFETY: the word lies within the new stack.
     unsafe { (suspended as *mut usize).add(6).write(entry as usize) };
     COROUTINES
