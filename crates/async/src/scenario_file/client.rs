@@ -10,7 +10,7 @@ use sim::{Io, NodeId, Time};
 
 use super::command::Command;
 use super::dialogue::{Dialogue, Rules};
-use super::format::{Description, Program};
+use super::format::{ClientSettings, Description, Program};
 use super::progress::{self, Stage, of_client, state};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
 use super::workload::SCRIPT_STARTED;
@@ -43,7 +43,7 @@ impl Clients {
         Ok(Clients {
             setup: of("setup", setup.as_ref().map(|setup| &setup.command))?,
             setup_timeout: setup.as_ref().map_or(Duration::ZERO, |setup| setup.timeout.0),
-            client: of("clients", clients.as_ref().map(|clients| &clients.command))?,
+            client: of("clients", clients.as_ref().and_then(ClientSettings::words))?,
             check: of("check", check.as_ref().map(|check| &check.command))?,
             rules: clients.as_ref().and_then(Rules::of),
         })

@@ -70,7 +70,9 @@ pub(super) struct Nodes {
 pub(super) struct ClientSettings {
     #[serde(default = "one")]
     count: Between<u16>,
-    pub(super) command: Words,
+    command: Option<Words>,
+    /// It has a key of its own: a client that has only lost its `model` would read no operation, exit, and pass.
+    script: Option<Words>,
     #[serde(default)]
     env: Texts,
     #[serde(default)]
@@ -218,6 +220,10 @@ impl Nodes {
 }
 
 impl ClientSettings {
+    pub(super) fn words(&self) -> Option<&Words> {
+        self.command.as_ref().or(self.script.as_ref())
+    }
+
     /// The coverage goals that show work before the heal.
     pub(super) fn goals(&self) -> Vec<&'static str> {
         let Some(model) = self.model else { return vec![SCRIPT_STARTED] };
@@ -230,6 +236,9 @@ impl ClientSettings {
     }
 
     fn refusal(&self) -> Option<String> {
+        if self.command.is_some() != self.model.is_some() || self.command.is_some() == self.script.is_some() {
+            return Some("clients: expected a `command` with a `model`, or else a `script`".into());
+        }
         let Some(model) = self.model else {
             let is_set = self.isolation.is_some() || self.interval.is_some() || self.timeout.is_some();
             return (is_set || !self.skip.is_empty())

@@ -6,7 +6,7 @@ const SCRIPTS: &str = r#"duration = "2s"
     setup.command = ["./service", "ask", "{db.addresses}", "add 1000"]
     check.command = ["./service", "check", "{db.addresses}"]
     nodes.db = { command = ["./service", "serve", "counter", "QUALITY"], ready = "listening" }
-    clients = { count = 2, command = ["./service", "add", "{db.addresses}"] }
+    clients = { count = 2, script = ["./service", "add", "{db.addresses}"] }
 "#;
 
 #[test]
@@ -57,7 +57,7 @@ fn each_kind_of_failure_names_its_cause() {
             "the set-up on c1 (it last ran for its whole `timeout` of 2s)",
         ),
         (format!("check.command = ['./service']\n{idle}"), 2, "the check on c1 did not end"),
-        (format!("{idle}clients.command = ['./service', 'exit', '143']"), 1, "ran its script, which called exit(143)"),
+        (format!("{idle}clients.script = ['./service', 'exit', '143']"), 1, "ran its script, which called exit(143)"),
         (client("'exit', '0'"), 1, "c1 stopped"),
         (client("'answer', 'rejected today'"), 2, "c1 (it last printed \"rejected today\") got no answers"),
         (client("'answer', ''"), 2, "printed no answer within 5s, or did not flush it"),

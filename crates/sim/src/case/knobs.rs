@@ -3,7 +3,7 @@
 //! A missing one has the value that turns its fault or choice off. So a new knob leaves each stored case as it was.
 
 use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
+use std::ops::{Bound, RangeInclusive};
 
 use crate::case::crash_model::{CRASH_MODEL, CrashModel};
 use crate::case::spec::{FINISH_NS, Knob, Spec};
@@ -119,7 +119,9 @@ impl<'a> Knobs<'a> {
 
     /// Adds the missing knobs to values that fit.
     pub(crate) fn complete(&self, values: &mut BTreeMap<String, u64>) {
-        if self.absent(values).next().is_some() {
+        let from_fingerprints = values.range::<str, _>((Bound::Included(FINGERPRINT_PREFIX), Bound::Unbounded));
+        let fingerprints = from_fingerprints.take_while(|(name, _)| is_fingerprint(name)).count();
+        if values.len() < self.0.len() + usize::from(values.contains_key(CRASH_MODEL)) + fingerprints {
             for knob in &self.0 {
                 knob.off.into_iter().for_each(|off| _ = values.entry(knob.name.to_owned()).or_insert(off));
             }
