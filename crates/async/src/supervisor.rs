@@ -28,7 +28,7 @@ pub(crate) struct Supervised {
 pub(crate) type Start = Box<dyn Fn(NodeId, &Place) -> (Setup, Option<Box<dyn Supervisor>>) + Send + Sync>;
 
 /// Watches a program from its boot to its end.
-pub(crate) trait Supervisor: Send {
+pub(crate) trait Supervisor: Send + Sync {
     /// Whether the program's stdin is a pipe.
     fn gives_input(&self) -> bool {
         false

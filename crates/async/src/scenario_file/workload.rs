@@ -51,7 +51,7 @@ pub(super) struct Request {
 }
 
 /// Turns an answer into a reply for the checker. An output is JSON, and there is no reply if it has another form.
-type Record = dyn Fn(Answer<&str>) -> Option<Recorded> + Send;
+type Record = dyn Fn(Answer<&str>) -> Option<Recorded> + Send + Sync;
 
 impl Model {
     pub(super) fn has_transactions(self) -> bool {
@@ -204,7 +204,7 @@ impl Request {
         operation: &(impl Serialize + Debug),
         line: String,
         example: &'static str,
-        parse: impl Fn(&str) -> Option<O> + Send + 'static,
+        parse: impl Fn(&str) -> Option<O> + Send + Sync + 'static,
     ) -> Request {
         let record = move |answer: Answer<&str>| {
             Some(Recorded::new(&match answer {
