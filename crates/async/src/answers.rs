@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use sim::{Checks, Event, Finding, Observed, UNANSWERED};
 
-use crate::host::Vocabulary;
+use crate::vocabulary::Vocabulary;
 
 /// The number of rejected and unknown operations.
 #[derive(Clone, Copy, Default)]

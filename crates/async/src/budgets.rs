@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use sim::{Case, Damage, Event, NodeId, Observed, Permission, Recoverable, Strike, Survival};
 
-use crate::host::Vocabulary;
 use crate::layout::Layout;
+use crate::vocabulary::Vocabulary;
 
 /// The survival budget of a [`cluster`](crate::cluster): each group has [its own](crate::Group::survival), which sees only the nodes
 /// of this group. It also sees the events of the clients and of the plan.

@@ -8,11 +8,11 @@ use sim::{StaticMajority, Survival};
 
 use crate::blueprint::SetupOf;
 use crate::budgets::{Boxed, Budget, EachGroup};
-use crate::host::Vocabulary;
 use crate::layout::Layout;
 use crate::place::Place;
 use crate::program::{Main, Program, block_on, main_of_node};
 use crate::setup::Setup;
+use crate::vocabulary::Vocabulary;
 
 /// Nodes of a [`cluster`] that run one program, under one name.
 ///

@@ -1,9 +1,7 @@
 //! The engine's side of a hosted program.
 
-use std::marker::PhantomData;
-
 use os::message::{Answer, Boot, Exit, Input, Output, Panic, Step, Time as Clocks, killed_by};
-use sim::{ABSENT_PREFIX, Io, NodeId, OperationId, Process, Protocol, Refusal, Request, Signal, Stop, Time};
+use sim::{ABSENT_PREFIX, Io, NodeId, OperationId, Process, Refusal, Request, Signal, Stop, Time};
 
 use crate::blueprint::{Prepared, prepare};
 use crate::choices;
@@ -11,19 +9,10 @@ use crate::disk::{self, Disk};
 use crate::ending::{frames_of_program, give_up};
 use crate::output::Printed;
 use crate::packet::Packet;
-use crate::record::{Recorded, Stated, Told, interned};
+use crate::record::{Stated, Told, interned};
 use crate::supervisor::{Ending, Order, Supervision};
+use crate::vocabulary::Vocabulary;
 use crate::wire::{self, Receivers};
-
-/// The vocabulary of hosted programs.
-pub struct Vocabulary(PhantomData<()>);
-
-impl Protocol for Vocabulary {
-    type Message = Packet;
-    type Fact = Stated;
-    type Operation = Recorded;
-    type Reply = Recorded;
-}
 
 const SIGTERM: i32 = 15;
 

@@ -77,6 +77,7 @@
 //! | `linearizability`, `transactions` | judge the operations |
 //! | `answers` | counts the operations without an answer |
 //! | `host` | the engine's side of a program |
+//! | `vocabulary` | the types in its events |
 //! | `supervisor` | the engine's side of a program's input and output |
 //! | `fingerprints` | the hashes of executables and libraries, as knobs |
 //! | `scenario_file` | scenarios of executables from a TOML file, with the feature `toml` |
@@ -110,6 +111,7 @@ mod setup;
 pub mod storage;
 mod supervisor;
 mod transactions;
+mod vocabulary;
 mod wire;
 
 pub use budgets::EachGroup;
@@ -119,7 +121,7 @@ pub use campaign::cli;
 #[doc(inline)]
 pub use campaign::{Builder, HealthCheck, Scenario};
 pub use group::{Group, cluster};
-pub use host::{Hosted, Vocabulary};
+pub use host::Hosted;
 pub use linearizability::Linearizable;
 pub use oracle;
 pub use packet::{Bytes, Connection, Content, Packet, Segment};
@@ -134,6 +136,7 @@ pub use sim::{
     ON_SYNC, ON_WRITE, Observed, OperationId, Outcome, Permission, PlanEvent, Recoverable, RunOptions, StaticMajority,
     Steady, Strike, Survival, Time, Witness,
 };
+pub use vocabulary::Vocabulary;
 
 // The first names of these types also mean something else, in this crate or in one that it works with.
 #[cfg(feature = "cli")]

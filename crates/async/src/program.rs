@@ -24,13 +24,14 @@ use crate::blueprint::{Blueprint, Briefing, Carrier, SetupOf, Setups};
 use crate::choices;
 use crate::ending::failure_of;
 use crate::fingerprints::Fingerprints;
-use crate::host::{Hosted, Vocabulary};
+use crate::host::Hosted;
 use crate::layout::Layout;
 use crate::linearizability::Linearizable;
 use crate::nurseries::{self, Route};
 use crate::place::Place;
 use crate::record;
 use crate::setup::Setup;
+use crate::vocabulary::Vocabulary;
 
 /// What a process runs.
 pub(crate) enum Main {

@@ -9,9 +9,9 @@ use os::message::{Exit, Stream};
 use sim::{Io, NodeId, Time};
 
 use crate::fingerprints::Copies;
-use crate::host::Vocabulary;
 use crate::place::Place;
 use crate::setup::Setup;
+use crate::vocabulary::Vocabulary;
 
 /// A longer line counts as several.
 const LINE_BYTES_MAX: usize = 1 << 20;

@@ -4,8 +4,8 @@ use oracle::bank::{Banking, Reply};
 use oracle::isolation::{Reads, Transaction, Transactional};
 use oracle::linearizability::Answer;
 
-use crate::host::Vocabulary;
 use crate::record::Recorded;
+use crate::vocabulary::Vocabulary;
 
 impl Transactional for Vocabulary {
     fn transaction(operation: &Recorded) -> Option<Transaction> {

@@ -15,10 +15,10 @@ use super::progress::{self, Stage, of_client, state};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
 use super::workload::SCRIPT_STARTED;
 use crate::ending::shortened;
-use crate::host::Vocabulary;
 use crate::place::Place;
 use crate::setup::Setup;
 use crate::supervisor::{Ending, Order, Supervisor};
+use crate::vocabulary::Vocabulary;
 
 /// The time between two looks at the other processes.
 const POLL: Duration = Duration::from_millis(50);

@@ -11,9 +11,9 @@ use super::format::ClientSettings;
 use super::progress::{self, of_client};
 use super::workload::{Model, Request, goal_of};
 use crate::ending::give_up;
-use crate::host::Vocabulary;
 use crate::record::Recorded;
 use crate::supervisor::Order;
+use crate::vocabulary::Vocabulary;
 
 /// Long enough for a program that waits a second or two itself, and then reports its error.
 const TIMEOUT: Duration = Duration::from_secs(5);

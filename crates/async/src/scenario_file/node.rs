@@ -7,8 +7,8 @@ use super::format::{Nodes, Pattern};
 use super::progress::{READY, state};
 use super::properties::OUTPUT;
 use crate::ending::shortened;
-use crate::host::Vocabulary;
 use crate::supervisor::{Ending, Order, Supervisor};
+use crate::vocabulary::Vocabulary;
 
 /// What matters in the output and the end of a node.
 #[derive(Clone)]

@@ -7,8 +7,8 @@ use std::time::Duration;
 use sim::{Case, Event, Fact, Io, Liveness, NodeId, Observed, PlanEvent, ProcessEvent, Time};
 
 use super::format::Description;
-use crate::host::Vocabulary;
 use crate::record::{Recorded, Stated};
+use crate::vocabulary::Vocabulary;
 
 /// The label of the fact that a node is ready. Its subject is the position of the node's group.
 pub(super) const READY: &str = "ready";

@@ -11,8 +11,8 @@ use sim::{
 
 use super::format::{ClientSettings, Description};
 use super::workload::{BANK, Model};
-use crate::host::Vocabulary;
 use crate::linearizability::Linearizable;
+use crate::vocabulary::Vocabulary;
 
 /// A property that a supervisor judges. It states a fact with the label `broken` for a violation.
 #[derive(Clone, Copy)]

@@ -13,8 +13,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sim::{Io, OperationId};
 
-use crate::host::Vocabulary;
 use crate::record::{Recorded, interned};
+use crate::vocabulary::Vocabulary;
 
 /// The accounts 0 to 4 begin with 100 each.
 pub(super) const BANK: Bank = Bank::new(5, 100);

@@ -12,9 +12,10 @@ use super::plan::{self, EMPTY_FOLDER};
 use super::step::{ACKNOWLEDGED, COMMITS, OPENS};
 use super::workload::{BATCH_KEYS, KNOBS, SCALE};
 use crate::choices::FAILED_PAGES_PPM;
-use crate::host::{Hosted, Vocabulary};
+use crate::host::Hosted;
 use crate::program::{Program, blocking_program};
 use crate::setup::Setup;
+use crate::vocabulary::Vocabulary;
 
 /// Starts the crash test of an engine. `sim-seeds/NAME` contains its stored cases.
 pub fn test<E: KeyValue + 'static>(name: &str) -> CrashTest {

@@ -9,8 +9,8 @@ use sim::{Case, Checks, Death, Evaluated, Event, Extent, Finding, Flaw, Observed
 use super::history::{Anomaly, History};
 use super::plan::is_first_start;
 use super::step::{Checksum, Entry, Method, Progress, Step};
-use crate::host::Vocabulary;
 use crate::record::interned;
+use crate::vocabulary::Vocabulary;
 
 const OPENS: &str = "opens";
 const NO_ERROR: &str = "no_error";
