@@ -220,7 +220,7 @@ pub fn serve(main: impl FnOnce(Vec<u8>) -> String + Send) {
 fn raise(memory: &Memory) -> Option<&'static Place> {
     // SAFETY: the descriptor is open, and only used here.
     let mut orders = unsafe { UnixStream::from_raw_fd(0) };
-    let mut pids = vec![0; PLACES];
+    let (own, mut pids) = (std::process::id(), vec![0; PLACES]);
     let signals = Signals::hold_back();
     loop {
         reap(memory, &mut pids);
@@ -240,6 +240,10 @@ fn raise(memory: &Memory) -> Option<&'static Place> {
                     // SAFETY: the arguments are numbers, and a path that ends with a zero.
                     unsafe {
                         libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL);
+                        // If the nursery has ended since the fork, that signal never comes.
+                        if std::os::unix::process::parent_id() != own {
+                            libc::_exit(0);
+                        }
                         // The program must not read the orders.
                         let nothing = libc::open(c"/dev/null".as_ptr(), libc::O_RDONLY);
                         libc::dup2(nothing, 0);
