@@ -11,7 +11,8 @@ use crate::tutorial::{ASYNC_SERVICE, root};
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// `squall-async`, and the packages that it needs.
-const PACKAGES: [&str; 5] = ["squall-async", "squall-campaign", "squall-oracle", "squall-os", "squall-sim"];
+const PACKAGES: [&str; 6] =
+    ["squall-async", "squall-campaign", "squall-hosting", "squall-oracle", "squall-os", "squall-sim"];
 
 #[test]
 fn async_tutorial_finds_its_bug_with_the_packages_for_the_registry() {
