@@ -12,7 +12,7 @@ use sim::{Checker, Event, Flaw, Judgement, Observed, Protocol, UNANSWERED};
 use crate::draw::Draw;
 use crate::linearizability::{Answer, Output};
 
-/// The accounts of a bank. They have the numbers from 0 on, and the same balance at first.
+/// The accounts of a bank. They have the numbers from 0 on, and the same initial balance.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Bank {
     accounts: u32,

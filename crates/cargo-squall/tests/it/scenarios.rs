@@ -88,12 +88,13 @@ fn a_process_gets_its_placeholders_variables_and_files() {
         count = 2
         command = [
             "./service", "{name} {number} {address} {knob.cache}", "{db.names} {proxy.addresses}", "{db: <{number}@{address}>}",
-            '{"a":{"b":{{name}}}} {{.Go}} ${name}', "/etc/db.conf", "/work/notes/a.txt", "data.db", "/proc/self/environ",
+            '{"a":{"b":{{name}}}} {{.Go}} ${name}', "/etc/db.conf", "notes/../notes/a.txt", "data.db", "/proc/self/environ",
         ]
         env.ID = "id-{number}"
         files."/etc/db.conf" = "name = {name}"
         "#,
     );
+    // A word with `..` copies nothing, so only `copy` can bring this file.
     std::fs::create_dir(folder.0.join("notes")).expect("a new folder");
     folder.write("notes/a.txt", "copied {name}");
     folder.write("data.db", "left\0over");

@@ -23,7 +23,7 @@ pub struct Transaction {
 
 /// A part of a transaction, which Elle calls a micro-operation.
 ///
-/// A key is a list or a register, and empty at first. No two writes to a key have the same value.
+/// A key is a list or a register, and initially empty. No two writes to a key have the same value.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Access {
