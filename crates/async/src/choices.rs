@@ -2,7 +2,7 @@
 
 use campaign::Builder;
 use os::choice::Choice;
-use sim::{CHOICE_PREFIX, Checks, Io, Knob, Process, Protocol, SIGCONT_PPM, SIGTERM_PPM, Survival};
+use sim::{CHOICE_PREFIX, Checks, Io, KILL_CHILD_PPM, Knob, Process, Protocol, SIGCONT_PPM, SIGTERM_PPM, Survival};
 
 const ALWAYS: u64 = 1_000_000;
 
@@ -26,7 +26,8 @@ fn knob(choice: Choice) -> (&'static str, u64) {
 
 /// Returns all knobs, with those that the engine's process carries out.
 pub(crate) fn knobs() -> impl Iterator<Item = (&'static str, u64)> {
-    Choice::ALL.map(knob).into_iter().chain([(SIGTERM_PPM, ALWAYS), (SIGCONT_PPM, ALWAYS), (FAILED_PAGES_PPM, ALWAYS)])
+    let others = [SIGTERM_PPM, SIGCONT_PPM, FAILED_PAGES_PPM, KILL_CHILD_PPM].map(|name| (name, ALWAYS));
+    Choice::ALL.map(knob).into_iter().chain(others)
 }
 
 /// Returns one line if a knob has the name of a choice that does not exist.

@@ -31,7 +31,9 @@ pub(crate) fn install<P: Protocol>(files: &Files, io: &mut Io<'_, P>) {
             folder = disk.find(folder, name).unwrap_or_else(|| {
                 inode += 1;
                 let (mode, real, bytes) = match initial {
-                    Initial::File(bytes) if end == path.len() => (Attributes::REGULAR, None, &bytes[..]),
+                    Initial::File(bytes) if end == path.len() => {
+                        (Attributes::REGULAR | if bytes.starts_with(b"#!") { 0o111 } else { 0 }, None, &bytes[..])
+                    }
                     _ if is_hidden || (matches!(initial, Initial::EmptyFolder) && end + 1 == path.len()) => {
                         (Attributes::FOLDER, None, &[][..])
                     }

@@ -74,7 +74,12 @@ impl Process for Hosted {
 
     fn on_signal(&mut self, signal: Signal, io: &mut Io<'_, Vocabulary>) {
         self.has_got_sigterm |= signal == Signal::Terminate;
-        self.run(Some(if signal == Signal::Terminate { Input::Terminate } else { Input::Continue }), io);
+        let input = match signal {
+            Signal::Terminate => Input::Terminate,
+            Signal::KillChild => Input::KillChild { random: io.draw("child") },
+            _ => Input::Continue,
+        };
+        self.run(Some(input), io);
     }
 
     fn on_stop(&mut self, stop: Stop, io: &mut Io<'_, Vocabulary>) -> bool {
@@ -170,6 +175,7 @@ impl Hosted {
         io.set_ahead_until(Time::from_nanos(monotonic_ns - self.started_ns));
         self.wakes_at =
             pause.deadline_ns.map(|deadline_ns| Time::from_nanos(deadline_ns.saturating_sub(self.started_ns)));
+        io.set_has_children(pause.has_children);
         choices::count(pause.struck, io);
         // At its first boot, a program can read only what it has just written.
         self.printed.last_read = pause.last_read.filter(|_| io.incarnation() > 1);

@@ -29,15 +29,13 @@ pub fn program_of_copy() -> Option<String> {
 pub struct Route {
     program: String,
     arguments: Vec<OsString>,
-    /// Whether a process runs a function of this program, and so sees its addresses.
-    is_linked: bool,
 }
 
 impl Route {
     /// Returns the route to the current place: by the same test, or by the same arguments.
     ///
     /// A thread whose name cannot be that of a test does not tell the way, so it takes the first route to this program.
-    pub fn here(program: &str, is_linked: bool) -> Route {
+    pub fn here(program: &str) -> Route {
         let thread = thread::current();
         let arguments = match thread.name().filter(|name| *name != "main") {
             Some(test) => {
@@ -45,7 +43,7 @@ impl Route {
             }
             None => env::args_os().skip(1).collect(),
         };
-        let here = Route { program: program.to_owned(), arguments, is_linked };
+        let here = Route { program: program.to_owned(), arguments };
         let mut routes = FIRST.lock().unwrap_or_else(PoisonError::into_inner);
         let first = routes.entry(program.to_owned()).or_insert_with(|| here.clone());
         let is_path = |name: &str| name.chars().all(|letter| letter.is_alphanumeric() || "_:#".contains(letter));
@@ -70,11 +68,11 @@ impl Route {
     fn start(&self) -> &'static Nursery {
         let nursery = os::copy_of_program(&self.arguments).and_then(|mut copy| {
             copy.env(PROGRAM, &self.program);
-            Nursery::start(copy, self.is_linked)
+            Nursery::start(copy)
         });
         nursery.unwrap_or_else(|error| {
             let limit = format!("cannot start a copy of this program: {error}");
-            give_up(&limit, "in Docker, use `--security-opt seccomp=unconfined`", "")
+            give_up(&limit, "allow more processes and memory, or use fewer jobs", "")
         })
     }
 }

@@ -81,7 +81,7 @@ pub fn blocking_program<T: Termination>(name: &str, main: impl Fn(Place) -> T + 
 
 /// Starts a scenario whose nodes run an executable as it is, in any language. A name without a slash is searched in the `PATH` of the node.
 ///
-/// The [set-up](Program::setup) gives it its arguments. It must be one process, for x86-64. The guide `docs/guides/executables.md` has the
+/// The [set-up](Program::setup) gives it its arguments. It must be built for x86-64. The guide `docs/guides/executables.md` has the
 /// details.
 pub fn executable(name: &str, path: impl Into<PathBuf>) -> Program {
     Program::new(name, Layout::default(), vec![Main::Executable(path.into())], Vec::new())
@@ -281,12 +281,11 @@ where
             layout.nodes(),
             spec.nodes
         );
-        let is_linked = mains.all().any(|main| matches!(main, Main::Linked(_)));
         if nurseries::program_of_copy().is_some_and(|program| program == name) {
             os::serve(|briefing| mains.run(postcard::from_bytes(&briefing).expect("the engine sends a `Briefing`")));
         }
         let knobs = spec.knobs.iter().map(|knob| knob.name.clone()).filter(|knob| !knob.starts_with("sim.")).collect();
-        carrier.load(Blueprint { layout, setups, knobs, route: Route::here(name, is_linked) });
+        carrier.load(Blueprint { layout, setups, knobs, route: Route::here(name) });
         scenario
     }
 
@@ -300,7 +299,7 @@ where
         let scenario = self.build();
         if !os::IS_SUPPORTED {
             let name = scenario.name();
-            let command = "docker run --security-opt seccomp=unconfined -v .:/src -w /src rust cargo test";
+            let command = "docker run -v .:/src -w /src rust cargo test";
             // A test runner would hide the line of `eprintln!`, because the test passes.
             let _ = writeln!(io::stderr(), "{name}: SKIPPED, because only Linux on x86-64 can run it: {command}");
         } else if nurseries::program_of_copy().is_none() {

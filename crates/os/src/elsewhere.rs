@@ -31,7 +31,7 @@ impl Nursery {
     ///
     /// # Errors
     /// Always.
-    pub fn start(_: Command, _: bool) -> io::Result<&'static Nursery> {
+    pub fn start(_: Command) -> io::Result<&'static Nursery> {
         Err(io::ErrorKind::Unsupported.into())
     }
 

@@ -78,6 +78,11 @@ pub enum Input {
         /// Whether all connections are reset, without repeating a segment.
         resets: bool,
     },
+    /// One process other than the first gets `SIGKILL`.
+    KillChild {
+        /// Selects it.
+        random: u64,
+    },
     /// Asks a machine without a process for its [`Output::Remains`].
     HandOver,
 }
@@ -100,6 +105,8 @@ pub struct Pause {
     pub outputs: Vec<Output>,
     /// How often each choice has struck since the last pause, in the order of [`Choice::ALL`].
     pub struck: [u32; Choice::ALL.len()],
+    /// Whether it has more than one process.
+    pub has_children: bool,
     /// The name and the length of the file that the program read last, if the outputs end the program.
     pub last_read: Option<(String, u64)>,
 }

@@ -126,7 +126,9 @@ mod vocabulary;
 
 pub use case::crash_model::{CRASH_MODEL, CrashModel};
 pub use case::fault::{Family, Fate, Fault, FaultKind, FaultKinds};
-pub use case::knobs::{ABSENT_PREFIX, CHOICE_PREFIX, FINGERPRINT_PREFIX, GRACE_NS, SIGCONT_PPM, SIGTERM_PPM};
+pub use case::knobs::{
+    ABSENT_PREFIX, CHOICE_PREFIX, FINGERPRINT_PREFIX, GRACE_NS, KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM,
+};
 pub use case::moment::{ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE};
 pub use case::plan::{Heal, Item, ItemOutcome, Plan, Point, Target, When};
 pub use case::spec::{Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec};

@@ -38,10 +38,10 @@ fn run_probe(function: &'static str) -> Run {
 
 /// Asserts that a function prints the same as on the real kernel.
 #[track_caller]
-fn acts_as_on_linux(function: &'static str) {
-    let run = run_probe(function);
+fn acts_as_on_linux(name: &str, function: &'static str) {
+    let run = calmly(probe(&guest(name, &["-pthread"]), function));
     run.assert_passed();
-    let real = Command::new(scratch("probe")).arg(function).output().expect("the guest runs");
+    let real = Command::new(scratch(name)).arg(function).output().expect("the guest runs");
     let real: Vec<String> = String::from_utf8_lossy(&real.stdout).lines().map(|line| format!("n1 {line}")).collect();
     assert!(real.len() > 3 && real.ends_with(&["n1 done".into()]), "{real:?}");
     assert_eq!(run.lines, real);
@@ -65,27 +65,27 @@ fn a_static_program_at_a_fixed_address_gets_its_arguments() {
 
 #[test]
 fn threads_keep_their_registers_and_thread_locals() {
-    acts_as_on_linux("threads");
+    acts_as_on_linux("probe", "threads");
 }
 
 #[test]
 fn handlers_get_their_stacks_and_masks_and_restart_calls() {
-    acts_as_on_linux("signals");
+    acts_as_on_linux("probe", "signals");
 }
 
 #[test]
 fn a_handler_can_change_the_registers_of_a_fault_or_jump_away() {
-    acts_as_on_linux("faults");
+    acts_as_on_linux("probe", "faults");
 }
 
 #[test]
 fn the_vdso_and_the_call_show_the_same_clocks() {
-    acts_as_on_linux("clocks");
+    acts_as_on_linux("probe", "clocks");
 }
 
 #[test]
 fn maps_and_the_heap_grow_and_shrink() {
-    acts_as_on_linux("memory");
+    acts_as_on_linux("probe", "memory");
 }
 
 #[test]
@@ -165,8 +165,55 @@ fn memory_ends_at_its_limit() {
 }
 
 #[test]
-fn a_second_process_is_refused() {
-    assert!(refusal(&run_probe("forks")).contains("a node is one process"));
+fn a_child_has_a_copy_of_private_memory_and_shares_maps_and_files() {
+    acts_as_on_linux("family", "memory");
+}
+
+#[test]
+fn pipes_connect_processes_and_close_with_them() {
+    acts_as_on_linux("family", "pipes");
+}
+
+#[test]
+fn processes_signal_each_other_and_wait_for_their_children() {
+    acts_as_on_linux("family", "signals");
+}
+
+#[test]
+fn a_process_replaces_its_program_and_a_shell_runs_tools() {
+    acts_as_on_linux("family", "programs");
+}
+
+#[test]
+fn a_bad_pointer_gives_efault_in_each_process() {
+    acts_as_on_linux("family", "pointers");
+}
+
+#[test]
+fn forks_end_at_their_limit() {
+    let run = calmly(probe(&guest("family", &["-pthread"]), "bomb"));
+    assert_eq!(run.outcome.end, End::Passed);
+    assert_eq!(run.lines, ["n1 128 processes, error 11", "n1 done"]);
+}
+
+#[test]
+fn a_stop_can_end_only_a_child() {
+    let scenario = probe(&guest("family", &["-pthread"]), "parent").survival(AllReturn).build();
+    let mut case = run::calm_case(&scenario);
+    case.plan.items.push(PlannedFault {
+        id: 0,
+        when: When::At { at_ns: Time::from_nanos(case.plan.heal.at_ns.as_nanos() / 2) },
+        target: Target::Node(case.nodes[0]),
+        fault: Fault::Stop,
+        lasts_ns: Some(1_000_000),
+        outlasts_heal: false,
+    });
+    for (chance, lines) in [(1_000_000, vec!["n1 status 9"]), (0, vec![])] {
+        case.knobs.insert(sim::KILL_CHILD_PPM.into(), chance);
+        let run = run::case(&scenario, &case);
+        run.assert_passed();
+        assert_eq!(run.lines, lines);
+    }
 }
 
 #[test]

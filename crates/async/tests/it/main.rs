@@ -3,6 +3,7 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "the programs know nothing of the simulation")]
 
+mod addresses;
 mod builder;
 mod choices;
 mod clocks;

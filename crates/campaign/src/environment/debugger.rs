@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::{env, fs};
 
+use sim::{FINGERPRINT_PREFIX, Spec};
+
 use super::shell_quoted;
 
 /// Whether a debugger is attached to this process. Only Linux tells; on other systems the answer is always no.
@@ -12,8 +14,11 @@ pub(crate) fn is_attached() -> bool {
 }
 
 /// Returns a command that runs this program again in a debugger, up to the breakpoint.
-pub(crate) fn command() -> String {
-    let debugger = if cfg!(target_os = "linux") {
+pub(crate) fn command(spec: &Spec) -> String {
+    let debugger = if spec.knobs.iter().any(|knob| knob.name.starts_with(FINGERPRINT_PREFIX)) {
+        // A program that runs executables contains a script, which follows the event into its node.
+        r#"gdb -ex 'set language c' -ex 'python exec(gdb.parse_and_eval("(char *) &squall_gdb").string())' --args"#
+    } else if cfg!(target_os = "linux") {
         "rust-gdb -ex 'break sim::sim_break' -ex run -ex finish --args"
     } else {
         "rust-lldb -o 'breakpoint set --name sim_break' -o run -o finish --"

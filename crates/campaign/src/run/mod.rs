@@ -72,7 +72,10 @@ impl Runs<'_> {
     pub(crate) fn run_to_break(&self, case: &Case, event: NonZeroU64) -> Result<Outcome, RunError> {
         let event = event.get();
         if !debugger::is_attached() {
-            let hint = format!("sim: to stop at event {event}, start a debugger:\n  {}\n\n", debugger::command());
+            let hint = format!(
+                "sim: to stop at event {event}, start a debugger:\n  {}\n\n",
+                debugger::command(self.scenario.spec())
+            );
             // Test runners hide the output of `eprintln!` if the test passes.
             let _ = io::stderr().write_all(hint.as_bytes());
         }

@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::process::signals::Action;
 use crate::linux::kernel::process::threads::ThreadId;
-use crate::linux::real;
+use crate::linux::{debugger, real};
 
 const STACK_LEN: usize = 256 << 10;
 const GUARD_LEN: usize = 4_096;
@@ -114,11 +114,12 @@ struct Coroutines {
     running: ThreadId,
     /// The last one that has ended. It was still on its stack then.
     ended: Option<Box<Coroutine>>,
+    shown: Vec<debugger::Thread>,
 }
 
 thread_local! {
     static COROUTINES: RefCell<Coroutines> =
-        const { RefCell::new(Coroutines { all: BTreeMap::new(), running: 0, ended: None }) };
+        const { RefCell::new(Coroutines { all: BTreeMap::new(), running: 0, ended: None, shown: Vec::new() }) };
 }
 
 /// The register FS of this program, or 0 while it has loaded no executable.
@@ -146,8 +147,10 @@ pub fn add(thread: ThreadId, guest: Guest, entry: Entry) -> Result<(), Errno> {
     let suspended = stack.top() - size_of::<[usize; 8]>();
     // SAFETY: the word lies within the new stack.
     unsafe { (suspended as *mut usize).add(6).write(entry as usize) };
-    COROUTINES
-        .with_borrow_mut(|coroutines| coroutines.all.insert(thread, Box::new(Coroutine { guest, stack, suspended })));
+    COROUTINES.with_borrow_mut(|coroutines| {
+        coroutines.all.insert(thread, Box::new(Coroutine { guest, stack, suspended }));
+        coroutines.show();
+    });
     Ok(())
 }
 
@@ -172,10 +175,22 @@ pub fn switch_to(next: ThreadId) {
     unsafe { squall_swap(save, load) }
 }
 
+/// Ends the other coroutines among these threads, in the middle of their calls. The running one gets a new id.
+pub fn outlive(threads: impl Iterator<Item = ThreadId>, id: ThreadId) {
+    COROUTINES.with_borrow_mut(|coroutines| {
+        let own = coroutines.all.remove(&coroutines.running).expect("each thread has a coroutine");
+        threads.for_each(|thread| _ = coroutines.all.remove(&thread));
+        coroutines.all.insert(id, own);
+        coroutines.running = id;
+        coroutines.show();
+    });
+}
+
 /// Ends the running coroutine, and lets another one run.
 pub fn end(next: ThreadId) -> ! {
     let load = COROUTINES.with_borrow_mut(|coroutines| {
         coroutines.ended = coroutines.all.remove(&coroutines.running);
+        coroutines.show();
         coroutines.running = next;
         coroutines.own().suspended
     });
@@ -204,7 +219,7 @@ pub unsafe fn continue_with(fs: usize) {
     write_fs(fs);
 }
 
-/// Leaves the stack of a real signal handler for that of the running coroutine. No frame of the caller is dropped.
+/// Begins anew on the stack of the running coroutine. No frame of the caller is dropped.
 pub fn enter(entry: Entry) -> ! {
     let top = COROUTINES.with_borrow_mut(|coroutines| coroutines.own().stack.top());
     // SAFETY: the guest was running, so nothing lives on this stack.
@@ -213,11 +228,19 @@ pub fn enter(entry: Entry) -> ! {
 
 /// Lets the guest of the running thread go on. No frame of the caller is dropped.
 pub fn resume() -> ! {
-    let (registers, vectors, fs) = own(|guest| (&raw const guest.registers, &raw const guest.vectors, guest.fs));
-    // SAFETY: the box keeps both in place, and `Vectors::repair` has made the second one valid.
+    // SAFETY: the box keeps it in place.
+    unsafe { jump_to(own(|guest| &raw const *guest)) }
+}
+
+/// Lets a guest go on in this real process.
+///
+/// # Safety
+/// The guest must stay in place, and `Vectors::repair` must have made its vectors valid.
+pub unsafe fn jump_to(guest: *const Guest) -> ! {
+    // SAFETY: the caller vouches for the guest.
     unsafe {
-        continue_with(fs);
-        squall_resume(registers, vectors)
+        continue_with((*guest).fs);
+        squall_resume(&raw const (*guest).registers, &raw const (*guest).vectors)
     }
 }
 
@@ -236,6 +259,11 @@ fn write_fs(fs: usize) {
 }
 
 impl Coroutines {
+    fn show(&mut self) {
+        self.shown = self.all.iter().map(|(id, it)| [*id as usize, &raw const it.guest.registers as usize]).collect();
+        debugger::show_threads(&self.shown);
+    }
+
     fn own(&mut self) -> &mut Coroutine {
         self.all.get_mut(&self.running).expect("each thread has a coroutine")
     }

@@ -16,10 +16,13 @@ use crate::disk::FileId;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::{Errno, Id};
 use crate::linux::kernel::files::host::{Mirror, RealFile};
-use crate::linux::real;
+use crate::linux::{real, stubs};
 
 /// The addresses at which files are mapped. A filter recognises them by their highest bits.
 pub const ADDRESSES: Range<usize> = 0x2000_0000_0000..0x4000_0000_0000;
+
+/// An executable has the addresses below this one, and this program the others.
+pub const GUEST_END: usize = 0x5000_0000_0000;
 
 pub const PAGE_LEN: usize = 4_096;
 
@@ -77,7 +80,7 @@ pub struct Maps {
 }
 
 /// Not in the kernel, because a copy of the kernel to the program can be the first store to a page. Only code in the kernel takes the lock.
-static MAPS: Mutex<Maps> = Mutex::new(Maps { by_start: BTreeMap::new(), dirty: Vec::new(), unused: ADDRESSES.start });
+static MAPS: Mutex<Maps> = Mutex::new(Maps::NONE);
 
 /// Each call asks.
 static IS_DIRTY: AtomicBool = AtomicBool::new(false);
@@ -86,7 +89,21 @@ pub fn maps() -> MutexGuard<'static, Maps> {
     MAPS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+impl Default for Maps {
+    fn default() -> Maps {
+        Maps::NONE
+    }
+}
+
 impl Maps {
+    const NONE: Maps = Maps { by_start: BTreeMap::new(), dirty: Vec::new(), unused: ADDRESSES.start };
+
+    /// Returns those of a child. No page may be dirty.
+    pub fn inherit(&self, kernel: &mut Kernel) -> Maps {
+        self.by_start.values().for_each(|map| map.hold(kernel));
+        Maps { by_start: self.by_start.clone(), dirty: Vec::new(), unused: self.unused }
+    }
+
     /// Returns the address for a new map: one that was never used, or else the first gap.
     pub fn reserve(&self, len: usize) -> Result<usize, Errno> {
         let ends = self.by_start.values().map(|map| map.start + map.len);
@@ -133,7 +150,7 @@ impl Maps {
 /// Changes the real protection of a part of a map.
 pub fn protect(map: &Map, access: c_int) -> Result<(), Errno> {
     // SAFETY: the memory belongs to the program, which gets a fault if it does more than it has asked for.
-    real::result(unsafe { real::call(libc::SYS_mprotect, [map.start, map.len, access as usize, 0, 0, 0]) }).map(drop)
+    unsafe { stubs::call(libc::SYS_mprotect, [map.start, map.len, access as usize, 0, 0, 0]) }.map(drop)
 }
 
 /// Handles a store that has faulted. Returns whether the program may repeat it.

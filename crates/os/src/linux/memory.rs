@@ -6,6 +6,7 @@ use std::os::fd::{AsRawFd, FromRawFd};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
+use crate::linux::debugger;
 use crate::linux::real::{Scope, wait_on, wake};
 
 /// The number of places, each for one process.
@@ -41,6 +42,8 @@ struct Head {
     turn: AtomicU32,
     /// The process.
     pid: AtomicU32,
+    /// The stub that runs in its place, or 0.
+    stub: AtomicU32,
     /// Its wait status, once it has ended.
     status: AtomicU32,
     /// The length of the bytes in the buffer.
@@ -158,8 +161,20 @@ impl Ended {
 }
 
 impl Place {
+    /// The real process that runs for the node, or 0 before its start.
     pub fn pid(&self) -> u32 {
-        self.head.pid.load(Ordering::Acquire)
+        Some(self.head.stub.load(Ordering::Relaxed))
+            .filter(|stub| *stub != 0)
+            .unwrap_or(self.head.pid.load(Ordering::Acquire))
+    }
+
+    /// Lets a debugger see which process runs next.
+    pub fn announce(&self) {
+        debugger::hand_over(&self.head.pid);
+    }
+
+    pub fn delegate(&self, stub: u32) {
+        self.head.stub.store(stub, Ordering::Relaxed);
     }
 
     /// States that a process has this place.
@@ -176,6 +191,7 @@ impl Place {
 
     /// Frees the place for the next process.
     pub fn free(&self) {
+        self.delegate(0);
         self.head.pid.store(0, Ordering::Release);
         self.head.turn.store(Turn::Nobody as u32, Ordering::Release);
     }

@@ -3,6 +3,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `nursery` | starts and ends the processes of nodes |
+//! | `relaunch` | gives their memory the same addresses in each run |
 //! | `loader` | runs an executable in place of a linked program |
 //! | `startup` | the arguments and variables of a node |
 //! | `pinning` | keeps a thread of the engine and its processes on one processor |
@@ -13,14 +14,18 @@
 //! | `process` | the process of a node: the switches between its threads and the engine |
 //! | `turns` | the real threads, of which one runs |
 //! | `coroutines` | the threads of an executable, on one real thread |
+//! | `spaces` | the address spaces of its processes |
 //! | `mappings` | the memory that shows files, and the stores to it |
+//! | `stubs` | the real processes that hold all of them but the first |
 //! | `kernel` | the state of the operating system, without `unsafe` |
 //! | `signal_stack` | the stack on which a thread handles a fault |
 //! | `memory` | the memory that a process shares with the engine |
+//! | `debugger` | the script for gdb, and what it reads |
 //! | `real`, `real_files` | the real operating system, and what a node may read of it |
 
 mod calls;
 mod coroutines;
+mod debugger;
 mod filter;
 mod kernel;
 mod loader;
@@ -33,8 +38,11 @@ mod pinning;
 mod process;
 mod real;
 mod real_files;
+mod relaunch;
 mod signal_stack;
+mod spaces;
 mod startup;
+mod stubs;
 mod traps;
 mod turns;
 

@@ -21,7 +21,7 @@ use std::time::Duration;
 use crate::linux::memory::{Ended, Memory, PLACES, Place, Turn};
 use crate::linux::patience::Patience;
 use crate::linux::pinning::{Pinned, stay_on};
-use crate::linux::{calls, process, real, real_files, traps};
+use crate::linux::{calls, process, real, real_files, startup, traps};
 
 /// The time for a nursery to end its processes.
 const END_MAX_MS: u32 = 1_000;
@@ -66,12 +66,11 @@ impl Order {
 static NURSERIES: Mutex<Vec<&'static Nursery>> = Mutex::new(Vec::new());
 
 impl Nursery {
-    /// Starts a [copy of this program](crate::copy_of_program), which must call [`serve`]. If its nodes only
-    /// [run executables](crate::exec), it needs no `fixed_addresses`. Docker refuses them.
+    /// Starts a [copy of this program](crate::copy_of_program), which must call [`serve`].
     ///
     /// # Errors
     /// Returns the error of the operating system.
-    pub fn start(mut copy: Command, fixed_addresses: bool) -> io::Result<&'static Nursery> {
+    pub fn start(mut copy: Command) -> io::Result<&'static Nursery> {
         let memory = Memory::new()?;
         let (orders, other) = UnixStream::pair()?;
         // In a group of its own it does not receive Ctrl-C, which the engine handles.
@@ -81,9 +80,8 @@ impl Nursery {
         unsafe {
             copy.pre_exec(move || {
                 close_inherited_at_exec();
-                // Programs hash addresses, so they must be the same in each copy.
-                let is_ready = (!fixed_addresses || libc::personality(libc::ADDR_NO_RANDOMIZE as libc::c_ulong) >= 0)
-                    && libc::dup2(descriptor, MEMORY) >= 0
+                startup::stack_limit();
+                let is_ready = libc::dup2(descriptor, MEMORY) >= 0
                     // If both numbers are equal, `dup2` does nothing, and the descriptor would be closed by the exec.
                     && libc::fcntl(MEMORY, libc::F_SETFD, 0) >= 0;
                 if is_ready { Ok(()) } else { Err(io::Error::last_os_error()) }
@@ -173,6 +171,7 @@ impl Process {
     /// # Errors
     /// Returns [`Ended`] if the process ends first.
     pub fn exchange(&mut self, input: &[u8], output: &mut Vec<u8>) -> Result<(), Ended> {
+        self.place.announce();
         let mut patience = Patience::default();
         self.place.exchange(Turn::Engine, input, output, || match self.place.pid() {
             _ if self.nursery.has_ended() => Some(Ended::Lost),
@@ -222,6 +221,9 @@ fn raise(memory: &Memory) -> Option<&'static Place> {
     let mut orders = unsafe { UnixStream::from_raw_fd(0) };
     let (own, mut pids) = (std::process::id(), vec![0; PLACES]);
     let signals = Signals::hold_back();
+    // The stubs of a node die after it, and the first process of a container may reap nobody.
+    // SAFETY: the arguments are numbers.
+    unsafe { libc::prctl(libc::PR_SET_CHILD_SUBREAPER, 1) };
     loop {
         reap(memory, &mut pids);
         if !signals.wait_for(&orders) {

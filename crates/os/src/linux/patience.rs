@@ -18,6 +18,7 @@ const SLEEPS_MAX: u32 = 5;
 /// The observations of a process that does not answer, one a second.
 #[derive(Default)]
 pub struct Patience {
+    pid: u32,
     busy_at_first: Option<Duration>,
     last_busy: Duration,
     sleeps: u32,
@@ -26,6 +27,9 @@ pub struct Patience {
 impl Patience {
     /// Looks at the process once more. Returns the reason if it will not answer.
     pub fn lose(&mut self, pid: u32) -> Option<Ended> {
+        if pid != self.pid {
+            *self = Patience { pid, ..Patience::default() };
+        }
         let (is_asleep, busy) = status(pid)?;
         let used = busy - *self.busy_at_first.get_or_insert(busy);
         self.sleeps = if is_asleep && busy == self.last_busy { self.sleeps + 1 } else { 0 };

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use crate::linux::coroutines::{self, Delivery};
 use crate::linux::kernel::base::Errno;
+use crate::linux::kernel::family::Death;
 use crate::linux::kernel::files::Folder;
 use crate::linux::kernel::invented::PROCESS_ID;
 use crate::linux::kernel::machine::Kind;
@@ -17,7 +18,7 @@ use crate::linux::kernel::process::signals::Action;
 use crate::linux::kernel::process::threads::{Ending, ThreadId, Wait};
 use crate::linux::kernel::{Kernel, Spin};
 use crate::linux::memory::{Place, Turn};
-use crate::linux::{mappings, real, real_files, signal_stack, turns};
+use crate::linux::{mappings, real, real_files, signal_stack, spaces, turns};
 use crate::message::{Answer, Boot, Exit, Output, Panic, Step};
 
 /// What a thread is to the simulation.
@@ -51,10 +52,10 @@ pub fn role() -> Role {
     ROLE.get()
 }
 
-/// Whether this is a thread of a node, outside of its kernel. The kernel allocates memory, and an allocator may read a clock.
+/// Whether this is a thread of a linked program, outside of its kernel. The kernel allocates memory, and an allocator may read a clock.
 #[inline]
 pub fn is_inside() -> bool {
-    role() == Role::Member && !is_in_kernel()
+    role() == Role::Member && !is_in_kernel() && !coroutines::is_active()
 }
 
 /// Whether the running code is that of the kernel.
@@ -170,6 +171,44 @@ pub fn has_disk_error() -> bool {
 pub fn exit(exit: Exit) -> ! {
     output(Output::Exited(exit));
     pause_for_ever()
+}
+
+/// Carries out `exit_group`.
+pub fn end(code: c_int) {
+    // Linux keeps only the lowest byte of the code.
+    end_child(Death::Exited(code as u8));
+    exit(Exit { reason: format!("called exit({code})"), code: code as u8 })
+}
+
+/// Ends the running process by a signal.
+pub fn kill(signal: c_int) -> ! {
+    end_child(Death::Killed(signal));
+    end_with_backtrace(Output::Killed { signal })
+}
+
+/// Ends the running process. Returns for the first one, whose end is that of the node.
+fn end_child(death: Death) {
+    let is_child = with(|kernel| {
+        let id = kernel.process.ties.id;
+        if id != PROCESS_ID {
+            coroutines::outlive(kernel.process.threads.alive.keys().copied(), id);
+            spaces::leave(kernel);
+            kernel.exit(death);
+        }
+        id != PROCESS_ID
+    });
+    if is_child {
+        coroutines::end(next_thread());
+    }
+}
+
+/// Lets the engine watch the processor time of a stub, while a function runs.
+pub fn watched<T>(stub: u32, function: impl FnOnce() -> T) -> T {
+    let place = PLACE.get().expect("a process has a place before it runs");
+    place.delegate(stub);
+    let result = function();
+    place.delegate(0);
+    result
 }
 
 /// Ends the program for a mistake of its own.
@@ -296,7 +335,7 @@ pub fn handle_signals_and_block(mut after: Option<u64>) -> bool {
         });
         let Some((signal, action)) = due else { return restarts };
         if action.handler == libc::SIG_DFL {
-            end_with_backtrace(Output::Killed { signal: signal.number });
+            kill(signal.number);
         }
         restarts &= action.has(libc::SA_RESTART);
         if coroutines::is_active() {
@@ -331,6 +370,9 @@ fn switch() {
 pub fn next_thread() -> ThreadId {
     loop {
         if let Some(next) = with(Kernel::next_thread) {
+            if coroutines::is_active() {
+                with(|kernel| spaces::activate(kernel.process.ties.id, kernel));
+            }
             return next;
         }
         // Naps would change the stored cases of linked programs.

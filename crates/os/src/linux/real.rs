@@ -2,6 +2,8 @@
 
 use std::arch::global_asm;
 use std::ffi::{CStr, c_int, c_long, c_void};
+use std::fs::File;
+use std::io::Read;
 use std::sync::atomic::{AtomicPtr, Ordering};
 
 use crate::linux::kernel::base::Errno;
@@ -126,6 +128,19 @@ pub fn wake(word: *const std::sync::atomic::AtomicU32, scope: Scope) {
     let operation = libc::FUTEX_WAKE | scope as c_int;
     // SAFETY: the kernel only compares the address.
     unsafe { call(libc::SYS_futex, [word as usize, operation as usize, 1, 0, 0, 0]) };
+}
+
+/// Waits until the first thread of this process sleeps, for at most two seconds. It allocates nothing.
+pub fn let_main_thread_settle() {
+    for _ in 0..2_000 {
+        let mut line = [0; 64];
+        _ = File::open("/proc/self/stat").and_then(|mut file| file.read(&mut line));
+        // The state follows the name, which can contain anything.
+        if line.rsplit(|byte| *byte == b')').next().is_some_and(|rest| rest.starts_with(b" S")) {
+            return;
+        }
+        wait_on(&std::sync::atomic::AtomicU32::new(0), 0, Some(1), Scope::Process);
+    }
 }
 
 /// The threads that can wait on a word.

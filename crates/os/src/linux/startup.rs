@@ -15,6 +15,12 @@ use std::{fs, io, iter, ptr};
 use crate::ARGUMENTS_MAX;
 use crate::linux::process::is_inside;
 
+/// A copy uses only addresses below this one. Linux chooses random ones above it.
+pub const FIXED_END: usize = 0x5500_0000_0000;
+
+/// The room for its first stack, right below.
+pub const STACK_LEN_MAX: usize = 256 << 20;
+
 /// The first spare argument. The others are empty.
 const SPARE: &CStr = c"--spare-arguments-for-a-node";
 
@@ -42,11 +48,6 @@ const SETTINGS: [(&str, &str); 2] = [
 static LIST: AtomicPtr<*const c_char> = AtomicPtr::new(ptr::null_mut());
 
 static STARTED: OnceLock<Started> = OnceLock::new();
-
-/// The path, the arguments and the variables of an executable that has replaced the program.
-static REPLACED: OnceLock<(String, Texts, Texts)> = OnceLock::new();
-
-type Texts = Vec<Vec<u8>>;
 
 struct Started {
     arguments: Vec<&'static CStr>,
@@ -79,22 +80,47 @@ pub fn copy_of_program(arguments: impl IntoIterator<Item: AsRef<OsStr>>) -> io::
     Ok(copy)
 }
 
-#[used]
-#[unsafe(link_section = ".init_array")]
-static BEFORE_MAIN: unsafe extern "C" fn(c_int, *mut *const c_char) = hide_spare_arguments;
+/// Returns the place of the first spare argument, if this process is a copy.
+///
+/// # Safety
+/// The arguments must be those of `main`.
+pub unsafe fn first_spare_argument(count: c_int, list: *mut *const c_char) -> Option<*mut *const c_char> {
+    // SAFETY: the position is within the list.
+    unsafe {
+        let first = list.add(usize::try_from(count).ok()?.checked_sub(SPARE_COUNT)?);
+        (!first.read().is_null() && CStr::from_ptr(first.read()) == SPARE).then_some(first)
+    }
+}
 
 /// # Safety
-/// Only glibc may call it, with the arguments of `main`.
-unsafe extern "C" fn hide_spare_arguments(count: c_int, list: *mut *const c_char) {
-    let Some(first) = usize::try_from(count).ok().and_then(|count| count.checked_sub(SPARE_COUNT)) else { return };
-    // SAFETY: the position is within the list, which is writable, and no other thread exists yet.
+/// `first` must be the [`first_spare_argument`] of the list, and no other thread may exist.
+pub unsafe fn hide_spare_arguments(list: *mut *const c_char, first: *mut *const c_char) {
+    // SAFETY: the list is writable.
+    unsafe { first.write(ptr::null()) };
+    LIST.store(list, Ordering::Relaxed);
+}
+
+/// Whether this is the first thread of a copy, at its fixed addresses.
+pub fn is_main_of_copy() -> bool {
+    let local = 0_u8;
+    (FIXED_END - STACK_LEN_MAX..FIXED_END).contains(&(&raw const local as usize))
+}
+
+/// Whether it has also run no constructor yet.
+pub fn is_starting() -> bool {
+    is_main_of_copy() && LIST.load(Ordering::Relaxed).is_null()
+}
+
+/// Returns the limit of the first stack, after lowering it to [`STACK_LEN_MAX`]. With a larger one, Linux maps at other addresses.
+pub fn stack_limit() -> usize {
+    let mut limit = libc::rlimit { rlim_cur: 0, rlim_max: 0 };
+    // SAFETY: the limit lives during the calls.
     unsafe {
-        let first = list.add(first);
-        if !first.read().is_null() && CStr::from_ptr(first.read()) == SPARE {
-            first.write(ptr::null());
-            LIST.store(list, Ordering::Relaxed);
-        }
+        libc::getrlimit(libc::RLIMIT_STACK, &mut limit);
+        limit.rlim_cur = limit.rlim_cur.min(STACK_LEN_MAX as u64) & !4_095;
+        libc::setrlimit(libc::RLIMIT_STACK, &limit);
     }
+    limit.rlim_cur as usize
 }
 
 /// Gives this node its arguments and variables, before its program runs. The first argument is the name of the program.
@@ -132,17 +158,11 @@ pub fn start_with(arguments: Vec<CString>, defaults: Vec<CString>, variables: Ve
 
 /// The arguments with which this node has started, as in `/proc/self/cmdline`. There are none before [`start_with`].
 pub fn arguments() -> Vec<Vec<u8>> {
-    if let Some((_, arguments, _)) = REPLACED.get() {
-        return arguments.clone();
-    }
     STARTED.get().iter().flat_map(|started| &started.arguments).map(|text| text.to_bytes().to_vec()).collect()
 }
 
 /// The variables with which this node has started, as in `/proc/self/environ`. There are none before [`start_with`].
 pub fn variables() -> Vec<Vec<u8>> {
-    if let Some((.., variables)) = REPLACED.get() {
-        return variables.clone();
-    }
     STARTED.get().iter().flat_map(|started| &started.variables).map(|text| text.to_bytes().to_vec()).collect()
 }
 
@@ -151,16 +171,6 @@ pub fn own_variables() -> Vec<Vec<u8>> {
     let Started { variables, of_shell, .. } = STARTED.get().expect("the node has started");
     let is_own = |variable: &&&CStr| !of_shell.iter().any(|known| ptr::eq(**variable, *known));
     variables.iter().filter(is_own).map(|text| text.to_bytes().to_vec()).collect()
-}
-
-/// Notes that an executable has replaced the program, for `/proc/self`.
-pub fn replace(path: String, arguments: Texts, variables: Texts) {
-    assert!(REPLACED.set((path, arguments, variables)).is_ok(), "a process loads one executable");
-}
-
-/// The path of the executable that has replaced the program.
-pub fn executable() -> Option<String> {
-    REPLACED.get().map(|(path, ..)| path.clone())
 }
 
 /// Returns the variables of the copy that a node keeps. It copies none, so their lengths do not shift the addresses of the heap.

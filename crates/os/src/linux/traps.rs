@@ -7,14 +7,17 @@
 //! Programs can also read the processor's counter without any call. The processor reports this as a signal too.
 
 use std::ffi::{CStr, c_int, c_long, c_void};
+use std::fs::File;
+use std::io::Read;
 use std::sync::atomic::{AtomicI32, Ordering};
 
-use libc::{sigaction, siginfo_t, ucontext_t};
+use libc::{REG_RIP, sigaction, siginfo_t, ucontext_t};
 
+use crate::linux::coroutines::Registers;
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::process::signals::{Action, SIGNAL_MAX};
 use crate::linux::process::{Handler, Role, abort, end_with_backtrace, is_in_kernel, is_inside, role, with};
-use crate::linux::{calls, filter, mappings, real};
+use crate::linux::{calls, filter, mappings, real, stubs};
 use crate::message::Output;
 
 /// The signals that an instruction causes.
@@ -107,7 +110,9 @@ fn close_shortcuts() {
 /// The real kernel publishes the time and a seed for random numbers in one, for the vDSO. It gets zeros. The code of the vDSO becomes
 /// a private copy, and so does a shared map of a file that the test has made: a store would change the real file.
 fn detach_pages() {
-    let maps = std::fs::read_to_string("/proc/self/maps").unwrap_or_default();
+    // The length of the text differs between runs, and must not shift the heap.
+    let mut maps = String::with_capacity(1 << 20);
+    _ = File::open("/proc/self/maps").and_then(|mut file| file.read_to_string(&mut maps));
     for line in maps.lines() {
         let address = |text: &str| usize::from_str_radix(text, 16).ok();
         let [range, access, ..] = line.split(' ').collect::<Vec<_>>()[..] else { continue };
@@ -146,9 +151,9 @@ fn handle(signal: c_int, handler: Handler, flags: c_int) {
 ///
 /// # Safety
 /// The pointer must be that of a signal handler.
-unsafe fn registers<'a>(context: *mut c_void) -> &'a mut [i64; 23] {
-    // SAFETY: the caller vouches for the pointer.
-    unsafe { &mut (*context.cast::<ucontext_t>()).uc_mcontext.gregs }
+pub unsafe fn registers<'a>(context: *mut c_void) -> &'a mut Registers {
+    // SAFETY: the caller vouches for the pointer, and both types are 23 words.
+    unsafe { &mut *(&raw mut (*context.cast::<ucontext_t>()).uc_mcontext.gregs).cast() }
 }
 
 pub extern "C" fn on_call(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
@@ -156,9 +161,9 @@ pub extern "C" fn on_call(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
     unsafe {
         let registers = registers(context);
         let arguments = [libc::REG_RDI, libc::REG_RSI, libc::REG_RDX, libc::REG_R10, libc::REG_R8, libc::REG_R9];
-        let arguments = arguments.map(|register| registers[register as usize] as usize);
+        let arguments = arguments.map(|register| registers[register]);
         let errno = *libc::__errno_location();
-        let result = match (registers[libc::REG_RAX as usize], role()) {
+        let result = match (registers[libc::REG_RAX] as c_long, role()) {
             (number, _) if is_inside() => calls::simulate(number, arguments),
             // libc blocks all signals at the start and the end of a thread, and the next trap would then end the process.
             (libc::SYS_rt_sigprocmask, _) => Ok(0),
@@ -171,52 +176,46 @@ pub extern "C" fn on_call(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
             (_, Role::Stranger) => abort("a thread that `pthread_create` has not started made a system call"),
         };
         *libc::__errno_location() = errno;
-        registers[libc::REG_RAX as usize] = result.map_or_else(|error| -i64::from(error), |value| value as i64);
+        registers[libc::REG_RAX] = result.unwrap_or_else(|error| -error as isize as usize);
     }
 }
 
 extern "C" fn on_fault(signal: c_int, info: *mut siginfo_t, context: *mut c_void) {
     // SAFETY: the kernel has passed the pointers.
-    if !unsafe { serve_fault(signal, info, context) } {
+    if !unsafe { serve_fault(&info.cast::<[u64; 16]>().read(), registers(context)) } {
         pass_on(signal, info, context);
     }
 }
 
+/// Ends a copy at a bad address. Returns false for any other fault.
+pub fn end_failed_copy(registers: &mut Registers) -> bool {
+    real::after_failed_copy(registers[REG_RIP]).map(|next| registers[REG_RIP] = next).is_some()
+}
+
 /// Notes a store to a mapped file, serves the instructions `rdtsc` and `rdtscp`, and ends a copy at a bad address. Returns false for any
-/// other fault.
-///
-/// # Safety
-/// The pointers must be those of a signal handler.
-pub unsafe fn serve_fault(signal: c_int, info: *mut siginfo_t, context: *mut c_void) -> bool {
-    // SAFETY: the caller vouches for the pointers.
-    unsafe {
-        let registers = registers(context);
-        let (at, mut instruction) = (registers[libc::REG_RIP as usize] as usize, [0u8; 3]);
-        let address = (*info).si_addr() as usize;
-        let is_store = signal == libc::SIGSEGV && registers[libc::REG_ERR as usize] & STORE != 0;
-        if is_store && mappings::ADDRESSES.contains(&address) && allow_store(address) {
-            return true;
-        }
-        if let Some(next) = real::after_failed_copy(at) {
-            registers[libc::REG_RIP as usize] = next as i64;
-            return true;
-        }
-        if signal == libc::SIGSEGV && (*info).si_code == SI_KERNEL {
-            real::copy(instruction.as_mut_ptr() as usize, at, instruction.len());
-        }
-        let len = match instruction {
-            [0x0f, 0x31, _] => 2,
-            [0x0f, 0x01, 0xf9] => 3,
-            _ => return false,
-        };
-        let count = if is_inside() { with(|kernel| kernel.count()) as i64 } else { 0 };
-        registers[libc::REG_RAX as usize] = count & 0xffff_ffff;
-        registers[libc::REG_RDX as usize] = count >> 32;
-        if len == 3 {
-            registers[libc::REG_RCX as usize] = 0;
-        }
-        registers[libc::REG_RIP as usize] += len;
+/// other fault. `info` is its `siginfo_t`.
+pub fn serve_fault(info: &[u64; 16], registers: &mut Registers) -> bool {
+    let (signal, code, address) = (info[0] as c_int, info[1] as c_int, info[2] as usize);
+    let is_store = signal == libc::SIGSEGV && registers[libc::REG_ERR] & STORE != 0;
+    if (is_store && mappings::ADDRESSES.contains(&address) && allow_store(address)) || end_failed_copy(registers) {
+        return true;
     }
+    let mut instruction = [0u8; 3];
+    if signal == libc::SIGSEGV && code == SI_KERNEL {
+        // SAFETY: the array has this length.
+        unsafe { stubs::read(instruction.as_mut_ptr() as usize, registers[REG_RIP], instruction.len()) };
+    }
+    let len = match instruction {
+        [0x0f, 0x31, _] => 2,
+        [0x0f, 0x01, 0xf9] => 3,
+        _ => return false,
+    };
+    let count = if role() == Role::Member && !is_in_kernel() { with(|kernel| kernel.count()) as usize } else { 0 };
+    (registers[libc::REG_RAX], registers[libc::REG_RDX]) = (count & 0xffff_ffff, count >> 32);
+    if len == 3 {
+        registers[libc::REG_RCX] = 0;
+    }
+    registers[REG_RIP] += len;
     true
 }
 
@@ -233,7 +232,7 @@ fn allow_store(address: usize) -> bool {
 }
 
 /// The bit in the error code of a page fault that marks a store.
-const STORE: i64 = 2;
+const STORE: usize = 2;
 
 /// The code of a signal that an instruction has caused, and no address.
 const SI_KERNEL: c_int = 0x80;

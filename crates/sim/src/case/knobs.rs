@@ -26,6 +26,9 @@ pub const SIGTERM_PPM: &str = "sim.os.sigterm_ppm";
 /// The choice with the chance that a pause ends with [`Signal::Continue`](crate::Signal::Continue).
 pub const SIGCONT_PPM: &str = "sim.os.sigcont_ppm";
 
+/// The choice with the chance that a stop is only a [`Signal::KillChild`](crate::Signal::KillChild), if the process has children.
+pub const KILL_CHILD_PPM: &str = "sim.os.kill_child_ppm";
+
 /// The knob with the time from SIGTERM to the kill, in nanoseconds. Without it, or at 0, the time is 2 s.
 pub const GRACE_NS: &str = "sim.grace_ns";
 

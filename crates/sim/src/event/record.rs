@@ -9,7 +9,7 @@ use super::{
     SessionEvent, Taken, TracedEvent,
 };
 
-use crate::case::knobs::{SIGCONT_PPM, SIGTERM_PPM};
+use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
 use crate::vocabulary::{Digest, Epoch, Hex, NodeId, Span, Status, Time};
 
 /// One line of a trace.
@@ -105,6 +105,7 @@ impl fmt::Display for TracedEvent {
             Event::Responded { id, reply } => write!(f, "{id} answered {reply}"),
             Event::Reached { label: SIGTERM_PPM } => f.write_str("gets SIGTERM"),
             Event::Reached { label: SIGCONT_PPM } => f.write_str("gets SIGCONT"),
+            Event::Reached { label: KILL_CHILD_PPM } => f.write_str("loses a child process to SIGKILL"),
             Event::Reached { label: KILLED } => f.write_str("is killed, because it still runs after SIGTERM"),
             Event::Reached { label: KILLED_AT_HEAL } => {
                 f.write_str("is killed, because the faults end during its shutdown")

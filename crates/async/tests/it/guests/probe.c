@@ -188,8 +188,6 @@ static void exits(void) { exit(3); }
 
 static void crashes(void) { *(volatile int *)8 = 1; }
 
-static void forks(void) { fork(); }
-
 static void allocates(void) {
     long count = 0;
     for (char *volatile block; (block = malloc(1 << 26));) count++;
@@ -200,7 +198,7 @@ int main(int count, char **arguments) {
 #define NAMED(function) {#function, function}
     struct { char *name; void (*run)(void); } all[] = {
         NAMED(threads), NAMED(signals), NAMED(faults), NAMED(memory), NAMED(chance), NAMED(clocks), NAMED(itself),
-        NAMED(boots), NAMED(exits), NAMED(crashes), NAMED(forks), NAMED(allocates),
+        NAMED(boots), NAMED(exits), NAMED(crashes), NAMED(allocates),
     };
     setvbuf(stdout, NULL, _IOLBF, 0);
     for (size_t at = 0; at < sizeof all / sizeof *all; at++)

@@ -4,6 +4,7 @@
 //! about a microsecond. The others make no system call that could be caught.
 
 use std::ffi::{CStr, c_char, c_int, c_long, c_uint, c_void};
+use std::sync::OnceLock;
 
 use libc::{
     clockid_t, epoll_event, iovec, msghdr, pid_t, pthread_attr_t, pthread_t, sockaddr, socklen_t, time_t, timespec,
@@ -19,7 +20,7 @@ use crate::linux::kernel::process::threads::{Awaited, Breaks, Wait};
 use crate::linux::process::{
     Function, Role, Start, begin_thread, give_up, handle_signals, is_inside, refuse, role, wait, with,
 };
-use crate::linux::{panics, real, turns};
+use crate::linux::{panics, real, startup, turns};
 
 pub const KEEP: *const () = read as *const ();
 
@@ -33,6 +34,8 @@ unsafe fn call(number: c_long, arguments: &[usize]) -> isize {
     // SAFETY: the caller vouches for the arguments.
     let result = unsafe {
         match role() {
+            // An allocator such as mimalloc draws its addresses.
+            Role::Stranger if number == libc::SYS_getrandom && startup::is_starting() => pass(number, all),
             Role::Stranger => real::result(real::call(number, all)),
             _ if is_inside() => simulate(number, all),
             _ => pass(number, all),
@@ -145,6 +148,15 @@ unsafe extern "C" fn getentropy(start: *mut c_void, len: usize) -> c_int {
 
 // Threads take turns.
 
+/// The function of the first thread that a copy starts. It runs the test.
+static FIRST: OnceLock<Function> = OnceLock::new();
+
+/// Begins once the test runner waits for the result. Otherwise both would allocate at the same time, in an order that each node inherits.
+extern "C" fn begin_first(argument: *mut c_void) -> *mut c_void {
+    real::let_main_thread_settle();
+    FIRST.get().expect("`pthread_create` has set it")(argument)
+}
+
 #[unsafe(no_mangle)]
 unsafe extern "C" fn pthread_create(
     thread: *mut pthread_t,
@@ -155,10 +167,12 @@ unsafe extern "C" fn pthread_create(
     let (mut started, mut start_argument) = (function, argument);
     let mut number = 0;
     if is_inside() {
-        number = with(|kernel| kernel.process.threads.add());
+        number = with(|kernel| kernel.add_thread());
         let turn = with(|_| turns::add(number));
         started = begin_thread;
         start_argument = Box::into_raw(Box::new(Start { function, argument, turn })).cast();
+    } else if startup::is_main_of_copy() && FIRST.set(function).is_ok() {
+        started = begin_first;
     }
     let result = original!(pthread_create: fn(
         thread: *mut pthread_t, attributes: *const pthread_attr_t, started: Function, start_argument: *mut c_void
@@ -229,7 +243,7 @@ extern "C" fn sched_getcpu() -> c_int {
     if role() == Role::Stranger { original!(sched_getcpu: fn() -> c_int) } else { 0 }
 }
 
-// A node has no other processes. These functions name the program, and a trap would show only `clone`.
+// A linked program has no other processes. These functions name the program, and a trap would show only `clone`.
 
 #[unsafe(no_mangle)]
 extern "C" fn fork() -> pid_t {

@@ -7,12 +7,12 @@ use libc::{
     EBADF, EINVAL, F_GETLK, F_OFD_GETLK, F_OFD_SETLK, F_OFD_SETLKW, F_RDLCK, F_SETLKW, F_UNLCK, F_WRLCK, flock,
 };
 
+use super::children;
 use super::memory::Pointer;
 use super::waiting::{Patience, holding};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::{Errno, Id};
 use crate::linux::kernel::files::locks::{Lock, Owner, WHOLE};
-use crate::linux::kernel::invented::PROCESS_ID;
 use crate::linux::kernel::machine::Kind;
 use crate::linux::process::with;
 
@@ -68,8 +68,10 @@ pub fn range(descriptor: c_int, command: c_int, place: Pointer) -> Result<(), Er
     holding(descriptor, |object| {
         let mut asked: flock = place.read()?;
         let is_of_file = matches!(command, F_OFD_GETLK | F_OFD_SETLK | F_OFD_SETLKW);
-        let (owner, kind) =
-            (if is_of_file { Owner::OpenFile(object) } else { Owner::Process }, c_int::from(asked.l_type));
+        let (owner, kind) = (
+            if is_of_file { Owner::OpenFile(object) } else { Owner::Process(children::own().id) },
+            c_int::from(asked.l_type),
+        );
         if command == F_GETLK && !matches!(kind, F_RDLCK | F_WRLCK) {
             return Err(EINVAL);
         }
@@ -100,7 +102,7 @@ pub fn range(descriptor: c_int, command: c_int, place: Pointer) -> Result<(), Er
             (asked.l_type, asked.l_whence) = (if is_exclusive { F_WRLCK } else { F_RDLCK } as i16, 0);
             asked.l_start = bytes.start as i64;
             asked.l_len = if bytes.end == WHOLE.end { 0 } else { (bytes.end - bytes.start) as i64 };
-            asked.l_pid = if owner == Owner::Process { PROCESS_ID as c_int } else { -1 };
+            asked.l_pid = if let Owner::Process(id) = owner { id as c_int } else { -1 };
         }
         place.write(asked)
     })

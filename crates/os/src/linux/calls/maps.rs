@@ -16,7 +16,7 @@ use crate::linux::kernel::invented::Device;
 use crate::linux::kernel::machine::Kind;
 use crate::linux::mappings::{ADDRESSES, Map, PAGE_LEN, maps, mirror, protect, take_stores};
 use crate::linux::process::with;
-use crate::linux::real;
+use crate::linux::stubs;
 
 /// The calls that change a map. They need the kernel only at the [addresses](ADDRESSES) of files.
 pub const CHANGES: [c_long; 4] = [libc::SYS_madvise, libc::SYS_mprotect, libc::SYS_mremap, libc::SYS_munmap];
@@ -51,7 +51,7 @@ impl Call {
     /// Makes the real call, with arguments that do no more to the memory than the program has asked for.
     fn real(&self, number: c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
         // SAFETY: `new` allows it. A real file is open for reading, so no map can change it.
-        real::result(unsafe { real::call(number, arguments) })
+        unsafe { stubs::call(number, arguments) }
     }
 
     pub fn map(self) -> Result<usize, Errno> {
@@ -203,16 +203,16 @@ impl Call {
 /// Carries out `msync`. Only `MS_SYNC` has an effect on Linux.
 pub fn sync(start: usize, len: usize, flags: c_int) -> Result<(), Errno> {
     // SAFETY: the call changes no memory, and all real files are open for reading.
-    let checked = real::result(unsafe { real::call(libc::SYS_msync, [start, len, flags as usize, 0, 0, 0]) });
+    let checked = unsafe { stubs::call(libc::SYS_msync, [start, len, flags as usize, 0, 0, 0]) };
     if checked != Err(EINVAL) && flags & libc::MS_SYNC != 0 {
         let parts = with(|kernel| {
             let mut parts = maps().within(&pages(start, len));
             parts.retain(|part| part.is_shared && part.is_writable);
-            parts.iter().for_each(|part| part.hold(kernel));
+            parts.iter().for_each(|part| kernel.hold(part.object));
             parts
         });
         let result = parts.iter().try_for_each(|it| sync_object(it.object, Scope::Range(it.at..it.at + it.len as u64)));
-        with(|kernel| parts.iter().for_each(|part| part.release(kernel)));
+        with(|kernel| parts.iter().for_each(|part| kernel.release(part.object)));
         result?;
     }
     checked.map(drop)

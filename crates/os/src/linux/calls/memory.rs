@@ -9,7 +9,8 @@ use std::mem::MaybeUninit;
 use libc::{EFAULT, EINVAL};
 
 use crate::linux::kernel::base::{Buffer, Errno, SECOND_NS};
-use crate::linux::real;
+use crate::linux::mappings::{self, GUEST_END};
+use crate::linux::{coroutines, stubs};
 
 /// `PATH_MAX`, `UIO_MAXIOV`, and the most bytes that one call moves.
 const PATH_MAX: usize = 4_096;
@@ -82,7 +83,7 @@ impl Argument {
     pub fn read<T: Plain>(self) -> Result<T, Errno> {
         let mut value = T::zero();
         // SAFETY: the value has this size, and stays valid with any bits.
-        unsafe { real::copy(&raw mut value as usize, self.0, size_of::<T>()) }.then_some(value).ok_or(EFAULT)
+        unsafe { self.copy_to(&raw mut value as usize, size_of::<T>()) }.and(Ok(value))
     }
 
     /// Reads a value, or none for a null pointer.
@@ -91,8 +92,7 @@ impl Argument {
     }
 
     pub fn write<T: Plain>(self, value: T) -> Result<(), Errno> {
-        // SAFETY: `new` allows the write.
-        unsafe { real::copy(self.0, &raw const value as usize, size_of::<T>()) }.then_some(()).ok_or(EFAULT)
+        self.copy_from(&raw const value as usize, size_of::<T>())
     }
 
     pub fn write_optional<T: Plain>(self, value: T) -> Result<(), Errno> {
@@ -106,12 +106,33 @@ impl Argument {
 
     fn read_into(self, bytes: &mut [u8]) -> Result<(), Errno> {
         // SAFETY: the slice has this length.
-        unsafe { real::copy(bytes.as_mut_ptr() as usize, self.0, bytes.len()) }.then_some(()).ok_or(EFAULT)
+        unsafe { self.copy_to(bytes.as_mut_ptr() as usize, bytes.len()) }
     }
 
     pub fn write_bytes(self, bytes: &[u8]) -> Result<(), Errno> {
+        self.copy_from(bytes.as_ptr() as usize, bytes.len())
+    }
+
+    /// The memory of the kernel does not exist for an executable.
+    fn is_reachable(self, len: usize) -> bool {
+        self.0.saturating_add(len) <= GUEST_END || len == 0 || !coroutines::is_active()
+    }
+
+    /// # Safety
+    /// The destination must be writable, and stay valid with any bits.
+    unsafe fn copy_to(self, to: usize, len: usize) -> Result<(), Errno> {
+        // SAFETY: the caller vouches for the destination.
+        (self.is_reachable(len) && unsafe { stubs::read(to, self.0, len) }).then_some(()).ok_or(EFAULT)
+    }
+
+    fn copy_from(self, from: usize, len: usize) -> Result<(), Errno> {
+        // A stub cannot ask the kernel at a fault.
+        if stubs::selected().is_some() && mappings::ADDRESSES.contains(&self.0) {
+            let pages = (self.0 - self.0 % mappings::PAGE_LEN..self.0 + len).step_by(mappings::PAGE_LEN);
+            pages.for_each(|page| _ = mappings::allow_store(page));
+        }
         // SAFETY: `new` allows the write.
-        unsafe { real::copy(self.0, bytes.as_ptr() as usize, bytes.len()) }.then_some(()).ok_or(EFAULT)
+        (self.is_reachable(len) && unsafe { stubs::write(self.0, from, len) }).then_some(()).ok_or(EFAULT)
     }
 
     /// Reads a text that ends with a zero.
@@ -120,18 +141,23 @@ impl Argument {
     }
 
     pub fn raw_text(self) -> Result<Vec<u8>, Errno> {
+        self.text_below(PATH_MAX)?.ok_or(libc::ENAMETOOLONG)
+    }
+
+    /// Reads a text, or none if it has this length or more.
+    pub fn text_below(self, len: usize) -> Result<Option<Vec<u8>>, Errno> {
         let mut bytes = Vec::new();
-        while bytes.len() < PATH_MAX {
+        while bytes.len() < len {
             // An aligned piece lies within one page, and the next page may not exist.
             let at = self.at(bytes.len());
             let piece = at.bytes(64 - at.0 % 64)?;
             let end = piece.iter().position(|byte| *byte == 0);
             bytes.extend(&piece[..end.unwrap_or(piece.len())]);
-            if end.is_some() && bytes.len() < PATH_MAX {
-                return Ok(bytes);
+            if end.is_some() && bytes.len() < len {
+                return Ok(Some(bytes));
             }
         }
-        Err(libc::ENAMETOOLONG)
+        Ok(None)
     }
 
     /// Reads a `timespec`, or a `timeval` if a unit of its fraction has 1000 ns.

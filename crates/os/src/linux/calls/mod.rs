@@ -10,6 +10,7 @@
 //! | others | the calls by subject |
 
 mod attributes;
+mod children;
 mod descriptors;
 mod files;
 mod folders;
@@ -23,6 +24,7 @@ mod opening;
 mod paths;
 mod polls;
 mod processes;
+mod programs;
 mod signals;
 mod sockets;
 mod status;
@@ -40,6 +42,7 @@ pub use self::maps::CHANGES as MAP_CHANGES;
 use self::memory::Argument;
 pub use self::memory::Pointer;
 pub use self::names::name;
+pub use self::programs::ProgramFile;
 use self::waiting::INHERITED;
 pub use self::waiting::{RESTART, set_mask};
 use crate::linux::coroutines::has_due_handlers;
@@ -125,10 +128,15 @@ pub unsafe fn simulate(number: c_long, raw: [usize; 6]) -> Result<usize, Errno> 
 pub unsafe fn pass(number: c_long, raw: [usize; 6]) -> Result<usize, Errno> {
     // SAFETY: the caller vouches for the arguments.
     unsafe {
-        let [first, second] = [raw[0], raw[1]].map(|argument| Argument::new(argument));
+        let put = |at: usize, bytes: &[u8]| real::copy(at, bytes.as_ptr() as usize, bytes.len()).then_some(());
         match number {
-            libc::SYS_clock_gettime => second.write(memory::duration(UPTIME_NS, 1)).and(Ok(0)),
-            libc::SYS_getrandom => (0..raw[1]).try_for_each(|at| first.at(at).write(at as u8)).and(Ok(raw[1])),
+            libc::SYS_clock_gettime => {
+                let time = memory::duration(UPTIME_NS, 1).map(u64::to_ne_bytes);
+                put(raw[1], time.as_flattened()).map(|()| 0).ok_or(libc::EFAULT)
+            }
+            libc::SYS_getrandom => {
+                (0..raw[1]).try_for_each(|at| put(raw[0] + at, &[at as u8])).map(|()| raw[1]).ok_or(libc::EFAULT)
+            }
             _ => real::result(real::call(number, raw)),
         }
     }

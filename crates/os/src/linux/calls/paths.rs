@@ -15,6 +15,7 @@ use crate::linux::kernel::files::openings::Opening;
 use crate::linux::kernel::files::{Content, Folder, OpenFile};
 use crate::linux::kernel::invented::{self, Device, Entry, Facts, UPTIME_NS};
 use crate::linux::kernel::machine::Kind;
+use crate::linux::kernel::process::Command;
 use crate::linux::{real_files, startup};
 
 const LINKS_MAX: usize = 40;
@@ -312,6 +313,11 @@ fn facts(kernel: &mut Kernel) -> Facts {
         Kind::Signals(_) => "anon_inode:[signalfd]".into(),
         Kind::Epoll(_) => "anon_inode:[eventpoll]".into(),
     };
+    let Command { executable, arguments, variables } = process.command.clone().unwrap_or_else(|| Command {
+        executable: real_files::heritage().executable.clone(),
+        arguments: startup::arguments(),
+        variables: startup::variables(),
+    });
     Facts {
         hosts: machine.hosts.clone(),
         uptime_ns: UPTIME_NS + machine.base.now(),
@@ -320,13 +326,17 @@ fn facts(kernel: &mut Kernel) -> Facts {
         busy_ns: process.busy_ns,
         boot_id: machine.boot_id,
         random: u128::from_le_bytes(random),
+        process: process.ties.id,
+        parent: process.ties.parent,
+        group: process.ties.group,
+        session: process.ties.session,
         threads: process.threads.alive.keys().copied().collect(),
         thread: process.threads.running(),
         descriptors: process.descriptors().map(|(number, descriptor)| (number, target(descriptor.object))).collect(),
         folder: folder_path(kernel, &process.folder),
-        executable: startup::executable().unwrap_or_else(|| real_files::heritage().executable.clone()),
-        arguments: startup::arguments(),
-        variables: startup::variables(),
+        executable,
+        arguments,
+        variables,
         limits: process.limits,
         umask: process.umask,
     }

@@ -65,12 +65,12 @@ fn watch(
     let polled = with(|kernel| {
         let open = descriptors.map(|descriptor| object(kernel, descriptor)).filter(|found| *found != Err(libc::EBADF));
         let polled: Vec<Id> = open.collect::<Result<_, _>>()?;
-        polled.iter().for_each(|object| kernel.machine.hold(*object));
+        polled.iter().for_each(|object| kernel.hold(*object));
         kernel.process.threads.own().polled.clone_from(&polled);
         Ok::<_, Errno>(polled)
     })?;
     let result = waiting::poll(Awaited::Objects, timeout_ns, Breaks::ForHandlers, look);
-    with(|kernel| polled.into_iter().for_each(|object| kernel.machine.release(object)));
+    with(|kernel| polled.into_iter().for_each(|object| kernel.release(object)));
     result
 }
 

@@ -9,9 +9,7 @@ use super::memory::{Argument, Buffers, Plain, Pointer, duration};
 use super::unsupported::Limit;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::{Buffer, Errno, SECOND_NS};
-use crate::linux::kernel::invented::{
-    FREE_BYTES, MEMORY_BYTES, PROCESS_ID, RELEASE, RESIDENT_BYTES, UPTIME_NS, USER_ID, VERSION,
-};
+use crate::linux::kernel::invented::{FREE_BYTES, MEMORY_BYTES, RELEASE, RESIDENT_BYTES, UPTIME_NS, USER_ID, VERSION};
 use crate::linux::process::with;
 use crate::linux::turns;
 
@@ -39,6 +37,11 @@ pub fn check_thread(id: c_int) -> Result<(), Errno> {
 
 pub fn write_ids(outs: [Pointer; 3]) -> Result<(), Errno> {
     outs.into_iter().try_for_each(|out| out.write(USER_ID))
+}
+
+/// A process can only take the ids that it has. -1 leaves one as it is.
+pub fn keep_ids(ids: &[Argument]) -> Result<(), Errno> {
+    if ids.iter().all(|id| [USER_ID as c_int, -1].contains(&id.int())) { Ok(()) } else { Err(EPERM) }
 }
 
 pub fn randomise(mut into: Buffers, flags: c_int) -> Result<usize, Errno> {
@@ -161,7 +164,7 @@ pub fn priority_range(policy: c_int) -> Result<[c_int; 2], Errno> {
 
 /// Carries out the operations of `prctl` that do not reach the real kernel.
 pub fn control(operation: c_int, argument: Argument) -> Result<c_int, Errno> {
-    // These settings can be read back. They have no other effect, because the process has no parent, child, debugger or core file.
+    // These settings can be read back. Only the first has another effect: there is no debugger, core file or second reaper.
     let setting =
         |name: c_int, default: c_int| with(|kernel| kernel.process.settings.get(&name).copied().unwrap_or(default));
     match operation {
@@ -181,13 +184,10 @@ pub fn control(operation: c_int, argument: Argument) -> Result<c_int, Errno> {
         libc::PR_GET_TIMERSLACK => Ok(Some(setting(libc::PR_SET_TIMERSLACK, 0)).filter(|ns| *ns > 0).unwrap_or(50_000)),
         libc::PR_GET_SECCOMP => Ok(0),
         libc::PR_CAPBSET_READ if argument.number() <= 40 => Ok(0),
+        // libcap asks until it has found the last capability.
+        libc::PR_CAPBSET_READ => Err(EINVAL),
         // `PR_GET_AUXV`, whose callers then read `/proc/self/auxv` or ask libc.
         0x4155_5856 => Err(with(|kernel| kernel.machine.base.lack("PR_GET_AUXV", EINVAL))),
         _ => Err(Limit::ProcessControl.into()),
     }
-}
-
-/// The process leads its group and its session.
-pub fn group(process: c_int) -> Result<u32, Errno> {
-    check_own(process).and(Ok(PROCESS_ID))
 }

@@ -4,6 +4,7 @@ use std::ffi::c_int;
 
 use libc::{EINVAL, ESRCH};
 
+use super::children::Selection;
 use super::descriptors::check_flags;
 use super::memory::Pointer;
 use super::unsupported::Limit;
@@ -14,6 +15,7 @@ use crate::linux::kernel::invented::{PROCESS_ID, USER_ID};
 use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::process::signals::{Action, BY_KILL, BY_TGKILL, FIXED, SIGNAL_MAX, Signal, bit};
 use crate::linux::kernel::process::threads::{Awaited, Breaks, ThreadId};
+use crate::linux::kernel::process::{Process, ProcessId};
 use crate::linux::process::with;
 
 /// The flags of an action that Linux keeps.
@@ -67,47 +69,51 @@ pub fn pending(out: Pointer, len: usize) -> Result<(), Errno> {
     out.write_bytes(set.to_ne_bytes().get(..len).ok_or(EINVAL)?)
 }
 
-/// Sends a signal to this process, or to one of its threads. The number 0 only asks whether the receiver exists.
-fn send(number: c_int, thread: Option<ThreadId>) -> Result<(), Errno> {
+/// Sends a signal to a process, or to one of its threads. The number 0 only asks whether the receiver exists.
+fn send(kernel: &mut Kernel, number: c_int, receiver: ProcessId, thread: Option<ThreadId>) -> Result<(), Errno> {
+    let is_default = |process: &mut Process| process.signals.action(number).handler == libc::SIG_DFL;
+    match number {
+        0 => {}
+        ..0 | 65.. => return Err(EINVAL),
+        _ if STOPPING & bit(number) != 0 && kernel.find_process(receiver).is_some_and(is_default) => {
+            return Err(Limit::StoppingItself.into());
+        }
+        _ => {
+            let signal = Signal::new(number, thread.map_or(BY_KILL, |_| BY_TGKILL), kernel.process.ties.id);
+            kernel.signal(receiver, Signal { thread, ..signal });
+        }
+    }
+    Ok(())
+}
+
+pub fn kill(process: c_int, signal: c_int) -> Result<(), Errno> {
     with(|kernel| {
-        if thread.is_some_and(|thread| !kernel.process.threads.alive.contains_key(&thread)) {
-            return Err(ESRCH);
-        }
-        match number {
-            0 => {}
-            ..0 | 65.. => return Err(EINVAL),
-            _ if STOPPING & bit(number) != 0 && kernel.process.signals.action(number).handler == libc::SIG_DFL => {
-                return Err(Limit::StoppingItself.into());
-            }
-            _ => kernel.signal(Signal {
-                number,
-                code: thread.map_or(BY_KILL, |_| BY_TGKILL),
-                sender: PROCESS_ID,
-                thread,
-            }),
-        }
-        Ok(())
+        let caller = kernel.process.ties;
+        let is_spared = |id| process == -1 && (id == PROCESS_ID || id == caller.id);
+        let meant = kernel.relatives().filter(|it| Selection::of(process).contains(*it, caller) && !is_spared(it.id));
+        let meant: Vec<ProcessId> = meant.map(|ties| ties.id).collect();
+        meant.first().ok_or(ESRCH)?;
+        meant.into_iter().try_for_each(|receiver| send(kernel, signal, receiver, None))
     })
 }
 
-/// The process is alone in its group, and on its machine.
-pub fn kill(process: c_int, signal: c_int) -> Result<(), Errno> {
-    if process == 0 || process == PROCESS_ID as c_int { send(signal, None) } else { Err(ESRCH) }
-}
-
-pub fn kill_thread(process: c_int, thread: c_int, signal: c_int) -> Result<(), Errno> {
-    match (process, thread) {
-        (..=0, _) | (_, ..=0) => Err(EINVAL),
-        _ if process != PROCESS_ID as c_int => Err(ESRCH),
-        _ => send(signal, Some(thread as ThreadId)),
+/// Carries out `tgkill`, or `tkill` without a process.
+pub fn kill_thread(process: Option<c_int>, thread: c_int, signal: c_int) -> Result<(), Errno> {
+    if thread <= 0 || process.is_some_and(|process| process <= 0) {
+        return Err(EINVAL);
     }
+    with(|kernel| {
+        let owner = kernel.processes().find(|it| it.threads.alive.contains_key(&(thread as u32))).map(|it| it.ties.id);
+        let owner = owner.filter(|owner| process.is_none_or(|process| process as u32 == *owner)).ok_or(ESRCH)?;
+        send(kernel, signal, owner, Some(thread as ThreadId))
+    })
 }
 
 /// Sends `SIGPIPE` to the running thread.
 pub fn break_pipe() {
     with(|kernel| {
-        let thread = Some(kernel.process.threads.running());
-        kernel.signal(Signal { number: libc::SIGPIPE, code: BY_KILL, sender: PROCESS_ID, thread });
+        let (own, thread) = (kernel.process.ties.id, Some(kernel.process.threads.running()));
+        kernel.signal(own, Signal { thread, ..Signal::new(libc::SIGPIPE, BY_KILL, own) });
     });
 }
 
@@ -159,6 +165,7 @@ pub fn read(kernel: &mut Kernel, set: u64, into: &mut dyn Buffer) -> Result<usiz
     {
         let user = if signal.sender == 0 { 0 } else { USER_ID };
         record[..5].copy_from_slice(&[signal.number as u32, 0, signal.code as u32, signal.sender, user]);
+        record[10] = signal.status as u32;
         into.put(record.map(u32::to_ne_bytes).as_flattened())?;
     }
     Some(room - into.left()).filter(|len| *len > 0).ok_or(libc::EAGAIN)

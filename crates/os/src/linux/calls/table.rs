@@ -2,23 +2,20 @@
 
 use std::ffi::{c_int, c_long};
 
-use libc::{
-    AT_FDCWD, AT_REMOVEDIR, AT_SYMLINK_NOFOLLOW, CLOCK_MONOTONIC, ECHILD, EINVAL, EPERM, O_CREAT, O_TRUNC, O_WRONLY,
-};
+use libc::{AT_FDCWD, AT_REMOVEDIR, AT_SYMLINK_NOFOLLOW, CLOCK_MONOTONIC, EINVAL, EPERM, O_CREAT, O_TRUNC, O_WRONLY};
 
 use super::attributes::{self, Target};
 use super::memory::{Argument, Buffers};
 use super::paths::Path;
 use super::waiting::masked;
 use super::{
-    descriptors, files, folders, locks, maps, messages, opening, polls, processes, signals, sockets, status, threads,
-    time, transfers,
+    children, descriptors, files, folders, locks, maps, messages, opening, polls, processes, signals, sockets, status,
+    threads, time, transfers,
 };
 use crate::disk::{ROOT, Scope};
 use crate::linux::kernel::base::Errno;
-use crate::linux::kernel::invented::{PROCESS_ID, USER_ID};
+use crate::linux::kernel::invented::USER_ID;
 use crate::linux::process::{self, with};
-use crate::message::Exit;
 
 /// What a call returns in a register.
 trait Value {
@@ -65,11 +62,6 @@ macro_rules! table {
 
 fn fail(error: Errno) -> Result<(), Errno> {
     Err(error)
-}
-
-fn exit(code: c_int) {
-    // Linux keeps only the lowest byte of the code.
-    process::exit(Exit { reason: format!("called exit({code})"), code: code as u8 })
 }
 
 table! {
@@ -214,8 +206,8 @@ table! {
     SYS_signalfd => signals::open(a.int(), b, c.number(), 0)?,
     SYS_signalfd4 => signals::open(a.int(), b, c.number(), d.int())?,
     SYS_kill => signals::kill(a.int(), b.int())?,
-    SYS_tkill => signals::kill_thread(PROCESS_ID as c_int, a.int(), b.int())?,
-    SYS_tgkill => signals::kill_thread(a.int(), b.int(), c.int())?,
+    SYS_tkill => signals::kill_thread(None, a.int(), b.int())?,
+    SYS_tgkill => signals::kill_thread(Some(a.int()), b.int(), c.int())?,
 
     SYS_futex => threads::futex(a, b.int(), c.int() as u32, d, e, f.int() as u32)?,
     SYS_sched_yield => process::give_way(),
@@ -232,13 +224,23 @@ table! {
     // Hints: the machine has no swap, and its disk no queue.
     SYS_mlock | SYS_mlock2 | SYS_mlockall | SYS_munlock | SYS_munlockall | SYS_ioprio_get | SYS_ioprio_set => (),
 
-    SYS_getpid | SYS_getpgrp => PROCESS_ID,
-    SYS_getpgid | SYS_getsid => processes::group(a.int())?,
+    SYS_getpid => children::own().id,
+    SYS_getppid => children::own().parent,
+    SYS_getpgrp => children::own().group,
+    SYS_getpgid => children::ties(a.int())?.group,
+    SYS_getsid => children::ties(a.int())?.session,
+    SYS_setpgid => children::set_group(a.int(), b.int())?,
+    SYS_setsid => children::start_session()?,
+    SYS_wait4 => children::wait_for_status(a.int(), b, c.int(), d)?,
+    SYS_waitid => children::wait_for_info(a.int() as u32, b.int(), c, d.int(), e)?,
     SYS_gettid => processes::thread_id(),
-    SYS_getppid | SYS_getgroups => (),
+    SYS_getgroups => (),
     SYS_getuid | SYS_geteuid | SYS_getgid | SYS_getegid => USER_ID,
     SYS_getresuid | SYS_getresgid => processes::write_ids([a, b, c])?,
-    SYS_wait4 | SYS_waitid => fail(ECHILD)?,
+    // `posix_spawn` and shells drop privileges that they do not have.
+    SYS_setuid | SYS_setgid => processes::keep_ids(&[a])?,
+    SYS_setreuid | SYS_setregid => processes::keep_ids(&[a, b])?,
+    SYS_setresuid | SYS_setresgid => processes::keep_ids(&[a, b, c])?,
     SYS_getrlimit => processes::change_limit(0, a.int() as u32, Argument::NULL, b)?,
     SYS_setrlimit => b.read::<u64>().and_then(|_| processes::change_limit(0, a.int() as u32, b, Argument::NULL))?,
     SYS_prlimit64 => processes::change_limit(a.int(), b.int() as u32, c, d)?,
@@ -248,10 +250,10 @@ table! {
     SYS_sysinfo => processes::describe_machine(a)?,
     SYS_uname => processes::name_system(a)?,
     SYS_getrandom => processes::randomise(Buffers::one(a, b), c.int())?,
-    SYS_exit_group => exit(a.int()),
+    SYS_exit_group => process::end(a.int()),
 
-    // The process is not privileged, and leads its session already.
+    // The process is not privileged.
     SYS_acct | SYS_chroot | SYS_clock_settime | SYS_delete_module | SYS_finit_module | SYS_init_module | SYS_ioperm | SYS_iopl
     | SYS_kexec_file_load | SYS_kexec_load | SYS_mount | SYS_pivot_root | SYS_reboot | SYS_setdomainname | SYS_sethostname
-    | SYS_setpgid | SYS_setsid | SYS_settimeofday | SYS_swapoff | SYS_swapon | SYS_syslog | SYS_umount2 | SYS_vhangup => fail(EPERM)?,
+    | SYS_settimeofday | SYS_swapoff | SYS_swapon | SYS_syslog | SYS_umount2 | SYS_vhangup => fail(EPERM)?,
 }

@@ -32,7 +32,14 @@ pub fn futex(
         return Err(EINVAL);
     }
     let wake = |count: usize| {
-        with(|kernel| kernel.process.threads.wake_futex(word.number(), bits, count, &mut kernel.machine.base))
+        with(|kernel| {
+            let base = &mut kernel.machine.base;
+            // A shared map has the same address after a fork. If the word is not in one, these wake-ups are spurious, as Linux allows.
+            for other in kernel.others.iter_mut().filter(|_| operation & libc::FUTEX_PRIVATE_FLAG == 0) {
+                other.threads.wake_futex(word.number(), bits, usize::MAX, base);
+            }
+            kernel.process.threads.wake_futex(word.number(), bits, count, base)
+        })
     };
     match command {
         FUTEX_WAIT | FUTEX_WAIT_BITSET => {

@@ -8,7 +8,8 @@ use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::files::TOO_MUCH_DATA;
 
 /// The way out of a call that starts a process.
-pub const NO_PROCESSES: &str = "a node is one process, so do this work in a thread, or in another node";
+pub const NO_PROCESSES: &str =
+    "a linked program is one process, so use a thread or another node, or run it by `executable`";
 
 /// Defines the uses of simulated calls that are refused, each with its name and its way out.
 macro_rules! limits {
@@ -40,7 +41,7 @@ limits! {
     LowerResource: "a lower limit for memory, processor time, file size or threads", "leave this limit as it is in this test";
     SignalDrivenIo: "signal-driven I/O, a lease or `F_NOTIFY`", "wait with `poll` or `epoll` instead";
     SocketOption: "a rare socket option", "leave this option at its default in this test";
-    StoppingItself: "a signal that stops the process", "use the fault `pause`";
+    StoppingItself: "a signal that stops a process", "use the fault `pause`";
     UrgentData: "`MSG_OOB`", "send the byte in the stream, or over a second connection";
 }
 

@@ -30,9 +30,9 @@ pub fn any_object(kernel: &mut Kernel, descriptor: c_int) -> Result<Id, Errno> {
 
 /// Runs a call on the object of a descriptor. The object stays open meanwhile, even if another thread closes the descriptor.
 pub fn holding<T>(descriptor: c_int, call: impl FnOnce(Id) -> Result<T, Errno>) -> Result<T, Errno> {
-    let object = with(|kernel| object(kernel, descriptor).inspect(|object| kernel.machine.hold(*object)))?;
+    let object = with(|kernel| object(kernel, descriptor).inspect(|object| kernel.hold(*object)))?;
     let result = call(object);
-    with(|kernel| kernel.machine.release(object));
+    with(|kernel| kernel.release(object));
     result
 }
 

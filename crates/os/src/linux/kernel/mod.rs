@@ -5,6 +5,7 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the passing of time, and the exchange with the engine |
+//! | `family` | the births and deaths of processes |
 //! | `process` | descriptors, threads, signals and limits |
 //! | `machine` | open objects and epoll, with all that follows |
 //! | `net`, `unix` | TCP and UDP; Unix sockets |
@@ -17,6 +18,7 @@
 
 pub mod base;
 pub mod counters;
+pub mod family;
 pub mod files;
 pub mod invented;
 pub mod machine;
@@ -28,16 +30,18 @@ pub mod socket;
 pub mod unix;
 
 use std::ffi::c_int;
+use std::iter::once;
 
 use self::base::{Deadline, Errno, Id, MILLISECOND_NS, Random};
+use self::family::Zombie;
 use self::files::Folder;
 use self::files::host::RealFiles;
 use self::files::locks::{Owner, WHOLE};
-use self::invented::Device;
+use self::invented::{Device, PROCESS_ID};
 use self::machine::{Kind, Machine};
 use self::process::signals::{BY_KERNEL, BY_KILL, Signal};
 use self::process::threads::{Awaited, Breaks, Ending, ThreadId, Wait};
-use self::process::{Descriptor, Process};
+use self::process::{Descriptor, Process, ProcessId};
 use crate::choice::Choice;
 use crate::disk::ROOT;
 use crate::message::{Boot, Input, Output, Pause, Step, Stream, Time};
@@ -45,7 +49,12 @@ use crate::message::{Boot, Input, Output, Pause, Step, Stream, Time};
 /// The operating system of one node.
 pub struct Kernel {
     pub machine: Machine,
+    /// The process of the running thread.
     pub process: Process,
+    pub others: Vec<Process>,
+    pub zombies: Vec<Zombie>,
+    /// The newest id of a thread or process.
+    last_thread: ThreadId,
     /// A thread, and a copy of the text that it prints.
     pub copied: Option<(ThreadId, Vec<u8>)>,
     /// The other end of stdin, if that is a pipe.
@@ -107,6 +116,9 @@ impl Kernel {
         let mut kernel = Kernel {
             machine: Machine::boot(boot, real, &mut order),
             process: Process::new(boot.time.monotonic_ns),
+            others: Vec::new(),
+            zombies: Vec::new(),
+            last_thread: 0,
             copied: None,
             input: None,
             counter: 0,
@@ -118,7 +130,7 @@ impl Kernel {
             order,
         };
         kernel.machine.files.hold(ROOT);
-        let main = kernel.process.threads.add();
+        let main = kernel.add_thread();
         kernel.process.threads.make_runnable(main);
         kernel.next_thread();
         let stdin = if boot.has_input {
@@ -164,8 +176,22 @@ impl Kernel {
     /// Handles the end of a descriptor. The process loses its `F_SETLK` locks on the file, whichever descriptor has taken them.
     pub fn drop_descriptor(&mut self, object: Id) {
         if let Some(file) = self.machine.file(object).filter(|_| !self.machine.object(object).is_path()) {
-            self.machine.files.locks.release(file, Owner::Process, &WHOLE, &mut self.machine.base);
+            let owner = Owner::Process(self.process.ties.id);
+            self.machine.files.locks.release(file, owner, &WHOLE, &mut self.machine.base);
         }
+        self.machine.release(object);
+    }
+
+    /// Keeps an object open for the call of the running thread.
+    pub fn hold(&mut self, object: Id) {
+        self.machine.hold(object);
+        self.process.threads.own().held.push(object);
+    }
+
+    /// Undoes [`hold`](Self::hold).
+    pub fn release(&mut self, object: Id) {
+        let held = &mut self.process.threads.own().held;
+        held.swap_remove(held.iter().rposition(|held| *held == object).expect("the call holds it"));
         self.machine.release(object);
     }
 
@@ -179,9 +205,12 @@ impl Kernel {
         }
     }
 
-    pub fn signal(&mut self, signal: Signal) {
-        self.process.signals.send(signal, &mut self.process.threads);
-        self.machine.announce_signal();
+    /// Sends a signal to a process, unless it has ended.
+    pub fn signal(&mut self, receiver: ProcessId, signal: Signal) {
+        if let Some(process) = self.find_process(receiver) {
+            process.signals.send(signal, &mut process.threads);
+            self.machine.announce_signal();
+        }
     }
 
     /// Carries out what follows from the last changes: packets to this host arrive, and waiters wake up.
@@ -192,7 +221,7 @@ impl Kernel {
         self.machine.pending_signals = self.process.signals.pending(self.process.threads.running());
         while let Some((object, events)) = self.machine.base.woken.pop_front() {
             self.machine.notify_watchers(object, events);
-            self.process.threads.wake_for(object);
+            once(&mut self.process).chain(&mut self.others).for_each(|process| process.threads.wake_for(object));
         }
     }
 
@@ -218,11 +247,14 @@ impl Kernel {
     /// Handles the timers and timeouts that are due.
     fn expire(&mut self) {
         self.machine.expire();
-        if self.process.alarm.advance(&self.machine.base) {
-            self.process.alarm.count = 0;
-            self.signal(Signal { number: libc::SIGALRM, code: BY_KERNEL, sender: 0, thread: None });
+        for process in once(&mut self.process).chain(&mut self.others) {
+            if process.alarm.advance(&self.machine.base) {
+                process.alarm.count = 0;
+                process.signals.send(Signal::new(libc::SIGALRM, BY_KERNEL, 0), &mut process.threads);
+                self.machine.announce_signal();
+            }
+            process.threads.wake_by_time(&self.machine.base);
         }
-        self.process.threads.wake_by_time(&self.machine.base);
     }
 
     /// Reads the clocks for the program.
@@ -252,9 +284,9 @@ impl Kernel {
         if self.polls <= PATIENCE {
             return Spin::Continues;
         }
-        let threads = &self.process.threads;
-        let awaits_disk = threads.any_waits(|wait| matches!(wait.on, Awaited::Sync(_)));
-        let awaits_time = || threads.any_waits(|wait| wait.until.is_some() && wait.on != Awaited::Input);
+        let any_waits = |is_meant: fn(&Wait) -> bool| self.processes().any(|it| it.threads.any_waits(is_meant));
+        let awaits_disk = any_waits(|wait| matches!(wait.on, Awaited::Sync(_)));
+        let awaits_time = || any_waits(|wait| wait.until.is_some() && wait.on != Awaited::Input);
         if awaits_disk || (self.polls >= POLLS_MAX && awaits_time()) {
             let until = Some(self.machine.base.after(REST_NS));
             return Spin::Rests(Wait { on: Awaited::Input, until, breaks: Breaks::ForHandlers });
@@ -282,22 +314,40 @@ impl Kernel {
         None
     }
 
-    /// Lets the next thread run. None if all wait.
+    /// Lets the next thread run, of any process. None if all wait.
     pub fn next_thread(&mut self) -> Option<ThreadId> {
-        let random = self.order.draw();
-        self.process.threads.next(random)
+        let mut index = self.order.draw().checked_rem(self.runnable())?;
+        // Each exchange brings the next candidate to the front.
+        let mut others = self.others.iter_mut();
+        while let Some(rest) = index.checked_sub(self.process.threads.runnable()) {
+            std::mem::swap(&mut self.process, others.next().expect("some process has this thread"));
+            index = rest;
+        }
+        self.others.retain(Process::is_alive);
+        Some(self.process.threads.next(index))
+    }
+
+    fn runnable(&self) -> u64 {
+        self.processes().map(|process| process.threads.runnable()).sum()
+    }
+
+    /// The monotonic time at which the next wait of a thread may end.
+    fn deadline(&self) -> Option<u64> {
+        self.processes().filter_map(|process| process.threads.deadline(&self.machine.base)).min()
+    }
+
+    /// Ends the waits for something in all processes.
+    fn wake(&mut self, on: Awaited) {
+        once(&mut self.process).chain(&mut self.others).for_each(|process| process.threads.wake(on));
     }
 
     /// Lets a short wait pass while all threads wait, as far as the node may run ahead. Returns whether there was one.
     ///
     /// After each event, the monitor thread of Go sleeps 50 times for 20 µs. That would be two thirds of all steps.
     pub fn nap(&mut self) -> bool {
-        let base = &mut self.machine.base;
+        let (deadline, base) = (self.deadline(), &mut self.machine.base);
         let latest = (base.now() + NAP_MAX_NS).min(self.engine_ns + AHEAD_MAX_NS);
-        let Some(end) = self.process.threads.deadline(base).filter(|end| (base.now() + 1..=latest).contains(end))
-        else {
-            return false;
-        };
+        let Some(end) = deadline.filter(|end| (base.now() + 1..=latest).contains(end)) else { return false };
         base.time = Time { monotonic_ns: end, wall_ns: base.time.wall_ns + (end - base.now()) };
         self.expire();
         true
@@ -305,10 +355,9 @@ impl Kernel {
 
     /// Sometimes lets another thread run before a call. Returns whether there is one.
     pub fn preempt(&mut self) -> bool {
-        let threads = &mut self.process.threads;
-        let preempts = !threads.is_alone() && self.order.draw().is_multiple_of(CALLS_PER_TURN);
+        let preempts = self.runnable() > 0 && self.order.draw().is_multiple_of(CALLS_PER_TURN);
         if preempts {
-            threads.make_runnable(threads.running());
+            self.process.threads.make_runnable(self.process.threads.running());
         }
         preempts
     }
@@ -335,17 +384,14 @@ impl Kernel {
             Some(end) => machine.base.outputs.push(end),
             None => machine.tcp.acknowledge(&mut machine.base),
         }
-        let alarm = self.process.alarm.next.map(|next| machine.base.look_at(next));
-        let deadlines = [
-            machine.deadline(),
-            self.process.threads.deadline(&machine.base),
-            alarm,
-            is_busy.then(|| machine.base.now()),
-        ];
+        let alarm = self.processes().filter_map(|it| Some(self.machine.base.look_at(it.alarm.next?))).min();
+        let deadlines = [self.machine.deadline(), self.deadline(), alarm, is_busy.then(|| self.machine.base.now())];
+        let (has_children, machine) = (self.processes().count() > 1, &mut self.machine);
         Pause {
             deadline_ns: deadlines.into_iter().flatten().min(),
             outputs: std::mem::take(&mut machine.base.outputs),
             struck: std::mem::take(&mut machine.base.choices.struck),
+            has_children,
             last_read: has_ended.then(|| machine.files.last_read()).flatten(),
         }
     }
@@ -359,37 +405,42 @@ impl Kernel {
         (self.stepped_ns, self.engine_ns) = (self.machine.base.now(), time.monotonic_ns);
         for input in inputs {
             (self.reads, self.polls) = (0, 0);
-            self.process.threads.wake(Awaited::Input);
+            self.wake(Awaited::Input);
             self.take_input(input);
         }
         // A wait whose event has come does not time out.
         self.settle();
         self.expire();
-        !self.process.threads.alive.is_empty()
+        self.find_process(PROCESS_ID).is_some()
     }
 
     fn take_input(&mut self, input: Input) {
-        let from_outside = |number| Signal { number, code: BY_KILL, sender: 0, thread: None };
+        let from_outside = |number| Signal::new(number, BY_KILL, 0);
+        let ends_at_once = |first: &mut Process| first.signals.ends_process(libc::SIGTERM, &first.threads);
         match input {
             Input::Packet(packet) => self.machine.take_packet(packet),
             Input::Synced { ticket, error } => {
                 self.machine.files.synced(ticket, error, &mut self.machine.base);
-                self.process.threads.wake(Awaited::Sync(ticket));
+                self.wake(Awaited::Sync(ticket));
             }
             Input::Text(text) => {
                 if let Some((pipe, base)) = self.input.and_then(|writer| self.machine.pipe(writer)) {
                     pipe.offer(text.as_bytes(), base);
                 }
             }
-            Input::Terminate if self.process.signals.ends_process(libc::SIGTERM, &self.process.threads) => {
+            Input::Terminate if self.find_process(PROCESS_ID).is_some_and(ends_at_once) => {
                 self.output(Output::Killed { signal: libc::SIGTERM });
                 self.end_process();
             }
-            Input::Terminate => self.signal(from_outside(libc::SIGTERM)),
+            Input::Terminate => self.signal(PROCESS_ID, from_outside(libc::SIGTERM)),
             Input::Continue => {
-                self.process.threads.end_waits(Ending::Interrupted, |_, wait| wait.breaks == Breaks::ForStops);
-                self.signal(from_outside(libc::SIGCONT));
+                for process in once(&mut self.process).chain(&mut self.others) {
+                    process.threads.end_waits(Ending::Interrupted, |_, wait| wait.breaks == Breaks::ForStops);
+                    process.signals.send(from_outside(libc::SIGCONT), &mut process.threads);
+                }
+                self.machine.announce_signal();
             }
+            Input::KillChild { random } => self.kill_child(random),
             Input::Kill { resets } => {
                 if resets {
                     self.machine.tcp.reset_all(&mut self.machine.base);
@@ -404,6 +455,7 @@ impl Kernel {
     /// Lets no thread run again.
     pub fn end_process(&mut self) {
         self.process = Process::new(self.process.started_ns);
+        self.others.clear();
         self.input = None;
     }
 }

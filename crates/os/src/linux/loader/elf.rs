@@ -1,17 +1,19 @@
 //! The headers of an executable (System V ABI, chapters 4 and 5).
 
-use std::fs::File;
 use std::io;
-use std::os::unix::fs::FileExt;
-use std::path::{Path, PathBuf};
 
 use super::space::{END, PAGE_LEN};
+use crate::linux::kernel::base::Errno;
 
 const HEADER_LEN: usize = 64;
-pub const SEGMENT_LEN: usize = 56;
+const SEGMENT_LEN: usize = 56;
+
+/// A larger alignment would only waste addresses.
+const ALIGNMENT_MAX: usize = 1 << 30;
 
 pub struct Elf {
-    pub file: File,
+    /// The path of the dynamic linker. A static program has none.
+    pub linker: Option<String>,
     /// Whether it can run at any address.
     pub is_movable: bool,
     pub entry: usize,
@@ -30,8 +32,21 @@ pub struct Segment {
     pub alignment: usize,
 }
 
-fn invalid(expected: &str) -> io::Error {
-    io::Error::other(format!("expected {expected}"))
+/// Why a program cannot start: the error of `execve`, and a text for the user.
+#[derive(Debug)]
+pub struct Refusal {
+    pub error: Errno,
+    pub text: String,
+}
+
+impl From<Errno> for Refusal {
+    fn from(error: Errno) -> Refusal {
+        Refusal { error, text: io::Error::from_raw_os_error(error).to_string() }
+    }
+}
+
+fn invalid(expected: &str) -> Refusal {
+    Refusal { error: libc::ENOEXEC, text: format!("expected {expected}") }
 }
 
 /// Reads a field of so many bytes.
@@ -40,13 +55,11 @@ fn field(bytes: &[u8], at: usize, len: usize) -> usize {
 }
 
 impl Elf {
-    pub fn open(path: &Path) -> io::Result<Elf> {
-        let file = File::open(path)?;
-        let file_len = file.metadata()?.len() as usize;
+    /// Reads the headers of a file with this length. `read` gets a position and a length within it.
+    pub fn read(file_len: usize, read: impl Fn(usize, usize) -> Result<Vec<u8>, Errno>) -> Result<Elf, Refusal> {
         let read = |at: usize, len: usize, what: &str| {
-            let mut bytes = vec![0; len];
             let is_within = at.checked_add(len).is_some_and(|end| end <= file_len);
-            if is_within { file.read_exact_at(&mut bytes, at as u64).and(Ok(bytes)) } else { Err(invalid(what)) }
+            if is_within { Ok(read(at, len)?) } else { Err(invalid(what)) }
         };
         let header = read(0, HEADER_LEN, "an ELF file or a script")?;
         let (kind, machine) = (field(&header, 16, 2) as u16, field(&header, 18, 2) as u16);
@@ -59,12 +72,17 @@ impl Elf {
         let table = field(&header, 32, 8);
         let segments = read(table, field(&header, 56, 2) * SEGMENT_LEN, "a whole table of segments")?;
         let segments: Vec<Segment> = segments.chunks(SEGMENT_LEN).map(Segment::read).collect();
-        let elf = Elf { file, is_movable: kind == libc::ET_DYN, entry: field(&header, 24, 8), table, segments };
+        let mut elf =
+            Elf { linker: None, is_movable: kind == libc::ET_DYN, entry: field(&header, 24, 8), table, segments };
         if ![libc::ET_DYN, libc::ET_EXEC].contains(&kind) || elf.entry == 0 || elf.loaded().next().is_none() {
             return Err(invalid("a program, received another kind of ELF file"));
         }
         if elf.entry >= END || !elf.loaded().all(|segment| segment.is_valid(file_len)) {
             return Err(invalid("segments within the file and within the memory"));
+        }
+        if let Some(segment) = elf.segments.iter().find(|segment| segment.kind == libc::PT_INTERP) {
+            let path = read(segment.at, segment.file_len.min(libc::PATH_MAX as usize), "the path of a dynamic linker")?;
+            elf.linker = Some(String::from_utf8_lossy(&path).trim_end_matches('\0').into());
         }
         Ok(elf)
     }
@@ -73,14 +91,24 @@ impl Elf {
         self.segments.iter().filter(|segment| segment.kind == libc::PT_LOAD)
     }
 
-    /// Returns the path of the dynamic linker. A static program has none.
-    pub fn linker(&self) -> io::Result<Option<PathBuf>> {
-        let Some(segment) = self.segments.iter().find(|segment| segment.kind == libc::PT_INTERP) else {
-            return Ok(None);
-        };
-        let mut path = vec![0; segment.file_len.min(libc::PATH_MAX as usize)];
-        self.file.read_exact_at(&mut path, segment.at as u64)?;
-        Ok(Some(String::from_utf8_lossy(&path).trim_end_matches('\0').into()))
+    /// The end of its last segment, and the alignment of its start.
+    pub fn extent(&self) -> (usize, usize) {
+        let end = self.loaded().map(|segment| segment.address + segment.len).max().unwrap_or_default();
+        let alignment = self.loaded().map(|segment| segment.alignment).filter(|it| it.is_power_of_two()).max();
+        (end, alignment.unwrap_or(1).clamp(PAGE_LEN, ALIGNMENT_MAX))
+    }
+
+    /// Returns what the auxiliary vector tells about it, once its addresses have grown by `base`.
+    pub fn facts(&self, base: usize) -> [(u64, usize); 4] {
+        let has_table = |segment: &&Segment| (segment.at..segment.at + segment.file_len).contains(&self.table);
+        let table = self.loaded().find(has_table).map_or(0, |it| base + it.address + self.table - it.at);
+        let count = self.segments.len();
+        [
+            (libc::AT_PHDR, table),
+            (libc::AT_PHENT, SEGMENT_LEN),
+            (libc::AT_PHNUM, count),
+            (libc::AT_ENTRY, base + self.entry),
+        ]
     }
 }
 
@@ -96,6 +124,12 @@ impl Segment {
             len,
             alignment,
         }
+    }
+
+    /// Its protection for `mmap`.
+    pub fn access(&self) -> i32 {
+        let accesses = [(libc::PF_R, libc::PROT_READ), (libc::PF_W, libc::PROT_WRITE), (libc::PF_X, libc::PROT_EXEC)];
+        accesses.into_iter().filter(|(flag, _)| self.flags & flag != 0).fold(0, |all, (_, access)| all | access)
     }
 
     fn is_valid(&self, file_len: usize) -> bool {

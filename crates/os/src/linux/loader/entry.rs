@@ -5,19 +5,17 @@
 
 use std::cell::Cell;
 use std::ffi::{c_int, c_long, c_void};
-use std::io;
 
 use libc::{REG_EFL, REG_RAX, REG_RIP, siginfo_t, ucontext_t};
 
 use super::space::{self, END};
-use super::{frames, threads, vdso};
+use super::{frames, processes, threads, vdso};
 use crate::linux::calls::{MAP_CHANGES, RESTART, simulate};
-use crate::linux::coroutines::{self, Delivery, Guest, Registers, VECTORS_LEN};
+use crate::linux::coroutines::{self, Delivery, Guest, VECTORS_LEN};
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::invented::PROCESS_ID;
-use crate::linux::process::{end_with_backtrace, handle_signals, with};
-use crate::linux::{real, traps};
-use crate::message::Output;
+use crate::linux::process::{Prelude, begin_call, handle_signals, kill, watched, with};
+use crate::linux::{real, stubs, traps};
 
 /// The most private writable memory of a guest and its kernel together. Beyond it, `mmap` and `brk` fail.
 const MEMORY_MAX: u64 = 4 << 30;
@@ -37,13 +35,13 @@ thread_local! {
 }
 
 /// Makes the caller the first thread of a guest, and begins to catch its calls and faults.
-pub fn begin(guest: Guest) -> io::Result<()> {
-    coroutines::start(PROCESS_ID, guest, leave).map_err(io::Error::from_raw_os_error)?;
+pub fn begin(guest: Guest) -> Result<(), Errno> {
+    coroutines::start(PROCESS_ID, guest, leave)?;
     // SAFETY: the limit lives during the call.
     unsafe {
         real::call(libc::SYS_setrlimit, [libc::RLIMIT_DATA as usize, [MEMORY_MAX; 2].as_ptr() as usize, 0, 0, 0, 0])
     };
-    traps::divert(END, on_trap).map_err(io::Error::from_raw_os_error)
+    traps::divert(END, on_trap)
 }
 
 /// Nothing before `interrupt` and after `continue_with` may use a thread-local. A compiler can move such an access within a function,
@@ -66,21 +64,23 @@ extern "C" fn on_trap(signal: c_int, info: *mut siginfo_t, context: *mut c_void)
 #[inline(never)]
 unsafe fn serve_trap(signal: c_int, info: *mut siginfo_t, context: *mut c_void, fs: Option<usize>) {
     // SAFETY: the caller vouches for the pointers.
-    if signal != libc::SIGSYS && unsafe { traps::serve_fault(signal, info, context) } {
+    let (registers, details) = unsafe { (traps::registers(context), info.cast::<[u64; 16]>().read()) };
+    let serve = if stubs::is_stub() { |_: &_, at: &mut _| traps::end_failed_copy(at) } else { traps::serve_fault };
+    if signal != libc::SIGSYS && serve(&details, registers) {
         return;
     }
     let Some(fs) = fs else {
         return if signal == libc::SIGSYS { traps::on_call(signal, info, context) } else { traps::die(signal) };
     };
+    let registers = *registers;
     // SAFETY: as above. Linux has noted the length of the area that it saved.
-    let (registers, vectors, info) = unsafe {
-        let saved = &(*context.cast::<ucontext_t>()).uc_mcontext;
-        let vectors = saved.fpregs.cast::<u8>();
+    let vectors = unsafe {
+        let vectors = (*context.cast::<ucontext_t>()).uc_mcontext.fpregs.cast::<u8>();
         let len = vectors.add(SAVED_LEN).cast::<u32>().read() as usize;
-        (saved.gregs, std::slice::from_raw_parts(vectors, len.min(VECTORS_LEN)), info.cast::<[u64; 16]>().read())
+        std::slice::from_raw_parts(vectors, len.min(VECTORS_LEN))
     };
-    coroutines::own(|guest| {
-        (guest.registers, guest.fs) = (Registers(registers.map(|value| value as usize)), fs);
+    let save = |guest: &mut Guest| {
+        (guest.registers, guest.fs) = (registers, fs);
         guest.registers[REG_EFL] &= !RESUMES;
         guest.vectors.0[..vectors.len()].copy_from_slice(vectors);
         guest.vectors.repair();
@@ -90,10 +90,19 @@ unsafe fn serve_trap(signal: c_int, info: *mut siginfo_t, context: *mut c_void, 
                 .into_iter()
                 .for_each(|register| guest.registers[register] = 0);
         }
-    });
+    };
+    if stubs::is_stub() {
+        stubs::report(details, save);
+    }
+    coroutines::own(save);
+    enter(details)
+}
+
+/// Goes on in the kernel, after the trap or fault with this `siginfo_t`.
+fn enter(info: [u64; 16]) -> ! {
     FAULT.set(info);
     vdso::charge();
-    coroutines::enter(if signal == libc::SIGSYS { on_call } else { on_fault })
+    coroutines::enter(if info[0] as c_int == libc::SIGSYS { on_call } else { on_fault })
 }
 
 extern "C" fn on_call() -> ! {
@@ -122,6 +131,10 @@ fn call(number: c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
         libc::SYS_clone if first as c_int & threads::SHARES_ALL == threads::SHARES_ALL => {
             threads::start(arguments, leave)
         }
+        libc::SYS_clone => fork(arguments),
+        libc::SYS_fork => fork([libc::SIGCHLD as usize, 0, 0, 0, 0, 0]),
+        libc::SYS_vfork => fork([(libc::CLONE_VM | libc::CLONE_VFORK | libc::SIGCHLD) as usize, 0, 0, 0, 0, 0]),
+        libc::SYS_execve => exec(arguments),
         libc::SYS_exit => threads::end(first),
         libc::SYS_set_tid_address => Ok(threads::clear_at_end(first)),
         libc::SYS_arch_prctl => threads::control(first, second),
@@ -131,6 +144,26 @@ fn call(number: c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
         // SAFETY: the guest allows what its call does on Linux. This is no sandbox: it could write anywhere by itself.
         _ => unsafe { simulate(number, arguments) },
     }
+}
+
+fn fork(arguments: [usize; 6]) -> Result<usize, Errno> {
+    begin_call(Prelude::All);
+    processes::start(arguments, leave)
+}
+
+/// Carries out `execve`. The new program finds the result in a register that it does not use.
+fn exec(arguments: [usize; 6]) -> Result<usize, Errno> {
+    begin_call(Prelude::All);
+    // A handler belongs to the old program.
+    handle_signals();
+    if coroutines::has_due_handlers() {
+        return Err(RESTART);
+    }
+    let program = processes::read_program(arguments)?;
+    with(|kernel| coroutines::outlive(kernel.process.threads.alive.keys().copied(), kernel.process.ties.id));
+    let guest = program.start().unwrap_or_else(|_| kill(libc::SIGSEGV));
+    coroutines::own(|own| *own = guest);
+    Ok(0)
 }
 
 extern "C" fn on_fault() -> ! {
@@ -155,9 +188,11 @@ extern "C" fn leave() -> ! {
 
 pub fn resume() -> ! {
     vdso::publish();
-    coroutines::resume()
-}
-
-fn kill(signal: c_int) -> ! {
-    end_with_backtrace(Output::Killed { signal })
+    let Some(stub) = stubs::selected() else { coroutines::resume() };
+    loop {
+        let info = watched(stub, || coroutines::own(stubs::run));
+        if info[0] as c_int == libc::SIGSYS || !coroutines::own(|it| traps::serve_fault(&info, &mut it.registers)) {
+            enter(info);
+        }
+    }
 }

@@ -10,26 +10,23 @@
 
 use std::ffi::c_long;
 use std::ops::Range;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use libc::{EINVAL, ENOMEM, MAP_ANONYMOUS, MAP_FIXED, MAP_FIXED_NOREPLACE, MAP_PRIVATE, MREMAP_FIXED, MREMAP_MAYMOVE};
 
 use crate::linux::calls::{Pointer, simulate};
 use crate::linux::kernel::base::Errno;
 use crate::linux::mappings::ADDRESSES;
-pub use crate::linux::mappings::PAGE_LEN;
+pub use crate::linux::mappings::{GUEST_END as END, PAGE_LEN};
+use crate::linux::spaces::usage;
 
 pub const BREAK: usize = 0x0f00_0000_0000;
 const MAPS: Range<usize> = 0x1000_0000_0000..ADDRESSES.start;
-pub const END: usize = 0x5000_0000_0000;
+/// The two pages of the vDSO.
+pub const VDSO: usize = BREAK - 2 * PAGE_LEN;
+/// `MAP_32BIT` uses the second GiB.
+const LOW: Range<usize> = 1 << 30..2 << 30;
 
 pub const WRITABLE: i32 = libc::PROT_READ | libc::PROT_WRITE;
-
-static UNUSED: AtomicUsize = AtomicUsize::new(MAPS.start);
-/// `MAP_32BIT` uses the second GiB.
-static UNUSED_LOW: AtomicUsize = AtomicUsize::new(LOW_END / 2);
-const LOW_END: usize = 2 << 30;
-static HEAP_END: AtomicUsize = AtomicUsize::new(BREAK);
 
 /// Makes a call for addresses of the guest.
 fn call(number: c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
@@ -43,14 +40,20 @@ fn check(start: usize, len: usize, error: Errno) -> Result<(), Errno> {
 
 /// Returns addresses that were never used. `alignment` is a power of two.
 pub fn reserve(len: usize, alignment: usize) -> Result<usize, Errno> {
-    take(&UNUSED, MAPS.end, len, alignment)
+    usage(|usage| take(&mut usage.maps, MAPS, len, alignment))
 }
 
-fn take(unused: &AtomicUsize, limit: usize, len: usize, alignment: usize) -> Result<usize, Errno> {
-    let start = unused.load(Ordering::Relaxed).next_multiple_of(alignment.max(PAGE_LEN));
-    let end = start.checked_add(len).filter(|end| *end <= limit).ok_or(ENOMEM)?;
-    unused.store(end, Ordering::Relaxed);
+fn take(used: &mut usize, region: Range<usize>, len: usize, alignment: usize) -> Result<usize, Errno> {
+    let start = (region.start + *used).next_multiple_of(alignment.max(PAGE_LEN));
+    *used = start.checked_add(len).filter(|end| *end <= region.end).ok_or(ENOMEM)? - region.start;
     Ok(start)
+}
+
+/// Removes all but the vDSO.
+pub fn unmap_all() -> Result<(), Errno> {
+    [0..VDSO, BREAK..END]
+        .iter()
+        .try_for_each(|all| call(libc::SYS_munmap, [all.start, all.len(), 0, 0, 0, 0]).map(drop))
 }
 
 /// Maps zeros.
@@ -73,7 +76,7 @@ pub fn map(mut arguments: [usize; 6]) -> Result<usize, Errno> {
     if flags as i32 & libc::MAP_32BIT != 0 {
         // The real kernel would choose a random address.
         (arguments[0], arguments[3]) =
-            (take(&UNUSED_LOW, LOW_END, len, PAGE_LEN)?, flags | MAP_FIXED_NOREPLACE as usize);
+            (usage(|usage| take(&mut usage.low_maps, LOW, len, PAGE_LEN))?, flags | MAP_FIXED_NOREPLACE as usize);
         return call(libc::SYS_mmap, arguments).or(Err(ENOMEM));
     }
     for is_hinted in [true, false] {
@@ -113,7 +116,7 @@ pub fn change(number: c_long, mut arguments: [usize; 6]) -> Result<usize, Errno>
 
 /// Carries out `brk`. A failure leaves the end as it was.
 pub fn move_break(end: usize) -> usize {
-    let before = HEAP_END.load(Ordering::Relaxed);
+    let before = BREAK + usage(|usage| usage.heap);
     if !(BREAK..MAPS.start).contains(&end) {
         return before;
     }
@@ -123,12 +126,13 @@ pub fn move_break(end: usize) -> usize {
     } else {
         clear(old..new, WRITABLE)
     };
-    HEAP_END.store(moved.map_or(before, |()| end), Ordering::Relaxed);
-    HEAP_END.load(Ordering::Relaxed)
+    let end = moved.map_or(before, |()| end);
+    usage(|usage| usage.heap = end - BREAK);
+    end
 }
 
-/// Returns an address of the guest for a copy. One of this program becomes an address at which each copy fails.
+/// Returns an address of the guest for a copy.
 pub fn pointer(address: usize) -> Pointer {
     // SAFETY: the guest allows each write to its own memory that a call makes on Linux.
-    unsafe { Pointer::new(if address < END { address } else { usize::MAX / 2 }) }
+    unsafe { Pointer::new(address) }
 }

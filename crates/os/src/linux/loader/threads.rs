@@ -3,10 +3,9 @@
 use libc::{CLONE_CHILD_CLEARTID, CLONE_CHILD_SETTID, CLONE_PARENT_SETTID, CLONE_SETTLS, REG_RAX, REG_RSP};
 
 use super::space::{END, pointer};
-use crate::linux::calls::simulate;
 use crate::linux::coroutines::{self, Entry, Guest};
 use crate::linux::kernel::base::Errno;
-use crate::linux::process::{next_thread, with};
+use crate::linux::process::{self, next_thread, with};
 
 /// The flags of `clone` that make a thread.
 pub const SHARES_ALL: i32 =
@@ -19,15 +18,15 @@ const THREADS_MAX: usize = 4_096;
 const SET_FS: usize = 0x1002;
 const GET_FS: usize = 0x1003;
 
-/// Carries out `clone` for a thread. It begins with `entry`.
-pub fn start([flags, stack, parent_id, child_id, fs, _]: [usize; 6], entry: Entry) -> Result<usize, Errno> {
+/// Returns the running thread as it begins in a new thread or process, by the arguments of `clone`.
+pub fn successor([flags, stack, _, child_id, fs, _]: [usize; 6]) -> Result<Guest, Errno> {
     let has = |flag: i32| flags as i32 & flag != 0;
     if has(CLONE_SETTLS) && fs >= END {
         return Err(libc::EPERM);
     }
     let mut guest = coroutines::own(|parent| Guest {
         fs: if has(CLONE_SETTLS) { fs } else { parent.fs },
-        signal_stack: None,
+        signal_stack: parent.signal_stack.filter(|_| !has(libc::CLONE_VM) || has(libc::CLONE_VFORK)),
         cleared_at_end: if has(CLONE_CHILD_CLEARTID) { child_id } else { 0 },
         ..parent.clone()
     });
@@ -35,9 +34,16 @@ pub fn start([flags, stack, parent_id, child_id, fs, _]: [usize; 6], entry: Entr
     if stack != 0 {
         guest.registers[REG_RSP] = stack;
     }
+    Ok(guest)
+}
+
+/// Carries out `clone` for a thread. It begins with `entry`.
+pub fn start(arguments @ [flags, _, parent_id, child_id, ..]: [usize; 6], entry: Entry) -> Result<usize, Errno> {
+    let (has, guest) = (|flag: i32| flags as i32 & flag != 0, successor(arguments)?);
     let thread = with(|kernel| {
-        let threads = &mut kernel.process.threads;
-        let thread = (threads.alive.len() < THREADS_MAX).then(|| threads.add()).ok_or(libc::EAGAIN)?;
+        let has_room = kernel.process.threads.alive.len() < THREADS_MAX;
+        let (thread, threads) =
+            (has_room.then(|| kernel.add_thread()).ok_or(libc::EAGAIN)?, &mut kernel.process.threads);
         coroutines::add(thread, guest, entry).inspect_err(|_| _ = threads.alive.remove(&thread))?;
         threads.make_runnable(thread);
         Ok::<_, Errno>(thread)
@@ -54,8 +60,7 @@ pub fn start([flags, stack, parent_id, child_id, fs, _]: [usize; 6], entry: Entr
 /// Carries out `exit`. The last thread ends the process.
 pub fn end(code: usize) -> ! {
     if with(|kernel| kernel.process.threads.alive.len()) == 1 {
-        // SAFETY: the argument is a number.
-        _ = unsafe { simulate(libc::SYS_exit_group, [code, 0, 0, 0, 0, 0]) };
+        process::end(code as i32);
     }
     let word = coroutines::own(|guest| guest.cleared_at_end);
     _ = pointer(word).write_optional(0_u32);

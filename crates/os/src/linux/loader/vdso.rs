@@ -6,13 +6,13 @@
 use std::arch::global_asm;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use super::space::{self, BREAK, PAGE_LEN, WRITABLE, pointer};
+use super::space::{self, PAGE_LEN, WRITABLE, pointer};
 use crate::linux::kernel::base::{Errno, SECOND_NS};
 use crate::linux::kernel::invented::UPTIME_NS;
 use crate::linux::process::with;
 
 /// The pages of the library and of the clocks.
-pub const START: usize = BREAK - 2 * PAGE_LEN;
+const START: usize = space::VDSO;
 const CLOCKS: usize = START + PAGE_LEN;
 
 /// The time of a read.
@@ -62,8 +62,11 @@ unsafe extern "C" {
     safe static CODE: [u8; CODE_LEN];
 }
 
+/// Maps both pages, once. All processes of the node inherit them, and share that of the clocks.
 pub fn map() -> Result<(), Errno> {
-    space::clear(START..BREAK, WRITABLE)?;
+    let shared = libc::MAP_SHARED | libc::MAP_ANONYMOUS | libc::MAP_FIXED;
+    space::map([CLOCKS, PAGE_LEN, WRITABLE as usize, shared as usize, usize::MAX, 0])?;
+    space::clear(START..CLOCKS, WRITABLE)?;
     pointer(START).write_bytes(&library())?;
     space::change(libc::SYS_mprotect, [START, PAGE_LEN, (libc::PROT_READ | libc::PROT_EXEC) as usize, 0, 0, 0])
         .map(drop)

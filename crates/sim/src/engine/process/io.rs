@@ -183,6 +183,11 @@ impl<P: Protocol> Io<'_, P> {
         self.host.load.is_finished = Some(is_finished);
     }
 
+    /// Tells whether this process has started others that still run. A stop can then [end only one of them](crate::KILL_CHILD_PPM).
+    pub fn set_has_children(&mut self, has_children: bool) {
+        self.host.has_children = has_children;
+    }
+
     /// Returns 64 random bits. They depend on the node, its incarnation, the label, and the number of earlier draws
     /// with this label.
     pub fn draw(&mut self, label: &'static str) -> u64 {

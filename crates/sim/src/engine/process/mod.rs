@@ -110,6 +110,8 @@ pub enum Signal {
     Terminate,
     /// SIGCONT: a pause has ended. It comes before all other inputs.
     Continue,
+    /// SIGKILL for one of its [children](Io::set_has_children). The process itself goes on.
+    KillChild,
 }
 
 /// The message type of a process.

@@ -171,6 +171,8 @@ enum Due {
     Supervised(u16, u32),
     /// SIGTERM reaches a process.
     Terminate(u16),
+    /// A stop ends one child of this process.
+    KillChild(u16),
     /// The grace period of this incarnation ends.
     Kill(u16, u32),
     SessionBegins(u16, u16),
@@ -395,6 +397,7 @@ impl dyn Shell {
             Due::Failed(slot, request, error) => self.request_failed(slot as Slot, request, error),
             Due::Supervised(slot, incarnation) => self.supervised(slot as Slot, incarnation),
             Due::Terminate(slot) => self.deliver_terminate(slot as Slot),
+            Due::KillChild(slot) => self.kill_child(slot as Slot),
             Due::Kill(slot, incarnation) => self.grace_ends(slot as Slot, incarnation),
             Due::SessionBegins(one, other) => self.session_begins(one as Slot, other as Slot),
             Due::SessionEnded(slot, peer, life) => self.session_ended(slot as Slot, peer as Slot, life),

@@ -12,7 +12,7 @@
 //! | another stop | it finds nothing to strike |
 
 use super::{Due, Input, Shell, Slot, State};
-use crate::case::knobs::{GRACE_NS, SIGCONT_PPM, SIGTERM_PPM};
+use crate::case::knobs::{GRACE_NS, KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
 use crate::engine::process::Signal;
 use crate::event::{KILLED, KILLED_AT_HEAL};
 use crate::judge::survival::Service;
@@ -76,6 +76,13 @@ impl dyn Shell {
             termination.is_delivered = true;
             self.emit_reached(slot, SIGTERM_PPM);
             self.call(slot, Input::Signal(Signal::Terminate));
+        }
+    }
+
+    pub(super) fn kill_child(&mut self, slot: Slot) {
+        if self.hosts[slot].service == Service::Up && self.hosts[slot].state.has_children {
+            self.emit_reached(slot, KILL_CHILD_PPM);
+            self.call(slot, Input::Signal(Signal::KillChild));
         }
     }
 

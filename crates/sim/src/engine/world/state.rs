@@ -390,6 +390,7 @@ impl Host {
                 ahead_until: Time::ZERO,
                 syncs_surviving: false,
                 is_machine: false,
+                has_children: false,
                 has_new_disk: false,
                 installed: Vec::new(),
                 unnamed: Vec::new(),

@@ -12,7 +12,7 @@ use super::phrase::{
 };
 use super::{Draft, Rank};
 use crate::case::fault::{Family, FaultKind};
-use crate::case::knobs::{SIGCONT_PPM, SIGTERM_PPM};
+use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
 use crate::event::{ClockEvent, Death, DiskEvent, Event, KILLED, KILLED_AT_HEAL, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::{NodeId, Time};
@@ -448,7 +448,7 @@ pub(super) fn phrase_alone(events: &Events, ordinal: u64, is_shown: impl Fn(u64)
             phrase_restart(record, fact.filter(|(at, _)| !is_shown(*at)).map(|(_, fact)| fact))
         }
         // The signal has a step of its own, after that of the strike.
-        Event::Reached { label: SIGTERM_PPM } => {
+        Event::Reached { label: SIGTERM_PPM | KILL_CHILD_PPM } => {
             let mut cause = record.causes.into_iter().flat_map(|causes| events.of(causes.scheduled)).map(|(_, it)| it);
             phrase_disruption(events, ordinal, cause.rfind(|it| stops(it) && strikes(it, record.node)))
         }
@@ -469,7 +469,7 @@ fn severity(event: &TracedEvent) -> Option<u64> {
         Event::Process(ProcessEvent::Paused | ProcessEvent::Resumed) => Some(1),
         Event::Process(ProcessEvent::Booted { incarnation: 1 } | ProcessEvent::Supervised { .. }) => None,
         Event::Reached { label: SIGCONT_PPM } => Some(1),
-        Event::Process(_) | Event::Reached { label: SIGTERM_PPM | KILLED | KILLED_AT_HEAL } => Some(0),
+        Event::Process(_) | Event::Reached { label: SIGTERM_PPM | KILL_CHILD_PPM | KILLED | KILLED_AT_HEAL } => Some(0),
         Event::Disk(DiskEvent::Failed { .. } | DiskEvent::Rotted { .. } | DiskEvent::Misread { .. }) => Some(0),
         Event::Clock(ClockEvent::Rate { .. }) => Some(LIGHT),
         Event::Clock(ClockEvent::Jump { .. }) => Some(3),

@@ -15,8 +15,8 @@ pub enum Owner {
     Flock(Id),
     /// An open file, by `F_OFD_SETLK`.
     OpenFile(Id),
-    /// The process, by `F_SETLK`.
-    Process,
+    /// The process with this id, by `F_SETLK`.
+    Process(u32),
 }
 
 #[derive(Clone)]

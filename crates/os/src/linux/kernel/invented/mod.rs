@@ -16,6 +16,7 @@ use std::net::Ipv4Addr;
 
 use table::{Source, TABLE};
 
+/// The id of the first process of a node.
 pub const PROCESS_ID: u32 = 1;
 /// Also the id of the group.
 pub const USER_ID: u32 = 1000;
@@ -46,6 +47,11 @@ pub struct Facts {
     pub boot_id: u128,
     /// For `random/uuid`.
     pub random: u128,
+    /// The ids of the process, and of its parent, its group and its session.
+    pub process: u32,
+    pub parent: u32,
+    pub group: u32,
+    pub session: u32,
     pub threads: Vec<u32>,
     /// The caller.
     pub thread: u32,
@@ -154,8 +160,13 @@ fn entry(path: &str, facts: &Facts) -> Option<Entry> {
     if !owns(path) {
         return None;
     }
+    let own = facts.process.to_string();
+    if let Some(rest) = below(path, "/proc").and_then(|rest| below(rest, &own)) {
+        return process::find(rest, facts);
+    }
     let Some((source, rest)) = TABLE.iter().find_map(|(start, source)| Some((source, below(path, start)?))) else {
-        let names: Vec<&str> = names_in_table(path).collect();
+        let mut names: Vec<&str> = names_in_table(path).collect();
+        names.extend((path == "/proc").then_some(&*own));
         return (!names.is_empty()).then(|| Entry::directory(names));
     };
     match *source {

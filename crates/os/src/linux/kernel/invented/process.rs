@@ -1,6 +1,6 @@
 //! The folders of the process and of its threads in `/proc`.
 
-use super::{Entry, Facts, PAGE_BYTES, PROCESS_ID, RESIDENT_BYTES, TICK_NS, USER_ID, below, machine, network};
+use super::{Entry, Facts, PAGE_BYTES, RESIDENT_BYTES, TICK_NS, USER_ID, below, machine, network};
 
 const VIRTUAL_BYTES: u64 = 4 * RESIDENT_BYTES;
 const NAME_LEN_MAX: usize = 15;
@@ -37,12 +37,16 @@ pub fn find(path: &str, facts: &Facts) -> Option<Entry> {
             find_in_thread(path, thread, facts)
         }
         None if path.is_empty() => Some(Entry::directory(NAMES.split(' ').chain(["task"]))),
-        None => find_in_thread(path, PROCESS_ID, facts),
+        None => find_in_thread(path, facts.process, facts),
     }
 }
 
+pub fn own(path: &str, facts: &Facts) -> Option<Entry> {
+    path.is_empty().then(|| Entry::Link(facts.process.to_string()))
+}
+
 pub fn thread_self(path: &str, facts: &Facts) -> Option<Entry> {
-    path.is_empty().then(|| Entry::Link(format!("{PROCESS_ID}/task/{}", facts.thread)))
+    path.is_empty().then(|| Entry::Link(format!("{}/task/{}", facts.process, facts.thread)))
 }
 
 fn find_in_thread(path: &str, thread: u32, facts: &Facts) -> Option<Entry> {
@@ -103,11 +107,12 @@ fn limits(facts: &Facts) -> String {
 /// The 52 fields of `proc_pid_stat(5)`. Addresses are zero, and the first thread has all the processor time.
 fn stat(thread: u32, facts: &Facts) -> String {
     let (name, state, threads) = (name(facts), &state(thread, facts)[..1], facts.threads.len());
-    let busy = if thread == PROCESS_ID { facts.busy_ns / TICK_NS } else { 0 };
+    let busy = if thread == facts.process { facts.busy_ns / TICK_NS } else { 0 };
     let (started, resident) = (facts.started_ns / TICK_NS, RESIDENT_BYTES / PAGE_BYTES);
+    let Facts { parent, group, session, .. } = facts;
     let [resident_max, _] = facts.limits[libc::RLIMIT_RSS as usize];
     format!(
-        "{thread} ({name}) {state} 0 {PROCESS_ID} {PROCESS_ID} 0 -1 4194304 0 0 0 0 {busy} 0 0 0 20 0 {threads} 0 \
+        "{thread} ({name}) {state} {parent} {group} {session} 0 -1 4194304 0 0 0 0 {busy} 0 0 0 20 0 {threads} 0 \
          {started} {VIRTUAL_BYTES} {resident} {resident_max} 0 0 0 0 0 0 0 0 0 0 0 0 17 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n"
     )
 }
@@ -120,16 +125,18 @@ fn status(thread: u32, facts: &Facts) -> String {
         ("Name", name(facts).into()),
         ("Umask", format!("{:04o}", facts.umask)),
         ("State", state(thread, facts).into()),
-        ("Tgid", PROCESS_ID.to_string()),
+        ("Tgid", facts.process.to_string()),
         ("Ngid", "0".into()),
         ("Pid", thread.to_string()),
-        ("PPid TracerPid", "0".into()),
+        ("PPid", facts.parent.to_string()),
+        ("TracerPid", "0".into()),
         ("Uid Gid", format!("{USER_ID}\t{USER_ID}\t{USER_ID}\t{USER_ID}")),
         ("FDSize", slots.next_power_of_two().to_string()),
         ("Groups", format!("{USER_ID} ")),
-        ("NStgid", PROCESS_ID.to_string()),
+        ("NStgid", facts.process.to_string()),
         ("NSpid", thread.to_string()),
-        ("NSpgid NSsid", PROCESS_ID.to_string()),
+        ("NSpgid", facts.group.to_string()),
+        ("NSsid", facts.session.to_string()),
         ("VmPeak VmSize", size(VIRTUAL_BYTES)),
         ("VmLck VmPin", size(0)),
         ("VmHWM VmRSS RssAnon", size(RESIDENT_BYTES)),

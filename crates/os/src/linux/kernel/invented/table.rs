@@ -2,7 +2,7 @@
 
 use Source::{EmptyFolder, Line, Link, Special, Text, Tree};
 
-use super::{Device, Entry, Facts, PROCESS_ID, RELEASE, RESIDENT_BYTES, VERSION, etc, machine, network, process};
+use super::{Device, Entry, Facts, RELEASE, RESIDENT_BYTES, VERSION, etc, machine, network, process};
 
 pub enum Source {
     /// A file with this text and a final newline.
@@ -14,8 +14,6 @@ pub enum Source {
     /// Finds this entry and those below it, by their relative paths.
     Tree(fn(&str, &Facts) -> Option<Entry>),
 }
-
-const _: () = assert!(PROCESS_ID == 1, "the table spells it out");
 
 pub const TABLE: &[(&str, Source)] = &[
     ("/dev/fd", Link("/proc/self/fd")),
@@ -29,7 +27,6 @@ pub const TABLE: &[(&str, Source)] = &[
     ("/dev/urandom", Special(Device::Random)),
     ("/dev/zero", Special(Device::Zero)),
     ("/etc", Tree(etc::find)),
-    ("/proc/1", Tree(process::find)),
     ("/proc/cgroups", Text(machine::cgroups)),
     ("/proc/cmdline", Line("root=/dev/vda rw")),
     ("/proc/cpuinfo", Line(machine::CPUINFO)),
@@ -39,7 +36,7 @@ pub const TABLE: &[(&str, Source)] = &[
     ("/proc/meminfo", Text(machine::meminfo)),
     ("/proc/mounts", Link("self/mounts")),
     ("/proc/net", Link("self/net")),
-    ("/proc/self", Link("1")),
+    ("/proc/self", Tree(process::own)),
     ("/proc/stat", Text(machine::stat)),
     ("/proc/swaps", Line("Filename\t\t\t\tType\t\tSize\t\tUsed\t\tPriority")),
     ("/proc/sys/fs/file-max", Line("9223372036854775807")),

@@ -11,6 +11,7 @@ use self::threads::Threads;
 use super::base::{Errno, Id};
 use super::counters::Timer;
 use super::files::Folder;
+use super::invented::PROCESS_ID;
 use crate::disk::ROOT;
 
 const UNLIMITED: [u64; 2] = [u64::MAX; 2];
@@ -30,7 +31,30 @@ const LIMITS: [[u64; 2]; 16] = {
     limits
 };
 
+/// It is also the id of the first thread.
+pub type ProcessId = u32;
+
+/// The place of a process among the others.
+#[derive(Clone, Copy)]
+pub struct Ties {
+    pub id: ProcessId,
+    pub parent: ProcessId,
+    pub group: ProcessId,
+    pub session: ProcessId,
+}
+
+/// What `execve` has started.
+#[derive(Clone)]
+pub struct Command {
+    pub executable: String,
+    pub arguments: Vec<Vec<u8>>,
+    pub variables: Vec<Vec<u8>>,
+}
+
 pub struct Process {
+    pub ties: Ties,
+    /// None for a linked program.
+    pub command: Option<Command>,
     descriptors: Vec<Option<Descriptor>>,
     /// All descriptors below this one are open.
     lowest_free: usize,
@@ -57,8 +81,11 @@ pub struct Descriptor {
 }
 
 impl Process {
+    /// Returns the first process of a node, without a thread.
     pub fn new(started_ns: u64) -> Process {
         Process {
+            ties: Ties { id: PROCESS_ID, parent: 0, group: PROCESS_ID, session: PROCESS_ID },
+            command: None,
             descriptors: Vec::new(),
             lowest_free: 0,
             threads: Threads::default(),
@@ -72,6 +99,31 @@ impl Process {
             started_ns,
             busy_ns: 0,
         }
+    }
+
+    /// Returns a child with one thread that can run. The caller holds its objects and its folder.
+    pub fn fork(&mut self, id: ProcessId, started_ns: u64) -> Process {
+        let mut child = Process {
+            ties: Ties { id, parent: self.ties.id, ..self.ties },
+            command: self.command.clone(),
+            descriptors: self.descriptors.clone(),
+            signals: self.signals.inherit(),
+            folder: self.folder.clone(),
+            settings: self.settings.clone(),
+            threads: Threads::default(),
+            alarm: Timer::default(),
+            started_ns,
+            busy_ns: 0,
+            ..*self
+        };
+        child.settings.remove(&libc::PR_SET_PDEATHSIG);
+        child.threads.add(id, self.threads.own().mask);
+        child.threads.make_runnable(id);
+        child
+    }
+
+    pub fn is_alive(&self) -> bool {
+        !self.threads.alive.is_empty()
     }
 
     /// The number after the highest descriptor that the process may open.

@@ -51,17 +51,25 @@ pub struct Signal {
     pub sender: u32,
     /// None if any thread may take it.
     pub thread: Option<ThreadId>,
+    /// The exit code of a child, or the signal that has ended it.
+    pub status: c_int,
 }
 
 impl Signal {
+    /// Returns a signal for any thread.
+    pub fn new(number: c_int, code: c_int, sender: u32) -> Signal {
+        Signal { number, code, sender, thread: None, status: 0 }
+    }
+
     /// Returns its `siginfo_t`.
     pub fn info(&self) -> [u64; 16] {
         let user = if self.sender == 0 { 0 } else { USER_ID };
         let mut info = [0; 16];
-        info[..3].copy_from_slice(&[
+        info[..4].copy_from_slice(&[
             self.number as u64,
             u64::from(self.code as u32),
             u64::from(user) << 32 | u64::from(self.sender),
+            u64::from(self.status as u32),
         ]);
         info
     }
@@ -75,6 +83,20 @@ pub struct Signals {
 impl Signals {
     pub fn new() -> Signals {
         Signals { actions: [Action::default(); SIGNAL_MAX as usize], pending: Vec::new() }
+    }
+
+    /// Returns those of a child.
+    pub fn inherit(&self) -> Signals {
+        Signals { actions: self.actions, pending: Vec::new() }
+    }
+
+    /// Keeps only which signals are ignored, for another program.
+    pub fn forget_handlers(&mut self) {
+        for action in &mut self.actions {
+            *action =
+                Action { handler: if action.handler == SIG_IGN { SIG_IGN } else { SIG_DFL }, ..Action::default() };
+        }
+        self.pending.iter_mut().for_each(|signal| signal.thread = None);
     }
 
     pub fn action(&self, signal: c_int) -> Action {

@@ -15,7 +15,6 @@ pub type ThreadId = u32;
 #[derive(Default)]
 pub struct Threads {
     pub alive: BTreeMap<ThreadId, Thread>,
-    last: ThreadId,
     runnable: Vec<ThreadId>,
     running: ThreadId,
     /// The longest wait comes first.
@@ -31,6 +30,8 @@ pub struct Thread {
     pub ending: Ending,
     /// The objects of its last `poll` or `select`.
     pub polled: Vec<Id>,
+    /// The objects that its call keeps open. Another thread can end it in the middle of the call.
+    pub held: Vec<Id>,
 }
 
 #[derive(Clone, Copy)]
@@ -52,6 +53,10 @@ pub enum Awaited {
     Sync(u64),
     /// The end of another thread.
     Thread(ThreadId),
+    /// The end of any child.
+    Child,
+    /// The return of the memory that `vfork` has lent to this child.
+    Memory(ThreadId),
     /// A signal, which may be blocked.
     Signal,
     /// Any event from outside, for a thread that spins.
@@ -78,14 +83,11 @@ pub enum Ending {
 }
 
 impl Threads {
-    /// Adds a thread that cannot run yet. It blocks the same signals as the running one.
-    pub fn add(&mut self) -> ThreadId {
-        self.last += 1;
-        let mask = self.alive.get(&self.running).map_or(0, |thread| thread.mask);
-        self.alive.insert(self.last, Thread { mask, busy_ns: 0, ending: Ending::Woken, polled: Vec::new() });
+    /// Adds a thread that cannot run yet.
+    pub fn add(&mut self, id: ThreadId, mask: u64) {
+        self.alive.insert(id, Thread { mask, busy_ns: 0, ending: Ending::Woken, polled: Vec::new(), held: Vec::new() });
         // A switch then needs no memory.
         self.runnable.reserve(self.alive.len());
-        self.last
     }
 
     /// Lets a thread run as soon as the others wait: a new one, or the running one after it switches.
@@ -107,9 +109,9 @@ impl Threads {
         self.waiters.push((self.running, wait));
     }
 
-    /// Whether no other thread can run.
-    pub fn is_alone(&self) -> bool {
-        self.runnable.is_empty()
+    /// The number of threads that can run, beside the running one.
+    pub fn runnable(&self) -> u64 {
+        self.runnable.len() as u64
     }
 
     pub fn any_waits(&self, is_meant: impl Fn(&Wait) -> bool) -> bool {
@@ -177,11 +179,10 @@ impl Threads {
         }
     }
 
-    /// Chooses the next thread, and lets it be the running one. None if all wait.
-    pub fn next(&mut self, random: u64) -> Option<ThreadId> {
-        let index = random.checked_rem(self.runnable.len() as u64)?;
+    /// Lets one of the [`runnable`](Self::runnable) threads be the running one.
+    pub fn next(&mut self, index: u64) -> ThreadId {
         self.running = self.runnable.swap_remove(index as usize);
-        Some(self.running)
+        self.running
     }
 
     /// The monotonic time at which the next wait may end.

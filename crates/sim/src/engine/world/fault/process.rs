@@ -3,8 +3,8 @@
 use std::{fmt, mem};
 
 use crate::case::fault::{Fault, FaultKind};
-use crate::case::knobs::{SIGCONT_PPM, SIGTERM_PPM};
-use crate::engine::world::{Shell, Slot};
+use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
+use crate::engine::world::{Due, Shell, Slot};
 use crate::event::{Event, ProcessEvent};
 use crate::judge::survival::Service;
 use crate::vocabulary::{Span, Time};
@@ -44,8 +44,12 @@ impl dyn Shell {
 
     pub(super) fn strike_process(&mut self, fault: Fault, slot: Slot, item: usize) {
         let is_running = self.hosts[slot].service == Service::Up;
+        let has_children = is_running && self.hosts[slot].state.has_children;
         match fault {
             Fault::Crash | Fault::PowerLoss => self.crash(slot),
+            Fault::Stop if has_children && self.chooses(KILL_CHILD_PPM, item, slot) => {
+                self.schedule_after(0, Due::KillChild(slot as u16));
+            }
             Fault::Stop if is_running && self.chooses(SIGTERM_PPM, item, slot) => self.terminate(slot, item),
             Fault::Stop => self.stop(slot),
             Fault::Wipe => self.wipe(slot),
