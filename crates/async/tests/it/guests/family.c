@@ -123,7 +123,7 @@ static void programs(void) {
     SHOW(execl("/etc/passwd", "x", NULL));
     SHOW(execl("/", "x", NULL));
     SHOW(execl(own_path, memset(calloc(1, 200001), 'x', 200000), NULL));
-    SHOW(system("a=$(echo one two | tr a-z A-Z | cut -d ' ' -f 2); (echo $a; exit 3); echo $?; sleep 0.01 & wait; exec false"));
+    SHOW(system("a=$(echo one two | tr a-z A-Z | cat /dev/stdin | cut -d ' ' -f 2); (echo $a; exit 3); echo $?; sleep 0.01 & wait; exec false"));
 }
 
 // The last two addresses are those of the simulated kernel.

@@ -10,7 +10,7 @@ use super::paths::{Found, Path, Spot};
 use super::unsupported::Limit;
 use crate::disk::FileId;
 use crate::linux::kernel::Kernel;
-use crate::linux::kernel::base::Errno;
+use crate::linux::kernel::base::{Errno, Id};
 use crate::linux::kernel::files::inode::{READ, WRITE};
 use crate::linux::kernel::files::openings::Opening;
 use crate::linux::kernel::files::{Folder, Need, OpenFile};
@@ -64,10 +64,22 @@ pub fn open(path: Result<Path, Errno>, flags: c_int, mode: u32) -> Result<c_int,
                 Kind::File(kernel.machine.files.open(file, Some(Opening { entry, is_removed: true }))?)
             }
             _ if has(O_CREAT | O_EXCL) => return Err(libc::EEXIST),
+            // As in `cat /dev/stdin` and `<(command)`.
+            Found::Open(end) if is_same_end(kernel, end, flags) => {
+                kernel.machine.hold(end);
+                return kernel.describe(end, flags, 0);
+            }
             found => existing(kernel, &spot, found, flags)?,
         };
         kernel.open(kind, flags & !OPENING)
     })
+}
+
+/// Whether an object is an end of a pipe that already has these flags.
+fn is_same_end(kernel: &Kernel, object: Id, flags: c_int) -> bool {
+    let object = kernel.machine.object(object);
+    let differing = (object.flags ^ flags) & (libc::O_ACCMODE | libc::O_NONBLOCK | O_DIRECTORY | O_PATH);
+    matches!(object.kind, Kind::Pipe(_)) && differing == 0
 }
 
 fn existing(kernel: &mut Kernel, spot: &Spot, found: Found, flags: c_int) -> Result<Kind, Errno> {

@@ -37,7 +37,7 @@ limits! {
     PathEncoding: "a path that is not UTF-8", "choose another name in this test";
     ProcessControl: "a rare operation of `prctl`", "turn off the sandbox or the hardening of the program in this test";
     ProcessorTimer: "a timer for processor time", "turn off the profiler in this test";
-    ReopenedPipe: "a pipe in `/proc/self/fd`", "duplicate its descriptor";
+    ReopenedPipe: "a pipe in `/proc/self/fd`, in another mode", "duplicate its descriptor";
     LowerResource: "a lower limit for memory, processor time, file size or threads", "leave this limit as it is in this test";
     SignalDrivenIo: "signal-driven I/O, a lease or `F_NOTIFY`", "wait with `poll` or `epoll` instead";
     SocketOption: "a rare socket option", "leave this option at its default in this test";
@@ -58,7 +58,7 @@ pub fn limit(error: Errno) -> Option<(&'static str, &'static str)> {
 }
 
 /// The calls that programs only probe, each with the error of a kernel or a file system without it.
-pub const ABSENT: [(c_long, Errno); 29] = [
+pub const ABSENT: [(c_long, Errno); 31] = [
     (libc::SYS_clone3, libc::ENOSYS),
     (libc::SYS_copy_file_range, libc::ENOSYS),
     (libc::SYS_futex_waitv, libc::ENOSYS),
@@ -68,6 +68,7 @@ pub const ABSENT: [(c_long, Errno); 29] = [
     (libc::SYS_landlock_create_ruleset, libc::ENOSYS),
     (libc::SYS_mbind, libc::ENOSYS),
     (libc::SYS_memfd_secret, libc::ENOSYS),
+    (libc::SYS_mincore, libc::ENOSYS),
     (libc::SYS_openat2, libc::ENOSYS),
     (libc::SYS_perf_event_open, libc::ENOSYS),
     (libc::SYS_pidfd_open, libc::ENOSYS),
@@ -75,6 +76,7 @@ pub const ABSENT: [(c_long, Errno); 29] = [
     (libc::SYS_sendfile, libc::ENOSYS),
     (libc::SYS_set_mempolicy, libc::ENOSYS),
     (libc::SYS_splice, libc::ENOSYS),
+    (libc::SYS_timer_create, libc::ENOSYS),
     (libc::SYS_userfaultfd, libc::ENOSYS),
     (libc::SYS_getxattr, libc::EOPNOTSUPP),
     (libc::SYS_fgetxattr, libc::EOPNOTSUPP),
@@ -126,7 +128,7 @@ fn parameters(number: c_long) -> &'static str {
         libc::SYS_preadv2 | libc::SYS_pwritev2 => "ixillx",
         libc::SYS_mmap => "xlxxil",
         libc::SYS_futex => "xii",
-        libc::SYS_mincore | libc::SYS_shmget => "xlx",
+        libc::SYS_shmget => "xlx",
         // All registers that can hold an argument.
         _ => "xxxxxx",
     }
@@ -137,7 +139,6 @@ pub fn way_out(number: c_long) -> &'static str {
     match number {
         libc::SYS_clone | libc::SYS_execve | libc::SYS_fork | libc::SYS_vfork => NO_PROCESSES,
         libc::SYS_inotify_init | libc::SYS_inotify_init1 => "let the program poll its files instead",
-        libc::SYS_timer_create => "use a `timerfd` or `setitimer` instead",
         _ => "avoid the call in this test, for example by an option or a cargo feature of the code in the backtrace",
     }
 }
