@@ -10,7 +10,8 @@ use campaign::cli::{self, BUNDLE, Exit, shell_quoted};
 use squall_async::scenario_file::ScenarioFile;
 
 /// The variable with the path of the scenario file. `twin` starts this program again with other arguments, and so do the nodes.
-const FILE: &str = "SQUALL_FILE";
+/// The command for a debugger passes on each variable with this prefix.
+const FILE: &str = "SIM_FILE";
 
 /// The scenario of a bundle, beside its program `sim`.
 const PACKED: &str = "scenario";

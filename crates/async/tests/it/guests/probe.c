@@ -188,6 +188,16 @@ static void exits(void) { exit(3); }
 
 static void crashes(void) { *(volatile int *)8 = 1; }
 
+static void *idles(void *nothing) { return (char *)nothing + pause(); }
+
+static void tick(int count) { printf("tick %d\n", count); }
+
+// For the debugger.
+static void ticks(void) {
+    pthread_create(&(pthread_t){0}, NULL, idles, NULL);
+    for (int count = 1; !sleep(1); count++) tick(count);
+}
+
 static void allocates(void) {
     long count = 0;
     for (char *volatile block; (block = malloc(1 << 26));) count++;
@@ -198,7 +208,7 @@ int main(int count, char **arguments) {
 #define NAMED(function) {#function, function}
     struct { char *name; void (*run)(void); } all[] = {
         NAMED(threads), NAMED(signals), NAMED(faults), NAMED(memory), NAMED(chance), NAMED(clocks), NAMED(itself),
-        NAMED(boots), NAMED(exits), NAMED(crashes), NAMED(allocates),
+        NAMED(boots), NAMED(exits), NAMED(crashes), NAMED(ticks), NAMED(allocates),
     };
     setvbuf(stdout, NULL, _IOLBF, 0);
     for (size_t at = 0; at < sizeof all / sizeof *all; at++)
