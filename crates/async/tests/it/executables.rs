@@ -185,6 +185,16 @@ fn a_process_replaces_its_program_and_a_shell_runs_tools() {
 }
 
 #[test]
+fn a_kill_leaves_no_survivor_and_ends_the_wait_of_vfork() {
+    acts_as_on_linux("family", "races");
+}
+
+#[test]
+fn semaphores_limits_clocks_and_subreapers_know_other_processes() {
+    acts_as_on_linux("family", "relatives");
+}
+
+#[test]
 fn a_bad_pointer_gives_efault_in_each_process() {
     acts_as_on_linux("family", "pointers");
 }

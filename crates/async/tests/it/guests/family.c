@@ -11,8 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 #include <x86intrin.h>
 
@@ -141,6 +144,35 @@ static void pointers(void) {
     SHOW(status_of(CHILD(point())));
 }
 
+static void races(void) {
+    // A child that is born after the kill of its group would keep the pipe open.
+    for (int round = 0; round < 40; round++) {
+        open_pipe();
+        pid_t group = CHILD(setpgid(0, 0); for (int count = 0; count < 4; count++) CHILD(pause()); pause());
+        setpgid(group, 0);
+        for (int turn = 0; turn < round % 5; turn++) sched_yield();
+        kill(-group, SIGKILL), drain(), status_of(group);
+    }
+    pid_t child = CHILD(if (!vfork()) pause());
+    setpgid(child, 0), usleep(20000);
+    SHOW(kill(child, SIGKILL));
+    SHOW(status_of(child));
+    SHOW(kill(-child, SIGKILL));
+}
+
+static void relatives(void) {
+    int file = open("/tmp", O_TMPFILE | O_RDWR, 0600);
+    SHOW(ftruncate(file, 4096));
+    sem_t *shared = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+    sem_init(shared, 1, 0);
+    pid_t child = CHILD(sem_wait(mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0)); _exit(sysconf(_SC_OPEN_MAX)));
+    SHOW(prlimit(child, RLIMIT_NOFILE, &(struct rlimit){99, 99}, NULL));
+    usleep(20000), sem_post(shared);
+    SHOW(status_of(child) >> 8);
+    SHOW(status_of(CHILD(SHOW(clock_getcpuclockid(getpid(), &(clockid_t){0})))));
+    SHOW(status_of(CHILD(prctl(PR_SET_CHILD_SUBREAPER, 1); CHILD(CHILD(usleep(20000))); SHOW((wait(NULL) > 0) + (wait(NULL) > 0)))));
+}
+
 static void bomb(void) {
     int count = 1;
     while (CHILD(pause()) > 0) count++;
@@ -155,6 +187,7 @@ int main(int count, char **arguments) {
 #define NAMED(function) {#function, function}
     struct { char *name; void (*run)(void); } all[] = {
         NAMED(memory), NAMED(pipes), NAMED(signals), NAMED(programs), NAMED(successor), NAMED(pointers), NAMED(bomb), NAMED(parent),
+        NAMED(races), NAMED(relatives),
     };
     own_path = arguments[0];
     setvbuf(stdout, NULL, _IOLBF, 0);

@@ -12,7 +12,7 @@ use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::family::Zombie;
 use crate::linux::kernel::process::Ties;
 use crate::linux::kernel::process::threads::{Awaited, Breaks, Ending, Wait};
-use crate::linux::process::{wait, with};
+use crate::linux::process::{spin, wait, with};
 
 /// No process is ever stopped, and each child belongs to all threads.
 const WAIT_FLAGS: c_int = libc::WNOHANG | libc::WUNTRACED | libc::WCONTINUED | libc::__WALL | libc::__WNOTHREAD;
@@ -124,6 +124,10 @@ fn wait_for(selection: Selection, flags: c_int) -> Result<Option<Zombie>, Errno>
     loop {
         match with(look)? {
             None if flags & libc::WNOHANG == 0 => {}
+            None => {
+                spin();
+                return Ok(None);
+            }
             found => return Ok(found),
         }
         if wait(Wait { on: Awaited::Child, until: None, breaks: Breaks::ForHandlers }) == Ending::Interrupted {

@@ -4,6 +4,7 @@ use std::ffi::c_int;
 
 use libc::{EINVAL, EPERM, ESRCH};
 
+use super::children;
 use super::descriptors::check_flags;
 use super::memory::{Argument, Buffers, Plain, Pointer, duration};
 use super::unsupported::Limit;
@@ -24,15 +25,9 @@ pub fn thread_id() -> u32 {
     with(|kernel| kernel.process.threads.running())
 }
 
-/// Succeeds for 0, and for the id of a thread of this process.
-fn check_own(id: c_int) -> Result<(), Errno> {
-    let exists = id == 0 || with(|kernel| kernel.process.threads.alive.contains_key(&(id as u32)));
-    if exists { Ok(()) } else { Err(ESRCH) }
-}
-
-/// The same for a call of the scheduler. `pthread_create` makes one with the real id, if the attributes ask for it.
+/// Succeeds for 0, and for the id of a thread. `pthread_create` makes a call of the scheduler with the real id, if the attributes ask for it.
 pub fn check_thread(id: c_int) -> Result<(), Errno> {
-    check_own(id).or_else(|error| if turns::is_real(id) { Ok(()) } else { Err(error) })
+    children::ties(id).map(drop).or_else(|error| if turns::is_real(id) { Ok(()) } else { Err(error) })
 }
 
 pub fn write_ids(outs: [Pointer; 3]) -> Result<(), Errno> {
@@ -95,9 +90,9 @@ pub fn times(out: Pointer) -> Result<usize, Errno> {
 /// Carries out `prlimit`.
 pub fn change_limit(process: c_int, resource: u32, limit: Pointer, before: Pointer) -> Result<(), Errno> {
     let new = limit.read_optional::<[u64; 2]>()?;
-    check_own(process)?;
+    let process = children::ties(process)?.id;
     with(|kernel| {
-        let limit = kernel.process.limits.get_mut(resource as usize).ok_or(EINVAL)?;
+        let limit = kernel.find_process(process).ok_or(ESRCH)?.limits.get_mut(resource as usize).ok_or(EINVAL)?;
         let old = *limit;
         if let Some(new @ [soft, hard]) = new {
             let is_enforced = !matches!(
@@ -164,7 +159,7 @@ pub fn priority_range(policy: c_int) -> Result<[c_int; 2], Errno> {
 
 /// Carries out the operations of `prctl` that do not reach the real kernel.
 pub fn control(operation: c_int, argument: Argument) -> Result<c_int, Errno> {
-    // These settings can be read back. Only the first has another effect: there is no debugger, core file or second reaper.
+    // These settings can be read back. Only the first two have another effect: there is no debugger or core file.
     let setting =
         |name: c_int, default: c_int| with(|kernel| kernel.process.settings.get(&name).copied().unwrap_or(default));
     match operation {

@@ -11,6 +11,7 @@ use super::waiting::RESTART;
 use crate::choice::Choice;
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::process::threads::{Awaited, Breaks, Ending, Wait};
+use crate::linux::mappings::PAGE_LEN;
 use crate::linux::process::{spin, wait, with};
 
 /// Waits on a word, or wakes the threads that do. `extra` is a timeout or a second count.
@@ -33,12 +34,12 @@ pub fn futex(
     }
     let wake = |count: usize| {
         with(|kernel| {
-            let base = &mut kernel.machine.base;
-            // A shared map has the same address after a fork. If the word is not in one, these wake-ups are spurious, as Linux allows.
+            // Another process can have the page at another address. If it is another page, the wake-up is spurious, as Linux allows.
+            let is_alike = |at: usize| at % PAGE_LEN == word.number() % PAGE_LEN;
             for other in kernel.others.iter_mut().filter(|_| operation & libc::FUTEX_PRIVATE_FLAG == 0) {
-                other.threads.wake_futex(word.number(), bits, usize::MAX, base);
+                other.threads.end_waits(Ending::Woken, |_, it| matches!(it.on, Awaited::Futex(at, _) if is_alike(at)));
             }
-            kernel.process.threads.wake_futex(word.number(), bits, count, base)
+            kernel.process.threads.wake_futex(word.number(), bits, count, &mut kernel.machine.base)
         })
     };
     match command {

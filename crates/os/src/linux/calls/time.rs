@@ -13,6 +13,7 @@ use crate::linux::kernel::base::{Deadline, Errno, SECOND_NS};
 use crate::linux::kernel::counters::Timer;
 use crate::linux::kernel::invented::UPTIME_NS;
 use crate::linux::kernel::machine::Kind;
+use crate::linux::kernel::process::ProcessId;
 use crate::linux::kernel::process::threads::{Awaited, Breaks, Ending, Wait};
 use crate::linux::process::{wait, with};
 
@@ -26,7 +27,7 @@ pub enum Clock {
 }
 
 impl Clock {
-    fn of(id: c_int) -> Result<Clock, Errno> {
+    fn of(id: c_int, own: ProcessId) -> Result<Clock, Errno> {
         Ok(match id {
             libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI => Clock::Wall,
             libc::CLOCK_MONOTONIC | libc::CLOCK_MONOTONIC_RAW | libc::CLOCK_MONOTONIC_COARSE | libc::CLOCK_BOOTTIME => {
@@ -35,7 +36,7 @@ impl Clock {
             libc::CLOCK_PROCESS_CPUTIME_ID => Clock::Process,
             libc::CLOCK_THREAD_CPUTIME_ID => Clock::Thread(0),
             // The ids of `clock_getcpuclockid` and `pthread_getcpuclockid` contain the owner and the kind.
-            ..0 if id & 7 < 3 && !(id >> 3) <= 1 => Clock::Process,
+            ..0 if id & 7 < 3 && [0, own].contains(&(!(id >> 3) as u32)) => Clock::Process,
             ..0 if (4..7).contains(&(id & 7)) => Clock::Thread(!(id >> 3) as u32),
             _ => return Err(EINVAL),
         })
@@ -63,12 +64,13 @@ impl Clock {
 }
 
 pub fn read_clock(clock: c_int, out: Pointer) -> Result<(), Errno> {
-    out.write(duration(with(|kernel| Clock::of(clock)?.read(kernel))?, 1))
+    out.write(duration(with(|kernel| Clock::of(clock, kernel.process.ties.id)?.read(kernel))?, 1))
 }
 
 /// Even the coarse clocks are exact here.
 pub fn resolution(clock: c_int, out: Pointer) -> Result<(), Errno> {
-    with(|kernel| Clock::of(clock)?.read(kernel)).and_then(|_| out.write_optional(duration(1, 1)))
+    with(|kernel| Clock::of(clock, kernel.process.ties.id)?.read(kernel))
+        .and_then(|_| out.write_optional(duration(1, 1)))
 }
 
 pub fn read_time_of_day(out: Pointer, zone: Pointer) -> Result<(), Errno> {
@@ -82,7 +84,8 @@ pub fn read_seconds(out: Pointer) -> Result<usize, Errno> {
 
 /// Waits for a duration, or until a time. `flags` are those of `clock_nanosleep`.
 pub fn sleep(id: c_int, flags: c_int, request: Pointer, rest: Pointer) -> Result<(), Errno> {
-    let (clock, is_absolute) = (Clock::of(id)?, flags & libc::TIMER_ABSTIME != 0);
+    let (clock, is_absolute) =
+        (Clock::of(id, with(|kernel| kernel.process.ties.id))?, flags & libc::TIMER_ABSTIME != 0);
     match id {
         libc::CLOCK_REALTIME | libc::CLOCK_MONOTONIC | libc::CLOCK_BOOTTIME | libc::CLOCK_TAI => {}
         libc::CLOCK_PROCESS_CPUTIME_ID | ..0 => return request.duration_ns(1).and(Err(Limit::ProcessorTimer.into())),

@@ -108,16 +108,17 @@ impl Kernel {
         self.close_descriptors(false);
         self.enter(Folder::Invented("/proc".into()));
         let ties = self.process.ties;
+        let reaper = self.reaper(ties.parent);
         let mut farewells = Vec::new();
         for orphan in self.others.iter_mut().filter(|other| other.ties.parent == ties.id) {
-            orphan.ties.parent = PROCESS_ID;
+            orphan.ties.parent = reaper;
             let wanted = orphan.settings.get(&libc::PR_SET_PDEATHSIG).filter(|signal| (1..=64).contains(*signal));
             farewells.extend(wanted.map(|signal| (orphan.ties.id, Signal::new(*signal, BY_KILL, ties.id))));
         }
         farewells.into_iter().for_each(|(orphan, signal)| self.signal(orphan, signal));
         let unburied: Vec<Zombie> = self.zombies.extract_if(.., |zombie| zombie.ties.parent == ties.id).collect();
         for Zombie { ties, death } in unburied {
-            self.report(Zombie { ties: Ties { parent: PROCESS_ID, ..ties }, death });
+            self.report(Zombie { ties: Ties { parent: reaper, ..ties }, death });
         }
         self.report(Zombie { ties, death });
     }
@@ -129,6 +130,14 @@ impl Kernel {
         if let Some(index) = random.checked_rem(children.len() as u64) {
             self.signal(children[index as usize], Signal::new(libc::SIGKILL, BY_KERNEL, 0));
         }
+    }
+
+    /// The process that adopts orphans: the nearest subreaper from this ancestor on, or else the first one.
+    fn reaper(&self, ancestor: ProcessId) -> ProcessId {
+        let find = |id: ProcessId| self.processes().find(|process| process.ties.id == id);
+        let mut ancestors = std::iter::successors(find(ancestor), |process| find(process.ties.parent));
+        let reaps = |it: &&Process| it.settings.get(&libc::PR_SET_CHILD_SUBREAPER).is_some_and(|value| *value != 0);
+        ancestors.find(reaps).map_or(PROCESS_ID, |process| process.ties.id)
     }
 
     fn report(&mut self, zombie: Zombie) {

@@ -209,6 +209,9 @@ impl Kernel {
     pub fn signal(&mut self, receiver: ProcessId, signal: Signal) {
         if let Some(process) = self.find_process(receiver) {
             process.signals.send(signal, &mut process.threads);
+            // Nothing else ends the wait of `vfork`.
+            let is_kill = signal.number == libc::SIGKILL;
+            process.threads.end_waits(Ending::Interrupted, |_, wait| is_kill && matches!(wait.on, Awaited::Memory(_)));
             self.machine.announce_signal();
         }
     }

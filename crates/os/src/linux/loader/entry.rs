@@ -146,19 +146,20 @@ fn call(number: c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
     }
 }
 
-fn fork(arguments: [usize; 6]) -> Result<usize, Errno> {
+/// Lets the time of `fork` or `execve` pass. Signals come first: otherwise a child could be born after the kill of its group.
+fn begin_change() -> Result<(), Errno> {
     begin_call(Prelude::All);
-    processes::start(arguments, leave)
+    handle_signals();
+    if coroutines::has_due_handlers() { Err(RESTART) } else { Ok(()) }
+}
+
+fn fork(arguments: [usize; 6]) -> Result<usize, Errno> {
+    begin_change().and_then(|()| processes::start(arguments, leave))
 }
 
 /// Carries out `execve`. The new program finds the result in a register that it does not use.
 fn exec(arguments: [usize; 6]) -> Result<usize, Errno> {
-    begin_call(Prelude::All);
-    // A handler belongs to the old program.
-    handle_signals();
-    if coroutines::has_due_handlers() {
-        return Err(RESTART);
-    }
+    begin_change()?;
     let program = processes::read_program(arguments)?;
     with(|kernel| coroutines::outlive(kernel.process.threads.alive.keys().copied(), kernel.process.ties.id));
     let guest = program.start().unwrap_or_else(|_| kill(libc::SIGSEGV));

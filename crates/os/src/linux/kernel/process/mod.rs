@@ -116,7 +116,7 @@ impl Process {
             busy_ns: 0,
             ..*self
         };
-        child.settings.remove(&libc::PR_SET_PDEATHSIG);
+        child.settings.retain(|name, _| ![libc::PR_SET_PDEATHSIG, libc::PR_SET_CHILD_SUBREAPER].contains(name));
         child.threads.add(id, self.threads.own().mask);
         child.threads.make_runnable(id);
         child
