@@ -7,7 +7,6 @@
 use std::arch::global_asm;
 use std::ffi::{CStr, c_char, c_int, c_long};
 use std::fs::{self, File};
-use std::hint::black_box;
 use std::io;
 use std::os::fd::IntoRawFd;
 use std::os::unix::fs::FileExt;
@@ -55,13 +54,11 @@ unsafe extern "C" fn before_main(count: c_int, list: *mut *const c_char) {
     // SAFETY: the list has so many texts, and no other thread exists yet.
     unsafe {
         let Some(spare) = startup::first_spare_argument(count, list) else { return };
-        if !startup::is_starting() {
+        if !startup::is_main_of_copy() {
             let arguments = (0..count as usize).map(|at| CStr::from_ptr(list.add(at).read()).to_bytes().to_vec());
             let Err(error) = relaunch(arguments.collect());
             abort(&format!("cannot load the test at fixed addresses: {error}"));
         }
-        // An allocator draws its random numbers now, while they are constant.
-        drop(black_box(Box::new(0_u8)));
         startup::hide_spare_arguments(list, spare);
     }
 }

@@ -106,9 +106,14 @@ pub fn is_main_of_copy() -> bool {
     (FIXED_END - STACK_LEN_MAX..FIXED_END).contains(&(&raw const local as usize))
 }
 
-/// Whether it has also run no constructor yet.
+/// Whether it has also not reached `main` yet. The standard library ignores `SIGPIPE` from then on, and no constructor is sure to be the last.
 pub fn is_starting() -> bool {
-    is_main_of_copy() && LIST.load(Ordering::Relaxed).is_null()
+    // SAFETY: all zeros is a valid action, and it lives during the call.
+    is_main_of_copy()
+        && unsafe {
+            let mut action: libc::sigaction = std::mem::zeroed();
+            libc::sigaction(libc::SIGPIPE, ptr::null(), &mut action) == 0 && action.sa_sigaction == libc::SIG_DFL
+        }
 }
 
 /// Returns the limit of the first stack, after lowering it to [`STACK_LEN_MAX`]. With a larger one, Linux maps at other addresses.

@@ -34,7 +34,7 @@ unsafe fn call(number: c_long, arguments: &[usize]) -> isize {
     // SAFETY: the caller vouches for the arguments.
     let result = unsafe {
         match role() {
-            // An allocator such as mimalloc draws its addresses.
+            // The constructor of an allocator such as mimalloc draws its addresses.
             Role::Stranger if number == libc::SYS_getrandom && startup::is_starting() => pass(number, all),
             Role::Stranger => real::result(real::call(number, all)),
             _ if is_inside() => simulate(number, all),
