@@ -6,7 +6,8 @@ import time
 import gdb
 
 # The order of `mcontext_t`.
-REGISTERS = "r8 r9 r10 r11 r12 r13 r14 r15 rdi rsi rbp rbx rdx rax rcx rsp rip".split()
+REGISTERS = [f"r{index}" for index in range(8, 16)]
+REGISTERS += ["rdi", "rsi", "rbp", "rbx", "rdx", "rax", "rcx", "rsp", "rip"]
 # Only a node with an executable has this page.
 VDSO = "effffffe000-"
 # The maps above belong to the first start of the node's process, which gdb takes for the only one.
