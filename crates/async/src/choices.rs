@@ -1,13 +1,22 @@
 //! The choices of the simulated Linux, as knobs of a case.
 
+use std::ops::RangeInclusive;
+
 use campaign::Builder;
 use os::choice::Choice;
-use sim::{CHOICE_PREFIX, Checks, Io, KILL_CHILD_PPM, Knob, Process, Protocol, SIGCONT_PPM, SIGTERM_PPM, Survival};
+use sim::{
+    CHOICE_PREFIX, Checks, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, Process, Protocol, SIGCONT_PPM, SIGTERM_PPM,
+    Survival, THREAD_SCHEDULE, ThreadSchedule,
+};
 
 const ALWAYS: u64 = 1_000_000;
 
 /// The chance that a process finds the pages in the cache that its predecessor could not write back. Otherwise Linux has evicted them.
 pub(crate) const FAILED_PAGES_PPM: &str = "sim.os.failed_pages_ppm";
+
+/// The schedules of fresh seeds.
+pub(crate) const SCHEDULES: RangeInclusive<u64> =
+    ThreadSchedule::RandomWalk.to_knob()..=ThreadSchedule::Starvation.to_knob();
 
 /// Returns the name of the knob, and the largest value of a fresh seed.
 fn knob(choice: Choice) -> (&'static str, u64) {
@@ -33,7 +42,8 @@ pub(crate) fn knobs() -> impl Iterator<Item = (&'static str, u64)> {
 /// Returns one line if a knob has the name of a choice that does not exist.
 pub(crate) fn refusal(declared: &[Knob]) -> Option<String> {
     let known: Vec<&str> = knobs().map(|(name, _)| name).collect();
-    let unknown = declared.iter().find(|knob| knob.name.starts_with(CHOICE_PREFIX) && !known.contains(&&*knob.name))?;
+    let is_unknown = |name: &str| name.starts_with(CHOICE_PREFIX) && name != INSTRUMENTED && !known.contains(&name);
+    let unknown = declared.iter().find(|knob| is_unknown(&knob.name))?;
     Some(format!("no choice is called `{}`: expected one of {}", unknown.name, known.join(", ")))
 }
 
@@ -45,7 +55,9 @@ where
     K: Checks<N::Protocol>,
     V: Survival<N::Protocol>,
 {
-    knobs().fold(builder, |builder, (name, most)| builder.default_knob(name, 0..=most))
+    let builder = knobs().fold(builder, |builder, (name, most)| builder.default_knob(name, 0..=most));
+    let builder = builder.default_knob(THREAD_SCHEDULE, SCHEDULES);
+    if os::is_instrumented() { builder.default_knob(INSTRUMENTED, 1..=1) } else { builder }
 }
 
 /// The values in this case. A scenario that no `Program` has built may lack them.

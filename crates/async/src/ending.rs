@@ -4,6 +4,8 @@ use std::process::{ExitCode, Termination};
 
 use os::message::Exit;
 
+use crate::lines::{is_of_dependency, shown};
+
 const ERROR_CHARACTERS_MAX: usize = 2_000;
 
 /// Returns the end of a main function with an error or a code other than 0, in one line, or none if it has succeeded.
@@ -36,8 +38,8 @@ pub fn give_up(limit: &str, way_out: &str, backtrace: &str) -> ! {
     sim::not_simulated(&format!("{limit}.\nway out: {way_out}"), backtrace)
 }
 
-/// Returns the frames of a backtrace that belong to the program and its libraries.
-pub fn frames_of_program(backtrace: &str) -> String {
+/// Splits a backtrace into frames: a function, and a line with its place if that is known.
+fn frames(backtrace: &str) -> Vec<String> {
     let mut frames: Vec<String> = Vec::new();
     for line in backtrace.split_inclusive('\n') {
         match frames.last_mut().filter(|_| line.trim_start().starts_with("at ")) {
@@ -45,6 +47,27 @@ pub fn frames_of_program(backtrace: &str) -> String {
             None => frames.push(line.to_owned()),
         }
     }
+    frames
+}
+
+/// Returns the innermost function of a backtrace that belongs to the project, or else to a dependency, with its line if that is known.
+pub fn innermost_function(backtrace: &str) -> Option<String> {
+    let frames = frames(&frames_of_program(backtrace));
+    let mut functions = frames.iter().filter_map(|frame| {
+        let (function, place) = frame.split_once('\n').unwrap_or((frame, ""));
+        let (function, place) = (function.split_once(": ")?.1, place.trim().strip_prefix("at ").unwrap_or_default());
+        let is_standard =
+            ["std::", "core::", "alloc::"].iter().any(|it| function.trim_start_matches('<').starts_with(it));
+        let is_rust = place.contains(".rs:") || (place.is_empty() && function.contains("::"));
+        (is_rust && !is_standard && !place.starts_with("/rustc/")).then_some((function, place))
+    });
+    let (function, place) = functions.clone().find(|(_, place)| !is_of_dependency(place)).or(functions.next())?;
+    Some(if place.is_empty() { function.to_owned() } else { format!("{function} at {}", shown(place)) })
+}
+
+/// Returns the frames of a backtrace that belong to the program and its libraries.
+pub fn frames_of_program(backtrace: &str) -> String {
+    let mut frames = frames(backtrace);
     // The name of an inlined function can lack its module, and a name without debug information lacks its file.
     let is_in = |frame: &str, places: &[&str]| places.iter().any(|place| frame.contains(place));
     let own = &file!().replace("ending.rs", "program.rs");

@@ -1,16 +1,19 @@
 //! The engine's side of a hosted program.
 
 use os::message::{Answer, Boot, Exit, Input, Output, Panic, Step, Time as Clocks, killed_by};
-use sim::{ABSENT_PREFIX, Io, NodeId, OperationId, Process, Refusal, Request, Signal, Stop, Time};
+use sim::{
+    ABSENT_PREFIX, Io, NodeId, OperationId, Process, Refusal, Request, SWITCHES, Signal, Stop, THREAD_NOTE, Time,
+};
 
 use crate::blueprint::{Prepared, prepare};
 use crate::choices;
 use crate::disk::{self, Disk};
-use crate::ending::{frames_of_program, give_up};
+use crate::ending::{frames_of_program, give_up, shortened};
 use crate::output::Printed;
 use crate::packet::Packet;
 use crate::record::{Stated, Told, interned};
 use crate::supervisor::{Ending, Order, Supervision};
+use crate::threads;
 use crate::vocabulary::Vocabulary;
 use crate::wire::{self, Receivers};
 
@@ -92,6 +95,13 @@ impl Process for Hosted {
     fn next_deadline(&self) -> Option<Time> {
         self.wakes_at.into_iter().chain(self.supervision.as_ref().and_then(Supervision::deadline)).min()
     }
+
+    fn threads(hosted: &mut Hosted) -> Vec<String> {
+        match hosted.ask(vec![Input::Describe]) {
+            Some(Output::Threads(waiters)) => threads::describe(waiters),
+            _ => Vec::new(),
+        }
+    }
 }
 
 impl Hosted {
@@ -118,6 +128,8 @@ impl Hosted {
             time: Clocks { monotonic_ns: now.monotonic_ns + ahead_ns, wall_ns: now.wall_ns + ahead_ns },
             hosts,
             choices: choices::values(io),
+            schedule: threads::schedule(io),
+            until_heal_ns: until_heal_ns(io),
             remains,
             has_input: hosted.supervision.as_ref().is_some_and(Supervision::gives_input),
             disk: mount,
@@ -133,7 +145,12 @@ impl Hosted {
     }
 
     fn run(&mut self, input: Option<Input>, io: &mut Io<'_, Vocabulary>) {
-        let step = Step { time: self.clocks(io), trouble: disk::trouble(io), inputs: input.into_iter().collect() };
+        let step = Step {
+            time: self.clocks(io),
+            trouble: disk::trouble(io),
+            until_heal_ns: until_heal_ns(io),
+            inputs: input.into_iter().collect(),
+        };
         self.exchange(&encode(&step), io);
         self.supervise(io);
     }
@@ -179,8 +196,13 @@ impl Hosted {
         choices::count(pause.struck, io);
         // At its first boot, a program can read only what it has just written.
         self.printed.last_read = pause.last_read.filter(|_| io.incarnation() > 1);
-        for output in pause.outputs {
-            self.carry_out(output, io);
+        io.count(SWITCHES, pause.switch_count);
+        let mut switches = pause.switches.iter().filter(|_| sim::takes_notes()).peekable();
+        for (position, output) in pause.outputs.into_iter().map(Some).chain([None]).enumerate() {
+            while let Some(switch) = switches.next_if(|switch| switch.position <= position) {
+                self.printed.note(threads::note(switch), io);
+            }
+            output.into_iter().for_each(|output| self.carry_out(output, io));
         }
         self.printed.end_call();
     }
@@ -189,7 +211,9 @@ impl Hosted {
     fn ask(&mut self, inputs: Vec<Input>) -> Option<Output> {
         self.process.exchange(&encode(&Step { inputs, ..Step::default() }), &mut self.received).ok()?;
         let outputs = postcard::from_bytes::<Answer>(&self.received).ok()?.pause.outputs;
-        outputs.into_iter().find(|output| matches!(output, Output::Backtrace(_) | Output::Remains(_)))
+        outputs
+            .into_iter()
+            .find(|output| matches!(output, Output::Backtrace(_) | Output::Remains(_) | Output::Threads(_)))
     }
 
     /// A backtrace costs more than most runs, so it is empty unless this run keeps one.
@@ -235,7 +259,16 @@ impl Hosted {
                 self.printed.rescue(io);
                 give_up(&limit, &way_out, &self.backtrace());
             }
-            Output::Backtrace(_) | Output::Remains(_) => unreachable!("a node sends these only on request"),
+            Output::Deadlocked(waits) => {
+                self.printed.rescue(io);
+                if sim::takes_notes() {
+                    Hosted::threads(self).iter().for_each(|thread| sim::note(format_args!("{THREAD_NOTE}{thread}")));
+                }
+                sim::fail_by_deadlock(&shortened(waits));
+            }
+            Output::Backtrace(_) | Output::Remains(_) | Output::Threads(_) => {
+                unreachable!("a node sends these only on request")
+            }
         }
     }
 
@@ -251,6 +284,10 @@ impl Hosted {
             Told::Restart(reason) => io.stop_to_restart(reason),
         }
     }
+}
+
+fn until_heal_ns(io: &Io<'_, Vocabulary>) -> u64 {
+    u64::try_from(io.until_heal().as_nanos()).unwrap_or(u64::MAX)
 }
 
 fn encode(message: &impl serde::Serialize) -> Vec<u8> {

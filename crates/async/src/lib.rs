@@ -99,6 +99,7 @@ mod group;
 mod host;
 mod layout;
 mod linearizability;
+mod lines;
 mod nurseries;
 mod output;
 mod packet;
@@ -110,6 +111,7 @@ pub mod scenario_file;
 mod setup;
 pub mod storage;
 mod supervisor;
+mod threads;
 mod transactions;
 mod vocabulary;
 mod wire;
@@ -134,7 +136,7 @@ pub use sim::{
     AllReturn, CRASH_MODEL, Case, Checker, Checks, CrashModel, Damage, DurableMajority, Event, Fault, FaultClass,
     FaultKind, Faults, Flaw, Judgement, Limits, LiveEvent, Liveness, NodeId, ON_RECOVERY, ON_RENAME, ON_RESIZE,
     ON_SYNC, ON_WRITE, Observed, OperationId, Outcome, Permission, PlanEvent, Recoverable, RunOptions, StaticMajority,
-    Steady, Strike, Survival, Time, Witness,
+    Steady, Strike, Survival, ThreadSchedule, Time, Witness,
 };
 pub use vocabulary::Vocabulary;
 

@@ -23,9 +23,13 @@ impl Printed {
         while let Some(end) = self.line.iter().position(|byte| *byte == b'\n') {
             let line = String::from_utf8_lossy(&self.line[..end]).into_owned();
             self.line.drain(..=end);
-            io.note(&line);
-            self.of_call.push(line);
+            self.note(line, io);
         }
+    }
+
+    pub fn note<P: Protocol>(&mut self, line: String, io: &mut Io<'_, P>) {
+        io.note(&line);
+        self.of_call.push(line);
     }
 
     /// Ends the output of a program that has ended. An error such as "corrupt data" often names no file, so this adds one.

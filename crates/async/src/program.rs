@@ -16,7 +16,8 @@ use os::message::Exit;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim::{
-    CRASH_MODEL, Checker, Checks, CrashModel, FaultKind, Liveness, LivenessProperty, Property, StaticMajority, Survival,
+    CRASH_MODEL, Checker, Checks, CrashModel, FaultKind, Liveness, LivenessProperty, Property, StaticMajority,
+    Survival, THREAD_SCHEDULE, ThreadSchedule,
 };
 
 use crate::answers::Unanswered;
@@ -178,6 +179,12 @@ where
         self.scenario(|builder| choices::knobs().fold(builder, |builder, (name, _)| builder.knob(name, 0..=0)))
     }
 
+    /// Lets all fresh seeds switch threads by one policy. By default each seed draws one.
+    #[must_use]
+    pub fn thread_schedule(self, schedule: ThreadSchedule) -> Self {
+        self.scenario(|builder| builder.knob(THREAD_SCHEDULE, schedule.to_knob()..=schedule.to_knob()))
+    }
+
     /// Lets nodes and clients catch the panics whose message contains `text`. Each call adds a text, and `""` matches all panics.
     ///
     /// By default each panic fails the run, because a task of tokio or a thread would hide it. An allowed panic unwinds as on a
@@ -282,7 +289,7 @@ where
             spec.nodes
         );
         if nurseries::program_of_copy().is_some_and(|program| program == name) {
-            os::serve(|briefing| mains.run(postcard::from_bytes(&briefing).expect("the engine sends a `Briefing`")));
+            mains.serve();
         }
         let knobs = spec.knobs.iter().map(|knob| knob.name.clone()).filter(|knob| !knob.starts_with("sim.")).collect();
         carrier.load(Blueprint { layout, setups, knobs, route: Route::here(name) });
@@ -319,6 +326,12 @@ impl Mains {
 
     fn executables(&self) -> impl Iterator<Item = &PathBuf> {
         self.all().filter_map(|main| if let Main::Executable(path) = main { Some(path) } else { None })
+    }
+
+    fn serve(self) {
+        os::serve(Box::new(|briefing| {
+            self.run(postcard::from_bytes(&briefing).expect("the engine sends a `Briefing`"))
+        }));
     }
 
     /// Runs the program of this process to its end. Returns only if it cannot start, with the reason.

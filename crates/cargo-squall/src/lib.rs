@@ -11,18 +11,22 @@
 //! |---|---|
 //! | `merge_base` | the comparison with the merge base |
 //! | `bundle` | the programs that `campaign` ships to a cluster |
+//! | `coverage` | the lines that a campaign has run |
 //! | `session` | a command for all tests |
 //! | `finding` | the tests that call `check()` |
 //! | `test` | one test with a command |
 //! | `project` | the test programs of a project |
 //! | `users` | the packages with simulations |
 //! | `options` | options that concern all tests |
+//! | `instrument` | the build with probes |
 //! | `fake` | shell scripts in place of test programs, for this crate's tests |
 
 mod bundle;
+mod coverage;
 #[cfg(test)]
 mod fake;
 mod finding;
+mod instrument;
 mod merge_base;
 mod options;
 mod project;
@@ -30,17 +34,19 @@ mod session;
 mod test;
 mod users;
 
-use std::env;
+use std::collections::btree_map::{BTreeMap, Entry};
 use std::ffi::OsString;
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::atomic::Ordering;
+use std::{env, fs};
 
 use campaign::Base;
 use campaign::cli::results::Results;
 use campaign::cli::{Exit, interruption, refusal};
 
+use self::coverage::{Blocks, Coverage};
 use self::options::{CargoOptions, FuzzOptions};
 use self::session::Session;
 use self::test::{Output, Test};
@@ -51,6 +57,11 @@ const ENDS_BISECTION: u8 = 128;
 /// Runs the program with the arguments of the process.
 pub fn main() -> ExitCode {
     let mut arguments = env::args_os().skip(1).peekable();
+    if arguments.peek().is_some_and(|first| first != project::RECORDS)
+        && let Some(exit) = instrument::wrap()
+    {
+        return exit;
+    }
     // `cargo squall fuzz` starts this program with the arguments `squall fuzz`.
     arguments.next_if(|word| word == "squall");
     // It needs no project.
@@ -121,6 +132,7 @@ fn run(arguments: Vec<String>) -> Result<Exit, String> {
         return Err("--against: expected a campaign without shards and without --previous".into());
     }
     let session = match bundle::shipped()? {
+        Some(_) if fuzzing.coverage.is_some() => return Err("--coverage: expected a project, and not a bundle".into()),
         Some(session) => session,
         None => Session::start(cargo.directory(), &cargo.variables()?, &cargo)?,
     };
@@ -203,7 +215,22 @@ fn fuzz(
     let out = options.out.iter().map(|out| format!("--out={out}"));
     let here: Vec<String> = arguments.iter().cloned().chain(out).collect();
     let mut report = Results::default();
-    run_each(&tests, |test| session.fuzz(test, &here, tests.len(), Output::Shown, &mut report));
+    let (is_merge, scratch) = (arguments[0] == "merge", &session.project.scratch);
+    let mut coverage = options.coverage.as_ref().map(|_| coverage_of_shards(&arguments)).transpose()?;
+    let mut blocks: BTreeMap<&Path, Blocks> = BTreeMap::new();
+    for test in tests.iter().filter(|_| coverage.is_some() && !is_merge) {
+        if let Entry::Vacant(entry) = blocks.entry(&test.program.path) {
+            entry.insert(Blocks::create(&test.program.path, scratch)?);
+        }
+    }
+    run_each(&tests, |test| {
+        let mut test = test.clone();
+        test.program.variables.extend(blocks.get(test.program.path.as_path()).map(Blocks::variable));
+        session.fuzz(&test, &here, tests.len(), Output::Shown, &mut report)
+    });
+    if cargo.instruments {
+        report.insert(instrument::FIELD, true.into());
+    }
     for name in session.missed_by(&arguments) {
         report.add(name, &Ok(Exit::Incomplete), Path::new(""), &session.project.root);
     }
@@ -227,9 +254,26 @@ fn fuzz(
         let below_tables = if report.exit() == Exit::Clean { "" } else { "\n" };
         drop(write!(io::stdout(), "{below_tables}{}", report.summary()));
     }
+    if let (Some(coverage), Some(file)) = (coverage.as_mut().filter(|_| has_run), &options.coverage) {
+        let root = &session.project.root;
+        blocks.values().try_for_each(|blocks| blocks.read(root).map(|read| coverage.add(read)))?;
+        drop(write!(io::stdout(), "\n{}", coverage.summary(root, is_verbose)));
+        report.insert(coverage::FIELD, serde_json::to_value(&*coverage).expect("coverage is plain data"));
+        fs::write(file, coverage.lcov()).map_err(|error| format!("--coverage {}: {error}", file.display()))?;
+    }
     report.write(options.json.as_deref(), options.junit.as_deref(), options.markdown.as_deref())?;
     let is_cut_short = has(&arguments, "--shard") && interruption().load(Ordering::Relaxed);
     Ok(if is_cut_short { Exit::Interrupted } else { report.exit() })
+}
+
+/// Adds up the coverage in the files of `merge`. That of `fuzz` begins empty.
+fn coverage_of_shards(arguments: &[String]) -> Result<Coverage, String> {
+    let is_shard =
+        |pair: &&[String]| arguments[0] == "merge" && pair[0] != "--previous" && Path::new(&pair[1]).is_file();
+    arguments.windows(2).filter(is_shard).try_fold(Coverage::default(), |mut all, pair| {
+        all.add(Coverage::of_shard(pair[1].as_ref())?);
+        Ok(all)
+    })
 }
 
 fn has(arguments: &[String], name: &str) -> bool {

@@ -5,11 +5,15 @@ use std::path::{Path, PathBuf};
 
 use campaign::cli::{shell_quoted, writable};
 
+use crate::instrument;
+
 /// The help for options that only this program has.
 pub const HELP: &str = "
 Only for `cargo squall`:
   -p, --package NAME         Use only the tests of this package; can be repeated
   --release, --features F…   Options before the command go to `cargo test`
+  --instrument               Build with probes, so that threads also switch between system calls
+  fuzz --coverage FILE       Write the lines that have run as LCOV; implies --instrument
   fuzz --against REV         Report failures that the merge base with REV has too, but exit with 0";
 
 /// Environment variables for cargo.
@@ -28,6 +32,8 @@ pub struct CargoOptions {
     pub others: Vec<String>,
     /// Those of the others that decide about the dependencies.
     pub resolving: Vec<String>,
+    /// Whether the tests get probes.
+    pub instruments: bool,
     /// All of these options, as the user typed them.
     typed: Vec<String>,
 }
@@ -82,8 +88,10 @@ pub fn selects_targets(options: &[String]) -> bool {
 impl CargoOptions {
     /// Splits the arguments into these options and the command with its own.
     pub fn split(arguments: Vec<String>) -> Result<(CargoOptions, Vec<String>), String> {
-        let mut options = CargoOptions::default();
-        let mut arguments = arguments.into_iter().peekable();
+        let instruments = needs_probes(&arguments);
+        let typed = instruments.then(|| instrument::OPTION.to_owned()).into_iter().collect();
+        let mut options = CargoOptions { instruments, typed, ..CargoOptions::default() };
+        let mut arguments = arguments.into_iter().filter(|argument| argument != instrument::OPTION).peekable();
         while let Some(option) = arguments.next_if(|argument| argument.starts_with('-')) {
             let mut words = vec![option.clone()];
             let (name, mut value) = parted(&option);
@@ -131,6 +139,13 @@ impl CargoOptions {
     }
 }
 
+/// Whether an option or an input needs the instrumented build. A report that the command only writes or compares does not.
+fn needs_probes(arguments: &[String]) -> bool {
+    let is_input = |pair: &&[String]| !["--json", "--previous", "--save"].contains(&pair[0].as_str());
+    arguments.iter().any(|argument| argument == instrument::OPTION || parted(argument).0 == "--coverage")
+        || arguments.windows(2).filter(is_input).any(|pair| instrument::is_needed_by(pair[1].as_ref()))
+}
+
 /// Returns the value of an option, in either form.
 pub fn value_of(arguments: &[String], option: &str) -> Option<String> {
     let position = arguments.iter().position(|argument| parted(argument).0 == option)?;
@@ -161,6 +176,8 @@ pub struct FuzzOptions {
     pub junit: Option<PathBuf>,
     /// `--markdown FILE`.
     pub markdown: Option<PathBuf>,
+    /// `--coverage FILE`.
+    pub coverage: Option<PathBuf>,
 }
 
 impl FuzzOptions {
@@ -171,7 +188,7 @@ impl FuzzOptions {
         let mut arguments = arguments.into_iter();
         while let Some(argument) = arguments.next() {
             let (name, value) = parted(&argument);
-            if !["--against", "--out", "--json", "--junit", "--markdown"].contains(&name) {
+            if !["--against", "--out", "--json", "--junit", "--markdown", "--coverage"].contains(&name) {
                 others.push(argument);
                 continue;
             }
@@ -181,6 +198,7 @@ impl FuzzOptions {
                 "--out" => options.out = Some(value),
                 "--json" => options.json = Some(value.into()),
                 "--junit" => options.junit = Some(value.into()),
+                "--coverage" => options.coverage = Some(value.into()),
                 _ => options.markdown = Some(value.into()),
             }
         }
@@ -189,7 +207,12 @@ impl FuzzOptions {
 
     /// Checks before the campaign whether its reports can be written.
     pub fn check_files(&self) -> Result<(), String> {
-        let files = [("--json", &self.json), ("--junit", &self.junit), ("--markdown", &self.markdown)];
+        let files = [
+            ("--json", &self.json),
+            ("--junit", &self.junit),
+            ("--markdown", &self.markdown),
+            ("--coverage", &self.coverage),
+        ];
         files.into_iter().try_for_each(|(option, file)| file.as_ref().map_or(Ok(()), |file| writable(option, file)))
     }
 }

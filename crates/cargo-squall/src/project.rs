@@ -9,7 +9,8 @@ use std::{env, fs, io, process};
 
 use serde::Deserialize;
 
-use crate::options::{CargoOptions, Variables, selects_targets};
+use crate::instrument::{self, Build};
+use crate::options::{CargoOptions, Variables, selects_targets, value_of};
 use crate::users::{Package, Target, users};
 
 /// A project with its test programs.
@@ -33,7 +34,7 @@ pub struct Program {
 }
 
 /// The first argument if cargo starts this program in place of a test program.
-const RECORDS: &str = "record-variables";
+pub const RECORDS: &str = "record-variables";
 
 #[derive(Deserialize)]
 struct Metadata {
@@ -73,8 +74,15 @@ impl Project {
         let host = version.lines().find_map(|line| line.strip_prefix("host: ")).unwrap_or_default();
         let packages = users(packages, &options.packages, || all_packages(cargo(), host, options))?;
 
-        let mut test = cargo();
-        test.args(["test", "--no-run", "--message-format=json-render-diagnostics"]).args(&options.others);
+        let scratch = target_directory.join("squall");
+        let build = options.instruments.then(|| Build::prepare(&scratch, directory, &version)).transpose()?;
+        let cargo_test = || {
+            let (mut test, lacks_target) = (cargo(), value_of(&options.others, "--target").is_none());
+            test.arg("test").args(&options.others);
+            build.iter().try_for_each(|build| build.apply(&mut test, lacks_target.then_some(host))).and(Ok(test))
+        };
+        let mut test = cargo_test()?;
+        test.args(["--no-run", "--message-format=json-render-diagnostics"]);
         test.args(packages.iter().flat_map(|package| ["--package", &package.name]));
         let messages = output(&mut test)?.ok_or("the tests do not build: see the errors above")?;
         let artifacts = messages.lines().filter_map(|line| serde_json::from_slice::<Artifact>(line.as_bytes()).ok());
@@ -86,10 +94,10 @@ impl Project {
             artifacts.into_iter().filter_map(|artifact| program(artifact, &packages)).collect();
         // Cargo reports them in the order of the compilation.
         programs.sort_by(|one, other| one.path.cmp(&other.path));
-        let scratch = target_directory.join("squall");
-        let started = started(cargo(), host, &packages, &options.others, &scratch)?;
+        let started = started(cargo_test()?, host, &packages, &options.others, &scratch)?;
         for program in &mut programs {
             program.variables = started.get(&program.path).cloned().unwrap_or_default();
+            program.variables.retain(|name, _| build.is_none() || !instrument::VARIABLES.contains(&name.as_str()));
         }
         Ok(Project { root: workspace_root, scratch, programs })
     }
@@ -110,7 +118,6 @@ fn started(
     fs::write(&file, "").map_err(describe)?;
     let runner = [env::current_exe().map_err(describe)?, RECORDS.into(), file.clone()];
     let runner = serde_json::to_string(&runner).map_err(|error| format!("the variables of the tests: {error}"))?;
-    test.arg("test").args(options);
     for target in [host, "'cfg(all())'"] {
         test.args(["--config", &format!("target.{target}.runner={runner}")]);
     }

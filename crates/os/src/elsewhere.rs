@@ -86,7 +86,17 @@ pub fn variables() -> Vec<Vec<u8>> {
 }
 
 /// Does nothing, because no nursery starts copies of this program.
-pub fn serve(_: impl FnOnce(Vec<u8>) -> String + Send) {}
+pub fn serve(_: Box<dyn FnOnce(Vec<u8>) -> String + Send + '_>) {}
+
+/// Is never called, because no node runs.
+pub fn call_name(_: i64) -> String {
+    unreachable!("no node runs on this platform")
+}
+
+/// Returns false, because no node runs.
+pub fn is_instrumented() -> bool {
+    false
+}
 
 /// Whether this is the process of a node.
 pub fn is_inside() -> bool {

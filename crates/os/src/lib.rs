@@ -16,6 +16,7 @@
 //! | [`disk`] | the part of them that concerns files |
 //! | [`packet`] | the packets between two hosts |
 //! | [`choice`] | the behaviours among which Linux may choose |
+//! | [`schedule`] | the part of the messages that concerns the order of threads |
 //! | `linux` | the implementation for Linux on x86-64 with glibc |
 //! | `elsewhere` | the same interface for other platforms, where no process can be started |
 
@@ -23,6 +24,7 @@ pub mod choice;
 pub mod disk;
 pub mod message;
 pub mod packet;
+pub mod schedule;
 
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
 mod elsewhere;
@@ -37,7 +39,9 @@ use linux as platform;
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 pub use linux::{Limits, limits};
 pub use platform::{Ended, Nursery, Process, exit, is_inside, printed_by, serve, tell, uptime, watch_panics};
-pub use platform::{arguments, copy_of_program, exec, has_disk_error, start_with, variables};
+pub use platform::{
+    arguments, call_name, copy_of_program, exec, has_disk_error, is_instrumented, start_with, variables,
+};
 
 /// The most arguments of a node, without the name of its program.
 pub const ARGUMENTS_MAX: usize = 1_000;

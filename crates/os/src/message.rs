@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::choice::Choice;
 use crate::disk::{DiskError, DiskOutput, Mount};
 use crate::packet::Packet;
+use crate::schedule::{Schedule, Switch, Waiter};
 
 /// The start of a node.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -24,6 +25,10 @@ pub struct Boot {
     pub hosts: Vec<(String, Ipv4Addr)>,
     /// The value of each choice, in the order of [`Choice::ALL`].
     pub choices: [u64; Choice::ALL.len()],
+    /// Without one, a thread gives way at one of eight calls, and a deadlock is no failure. Older cases need that.
+    pub schedule: Option<Schedule>,
+    /// The time until the faults end.
+    pub until_heal_ns: u64,
     /// The [`Output::Remains`] of the last process, if the machine has kept running.
     pub remains: Option<Vec<u8>>,
     /// Whether stdin is a pipe for [`Input::Text`], and not `/dev/null`.
@@ -51,6 +56,8 @@ pub struct Step {
     pub time: Time,
     /// The error of a disk that is failing or full.
     pub trouble: Option<DiskError>,
+    /// The time until the faults end.
+    pub until_heal_ns: u64,
     /// The events since the last step, in order.
     pub inputs: Vec<Input>,
 }
@@ -85,6 +92,8 @@ pub enum Input {
     },
     /// Asks a machine without a process for its [`Output::Remains`].
     HandOver,
+    /// Asks a program for its [`Output::Threads`]. It ends then.
+    Describe,
 }
 
 /// The message of a node to the engine.
@@ -105,6 +114,10 @@ pub struct Pause {
     pub outputs: Vec<Output>,
     /// How often each choice has struck since the last pause, in the order of [`Choice::ALL`].
     pub struck: [u32; Choice::ALL.len()],
+    /// The number of switches since the last pause.
+    pub switch_count: u64,
+    /// The last ones of them.
+    pub switches: Vec<Switch>,
     /// Whether it has more than one process.
     pub has_children: bool,
     /// The name and the length of the file that the program read last, if the outputs end the program.
@@ -138,6 +151,10 @@ pub enum Output {
         /// What the user can do, as part of a sentence.
         way_out: String,
     },
+    /// No thread can ever run again. Each waits as this text says.
+    Deadlocked(String),
+    /// The threads of a program, if it has several.
+    Threads(Vec<Waiter>),
     /// The backtrace of a program that has ended, as text.
     Backtrace(String),
     /// The program has probed this feature for the first time, and got the error of a kernel without it.

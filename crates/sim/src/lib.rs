@@ -131,13 +131,16 @@ pub use case::knobs::{
 };
 pub use case::moment::{ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE};
 pub use case::plan::{Heal, Item, ItemOutcome, Plan, Point, Target, When};
+#[doc(hidden)]
+pub use case::schedule::{DROPPED_SWITCHES, SWITCH_NOTE, SWITCHES, THREAD_NOTE};
+pub use case::schedule::{INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 pub use case::spec::{Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec};
 pub use case::{Case, CaseError, ClientLoad, Disks, Network, Workload};
 pub use engine::disk::File;
 pub use engine::features::Feature;
 pub use engine::notes::{note, takes_notes};
 pub use engine::outcome::{Activity, End, Fates, FaultCount, Outcome};
-pub use engine::panics::{NOT_SIMULATED, keeps_backtrace, not_simulated, panic_from};
+pub use engine::panics::{DEADLOCK, NOT_SIMULATED, fail_by_deadlock, keeps_backtrace, not_simulated, panic_from};
 #[doc(hidden)]
 pub use engine::process::file_system;
 pub use engine::process::{Idle, Io, MessageOf, Process, Signal, Stop};

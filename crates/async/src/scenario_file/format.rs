@@ -205,6 +205,8 @@ fn refusal_of_knob(name: &str, highest: u64) -> Option<String> {
     let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
     match choices::knobs().find(|(choice, _)| *choice == name) {
         Some(_) => (highest > CHOICE_MAX).then(|| format!("knob {name:?}: expected at most {CHOICE_MAX}")),
+        None if name == sim::THREAD_SCHEDULE => (highest > *choices::SCHEDULES.end())
+            .then(|| format!("knob {name:?}: expected at most {}", choices::SCHEDULES.end())),
         None if is_plain && name != INTERVAL_MS => None,
         None => {
             Some(format!("knob {name:?}: expected a choice of Linux, or a new name of letters, digits, `_` and `-`"))

@@ -26,6 +26,7 @@ mod storage;
 mod streams;
 mod system_calls;
 mod tcp;
+mod threads;
 mod transactions;
 mod udp;
 mod work;

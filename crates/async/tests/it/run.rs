@@ -76,7 +76,9 @@ pub fn calm_case(scenario: &Scenario) -> Case {
 pub fn case(scenario: &Scenario, case: &Case) -> Run {
     let mut lines = Vec::new();
     let mut keep = |record: &Record| {
-        if let (Some(node), TracedEvent::Note { text }) = (record.node, &record.what) {
+        if let (Some(node), TracedEvent::Note { text }) = (record.node, &record.what)
+            && !text.starts_with(sim::SWITCH_NOTE)
+        {
             lines.push(format!("{node} {text}"));
         }
     };

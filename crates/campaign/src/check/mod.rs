@@ -245,9 +245,9 @@ impl Check<'_> {
 
     /// Prints story and backtrace to stdout, because test runners show the stdout of a failed test. The message is only the block.
     fn failed(&self, handled: &HandledFailure) -> Red {
-        let FailureReport { story, backtrace, block } = &handled.report;
+        let FailureReport { story, backtrace, waits, block } = &handled.report;
         story.iter().for_each(|story| println!("{story}\n"));
-        backtrace.iter().for_each(|backtrace| println!("{backtrace}\n"));
+        backtrace.iter().chain(waits).for_each(|paragraph| println!("{paragraph}\n"));
         let Err(error) = &handled.case else { return Red(block.clone()) };
         let (directory, case) = (self.pipeline.directory.display(), handled.case_text(&self.pipeline.finder));
         Red(format!("sim: cannot write a case to {directory}: {error}\n{case}{block}"))

@@ -25,7 +25,7 @@ use std::{fmt, fs, io};
 use serde::Deserialize;
 
 pub use self::status::CaseStatus;
-pub(crate) use self::status::judge;
+pub(crate) use self::status::{judge, skipped};
 use crate::environment::{file, wall};
 use crate::run::{CASE_FORMAT, Failure, Found, StoredCase};
 use crate::sorting::sort_by_key;

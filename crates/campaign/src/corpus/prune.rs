@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use super::migrate::{Migration, migrate};
 use super::similar::SimilarityKey;
 use super::store::rank;
-use super::{CaseStatus, judge, list, read};
+use super::{CaseStatus, judge, list, read, skipped};
 use crate::run::{Expect, FailureKey, Runs, StoredCase};
 use crate::sorting::sort_by_key;
 
@@ -36,6 +36,10 @@ pub(crate) fn decisions(runs: &Runs<'_>, directory: &Path, scenario: &str) -> io
                 continue;
             }
         };
+        if skipped(runs.scenario, &stored).is_some() {
+            decisions.push((path, Decision::Keep));
+            continue;
+        }
         match judge(runs, &stored) {
             CaseStatus::Stale(reason) => decisions.push((path, stale(runs, &stored, reason))),
             CaseStatus::Bug(message) => decisions.push((path, Decision::Review(message))),

@@ -1,5 +1,6 @@
 //! Runs the stored cases of a campaign.
 
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use super::{Cause, Findings, HandledFailure, Pipeline, Problem, Rules, Standing};
@@ -28,7 +29,11 @@ impl Pipeline<'_> {
         });
         for path in paths {
             match corpus::read(&path) {
-                Ok(stored) => self.run_stored(scenario, &path, stored, findings),
+                Ok(stored) => match corpus::skipped(scenario, &stored) {
+                    // A test runner would hide the line of `eprintln!`, because the test passes.
+                    Some(reason) => _ = writeln!(io::stderr(), "sim: {}: {reason}", self.place.shown(&path).display()),
+                    None => self.run_stored(scenario, &path, stored, findings),
+                },
                 Err(unreadable) => self.add(Problem::of(scenario, Cause::Unreadable(unreadable)), findings),
             }
             if self.is_test() && self.is_over(scenario, findings) {

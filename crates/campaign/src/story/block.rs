@@ -23,6 +23,8 @@ pub(crate) struct Block<'a> {
     pub(crate) found: Option<String>,
     /// Whether it happens on ext4.
     pub(crate) model: Option<String>,
+    /// The policy for threads, with its switches.
+    pub(crate) schedule: Option<String>,
     /// Whether a crash has left files to export.
     pub(crate) has_files: bool,
     /// The strikes of the plan items.
@@ -58,6 +60,9 @@ impl fmt::Display for Block<'_> {
         let choices: Vec<String> = case.choices().map(|(name, value)| format!("{name} {value}")).collect();
         if !choices.is_empty() {
             writeln!(f, "  choices: {}", choices.join(" · "))?;
+        }
+        if let Some(schedule) = &self.schedule {
+            writeln!(f, "  threads: {schedule}")?;
         }
         let is_minimal = shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
         let shown = if is_minimal { usize::MAX } else { ITEMS_SHOWN };

@@ -4,6 +4,7 @@ mod block;
 mod crash;
 mod output;
 mod restarts;
+mod threads;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,6 +14,7 @@ use sim::{Class, Event, Item, PlanEvent, Record, RunOptions, Story, StoryTeller,
 use self::block::Block;
 use self::output::LastLines;
 pub(crate) use self::restarts::Restarts;
+use self::threads::Threads;
 use crate::environment::wants_backtraces;
 use crate::run::ext4::NotOnExt4;
 use crate::run::{Failure, Runs};
@@ -24,6 +26,8 @@ pub(crate) struct FailureReport {
     pub(crate) story: Option<Story>,
     /// The backtrace of a panic in hosted code, if `RUST_BACKTRACE` asks for it.
     pub(crate) backtrace: Option<String>,
+    /// What each thread waits for, after a deadlock or without progress.
+    pub(crate) waits: Option<String>,
     /// The main facts. The last line is the replay command.
     pub(crate) block: String,
 }
@@ -46,16 +50,26 @@ impl FailureReport {
         replay: &str,
     ) -> FailureReport {
         let mut strikes = Strikes::of(&failure.stored.case.plan.items);
-        let (mut restarts, mut backtrace) = (Restarts::default(), None);
-        let (story, output) = story(runs, failure, &mut strikes, &mut restarts, &mut backtrace).unzip();
+        let (mut restarts, mut threads, mut backtrace) = (Restarts::default(), Threads::default(), None);
+        let (story, output) = story(runs, failure, &mut strikes, &mut restarts, &mut threads, &mut backtrace).unzip();
         let output = &output.unwrap_or_default();
         let model = story.as_ref().and_then(|_| crash::model_line(runs, failure, tried));
         let has_files = restarts.follow_a_crash_with_files();
-        let block =
-            Block { failure, output, found, model, has_files, strikes: &strikes, story: story.as_ref(), replay }
-                .to_string();
+        let schedule = threads.schedule(&failure.stored.case);
+        let block = Block {
+            failure,
+            output,
+            found,
+            model,
+            schedule,
+            has_files,
+            strikes: &strikes,
+            story: story.as_ref(),
+            replay,
+        }
+        .to_string();
         let backtrace = backtrace.map(|frames| format!("sim: backtrace of the panic\n{frames}"));
-        FailureReport { story, backtrace, block }
+        FailureReport { story, backtrace, waits: threads.waits(), block }
     }
 }
 
@@ -68,6 +82,9 @@ impl fmt::Display for FailureReport {
         if let Some(backtrace) = self.backtrace.as_ref().filter(|_| !f.alternate()) {
             write!(f, "{backtrace}\n\n")?;
         }
+        if let Some(waits) = &self.waits {
+            write!(f, "{waits}\n\n")?;
+        }
         f.write_str(&self.block)
     }
 }
@@ -78,13 +95,16 @@ fn story(
     failure: &Failure,
     strikes: &mut Strikes<'_>,
     restarts: &mut Restarts,
+    threads: &mut Threads,
     backtrace: &mut Option<String>,
 ) -> Option<(Story, Vec<String>)> {
     let outcome = runs.run(&failure.stored.case).ok()?;
     let violation = outcome.violation().filter(|violation| violation.signature == failure.signature)?;
     let mut teller = StoryTeller::about(violation);
     let mut output = LastLines::before(violation);
+    threads.count(&outcome);
     let mut observe = |record: &Record| {
+        threads.observe(record);
         strikes.observe(record);
         restarts.observe(record);
         output.observe(record);

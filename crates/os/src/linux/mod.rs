@@ -12,6 +12,7 @@
 //! | `traps`, `filter` | catch the calls that bypass libc |
 //! | `panics` | reports the panics of a program, or lets it catch them |
 //! | `process` | the process of a node: the switches between its threads and the engine |
+//! | `probes` | the runtime of an instrumented build |
 //! | `turns` | the real threads, of which one runs |
 //! | `coroutines` | the threads of an executable, on one real thread |
 //! | `spaces` | the address spaces of its processes |
@@ -35,6 +36,7 @@ mod nursery;
 mod panics;
 mod patience;
 mod pinning;
+mod probes;
 mod process;
 mod real;
 mod real_files;
@@ -46,10 +48,11 @@ mod stubs;
 mod traps;
 mod turns;
 
-pub use calls::{Limits, limits};
+pub use calls::{Limits, limits, name as call_name};
 pub use loader::exec;
 pub use memory::Ended;
 pub use nursery::{Nursery, Process, serve};
 pub use panics::watch_panics;
+pub use probes::is_instrumented;
 pub use process::{exit, has_disk_error, is_inside, printed_by, tell, uptime};
 pub use startup::{arguments, copy_of_program, start_with, variables};

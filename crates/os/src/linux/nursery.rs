@@ -191,7 +191,8 @@ impl Drop for Process {
 
 /// Turns this process, a copy, into a nursery, and ends it with the engine. In each process that it forks, `main` runs with the
 /// argument of the boot. The program ends with the text that `main` returns, as part of a sentence.
-pub fn serve(main: impl FnOnce(Vec<u8>) -> String + Send) {
+// As a generic function it would be compiled with the probes of its caller, and run them outside of any turn.
+pub fn serve(main: Box<dyn FnOnce(Vec<u8>) -> String + Send + '_>) {
     // SAFETY: the calls have valid arguments. `Nursery::start` has passed the descriptor.
     let memory = unsafe {
         let nursery = libc::fork();

@@ -2,10 +2,10 @@
 
 use std::backtrace::Backtrace;
 use std::cell::{Cell, UnsafeCell};
-use std::ffi::{c_int, c_void};
+use std::ffi::{c_int, c_long, c_void};
 use std::mem::MaybeUninit;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use crate::linux::coroutines::{self, Delivery};
@@ -16,10 +16,12 @@ use crate::linux::kernel::invented::PROCESS_ID;
 use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::process::signals::Action;
 use crate::linux::kernel::process::threads::{Ending, ThreadId, Wait};
+use crate::linux::kernel::scheduler;
 use crate::linux::kernel::{Kernel, Spin};
 use crate::linux::memory::{Place, Turn};
-use crate::linux::{mappings, real, real_files, signal_stack, spaces, turns};
+use crate::linux::{mappings, probes, real, real_files, signal_stack, spaces, turns};
 use crate::message::{Answer, Boot, Exit, Output, Panic, Step};
+use crate::schedule::{Point, Waiter};
 
 /// What a thread is to the simulation.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -127,18 +129,18 @@ pub fn run(
             signal_stack::open();
             let is_caught = trap();
             ROLE.set(Role::Member);
+            if boot.schedule.is_some_and(|schedule| schedule.uses_probes) {
+                probes::start(on_probe);
+            }
             if let Err(error) = is_caught {
                 let limit = format!("needs seccomp, which this machine refuses with error {error}");
-                give_up(limit, "in Docker, use `--security-opt seccomp=unconfined`");
+                give_up(limit, "use a kernel and a container that allow filters of seccomp");
             }
             exit(Exit::failed(main(argument)));
         });
         program.expect("a process can have a second thread");
         turns::pass_to(PROCESS_ID);
-        loop {
-            // SAFETY: the call has no arguments.
-            unsafe { real::call(libc::SYS_pause, [0; 6]) };
-        }
+        turns::wait_for_ever()
     });
 }
 
@@ -273,19 +275,66 @@ pub enum Prelude {
 }
 
 /// Lets the time of a call pass.
-pub fn begin_call(prelude: Prelude) {
-    let (is_ahead, is_preempted) = with(|kernel| {
-        let is_ahead = kernel.charge(prelude != Prelude::All) && prelude != Prelude::Time;
-        (is_ahead, prelude != Prelude::Time && !is_ahead && kernel.preempt())
+pub fn begin_call(number: c_long, prelude: Prelude) {
+    let (is_ahead, turn) = with(|kernel| {
+        if probes::refill() {
+            kernel.process.threads.own().loops = 0;
+        }
+        let is_ahead = kernel.charge(prelude != Prelude::All);
+        match prelude {
+            Prelude::Time => (false, scheduler::Turn::Continues),
+            _ => (is_ahead, kernel.preempt(Point::Call(number), prelude == Prelude::All, is_ahead)),
+        }
     });
+    go_on(is_ahead, turn);
+    if prelude == Prelude::All && mappings::is_dirty() {
+        with(mappings::take_stores);
+    }
+}
+
+/// The blocks without a call after which a loop counts as endless. Each takes a nanosecond.
+const BLOCKS_MAX: u32 = 1_000_000_000;
+
+/// Lets threads switch within the code of an instrumented program.
+extern "C" fn on_probe(index: usize) {
+    let point = probes::POINTS[index];
+    let is_loop = point == Point::Loop && probes::refill();
+    // Most programs have one thread, and millions of atomic operations.
+    if !(is_loop || turns::has_several()) || !is_inside() || probes::Unprobed::is_active() {
+        return;
+    }
+    let _unprobed = probes::Unprobed::begin();
+    let (is_ahead, turn) = with(|kernel| {
+        if is_loop {
+            kernel.spend(probes::SLICE_BLOCKS.into());
+            kernel.process.threads.own().loops += 1;
+            if kernel.process.threads.own().loops == BLOCKS_MAX / probes::SLICE_BLOCKS {
+                return None;
+            }
+        }
+        let is_ahead = is_loop && kernel.is_ahead();
+        let turn = kernel.preempt(point, true, is_ahead);
+        if let (scheduler::Turn::Ends, Some(scheduler)) = (turn, &mut kernel.scheduler) {
+            scheduler.locate(probes::frames());
+        }
+        Some((is_ahead, turn))
+    })
+    .unwrap_or_else(|| fail("a thread has run a billion basic blocks without a system call"));
+    // SAFETY: the address belongs to this thread. The program may be about to read the error of its last call.
+    unsafe {
+        let errno = *libc::__errno_location();
+        go_on(is_ahead, turn);
+        *libc::__errno_location() = errno;
+    }
+}
+
+/// Lets the engine catch up, and other threads run, as the kernel has decided.
+fn go_on(is_ahead: bool, turn: scheduler::Turn) {
     if is_ahead && !exchange(true) {
         pause_for_ever();
     }
-    if is_preempted {
+    if turn == scheduler::Turn::Ends {
         switch();
-    }
-    if prelude == Prelude::All && mappings::is_dirty() {
-        with(mappings::take_stores);
     }
 }
 
@@ -312,7 +361,7 @@ pub fn spin() -> usize {
 /// Lets the other threads run before this one continues.
 pub fn give_way() {
     spin();
-    with(|kernel| kernel.process.threads.make_runnable(kernel.process.threads.running()));
+    with(Kernel::give_way);
     switch();
 }
 
@@ -363,7 +412,34 @@ fn switch() {
         let turn = turns::of(me);
         turns::pass_to(next);
         turns::wait_for(&turn);
+        if with(|kernel| kernel.is_asked) {
+            describe_threads(Some(me));
+        }
     }
+}
+
+/// Tells the engine what each thread waits for. A thread can capture only its own backtrace, so they take turns. `own` is the caller.
+fn describe_threads(own: Option<ThreadId>) -> ! {
+    static BACKTRACES: Mutex<Vec<(ThreadId, String)>> = Mutex::new(Vec::new());
+    // The backtrace reads real files.
+    ROLE.set(Role::Former);
+    let waits = with(|kernel| kernel.waits());
+    let has_backtraces = !coroutines::is_active() && waits.len() > 1;
+    let mut backtraces = BACKTRACES.lock().unwrap_or_else(PoisonError::into_inner);
+    backtraces.extend(own.filter(|_| has_backtraces).map(|own| (own, Backtrace::force_capture().to_string())));
+    let backtrace = |thread: ThreadId| backtraces.iter().find(|(known, _)| *known == thread).map(|(_, it)| it.clone());
+    if let Some((next, ..)) = waits.iter().find(|(it, waits, _)| has_backtraces && *waits && backtrace(*it).is_none()) {
+        drop(backtraces);
+        turns::pass_to(*next);
+        turns::wait_for_ever();
+    }
+    let waiters = waits.into_iter().map(|(it, _, wait)| Waiter { wait, backtrace: backtrace(it).unwrap_or_default() });
+    let waiters = waiters.collect();
+    with(|kernel| {
+        kernel.is_asked = false;
+        kernel.output(Output::Threads(waiters));
+    });
+    pause_for_ever()
 }
 
 /// Returns the next thread that can run. The engine runs until there is one.
@@ -375,6 +451,12 @@ pub fn next_thread() -> ThreadId {
             }
             return next;
         }
+        with(|kernel| {
+            if kernel.is_deadlocked() {
+                let waits: Vec<String> = kernel.waits().into_iter().map(|(.., wait)| wait).collect();
+                kernel.output(Output::Deadlocked(waits.join("; ")));
+            }
+        });
         // Naps would change the stored cases of linked programs.
         let has_napped = coroutines::is_active() && with(Kernel::nap);
         if !has_napped && !exchange(false) {
@@ -388,14 +470,18 @@ pub fn next_thread() -> ThreadId {
 /// All of it happens within the kernel, so that the calls of an allocator cannot start a second exchange.
 fn exchange(is_busy: bool) -> bool {
     let place = PLACE.get().expect("a process has a place before it runs");
-    with(|kernel| {
+    let (is_alive, is_asked) = with(|kernel| {
         mappings::take_stores(kernel);
         let answer = Answer { pause: kernel.pause(is_busy), monotonic_ns: kernel.machine.base.now() };
         let answer = postcard::to_allocvec(&answer).expect("messages are plain data");
         let mut step = Vec::new();
         place.exchange(Turn::Node, &answer, &mut step, || None).expect("only the engine ends this process");
-        kernel.step(postcard::from_bytes::<Step>(&step).expect("the engine sends steps"))
-    })
+        (kernel.step(postcard::from_bytes::<Step>(&step).expect("the engine sends steps")), kernel.is_asked)
+    });
+    if is_asked && is_alive {
+        describe_threads((role() == Role::Member).then(|| with(|kernel| kernel.process.threads.running())));
+    }
+    is_alive
 }
 
 /// The function that a new thread runs.

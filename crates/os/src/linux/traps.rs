@@ -122,7 +122,9 @@ fn detach_pages() {
         };
         let is_clock = line.ends_with("[vvar]") || line.ends_with("[vvar_vclock]");
         let is_code = line.ends_with("[vdso]");
-        if !is_clock && !is_code && (!access.ends_with('s') || line.contains("/memfd:squall")) {
+        // The second one has the coverage of an instrumented build.
+        let is_own = line.contains("/memfd:squall") || line.ends_with(".squall-blocks");
+        if !is_clock && !is_code && (!access.ends_with('s') || is_own) {
             continue;
         }
         let (len, flags) = (end - start, (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS) as usize);

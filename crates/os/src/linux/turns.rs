@@ -1,6 +1,6 @@
 //! The real threads behind those of the kernel. Each waits on a word of its own until it may run.
 
-use std::sync::atomic::{AtomicI32, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI32, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::linux::kernel::process::threads::ThreadId;
@@ -15,6 +15,13 @@ static THREADS: Mutex<Vec<(ThreadId, libc::pthread_t, Turn)>> = Mutex::new(Vec::
 /// The real id of a thread that is about to exit; 0 for none.
 static LEAVING: AtomicI32 = AtomicI32::new(0);
 
+static HAS_SEVERAL: AtomicBool = AtomicBool::new(false);
+
+/// Whether the program has ever started a thread.
+pub fn has_several() -> bool {
+    HAS_SEVERAL.load(Ordering::Relaxed)
+}
+
 fn threads() -> MutexGuard<'static, Vec<(ThreadId, libc::pthread_t, Turn)>> {
     THREADS.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -22,6 +29,7 @@ fn threads() -> MutexGuard<'static, Vec<(ThreadId, libc::pthread_t, Turn)>> {
 /// Only the kernel may call this: elsewhere the allocator could make a call, and let another thread run while the lock is held.
 pub fn add(thread: ThreadId) -> Turn {
     let turn = Turn::default();
+    HAS_SEVERAL.store(!threads().is_empty(), Ordering::Relaxed);
     threads().push((thread, 0, Arc::clone(&turn)));
     turn
 }
@@ -96,6 +104,13 @@ pub fn pass_to(thread: ThreadId) {
     unsafe {
         (*turn).store(1, Ordering::Release);
         real::wake(turn, Scope::Process);
+    }
+}
+
+pub fn wait_for_ever() -> ! {
+    loop {
+        // SAFETY: the call has no arguments.
+        unsafe { real::call(libc::SYS_pause, [0; 6]) };
     }
 }
 

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::{Bound, RangeInclusive};
 
 use crate::case::crash_model::{CRASH_MODEL, CrashModel};
+use crate::case::schedule::{DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{FINISH_NS, Knob, Spec};
 use crate::vocabulary::PPM;
 
@@ -51,6 +52,9 @@ pub(crate) const ENGINE_KNOBS: [Declared<'static>; 3] = [
 const CRASH_MODELS: Declared<'static> =
     Declared { name: CRASH_MODEL, values: 0..=CrashModel::Posix.to_knob(), off: Some(0) };
 
+/// The knobs that a case may have although its scenario does not declare them.
+const FREE: [&str; 3] = [CRASH_MODEL, DROPPED_SWITCHES, INSTRUMENTED];
+
 /// A knob that the cases of a scenario have.
 pub(crate) struct Declared<'a> {
     pub(crate) name: &'a str,
@@ -81,6 +85,7 @@ fn allowed(knob: &Knob) -> RangeInclusive<u64> {
     match knob.name.as_str() {
         FINISH_NS => 0..=u64::MAX,
         CRASH_MODEL => CRASH_MODELS.values,
+        THREAD_SCHEDULE => 0..=ThreadSchedule::Starvation.to_knob(),
         name if is_choice(name) && name.ends_with("_ppm") => 0..=u64::from(PPM),
         name if is_choice(name) => 0..=u64::MAX,
         _ => knob.values.clone(),
@@ -106,15 +111,19 @@ impl<'a> Knobs<'a> {
         let mut absent = self.absent(values).peekable();
         // The search is slow, and shrinking validates thousands of short runs.
         let is_suspect = absent.peek().is_some() || values.len() > self.0.len();
-        let is_free = |name: &str| name == CRASH_MODEL || is_fingerprint(name);
+        let is_free = |name: &str| FREE.contains(&name) || is_fingerprint(name);
         let unknown =
             values.keys().find(|name| is_suspect && !is_free(name) && self.0.iter().all(|knob| knob.name != *name));
         let outside = |knob @ Declared { name, values: range, .. }: &Declared<'_>| {
             let value = values.get(*name).filter(|value| !knob.allows(**value))?;
             Some(format!("knob `{name}` is {value}: expected {} to {}", range.start(), range.end()))
         };
+        let lacks_build = is_suspect
+            && values.get(INSTRUMENTED).is_some_and(|value| *value > 0)
+            && self.0.iter().all(|knob| knob.name != INSTRUMENTED);
         unknown
             .map(|name| format!("unknown knob `{name}`"))
+            .or_else(|| lacks_build.then(|| "the case needs the build of `cargo squall --instrument`".to_owned()))
             .or_else(|| absent.find(|knob| knob.off.is_none()).map(|knob| format!("knob `{}` is missing", knob.name)))
             .or_else(|| self.0.iter().find_map(outside))
             .or_else(|| outside(&CRASH_MODELS))
@@ -124,7 +133,8 @@ impl<'a> Knobs<'a> {
     pub(crate) fn complete(&self, values: &mut BTreeMap<String, u64>) {
         let from_fingerprints = values.range::<str, _>((Bound::Included(FINGERPRINT_PREFIX), Bound::Unbounded));
         let fingerprints = from_fingerprints.take_while(|(name, _)| is_fingerprint(name)).count();
-        if values.len() < self.0.len() + usize::from(values.contains_key(CRASH_MODEL)) + fingerprints {
+        let free = FREE.iter().filter(|name| values.contains_key(**name)).count();
+        if values.len() < self.0.len() + free + fingerprints {
             for knob in &self.0 {
                 knob.off.into_iter().for_each(|off| _ = values.entry(knob.name.to_owned()).or_insert(off));
             }

@@ -7,6 +7,7 @@ pub(crate) mod fault;
 pub(crate) mod knobs;
 pub(crate) mod moment;
 pub(crate) mod plan;
+pub(crate) mod schedule;
 mod size;
 pub(crate) mod spec;
 mod stream;
@@ -22,6 +23,7 @@ use crate::case::crash_model::{CRASH_MODEL, CrashModel};
 use crate::case::fault::{FaultKind, Harm};
 use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM, is_choice};
 use crate::case::plan::{Item, Plan};
+use crate::case::schedule::{THREAD_SCHEDULE, ThreadSchedule};
 use crate::vocabulary::{NodeId, PPM, Salts, Seed, Time};
 
 /// One concrete run, as data.
@@ -249,6 +251,11 @@ impl Case {
     /// Returns the model that the knob [`CRASH_MODEL`] selects, if it selects one.
     pub fn crash_model(&self) -> Option<CrashModel> {
         CrashModel::from_knob(*self.knobs.get(CRASH_MODEL)?)
+    }
+
+    /// Returns the policy that the knob [`THREAD_SCHEDULE`] selects, if it selects one.
+    pub fn thread_schedule(&self) -> Option<ThreadSchedule> {
+        ThreadSchedule::from_knob(*self.knobs.get(THREAD_SCHEDULE)?)
     }
 
     /// Returns the [choices](crate::CHOICE_PREFIX) that are on, with their values.

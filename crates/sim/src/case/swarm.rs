@@ -12,6 +12,7 @@ use crate::case::bursts::Bursts;
 use crate::case::fault::{Family, Fault, FaultKind, Harm, TargetShape};
 use crate::case::knobs::{ENGINE_KNOBS, is_choice};
 use crate::case::plan::{Heal, Item, Plan, Point, Target, When};
+use crate::case::schedule::{THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{Expansion, Knob, Scale, Spec};
 use crate::case::stream::Stream;
 use crate::case::{Case, ClientLoad, Disks, Network, Workload};
@@ -148,7 +149,9 @@ impl<'a> Draw<'a> {
             Scale::Linear => stream.between(&values),
             Scale::Octaves => stream.octaves(&values),
         };
-        (knob.name.clone(), value)
+        let starves = knob.name == THREAD_SCHEDULE && value == ThreadSchedule::Starvation.to_knob();
+        let is_excluded = starves && !self.spec.allows(FaultKind::Pause, self.expansion);
+        (knob.name.clone(), if is_excluded { ThreadSchedule::RandomWalk.to_knob() } else { value })
     }
 
     fn engine_knobs(&self) -> [(String, u64); ENGINE_KNOBS.len()] {

@@ -3,6 +3,7 @@
 mod ci;
 mod hidden;
 mod place;
+mod probes;
 
 use std::path::Path;
 use std::process::Command;

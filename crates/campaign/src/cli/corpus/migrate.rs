@@ -30,6 +30,10 @@ impl Context<'_> {
                 return Ok(Exit::Corpus);
             }
         };
+        if let Some(reason) = corpus::skipped(scenario, &stored) {
+            print_line!("{shown}: {reason}");
+            return Ok(Exit::Clean);
+        }
         match migrate(&Runs { scenario, watchdog: &self.watchdog }, &stored) {
             Migration::Updated { stored, mut changes, fails } => {
                 let still = if fails && stored.expect == Expect::Pass { "; it still fails" } else { "" };

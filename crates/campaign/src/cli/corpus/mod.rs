@@ -78,6 +78,10 @@ impl Context<'_> {
                 return Exit::Corpus;
             }
         };
+        if let Some(reason) = corpus::skipped(scenario, &stored) {
+            print_line!("{shown}: {reason}");
+            return Exit::Clean;
+        }
         stored.case.ignored_properties.extend(ignored.iter().cloned());
         let runs = Runs { scenario, watchdog: &self.watchdog };
         match corpus::judge(&runs, &stored) {

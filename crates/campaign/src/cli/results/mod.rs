@@ -206,6 +206,11 @@ impl Results {
         }
     }
 
+    /// Adds a field to the JSON.
+    pub fn insert(&mut self, name: &str, value: Value) {
+        self.heading.insert(name.to_owned(), value);
+    }
+
     /// Whether a scenario has results.
     pub fn has(&self, scenario: &str) -> bool {
         self.scenarios.iter().any(|it| it.name == scenario)

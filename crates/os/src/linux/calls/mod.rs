@@ -50,7 +50,7 @@ use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::invented::UPTIME_NS;
 use crate::linux::kernel::options;
 use crate::linux::process::{Prelude, begin_call, give_up, handle_signals, is_inside, refuse, uptime, with};
-use crate::linux::real;
+use crate::linux::{probes, real};
 
 /// The calls that the real kernel answers. They concern only the memory and the threads of the process.
 pub const PASSED: [c_long; 8] = [
@@ -65,14 +65,15 @@ pub const PASSED: [c_long; 8] = [
 ];
 
 /// The same for operations of `prctl`.
-pub const PASSED_CONTROLS: [c_int; 5] =
-    [libc::PR_SET_NAME, libc::PR_GET_NAME, libc::PR_SET_VMA, libc::PR_SET_THP_DISABLE, libc::PR_GET_THP_DISABLE];
+pub const PASSED_CONTROLS: [c_int; 4] =
+    [libc::PR_GET_NAME, libc::PR_SET_VMA, libc::PR_SET_THP_DISABLE, libc::PR_GET_THP_DISABLE];
 
 /// Simulates a system call of the running thread. For an executable it returns [`RESTART`] if the call begins again after a handler.
 ///
 /// # Safety
 /// The program must allow what this call does to its memory on Linux.
 pub unsafe fn simulate(number: c_long, raw: [usize; 6]) -> Result<usize, Errno> {
+    let _unprobed = probes::Unprobed::begin();
     // SAFETY: the caller vouches for the arguments. An allocator makes these calls with its lock held, so no other thread may run.
     unsafe {
         match number {
@@ -82,16 +83,22 @@ pub unsafe fn simulate(number: c_long, raw: [usize; 6]) -> Result<usize, Errno> 
             {
                 return real::result(real::call(number, raw));
             }
+            libc::SYS_prctl if raw[0] as c_int == libc::PR_SET_NAME => {
+                return real::result(real::call(number, raw)).inspect(|_| threads::note_name(Pointer::new(raw[1])));
+            }
             _ => {}
         }
     }
     // SAFETY: the caller vouches for the arguments.
     let arguments = raw.map(|argument| unsafe { Argument::new(argument) });
-    begin_call(match number {
-        libc::SYS_rt_sigprocmask | libc::SYS_mmap => Prelude::Time,
-        libc::SYS_clock_gettime | libc::SYS_getrandom => Prelude::Threads,
-        _ => Prelude::All,
-    });
+    begin_call(
+        number,
+        match number {
+            libc::SYS_rt_sigprocmask | libc::SYS_mmap => Prelude::Time,
+            libc::SYS_clock_gettime | libc::SYS_getrandom => Prelude::Threads,
+            _ => Prelude::All,
+        },
+    );
     loop {
         let result = match number {
             // SAFETY: the caller vouches for the arguments.

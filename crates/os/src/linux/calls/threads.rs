@@ -1,4 +1,4 @@
-//! Futexes, on which all locks wait.
+//! Futexes, on which all locks wait, and the names of threads.
 
 use std::ffi::c_int;
 
@@ -34,6 +34,7 @@ pub fn futex(
     }
     let wake = |count: usize| {
         with(|kernel| {
+            kernel.process.threads.note_wake(word.number(), word.read().ok());
             // Another process can have the page at another address. If it is another page, the wake-up is spurious, as Linux allows.
             let is_alike = |at: usize| at % PAGE_LEN == word.number() % PAGE_LEN;
             for other in kernel.others.iter_mut().filter(|_| operation & libc::FUTEX_PRIVATE_FLAG == 0) {
@@ -49,7 +50,11 @@ pub fn futex(
             if word.read::<u32>()? != value {
                 return Err(libc::EAGAIN);
             }
-            if with(|kernel| kernel.machine.base.choices.strikes(Choice::SpuriousWake).is_some()) {
+            let is_spurious = with(|kernel| {
+                kernel.process.threads.own().expected = value;
+                kernel.machine.base.choices.strikes(Choice::SpuriousWake).is_some()
+            });
+            if is_spurious {
                 return Ok(spin());
             }
             match wait(Wait { on: Awaited::Futex(word.number(), bits), until, breaks: Breaks::ForHandlers }) {
@@ -71,4 +76,12 @@ pub fn futex(
         libc::FUTEX_WAKE_OP..=libc::FUTEX_LOCK_PI2 => Err(Limit::FutexOperation.into()),
         _ => Err(libc::ENOSYS),
     }
+}
+
+/// Notes the name that the real kernel has just accepted for the running thread.
+pub fn note_name(text: Pointer) {
+    let mut name = [0; 16];
+    let bytes = (0..name.len() - 1).map_while(|at| text.at(at).read::<u8>().ok().filter(|byte| *byte != 0));
+    name.iter_mut().zip(bytes).for_each(|(into, byte)| *into = byte);
+    with(|kernel| kernel.name_thread(name));
 }

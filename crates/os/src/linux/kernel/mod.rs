@@ -5,6 +5,7 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the passing of time, and the exchange with the engine |
+//! | `scheduler`, `waits` | the choice of the next thread; deadlocks |
 //! | `family` | the births and deaths of processes |
 //! | `process` | descriptors, threads, signals and limits |
 //! | `machine` | open objects and epoll, with all that follows |
@@ -26,8 +27,10 @@ pub mod net;
 pub mod options;
 mod pipe;
 pub mod process;
+pub mod scheduler;
 pub mod socket;
 pub mod unix;
+mod waits;
 
 use std::ffi::c_int;
 use std::iter::once;
@@ -42,6 +45,7 @@ use self::machine::{Kind, Machine};
 use self::process::signals::{BY_KERNEL, BY_KILL, Signal};
 use self::process::threads::{Awaited, Breaks, Ending, ThreadId, Wait};
 use self::process::{Descriptor, Process, ProcessId};
+use self::scheduler::Scheduler;
 use crate::choice::Choice;
 use crate::disk::ROOT;
 use crate::message::{Boot, Input, Output, Pause, Step, Stream, Time};
@@ -70,12 +74,12 @@ pub struct Kernel {
     polls: u32,
     /// The calls since the timers were last looked at.
     deferred: u32,
-    /// The random numbers for the order of threads and the time of calls.
+    /// The random numbers for the time of calls, and for the order of threads without a scheduler.
     order: Random,
+    pub scheduler: Option<Scheduler>,
+    /// Whether the engine has asked for a description of the threads.
+    pub is_asked: bool,
 }
-
-/// A thread gives way at one of this many calls, on average.
-const CALLS_PER_TURN: u64 = 8;
 
 /// The time of a call. It varies, so that nodes which seed their generators from a clock differ.
 const CALL_NS: std::ops::Range<u64> = 50..250;
@@ -128,11 +132,15 @@ impl Kernel {
             polls: 0,
             deferred: 0,
             order,
+            scheduler: boot.schedule.map(|schedule| Scheduler::new(schedule, boot.seed)),
+            is_asked: false,
         };
+        kernel.expect_heal(boot.until_heal_ns);
         kernel.machine.files.hold(ROOT);
         let main = kernel.add_thread();
         kernel.process.threads.make_runnable(main);
         kernel.next_thread();
+        kernel.process.threads.own().name[..4].copy_from_slice(b"main");
         let stdin = if boot.has_input {
             let [reader, writer] = kernel.machine.open_pipe(0);
             kernel.input = Some(writer);
@@ -233,9 +241,11 @@ impl Kernel {
         let time_ns = CALL_NS.start + self.order.draw() % (CALL_NS.end - CALL_NS.start);
         self.spend(time_ns);
         self.deferred = if defers { (self.deferred + 1) % DEFERRED_MAX } else { 0 };
-        if self.deferred > 0 {
-            return false;
-        }
+        self.deferred == 0 && self.is_ahead()
+    }
+
+    /// Lets the timers expire. Returns whether the engine must catch up.
+    pub fn is_ahead(&mut self) -> bool {
         self.expire();
         self.machine.base.now() - self.stepped_ns > AHEAD_MAX_NS
     }
@@ -317,19 +327,6 @@ impl Kernel {
         None
     }
 
-    /// Lets the next thread run, of any process. None if all wait.
-    pub fn next_thread(&mut self) -> Option<ThreadId> {
-        let mut index = self.order.draw().checked_rem(self.runnable())?;
-        // Each exchange brings the next candidate to the front.
-        let mut others = self.others.iter_mut();
-        while let Some(rest) = index.checked_sub(self.process.threads.runnable()) {
-            std::mem::swap(&mut self.process, others.next().expect("some process has this thread"));
-            index = rest;
-        }
-        self.others.retain(Process::is_alive);
-        Some(self.process.threads.next(index))
-    }
-
     fn runnable(&self) -> u64 {
         self.processes().map(|process| process.threads.runnable()).sum()
     }
@@ -354,15 +351,6 @@ impl Kernel {
         base.time = Time { monotonic_ns: end, wall_ns: base.time.wall_ns + (end - base.now()) };
         self.expire();
         true
-    }
-
-    /// Sometimes lets another thread run before a call. Returns whether there is one.
-    pub fn preempt(&mut self) -> bool {
-        let preempts = self.runnable() > 0 && self.order.draw().is_multiple_of(CALLS_PER_TURN);
-        if preempts {
-            self.process.threads.make_runnable(self.process.threads.running());
-        }
-        preempts
     }
 
     pub fn output(&mut self, output: Output) {
@@ -390,7 +378,10 @@ impl Kernel {
         let alarm = self.processes().filter_map(|it| Some(self.machine.base.look_at(it.alarm.next?))).min();
         let deadlines = [self.machine.deadline(), self.deadline(), alarm, is_busy.then(|| self.machine.base.now())];
         let (has_children, machine) = (self.processes().count() > 1, &mut self.machine);
+        let (switch_count, switches) = self.scheduler.as_mut().map(Scheduler::take_switches).unwrap_or_default();
         Pause {
+            switch_count,
+            switches,
             deadline_ns: deadlines.into_iter().flatten().min(),
             outputs: std::mem::take(&mut machine.base.outputs),
             struck: std::mem::take(&mut machine.base.choices.struck),
@@ -400,12 +391,13 @@ impl Kernel {
     }
 
     /// Continues at a later time. Returns false once the process has ended.
-    pub fn step(&mut self, Step { time, trouble, inputs }: Step) -> bool {
+    pub fn step(&mut self, Step { time, trouble, until_heal_ns, inputs }: Step) -> bool {
         self.machine.files.trouble = trouble;
         // The time of its calls has brought the node ahead of the engine.
         let ahead_ns = self.machine.base.now().saturating_sub(time.monotonic_ns);
         self.machine.base.time = Time { monotonic_ns: time.monotonic_ns + ahead_ns, wall_ns: time.wall_ns + ahead_ns };
         (self.stepped_ns, self.engine_ns) = (self.machine.base.now(), time.monotonic_ns);
+        self.expect_heal(until_heal_ns);
         for input in inputs {
             (self.reads, self.polls) = (0, 0);
             self.wake(Awaited::Input);
@@ -451,6 +443,7 @@ impl Kernel {
                 self.end_process();
                 self.machine.close_all();
             }
+            Input::Describe => self.is_asked = true,
             Input::HandOver => self.output(Output::Remains(self.machine.remains())),
         }
     }

@@ -147,19 +147,19 @@ fn call(number: c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
 }
 
 /// Lets the time of `fork` or `execve` pass. Signals come first: otherwise a child could be born after the kill of its group.
-fn begin_change() -> Result<(), Errno> {
-    begin_call(Prelude::All);
+fn begin_change(number: c_long) -> Result<(), Errno> {
+    begin_call(number, Prelude::All);
     handle_signals();
     if coroutines::has_due_handlers() { Err(RESTART) } else { Ok(()) }
 }
 
 fn fork(arguments: [usize; 6]) -> Result<usize, Errno> {
-    begin_change().and_then(|()| processes::start(arguments, leave))
+    begin_change(libc::SYS_clone).and_then(|()| processes::start(arguments, leave))
 }
 
 /// Carries out `execve`. The new program finds the result in a register that it does not use.
 fn exec(arguments: [usize; 6]) -> Result<usize, Errno> {
-    begin_change()?;
+    begin_change(libc::SYS_execve)?;
     let program = processes::read_program(arguments)?;
     with(|kernel| coroutines::outlive(kernel.process.threads.alive.keys().copied(), kernel.process.ties.id));
     let guest = program.start().unwrap_or_else(|_| kill(libc::SIGSEGV));

@@ -91,6 +91,13 @@ pub trait Process: Sized + 'static {
         let _ = (machine, uptime);
         Self::boot(io)
     }
+
+    /// Returns a line for each thread, with the thing that it waits for. The engine asks in a traced run that ends without progress.
+    /// The process gets no input after that.
+    fn threads(process: &mut Self) -> Vec<String> {
+        let _ = process;
+        Vec::new()
+    }
 }
 
 /// The end of a process, for [`Process::on_stop`].

@@ -7,7 +7,7 @@ use std::ops::{Deref, DerefMut, RangeInclusive};
 use std::time::Duration;
 
 use super::{Called, Hosted, Input, PlainEvent, Slot, State, World};
-use crate::engine::process::{Effect, Stop};
+use crate::engine::process::{Effect, Process, Stop};
 use crate::engine::system::Types;
 use crate::engine::tickets::Ticket;
 use crate::event::Event;
@@ -36,6 +36,8 @@ pub(crate) trait Shell {
     fn drop_held(&mut self, slot: Slot) -> bool;
     /// Drops a process.
     fn drop_process(&mut self, slot: Slot);
+    /// Returns [`Process::threads`].
+    fn threads(&mut self, slot: Slot) -> Vec<String>;
 
     /// States the facts of the current sync. Then it sends the messages held for these requests on one file, or discards them.
     fn release(&mut self, slot: Slot, requests: RangeInclusive<Request>, result: Result<(), DiskError>);
@@ -134,6 +136,14 @@ impl<S: Types> Shell for World<S> {
 
     fn drop_process(&mut self, slot: Slot) {
         self.residents[slot].process = Hosted::Gone;
+    }
+
+    fn threads(&mut self, slot: Slot) -> Vec<String> {
+        match &mut self.residents[slot].process {
+            Hosted::Node(node) => Process::threads(node),
+            Hosted::Client(client) => Process::threads(client),
+            Hosted::Gone => Vec::new(),
+        }
     }
 
     fn release(&mut self, slot: Slot, requests: RangeInclusive<Request>, result: Result<(), DiskError>) {

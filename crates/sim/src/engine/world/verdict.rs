@@ -1,8 +1,10 @@
 //! Failures that the engine itself finds: limits, panics, refusals, stops, and missing progress.
 
 use super::{Phase, Shell, Slot, State};
+use crate::case::schedule::THREAD_NOTE;
 use crate::case::spec::FaultClass;
-use crate::engine::panics::{NOT_SIMULATED, Panicked};
+use crate::engine::panics::{DEADLOCK, Panicked};
+use crate::event::Event;
 use crate::judge::check::{Class, Violation};
 use crate::judge::property::Finding;
 use crate::judge::survival::{Recoverable, Service};
@@ -75,14 +77,16 @@ impl dyn Shell {
     #[cold]
     pub(super) fn fail_by_panic(&mut self, slot: Slot, panicked: Panicked) {
         self.abandon();
-        let (id, Panicked { file, line, message, is_limit }) = (self.id(slot), panicked);
-        let (signature, explanation) = match (is_limit, file.as_str()) {
-            (true, _) => (NOT_SIMULATED, format!("{id} {message}")),
-            (false, "") => ("sim::panic", format!("{id} failed: {message}")),
-            (false, _) => ("sim::panic", format!("{id} panicked at {file}:{line}: {message}")),
+        let (id, Panicked { file, line, message, signature }) = (self.id(slot), panicked);
+        let (signature, explanation) = match (signature, file.as_str()) {
+            (Some(signature), _) => (signature, format!("{id} {message}")),
+            (None, "") => ("sim::panic", format!("{id} failed: {message}")),
+            (None, _) => ("sim::panic", format!("{id} panicked at {file}:{line}: {message}")),
         };
         let violation = self.observer.violation(Class::Panic, signature, explanation);
-        self.observer.fail(Violation { identity: format!("{file}: {message}"), node: Some(id), ..violation });
+        // Other threads stand by in each run with the same deadlock.
+        let identity = if signature == DEADLOCK { String::new() } else { format!("{file}: {message}") };
+        self.observer.fail(Violation { identity, node: Some(id), ..violation });
     }
 
     /// Handles overdue progress. It is a failure only if the healed core could have made it.
@@ -99,9 +103,20 @@ impl dyn Shell {
             Recoverable::Yes => {
                 let violation = self.observer.violation_of(Class::Liveness, finding);
                 self.observer.fail(violation);
+                if self.observer.is_tracing() {
+                    self.note_threads();
+                }
             }
             Recoverable::No(reason) => self.stuck = Some(Stuck::Unrecoverable(reason)),
             Recoverable::Unknown => self.stuck = Some(Stuck::Unknown(finding.flaw.explanation)),
+        }
+    }
+
+    fn note_threads(&mut self) {
+        for slot in 0..self.hosts.len() {
+            for line in self.threads(slot) {
+                self.note(slot, &Event::Note { text: format!("{THREAD_NOTE}{line}") });
+            }
         }
     }
 

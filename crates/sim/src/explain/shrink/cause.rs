@@ -9,6 +9,7 @@
 //! | without faults and operations | fails | end with a waiting operation if the original does, or else keep all operations |
 
 use crate::case::knobs::is_choice;
+use crate::case::schedule::{THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::{Case, Disks, Network, Workload};
 use crate::engine::outcome::Outcome;
 use crate::judge::check::Class;
@@ -66,12 +67,15 @@ pub(super) fn lacks_progress(outcome: &Outcome) -> bool {
     outcome.violation().is_some_and(|shown| matches!(shown.class, Class::Liveness | Class::Limit))
 }
 
-/// Returns the case without planned and random faults, and without choices.
+/// Returns the case without planned and random faults, and without choices and starvation.
 pub(super) fn without_faults(case: &Case) -> Case {
     let network = Network::calm(case.network.latency_min_ns..=case.network.latency_max_ns);
     let mut calm = Case { network, disks: Disks::default(), ..case.clone() };
     calm.plan.items.clear();
     calm.knobs.iter_mut().filter(|(name, _)| is_choice(name)).for_each(|(_, value)| *value = 0);
+    if case.thread_schedule() == Some(ThreadSchedule::Starvation) {
+        calm.knobs.insert(THREAD_SCHEDULE.to_owned(), ThreadSchedule::RandomWalk.to_knob());
+    }
     calm
 }
 

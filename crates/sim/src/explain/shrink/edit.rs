@@ -8,6 +8,7 @@ use crate::case::fault::{Fate, Fault, FaultKind};
 use crate::case::knobs::UNSYNCED_KEPT_PPM;
 use crate::case::moment::{ON_RECOVERY, ON_SYNC};
 use crate::case::plan::{Item, ItemOutcome, Point, Target, When};
+use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, SWITCHES};
 use crate::case::{Case, ClientLoad, Network};
 use crate::engine::outcome::{Fates, Outcome};
 use crate::vocabulary::{Domain, Hex, NodeId, OperationId, PPM, Time};
@@ -60,6 +61,8 @@ pub(super) enum Edit {
     Knob(String, u64),
     /// Turns a choice of the operating system off.
     DropChoice(String),
+    /// Removes these [buckets](DROPPED_SWITCHES) of the switches between threads.
+    DropSwitches(u64),
     /// Simplifies the time of the heal, in nanoseconds.
     Heal(u64),
     /// Ends the safety phase at this time, in nanoseconds. It may be far earlier.
@@ -143,6 +146,11 @@ impl Best {
     /// Returns whether the case fails before its heal, or nothing before its first run.
     pub(super) fn fails_before_heal(&self) -> Option<bool> {
         self.outcome.as_ref().map(|outcome| outcome.time < self.case.plan.heal.at_ns)
+    }
+
+    /// Returns the number of switches between threads.
+    pub(super) fn switches(&self) -> u64 {
+        self.outcome.as_ref().map_or(0, switches)
     }
 
     /// Returns the times of all strikes.
@@ -233,6 +241,7 @@ impl Edit {
                 case.knobs.get_mut(name).into_iter().for_each(|knob| simplify(knob, *value));
             }
             Edit::DropChoice(name) => case.knobs.get_mut(name).into_iter().for_each(|knob| *knob = 0),
+            Edit::DropSwitches(buckets) => drop_switches(case, *buckets, best),
             Edit::Heal(nanos) => {
                 let mut at_ns = case.plan.heal.at_ns.as_nanos();
                 simplify(&mut at_ns, *nanos);
@@ -244,6 +253,11 @@ impl Edit {
             Edit::All(edits) => edits.iter().for_each(|edit| edit.apply(case, best)),
         }
     }
+}
+
+/// Returns the number of switches between threads.
+pub(super) fn switches(outcome: &Outcome) -> u64 {
+    outcome.reached.get(SWITCHES).copied().unwrap_or(0)
 }
 
 /// Returns the case with other salts for latencies, disks and the draws of processes.
@@ -274,6 +288,15 @@ fn strike_from(item: &mut Item, at: Time) {
 fn advance(item: &mut Item, by_ns: u64) {
     let (When::At { at_ns: time } | When::On { from_ns: time, .. }) = &mut item.when;
     *time = Time::from_nanos(time.as_nanos().saturating_sub(by_ns));
+}
+
+fn drop_switches(case: &mut Case, buckets: u64, best: &Best) {
+    let dropped = case.knobs.get(DROPPED_SWITCHES).unwrap_or(&0) | buckets;
+    // A full byte removes all switches, and so does the removal of the last one. The first edit of the pass tries that.
+    let leaves_some = !dropped.to_le_bytes().contains(&u8::MAX) && best.switches() > 1;
+    if leaves_some || (buckets == ALL_SWITCHES && best.switches() > 0) {
+        case.knobs.insert(DROPPED_SWITCHES.to_owned(), dropped);
+    }
 }
 
 fn drop_kind(case: &mut Case, kind: FaultKind) {

@@ -11,6 +11,7 @@ use crate::case::fault::{Fate, Fault, FaultKind};
 use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM, is_choice, is_fingerprint};
 use crate::case::moment::{Moment, ON_RECOVERY};
 use crate::case::plan::{Item, Point, When};
+use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, THREAD_SCHEDULE};
 use crate::case::spec::{FINISH_NS, Spec};
 use crate::case::{Case, ClientLoad, Network};
 use crate::vocabulary::{NodeId, PPM, Time};
@@ -24,6 +25,10 @@ pub(super) enum Pass {
     Calm,
     /// Turns choices of the operating system off.
     Choices,
+    /// Removes all switches between threads.
+    NoSwitches,
+    /// Removes more and more of them. This comes last: with few switches left, a retry under other salts hardly ever fails.
+    Switches,
     /// Keeps only the items of one kind.
     OneKind,
     /// Keeps only the items that struck last.
@@ -92,6 +97,8 @@ impl Pass {
             Pass::Idle => idle(best),
             Pass::Calm => vec![calm(case)],
             Pass::Choices => choices(case),
+            Pass::NoSwitches => vec![Edit::DropSwitches(ALL_SWITCHES)],
+            Pass::Switches => switches(),
             Pass::OneKind => one_kind(best),
             Pass::Latest => latest(best),
             Pass::Alone => alone(best),
@@ -176,6 +183,14 @@ fn choices(case: &Case) -> Vec<Edit> {
     let each: Vec<Edit> = case.choices().map(|(name, _)| Edit::DropChoice(name.to_owned())).collect();
     let all = (each.len() > 1).then(|| Edit::All(each.clone()));
     all.into_iter().chain(each).collect()
+}
+
+/// Removes all switches, and then for each byte of the knob its halves and its single buckets.
+fn switches() -> Vec<Edit> {
+    let of_byte =
+        |shift| [0x0f, 0xf0].into_iter().chain((0..8).map(|bit| 1 << bit)).map(move |bits: u64| bits << shift);
+    let buckets = (0..ALL_SWITCHES.count_ones()).step_by(8).flat_map(of_byte);
+    [ALL_SWITCHES].into_iter().chain(buckets).map(Edit::DropSwitches).collect()
 }
 
 /// Keeps only one kind of items, if there are many: the fewest first.
@@ -351,8 +366,9 @@ fn knobs(case: &Case, spec: &Spec) -> Vec<Edit> {
     // by a later pass, for ever.
     let is_fault_free = |(name, value): &(&String, &u64)| *name == UNSYNCED_KEPT_PPM && **value == u64::from(PPM);
     // After the fix of the bug, the case must still wait for the last reads of its clients. A choice is only on or off.
-    // No crash model is simpler than another.
-    let is_fixed = |name: &str| name == FINISH_NS || name == CRASH_MODEL || is_choice(name) || is_fingerprint(name);
+    // No crash model or schedule is simpler than another.
+    let fixed = [FINISH_NS, CRASH_MODEL, THREAD_SCHEDULE, DROPPED_SWITCHES];
+    let is_fixed = |name: &str| fixed.contains(&name) || is_choice(name) || is_fingerprint(name);
     case.knobs.iter().filter(|knob| !is_fault_free(knob) && !is_fixed(knob.0)).flat_map(edits).collect()
 }
 

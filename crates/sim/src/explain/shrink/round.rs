@@ -26,7 +26,9 @@ impl Round {
     pub(super) fn passes(self) -> &'static [Pass] {
         use Pass::*;
         match self {
-            Round::Sketch => &[Idle, Choices, Calm, OneKind, Latest, Kinds, Items, Earlier, Idle, Clients, First],
+            Round::Sketch => {
+                &[Idle, Choices, Calm, OneKind, Latest, Kinds, Items, Earlier, Idle, Clients, First, NoSwitches]
+            }
             Round::Thorough => &[
                 Idle,
                 Choices,
@@ -49,8 +51,11 @@ impl Round {
                 Latencies,
                 StatedLatencies,
                 Salts,
+                Switches,
             ],
-            Round::Plain => &[Idle, Choices, Kinds, Nodes, Clients, Items, Triggers, Operations, Numbers, Salts],
+            Round::Plain => {
+                &[Idle, Choices, Kinds, Nodes, Clients, Items, Triggers, Operations, Numbers, Salts, Switches]
+            }
         }
     }
 

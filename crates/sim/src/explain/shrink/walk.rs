@@ -1,6 +1,6 @@
 //! The position of the search. Rounds of passes follow each other, until no pass of a round succeeds.
 
-use super::edit::{Best, Edit, salted};
+use super::edit::{Best, Edit, salted, switches};
 use super::pass::Pass;
 use super::round::Round;
 use super::size::Size;
@@ -136,11 +136,15 @@ impl Walk {
     }
 
     /// Whether to accept a candidate with the same failure. Turning network faults into items must not change the run
-    /// at all, so the digest must be equal too.
+    /// at all, so the digest must be equal too. The removal of some switches can cause more others.
     pub(super) fn accepts(&self, best: &Best, outcome: &Outcome) -> bool {
         let Some(before) = &best.outcome else { return true };
         let is_all_stated = before.fates.as_ref().is_some_and(|fates| fates.complete);
-        self.pass() != Some(Pass::Fates) || !is_all_stated || before.digest == outcome.digest
+        match self.pass() {
+            Some(Pass::Fates) => !is_all_stated || before.digest == outcome.digest,
+            Some(Pass::NoSwitches | Pass::Switches) => switches(outcome) < switches(before),
+            _ => true,
+        }
     }
 
     fn pass(&self) -> Option<Pass> {

@@ -30,19 +30,23 @@ mod stuck;
 use std::cmp::Ordering;
 use std::fmt;
 
-use crate::event::Record;
+use crate::case::schedule::SWITCH_NOTE;
+use crate::event::{Event, Record};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::Time;
 
 use events::Events;
 use gather::Gathered;
-use phrase::{phrase_losses, wrapped};
+use phrase::{phrase_losses, phrase_text, wrapped};
 
 /// The maximum number of lines of a printed story: one screen.
 pub const STORY_LINES_MAX: usize = 24;
 
 /// The heading, and the line that counts the omitted lines.
 const FRAME_LINES: usize = 2;
+
+/// A story shows the switches between threads if the run has at most so many. Among more, nobody knows those that matter.
+const SWITCHES_MAX: usize = 6;
 
 /// The events that led to a violation, in order of time.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -81,25 +85,43 @@ pub enum Part {
 pub struct StoryTeller {
     violation: Violation,
     gathered: Gathered,
+    /// The number of records so far.
+    heard: u64,
+    /// The first switches between threads.
+    switches: Vec<Draft>,
 }
 
 impl StoryTeller {
     /// Creates a teller for this violation. It needs all records of the run with the violation, from the start.
     pub fn about(violation: &Violation) -> StoryTeller {
-        StoryTeller { violation: violation.clone(), gathered: Gathered::about(violation) }
+        StoryTeller {
+            violation: violation.clone(),
+            gathered: Gathered::about(violation),
+            heard: 0,
+            switches: Vec::new(),
+        }
     }
 
     /// Adds one record. The memory use is bounded for runs of any length.
     pub fn hear(&mut self, record: &Record) {
         self.gathered.add(record);
+        if let Event::Note { text } = &record.what
+            && let Some(switch) = text.strip_prefix(SWITCH_NOTE).filter(|_| self.switches.len() <= SWITCHES_MAX)
+        {
+            self.switches.push(Draft::of(self.heard, record, Rank::Disruption, 0, phrase_text(record.node, switch)));
+        }
+        self.heard += 1;
     }
 
     /// Builds the story from the added records.
     pub fn tell(self) -> Story {
-        let drafts = match self.violation.class {
+        let mut drafts = match self.violation.class {
             Class::Safety | Class::Panic => slice::drafts(&self.violation, self.gathered),
             Class::Liveness | Class::Limit => stuck::drafts(&self.violation, self.gathered),
         };
+        if self.switches.len() <= SWITCHES_MAX {
+            drafts.extend(self.switches);
+        }
         Story::of(drafts)
     }
 }
@@ -224,7 +246,7 @@ mod tests {
     use super::*;
     use crate::case::fault::{Fault, FaultKinds};
     use crate::case::plan::{Item, Target, When};
-    use crate::event::{Causes, Death, DiskEvent, Event, Input, PlanEvent, ProcessEvent, Stated, Taken, TracedEvent};
+    use crate::event::{Causes, Death, DiskEvent, Input, PlanEvent, ProcessEvent, Stated, Taken, TracedEvent};
     use crate::judge::check::Witness;
     use crate::vocabulary::{Digest, Hex, NodeId, OperationId, Request, below, mix};
 

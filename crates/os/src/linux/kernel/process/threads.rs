@@ -1,9 +1,9 @@
 //! The threads of a process, of which one runs at a time.
 //!
-//! A thread runs until it waits, or gives way. Then a random other one continues. If all wait, the process hands over to the
+//! A thread runs until it waits, or gives way. Then the scheduler picks another one. If all wait, the process hands over to the
 //! engine. So the interleaving depends on the seed, and not on the real scheduler.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::choice::Choice;
 use crate::linux::kernel::base::{Base, Deadline, Id};
@@ -19,9 +19,25 @@ pub struct Threads {
     running: ThreadId,
     /// The longest wait comes first.
     waiters: Vec<(ThreadId, Wait)>,
+    /// The futexes that had the value [`CONTENDED`] at their last wake-up. A mutex is free then, so these are counters.
+    counters: BTreeSet<usize>,
 }
 
+/// The value with which a thread waits for a mutex of Rust, glibc or Go.
+pub const CONTENDED: u32 = 2;
+
+#[derive(Default)]
 pub struct Thread {
+    /// What `PR_SET_NAME` has set.
+    pub name: [u8; 16],
+    /// The number of points at which it could have given way.
+    pub points: u64,
+    /// When it last got the lowest priority, in a count of such changes.
+    pub demoted: u64,
+    /// The time slices that it has used up since its last call.
+    pub loops: u32,
+    /// The value of the futex for which it last waited.
+    pub expected: u32,
     /// The signals that it blocks.
     pub mask: u64,
     /// Its processor time.
@@ -61,6 +77,8 @@ pub enum Awaited {
     Signal,
     /// Any event from outside, for a thread that spins.
     Input,
+    /// The end of its starvation.
+    Turn,
     /// Nothing but the time.
     Time,
 }
@@ -75,8 +93,9 @@ pub enum Breaks {
     ForStops,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
 pub enum Ending {
+    #[default]
     Woken,
     TimedOut,
     Interrupted,
@@ -85,7 +104,7 @@ pub enum Ending {
 impl Threads {
     /// Adds a thread that cannot run yet.
     pub fn add(&mut self, id: ThreadId, mask: u64) {
-        self.alive.insert(id, Thread { mask, busy_ns: 0, ending: Ending::Woken, polled: Vec::new(), held: Vec::new() });
+        self.alive.insert(id, Thread { mask, ..Thread::default() });
         // A switch then needs no memory.
         self.runnable.reserve(self.alive.len());
     }
@@ -112,6 +131,25 @@ impl Threads {
     /// The number of threads that can run, beside the running one.
     pub fn runnable(&self) -> u64 {
         self.runnable.len() as u64
+    }
+
+    /// Those threads, in the order of [`next`](Self::next).
+    pub fn candidates(&self) -> impl Iterator<Item = (ThreadId, &Thread)> {
+        self.runnable.iter().map(|id| (*id, &self.alive[id]))
+    }
+
+    pub fn wait_of(&self, thread: ThreadId) -> Option<Wait> {
+        self.waiters.iter().find(|(waiter, _)| *waiter == thread).map(|(_, wait)| *wait)
+    }
+
+    /// Notes the value that a futex has at a wake-up.
+    pub fn note_wake(&mut self, address: usize, value: Option<u32>) {
+        _ = if value == Some(CONTENDED) { self.counters.insert(address) } else { self.counters.remove(&address) };
+    }
+
+    /// Whether a thread that waits for this futex waits for a mutex.
+    pub fn is_mutex(&self, thread: ThreadId, address: usize) -> bool {
+        self.alive[&thread].expected == CONTENDED && !self.counters.contains(&address)
     }
 
     pub fn any_waits(&self, is_meant: impl Fn(&Wait) -> bool) -> bool {

@@ -1,0 +1,47 @@
+//! The schedule of a program's threads, and what reports say about them.
+
+use std::time::Duration;
+
+use os::schedule::{Point, Policy, Schedule, Successor, Switch, Waiter};
+use sim::{DROPPED_SWITCHES, INSTRUMENTED, Io, Protocol, SWITCH_NOTE, THREAD_SCHEDULE, ThreadSchedule};
+
+use crate::ending::innermost_function;
+use crate::lines::line_of;
+
+/// Returns the schedule of this process in this case.
+pub(crate) fn schedule<P: Protocol>(io: &Io<'_, P>) -> Option<Schedule> {
+    let policy = match ThreadSchedule::from_knob(io.find_knob(THREAD_SCHEDULE)?)? {
+        ThreadSchedule::Pct2 => Policy::Pct { depth: 2 },
+        ThreadSchedule::Pct3 => Policy::Pct { depth: 3 },
+        // A client that starves would blame the nodes for its timeout.
+        ThreadSchedule::Starvation if !io.id().is_client() => Policy::Starvation,
+        _ => Policy::RandomWalk,
+    };
+    let [dropped @ .., _, _] = io.find_knob(DROPPED_SWITCHES).unwrap_or(0).to_le_bytes();
+    Some(Schedule { policy, uses_probes: io.find_knob(INSTRUMENTED).is_some_and(|value| value > 0), dropped })
+}
+
+/// Returns the note about a switch.
+pub(crate) fn note(Switch { from, to, point, frames, .. }: &Switch) -> String {
+    let place = match (point, line_of(frames)) {
+        (Point::Call(number), _) => format!("before {}()", os::call_name(*number)),
+        (Point::Loop, Some(line)) => format!("in a loop at {line}"),
+        (Point::Loop, None) => "in a loop".to_owned(),
+        (_, Some(line)) => format!("at {line}"),
+        (Point::Atomic, None) => "before an atomic operation".to_owned(),
+        (Point::Block, None) => "between two basic blocks".to_owned(),
+    };
+    match to {
+        Successor::Thread(to) => format!("{SWITCH_NOTE}{from} gives way to {to} {place}"),
+        Successor::Time(ns) => format!("{SWITCH_NOTE}{from} starves for {:.1?} {place}", Duration::from_nanos(*ns)),
+    }
+}
+
+/// Returns a line for each thread. A single one waits for its next event, and that explains nothing.
+pub(crate) fn describe(waiters: Vec<Waiter>) -> Vec<String> {
+    let line = |Waiter { wait, backtrace }| match innermost_function(&backtrace) {
+        Some(function) => format!("{wait}, in {function}"),
+        None => wait,
+    };
+    if waiters.len() > 1 { waiters.into_iter().map(line).collect() } else { Vec::new() }
+}

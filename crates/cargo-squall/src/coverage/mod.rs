@@ -1,0 +1,148 @@
+//! The lines and functions of a project that a campaign has run.
+
+mod blocks;
+
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::fs;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::blocks::Blocks;
+
+/// The field of a report with its coverage.
+pub const FIELD: &str = "coverage";
+
+/// The summary lists so many functions, unless it is verbose.
+const LISTED_MAX: usize = 20;
+
+/// The source files, by their paths from the root of the workspace.
+#[derive(Serialize, Deserialize, Default, PartialEq, Eq, Debug)]
+pub struct Coverage(BTreeMap<String, File>);
+
+#[derive(Serialize, Deserialize, Default, PartialEq, Eq, Debug)]
+struct File {
+    /// Whether each line with code has run.
+    lines: BTreeMap<u32, bool>,
+    functions: BTreeMap<String, Function>,
+}
+
+/// All instances of a generic function, or all closures of one function.
+#[derive(Serialize, Deserialize, Clone, Copy, PartialEq, Eq, Debug)]
+struct Function {
+    /// The first line with code.
+    line: u32,
+    entered: bool,
+}
+
+impl File {
+    fn add_line(&mut self, line: u32, has_run: bool) {
+        *self.lines.entry(line).or_default() |= has_run;
+    }
+
+    fn add_function(&mut self, name: &str, function: Function) {
+        match self.functions.get_mut(name) {
+            Some(known) => {
+                *known = Function { line: known.line.min(function.line), entered: known.entered || function.entered }
+            }
+            None => _ = self.functions.insert(name.to_owned(), function),
+        }
+    }
+}
+
+impl Coverage {
+    /// Reads the coverage in the report of a shard.
+    pub fn of_shard(report: &Path) -> Result<Coverage, String> {
+        #[derive(Deserialize)]
+        struct Report {
+            coverage: Option<Coverage>,
+        }
+        let refuse = |problem: String| format!("{}: {problem}", report.display());
+        let text = fs::read(report).map_err(|error| refuse(error.to_string()))?;
+        let Report { coverage } = serde_json::from_slice(&text).map_err(|error| refuse(error.to_string()))?;
+        coverage.ok_or_else(|| refuse("expected the report of a shard with --coverage".into()))
+    }
+
+    pub fn add(&mut self, other: Coverage) {
+        for (path, File { lines, functions }) in other.0 {
+            let file = self.0.entry(path).or_default();
+            lines.into_iter().for_each(|(line, has_run)| file.add_line(line, has_run));
+            functions.into_iter().for_each(|(name, function)| file.add_function(&name, function));
+        }
+    }
+
+    /// Returns the tracefile of geninfo(1). Each count is 0 or 1.
+    pub fn lcov(&self) -> String {
+        let mut text = String::new();
+        for (path, File { lines, functions }) in &self.0 {
+            _ = writeln!(text, "TN:\nSF:{path}");
+            // A comma would end the name.
+            let named = || functions.iter().map(|(name, function)| (name.replace(',', ";"), function));
+            named().for_each(|(name, function)| _ = writeln!(text, "FN:{},{name}", function.line));
+            named().for_each(|(name, function)| _ = writeln!(text, "FNDA:{},{name}", u8::from(function.entered)));
+            _ = writeln!(text, "FNF:{}\nFNH:{}", functions.len(), functions.values().filter(|it| it.entered).count());
+            lines.iter().for_each(|(line, has_run)| _ = writeln!(text, "DA:{line},{}", u8::from(*has_run)));
+            _ = writeln!(text, "LF:{}\nLH:{}\nend_of_record", lines.len(), lines.values().filter(|it| **it).count());
+        }
+        text
+    }
+
+    /// Returns the totals, and the functions that no seed has entered. `root` is the folder of the workspace.
+    pub fn summary(&self, root: &Path, is_verbose: bool) -> String {
+        let lines = || self.0.values().flat_map(|file| file.lines.values());
+        let mut text = format!("coverage: {} of {} lines\n", lines().filter(|it| **it).count(), lines().count());
+        let missed: Vec<String> = self.0.iter().flat_map(|(path, file)| missed(root, path, file)).collect();
+        if !missed.is_empty() {
+            _ = writeln!(text, "  functions that no seed has entered: {}", missed.len());
+        }
+        let listed = if is_verbose { missed.len() } else { LISTED_MAX.min(missed.len()) };
+        missed[..listed].iter().for_each(|line| _ = writeln!(text, "    {line}"));
+        if listed < missed.len() {
+            _ = writeln!(text, "    and {} more; --verbose lists all", missed.len() - listed);
+        }
+        text
+    }
+}
+
+/// Returns a line for each function of a file that nobody has entered. Closures, derived functions and other tests would bury the rest.
+fn missed(root: &Path, path: &str, file: &File) -> Vec<String> {
+    let source = fs::read_to_string(root.join(path)).unwrap_or_default();
+    let source: Vec<&str> = source.lines().map(str::trim).collect();
+    let is_written = |line: u32| {
+        let [before, own] = [2, 1].map(|back| source.get((line as usize).wrapping_sub(back)).unwrap_or(&""));
+        let is_test = before.starts_with("#[") && before.ends_with("test]");
+        !is_test && !own.starts_with("#[")
+    };
+    let missed =
+        file.functions.iter().filter(|(name, it)| !it.entered && !name.contains("{closure") && is_written(it.line));
+    let mut missed: Vec<(u32, &String)> = missed.map(|(name, function)| (function.line, name)).collect();
+    missed.sort();
+    missed.into_iter().map(|(line, name)| format!("{path}:{line}  {name}")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn coverage(lines: &[(u32, bool)]) -> Coverage {
+        let mut file = File::default();
+        for (line, entered) in lines.iter().copied() {
+            file.add_line(line, entered);
+            file.add_function(&format!("<Map<K,V>>::f{}", line / 10), Function { line, entered });
+        }
+        Coverage([("src/lib.rs".to_owned(), file)].into())
+    }
+
+    #[test]
+    fn a_line_has_run_if_any_shard_has_run_it() {
+        let mut merged = coverage(&[(2, false), (3, true), (11, false)]);
+        merged.add(coverage(&[(1, false), (2, true), (3, false)]));
+        let expected = "TN:\nSF:src/lib.rs\nFN:1,<Map<K;V>>::f0\nFN:11,<Map<K;V>>::f1\nFNDA:1,<Map<K;V>>::f0\nFNDA:0,<Map<K;V>>::f1\n\
+                        FNF:2\nFNH:1\nDA:1,0\nDA:2,1\nDA:3,1\nDA:11,0\nLF:4\nLH:2\nend_of_record\n";
+        assert_eq!(merged.lcov(), expected);
+        let summary =
+            "coverage: 2 of 4 lines\n  functions that no seed has entered: 1\n    src/lib.rs:11  <Map<K,V>>::f1\n";
+        assert_eq!(merged.summary(Path::new("nowhere"), false), summary);
+    }
+}

@@ -1,0 +1,121 @@
+//! The build with probes. Cargo starts this program in front of rustc, which lets it treat the crates of the harness differently.
+
+#![expect(clippy::disallowed_methods, reason = "cargo passes variables to a wrapper, and no simulation runs here")]
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitCode};
+use std::{env, fs, io};
+
+use serde_json::Value;
+
+/// The option that asks for this build.
+pub const OPTION: &str = "--instrument";
+
+/// The field of a report from this build.
+pub const FIELD: &str = "instrumented";
+
+/// The variable that makes this program the wrapper of rustc. It has the object file of the runtime.
+const RUNTIME: &str = "SQUALL_RUNTIME";
+
+/// The variables that only the build needs.
+pub const VARIABLES: [&str; 2] = [RUNTIME, "RUSTC_WRAPPER"];
+
+const SOURCE: &str = include_str!("../runtime/runtime.rs");
+
+/// The packages without probes.
+pub const HARNESS: [&str; 8] = [
+    "squall",
+    "squall-async",
+    "squall-campaign",
+    "squall-history",
+    "squall-hosting",
+    "squall-oracle",
+    "squall-os",
+    "squall-sim",
+];
+
+/// Both passes of LLVM run on stable Rust. In a function without its attribute, that of ThreadSanitizer replaces only atomic operations.
+const PROBES: [&str; 2] = [
+    "-Cpasses=sancov-module function(tsan)",
+    "-Cllvm-args=-sanitizer-coverage-level=3 -sanitizer-coverage-trace-pc-guard -sanitizer-coverage-pc-table \
+     -sanitizer-coverage-prune-blocks=0 -tsan-instrument-func-entry-exit=0",
+];
+
+/// The folder of an instrumented build.
+pub struct Build(PathBuf);
+
+impl Build {
+    /// Compiles the runtime with the compiler of the project in `directory`, unless the folder has it. `cargo` is the version of cargo.
+    pub fn prepare(scratch: &Path, directory: &Path, cargo: &str) -> Result<Build, String> {
+        if !cfg!(target_os = "linux") {
+            return Err(format!("{OPTION}: expected Linux"));
+        }
+        let build = Build(scratch.join("instrumented"));
+        let describe = |error: io::Error| format!("{}: {error}", build.0.display());
+        // Cargo does not see what a wrapper adds, and would keep the programs of another version.
+        let (stamp, version) = (build.0.join("version"), [cargo, include_str!("instrument.rs"), SOURCE].concat());
+        if fs::read_to_string(&stamp).is_ok_and(|known| known == version) {
+            return Ok(build);
+        }
+        if build.0.exists() {
+            fs::remove_dir_all(&build.0).map_err(describe)?;
+        }
+        let source = build.runtime().with_extension("rs");
+        fs::create_dir_all(&build.0).and_then(|()| fs::write(&source, SOURCE)).map_err(describe)?;
+        let mut rustc = Command::new(env::var_os("RUSTC").unwrap_or("rustc".into()));
+        rustc.args(["--edition=2024", "--crate-type=lib", "--emit=obj", "--cap-lints=allow", "-Ccodegen-units=1"]);
+        rustc.args(["-Copt-level=3", "-Cpanic=abort", "-Cforce-frame-pointers", "-o"]).args([build.runtime(), source]);
+        if !rustc.current_dir(directory).status().map_err(|error| format!("rustc: {error}"))?.success() {
+            return Err(format!("{OPTION}: the runtime does not build: see the errors above"));
+        }
+        fs::write(&stamp, version).map_err(describe)?;
+        Ok(build)
+    }
+
+    /// Lets `cargo test` make this build. Only with a target does rustc tell the tests from build scripts and macros.
+    pub fn apply(&self, test: &mut Command, target: Option<&str>) -> Result<(), String> {
+        let wrapper = env::current_exe().map_err(|error| format!("{OPTION}: {error}"))?;
+        test.envs(VARIABLES.into_iter().zip([self.runtime(), wrapper])).arg("--target-dir").arg(&self.0);
+        test.args(target.into_iter().flat_map(|target| ["--target", target]));
+        Ok(())
+    }
+
+    fn runtime(&self) -> PathBuf {
+        self.0.join("squall_runtime.o")
+    }
+}
+
+/// Runs rustc with further flags, if cargo has started this program as its wrapper.
+pub fn wrap() -> Option<ExitCode> {
+    let (runtime, mut arguments) = (env::var_os(RUNTIME)?, env::args_os().skip(1));
+    let mut rustc = Command::new(arguments.next()?);
+    let arguments: Vec<OsString> = arguments.collect();
+    rustc.args(&arguments);
+    if arguments.iter().any(|argument| argument == "--target") {
+        let package = env::var("CARGO_PKG_NAME").unwrap_or_default();
+        let has_lines = arguments.iter().any(|argument| argument == "debuginfo=2" || argument == "debuginfo=full");
+        rustc.args(flags(&package, has_lines)).arg([OsString::from("-Clink-arg="), runtime].join("".as_ref()));
+    }
+    let code = rustc.status().inspect_err(|error| eprintln!("squall: rustc: {error}")).ok().and_then(|it| it.code());
+    Some(code.and_then(|code| u8::try_from(code).ok()).map_or(ExitCode::FAILURE, ExitCode::from))
+}
+
+fn flags(package: &str, has_lines: bool) -> Vec<&'static str> {
+    let mut flags = vec!["-Cforce-frame-pointers", "-Cstrip=none"];
+    match package {
+        // Below this level, it would share the instrumented copies of generic functions, and run probes outside of any turn.
+        "squall-os" => flags.extend(["-Copt-level=2", "-Cdebuginfo=0"]),
+        _ if HARNESS.contains(&package) => flags.push("-Cdebuginfo=0"),
+        _ => flags.extend(PROBES.into_iter().chain((!has_lines).then_some("-Cdebuginfo=1"))),
+    }
+    flags
+}
+
+/// Whether a file is a case or a report from this build.
+pub fn is_needed_by(file: &Path) -> bool {
+    let is_json = file.extension().is_some_and(|extension| extension == "json") && file.is_file();
+    let text = is_json.then(|| fs::read(file).ok()).flatten().unwrap_or_default();
+    let json: Value = serde_json::from_slice(&text).unwrap_or_default();
+    json[FIELD] == true || json["knobs"][squall_async::INSTRUMENTED] == 1
+}
