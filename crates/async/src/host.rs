@@ -259,12 +259,12 @@ impl Hosted {
                 self.printed.rescue(io);
                 give_up(&limit, &way_out, &self.backtrace());
             }
-            Output::Deadlocked(waits) => {
+            Output::Deadlocked { waits, identity } => {
                 self.printed.rescue(io);
                 if sim::takes_notes() {
                     Hosted::threads(self).iter().for_each(|thread| sim::note(format_args!("{THREAD_NOTE}{thread}")));
                 }
-                sim::fail_by_deadlock(&shortened(waits));
+                sim::fail_by_deadlock(&shortened(waits), identity);
             }
             Output::Backtrace(_) | Output::Remains(_) | Output::Threads(_) => {
                 unreachable!("a node sends these only on request")

@@ -19,7 +19,7 @@ pub const FIELD: &str = "instrumented";
 const RUNTIME: &str = "SQUALL_RUNTIME";
 
 /// The variables that only the build needs.
-pub const VARIABLES: [&str; 2] = [RUNTIME, "RUSTC_WRAPPER"];
+pub const VARIABLES: [&str; 3] = [RUNTIME, "RUSTC_WRAPPER", "CARGO_BUILD_BUILD_DIR"];
 
 const SOURCE: &str = include_str!("../runtime/runtime.rs");
 
@@ -76,7 +76,10 @@ impl Build {
     /// Lets `cargo test` make this build. Only with a target does rustc tell the tests from build scripts and macros.
     pub fn apply(&self, test: &mut Command, target: Option<&str>) -> Result<(), String> {
         let wrapper = env::current_exe().map_err(|error| format!("{OPTION}: {error}"))?;
-        test.envs(VARIABLES.into_iter().zip([self.runtime(), wrapper])).arg("--target-dir").arg(&self.0);
+        // A build directory from the configuration has the files of the ordinary build, and cargo would take them.
+        test.envs(VARIABLES.into_iter().zip([self.runtime(), wrapper, self.0.clone()]))
+            .arg("--target-dir")
+            .arg(&self.0);
         test.args(target.into_iter().flat_map(|target| ["--target", target]));
         Ok(())
     }

@@ -133,6 +133,9 @@ fn run(arguments: Vec<String>) -> Result<Exit, String> {
     }
     let session = match bundle::shipped()? {
         Some(_) if fuzzing.coverage.is_some() => return Err("--coverage: expected a project, and not a bundle".into()),
+        Some(session) if cargo.instruments && !session.is_instrumented() => {
+            return Err(format!("expected a bundle of `cargo squall {} campaign`", instrument::OPTION));
+        }
         Some(session) => session,
         None => Session::start(cargo.directory(), &cargo.variables()?, &cargo)?,
     };
@@ -228,7 +231,7 @@ fn fuzz(
         test.program.variables.extend(blocks.get(test.program.path.as_path()).map(Blocks::variable));
         session.fuzz(&test, &here, tests.len(), Output::Shown, &mut report)
     });
-    if cargo.instruments {
+    if session.is_instrumented() {
         report.insert(instrument::FIELD, true.into());
     }
     for name in session.missed_by(&arguments) {
@@ -254,16 +257,32 @@ fn fuzz(
         let below_tables = if report.exit() == Exit::Clean { "" } else { "\n" };
         drop(write!(io::stdout(), "{below_tables}{}", report.summary()));
     }
-    if let (Some(coverage), Some(file)) = (coverage.as_mut().filter(|_| has_run), &options.coverage) {
-        let root = &session.project.root;
-        blocks.values().try_for_each(|blocks| blocks.read(root).map(|read| coverage.add(read)))?;
-        drop(write!(io::stdout(), "\n{}", coverage.summary(root, is_verbose)));
-        report.insert(coverage::FIELD, serde_json::to_value(&*coverage).expect("coverage is plain data"));
-        fs::write(file, coverage.lcov()).map_err(|error| format!("--coverage {}: {error}", file.display()))?;
+    if let (Some(coverage), Some(file)) = (coverage.filter(|_| has_run), &options.coverage)
+        && let Err(line) =
+            write_coverage(coverage, blocks.values(), file, &session.project.root, is_verbose, &mut report)
+    {
+        // The results of the campaign are worth more.
+        eprintln!("squall: {line}");
+        report.exit = if report.exit() == Exit::Clean { Exit::Usage as u8 } else { report.exit };
     }
     report.write(options.json.as_deref(), options.junit.as_deref(), options.markdown.as_deref())?;
     let is_cut_short = has(&arguments, "--shard") && interruption().load(Ordering::Relaxed);
     Ok(if is_cut_short { Exit::Interrupted } else { report.exit() })
+}
+
+/// Adds the blocks of the tests to the coverage, and puts the result into the file, the summary and the report.
+fn write_coverage<'a>(
+    mut coverage: Coverage,
+    mut blocks: impl Iterator<Item = &'a Blocks>,
+    file: &Path,
+    root: &Path,
+    is_verbose: bool,
+    report: &mut Results,
+) -> Result<(), String> {
+    blocks.try_for_each(|blocks| blocks.read(root).map(|read| coverage.add(read)))?;
+    drop(write!(io::stdout(), "\n{}", coverage.summary(root, is_verbose)));
+    report.insert(coverage::FIELD, serde_json::to_value(&coverage).expect("coverage is plain data"));
+    fs::write(file, coverage.lcov()).map_err(|error| format!("--coverage {}: {error}", file.display()))
 }
 
 /// Adds up the coverage in the files of `merge`. That of `fuzz` begins empty.

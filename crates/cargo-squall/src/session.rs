@@ -118,6 +118,11 @@ impl Session {
         }
     }
 
+    /// Whether the tests have probes. A bundle keeps the command that has built it.
+    pub fn is_instrumented(&self) -> bool {
+        self.program.split(' ').any(|word| word == crate::instrument::OPTION)
+    }
+
     /// Returns the test of a scenario.
     pub fn test(&self, scenario: &str) -> Option<&Test> {
         self.tests.iter().find(|test| test.scenario == scenario)

@@ -151,8 +151,13 @@ pub enum Output {
         /// What the user can do, as part of a sentence.
         way_out: String,
     },
-    /// No thread can ever run again. Each waits as this text says.
-    Deadlocked(String),
+    /// No thread can ever run again.
+    Deadlocked {
+        /// What each one waits for.
+        waits: String,
+        /// The names of those that wait for a mutex. Others may only stand by.
+        identity: String,
+    },
     /// The threads of a program, if it has several.
     Threads(Vec<Waiter>),
     /// The backtrace of a program that has ended, as text.

@@ -69,6 +69,13 @@ fn threads_keep_their_registers_and_thread_locals() {
 }
 
 #[test]
+fn a_wait_for_a_mutex_can_be_a_deadlock_and_the_join_of_an_idle_thread_is_none() {
+    run_probe("joins").assert_passed();
+    let run = run_probe("deadlocks");
+    assert!(run.violation().explanation.contains("thread 2 waits for the mutex at"), "{:?}", run.violation());
+}
+
+#[test]
 fn handlers_get_their_stacks_and_masks_and_restart_calls() {
     acts_as_on_linux("probe", "signals");
 }

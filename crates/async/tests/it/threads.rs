@@ -66,7 +66,9 @@ fn each_policy_finds_a_race_and_shrinks_it_to_one_switch_with_names() {
     for schedule in SCHEDULES {
         let scenario = once(&format!("race_{}", schedule.to_knob()), loses_an_update).thread_schedule(schedule).build();
         let Some((report, _)) = report::of_check(&scenario) else { continue };
-        assert!(report.contains(&format!("\n  threads: {schedule}, 1 switch\n")), "{report}");
+        let shrunk = if schedule == ThreadSchedule::Starvation { ThreadSchedule::RandomWalk } else { schedule };
+        assert!(report.contains(&format!("\n  threads: {shrunk}, 1 switch\n")), "{report}");
+        assert!(report.find("before getpid()") < report.find("panicked at"), "{report}");
         let switch = report.lines().find(|line| line.contains("before getpid()")).unwrap_or_default();
         assert!(switch.contains("`left`") || switch.contains("`right`"), "{report}");
     }
@@ -162,6 +164,8 @@ fn a_deadlock_names_each_thread_and_what_it_waits_for() {
         "{report}"
     );
     assert!(report.contains("\n  n1  thread 3 `right` waits for the mutex at 0x"), "{report}");
+    let identity = run::case(&scenario, &run::calm_case(&scenario)).violation().identity.clone();
+    assert!(identity.contains("`left`") && identity.contains("`right`") && !identity.contains("main"), "{identity}");
 }
 
 #[test]
@@ -174,6 +178,39 @@ fn a_lost_wake_up_is_a_deadlock_unless_the_case_has_no_schedule() {
     );
     case.knobs.remove(THREAD_SCHEDULE);
     run::case(&scenario, &case).assert_passed();
+}
+
+#[test]
+fn a_deadlock_at_the_end_of_a_thread_shows_the_others() {
+    let main = || {
+        static NEVER: (Mutex<()>, Condvar) = (Mutex::new(()), Condvar::new());
+        spawn("producer", || thread::sleep(Duration::from_millis(5)));
+        spawn("consumer", || drop(NEVER.1.wait_while(NEVER.0.lock().unwrap(), |()| true))).join().unwrap();
+    };
+    let lines = run::calmly(once("silent", main)).lines;
+    assert!(
+        lines.iter().any(|line| line.contains("thread 3 `consumer` waits for the condition variable")),
+        "{lines:?}"
+    );
+}
+
+#[test]
+fn a_thread_that_yields_outlasts_the_starvation_of_another_one() {
+    let main = || {
+        static TURN: AtomicU32 = AtomicU32::new(0);
+        let play = |own: u32| {
+            for round in 0..20 {
+                while TURN.load(SeqCst) != 2 * round + own {
+                    thread::yield_now();
+                }
+                TURN.fetch_add(1, SeqCst);
+            }
+        };
+        spawn("other", move || play(1));
+        play(0);
+    };
+    let program = once("yields", main).thread_schedule(ThreadSchedule::Starvation);
+    assert_eq!(failures(program.scenario(|builder| builder.safety(5 * SAFETY..=5 * SAFETY)), 60, &[]), 0);
 }
 
 #[test]

@@ -30,7 +30,9 @@ const MISSED: Found = (u64::MAX, Duration::MAX);
 fn main() {
     // The value 0 of the knob lets each seed draw its policy.
     let own = [0, 1, 2, 3, 4].map(|schedule| (1..=BASES).map(|base| squall(schedule, base)).collect::<Vec<_>>());
-    println!("| program | default | random walk | PCT 2 | PCT 3 | starvation | shuttle: random | shuttle: PCT 2 | shuttle: PCT 3 |");
+    println!(
+        "| program | default | random walk | PCT 2 | PCT 3 | starvation | shuttle: random | shuttle: PCT 2 | shuttle: PCT 3 |"
+    );
     println!("|---|{}", "--:|".repeat(8));
     for (name, program) in programs::ALL {
         let own = own.iter().map(|reports| cell(reports.iter().map(|report| found_in(report, name))));
@@ -67,7 +69,8 @@ fn squall(schedule: u64, base: u64) -> Value {
     fuzz.args([format!("--base={base}"), format!("--seeds={SCHEDULES_MAX}")]).arg("--json").arg(folder.join("report"));
     fuzz.env("RACES_SCHEDULE", schedule.to_string()).env("SIM_DIR", &folder).stdout(Stdio::null());
     let ended = fuzz.current_dir(Path::new(env!("CARGO_MANIFEST_DIR"))).output().expect("cargo starts");
-    let report = fs::read(folder.join("report")).unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&ended.stderr)));
+    let report =
+        fs::read(folder.join("report")).unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&ended.stderr)));
     fs::remove_dir_all(&folder).expect("the folder is ours");
     serde_json::from_slice(&report).expect("a report is JSON")
 }

@@ -198,7 +198,7 @@ fn sleeper_announces_late() {
 }
 
 fn insert_if_absent() {
-    in_tasks(2, tokio::sync::Mutex::new(None), async |number, owner| {
+    in_tasks(2, tokio::sync::Mutex::new(None), |number, owner| async move {
         if owner.lock().await.is_none() {
             assert_eq!(owner.lock().await.replace(number), None);
         }
@@ -206,7 +206,7 @@ fn insert_if_absent() {
 }
 
 fn admission_limit() {
-    in_tasks(3, AtomicUsize::new(0), async |_, admitted| {
+    in_tasks(3, AtomicUsize::new(0), |_, admitted| async move {
         if admitted.load(SeqCst) < 2 {
             assert!(admitted.fetch_add(1, SeqCst) < 2);
         }
@@ -214,7 +214,7 @@ fn admission_limit() {
 }
 
 fn lazy_connection() {
-    in_tasks(3, tokio::sync::RwLock::new(0), async |_, connections| {
+    in_tasks(3, tokio::sync::RwLock::new(0), |_, connections| async move {
         if *connections.read().await == 0 {
             *connections.write().await += 1;
         }
@@ -223,7 +223,7 @@ fn lazy_connection() {
 }
 
 fn notify_before_wait() {
-    in_tasks(2, (AtomicBool::new(false), tokio::sync::Notify::new()), async |number, shared| {
+    in_tasks(2, (AtomicBool::new(false), tokio::sync::Notify::new()), |number, shared| async move {
         let (is_set, changed) = &*shared;
         if number == 1 {
             is_set.store(true, SeqCst);

@@ -27,7 +27,8 @@ fn races() {
             std::iter::repeat_with(thread::park).for_each(drop);
         });
         let program = program.nodes(1..=1).survival(AllReturn).liveness("returns", time, Returned(false));
-        let program = program.scenario(|it| it.faults(faults.clone()).safety(time..=time).allow(HealthCheck::NothingHappened));
+        let program =
+            program.scenario(|it| it.faults(faults.clone()).safety(time..=time).allow(HealthCheck::NothingHappened));
         schedule.into_iter().fold(program, |program, schedule| program.thread_schedule(schedule)).check();
     }
 }

@@ -139,8 +139,7 @@ pub fn run(
             exit(Exit::failed(main(argument)));
         });
         program.expect("a process can have a second thread");
-        turns::pass_to(PROCESS_ID);
-        turns::wait_for_ever()
+        turns::pass_for_ever(PROCESS_ID)
     });
 }
 
@@ -307,6 +306,7 @@ extern "C" fn on_probe(index: usize) {
     let (is_ahead, turn) = with(|kernel| {
         if is_loop {
             kernel.spend(probes::SLICE_BLOCKS.into());
+            kernel.end_starvation();
             kernel.process.threads.own().loops += 1;
             if kernel.process.threads.own().loops == BLOCKS_MAX / probes::SLICE_BLOCKS {
                 return None;
@@ -430,8 +430,7 @@ fn describe_threads(own: Option<ThreadId>) -> ! {
     let backtrace = |thread: ThreadId| backtraces.iter().find(|(known, _)| *known == thread).map(|(_, it)| it.clone());
     if let Some((next, ..)) = waits.iter().find(|(it, waits, _)| has_backtraces && *waits && backtrace(*it).is_none()) {
         drop(backtraces);
-        turns::pass_to(*next);
-        turns::wait_for_ever();
+        turns::pass_for_ever(*next);
     }
     let waiters = waits.into_iter().map(|(it, _, wait)| Waiter { wait, backtrace: backtrace(it).unwrap_or_default() });
     let waiters = waiters.collect();
@@ -451,12 +450,7 @@ pub fn next_thread() -> ThreadId {
             }
             return next;
         }
-        with(|kernel| {
-            if kernel.is_deadlocked() {
-                let waits: Vec<String> = kernel.waits().into_iter().map(|(.., wait)| wait).collect();
-                kernel.output(Output::Deadlocked(waits.join("; ")));
-            }
-        });
+        with(|kernel| kernel.deadlock().map(|verdict| kernel.output(verdict)));
         // Naps would change the stored cases of linked programs.
         let has_napped = coroutines::is_active() && with(Kernel::nap);
         if !has_napped && !exchange(false) {

@@ -107,7 +107,10 @@ pub fn pass_to(thread: ThreadId) {
     }
 }
 
-pub fn wait_for_ever() -> ! {
+/// Passes the turn, and never takes it back. A caller that has left does not exit then, so nobody may wait for that.
+pub fn pass_for_ever(thread: ThreadId) -> ! {
+    LEAVING.store(0, Ordering::Relaxed);
+    pass_to(thread);
     loop {
         // SAFETY: the call has no arguments.
         unsafe { real::call(libc::SYS_pause, [0; 6]) };

@@ -14,8 +14,8 @@ pub(crate) struct Panicked {
     pub(crate) file: String,
     pub(crate) line: u32,
     pub(crate) message: String,
-    /// The signature, unless it is an ordinary panic. The message is the whole explanation then.
-    pub(crate) signature: Option<&'static str>,
+    /// The signature and the identity, unless it is an ordinary panic. The message is the whole explanation then.
+    pub(crate) verdict: Option<(&'static str, String)>,
 }
 
 /// The signature of a run that [`not_simulated`] has ended.
@@ -24,8 +24,12 @@ pub const NOT_SIMULATED: &str = "sim::not_simulated";
 /// The signature of a run that [`fail_by_deadlock`] has ended.
 pub const DEADLOCK: &str = "sim::deadlock";
 
-/// The payload of these two: a signature and its explanation.
-struct Verdict(&'static str, String);
+/// The payload of these two.
+struct Verdict {
+    signature: &'static str,
+    identity: String,
+    message: String,
+}
 
 thread_local! {
     /// Whether this thread is in a call to hosted code. This is separate from `PLACE`, because it changes twice in
@@ -48,13 +52,18 @@ pub(crate) fn catch<T>(call: impl FnOnce() -> T) -> Result<T, Box<Panicked>> {
 
 #[cold]
 fn panicked(payload: &(dyn Any + Send)) -> Panicked {
-    if let Some(Verdict(signature, message)) = payload.downcast_ref() {
-        return Panicked { file: String::new(), line: 0, message: message.clone(), signature: Some(signature) };
+    if let Some(Verdict { signature, identity, message }) = payload.downcast_ref() {
+        return Panicked {
+            file: String::new(),
+            line: 0,
+            message: message.clone(),
+            verdict: Some((signature, identity.clone())),
+        };
     }
     let text = payload.downcast_ref::<&str>().map(|text| (*text).to_owned());
     let message = text.or_else(|| payload.downcast_ref::<String>().cloned());
     let (file, line) = PLACE.take().unwrap_or_else(|| ("unknown file".to_owned(), 0));
-    Panicked { file, line, message: message.unwrap_or_else(|| "a panic without a message".to_owned()), signature: None }
+    Panicked { file, line, message: message.unwrap_or_else(|| "a panic without a message".to_owned()), verdict: None }
 }
 
 /// Installs a panic hook. It does not print panics of hosted code, but stores their location. All other panics go to
@@ -107,12 +116,18 @@ pub fn keeps_backtrace() -> bool {
 pub fn not_simulated(explanation: &str, backtrace: &str) -> ! {
     let frames = frames_of_hosted_code(backtrace);
     let backtrace = if frames.is_empty() { frames } else { format!("\nbacktrace:\n{frames}") };
-    panic::resume_unwind(Box::new(Verdict(NOT_SIMULATED, format!("{explanation}{backtrace}"))))
+    let message = format!("{explanation}{backtrace}");
+    panic::resume_unwind(Box::new(Verdict { signature: NOT_SIMULATED, identity: format!(": {message}"), message }))
 }
 
-/// Fails the run, because no thread of this process can ever run again. `threads` tells what each one waits for.
-pub fn fail_by_deadlock(threads: &str) -> ! {
-    panic::resume_unwind(Box::new(Verdict(DEADLOCK, format!("has a deadlock: {threads}"))))
+/// Fails the run, because no thread of this process can ever run again. `threads` tells what each one waits for, and `identity`
+/// separates this deadlock from others.
+pub fn fail_by_deadlock(threads: &str, identity: String) -> ! {
+    panic::resume_unwind(Box::new(Verdict {
+        signature: DEADLOCK,
+        identity,
+        message: format!("has a deadlock: {threads}"),
+    }))
 }
 
 /// Returns the path of a published crate's file, such as `raft-0.7.0/src/raft.rs`. The directory above it differs between

@@ -48,7 +48,11 @@ fn races_between_calls_are_found_shrunk_and_replayed() {
 
     project.must_run("cargo squall fuzz --instrument 'right/*' spins --seeds 30 --base 1");
     project.must_run("cargo squall twin --instrument 'right/*' spins --seeds 10 --base 1");
-    let endless = project.run("cargo squall fuzz --instrument endless --seeds 20 --base 1 --no-shrink");
+    let deadlock = project.run("cargo squall fuzz --instrument transfers --seeds 200 --base 1");
+    let place = format!(", in threads::transfer at tests/threads.rs:{}:", line("the second lock"));
+    assert!(deadlock.stderr.contains("sim::deadlock") && deadlock.stderr.matches(&place).count() == 2, "{deadlock:?}");
+    let endless =
+        project.run("cargo squall fuzz --instrument endless --seeds 1 --base 1 --no-shrink --without crash,stop");
     assert!(endless.stderr.contains("a billion basic blocks without a system call"), "{endless:?}");
 }
 

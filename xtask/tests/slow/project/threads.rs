@@ -49,6 +49,19 @@ fn lost_update(count: &parking_lot::Mutex<u64>) {
     *count.lock() = seen + 1; // the gap of lost_update
 }
 
+fn transfer(from: &Mutex<u64>, to: &Mutex<u64>) {
+    let _from = from.lock().unwrap();
+    let _to = to.lock().unwrap(); // the second lock
+}
+
+fn transfers() {
+    static ACCOUNTS: [Mutex<u64>; 2] = [Mutex::new(0), Mutex::new(0)];
+    let start = |(name, from): (&str, usize)| {
+        thread::Builder::new().name(name.into()).spawn(move || transfer(&ACCOUNTS[from], &ACCOUNTS[1 - from])).unwrap()
+    };
+    [("there", 0), ("back", 1)].map(start).into_iter().for_each(|thread| thread.join().unwrap());
+}
+
 fn spins(until: Duration) {
     static IS_DONE: AtomicBool = AtomicBool::new(false);
     thread::spawn(move || {
@@ -94,6 +107,7 @@ fn others() {
     check("right/one_atomic", || draws_ids(|| ATOMIC.fetch_add(1, SeqCst)));
     check("right/one_lock", || draws_ids(one_lock));
     check("right/update", || counts(|count| *count.lock() += 1));
+    check("transfers", transfers);
     check("spins", || spins(Duration::from_millis(3)));
     check("endless", || spins(Duration::MAX));
     check("recovers", recovers);

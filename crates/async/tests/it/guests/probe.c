@@ -204,11 +204,28 @@ static void allocates(void) {
     printf("%ld GiB\n", (count + 8) >> 4);
 }
 
+static pthread_mutex_t held = PTHREAD_MUTEX_INITIALIZER;
+
+static void *waits_for_ever(void *mutex) {
+    if (mutex) pthread_mutex_lock(mutex);
+    for (;;) pause();
+}
+
+static void joins_with(pthread_mutex_t *mutex) {
+    pthread_t thread;
+    pthread_mutex_lock(&held);
+    pthread_create(&thread, NULL, waits_for_ever, mutex);
+    pthread_join(thread, NULL);
+}
+
+static void joins(void) { joins_with(NULL); }
+static void deadlocks(void) { joins_with(&held); }
+
 int main(int count, char **arguments) {
 #define NAMED(function) {#function, function}
     struct { char *name; void (*run)(void); } all[] = {
         NAMED(threads), NAMED(signals), NAMED(faults), NAMED(memory), NAMED(chance), NAMED(clocks), NAMED(itself),
-        NAMED(boots), NAMED(exits), NAMED(crashes), NAMED(ticks), NAMED(allocates),
+        NAMED(boots), NAMED(exits), NAMED(crashes), NAMED(ticks), NAMED(allocates), NAMED(joins), NAMED(deadlocks),
     };
     setvbuf(stdout, NULL, _IOLBF, 0);
     for (size_t at = 0; at < sizeof all / sizeof *all; at++)

@@ -10,7 +10,7 @@ use super::unsupported::Limit;
 use super::waiting::RESTART;
 use crate::choice::Choice;
 use crate::linux::kernel::base::Errno;
-use crate::linux::kernel::process::threads::{Awaited, Breaks, Ending, Wait};
+use crate::linux::kernel::process::threads::{Awaited, Breaks, CONTENDED, Ending, Wait};
 use crate::linux::mappings::PAGE_LEN;
 use crate::linux::process::{spin, wait, with};
 
@@ -51,7 +51,11 @@ pub fn futex(
                 return Err(libc::EAGAIN);
             }
             let is_spurious = with(|kernel| {
-                kernel.process.threads.own().expected = value;
+                // An executable waits with the same value for the end of thread 2. A mutex of glibc has its owner behind its word.
+                let is_owned = || word.at(8).read().is_ok_and(|id: u32| kernel.process.threads.alive.contains_key(&id));
+                let is_clear =
+                    value != CONTENDED || kernel.process.command.is_none() || (command == FUTEX_WAIT && is_owned());
+                kernel.process.threads.own().expected = if is_clear { value } else { 0 };
                 kernel.machine.base.choices.strikes(Choice::SpuriousWake).is_some()
             });
             if is_spurious {

@@ -297,6 +297,7 @@ impl Kernel {
         if self.polls <= PATIENCE {
             return Spin::Continues;
         }
+        self.end_starvation();
         let any_waits = |is_meant: fn(&Wait) -> bool| self.processes().any(|it| it.threads.any_waits(is_meant));
         let awaits_disk = any_waits(|wait| matches!(wait.on, Awaited::Sync(_)));
         let awaits_time = || any_waits(|wait| wait.until.is_some() && wait.on != Awaited::Input);

@@ -243,8 +243,13 @@ impl Kernel {
         scheduler.starves.end = self.engine_ns.saturating_add(after_ns);
         // The clock of the node may be slow.
         if after_ns == 0 {
-            self.wake(Awaited::Turn);
+            self.end_starvation();
         }
+    }
+
+    /// Lets a starving thread run. Another one that spins may wait for it, and would fail as an endless loop.
+    pub fn end_starvation(&mut self) {
+        self.wake(Awaited::Turn);
     }
 
     /// Names the running thread. A thread does that first of all, so the switch to it has no name yet.

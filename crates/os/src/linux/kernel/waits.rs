@@ -1,47 +1,60 @@
 //! What the threads of a node wait for, and whether that is a deadlock.
 
+use std::collections::BTreeSet;
+
 use super::Kernel;
 use super::invented::PROCESS_ID;
 use super::machine::Kind;
 use super::process::Process;
-use super::process::threads::{Awaited, ThreadId, Wait};
+use super::process::threads::{Awaited, Thread, ThreadId, Wait};
+use crate::message::Output;
 use crate::schedule::ThreadName;
 
 /// The value with which `std::thread::park` waits.
 const PARKED: u32 = u32::MAX;
 
 impl Kernel {
-    /// Whether all threads wait for each other, and the program has not just finished its work.
+    /// Returns the verdict if all threads wait for each other, and the program has not just finished its work.
     ///
     /// A finished program parks its main thread, and the workers of its pools wait for ever too. So this takes a thread that waits for a
     /// mutex, or a main thread that waits for something else than the end of a parked one.
-    pub fn is_deadlocked(&self) -> bool {
+    pub fn deadlock(&self) -> Option<Output> {
         let can_end = |wait: &Wait| {
             wait.until.is_some() || !matches!(wait.on, Awaited::Futex(..) | Awaited::Thread(_) | Awaited::Time)
         };
-        let is_stuck = |process: &Process| !process.threads.any_waits(can_end) && process.alarm.next.is_none();
-        let Process { threads, signals, .. } = &self.process;
-        if self.scheduler.is_none() || !self.others.is_empty() || self.runnable() > 0 || !is_stuck(&self.process) {
-            return false;
+        let Process { threads, alarm, .. } = &self.process;
+        let goes_on = threads.any_waits(can_end) || alarm.next.is_some() || self.runnable() > 0;
+        if goes_on || self.scheduler.is_none() || !self.others.is_empty() {
+            return None;
         }
+        let needs_mutex = |id| matches!(threads.wait_of(id), Some(Wait { on: Awaited::Futex(at, _), .. }) if threads.is_mutex(id, at));
+        let locking = threads.alive.iter().filter(|(id, _)| needs_mutex(**id));
+        let names: BTreeSet<String> = locking.map(|(_, it)| ThreadName { id: 0, name: it.name }.to_string()).collect();
+        (!names.is_empty() || self.main_is_stuck()).then(|| Output::Deadlocked {
+            waits: self.waits().into_iter().map(|(.., wait)| wait).collect::<Vec<_>>().join("; "),
+            identity: Vec::from_iter(names).join(", "),
+        })
+    }
+
+    fn main_is_stuck(&self) -> bool {
+        let Process { threads, signals, command, .. } = &self.process;
         let awaited = |thread: ThreadId| threads.wait_of(thread).map(|wait| wait.on);
-        let needs_mutex =
-            |id: &ThreadId| matches!(awaited(*id), Some(Awaited::Futex(at, _)) if threads.is_mutex(*id, at));
         let joined = |id: &ThreadId| if let Awaited::Thread(other) = awaited(*id)? { Some(other) } else { None };
         let last = std::iter::successors(Some(PROCESS_ID), joined).take(threads.alive.len() + 1).last();
-        let is_finished = last.is_none_or(|last| match awaited(last) {
-            Some(Awaited::Futex(..)) => threads.alive[&last].expected == PARKED,
-            on => !matches!(on, Some(Awaited::Thread(_))),
+        let is_stuck = last.is_some_and(|last| match awaited(last) {
+            Some(Awaited::Futex(..)) => threads.alive[&last].expected != PARKED,
+            on => matches!(on, Some(Awaited::Thread(_))),
         });
         // A handler can post the semaphore on which the program waits for its shutdown.
         let awaits_signal = [libc::SIGTERM, libc::SIGINT].iter().any(|it| signals.action(*it).handler > libc::SIG_IGN);
-        threads.alive.keys().any(needs_mutex) || !(is_finished || awaits_signal)
+        // In an executable, `join` is a futex like any other.
+        is_stuck && !awaits_signal && command.is_none()
     }
 
     /// Returns a sentence about each thread, and whether it waits.
     pub fn waits(&self) -> Vec<(ThreadId, bool, String)> {
         let threads = self.processes().flat_map(|process| process.threads.alive.iter().map(move |it| (process, it)));
-        let describe = |(process, (id, thread)): (&Process, (&ThreadId, &super::process::threads::Thread))| {
+        let describe = |(process, (id, thread)): (&Process, (&ThreadId, &Thread))| {
             let (name, wait) = (ThreadName { id: *id, name: thread.name }, process.threads.wait_of(*id));
             let what = wait.map_or_else(|| "runs".to_owned(), |wait| self.describe_wait(process, *id, wait.on));
             let limit = wait.and_then(|wait| wait.until).map_or("", |_| ", with a timeout");
@@ -56,6 +69,7 @@ impl Kernel {
         match on {
             Awaited::Futex(at, _) if process.threads.is_mutex(id, at) => format!("waits for the mutex at {at:#x}"),
             Awaited::Futex(..) if process.threads.alive[&id].expected == PARKED => "is parked".into(),
+            Awaited::Futex(at, _) if process.command.is_some() => format!("waits for the futex at {at:#x}"),
             Awaited::Futex(at, _) => format!("waits for the condition variable or lock at {at:#x}"),
             Awaited::Object(object) => {
                 let kind = match self.machine.object(object).kind {

@@ -3,7 +3,7 @@
 use super::{Phase, Shell, Slot, State};
 use crate::case::schedule::THREAD_NOTE;
 use crate::case::spec::FaultClass;
-use crate::engine::panics::{DEADLOCK, Panicked};
+use crate::engine::panics::Panicked;
 use crate::event::Event;
 use crate::judge::check::{Class, Violation};
 use crate::judge::property::Finding;
@@ -77,15 +77,14 @@ impl dyn Shell {
     #[cold]
     pub(super) fn fail_by_panic(&mut self, slot: Slot, panicked: Panicked) {
         self.abandon();
-        let (id, Panicked { file, line, message, signature }) = (self.id(slot), panicked);
-        let (signature, explanation) = match (signature, file.as_str()) {
-            (Some(signature), _) => (signature, format!("{id} {message}")),
+        let (id, Panicked { file, line, message, verdict }) = (self.id(slot), panicked);
+        let (signature, explanation) = match (&verdict, file.as_str()) {
+            (Some((signature, _)), _) => (*signature, format!("{id} {message}")),
             (None, "") => ("sim::panic", format!("{id} failed: {message}")),
             (None, _) => ("sim::panic", format!("{id} panicked at {file}:{line}: {message}")),
         };
         let violation = self.observer.violation(Class::Panic, signature, explanation);
-        // Other threads stand by in each run with the same deadlock.
-        let identity = if signature == DEADLOCK { String::new() } else { format!("{file}: {message}") };
+        let identity = verdict.map_or_else(|| format!("{file}: {message}"), |(_, identity)| identity);
         self.observer.fail(Violation { identity, node: Some(id), ..violation });
     }
 

@@ -9,7 +9,7 @@
 //! | without faults and operations | fails | end with a waiting operation if the original does, or else keep all operations |
 
 use crate::case::knobs::is_choice;
-use crate::case::schedule::{THREAD_SCHEDULE, ThreadSchedule};
+use crate::case::schedule::{INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::{Case, Disks, Network, Workload};
 use crate::engine::outcome::Outcome;
 use crate::judge::check::Class;
@@ -72,7 +72,10 @@ pub(super) fn without_faults(case: &Case) -> Case {
     let network = Network::calm(case.network.latency_min_ns..=case.network.latency_max_ns);
     let mut calm = Case { network, disks: Disks::default(), ..case.clone() };
     calm.plan.items.clear();
-    calm.knobs.iter_mut().filter(|(name, _)| is_choice(name)).for_each(|(_, value)| *value = 0);
+    calm.knobs
+        .iter_mut()
+        .filter(|(name, _)| is_choice(name) && *name != INSTRUMENTED)
+        .for_each(|(_, value)| *value = 0);
     if case.thread_schedule() == Some(ThreadSchedule::Starvation) {
         calm.knobs.insert(THREAD_SCHEDULE.to_owned(), ThreadSchedule::RandomWalk.to_knob());
     }

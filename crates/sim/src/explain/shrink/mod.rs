@@ -34,7 +34,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use self::cause::Cause;
-use self::edit::salted;
+use self::edit::{salted, switches};
 use self::search::{CaseHash, Search};
 use self::size::READABLE_FAULTS;
 pub use self::size::Size;
@@ -119,6 +119,9 @@ const PAUSE_EVENTS: u64 = 1_500_000;
 
 /// A reader can follow this many operations.
 const READABLE_OPERATIONS: u32 = 10;
+
+/// The same for switches between threads.
+const READABLE_SWITCHES: u64 = 2;
 
 impl Candidate {
     /// Returns the options for the run.
@@ -205,7 +208,8 @@ impl Shrinker {
         }
         // Under other salts, a single node mostly needs the same operations.
         let has_few_operations = shrunk.to.operations <= READABLE_OPERATIONS || shrunk.from.nodes == 1;
-        let is_readable = shrunk.to.faults <= READABLE_FAULTS && has_few_operations;
+        let has_few_switches = self.searches[smallest].best().is_none_or(|(_, run)| switches(run) <= READABLE_SWITCHES);
+        let is_readable = shrunk.to.faults <= READABLE_FAULTS && has_few_operations && has_few_switches;
         let may_restart = self.begun <= RESTARTS_MAX && self.vain.1 < PAUSE_EVENTS / 2;
         if !is_readable && self.searches.len() < SEARCHES_MAX + usize::from(self.has_spare_nodes) && may_restart {
             self.begin(salted(self.case.clone(), self.begun), left);
@@ -227,7 +231,7 @@ impl Shrinker {
     fn smallest(&self) -> usize {
         let size = |search: &Search| {
             let Size { faults, nodes, operations, virtual_ns } = search.shrunk()?.to;
-            Some((faults + operations, nodes, virtual_ns))
+            Some((faults + operations, nodes, switches(search.best()?.1), virtual_ns))
         };
         let sizes = self.searches.iter().enumerate().filter_map(|(index, search)| Some((size(search)?, index)));
         sizes.min().map_or(0, |(_, index)| index)

@@ -11,7 +11,7 @@ use crate::case::fault::{Fate, Fault, FaultKind};
 use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM, is_choice, is_fingerprint};
 use crate::case::moment::{Moment, ON_RECOVERY};
 use crate::case::plan::{Item, Point, When};
-use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, THREAD_SCHEDULE};
+use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{FINISH_NS, Spec};
 use crate::case::{Case, ClientLoad, Network};
 use crate::vocabulary::{NodeId, PPM, Time};
@@ -27,8 +27,10 @@ pub(super) enum Pass {
     Choices,
     /// Removes all switches between threads.
     NoSwitches,
-    /// Removes more and more of them. This comes last: with few switches left, a retry under other salts hardly ever fails.
+    /// Removes more and more of them. This comes last: with few switches left, a smaller cluster hardly ever fails.
     Switches,
+    /// Lets a case run in an ordinary build. This comes last: without probes, a thread that spins costs 10 s.
+    Probes,
     /// Keeps only the items of one kind.
     OneKind,
     /// Keeps only the items that struck last.
@@ -99,6 +101,7 @@ impl Pass {
             Pass::Choices => choices(case),
             Pass::NoSwitches => vec![Edit::DropSwitches(ALL_SWITCHES)],
             Pass::Switches => switches(),
+            Pass::Probes => vec![Edit::DropChoice(INSTRUMENTED.to_owned())],
             Pass::OneKind => one_kind(best),
             Pass::Latest => latest(best),
             Pass::Alone => alone(best),
@@ -142,6 +145,7 @@ impl Pass {
             Pass::Kinds | Pass::Choices | Pass::Clients | Pass::Latency => 10,
             Pass::Items | Pass::StatedFates if is_few => 50,
             Pass::StatedLatencies if is_few => 5,
+            Pass::Switches => 2,
             // The retry lets the operations behind the omitted ones start earlier.
             Pass::Operations => 1,
             _ => 0,
@@ -178,11 +182,14 @@ fn calm(case: &Case) -> Edit {
     Edit::All(case.network.kinds().chain([FaultKind::DiskDelay]).map(Edit::DropKind).collect())
 }
 
-/// Turns the choices off: all at once, then one by one.
+/// Turns the choices off: all at once, then one by one. Starvation becomes the random walk that it contains.
 fn choices(case: &Case) -> Vec<Edit> {
-    let each: Vec<Edit> = case.choices().map(|(name, _)| Edit::DropChoice(name.to_owned())).collect();
+    let names = case.choices().map(|(name, _)| name).filter(|name| *name != INSTRUMENTED);
+    let each: Vec<Edit> = names.map(|name| Edit::DropChoice(name.to_owned())).collect();
     let all = (each.len() > 1).then(|| Edit::All(each.clone()));
-    all.into_iter().chain(each).collect()
+    let walk = Edit::Knob(THREAD_SCHEDULE.to_owned(), ThreadSchedule::RandomWalk.to_knob());
+    let starves = case.thread_schedule() == Some(ThreadSchedule::Starvation);
+    all.into_iter().chain(each).chain(starves.then_some(walk)).collect()
 }
 
 /// Removes all switches, and then for each byte of the knob its halves and its single buckets.

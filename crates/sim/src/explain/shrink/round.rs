@@ -32,6 +32,7 @@ impl Round {
             Round::Thorough => &[
                 Idle,
                 Choices,
+                NoSwitches,
                 Kinds,
                 Latency,
                 Recent,
@@ -52,6 +53,7 @@ impl Round {
                 StatedLatencies,
                 Salts,
                 Switches,
+                Probes,
             ],
             Round::Plain => {
                 &[Idle, Choices, Kinds, Nodes, Clients, Items, Triggers, Operations, Numbers, Salts, Switches]

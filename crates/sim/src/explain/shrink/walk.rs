@@ -143,6 +143,8 @@ impl Walk {
         match self.pass() {
             Some(Pass::Fates) => !is_all_stated || before.digest == outcome.digest,
             Some(Pass::NoSwitches | Pass::Switches) => switches(outcome) < switches(before),
+            // Under its first salts, the case can have more switches again.
+            Some(Pass::Salts) => switches(outcome) <= switches(before),
             _ => true,
         }
     }

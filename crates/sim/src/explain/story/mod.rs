@@ -216,7 +216,8 @@ impl Story {
                 }
             }
         }
-        story.lines.sort_by_key(|line| line.record);
+        // The line of a panic has the last record of its event, which can be that of a switch.
+        story.lines.sort_by_key(|line| (line.record, line.part == Part::Evidence));
         story
     }
 }

@@ -23,7 +23,7 @@ pub struct Threads {
     counters: BTreeSet<usize>,
 }
 
-/// The value with which a thread waits for a mutex of Rust, glibc or Go.
+/// The value with which a thread waits for a mutex of Rust or glibc.
 pub const CONTENDED: u32 = 2;
 
 #[derive(Default)]
