@@ -18,7 +18,7 @@ use shuttle::{Config, FailurePersistence, Runner, sync, thread};
 use shuttle_tokio as tokio;
 
 /// A cell is the median of so many searches.
-const BASES: u64 = 5;
+const BASES: u64 = 3;
 
 const SCHEDULES_MAX: usize = 2_000;
 
@@ -28,20 +28,22 @@ type Found = (u64, Duration);
 const MISSED: Found = (u64::MAX, Duration::MAX);
 
 fn main() {
+    let theirs = programs::ALL.map(|(_, program)| {
+        [None, Some(2), Some(3)].map(|depth| {
+            cell((1..=BASES).map(|base| match depth {
+                Some(depth) => shuttle(PctScheduler::new_from_seed(base, depth, SCHEDULES_MAX), program),
+                None => shuttle(RandomScheduler::new_from_seed(base, SCHEDULES_MAX), program),
+            }))
+        })
+    });
     // The value 0 of the knob lets each seed draw its policy.
     let own = [0, 1, 2, 3, 4].map(|schedule| (1..=BASES).map(|base| squall(schedule, base)).collect::<Vec<_>>());
     println!(
         "| program | default | random walk | PCT 2 | PCT 3 | starvation | shuttle: random | shuttle: PCT 2 | shuttle: PCT 3 |"
     );
     println!("|---|{}", "--:|".repeat(8));
-    for (name, program) in programs::ALL {
+    for ((name, _), theirs) in programs::ALL.into_iter().zip(theirs) {
         let own = own.iter().map(|reports| cell(reports.iter().map(|report| found_in(report, name))));
-        let theirs = [None, Some(2), Some(3)].map(|depth| {
-            cell((1..=BASES).map(|base| match depth {
-                Some(depth) => shuttle(PctScheduler::new_from_seed(base, depth, SCHEDULES_MAX), program),
-                None => shuttle(RandomScheduler::new_from_seed(base, SCHEDULES_MAX), program),
-            }))
-        });
         println!("| `{name}` | {} |", own.chain(theirs).collect::<Vec<_>>().join(" | "));
     }
 }

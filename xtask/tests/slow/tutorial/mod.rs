@@ -76,7 +76,13 @@ fn commands_of_the_async_tutorial_print_the_documented_output() {
         assert!(!ended.stdout.contains("STALE") && !ended.stderr.contains("STALE"), "{ended:?}");
     }
 
+    // The filter forbids what the default profile of Docker forbids.
+    let confined = "cc \"$SQUALL/crates/cargo-squall/tests/it/guests/confined.c\" -o confined && \
+                    SIM_DIR=confined-seeds SIM_BASE=1 ./confined \"$(command -v cargo)\" test";
+    assert!(folder.paste(confined).heading.starts_with("sim: FAILED votes  votes::linearizability  "));
     fix.iter().for_each(|step| folder.follow(step));
+    let repaired = folder.run(confined);
+    assert_eq!(repaired.exit, Some(0), "{repaired:?}");
 }
 
 #[test]
