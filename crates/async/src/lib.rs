@@ -82,6 +82,7 @@
 //! | `fingerprints` | the hashes of executables and libraries, as knobs |
 //! | `scenario_file` | scenarios of executables from a TOML file, with the feature `toml` |
 //! | `output`, `ending` | the text that a program prints, and the reason of its end |
+//! | `threads`, `lines` | the schedule of its threads, and the lines of source at which they switch |
 //! | `disk` | the files of a program on the disk of the engine |
 //! | `choices` | the choices of the simulated Linux, as knobs |
 //! | `packet`, `wire` | the packets of the simulated network, and their translation for a node |
