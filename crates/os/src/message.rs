@@ -158,7 +158,7 @@ pub enum Output {
         /// The names of those that wait for a mutex. Others may only stand by.
         identity: String,
     },
-    /// The threads of a program, if it has several.
+    /// The threads of a program.
     Threads(Vec<Waiter>),
     /// The backtrace of a program that has ended, as text.
     Backtrace(String),

@@ -1,4 +1,6 @@
 //! Prints the schedules and the time until each bug shows, as a table of Markdown. It needs `cargo squall`.
+//!
+//! It does not work yet: the process dies under shuttle, after the first four programs.
 #![expect(clippy::disallowed_methods, reason = "it measures real time")]
 
 mod programs;

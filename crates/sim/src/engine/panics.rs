@@ -24,7 +24,7 @@ pub const NOT_SIMULATED: &str = "sim::not_simulated";
 /// The signature of a run that [`fail_by_deadlock`] has ended.
 pub const DEADLOCK: &str = "sim::deadlock";
 
-/// The payload of these two.
+/// The payload of [`not_simulated`] and [`fail_by_deadlock`].
 struct Verdict {
     signature: &'static str,
     identity: String,

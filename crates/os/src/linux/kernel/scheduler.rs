@@ -1,6 +1,6 @@
 //! The choice of the next thread.
 //!
-//! A decision is a hash of the thread and of its own count of points. So the shrinker can drop a switch, and the others stay.
+//! Most decisions are a hash of the thread and of its own count of points. So the shrinker can drop a switch, and most others stay.
 
 use std::collections::VecDeque;
 
@@ -15,10 +15,10 @@ const CALLS_PER_TURN: u64 = 8;
 /// The time slice. Without one, a thread with a high priority could poll for ever.
 const SLICE_CALLS: u32 = 4_096;
 
-/// A boot has one of so many orders of magnitude for the distance between its switches. Nobody knows the length of a race.
+/// A boot has one of so many powers of two for the distance between its switches. Nobody knows the length of a race.
 const OCTAVES: u64 = 10;
 
-/// After so many switches the distance doubles, as far as the largest one. A switch costs as much as a hundred calls.
+/// After so many switches the distance doubles, as far as the largest one. A switch enters the real kernel, and most calls do not.
 const SWITCHES_PER_OCTAVE: u64 = 1_024;
 
 /// A starvation takes from 2^17 to 2^31 ns: 0.13 ms to 2.1 s.
@@ -64,7 +64,7 @@ pub struct Scheduler {
     octave: u64,
     grain: Grain,
     has_seen_seldom: bool,
-    /// The switches so far, with the dropped ones.
+    /// The switches so far. A random walk also counts the dropped ones, so that its distance stays.
     wanted: u64,
     /// The calls since the start of the time slice.
     calls: u32,

@@ -27,7 +27,7 @@ pub(super) enum Pass {
     Choices,
     /// Removes all switches between threads.
     NoSwitches,
-    /// Removes more and more of them. This comes last: with few switches left, a smaller cluster hardly ever fails.
+    /// Removes more and more of them. This comes late: with few switches left, a smaller cluster hardly ever fails.
     Switches,
     /// Lets a case run in an ordinary build. This comes last: without probes, a thread that spins costs 10 s.
     Probes,

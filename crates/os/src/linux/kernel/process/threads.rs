@@ -36,7 +36,7 @@ pub struct Thread {
     pub demoted: u64,
     /// The time slices that it has used up since its last call.
     pub loops: u32,
-    /// The value of the futex for which it last waited.
+    /// The value of the futex for which it last waited, or 0 if that only looks like a mutex.
     pub expected: u32,
     /// The signals that it blocks.
     pub mask: u64,
