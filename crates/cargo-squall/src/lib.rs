@@ -219,7 +219,7 @@ fn fuzz(
     let here: Vec<String> = arguments.iter().cloned().chain(out).collect();
     let mut report = Results::default();
     let (is_merge, scratch) = (arguments[0] == "merge", &session.project.scratch);
-    let mut coverage = options.coverage.as_ref().map(|_| coverage_of_shards(&arguments)).transpose()?;
+    let coverage = options.coverage.as_ref().map(|_| coverage_of_shards(&arguments)).transpose()?;
     let mut blocks: BTreeMap<&Path, Blocks> = BTreeMap::new();
     for test in tests.iter().filter(|_| coverage.is_some() && !is_merge) {
         if let Entry::Vacant(entry) = blocks.entry(&test.program.path) {

@@ -1,17 +1,13 @@
 //! Prints the schedules and the time until each bug shows, as a table of Markdown. It needs `cargo squall`.
-//!
-//! It does not work yet: the process dies under shuttle, after the first four programs.
 #![expect(clippy::disallowed_methods, reason = "it measures real time")]
 
 mod programs;
 
-use std::panic::{self, AssertUnwindSafe};
 use std::path::Path;
-use std::process::{Command, Stdio};
-use std::sync::Arc;
+use std::process::{self, Command, Stdio};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
-use std::{env, fs};
+use std::{env, fs, panic};
 
 use serde_json::Value;
 use shuttle::future::block_on;
@@ -30,14 +26,11 @@ type Found = (u64, Duration);
 const MISSED: Found = (u64::MAX, Duration::MAX);
 
 fn main() {
-    let theirs = programs::ALL.map(|(_, program)| {
-        [None, Some(2), Some(3)].map(|depth| {
-            cell((1..=BASES).map(|base| match depth {
-                Some(depth) => shuttle(PctScheduler::new_from_seed(base, depth, SCHEDULES_MAX), program),
-                None => shuttle(RandomScheduler::new_from_seed(base, SCHEDULES_MAX), program),
-            }))
-        })
-    });
+    if let [_, name, depth, base] = &env::args().collect::<Vec<_>>()[..] {
+        search(name, depth.parse().expect("a depth is a number"), base.parse().expect("a base is a number"));
+    }
+    let theirs =
+        programs::ALL.map(|(name, _)| [0, 2, 3].map(|depth| cell((1..=BASES).map(|base| shuttle(name, depth, base)))));
     // The value 0 of the knob lets each seed draw its policy.
     let own = [0, 1, 2, 3, 4].map(|schedule| (1..=BASES).map(|base| squall(schedule, base)).collect::<Vec<_>>());
     println!(
@@ -66,7 +59,7 @@ fn cell(searches: impl Iterator<Item = Found>) -> String {
 
 /// Returns the report of one campaign for all programs.
 fn squall(schedule: u64, base: u64) -> Value {
-    let folder = env::temp_dir().join(format!("races-{}", std::process::id()));
+    let folder = env::temp_dir().join(format!("races-{}", process::id()));
     fs::create_dir_all(&folder).expect("the folder for temporary files is writable");
     let mut fuzz = Command::new("cargo");
     fuzz.args(["squall", "--package", "races", "fuzz", "--instrument", "--no-shrink", "--jobs=1"]);
@@ -86,19 +79,34 @@ fn found_in(report: &Value, name: &str) -> Found {
     if scenario["failures"][0].is_null() { MISSED } else { (number("seeds"), Duration::from_nanos(number("wall_ns"))) }
 }
 
-fn shuttle(scheduler: impl Scheduler + 'static, program: fn()) -> Found {
+/// Searches in another process, because shuttle aborts while it unwinds some failures.
+fn shuttle(name: &str, depth: usize, base: u64) -> Found {
+    let mut search = Command::new(env::current_exe().expect("this program has a file"));
+    let ended = search.args([name, &depth.to_string(), &base.to_string()]).output().expect("this program starts");
+    assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
+    serde_json::from_slice(&ended.stdout).expect("a search prints its result")
+}
+
+/// Prints the result at the first panic, and ends the process. The depth 0 is a random walk.
+fn search(name: &str, depth: usize, base: u64) -> ! {
+    static SCHEDULES: AtomicU64 = AtomicU64::new(0);
+    let (_, program) = programs::ALL.into_iter().find(|(it, _)| *it == name).expect("the table names a program");
+    let scheduler: Box<dyn Scheduler + Send> = match depth {
+        0 => Box::new(RandomScheduler::new_from_seed(base, SCHEDULES_MAX)),
+        _ => Box::new(PctScheduler::new_from_seed(base, depth, SCHEDULES_MAX)),
+    };
     let mut config = Config::new();
     (config.failure_persistence, config.silence_warnings) = (FailurePersistence::None, true);
-    let (runner, schedules) = (Runner::new(scheduler, config), Arc::new(AtomicU64::new(0)));
-    let counted = Arc::clone(&schedules);
-    let run = move || {
-        counted.fetch_add(1, Ordering::Relaxed);
-        program();
-    };
-    // A backtrace would take longer than most searches.
-    panic::set_hook(Box::new(|_| {}));
     let began = Instant::now();
-    let has_failed = panic::catch_unwind(AssertUnwindSafe(|| runner.run(run))).is_err();
-    drop(panic::take_hook());
-    if has_failed { (schedules.load(Ordering::Relaxed), began.elapsed()) } else { MISSED }
+    panic::set_hook(Box::new(move |_| report((SCHEDULES.load(Ordering::Relaxed), began.elapsed()))));
+    Runner::new(scheduler, config).run(move || {
+        SCHEDULES.fetch_add(1, Ordering::Relaxed);
+        program();
+    });
+    report(MISSED)
+}
+
+fn report(found: Found) -> ! {
+    println!("{}", serde_json::to_string(&found).expect("it is plain data"));
+    process::exit(0)
 }
