@@ -7,7 +7,6 @@ use libc::{
     EBADF, EINVAL, F_GETLK, F_OFD_GETLK, F_OFD_SETLK, F_OFD_SETLKW, F_RDLCK, F_SETLKW, F_UNLCK, F_WRLCK, flock,
 };
 
-use super::children;
 use super::memory::Pointer;
 use super::waiting::{Patience, holding};
 use crate::linux::kernel::Kernel;
@@ -69,7 +68,7 @@ pub fn range(descriptor: c_int, command: c_int, place: Pointer) -> Result<(), Er
         let mut asked: flock = place.read()?;
         let is_of_file = matches!(command, F_OFD_GETLK | F_OFD_SETLK | F_OFD_SETLKW);
         let (owner, kind) = (
-            if is_of_file { Owner::OpenFile(object) } else { Owner::Process(children::own().id) },
+            if is_of_file { Owner::OpenFile(object) } else { Owner::Process(with(|kernel| kernel.process.ties.id)) },
             c_int::from(asked.l_type),
         );
         if command == F_GETLK && !matches!(kind, F_RDLCK | F_WRLCK) {
