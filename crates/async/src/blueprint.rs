@@ -31,6 +31,8 @@ pub(crate) type SetupOf = Box<dyn Fn(&Place) -> Setup + Send + Sync>;
 #[derive(Default)]
 pub(crate) struct Setups {
     pub(crate) of_groups: Vec<Option<SetupOf>>,
+    /// The names of the versions of each group.
+    pub(crate) versions: Vec<Vec<String>>,
     pub(crate) of_other_nodes: Option<SetupOf>,
     pub(crate) of_clients: Option<SetupOf>,
     /// It takes the place of all others.
@@ -157,12 +159,15 @@ impl Blueprint {
         let host = |id: &NodeId| Host { name: self.layout.host_name(*id), address: address_of(*id) };
         let members =
             |group| io.nodes().iter().filter(|id| self.layout.group_of(**id) == Some(group)).map(host).collect();
+        let group = self.layout.group_of(io.id());
+        let version = group.and_then(|group| self.setups.versions.get(group)?.get(io.version()));
         Place {
+            version: version.map(|name| (io.version(), name.clone())),
             own: host(&io.id()),
             nodes: io.nodes().iter().map(host).collect(),
             clients: io.clients().iter().map(host).collect(),
             groups: self.layout.names().enumerate().map(|(group, name)| (name.to_owned(), members(group))).collect(),
-            group: self.layout.group_of(io.id()),
+            group,
             knobs: self.knobs.iter().filter_map(|name| Some((name.clone(), io.find_knob(name)?))).collect(),
             boot: io.incarnation(),
             is_client: io.id().is_client(),

@@ -4,14 +4,16 @@ use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::process::Termination;
 
-use sim::{StaticMajority, Survival};
+use sim::{Rollback, StaticMajority, Survival, VERSION_PREFIX, Versions};
 
 use crate::blueprint::SetupOf;
 use crate::budgets::{Boxed, Budget, EachGroup};
 use crate::layout::Layout;
 use crate::place::Place;
 use crate::program::{Main, Program, block_on, main_of_node};
+use crate::record::interned;
 use crate::setup::Setup;
+use crate::version::{self, Version};
 use crate::vocabulary::Vocabulary;
 
 /// Nodes of a [`cluster`] that run one program, under one name.
@@ -21,7 +23,10 @@ use crate::vocabulary::Vocabulary;
 pub struct Group {
     name: String,
     count: RangeInclusive<u16>,
-    main: Main,
+    /// One for each version, or the only one.
+    mains: Vec<Main>,
+    versions: Vec<String>,
+    rollback: Rollback,
     setup: Option<SetupOf>,
     budget: Box<dyn Budget>,
 }
@@ -50,8 +55,45 @@ impl Group {
         Group::with_main(name, count, Main::Executable(path.into()))
     }
 
+    /// Creates a group whose nodes get upgrades, one after another, and keep their disks. The oldest
+    /// version comes first.
+    ///
+    /// ```no_run
+    /// # use squall_async::{Group, Rollback, Version, cluster};
+    /// let versions = [Version::executable("1.4", "/opt/db-1.4/db"), Version::executable("next", "target/debug/db")];
+    /// cluster("db", [Group::with_versions("db", 3..=3, versions).rollback(Rollback::WhileMixed)]).check();
+    /// ```
+    ///
+    /// The guide `docs/guides/upgrades.md` has the details.
+    ///
+    /// # Panics
+    /// Panics without a version, or unless their names are distinct, and have 1 to 40 letters, digits, `.`, `_`, `+` and `-`.
+    #[track_caller]
+    pub fn with_versions(name: &str, count: RangeInclusive<u16>, versions: impl IntoIterator<Item = Version>) -> Group {
+        let (versions, mains): (Vec<_>, _) = versions.into_iter().map(|Version { name, main }| (name, main)).unzip();
+        assert!(!versions.is_empty(), "group {name:?}: expected at least one version");
+        if let Some(refusal) = version::refusal(&versions) {
+            panic!("group {name:?}: {refusal}");
+        }
+        Group { mains, versions, ..Group::with_main(name, count, Main::Idle) }
+    }
+
     pub(crate) fn with_main(name: &str, count: RangeInclusive<u16>, main: Main) -> Group {
-        Group { name: name.to_owned(), count, main, setup: None, budget: Box::new(Boxed(StaticMajority)) }
+        let (mains, budget) = (vec![main], Box::new(Boxed(StaticMajority)));
+        Group {
+            name: name.to_owned(),
+            count,
+            mains,
+            versions: Vec::new(),
+            rollback: Rollback::Never,
+            setup: None,
+            budget,
+        }
+    }
+
+    /// Sets when a node may return to [the version](Self::with_versions) before. By default it never does.
+    pub fn rollback(self, rollback: Rollback) -> Group {
+        Group { rollback, ..self }
     }
 
     /// Sets the [set-up](Program::setup) of this group's nodes.
@@ -87,9 +129,11 @@ impl Group {
 #[track_caller]
 pub fn cluster(name: &str, groups: impl IntoIterator<Item = Group>) -> Program<(), EachGroup> {
     let (mut sizes, mut mains, mut setups, mut budgets) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    for Group { name, count, main, setup, budget } in groups {
+    let mut releases = Vec::new();
+    for Group { name, count, mains: own, versions, rollback, setup, budget } in groups {
         sizes.push((name, count));
-        mains.push(main);
+        mains.push(own);
+        releases.push((versions, rollback));
         setups.push(setup);
         budgets.push(budget);
     }
@@ -99,5 +143,14 @@ pub fn cluster(name: &str, groups: impl IntoIterator<Item = Group>) -> Program<(
         Err(problem) => panic!("scenario `{name}`: {problem}"),
     };
     let (nodes, survival) = (layout.nodes(), EachGroup::new(layout.clone(), budgets));
-    Program::new(name, layout, mains, setups).nodes(nodes).survival(survival)
+    let versions = releases.iter().enumerate().filter(|(_, (names, _))| !names.is_empty());
+    let versions = versions.map(|(group, (names, rollback))| Versions {
+        nodes: layout.members(group).collect(),
+        labels: names.iter().map(|name| interned(&format!("{VERSION_PREFIX}{name}"))).collect(),
+        rollback: *rollback,
+    });
+    let versions = versions.collect();
+    let mut program = Program::new(name, layout, mains, setups);
+    program.setups.versions = releases.into_iter().map(|(names, _)| names).collect();
+    program.nodes(nodes).survival(survival).scenario(|builder| builder.versions(versions))
 }

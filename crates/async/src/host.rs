@@ -5,6 +5,7 @@ use sim::{
     ABSENT_PREFIX, Io, NodeId, OperationId, Process, Refusal, Request, SWITCHES, Signal, Stop, THREAD_NOTE, Time,
 };
 
+use crate::assertions;
 use crate::blueprint::{Prepared, prepare};
 use crate::choices;
 use crate::disk::{self, Disk};
@@ -31,7 +32,10 @@ pub struct Hosted {
     /// The time at which the node continues by itself.
     wakes_at: Option<Time>,
     has_got_sigterm: bool,
+    /// A program may give up after that, as PostgreSQL does without its startup process.
+    has_lost_child: bool,
     printed: Printed,
+    assertions: assertions::Reader,
     /// It ends with the program.
     supervision: Option<Supervision>,
     /// The buffer for messages.
@@ -77,6 +81,7 @@ impl Process for Hosted {
 
     fn on_signal(&mut self, signal: Signal, io: &mut Io<'_, Vocabulary>) {
         self.has_got_sigterm |= signal == Signal::Terminate;
+        self.has_lost_child |= signal == Signal::KillChild;
         let input = match signal {
             Signal::Terminate => Input::Terminate,
             Signal::KillChild => Input::KillChild { random: io.draw("child") },
@@ -116,7 +121,9 @@ impl Hosted {
             started_ns,
             wakes_at: None,
             has_got_sigterm: false,
+            has_lost_child: false,
             printed: Printed::default(),
+            assertions: assertions::Reader::default(),
             supervision: supervisor.map(Supervision::new),
             received: Vec::new(),
         };
@@ -172,6 +179,7 @@ impl Hosted {
         self.printed.last_read.take_if(|_| ending == Ending::Planned);
         self.printed.finish(io);
         match ending {
+            _ if self.has_lost_child => io.stop_to_restart(exit.reason),
             Ending::Planned => io.stop_to_restart(exit.reason),
             Ending::Clean => io.stop(exit.reason),
             Ending::Failed => io.stop_with_error(exit.reason),
@@ -246,6 +254,7 @@ impl Hosted {
                 self.printed.print(&text, io);
                 self.supervision.iter_mut().for_each(|supervision| supervision.hear(stream, &text, io));
             }
+            Output::Asserted(text) => self.assertions.hear(&text, io),
             Output::Tell(message) => self.listen(&message, io),
             Output::Panicked(panic) => self.fail(panic, io),
             Output::Killed { signal: SIGTERM } if self.has_got_sigterm => {

@@ -57,6 +57,11 @@ impl Layout {
         self.member(id).map(|(group, _)| group)
     }
 
+    /// Returns all nodes that a group can have.
+    pub(crate) fn members(&self, group: usize) -> impl Iterator<Item = NodeId> {
+        (1..=*self.nodes().end()).map(NodeId::node).filter(move |id| self.group_of(*id) == Some(group))
+    }
+
     /// Returns a name such as `db2`, or the id of a process without a group.
     pub(crate) fn host_name(&self, id: NodeId) -> String {
         self.member(id).map_or_else(|| id.to_string(), |(group, number)| format!("{}{number}", self.groups[group].0))

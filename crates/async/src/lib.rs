@@ -34,6 +34,7 @@
 //! | build a scenario and check it | [`program`], [`blocking_program`], [`executable`], [`Program`], [`Builder`], [`Scenario`], [`Limits`], [`HealthCheck`] |
 //! | test a storage engine against crashes and disk errors | [`storage`] |
 //! | set up services | [`Setup`], [`cluster`], [`Group`], [`EachGroup`] |
+//! | test upgrades | [`Version`], [`Rollback`] |
 //! | write a program | [`ProgramContext`], [`Host`], [`ClientCall`], [`fact`], [`reached`] |
 //! | check a property | [`Linearizable`], [`Checker`], [`Liveness`], [`Checks`], [`Steady`], [`Judgement`], [`Flaw`], [`Witness`] |
 //! | read the events of a run | [`Observed`], [`LiveEvent`], [`Event`], [`PlanEvent`], [`NodeId`], [`OperationId`], [`Time`], [`ProgramFact`], [`Recorded`] |
@@ -69,12 +70,14 @@
 //! |---|---|
 //! | `program` | the builder |
 //! | `group`, `budgets` | groups of nodes, and their survival budgets |
+//! | `version` | the versions of a group's program |
 //! | `layout` | the group and the name of each node |
 //! | `setup` | arguments, variables, the working folder and initial files |
 //! | `blueprint` | what the engine needs to boot the processes of a scenario |
 //! | `place` | what a program knows about the cluster |
 //! | `record` | facts and operations that a program records |
 //! | `linearizability`, `transactions` | judge the operations |
+//! | `assertions` | the assertions of the Antithesis SDK |
 //! | `answers` | counts the operations without an answer |
 //! | `host` | the engine's side of a program |
 //! | `vocabulary` | the types in its events |
@@ -90,6 +93,7 @@
 //! | `nurseries` | the copies of this program in which the nodes run |
 
 mod answers;
+mod assertions;
 mod blueprint;
 mod budgets;
 mod choices;
@@ -114,6 +118,7 @@ pub mod storage;
 mod supervisor;
 mod threads;
 mod transactions;
+mod version;
 mod vocabulary;
 mod wire;
 
@@ -136,9 +141,10 @@ pub use setup::Setup;
 pub use sim::{
     AllReturn, CRASH_MODEL, Case, Checker, Checks, CrashModel, Damage, DurableMajority, Event, Fault, FaultClass,
     FaultKind, Faults, Flaw, Judgement, Limits, LiveEvent, Liveness, NodeId, ON_RECOVERY, ON_RENAME, ON_RESIZE,
-    ON_SYNC, ON_WRITE, Observed, OperationId, Outcome, Permission, PlanEvent, Recoverable, RunOptions, StaticMajority,
-    Steady, Strike, Survival, ThreadSchedule, Time, Witness,
+    ON_SYNC, ON_WRITE, Observed, OperationId, Outcome, Permission, PlanEvent, Recoverable, Rollback, RunOptions,
+    StaticMajority, Steady, Strike, Survival, ThreadSchedule, Time, Witness,
 };
+pub use version::Version;
 pub use vocabulary::Vocabulary;
 
 // The first names of these types also mean something else, in this crate or in one that it works with.

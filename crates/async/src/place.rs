@@ -22,6 +22,8 @@ pub struct Place {
     pub(crate) groups: Vec<(String, Vec<Host>)>,
     /// The position of this node's group.
     pub(crate) group: Option<usize>,
+    /// The position and the name of its version.
+    pub(crate) version: Option<(usize, String)>,
     pub(crate) knobs: Vec<(String, u64)>,
     pub(crate) boot: u32,
     pub(crate) is_client: bool,
@@ -113,6 +115,16 @@ impl Place {
     /// The name of this node's [group](crate::Group). A client has none, and neither has a node of a scenario without groups.
     pub fn group(&self) -> Option<&str> {
         self.group.map(|group| self.groups[group].0.as_str())
+    }
+
+    /// The name of the [version](crate::Group::with_versions) of this boot, if the group has versions.
+    pub fn version(&self) -> Option<&str> {
+        self.version.as_ref().map(|(_, name)| name.as_str())
+    }
+
+    /// The position of the version. The only program of a group has 0.
+    pub(crate) fn version_position(&self) -> usize {
+        self.version.as_ref().map_or(0, |(position, _)| *position)
     }
 
     /// The nodes of a [group](crate::Group), in order. There is at least one.

@@ -21,6 +21,7 @@ use sim::{
 };
 
 use crate::answers::Unanswered;
+use crate::assertions::Assertions;
 use crate::blueprint::{Blueprint, Briefing, Carrier, SetupOf, Setups};
 use crate::choices;
 use crate::ending::failure_of;
@@ -57,8 +58,8 @@ where
 
 /// The code that runs in the processes of a scenario.
 struct Mains {
-    /// The program of each group, or the one of all nodes.
-    nodes: Vec<Main>,
+    /// The versions of each group, or the one program of all nodes.
+    nodes: Vec<Vec<Main>>,
     client: Main,
     /// Parts of the messages of the panics that the program may catch.
     allowed_panics: Vec<String>,
@@ -77,7 +78,7 @@ where
 
 /// Starts a scenario whose nodes run an ordinary function. It may create runtimes and threads of its own.
 pub fn blocking_program<T: Termination>(name: &str, main: impl Fn(Place) -> T + Send + Sync + 'static) -> Program {
-    Program::new(name, Layout::default(), vec![main_of_node(main)], Vec::new())
+    Program::new(name, Layout::default(), vec![vec![main_of_node(main)]], Vec::new())
 }
 
 /// Starts a scenario whose nodes run an executable as it is, in any language. A name without a slash is searched in the `PATH` of the node.
@@ -85,7 +86,7 @@ pub fn blocking_program<T: Termination>(name: &str, main: impl Fn(Place) -> T + 
 /// The [set-up](Program::setup) gives it its arguments. It must be built for x86-64. The guide `docs/guides/executables.md` has the
 /// details.
 pub fn executable(name: &str, path: impl Into<PathBuf>) -> Program {
-    Program::new(name, Layout::default(), vec![Main::Executable(path.into())], Vec::new())
+    Program::new(name, Layout::default(), vec![vec![Main::Executable(path.into())]], Vec::new())
 }
 
 pub(crate) fn main_of_node<T: Termination>(main: impl Fn(Place) -> T + Send + Sync + 'static) -> Main {
@@ -103,7 +104,7 @@ pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
 }
 
 impl Program {
-    pub(crate) fn new(name: &str, layout: Layout, nodes: Vec<Main>, of_groups: Vec<Option<SetupOf>>) -> Program {
+    pub(crate) fn new(name: &str, layout: Layout, nodes: Vec<Vec<Main>>, of_groups: Vec<Option<SetupOf>>) -> Program {
         // Calls of real processes take longer than those of simulated ones, so there are fewer.
         let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100).bursts(true);
         let mains = Mains { nodes, client: Main::Idle, allowed_panics: Vec::new() };
@@ -277,7 +278,8 @@ where
         let copies = setups.supervised.as_ref().map(|supervised| supervised.copies.clone()).unwrap_or_default();
         let fingerprints = Fingerprints::of(mains.executables().chain(supervised), &copies);
         let builder = fingerprints.declare(choices::declare(builder));
-        let scenario = builder.checks((Unanswered::default(), fingerprints)).checks(carrier.clone()).build();
+        let scenario =
+            builder.checks((Unanswered::default(), fingerprints, Assertions)).checks(carrier.clone()).build();
         let (name, spec) = (scenario.name(), scenario.spec());
         if let Some(refusal) = choices::refusal(&spec.knobs) {
             panic!("scenario `{name}`: {refusal}");
@@ -321,7 +323,7 @@ where
 
 impl Mains {
     fn all(&self) -> impl Iterator<Item = &Main> {
-        self.nodes.iter().chain([&self.client])
+        self.nodes.iter().flatten().chain([&self.client])
     }
 
     fn executables(&self) -> impl Iterator<Item = &PathBuf> {
@@ -337,7 +339,8 @@ impl Mains {
     /// Runs the program of this process to its end. Returns only if it cannot start, with the reason.
     fn run(self, Briefing { place, mut launch }: Briefing) -> String {
         os::watch_panics(self.allowed_panics, || {
-            let main = if place.is_client { Some(&self.client) } else { self.nodes.get(place.group.unwrap_or(0)) };
+            let of_node = || self.nodes.get(place.group.unwrap_or(0))?.get(place.version_position());
+            let main = if place.is_client { Some(&self.client) } else { of_node() };
             let main = main.expect("two different scenarios of one test need different names");
             let replaced = launch.executable.take().map(|path| Main::Executable(path.into()));
             if let Err(reason) = launch.carry_out() {

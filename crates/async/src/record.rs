@@ -40,7 +40,6 @@ impl Recorded {
     }
 
     /// Records a `String` that a trace shows without quotes.
-    #[cfg(feature = "toml")]
     pub(crate) fn of_text(text: String) -> Recorded {
         Recorded { text: text.clone(), ..Recorded::new(&text) }
     }

@@ -6,6 +6,8 @@ use std::path::{Component, Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use crate::assertions::{DEVICE, VARIABLE};
+
 /// The largest file of a simulated disk.
 const FILE_BYTES_MAX: usize = 1 << 30;
 
@@ -63,7 +65,7 @@ impl Setup {
 
     /// Sets a variable, in place of any other with this name.
     ///
-    /// A program also sees `HOME`, `HOSTNAME`, `PATH` and `TZ` with invented values, and the variables that the test has set. Of the
+    /// A program also sees `HOME`, `HOSTNAME`, `PATH`, `TZ` and `ANTITHESIS_SDK_LOCAL_OUTPUT` with invented values, and the variables that the test has set. Of the
     /// host's variables it sees only `RUST_*` and `CARGO_*`.
     ///
     /// ```standalone_crate
@@ -125,7 +127,7 @@ impl Setup {
             return Err(format!("{} arguments: expected at most {}", arguments.len(), os::ARGUMENTS_MAX));
         }
         let arguments = [OsString::from(program)].into_iter().chain(arguments);
-        let defaults = [("HOME", "/"), ("HOSTNAME", host), ("PATH", PATH), ("TZ", "UTC")];
+        let defaults = [("HOME", "/"), ("HOSTNAME", host), ("PATH", PATH), ("TZ", "UTC"), (VARIABLE, DEVICE)];
         let launch = Launch {
             arguments: arguments.map(|argument| text("argument", &argument)).collect::<Result<_, _>>()?,
             defaults: defaults.iter().map(variable).collect::<Result<_, _>>()?,

@@ -133,6 +133,8 @@ pub enum Output {
     Disk(DiskOutput),
     /// The program printed this text.
     Print(Stream, #[serde(with = "serde_bytes")] Vec<u8>),
+    /// The program wrote this text to `/dev/assertions`.
+    Asserted(#[serde(with = "serde_bytes")] Vec<u8>),
     /// Bytes of the program for the host.
     Tell(#[serde(with = "serde_bytes")] Vec<u8>),
     /// The program panicked. It answers the next step with its [`Backtrace`](Self::Backtrace), if it has one.

@@ -129,12 +129,17 @@ pub use case::fault::{Family, Fate, Fault, FaultKind, FaultKinds};
 pub use case::knobs::{
     ABSENT_PREFIX, CHOICE_PREFIX, FINGERPRINT_PREFIX, GRACE_NS, KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM,
 };
+#[doc(hidden)]
+pub use case::knobs::{ASSERTION_PREFIX, FREE_KNOBS};
 pub use case::moment::{ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE};
 pub use case::plan::{Heal, Item, ItemOutcome, Plan, Point, Target, When};
 #[doc(hidden)]
 pub use case::schedule::{DROPPED_SWITCHES, SWITCH_NOTE, SWITCHES, THREAD_NOTE};
 pub use case::schedule::{INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 pub use case::spec::{Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec};
+pub use case::upgrades::{FIRST_VERSION, Rollback};
+#[doc(hidden)]
+pub use case::upgrades::{VERSION_PREFIX, VersionStep, Versions};
 pub use case::{Case, CaseError, ClientLoad, Disks, Network, Workload};
 pub use engine::disk::File;
 pub use engine::features::Feature;

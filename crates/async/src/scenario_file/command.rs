@@ -154,10 +154,6 @@ impl Command {
         script.and_then(|content| interpreter(content)).unwrap_or_else(|| self.path.clone())
     }
 
-    pub(super) fn setup(&self, place: &Place) -> Setup {
-        self.launch(self.install(Setup::new(), place), place)
-    }
-
     /// Adds the files that the program needs.
     pub(super) fn install(&self, setup: Setup, place: &Place) -> Setup {
         let Program { files, folders, .. } = &self.program;

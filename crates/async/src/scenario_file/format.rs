@@ -8,12 +8,12 @@ use oracle::isolation::Level;
 use regex_lite::Regex;
 use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer};
-use sim::{CrashModel, FaultKind, Faults};
+use sim::{CrashModel, FaultKind, Faults, Rollback};
 
 use super::INTERVAL_MS;
 use super::template::Template;
 use super::workload::{Model, SCRIPT_STARTED, goal_of};
-use crate::choices;
+use crate::{choices, version};
 
 /// The limit for the nodes of a group, and that for the clients. Each one is a process.
 const COUNT_MAX: u16 = 100;
@@ -63,6 +63,26 @@ pub(super) struct Nodes {
     pub(super) sigterm_code: u8,
     #[serde(default)]
     pub(super) survival: Budget,
+    #[serde(default)]
+    versions: Vec<Release>,
+    rollback: Option<Return>,
+}
+
+/// One version of a group. It differs from the group by its executable, or by its whole command.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Release {
+    name: String,
+    executable: Option<String>,
+    command: Option<Words>,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Return {
+    Never,
+    WhileMixed,
+    Always,
 }
 
 #[derive(Deserialize)]
@@ -168,6 +188,8 @@ impl Description {
             Some(format!("{key}.count: expected 1 to {COUNT_MAX}"))
         } else if let Some(refusal) = self.knobs.iter().find_map(|(name, values)| refusal_of_knob(name, values.1)) {
             Some(refusal)
+        } else if let Some((name, refusal)) = self.nodes.iter().find_map(|(name, it)| Some((name, it.refusal()?))) {
+            Some(format!("nodes.{name}: {refusal}"))
         } else if operations > OPERATIONS_MAX {
             Some(format!(
                 "clients.interval: expected at most {OPERATIONS_MAX} operations in `duration`; received {operations}"
@@ -215,9 +237,40 @@ fn refusal_of_knob(name: &str, highest: u64) -> Option<String> {
 }
 
 impl Nodes {
-    pub(super) fn program(&self) -> Program {
-        let Nodes { command, env, files, folders, .. } = self;
-        Program { command: command.clone(), env: env.clone(), files: files.clone(), folders: folders.clone() }
+    /// Returns the program of each version, or the only one.
+    pub(super) fn programs(&self) -> Vec<Program> {
+        let Nodes { command, env, files, folders, versions, .. } = self;
+        let of_version = |release: &Release| {
+            let executable = release.executable.as_ref().unwrap_or(&command.executable).clone();
+            release.command.clone().unwrap_or(Words { executable, arguments: command.arguments.clone() })
+        };
+        let commands = versions.iter().map(of_version).chain(versions.is_empty().then(|| command.clone()));
+        let program = |command| Program { command, env: env.clone(), files: files.clone(), folders: folders.clone() };
+        commands.map(program).collect()
+    }
+
+    pub(super) fn version_names(&self) -> Vec<String> {
+        self.versions.iter().map(|release| release.name.clone()).collect()
+    }
+
+    pub(super) fn rollback(&self) -> Rollback {
+        match self.rollback {
+            None | Some(Return::Never) => Rollback::Never,
+            Some(Return::WhileMixed) => Rollback::WhileMixed,
+            Some(Return::Always) => Rollback::Always,
+        }
+    }
+
+    fn refusal(&self) -> Option<String> {
+        if self.rollback.is_some() && self.versions.len() < 2 {
+            Some("expected two or more `versions` beside `rollback`".into())
+        } else if let Some(Release { name, .. }) =
+            self.versions.iter().find(|it| it.executable.is_some() && it.command.is_some())
+        {
+            Some(format!("version {name:?}: expected an `executable` or a `command`, but not both"))
+        } else {
+            version::refusal(&self.version_names())
+        }
     }
 }
 

@@ -53,7 +53,9 @@ use crate::host::Hosted;
 use crate::layout::Layout;
 use crate::place::Place;
 use crate::program::Main;
+use crate::setup::Setup;
 use crate::supervisor::Supervised;
+use crate::version::Version;
 
 /// The knob with the time between two operations of a client.
 const INTERVAL_MS: &str = "client_interval_ms";
@@ -67,7 +69,8 @@ const FILE_BYTES_MAX: u64 = 1 << 20;
 pub struct ScenarioFile {
     source: Source,
     description: Description,
-    nodes: Vec<Command>,
+    /// The versions of each group.
+    nodes: Vec<Vec<Command>>,
     clients: Clients,
 }
 
@@ -136,7 +139,9 @@ impl ScenarioFile {
         let mut command = |key: &str, program| {
             Command::new(program, &description, &mut source.inputs).map_err(|mistake| format!("{key}: {mistake}"))
         };
-        let nodes = description.nodes.iter().map(|(name, group)| command(&format!("nodes.{name}"), group.program()));
+        let nodes = description.nodes.iter().map(|(name, group)| {
+            group.programs().into_iter().map(|program| command(&format!("nodes.{name}"), program)).collect()
+        });
         let nodes = nodes.collect::<Result<_, _>>()?;
         let clients = Clients::new(&description, command)?;
         Ok(ScenarioFile { source, description, nodes, clients })
@@ -146,7 +151,12 @@ impl ScenarioFile {
     pub fn build(self) -> Scenario {
         let ScenarioFile { source, description, nodes, clients } = self;
         let groups = description.nodes.iter().map(|(name, nodes)| {
-            let group = Group::with_main(name, nodes.count.range(), Main::Idle);
+            let versions: Vec<_> =
+                nodes.version_names().into_iter().map(|name| Version { name, main: Main::Idle }).collect();
+            let group = match versions.is_empty() {
+                true => Group::with_main(name, nodes.count.range(), Main::Idle),
+                false => Group::with_versions(name, nodes.count.range(), versions).rollback(nodes.rollback()),
+            };
             match nodes.survival {
                 Budget::Majority => group.survival(StaticMajority),
                 Budget::DurableMajority => group.survival(DurableMajority),
@@ -175,11 +185,15 @@ impl ScenarioFile {
                 .checks(properties::of(&description))
                 .liveness("recovery", description.recover_within.0, Recovered::new(&description))
         });
-        let executables = nodes.iter().chain(clients.commands()).map(Command::executable).collect();
+        let executables = nodes.iter().flatten().chain(clients.commands()).map(Command::executable).collect();
         let patterns: Vec<_> = description.nodes.values().map(Patterns::of).collect();
         let clients = Arc::new(clients);
         let start = move |id: NodeId, place: &Place| match place.group {
-            Some(group) => (nodes[group].setup(place), Some(patterns[group].watch(group))),
+            Some(group) => {
+                // Only a new disk gets files, so it gets those of all versions.
+                let setup = nodes[group].iter().fold(Setup::new(), |setup, command| command.install(setup, place));
+                (nodes[group][place.version_position()].launch(setup, place), Some(patterns[group].watch(group)))
+            }
             None => clients.boot(id, place),
         };
         program.setups.supervised =

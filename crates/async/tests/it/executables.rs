@@ -202,6 +202,11 @@ fn semaphores_limits_clocks_and_subreapers_know_other_processes() {
 }
 
 #[test]
+fn shared_segments_count_their_attachments_and_end_with_the_last_one() {
+    acts_as_on_linux("family", "segments");
+}
+
+#[test]
 fn a_bad_pointer_gives_efault_in_each_process() {
     acts_as_on_linux("family", "pointers");
 }
@@ -215,7 +220,18 @@ fn forks_end_at_their_limit() {
 
 #[test]
 fn a_stop_can_end_only_a_child() {
-    let scenario = probe(&guest("family", &["-pthread"]), "parent").survival(AllReturn).build();
+    assert_eq!(after_stop("parent", 1_000_000), ["n1 status 9"]);
+    assert_eq!(after_stop("parent", 0), [""; 0]);
+}
+
+#[test]
+fn a_program_may_give_up_after_the_kill_of_its_child() {
+    after_stop("quitter", 1_000_000);
+}
+
+/// Returns the lines of a run that must pass, with one stop and this chance that it ends only a child.
+fn after_stop(function: &'static str, chance: u64) -> Vec<String> {
+    let scenario = probe(&guest("family", &["-pthread"]), function).survival(AllReturn).build();
     let mut case = run::calm_case(&scenario);
     case.plan.items.push(PlannedFault {
         id: 0,
@@ -225,12 +241,10 @@ fn a_stop_can_end_only_a_child() {
         lasts_ns: Some(1_000_000),
         outlasts_heal: false,
     });
-    for (chance, lines) in [(1_000_000, vec!["n1 status 9"]), (0, vec![])] {
-        case.knobs.insert(sim::KILL_CHILD_PPM.into(), chance);
-        let run = run::case(&scenario, &case);
-        run.assert_passed();
-        assert_eq!(run.lines, lines);
-    }
+    case.knobs.insert(sim::KILL_CHILD_PPM.into(), chance);
+    let run = run::case(&scenario, &case);
+    run.assert_passed();
+    run.lines
 }
 
 #[test]

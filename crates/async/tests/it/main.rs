@@ -4,6 +4,7 @@
 #![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "the programs know nothing of the simulation")]
 
 mod addresses;
+mod assertions;
 mod builder;
 mod choices;
 mod clocks;
@@ -29,4 +30,5 @@ mod tcp;
 mod threads;
 mod transactions;
 mod udp;
+mod upgrades;
 mod work;

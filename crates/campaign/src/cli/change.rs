@@ -3,7 +3,7 @@
 use clap::Args;
 use serde::Deserialize;
 use serde::de::value::{Error, StrDeserializer};
-use sim::{Case, Fault, FaultKind, Item, NodeId, Target, Time, When};
+use sim::{Case, Fault, FaultKind, Item, NodeId, Target, Time, VersionStep, When};
 
 use crate::environment::shell_quoted;
 
@@ -45,9 +45,16 @@ impl Changes {
             })?;
             items.remove(position);
         }
-        let mut id = items.iter().map(|item| item.id).max().unwrap_or(0);
         for item in &self.with {
-            id = id.checked_add(1).ok_or_else(|| format!("--with: no id is left after that of item {id}"))?;
+            let (step, last) = (item.version_step(), items.iter().map(|item| item.id).max().unwrap_or(0));
+            let id = match step {
+                Some(step) => step.ids().find(|id| items.iter().all(|item| item.id != *id)),
+                // The next id could turn a stop into an upgrade.
+                None => (last..u32::MAX)
+                    .map(|id| id + 1)
+                    .find(|id| Item { id: *id, ..item.clone() }.version_step().is_none()),
+            };
+            let id = id.ok_or_else(|| format!("--with: no id is left after that of item {last}"))?;
             items.push(Item { id, ..item.clone() });
         }
         Ok(())
@@ -83,8 +90,12 @@ fn parse(text: &str) -> Option<Item> {
         Some((words, duration)) => (words, Some(nanos(duration)?)),
         None => (rest, None),
     };
-    let (fault, target) = FaultKind::ALL.into_iter().find_map(|kind| fault(kind, words))?;
-    Some(Item { id: 1, when, target, fault, lasts_ns, outlasts_heal: false })
+    let of_step = |step: VersionStep| {
+        Some((*step.ids().start(), (Fault::Stop, target(words.strip_prefix(step.verb())?.strip_prefix(' ')?)?)))
+    };
+    let of_kind = || FaultKind::ALL.into_iter().find_map(|kind| Some((1, fault(kind, words)?)));
+    let (id, (fault, target)) = VersionStep::ALL.into_iter().find_map(of_step).or_else(of_kind)?;
+    Some(Item { id, when, target, fault, lasts_ns, outlasts_heal: false })
 }
 
 /// Returns the fault and its target if these words describe a fault of this kind. Faults with a size are missing here.
@@ -136,6 +147,8 @@ mod tests {
             "at 3.000s cut off n1+n2 for 1.500s",
             "at 3.000s cut off all but n1+c2",
             "at 3.000s part n1+n2 from n3 for 43ms",
+            "at 2.000s upgrade n1 for 50ms",
+            "at 2.000s roll back n1 for 50ms",
             "at 0.000s clog n1->n2 for 10us",
             "at 2.000s let the syncs of n1 lie for 2.000s",
             "at 2.000s flip a bit on the disk of n1",

@@ -131,19 +131,19 @@ impl Ignored {
     /// # Errors
     /// Returns an error if none of the scenarios has a property of this name.
     pub(super) fn of(&self, scenarios: &[&Scenario]) -> Result<BTreeSet<String>, Error> {
-        named(&self.properties, &signatures(scenarios))
+        named_in(&self.properties, scenarios)
             .map_err(|problem| Error::Argument { option: "--ignore-property", problem })
     }
 
     /// Returns the names that no property of the scenarios has.
     fn unknown(&self, scenarios: &[&Scenario]) -> Vec<&String> {
-        let known = signatures(scenarios);
-        self.properties.iter().filter(|name| named([*name], &known).is_err()).collect()
+        self.properties.iter().filter(|name| named_in(std::slice::from_ref(name), scenarios).is_err()).collect()
     }
 }
 
-fn signatures(scenarios: &[&Scenario]) -> BTreeSet<String> {
-    scenarios.iter().flat_map(|scenario| scenario.signatures()).cloned().collect()
+fn named_in(names: &[String], scenarios: &[&Scenario]) -> Result<BTreeSet<String>, String> {
+    let known = scenarios.iter().flat_map(|scenario| scenario.signatures()).cloned().collect();
+    named(names, &known, &scenarios.iter().map(|scenario| scenario.spec().suite()).collect::<Vec<_>>())
 }
 
 impl WhichCase {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use sim::{Expansion, FaultKind, Outcome, Spec};
+use sim::{ASSERTION_PREFIX, Expansion, FaultKind, Outcome, Spec};
 
 use crate::scenario::{CoverageGoal, Exemption, Expectations};
 use crate::sorting::map_of;
@@ -53,10 +53,12 @@ pub enum GoalState {
 /// The prefix of fault kinds in the label of a goal.
 const FAULT: &str = "fault:";
 
-/// The goals of a campaign: those of the scenario first, then the fault kinds.
+/// The goals of a campaign: those of the scenario first, then the fault kinds, then the assertions of its programs.
 #[derive(Clone, Debug)]
 pub(crate) struct Coverage {
     goals: Vec<GoalTotal>,
+    /// The position of the first goal that only a run has declared.
+    assertions_from: usize,
     uses_disks: bool,
 }
 
@@ -74,7 +76,9 @@ impl Coverage {
         let stated = expected.goals.iter().map(|goal| GoalTotal::new(Sought::of(goal.label), goal.needs_seeds));
         let exempt = expected.exempt.iter().map(|exemption| Sought::of(exemption.label));
         let faults = kinds.iter().copied().map(Sought::Fault);
-        let unstated = exempt.chain(faults).map(|sought| GoalTotal::new(sought, CoverageGoal::NEEDS_SEEDS));
+        let upgrades = spec.upgrade_goals(expansion).into_iter().map(Sought::Label);
+        let unstated =
+            exempt.chain(upgrades).chain(faults).map(|sought| GoalTotal::new(sought, CoverageGoal::NEEDS_SEEDS));
         let mut goals: Vec<GoalTotal> = Vec::new();
         for goal in stated.chain(unstated) {
             // Skip goals for impossible fault kinds.
@@ -88,7 +92,7 @@ impl Coverage {
                 (goal.exempt, goal.state) = (Some(reason), GoalState::Exempt);
             }
         }
-        Coverage { goals, uses_disks: false }
+        Coverage { assertions_from: goals.len(), goals, uses_disks: false }
     }
 
     /// Returns the goals. Disk faults are left out if no process used a disk.
@@ -100,7 +104,19 @@ impl Coverage {
     /// Adds a run. `seeds` is the number of runs so far, including this one.
     pub(crate) fn take(&mut self, outcome: &Outcome, seeds: u64) {
         self.uses_disks |= outcome.activity.disk_requests > 0;
+        self.discover(outcome.reached.keys().copied());
         self.goals.iter_mut().for_each(|goal| goal.take(outcome, seeds));
+    }
+
+    /// Adds the new assertions among these labels. They are sorted, so that the order of shards does not matter.
+    fn discover<'a>(&mut self, labels: impl Iterator<Item = &'a str>) {
+        for label in labels.filter(|label| label.starts_with(ASSERTION_PREFIX)) {
+            if !self.goals.iter().any(|goal| matches!(goal.sought, Sought::Label(known) if known == label)) {
+                let sought = Sought::Label(label.to_owned().leak());
+                let at = self.goals[self.assertions_from..].partition_point(|goal| goal.sought < sought);
+                self.goals.insert(self.assertions_from + at, GoalTotal::new(sought, CoverageGoal::NEEDS_SEEDS));
+            }
+        }
     }
 
     pub(super) fn reached(&self) -> Reached {
@@ -111,6 +127,7 @@ impl Coverage {
     /// Adds a shard. `seeds` is the number of runs so far, including those of the shard.
     pub(super) fn merge(&mut self, reached: &Reached, seeds: u64) {
         self.uses_disks |= reached.uses_disks;
+        self.discover(reached.goals.keys().map(String::as_str));
         for goal in &mut self.goals {
             goal.add(reached.goals.get(&goal.sought.to_string()).copied().unwrap_or_default(), seeds);
         }

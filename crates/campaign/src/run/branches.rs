@@ -158,7 +158,10 @@ impl Redraw {
         let is_replaced = |item: &Item| mix(seed.0, u64::from(item.id)) % 100 < percent;
         let mut has_struck =
             outcomes.iter().map(|outcome| matches!(outcome, ItemOutcome::Fired(time) if *time <= begin));
-        case.plan.items.retain(|item| has_struck.next().unwrap_or(false) || !is_replaced(item));
+        case.plan.items.retain(|item| {
+            // No other seed has upgrades that fit those so far.
+            has_struck.next().unwrap_or(false) || !is_replaced(item) || item.version_step().is_some()
+        });
         let next = begin + Duration::from_nanos(1);
         let redrawn = spec.redraw(&case, seed).into_iter().filter(is_replaced).filter_map(|mut item| {
             match &mut item.when {

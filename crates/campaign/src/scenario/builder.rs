@@ -8,8 +8,9 @@ use oracle::bank::{Balanced, Bank, Banking};
 use oracle::isolation::{Isolation, Level, Transactional};
 use sim::file_system::ShowDisk;
 use sim::{
-    CRASH_MODEL, Case, Checker, Checks, CrashModel, Evaluated, FaultKind, Faults, Idle, Knob, Limits, Liveness,
-    LivenessProperty, MessageOf, Payload, Process, Property, RunOptions, Spec, StaticMajority, Survival, System, Types,
+    CRASH_MODEL, Case, Checker, Checks, CrashModel, Evaluated, FIRST_VERSION, FaultKind, Faults, Idle, Knob, Limits,
+    Liveness, LivenessProperty, MessageOf, Payload, Process, Property, RunOptions, Spec, StaticMajority, Survival,
+    System, Types, Versions,
 };
 
 use super::expectations::{CoverageGoal, Exemption, Expectations, HealthCheck};
@@ -28,10 +29,10 @@ where
     room: Room,
 }
 
-/// The room for clients to work. It reaches the `Spec` last, so that the order of the builder's methods does not matter.
-#[derive(Clone, Copy)]
+/// The room for clients to work, and the versions of the nodes. It reaches the `Spec` last, so that the order of the builder's methods does not matter.
 struct Room {
     has_bursts: bool,
+    versions: Vec<Versions>,
     finish_within: Duration,
 }
 
@@ -43,7 +44,7 @@ const FINISH_WITHIN: Duration = Duration::from_secs(10);
 pub fn scenario<N: Process>(name: &str) -> Builder<N, Idle<N::Protocol>, ()> {
     let spec = Spec { clients: 0..=0, channels: MessageOf::<N>::CHANNELS, ..Spec::new(name) };
     let system = System { spec, checks: (), survival: StaticMajority };
-    let room = Room { has_bursts: false, finish_within: FINISH_WITHIN };
+    let room = Room { has_bursts: false, versions: Vec::new(), finish_within: FINISH_WITHIN };
     Builder { system, about: "", expected: Expectations::default(), keep_going: false, room }
 }
 
@@ -97,6 +98,15 @@ where
     #[must_use]
     pub fn bursts(self, has_bursts: bool) -> Self {
         Builder { room: Room { has_bursts, ..self.room }, ..self }
+    }
+
+    /// Lets seeds upgrade these groups of nodes.
+    #[doc(hidden)] // Only hosted programs have versions.
+    #[must_use]
+    pub fn versions(self, versions: Vec<Versions>) -> Self {
+        let newest = versions.iter().map(|group| group.labels.len() as u64 - 1).max();
+        let builder = Builder { room: Room { versions, ..self.room }, ..self };
+        newest.into_iter().fold(builder, |builder, newest| builder.default_knob(FIRST_VERSION, 0..=newest))
     }
 
     /// Sets the message latency without faults.
@@ -286,7 +296,7 @@ where
         let signature = |evaluated: &Evaluated| format!("{}::{}", system.spec.suite(), evaluated.property);
         let signatures: Vec<String> = system.properties().iter().map(signature).collect();
         let known = signatures.iter().cloned().collect();
-        system.spec.ignored_properties = match named(&system.spec.ignored_properties, &known) {
+        system.spec.ignored_properties = match named(&system.spec.ignored_properties, &known, &[system.spec.suite()]) {
             Ok(ignored) => ignored,
             // Not in a closure: the panic would report its location in place of the caller's.
             Err(problem) => panic!("scenario `{}`: {problem}", system.spec.name),
@@ -322,7 +332,8 @@ where
 
 impl Room {
     fn apply(self, spec: &mut Spec, has_lone_restarts: bool) {
-        spec.faults = spec.faults.clone().with_bursts(self.has_bursts).with_lone_restarts(has_lone_restarts);
+        let faults = spec.faults.clone().with_bursts(self.has_bursts).with_versions(self.versions);
+        spec.faults = faults.with_lone_restarts(has_lone_restarts);
         if *spec.clients.end() > 0 {
             spec.knobs.push(Knob::finish_within(self.finish_within));
         }

@@ -12,7 +12,7 @@ mod expectations;
 use std::collections::BTreeSet;
 
 use sim::file_system::ShowDisk;
-use sim::{Case, CaseError, Outcome, RunOptions, Spec};
+use sim::{ASSERTION_PREFIX, Case, CaseError, Outcome, RunOptions, Spec};
 
 pub use self::builder::{Builder, scenario};
 pub use self::expectations::{CoverageGoal, DIVERGENCE, Exemption, Expectations, HealthCheck};
@@ -60,7 +60,9 @@ impl Scenario {
 
     /// Returns those of the signatures that belong to this scenario.
     pub(crate) fn own(&self, signatures: &BTreeSet<String>) -> BTreeSet<String> {
-        signatures.iter().filter(|signature| self.signatures.contains(signature)).cloned().collect()
+        let is_own =
+            |it: &&String| self.signatures.contains(it) || assertion(it, self.spec.suite()).as_ref() == Some(it);
+        signatures.iter().filter(is_own).cloned().collect()
     }
 
     /// Runs a case.
@@ -88,11 +90,13 @@ impl Scenario {
 pub(crate) fn named<'a>(
     names: impl IntoIterator<Item = &'a String>,
     known: &BTreeSet<String>,
+    suites: &[&str],
 ) -> Result<BTreeSet<String>, String> {
     let mut named = BTreeSet::new();
     for name in names {
         let is_named = |signature: &&String| *signature == name || signature.rsplit("::").next() == Some(name);
-        let mut found = known.iter().filter(is_named).cloned().peekable();
+        let assertions = suites.iter().filter_map(|suite| assertion(name, suite));
+        let mut found = known.iter().filter(is_named).cloned().chain(assertions).peekable();
         if found.peek().is_none() {
             let known: Vec<&str> = known.iter().map(String::as_str).collect();
             return Err(format!("no property is called `{name}`: expected one of {}", known.join(", ")));
@@ -100,4 +104,10 @@ pub(crate) fn named<'a>(
         named.extend(found);
     }
     Ok(named)
+}
+
+/// Returns the signature of an assertion in this suite. Only a run tells which ones a program has, so each name counts.
+fn assertion(name: &str, suite: &str) -> Option<String> {
+    let name = name.strip_prefix(suite).and_then(|rest| rest.strip_prefix("::")).unwrap_or(name);
+    name.starts_with(ASSERTION_PREFIX).then(|| format!("{suite}::{name}"))
 }

@@ -25,6 +25,8 @@ pub(crate) struct Block<'a> {
     pub(crate) model: Option<String>,
     /// The policy for threads, with its switches.
     pub(crate) schedule: Option<String>,
+    /// The versions of the nodes.
+    pub(crate) versions: Option<String>,
     /// Whether a crash has left files to export.
     pub(crate) has_files: bool,
     /// The strikes of the plan items.
@@ -63,6 +65,9 @@ impl fmt::Display for Block<'_> {
         }
         if let Some(schedule) = &self.schedule {
             writeln!(f, "  threads: {schedule}")?;
+        }
+        if let Some(versions) = &self.versions {
+            writeln!(f, "  versions: {versions}")?;
         }
         let is_minimal = shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
         let shown = if is_minimal { usize::MAX } else { ITEMS_SHOWN };

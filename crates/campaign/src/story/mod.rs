@@ -62,6 +62,7 @@ impl FailureReport {
             found,
             model,
             schedule,
+            versions: restarts.versions(),
             has_files,
             strikes: &strikes,
             story: story.as_ref(),

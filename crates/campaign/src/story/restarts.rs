@@ -13,6 +13,8 @@ pub(crate) struct Restarts {
     last_ends: BTreeMap<NodeId, Ending>,
     /// The end before each restart, by process and incarnation.
     before: BTreeMap<(NodeId, u32), Ending>,
+    /// The versions of each node, in order.
+    versions: BTreeMap<NodeId, Vec<&'static str>>,
 }
 
 /// The end of a process.
@@ -27,6 +29,10 @@ pub(crate) struct Ending {
 impl Restarts {
     pub(crate) fn observe(&mut self, record: &Record) {
         let Record { node: Some(node), time, event, .. } = *record else { return };
+        if let Some(version) = record.version() {
+            let versions = self.versions.entry(node).or_default();
+            versions.extend(Some(version).filter(|_| versions.last() != Some(&version)));
+        }
         match &record.what {
             Event::Disk(_) => _ = self.with_files.insert(node),
             Event::Process(ProcessEvent::Died(death)) => {
@@ -43,6 +49,13 @@ impl Restarts {
     /// Whether a process with files has restarted after a crash.
     pub(super) fn follow_a_crash_with_files(&self) -> bool {
         self.before.values().any(|ending| ending.is_crash && ending.has_files)
+    }
+
+    /// For example `n1 1.0 -> 1.1 · n2 1.0`.
+    pub(super) fn versions(&self) -> Option<String> {
+        let each: Vec<String> =
+            self.versions.iter().map(|(node, all)| format!("{node} {}", all.join(" -> "))).collect();
+        (!each.is_empty()).then(|| each.join(" · "))
     }
 
     /// Returns the end of a process before this boot.

@@ -16,6 +16,7 @@
 //! | `turns` | the real threads, of which one runs |
 //! | `coroutines` | the threads of an executable, on one real thread |
 //! | `spaces` | the address spaces of its processes |
+//! | `segments` | the shared memory of System V |
 //! | `mappings` | the memory that shows files, and the stores to it |
 //! | `stubs` | the real processes that hold all of them but the first |
 //! | `kernel` | the state of the operating system, without `unsafe` |
@@ -41,6 +42,7 @@ mod process;
 mod real;
 mod real_files;
 mod relaunch;
+mod segments;
 mod signal_stack;
 mod spaces;
 mod startup;

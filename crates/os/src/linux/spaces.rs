@@ -9,6 +9,7 @@ use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::invented::PROCESS_ID;
 use crate::linux::kernel::process::ProcessId;
 use crate::linux::mappings::{self, Maps, maps};
+use crate::linux::segments::Segment;
 use crate::linux::stubs::{self, Stub};
 
 /// The bytes that a guest has taken of each region.
@@ -19,12 +20,16 @@ pub struct Usage {
     pub heap: usize,
 }
 
+/// The shared segments in a space, by their addresses.
+pub type Attached = BTreeMap<usize, Rc<Segment>>;
+
 #[derive(Default)]
 struct Space {
     stub: Option<Stub>,
     usage: Cell<Usage>,
     /// Its maps of files, while it is not the active one.
     parked: RefCell<Maps>,
+    attached: RefCell<Attached>,
 }
 
 struct Spaces {
@@ -64,6 +69,11 @@ pub fn usage<R>(act: impl FnOnce(&mut Usage) -> R) -> R {
     })
 }
 
+/// Uses the segments of the active space.
+pub fn attached<R>(act: impl FnOnce(&mut Attached) -> R) -> R {
+    SPACES.with_borrow(|spaces| act(&mut spaces.active.attached.borrow_mut()))
+}
+
 /// Gives a process the active space too.
 pub fn lend(process: ProcessId) {
     SPACES.with_borrow_mut(|spaces| spaces.by_process.insert(process, Rc::clone(&spaces.active)));
@@ -73,7 +83,8 @@ pub fn lend(process: ProcessId) {
 pub fn copy(process: ProcessId, kernel: &mut Kernel) -> Result<(), Errno> {
     mappings::take_stores(kernel);
     let stub = Some(Stub::fork()?);
-    let space = Space { stub, usage: usage(|usage| *usage).into(), parked: maps().inherit(kernel).into() };
+    let (usage, attached) = (usage(|usage| *usage).into(), attached(|attached| attached.clone()).into());
+    let space = Space { stub, usage, parked: maps().inherit(kernel).into(), attached };
     SPACES.with_borrow_mut(|spaces| spaces.by_process.insert(process, Rc::new(space)));
     Ok(())
 }
@@ -102,6 +113,7 @@ fn is_shared() -> bool {
 }
 
 fn forget_maps(kernel: &mut Kernel) {
+    attached(Attached::clear);
     mappings::take_stores(kernel);
     std::mem::take(&mut *maps()).forget(&mappings::ADDRESSES, kernel);
 }

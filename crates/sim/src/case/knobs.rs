@@ -36,6 +36,9 @@ pub const GRACE_NS: &str = "sim.grace_ns";
 /// The prefix of knobs that only record a hash of an input, such as an executable. A case may have any of them, with any value.
 pub const FINGERPRINT_PREFIX: &str = "sim.fingerprint.";
 
+/// Begins the name of an assertion of a program. It is a property or a coverage goal that only a run declares.
+pub const ASSERTION_PREFIX: &str = "assert.";
+
 const MINUTE_NS: u64 = 60_000_000_000;
 
 /// The chance of an unsynced write to survive a crash.
@@ -53,7 +56,7 @@ const CRASH_MODELS: Declared<'static> =
     Declared { name: CRASH_MODEL, values: 0..=CrashModel::Posix.to_knob(), off: Some(0) };
 
 /// The knobs that a case may have although its scenario does not declare them.
-const FREE: [&str; 3] = [CRASH_MODEL, DROPPED_SWITCHES, INSTRUMENTED];
+pub const FREE_KNOBS: [&str; 3] = [CRASH_MODEL, DROPPED_SWITCHES, INSTRUMENTED];
 
 /// A knob that the cases of a scenario have.
 pub(crate) struct Declared<'a> {
@@ -111,7 +114,7 @@ impl<'a> Knobs<'a> {
         let mut absent = self.absent(values).peekable();
         // The search is slow, and shrinking validates thousands of short runs.
         let is_suspect = absent.peek().is_some() || values.len() > self.0.len();
-        let is_free = |name: &str| FREE.contains(&name) || is_fingerprint(name);
+        let is_free = |name: &str| FREE_KNOBS.contains(&name) || is_fingerprint(name);
         let unknown =
             values.keys().find(|name| is_suspect && !is_free(name) && self.0.iter().all(|knob| knob.name != *name));
         let outside = |knob @ Declared { name, values: range, .. }: &Declared<'_>| {
@@ -133,7 +136,7 @@ impl<'a> Knobs<'a> {
     pub(crate) fn complete(&self, values: &mut BTreeMap<String, u64>) {
         let from_fingerprints = values.range::<str, _>((Bound::Included(FINGERPRINT_PREFIX), Bound::Unbounded));
         let fingerprints = from_fingerprints.take_while(|(name, _)| is_fingerprint(name)).count();
-        let free = FREE.iter().filter(|name| values.contains_key(**name)).count();
+        let free = FREE_KNOBS.iter().filter(|name| values.contains_key(**name)).count();
         if values.len() < self.0.len() + free + fingerprints {
             for knob in &self.0 {
                 knob.off.into_iter().for_each(|off| _ = values.entry(knob.name.to_owned()).or_insert(off));

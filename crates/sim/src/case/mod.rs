@@ -12,6 +12,7 @@ mod size;
 pub(crate) mod spec;
 mod stream;
 pub(crate) mod swarm;
+pub(crate) mod upgrades;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::case::Case;
 use crate::case::fault::{FaultKind, Harm};
+use crate::case::upgrades::{self, Versions};
 use crate::vocabulary::{Channel, nanos};
 
 /// The knob for the time after the heal in which clients may finish their work. The scenario sets it, and a case may have any value: otherwise
@@ -86,6 +87,17 @@ impl Spec {
     pub fn fault_kinds(&self, expansion: &Expansion) -> Vec<FaultKind> {
         let nodes = usize::from(*self.nodes.end());
         FaultKind::ALL.into_iter().filter(|kind| self.can_strike(*kind, nodes, expansion)).collect()
+    }
+
+    /// Returns the coverage goals that show upgrades and rollbacks.
+    #[doc(hidden)]
+    pub fn upgrade_goals(&self, expansion: &Expansion) -> Vec<&'static str> {
+        upgrades::goals(self.versions(expansion))
+    }
+
+    /// Returns the groups that seeds upgrade. A scenario that excludes other stops has still asked for these.
+    pub(super) fn versions(&self, expansion: &Expansion) -> &[Versions] {
+        if expansion.without.contains(&FaultKind::Stop) { &[] } else { &self.faults.versions }
     }
 
     /// Whether this kind is allowed, and can strike with these links and this number of nodes.
@@ -177,6 +189,7 @@ pub struct Faults {
     pub(super) has_bursts: bool,
     pub(super) has_lone_restarts: bool,
     pub(super) has_sequential_nodes: bool,
+    pub(crate) versions: Vec<Versions>,
 }
 
 impl Faults {
@@ -197,6 +210,7 @@ impl Faults {
             has_bursts: false,
             has_lone_restarts: true,
             has_sequential_nodes: false,
+            versions: Vec::new(),
         }
     }
 
@@ -238,6 +252,13 @@ impl Faults {
     #[must_use]
     pub fn with_sequential_nodes(self, has_sequential_nodes: bool) -> Faults {
         Faults { has_sequential_nodes, ..self }
+    }
+
+    /// Sets the groups of nodes that have versions.
+    #[doc(hidden)] // The scenario builder sets it.
+    #[must_use]
+    pub fn with_versions(self, versions: Vec<Versions>) -> Faults {
+        Faults { versions, ..self }
     }
 
     /// The class of `kind`.

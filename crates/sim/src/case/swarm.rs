@@ -15,6 +15,7 @@ use crate::case::plan::{Heal, Item, Plan, Point, Target, When};
 use crate::case::schedule::{THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{Expansion, Knob, Scale, Spec};
 use crate::case::stream::Stream;
+use crate::case::upgrades::{self, FIRST_VERSION, VersionStep};
 use crate::case::{Case, ClientLoad, Disks, Network, Workload};
 use crate::vocabulary::{Channel, NodeId, PPM, Salts, Seed, Time, map_of, nanos};
 
@@ -29,7 +30,8 @@ const IDS_PER_GROUP: u32 = 100;
 const FIRST_ID_OF_SERIES: u32 = 10_001;
 const _: () = assert!(FIRST_ID_OF_SERIES > FaultKind::PLANNED.len() as u32 * IDS_PER_GROUP);
 const FIRST_AIMED_ID: u32 = FIRST_ID_OF_SERIES + 4 * IDS_PER_GROUP;
-const _: () = assert!(Plan::ARRANGED_IDS > FIRST_AIMED_ID + 3 * IDS_PER_GROUP);
+const _: () = assert!(*VersionStep::Upgrade.ids().start() > FIRST_AIMED_ID + 3 * IDS_PER_GROUP);
+const _: () = assert!(Plan::ARRANGED_IDS > *VersionStep::Rollback.ids().end());
 /// The same limit for disk damage. If half of the nodes are damaged, the survival budget withholds most
 /// other faults.
 const DAMAGING_ITEMS_MAX: u64 = 3;
@@ -73,6 +75,11 @@ impl Spec {
             arrange(&mut case);
             let kinds = self.fault_kinds(expansion);
             case.plan.items.retain(|item| item.fault.kind().is_none_or(|kind| kinds.contains(&kind)));
+        }
+        if let (groups @ [_, ..], Some(first)) = (self.versions(expansion), case.knobs.get(FIRST_VERSION)) {
+            let (stream, safety_ns) = (Stream::new(seed, "upgrades", "steps"), case.plan.heal.at_ns.as_nanos());
+            let at = case.plan.items.partition_point(|item| item.id < Plan::ARRANGED_IDS);
+            case.plan.items.splice(at..at, upgrades::items(groups, stream, &case.nodes, *first, safety_ns));
         }
         case
     }
@@ -146,6 +153,7 @@ impl<'a> Draw<'a> {
         let values = if may_be_off { 1..=*knob.values.end() } else { knob.values.clone() };
         let value = match knob.scale {
             _ if may_be_off && stream.chance(CHOICE_OFF_PPM) => 0,
+            _ if knob.name == FIRST_VERSION => upgrades::first_version(&mut stream, &values),
             Scale::Linear => stream.between(&values),
             Scale::Octaves => stream.octaves(&values),
         };

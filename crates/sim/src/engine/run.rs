@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::case::fault::FaultKind;
+use crate::case::knobs::ASSERTION_PREFIX;
 use crate::case::{Case, CaseError};
 use crate::engine::outcome::{Activity, End, Outcome};
 use crate::engine::panics;
@@ -156,6 +157,7 @@ fn finish(world: &mut (dyn Shell + 'static), mut recoveries: Vec<Recovery>, opti
         *count = count.saturating_add(times);
     }
     world.reached(&mut reached);
+    reached.retain(|label, _| !label.starts_with(ASSERTION_PREFIX) || !observer.ignores(label));
     if end != End::Passed {
         recoveries.clear();
     }

@@ -10,6 +10,7 @@ use super::{
 };
 
 use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
+use crate::case::upgrades::VERSION_PREFIX;
 use crate::vocabulary::{Digest, Epoch, Hex, NodeId, Span, Status, Time};
 
 /// One line of a trace.
@@ -97,6 +98,14 @@ impl fmt::Display for Record {
     }
 }
 
+impl Record {
+    /// The name of the version that a node has just booted.
+    #[doc(hidden)]
+    pub fn version(&self) -> Option<&'static str> {
+        if let Event::Reached { label } = self.what { label.strip_prefix(VERSION_PREFIX) } else { None }
+    }
+}
+
 impl fmt::Display for TracedEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -110,7 +119,10 @@ impl fmt::Display for TracedEvent {
             Event::Reached { label: KILLED_AT_HEAL } => {
                 f.write_str("is killed, because the faults end during its shutdown")
             }
-            Event::Reached { label } => write!(f, "reached {label}"),
+            Event::Reached { label } => match label.strip_prefix(VERSION_PREFIX) {
+                Some(version) => write!(f, "runs version {version}"),
+                None => write!(f, "reached {label}"),
+            },
             Event::Note { text } => write!(f, "| {text}"),
             Event::Status(Status { text, epoch }) => match epoch {
                 Some(Epoch::Leads(epoch)) => write!(f, "leads {epoch}: {text}"),

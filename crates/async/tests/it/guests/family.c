@@ -13,6 +13,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/shm.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -173,6 +174,41 @@ static void relatives(void) {
     SHOW(status_of(CHILD(prctl(PR_SET_CHILD_SUBREAPER, 1); CHILD(CHILD(usleep(20000))); SHOW((wait(NULL) > 0) + (wait(NULL) > 0)))));
 }
 
+static long attachments(int id) {
+    struct shmid_ds status;
+    return shmctl(id, IPC_STAT, &status) ? -1 : (long)status.shm_nattch;
+}
+
+static void segments(void) {
+    key_t key = 0x51a11000 + getpid();
+    struct shmid_ds status;
+    SHOW(shmget(key, 100, 0));
+    SHOW(shmget(key, 0, IPC_CREAT | 0600));
+    int id = shmget(key, 5000, IPC_CREAT | IPC_EXCL | 0600);
+    SHOW(shmget(key, 5000, IPC_CREAT | IPC_EXCL | 0600));
+    SHOW(shmget(key, 5001, 0));
+    SHOW(shmget(key, 0, 0) == id);
+    char *first = shmat(id, NULL, 0), *second = shmat(id, NULL, SHM_RDONLY);
+    SHOW(shmat(id, first, 0));
+    SHOW(status_of(CHILD(first[8191] = attachments(id); ((char *)shmat(id, NULL, 0))[0] = 7)));
+    SHOW(second[0] * 100 + second[8191] * 10 + attachments(id));
+    SHOW(status_of(CHILD(second[0] = 1)) & 0x7f);
+    SHOW(shmdt(second + 4096));
+    SHOW(munmap(second, 8192) + attachments(id));
+    SHOW(shmat(id, second + 1, 0));
+    SHOW(shmat(id, second + 1, SHM_RND) == second);
+    for (int is_removed = 0; is_removed < 2; is_removed++) {
+        SHOW(shmctl(id, IPC_STAT, &status));
+        printf("%zu bytes, mode %o\n", status.shm_segsz, status.shm_perm.mode);
+        SHOW((status.shm_perm.__key == key) + 2 * (status.shm_cpid == getpid()) + 4 * (status.shm_perm.uid == geteuid()));
+        SHOW(shmctl(id, IPC_RMID, NULL));
+    }
+    SHOW(shmget(key, 0, 0));
+    SHOW(shmdt(second) + first[0] + attachments(id));
+    SHOW(shmdt(first) + attachments(id));
+    SHOW(shmat(id, NULL, 0));
+}
+
 static void bomb(void) {
     int count = 1;
     while (CHILD(pause()) > 0) count++;
@@ -183,11 +219,13 @@ static void parent(void) {
     for (;;) printf("status %d\n", status_of(CHILD(pause())));
 }
 
+static void quitter(void) { exit(status_of(CHILD(pause()))); }
+
 int main(int count, char **arguments) {
 #define NAMED(function) {#function, function}
     struct { char *name; void (*run)(void); } all[] = {
         NAMED(memory), NAMED(pipes), NAMED(signals), NAMED(programs), NAMED(successor), NAMED(pointers), NAMED(bomb), NAMED(parent),
-        NAMED(races), NAMED(relatives),
+        NAMED(races), NAMED(relatives), NAMED(quitter), NAMED(segments),
     };
     own_path = arguments[0];
     setvbuf(stdout, NULL, _IOLBF, 0);

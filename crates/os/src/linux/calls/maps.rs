@@ -91,6 +91,10 @@ impl Call {
             _ => open.check_readable().or(Err(EACCES)),
         }?;
         let file = regular(kernel, object).ok_or(libc::ENODEV)?;
+        // A map of the real file would not show later writes.
+        if is_writable {
+            kernel.machine.files.store(file, &mut kernel.machine.base)?;
+        }
         let is_real = !kernel.machine.files.inode(file).is_stored;
         let backing = kernel.machine.files.backing(file, mirror)? as usize;
         kernel.machine.files.note_access(file, &kernel.machine.base);

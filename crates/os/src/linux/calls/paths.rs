@@ -295,6 +295,7 @@ fn device_path(device: Device) -> &'static str {
         Device::Zero => "/dev/zero",
         Device::Full => "/dev/full",
         Device::Random => "/dev/urandom",
+        Device::Assertions => "/dev/assertions",
     }
 }
 

@@ -46,6 +46,8 @@ fn of_invented(path: &str, entry: &Entry) -> stat64 {
                 Device::Zero => 5,
                 Device::Full => 7,
                 Device::Random => 9,
+                // That of `/dev/kmsg`, which also takes records.
+                Device::Assertions => 11,
             };
             let mut status = plain(minor.into(), S_IFCHR | 0o666);
             status.st_rdev = libc::makedev(1, minor);

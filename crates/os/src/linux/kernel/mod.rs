@@ -137,6 +137,9 @@ impl Kernel {
         };
         kernel.expect_heal(boot.until_heal_ns);
         kernel.machine.files.hold(ROOT);
+        if boot.remains.is_none() {
+            kernel.machine.files.forget_shared_memory(&mut kernel.machine.base);
+        }
         let main = kernel.add_thread();
         kernel.process.threads.make_runnable(main);
         kernel.next_thread();

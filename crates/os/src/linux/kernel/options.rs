@@ -96,9 +96,10 @@ numbers! {
 }
 
 /// The options that programs only probe, and do without.
-pub const ABSENT: [(Name, &str); 14] = [
+pub const ABSENT: [(Name, &str); 15] = [
     ((SOL_SOCKET, libc::SO_BUSY_POLL), "SO_BUSY_POLL"),
     ((SOL_SOCKET, libc::SO_INCOMING_CPU), "SO_INCOMING_CPU"),
+    ((SOL_SOCKET, 56), "SO_INCOMING_NAPI_ID"),
     ((SOL_SOCKET, libc::SO_RXQ_OVFL), "SO_RXQ_OVFL"),
     ((SOL_SOCKET, libc::SO_TIMESTAMPING), "SO_TIMESTAMPING"),
     ((SOL_SOCKET, libc::SO_TXTIME), "SO_TXTIME"),

@@ -9,7 +9,7 @@ use std::ffi::{c_int, c_long, c_void};
 use libc::{REG_EFL, REG_RAX, REG_RIP, siginfo_t, ucontext_t};
 
 use super::space::{self, END};
-use super::{frames, processes, threads, vdso};
+use super::{frames, processes, sharing, threads, vdso};
 use crate::linux::calls::{MAP_CHANGES, RESTART, simulate};
 use crate::linux::coroutines::{self, Delivery, Guest, VECTORS_LEN};
 use crate::linux::kernel::base::Errno;
@@ -127,6 +127,7 @@ fn call(number: c_long, arguments: [usize; 6]) -> Result<usize, Errno> {
     match number {
         libc::SYS_mmap => space::map(arguments),
         _ if MAP_CHANGES.contains(&number) => space::change(number, arguments),
+        _ if sharing::CALLS.contains(&number) => sharing::call(number, arguments),
         libc::SYS_brk => Ok(space::move_break(first)),
         libc::SYS_clone if first as c_int & threads::SHARES_ALL == threads::SHARES_ALL => {
             threads::start(arguments, leave)

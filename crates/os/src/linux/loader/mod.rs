@@ -9,6 +9,7 @@
 //! | `entry` | the way from a trap to the kernel, and back |
 //! | `processes` | the calls that start processes and programs |
 //! | `threads` | the calls that start and end threads |
+//! | `sharing` | the calls for shared segments |
 //! | `frames` | the frames of signal handlers |
 //! | `image`, `stack` | the segments and the first stack of a program |
 //! | `vdso` | the clocks without a trap |
@@ -20,6 +21,7 @@ mod entry;
 mod frames;
 mod image;
 mod processes;
+mod sharing;
 mod space;
 pub mod stack;
 mod threads;

@@ -17,7 +17,7 @@ use crate::linux::calls::{Pointer, simulate};
 use crate::linux::kernel::base::Errno;
 use crate::linux::mappings::ADDRESSES;
 pub use crate::linux::mappings::{GUEST_END as END, PAGE_LEN};
-use crate::linux::spaces::usage;
+use crate::linux::spaces::{attached, usage};
 
 pub const BREAK: usize = 0x0f00_0000_0000;
 const MAPS: Range<usize> = 0x1000_0000_0000..ADDRESSES.start;
@@ -111,7 +111,12 @@ pub fn change(number: c_long, mut arguments: [usize; 6]) -> Result<usize, Errno>
         }
         _ => {}
     }
-    call(number, arguments)
+    let result = call(number, arguments)?;
+    if number == libc::SYS_munmap {
+        let end = (start + len).next_multiple_of(PAGE_LEN);
+        attached(|all| all.retain(|at, segment| *at < start || at + segment.mapped_len() > end));
+    }
+    Ok(result)
 }
 
 /// Carries out `brk`. A failure leaves the end as it was.

@@ -235,6 +235,39 @@ fn changes_of_real_files_survive_a_boot() {
 }
 
 #[test]
+fn a_real_file_is_copied_at_its_first_write_and_not_before() {
+    const FILES: [&str; 3] = [
+        concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml"),
+        concat!(env!("CARGO_MANIFEST_DIR"), "/src/lib.rs"),
+        concat!(env!("CARGO_MANIFEST_DIR"), "/src/disk.rs"),
+    ];
+    let first = || {
+        let [written, mapped, untouched] = FILES.map(open);
+        let start = Instant::now();
+        untouched.sync_all().unwrap();
+        assert!(start.elapsed() < Duration::from_micros(1), "the disk has nothing to sync");
+        written.write_all_at(b"?", 1).unwrap();
+        unsafe { map(&mapped, 2).add(1).write(b'?') };
+    };
+    let second = || assert_eq!(FILES.map(|path| fs::read(path).unwrap()[..3].to_vec()), [b"[?a", b"/?!", b"//!"]);
+    across("copy_up", Fault::Stop, first, second).to_end();
+}
+
+#[test]
+fn shared_memory_outlasts_a_process_but_not_its_machine() {
+    const FOLDER: &str = "/dev/shm/folder";
+    let first = || {
+        fs::create_dir(FOLDER).unwrap();
+        fs::write("/dev/shm/folder/file", "shared").unwrap();
+        unsafe { libc::sync() };
+    };
+    let second = || println!("{}", fs::exists(FOLDER).unwrap());
+    let mut runs = [("shm_stop", Fault::Stop), ("shm_crash", Fault::Crash)]
+        .map(|(name, fault)| across(name, fault, first, second));
+    assert_eq!(runs.each_mut().map(|run| run.to_end()), [["true"], ["false"]]);
+}
+
+#[test]
 fn seed_chooses_the_order_of_a_listing() {
     let mut run = Run::new("listing", || {
         fs::create_dir("/data").unwrap();

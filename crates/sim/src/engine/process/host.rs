@@ -13,6 +13,8 @@ use crate::vocabulary::{Mixer, NodeId, Seed, Time};
 pub(crate) struct HostState {
     pub(crate) id: NodeId,
     pub(crate) incarnation: u32,
+    /// The position of the version that it boots next.
+    pub(crate) version: usize,
     /// The last step with a call to the process; 0 for none.
     pub(crate) last_step: u64,
     pub(crate) disk: Disk<Ticket>,

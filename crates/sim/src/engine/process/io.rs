@@ -66,6 +66,12 @@ impl<P: Protocol> Io<'_, P> {
         self.host.incarnation
     }
 
+    /// At a boot, the position of this node's version.
+    #[doc(hidden)]
+    pub fn version(&self) -> usize {
+        self.host.version
+    }
+
     /// The nodes of the run, in the order of ids.
     #[inline]
     pub fn nodes(&self) -> &[NodeId] {
@@ -222,6 +228,12 @@ impl<P: Protocol> Io<'_, P> {
             let count = self.host.counts.entry(label).or_default();
             *count = count.saturating_add(times);
         }
+    }
+
+    /// Makes an [assertion](crate::ASSERTION_PREFIX) a coverage goal of the campaign.
+    #[doc(hidden)]
+    pub fn declare_goal(&mut self, label: &'static str) {
+        self.host.counts.entry(label).or_default();
     }
 
     /// Writes a line into the trace. Without a trace the line is not even formatted.

@@ -36,6 +36,7 @@ impl dyn Shell {
         host.disk_busy_until = now;
         let incarnation = host.state.incarnation;
         self.emit(slot, Event::Process(ProcessEvent::Booted { incarnation }));
+        self.emit_version(slot);
         self.hosts[slot].state.disk.begin_reading();
         let called = self.call_boot(slot, uptime);
         self.note_installed(slot);

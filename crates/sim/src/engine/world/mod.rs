@@ -19,6 +19,7 @@
 //! | | | `fault` | the effects of planned faults |
 //! | | | `aim` | plan items that wait for a disk request |
 //! | | | `signal` | graceful stops, and the signal after a pause |
+//! | | | `versions` | upgrades and rollbacks |
 //! | | | `verdict` | failures found by the engine itself |
 
 mod aim;
@@ -34,6 +35,7 @@ mod state;
 mod step;
 mod strike;
 mod verdict;
+mod versions;
 
 use std::collections::VecDeque;
 use std::mem::ManuallyDrop;

@@ -76,6 +76,7 @@ impl State {
             found_disks: None,
             case: Arc::new(case),
         };
+        state.install_first_versions();
         state.schedule_start();
         Ok(state)
     }
@@ -380,6 +381,7 @@ impl Host {
             state: HostState {
                 id,
                 incarnation: 0,
+                version: 0,
                 last_step: 0,
                 disk: Disk::new(case.crash_model()),
                 draws: Vec::new(),

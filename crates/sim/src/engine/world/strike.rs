@@ -183,12 +183,14 @@ impl dyn Shell {
         let Some(kind) = item.fault.kind() else { return };
         let mut slots = self.targets(item, subject);
         // At its end, this item restarts or resumes only the processes it struck. The others belong to another item.
-        slots.retain(|slot| self.can_strike(kind, *slot));
+        let step = item.version_step();
+        let objection = step.and_then(|step| slots.iter().find_map(|slot| self.objection(step, *slot)));
+        slots.retain(|slot| objection.is_none() && self.can_strike(kind, *slot));
         slots.sort_unstable();
         slots.dedup();
         let outcome = match self.permission(kind, &slots) {
             // This is not a decision of the survival budget, so it does not count as withheld.
-            _ if slots.is_empty() => ItemOutcome::Withheld("there was nothing to strike"),
+            _ if slots.is_empty() => ItemOutcome::Withheld(objection.unwrap_or("there was nothing to strike")),
             Permission::Withhold(reason) => ItemOutcome::Withheld(reason),
             Permission::Fire => ItemOutcome::Fired(self.now()),
         };
@@ -196,6 +198,9 @@ impl dyn Shell {
         self.emit_strike(item, &slots, outcome);
         if matches!(outcome, ItemOutcome::Withheld(_)) {
             return;
+        }
+        if let Some(step) = step {
+            slots.iter().for_each(|slot| self.take_step(step, *slot));
         }
         self.strike_all(index, item, &slots);
         self.items[index].struck = slots.iter().map(|slot| (*slot, self.hosts[*slot].state.incarnation)).collect();

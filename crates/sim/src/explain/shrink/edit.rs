@@ -9,6 +9,7 @@ use crate::case::knobs::UNSYNCED_KEPT_PPM;
 use crate::case::moment::{ON_RECOVERY, ON_SYNC};
 use crate::case::plan::{Item, ItemOutcome, Point, Target, When};
 use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, SWITCHES};
+use crate::case::upgrades::FIRST_VERSION;
 use crate::case::{Case, ClientLoad, Network};
 use crate::engine::outcome::{Fates, Outcome};
 use crate::vocabulary::{Domain, Hex, NodeId, OperationId, PPM, Time};
@@ -63,6 +64,8 @@ pub(super) enum Edit {
     DropChoice(String),
     /// Removes these [buckets](DROPPED_SWITCHES) of the switches between threads.
     DropSwitches(u64),
+    /// Removes all upgrades and rollbacks, and lets the nodes begin with this version.
+    BeginWith(u64),
     /// Simplifies the time of the heal, in nanoseconds.
     Heal(u64),
     /// Ends the safety phase at this time, in nanoseconds. It may be far earlier.
@@ -242,6 +245,11 @@ impl Edit {
             }
             Edit::DropChoice(name) => case.knobs.get_mut(name).into_iter().for_each(|knob| *knob = 0),
             Edit::DropSwitches(buckets) => drop_switches(case, *buckets, best),
+            Edit::BeginWith(version) if case.plan.items.iter().any(|item| item.version_step().is_some()) => {
+                case.plan.items.retain(|item| item.version_step().is_none());
+                case.knobs.insert(FIRST_VERSION.to_owned(), *version);
+            }
+            Edit::BeginWith(_) => {}
             Edit::Heal(nanos) => {
                 let mut at_ns = case.plan.heal.at_ns.as_nanos();
                 simplify(&mut at_ns, *nanos);

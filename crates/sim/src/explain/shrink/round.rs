@@ -32,6 +32,7 @@ impl Round {
             Round::Thorough => &[
                 Idle,
                 Choices,
+                OneVersion,
                 NoSwitches,
                 Kinds,
                 Latency,

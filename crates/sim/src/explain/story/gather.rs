@@ -8,6 +8,7 @@ use super::disk::Unsynced;
 use super::events::Events;
 use super::files::Files;
 use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
+use crate::case::upgrades::VERSION_PREFIX;
 use crate::event::{DiskEvent, Event, KILLED, KILLED_AT_HEAL, Loss, PlanEvent, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::Violation;
 use crate::vocabulary::{NodeId, OperationId, Time};
@@ -150,6 +151,7 @@ fn is_state(event: &TracedEvent) -> bool {
         }
         Event::Clock(_)
         | Event::Reached { label: SIGTERM_PPM | SIGCONT_PPM | KILL_CHILD_PPM | KILLED | KILLED_AT_HEAL } => true,
+        Event::Reached { label } => label.starts_with(VERSION_PREFIX),
         _ => false,
     }
 }

@@ -60,9 +60,9 @@ pub(super) fn phrase_losses(events: &Events, death: u64) -> Vec<(u64, String)> {
     losses.chunk_by(|(_, one), (_, other)| one.fate == other.fate).map(phrase).collect()
 }
 
-/// Returns the line of a restart, with a fact about the state of the process.
-pub(super) fn phrase_restart(record: &Record, fact: Option<&Record>) -> String {
-    let text = describe(record);
+/// Returns the line of a restart, with its version and a fact about the state of the process.
+pub(super) fn phrase_restart(record: &Record, version: Option<&str>, fact: Option<&Record>) -> String {
+    let text = describe(record) + &version.map_or(String::new(), |version| format!(" in version {version}"));
     match fact {
         Some(fact) => phrase_text(record.node, &format!("{text}: {}", describe(fact))),
         None => phrase_text(record.node, &text),

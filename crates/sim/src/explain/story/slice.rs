@@ -443,9 +443,10 @@ pub(super) fn phrase_alone(events: &Events, ordinal: u64, is_shown: impl Fn(u64)
     let of_step = events.of(record.event);
     match record.what {
         Event::Process(ProcessEvent::Booted { .. }) => {
-            let mut after = of_step.filter(|(at, it)| *at > ordinal && it.node == record.node);
-            let fact = after.rfind(|(_, it)| matches!(it.what, Event::Fact(_)));
-            phrase_restart(record, fact.filter(|(at, _)| !is_shown(*at)).map(|(_, fact)| fact))
+            let after: Vec<_> = of_step.filter(|(at, it)| *at > ordinal && it.node == record.node).collect();
+            let version = after.first().and_then(|(_, it)| it.version());
+            let fact = after.iter().rfind(|(_, it)| matches!(it.what, Event::Fact(_)));
+            phrase_restart(record, version, fact.filter(|(at, _)| !is_shown(*at)).map(|(_, fact)| *fact))
         }
         // The signal has a step of its own, after that of the strike.
         Event::Reached { label: SIGTERM_PPM | KILL_CHILD_PPM } => {

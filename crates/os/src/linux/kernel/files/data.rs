@@ -96,8 +96,9 @@ impl Files {
             0 => return Ok(start..start),
             _ if start >= LEN_MAX => return Err(EFBIG),
             len if self.inode(file).pages.count() * PAGE_LEN + len > DATA_MAX => return Err(TOO_MUCH_DATA),
-            _ => self.note_modification(file, base),
+            _ => self.store(file, base)?,
         }
+        self.note_modification(file, base);
         alignment?;
         let end = self.admit(file, start..LEN_MAX.min(start + from.left() as u64), base)?;
         let bytes = from.take((end - start) as usize)?;
@@ -200,6 +201,7 @@ impl Files {
 
     /// Reserves room, or makes a hole, or both. `mode` is that of `fallocate`.
     pub fn allocate(&mut self, file: FileId, mode: c_int, bytes: Range<u64>, base: &mut Base) -> Result<(), Errno> {
+        self.store(file, base)?;
         let (has, len) = (|flag| mode & flag != 0, self.inode(file).len());
         // A hole that reaches the end of the file ends with the last page, even if more is reserved.
         let hole = (bytes.start < len)

@@ -232,6 +232,23 @@ impl Files {
         Ok(())
     }
 
+    /// Empties `/dev/shm`, as a boot of the machine does.
+    pub fn forget_shared_memory(&mut self, base: &mut Base) {
+        let find = |folder: FileId, name| self.inode(folder).entries.get(name).copied();
+        let Some(top) = find(ROOT, "dev").and_then(|folder| find(folder, "shm")) else { return };
+        // No real file lies below it, so it needs no whiteout, and a disk in trouble cannot keep it.
+        let names: Vec<String> = self.inode(top).entries.keys().cloned().collect();
+        names.iter().for_each(|name| self.discard((top, name), base));
+    }
+
+    fn discard(&mut self, (folder, name): At<'_>, base: &mut Base) {
+        let file = self.inode_mut(folder).entries.remove(name).expect("the folder has listed it");
+        let names: Vec<String> = self.inode(file).entries.keys().cloned().collect();
+        names.iter().for_each(|name| self.discard((file, name), base));
+        disk(base, DiskOutput::Remove((folder, name.to_owned())));
+        self.unname(file, base);
+    }
+
     /// Fails for a rename of which one side lies within the other.
     pub fn check_nesting(&mut self, from: At<'_>, to: At<'_>, flags: u32) -> Result<(), Errno> {
         let (file, other) = (self.lookup(from)?, self.lookup(to)?);

@@ -79,6 +79,8 @@ pub enum Device {
     Zero,
     Full,
     Random,
+    /// Passes its writes to the engine.
+    Assertions,
 }
 
 #[derive(PartialEq, Eq, Debug)]

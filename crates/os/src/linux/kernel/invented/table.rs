@@ -16,6 +16,7 @@ pub enum Source {
 }
 
 pub const TABLE: &[(&str, Source)] = &[
+    ("/dev/assertions", Special(Device::Assertions)),
     ("/dev/fd", Link("/proc/self/fd")),
     ("/dev/full", Special(Device::Full)),
     ("/dev/null", Special(Device::Null)),

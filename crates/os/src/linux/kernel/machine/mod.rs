@@ -25,7 +25,7 @@ use super::net::udp::Datagrams;
 use super::pipe::Pipe;
 use super::unix::UnixSockets;
 use crate::disk::FileId;
-use crate::message::{Boot, Stream};
+use crate::message::{Boot, Output, Stream};
 use crate::packet::Packet;
 
 pub struct Machine {
@@ -251,7 +251,7 @@ impl Machine {
             (Kind::File(file), files, base) => files.read(file, flags, at, into, base),
             (Kind::Event(counter), _, base) => counter.read(id, into, base),
             (Kind::Timer(timer, _), _, base) => timer.read(into, base),
-            (Kind::Device(Device::Null), ..) => Ok(0),
+            (Kind::Device(Device::Null | Device::Assertions), ..) => Ok(0),
             (Kind::Device(Device::Zero | Device::Full), ..) => into.put(&vec![0; len]).and(Ok(len)),
             (Kind::Device(Device::Random), _, base) => into.put(&base.entropy.bytes(len)).and(Ok(len)),
             _ => Err(EINVAL),
@@ -267,6 +267,9 @@ impl Machine {
         match self.parts(id) {
             (Kind::Event(counter), _, base) => counter.write(id, from, base),
             (Kind::Device(Device::Full), ..) => Err(libc::ENOSPC),
+            (Kind::Device(Device::Assertions), _, base) => {
+                from.take(len).map(|text| base.outputs.push(Output::Asserted(text))).and(Ok(len))
+            }
             (Kind::Device(_), ..) => {
                 from.skip(len);
                 Ok(len)

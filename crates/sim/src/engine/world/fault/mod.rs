@@ -104,7 +104,10 @@ impl fmt::Display for Item {
                 f.write_str(" ")?;
             }
         }
-        self.fault.write(f, &self.target)?;
+        match self.version_step() {
+            Some(step) => write!(f, "{} {}", step.verb(), self.target)?,
+            None => self.fault.write(f, &self.target)?,
+        }
         if let When::On { fact, point, .. } = &self.when
             && Moment::labelled(fact).is_none()
         {

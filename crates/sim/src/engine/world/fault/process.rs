@@ -44,10 +44,11 @@ impl dyn Shell {
 
     pub(super) fn strike_process(&mut self, fault: Fault, slot: Slot, item: usize) {
         let is_running = self.hosts[slot].service == Service::Up;
-        let has_children = is_running && self.hosts[slot].state.has_children;
+        let may_spare =
+            is_running && self.hosts[slot].state.has_children && self.case.plan.items[item].version_step().is_none();
         match fault {
             Fault::Crash | Fault::PowerLoss => self.crash(slot),
-            Fault::Stop if has_children && self.chooses(KILL_CHILD_PPM, item, slot) => {
+            Fault::Stop if may_spare && self.chooses(KILL_CHILD_PPM, item, slot) => {
                 self.schedule_after(0, Due::KillChild(slot as u16));
             }
             Fault::Stop if is_running && self.chooses(SIGTERM_PPM, item, slot) => self.terminate(slot, item),

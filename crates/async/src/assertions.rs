@@ -1,0 +1,149 @@
+//! The assertions of the Antithesis SDK.
+//!
+//! Outside of Antithesis, the SDK writes a line of JSON for each assertion to the file in [`VARIABLE`]: when it declares one, and at its
+//! first pass and its first failure in a process.
+
+use serde::Deserialize;
+use serde_json::Value;
+use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, Observed, content_hash};
+
+use crate::ending::{give_up, shortened};
+use crate::record::{Recorded, Stated, interned};
+use crate::vocabulary::Vocabulary;
+
+pub(crate) const VARIABLE: &str = "ANTITHESIS_SDK_LOCAL_OUTPUT";
+
+/// The device whose writes reach the engine.
+pub(crate) const DEVICE: &str = "/dev/assertions";
+
+/// The name of a property is also in that of a file.
+const NAME_BYTES_MAX: usize = 48;
+
+const RECORD_BYTES_MAX: usize = 1 << 20;
+
+/// Other records guide the search of Antithesis, or mark events.
+#[derive(Deserialize)]
+struct Line {
+    antithesis_assert: Option<Assertion>,
+}
+
+#[derive(Deserialize)]
+struct Assertion {
+    assert_type: Kind,
+    display_type: String,
+    message: String,
+    condition: bool,
+    /// Without it, the record only declares the assertion.
+    hit: bool,
+    must_hit: bool,
+    location: Location,
+    #[serde(default)]
+    details: Value,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Kind {
+    Always,
+    Sometimes,
+    Reachability,
+}
+
+#[derive(Deserialize)]
+struct Location {
+    file: String,
+    begin_line: u32,
+}
+
+/// The records of one boot.
+#[derive(Default)]
+pub(crate) struct Reader {
+    begun: Vec<u8>,
+}
+
+impl Reader {
+    /// Takes one write to the device.
+    pub(crate) fn hear(&mut self, text: &[u8], io: &mut Io<'_, Vocabulary>) {
+        self.begun.extend_from_slice(text);
+        // Older SDKs write the end of a line apart, so another thread can put its record in between.
+        let mut lines = serde_json::Deserializer::from_slice(&self.begun).into_iter::<Line>();
+        let error = loop {
+            match lines.next() {
+                Some(Ok(line)) => line.antithesis_assert.into_iter().for_each(|assertion| assertion.report(io)),
+                Some(Err(error)) => break Some(error),
+                None => break None,
+            }
+        };
+        let end = lines.byte_offset();
+        self.begun.drain(..end);
+        if let Some(error) = error.filter(|error| !error.is_eof() || self.begun.len() > RECORD_BYTES_MAX) {
+            let limit =
+                format!("wrote something to {DEVICE} that is no record of the Antithesis SDK, of up to 1 MiB: {error}");
+            give_up(&shortened(limit), &format!("set {VARIABLE} to /dev/null"), "");
+        }
+    }
+}
+
+impl Assertion {
+    fn report(self, io: &mut Io<'_, Vocabulary>) {
+        let name = interned(&name_of(&self.message));
+        let (is_met, is_broken) = match self.assert_type {
+            Kind::Always => (true, !self.condition),
+            Kind::Sometimes => (self.condition, false),
+            Kind::Reachability => (true, !self.must_hit),
+        };
+        if self.must_hit {
+            io.declare_goal(name);
+            io.count(name, u64::from(self.hit && is_met));
+        }
+        if self.hit && is_broken {
+            let Assertion { display_type, message, location: Location { file, begin_line }, details, .. } = self;
+            let has_details = !details.is_null() && details.as_object().is_none_or(|details| !details.is_empty());
+            let details = if has_details { format!(", with {details}") } else { String::new() };
+            let text = format!("broke the assertion {display_type}({message:?}) at {file}:{begin_line}{details}");
+            io.fact(Stated::new(name, 0, Recorded::of_text(shortened(text.replace(char::is_control, " ")))));
+        }
+    }
+}
+
+/// Returns the name of the property or goal for a message. If words alone would not tell `a < b` from `a > b`, it ends with a hash.
+fn name_of(message: &str) -> String {
+    let words = message.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+    let mut name = words.collect::<Vec<_>>().join("_");
+    name.truncate(NAME_BYTES_MAX);
+    let hash = if name == message.replace(' ', "_") {
+        String::new()
+    } else {
+        format!("_{:04x}", content_hash(message) as u16)
+    };
+    format!("{ASSERTION_PREFIX}{}{hash}", name.to_ascii_lowercase())
+}
+
+/// Turns each broken assertion into a violation of its own property.
+#[derive(Clone, Copy)]
+pub(crate) struct Assertions;
+
+impl Checks<Vocabulary> for Assertions {
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<Finding>) {
+        if let Some(fact) = observed.fact().filter(|fact| fact.label().starts_with(ASSERTION_PREFIX)) {
+            let (explanation, witnesses) = (format!("{} {fact:?}", observed.node), vec![observed.witness(0)]);
+            found.push(Finding { property: fact.label(), flaw: Flaw { explanation, witnesses } });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn different_messages_get_different_plain_names() {
+        assert_eq!(name_of("The log is sorted"), "assert.the_log_is_sorted");
+        let long = "long ".repeat(20);
+        let names = ["a < b", "a > b", "a b", "../a/b", "Größe", "", &long, &(long.clone() + "er")].map(name_of);
+        for (position, name) in names.iter().enumerate() {
+            assert!(!names[..position].contains(name) && name.len() <= 60, "{name}");
+            assert!(name[ASSERTION_PREFIX.len()..].bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_'));
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! Upgrades and assertions, from the command line.
+
+use crate::folder::Folder;
+
+/// The second version refuses the file of the first one.
+const VERSIONS: &str = r#"duration = "1s"
+    faults.only = ["pause", "clock_rate"]
+    [nodes.db]
+    count = 2
+    command = ["sh", "-c", "echo old > format; exec sleep 99"]
+    versions = [{ name = "1.0" }, { name = "2.0", command = ["sh", "-c", "NEW; exec sleep 99"] }]
+"#;
+
+fn with_versions(new: &str) -> Folder {
+    Folder::with(VERSIONS.replace("NEW", new))
+}
+
+#[test]
+fn a_bug_of_an_upgrade_shrinks_to_one_upgrade() {
+    let folder = with_versions("test -e format && exit 3");
+    folder.run("squall fuzz s.toml --base 1 --seeds 20 --without stop").shows(0, "");
+    let found = folder.run("squall fuzz s.toml --base 1 --seeds 20 --jobs 1");
+    found.shows(1, "boots again in version 2.0").shows(1, " 1.0 -> 2.0");
+    assert!(found.after("plan:").contains(" upgrade n") && !found.after("plan:").contains('·'), "{}", found.text);
+    folder.run(found.after("replay:")).shows(1, "called exit(3)");
+}
+
+#[test]
+fn a_bug_of_the_new_version_alone_needs_no_upgrade() {
+    let found = with_versions("exit 3").run("squall fuzz s.toml --base 1 --seeds 20 --jobs 1");
+    assert_eq!(found.shows(1, "versions: n1 2.0").after("plan:"), "no faults");
+}
+
+#[test]
+fn an_added_stop_is_no_upgrade() {
+    let folder = with_versions("test -e format && exit 3");
+    let replay = |item: &str| folder.run(&format!("squall replay s.toml --scenario s --seed 1 --without stop {item}"));
+    replay("--with 'at 0.1s upgrade n1 for 1ms'").shows(1, "called exit(3)");
+    replay("--with 'at 5s upgrade n1 for 1ms' --with 'at 0.1s stop n1 for 1ms'").shows(0, "");
+}
+
+/// Returns a scenario whose node writes one record of the Antithesis SDK.
+fn asserting(kind: &str) -> Folder {
+    let record = format!(
+        r#"{{"antithesis_assert": {{"assert_type": "{kind}", "display_type": "Kind", "message": "it works", "condition": false,
+            "hit": true, "must_hit": true, "location": {{"file": "db.go", "begin_line": 7}}}}}}"#
+    );
+    let folder = Folder::with("duration = '1ms'\nfaults.only = []\nnodes.db.command = ['sh', 'db.sh']");
+    folder.write("db.sh", format!("echo '{record}' > $ANTITHESIS_SDK_LOCAL_OUTPUT; exec sleep 99"));
+    folder
+}
+
+#[test]
+fn a_broken_assertion_fails_replays_and_can_be_ignored() {
+    let folder = asserting("always");
+    let found = folder.run("squall fuzz s.toml --base 1 --seeds 2");
+    let replayed = folder.run(found.shows(1, "FAILED s  s::assert.it_works ").after("replay:"));
+    replayed.shows(1, "n1 broke the assertion Kind(\"it works\") at db.go:7");
+    folder.run("squall fuzz s.toml --base 1 --seeds 2 --ignore-property assert.it_works").shows(0, "");
+}
+
+#[test]
+fn an_assertion_that_never_holds_is_a_missed_goal_also_after_a_merge() {
+    let folder = asserting("sometimes");
+    let shard = |number| format!("squall fuzz s.toml --base 1 --seeds 1000 --shard {number}/2 --json {number}.json");
+    let merged = folder.run(&format!("{}; {}; squall merge s.toml 1.json 2.json", shard(1), shard(2)));
+    assert!(merged.text.contains("goal `assert.it_works` was missed"), "{}", merged.text);
+}

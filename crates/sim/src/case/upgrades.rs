@@ -1,0 +1,168 @@
+//! Rolling upgrades and rollbacks.
+//!
+//! `Fault` cannot grow. So each step is a `Stop`, and the id of its item tells the direction.
+
+use std::ops::RangeInclusive;
+
+use crate::case::fault::Fault;
+use crate::case::plan::{Item, Target, When};
+use crate::case::stream::Stream;
+use crate::vocabulary::{NodeId, PPM, Time};
+
+/// The knob with the position of the version in which all nodes begin.
+pub const FIRST_VERSION: &str = "sim.first_version";
+
+/// Begins the label that a node reaches at each boot. The name of its version follows.
+pub const VERSION_PREFIX: &str = "sim.version.";
+
+/// The coverage goals of a scenario with versions.
+pub(crate) const UPGRADED: &str = "sim.upgraded";
+pub(crate) const UPGRADED_ALL: &str = "sim.upgraded_all";
+pub(crate) const ROLLED_BACK: &str = "sim.rolled_back";
+
+/// The share of seeds that begin with the newest version, and so have no upgrade.
+const NEWEST_PPM: u32 = PPM / 8;
+/// The share of rolling upgrades that stop halfway.
+const HALFWAY_PPM: u32 = PPM / 3;
+
+const DOWN_NS: RangeInclusive<u64> = 10_000_000..=500_000_000;
+
+/// When a node may return to the version before.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub enum Rollback {
+    /// It never returns.
+    #[default]
+    Never,
+    /// Until all nodes of its group have the new version. Many systems change their formats only then.
+    WhileMixed,
+    /// At any time.
+    Always,
+}
+
+/// The versions of a group of nodes.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Versions {
+    /// All nodes that the group can have.
+    pub nodes: Vec<NodeId>,
+    /// The [label](VERSION_PREFIX) of each version, from the oldest on. There is at least one.
+    pub labels: Vec<&'static str>,
+    /// The promise for rollbacks.
+    pub rollback: Rollback,
+}
+
+/// A change of a node's version.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum VersionStep {
+    /// To the next version.
+    Upgrade,
+    /// To the one before.
+    Rollback,
+}
+
+impl VersionStep {
+    /// Both directions.
+    pub const ALL: [VersionStep; 2] = [VersionStep::Upgrade, VersionStep::Rollback];
+
+    /// The ids of its plan items.
+    pub const fn ids(self) -> RangeInclusive<u32> {
+        match self {
+            VersionStep::Upgrade => 12_001..=16_000,
+            VersionStep::Rollback => 16_001..=20_000,
+        }
+    }
+
+    /// Its words in a printed plan.
+    pub const fn verb(self) -> &'static str {
+        match self {
+            VersionStep::Upgrade => "upgrade",
+            VersionStep::Rollback => "roll back",
+        }
+    }
+}
+
+impl Item {
+    /// The change of the version, if this is such a stop.
+    #[doc(hidden)]
+    pub fn version_step(&self) -> Option<VersionStep> {
+        VersionStep::ALL.into_iter().find(|step| self.fault == Fault::Stop && step.ids().contains(&self.id))
+    }
+}
+
+impl Versions {
+    /// Returns the version in which the nodes begin. Another group can have more versions.
+    pub(crate) fn first(&self, knob: u64) -> usize {
+        knob.min(self.labels.len() as u64 - 1) as usize
+    }
+
+    /// Returns the reason why an operator would not take this step. `own` is the version of the node, and `all` those of its group.
+    ///
+    /// The plan alone cannot keep these rules: the survival budget withholds some steps, and the shrinker removes others.
+    pub(crate) fn objection(&self, step: VersionStep, first: usize, own: usize, all: &[usize]) -> Option<&'static str> {
+        let (is_ahead, is_behind) = (all.iter().any(|other| *other < own), all.iter().any(|other| *other > own));
+        match (step, self.rollback) {
+            (VersionStep::Upgrade, _) if own + 1 == self.labels.len() => Some("there is no later version"),
+            (VersionStep::Upgrade, _) => is_ahead.then_some("another node still has the version before"),
+            (_, Rollback::Never) => Some("the group allows no rollback"),
+            _ if own == first || is_behind => Some("the node was not upgraded"),
+            (_, Rollback::WhileMixed) if !is_ahead => Some("the upgrade is complete"),
+            _ => None,
+        }
+    }
+
+    /// Draws the order of the steps.
+    fn steps(&self, stream: &mut Stream, nodes: &[NodeId], first: usize) -> Vec<(VersionStep, NodeId)> {
+        let mut members: Vec<NodeId> = self.nodes.iter().copied().filter(|id| nodes.contains(id)).collect();
+        let (count, mut steps) = (members.len(), Vec::new());
+        for _ in first + 1..self.labels.len() {
+            stream.choose(&mut members, count);
+            let mut add = |step, nodes: &[NodeId]| steps.extend(nodes.iter().map(|node| (step, *node)));
+            let most = count - usize::from(self.rollback == Rollback::WhileMixed && count > 0);
+            if self.rollback != Rollback::Never && most > 0 && stream.chance(PPM / 2) {
+                let tried = &members[..=stream.below(most as u64) as usize];
+                add(VersionStep::Upgrade, tried);
+                add(VersionStep::Rollback, tried);
+            }
+            if stream.chance(HALFWAY_PPM) {
+                add(VersionStep::Upgrade, &members[..count.min(1 + stream.below(count.max(2) as u64 - 1) as usize)]);
+                break;
+            }
+            add(VersionStep::Upgrade, &members);
+        }
+        steps
+    }
+}
+
+/// Draws the value of [`FIRST_VERSION`].
+pub(super) fn first_version(stream: &mut Stream, values: &RangeInclusive<u64>) -> u64 {
+    let (oldest, newest) = (*values.start(), *values.end());
+    if oldest == newest || stream.chance(NEWEST_PPM) { newest } else { stream.between(&(oldest..=newest - 1)) }
+}
+
+/// Draws the steps of all groups. Each node is back before the next one of its group stops.
+pub(super) fn items(groups: &[Versions], mut stream: Stream, nodes: &[NodeId], knob: u64, safety_ns: u64) -> Vec<Item> {
+    let (mut ids, mut items) = (VersionStep::ALL.map(VersionStep::ids), Vec::new());
+    for group in groups {
+        let steps = group.steps(&mut stream, nodes, group.first(knob));
+        // The old version needs time to write some data.
+        let start_ns = stream.between(&(safety_ns / 8..=safety_ns / 2));
+        let widest_ns = (safety_ns - start_ns) / steps.len().max(1) as u64;
+        let gap_ns = stream.between(&(widest_ns / 4..=widest_ns));
+        for (position, (step, node)) in (0..).zip(steps) {
+            let when = When::At { at_ns: Time::from_nanos(start_ns + position * gap_ns) };
+            let lasts_ns = Some(stream.octaves(&DOWN_NS).min(gap_ns / 2).max(1));
+            let target = Target::Node(node);
+            let item = |id| Item { id, when, target, fault: Fault::Stop, lasts_ns, outlasts_heal: false };
+            items.extend(ids[step as usize].next().map(item));
+        }
+    }
+    items.sort_by_key(|item| item.id);
+    items
+}
+
+/// Returns the coverage goals for these groups.
+pub(super) fn goals(groups: &[Versions]) -> Vec<&'static str> {
+    let mut changing = groups.iter().filter(|group| group.labels.len() > 1).peekable();
+    let upgrades = changing.peek().map(|_| [UPGRADED, UPGRADED_ALL]).into_iter().flatten();
+    upgrades.chain(changing.any(|group| group.rollback != Rollback::Never).then_some(ROLLED_BACK)).collect()
+}

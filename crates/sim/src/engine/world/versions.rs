@@ -1,0 +1,50 @@
+//! The version that each node boots.
+
+use super::{Slot, State};
+use crate::case::upgrades::{FIRST_VERSION, ROLLED_BACK, UPGRADED, UPGRADED_ALL, VersionStep, Versions};
+
+impl State {
+    fn versions_of(&self, slot: Slot) -> Option<&Versions> {
+        self.faults.versions.iter().find(|group| group.nodes.contains(&self.id(slot)))
+    }
+
+    fn first_version(&self, group: &Versions) -> usize {
+        group.first(self.cluster.knobs.get(FIRST_VERSION).copied().unwrap_or(0))
+    }
+
+    /// Returns the version of each node of a group.
+    fn installed(&self, group: &Versions) -> Vec<usize> {
+        group.nodes.iter().filter_map(|id| Some(self.hosts[self.slot(*id)?].state.version)).collect()
+    }
+
+    pub(super) fn install_first_versions(&mut self) {
+        for slot in 0..self.hosts.len() {
+            self.hosts[slot].state.version = self.versions_of(slot).map_or(0, |group| self.first_version(group));
+        }
+    }
+
+    /// Names the version of a process that boots. The process cannot do that itself: a panic would drop its actions.
+    pub(super) fn emit_version(&mut self, slot: Slot) {
+        if let Some(label) = self.versions_of(slot).map(|group| group.labels[self.hosts[slot].state.version]) {
+            self.emit_reached(slot, label);
+        }
+    }
+
+    /// Returns the reason why a node cannot take this step.
+    pub(super) fn objection(&self, step: VersionStep, slot: Slot) -> Option<&'static str> {
+        let Some(group) = self.versions_of(slot) else { return Some("the node has no versions") };
+        group.objection(step, self.first_version(group), self.hosts[slot].state.version, &self.installed(group))
+    }
+
+    /// Changes the version of the next boot.
+    pub(super) fn take_step(&mut self, step: VersionStep, slot: Slot) {
+        let version = &mut self.hosts[slot].state.version;
+        *version = if step == VersionStep::Upgrade { *version + 1 } else { *version - 1 };
+        let group = self.versions_of(slot).expect("there was no objection");
+        let is_complete = self.installed(group).iter().all(|version| version + 1 == group.labels.len());
+        let goal = if step == VersionStep::Upgrade { UPGRADED } else { ROLLED_BACK };
+        for goal in [goal].into_iter().chain(is_complete.then_some(UPGRADED_ALL)) {
+            *self.hosts[slot].state.counts.entry(goal).or_default() += 1;
+        }
+    }
+}
