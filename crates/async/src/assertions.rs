@@ -16,6 +16,9 @@ pub(crate) const VARIABLE: &str = "ANTITHESIS_SDK_LOCAL_OUTPUT";
 /// The device whose writes reach the engine.
 pub(crate) const DEVICE: &str = "/dev/assertions";
 
+/// Begins the label of the fact that an assertion is broken. Programs may use all other labels.
+const RESERVED: &str = "sim.";
+
 /// The name of a property is also in that of a file.
 const NAME_BYTES_MAX: usize = 48;
 
@@ -101,7 +104,11 @@ impl Assertion {
             let has_details = !details.is_null() && details.as_object().is_none_or(|details| !details.is_empty());
             let details = if has_details { format!(", with {details}") } else { String::new() };
             let text = format!("broke the assertion {display_type}({message:?}) at {file}:{begin_line}{details}");
-            io.fact(Stated::new(name, 0, Recorded::of_text(shortened(text.replace(char::is_control, " ")))));
+            io.fact(Stated::new(
+                &format!("{RESERVED}{name}"),
+                0,
+                Recorded::of_text(shortened(text.replace(char::is_control, " "))),
+            ));
         }
     }
 }
@@ -111,7 +118,7 @@ fn name_of(message: &str) -> String {
     let words = message.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
     let mut name = words.collect::<Vec<_>>().join("_");
     name.truncate(NAME_BYTES_MAX);
-    let hash = if name == message.replace(' ', "_") {
+    let hash = if name.replace('_', " ") == message {
         String::new()
     } else {
         format!("_{:04x}", content_hash(message) as u16)
@@ -125,9 +132,10 @@ pub(crate) struct Assertions;
 
 impl Checks<Vocabulary> for Assertions {
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<Finding>) {
-        if let Some(fact) = observed.fact().filter(|fact| fact.label().starts_with(ASSERTION_PREFIX)) {
+        let Some(fact) = observed.fact() else { return };
+        if let Some(property) = fact.label().strip_prefix(RESERVED).filter(|name| name.starts_with(ASSERTION_PREFIX)) {
             let (explanation, witnesses) = (format!("{} {fact:?}", observed.node), vec![observed.witness(0)]);
-            found.push(Finding { property: fact.label(), flaw: Flaw { explanation, witnesses } });
+            found.push(Finding { property, flaw: Flaw { explanation, witnesses } });
         }
     }
 }
@@ -140,7 +148,7 @@ mod tests {
     fn different_messages_get_different_plain_names() {
         assert_eq!(name_of("The log is sorted"), "assert.the_log_is_sorted");
         let long = "long ".repeat(20);
-        let names = ["a < b", "a > b", "a b", "../a/b", "Größe", "", &long, &(long.clone() + "er")].map(name_of);
+        let names = ["a < b", "a > b", "a b", "a_b", "../a/b", "Größe", "", &long, &(long.clone() + "er")].map(name_of);
         for (position, name) in names.iter().enumerate() {
             assert!(!names[..position].contains(name) && name.len() <= 60, "{name}");
             assert!(name[ASSERTION_PREFIX.len()..].bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_'));

@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::process::Termination;
 
-use sim::{Rollback, StaticMajority, Survival, VERSION_PREFIX, Versions};
+use sim::{AllReturn, Rollback, StaticMajority, Survival, VERSION_PREFIX, Versions};
 
 use crate::blueprint::SetupOf;
 use crate::budgets::{Boxed, Budget, EachGroup};
@@ -64,7 +64,8 @@ impl Group {
     /// cluster("db", [Group::with_versions("db", 3..=3, versions).rollback(Rollback::WhileMixed)]).check();
     /// ```
     ///
-    /// The guide `docs/guides/upgrades.md` has the details.
+    /// If the group can have fewer than three nodes, its default [budget](Self::survival) is [`AllReturn`]. The guide
+    /// `docs/guides/upgrades.md` has the details.
     ///
     /// # Panics
     /// Panics without a version, or unless their names are distinct, and have 1 to 40 letters, digits, `.`, `_`, `+` and `-`.
@@ -75,7 +76,10 @@ impl Group {
         if let Some(refusal) = version::refusal(&versions) {
             panic!("group {name:?}: {refusal}");
         }
-        Group { mains, versions, ..Group::with_main(name, count, Main::Idle) }
+        let has_no_spare = *count.start() < 3;
+        let group = Group { mains, versions, ..Group::with_main(name, count, Main::Idle) };
+        // The budget of a majority would withhold each upgrade.
+        if has_no_spare { group.survival(AllReturn) } else { group }
     }
 
     pub(crate) fn with_main(name: &str, count: RangeInclusive<u16>, main: Main) -> Group {

@@ -1,5 +1,7 @@
 //! The engine's side of a hosted program.
 
+use std::time::Duration;
+
 use os::message::{Answer, Boot, Exit, Input, Output, Panic, Step, Time as Clocks, killed_by};
 use sim::{
     ABSENT_PREFIX, Io, NodeId, OperationId, Process, Refusal, Request, SWITCHES, Signal, Stop, THREAD_NOTE, Time,
@@ -20,6 +22,9 @@ use crate::wire::{self, Receivers};
 
 const SIGTERM: i32 = 15;
 
+/// The time in which a program may exit after the kill of its child, as PostgreSQL does without its startup process.
+const GIVING_UP: Duration = Duration::from_secs(2);
+
 /// A hosted program, on a node or as a client. It runs in an operating system process of its own, from a boot to the next crash.
 ///
 /// If only the program ends, that process goes on as its machine: it closes the sockets, and refuses new connections.
@@ -32,8 +37,8 @@ pub struct Hosted {
     /// The time at which the node continues by itself.
     wakes_at: Option<Time>,
     has_got_sigterm: bool,
-    /// A program may give up after that, as PostgreSQL does without its startup process.
-    has_lost_child: bool,
+    /// Until then, the kill of a child excuses its exit.
+    may_give_up_until: Option<Time>,
     printed: Printed,
     assertions: assertions::Reader,
     /// It ends with the program.
@@ -81,7 +86,9 @@ impl Process for Hosted {
 
     fn on_signal(&mut self, signal: Signal, io: &mut Io<'_, Vocabulary>) {
         self.has_got_sigterm |= signal == Signal::Terminate;
-        self.has_lost_child |= signal == Signal::KillChild;
+        if signal == Signal::KillChild {
+            self.may_give_up_until = Some(io.now() + GIVING_UP);
+        }
         let input = match signal {
             Signal::Terminate => Input::Terminate,
             Signal::KillChild => Input::KillChild { random: io.draw("child") },
@@ -121,7 +128,7 @@ impl Hosted {
             started_ns,
             wakes_at: None,
             has_got_sigterm: false,
-            has_lost_child: false,
+            may_give_up_until: None,
             printed: Printed::default(),
             assertions: assertions::Reader::default(),
             supervision: supervisor.map(Supervision::new),
@@ -179,7 +186,7 @@ impl Hosted {
         self.printed.last_read.take_if(|_| ending == Ending::Planned);
         self.printed.finish(io);
         match ending {
-            _ if self.has_lost_child => io.stop_to_restart(exit.reason),
+            _ if self.may_give_up_until.is_some_and(|until| io.now() <= until) => io.stop_to_restart(exit.reason),
             Ending::Planned => io.stop_to_restart(exit.reason),
             Ending::Clean => io.stop(exit.reason),
             Ending::Failed => io.stop_with_error(exit.reason),

@@ -137,7 +137,7 @@ pub use case::plan::{Heal, Item, ItemOutcome, Plan, Point, Target, When};
 pub use case::schedule::{DROPPED_SWITCHES, SWITCH_NOTE, SWITCHES, THREAD_NOTE};
 pub use case::schedule::{INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 pub use case::spec::{Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec};
-pub use case::upgrades::{FIRST_VERSION, Rollback};
+pub use case::upgrades::{Rollback, VERSIONS_BEHIND};
 #[doc(hidden)]
 pub use case::upgrades::{VERSION_PREFIX, VersionStep, Versions};
 pub use case::{Case, CaseError, ClientLoad, Disks, Network, Workload};

@@ -15,7 +15,7 @@ use crate::fingerprints::{Copies, find, interpreter, start_of};
 use crate::place::Place;
 use crate::setup::{self, Setup};
 
-const FOLDER: &str = "/work";
+const FOLDER: &str = "/sim";
 
 /// Each first boot writes them to its disk.
 const COPY_BYTES_MAX: u64 = 16 << 20;

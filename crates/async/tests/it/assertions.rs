@@ -1,13 +1,14 @@
 //! Programs with the published crate of the Antithesis SDK.
 
 use std::collections::BTreeMap;
-use std::thread;
+use std::os::unix::fs::PermissionsExt;
+use std::{env, fs, thread};
 
 use antithesis_sdk::{assert_always, assert_reachable, assert_sometimes, assert_unreachable};
-use sim::Faults;
-use squall_async::{Program, blocking_program};
+use sim::{Fact, Faults};
+use squall_async::{Base, Campaign, Program, STEP_LIMIT, Watchdog, blocking_program, fact, reached};
 
-use crate::run::{calmly, seed};
+use crate::run::{calmly, seed, to_end};
 
 fn asserting(name: &str, stock: i32) -> Program {
     let program = blocking_program(name, move |_| {
@@ -56,6 +57,34 @@ fn an_ignored_assertion_hides_no_other_and_is_no_goal() {
 
 #[test]
 fn other_text_on_the_device_gets_one_line() {
-    let run = calmly(blocking_program("garbage", |_| std::fs::write("/dev/assertions", "hello\n")).nodes(1..=1));
+    let run = calmly(blocking_program("garbage", |_| fs::write("/dev/assertions", "hello\n")).nodes(1..=1));
     assert!(run.violation().explanation.contains("is no record of the Antithesis SDK"), "{:?}", run.violation());
+}
+
+#[test]
+fn the_device_takes_the_calls_of_the_sdks_for_go_and_cpp() {
+    to_end("calls", || {
+        let file = fs::File::create(env::var("ANTITHESIS_SDK_LOCAL_OUTPUT").unwrap()).unwrap();
+        file.set_len(0).unwrap();
+        file.set_permissions(fs::Permissions::from_mode(0o644)).unwrap();
+    });
+}
+
+#[test]
+fn a_fact_of_the_program_is_no_assertion() {
+    #[derive(Clone, PartialEq, Eq, Hash, Debug, serde::Serialize)]
+    struct Saved;
+    impl Fact for Saved {
+        fn label(&self) -> &'static str {
+            "assert.saved"
+        }
+    }
+    let program = blocking_program("fact", |_| {
+        fact(&Saved);
+        reached("assert.saved");
+        std::iter::repeat_with(thread::park).for_each(drop);
+    });
+    let scenario = program.nodes(1..=1).scenario(|builder| builder.faults(Faults::none())).build();
+    let report = Campaign::new(Base::new(1), 2).run(&scenario, &Watchdog::new(STEP_LIMIT), &false.into(), &|_| {});
+    assert_eq!((report.failures.len(), report.counts["assert.saved"].seeds, report.median("assert.saved")), (0, 2, 2));
 }

@@ -220,19 +220,28 @@ fn forks_end_at_their_limit() {
 
 #[test]
 fn a_stop_can_end_only_a_child() {
-    assert_eq!(after_stop("parent", 1_000_000), ["n1 status 9"]);
-    assert_eq!(after_stop("parent", 0), [""; 0]);
+    for (chance, lines) in [(1_000_000, vec!["n1 status 9"]), (0, vec![])] {
+        let run = after_stop("parent", chance);
+        run.assert_passed();
+        assert_eq!(run.lines, lines);
+    }
 }
 
 #[test]
 fn a_program_may_give_up_after_the_kill_of_its_child() {
-    after_stop("quitter", 1_000_000);
+    after_stop("quitter", 1_000_000).assert_passed();
 }
 
-/// Returns the lines of a run that must pass, with one stop and this chance that it ends only a child.
-fn after_stop(function: &'static str, chance: u64) -> Vec<String> {
+#[test]
+fn the_kill_of_a_child_excuses_no_later_exit() {
+    assert_eq!(after_stop("straggler", 1_000_000).violation().signature, "sim::stopped");
+}
+
+/// Runs a function with one stop, and this chance that it ends only a child.
+fn after_stop(function: &'static str, chance: u64) -> Run {
     let scenario = probe(&guest("family", &["-pthread"]), function).survival(AllReturn).build();
     let mut case = run::calm_case(&scenario);
+    case.plan.heal.at_ns = Time::from_nanos(10_000_000_000);
     case.plan.items.push(PlannedFault {
         id: 0,
         when: When::At { at_ns: Time::from_nanos(case.plan.heal.at_ns.as_nanos() / 2) },
@@ -242,9 +251,7 @@ fn after_stop(function: &'static str, chance: u64) -> Vec<String> {
         outlasts_heal: false,
     });
     case.knobs.insert(sim::KILL_CHILD_PPM.into(), chance);
-    let run = run::case(&scenario, &case);
-    run.assert_passed();
-    run.lines
+    run::case(&scenario, &case)
 }
 
 #[test]

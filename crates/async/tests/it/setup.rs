@@ -209,6 +209,7 @@ fn program_sees_few_variables_of_the_host() {
         let (passed, others): (Vec<&str>, Vec<&str>) =
             seen.lines().partition(|line| line.starts_with("RUST_") || line.starts_with("CARGO_"));
         let expected = [
+            "ANTITHESIS_SDK_LOCAL_OUTPUT=/dev/assertions",
             "EMPTY=",
             "HOME=/",
             "HOSTNAME=n1",

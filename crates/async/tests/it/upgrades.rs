@@ -92,3 +92,14 @@ fn the_disk_stays_and_a_seed_without_stops_has_no_upgrade() {
 fn versions_need_distinct_names() {
     drop(Group::with_versions("db", 1..=1, ["1", "1"].map(noting)));
 }
+
+#[test]
+fn a_lone_node_gets_upgrades_and_an_older_case_runs_the_newest_version() {
+    let scenario = cluster("lone", [Group::with_versions("db", 1..=1, ["0", "1"].map(noting))]);
+    let scenario = scenario.scenario(|builder| builder.faults(Faults::none())).build();
+    let mut case = seeds(&scenario).find(|case| !case.plan.items.is_empty()).unwrap();
+    assert_eq!(run::case(&scenario, &case).lines.last().unwrap(), "n1 01");
+    case.plan.items.clear();
+    case.knobs.remove(sim::VERSIONS_BEHIND);
+    assert_eq!(run::case(&scenario, &case).lines.last().unwrap(), "n1 1");
+}

@@ -37,7 +37,7 @@ use self::shards::Shards;
 pub(crate) use self::stored::StoredResult;
 pub(crate) use self::warning::Warning;
 use crate::environment::{Place, Watchdog};
-use crate::report::{Failed, GoalTotal, HarnessError, Report};
+use crate::report::{Failed, HarnessError, Report};
 use crate::run::Runs;
 use crate::run::shrinking::ShrinkLimits;
 use crate::runner::Campaign;
@@ -198,7 +198,7 @@ impl Pipeline<'_> {
                 // More seeds would not help a campaign that has tested nothing, or that has failed.
                 let is_enough = |report: &Report| {
                     report.seeds >= planned
-                        && (!report.goals().any(GoalTotal::is_open_label)
+                        && (!report.coverage.has_open_label()
                             || (!has_known && !report.failures.is_empty())
                             || report.symptoms().any(|it| it.is_vacuous()))
                 };

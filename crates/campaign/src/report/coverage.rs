@@ -101,6 +101,11 @@ impl Coverage {
         self.goals.iter().filter(move |goal| !goal.sought.fault().is_some_and(strikes_nothing))
     }
 
+    /// Whether more seeds may reach a label of the scenario. Assertions do not count: a test program also declares those of its other tests.
+    pub(crate) fn has_open_label(&self) -> bool {
+        self.goals[..self.assertions_from].iter().any(GoalTotal::is_open_label)
+    }
+
     /// Adds a run. `seeds` is the number of runs so far, including this one.
     pub(crate) fn take(&mut self, outcome: &Outcome, seeds: u64) {
         self.uses_disks |= outcome.activity.disk_requests > 0;

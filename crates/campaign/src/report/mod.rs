@@ -232,8 +232,11 @@ impl Report {
         self.events += outcome.events;
         self.virtual_time += outcome.time.as_duration();
         self.digest = Digest::from_u64(self.digest.as_u64().wrapping_add(mix(outcome.digest.as_u64(), index)));
-        for (label, times) in outcome.counts.iter().chain(&outcome.reached) {
-            self.counts.entry(label).or_default().add(*times);
+        // A fact and a label can have the same name, and the seed must count once.
+        let facts = outcome.counts.keys().filter(|name| !outcome.reached.contains_key(**name));
+        for label in facts.chain(outcome.reached.keys()) {
+            let times = [&outcome.counts, &outcome.reached].into_iter().filter_map(|seen| seen.get(label)).sum();
+            self.counts.entry(label).or_default().add(times);
         }
         for (kind, count) in &outcome.faults {
             let (seeds, off) = (u64::from(count.fired > 0), u64::from(!kinds.contains(kind)));

@@ -160,9 +160,10 @@ fn struck(case: &Case, outcome: &Outcome) -> Vec<Item> {
     struck.into_iter().map(|(_, item)| item).collect()
 }
 
-/// Returns the reached labels, without the counters of the harness. A fix may well leave no write unread, and must not make the case stale.
+/// Returns the reached labels, without assertions and the counters of the harness. A fix may well leave no write unread, and must not make the case stale.
 pub(crate) fn reached_labels(outcome: &Outcome) -> Vec<String> {
-    outcome.reached.keys().filter(|label| !label.starts_with("sim.")).map(|label| (*label).to_owned()).collect()
+    let is_own = |label: &str| !label.starts_with("sim.") && !label.starts_with(sim::ASSERTION_PREFIX);
+    outcome.reached.keys().filter(|label| is_own(label)).map(|label| (*label).to_owned()).collect()
 }
 
 /// Returns the ids of the fired items.

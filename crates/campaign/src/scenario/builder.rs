@@ -8,9 +8,9 @@ use oracle::bank::{Balanced, Bank, Banking};
 use oracle::isolation::{Isolation, Level, Transactional};
 use sim::file_system::ShowDisk;
 use sim::{
-    CRASH_MODEL, Case, Checker, Checks, CrashModel, Evaluated, FIRST_VERSION, FaultKind, Faults, Idle, Knob, Limits,
-    Liveness, LivenessProperty, MessageOf, Payload, Process, Property, RunOptions, Spec, StaticMajority, Survival,
-    System, Types, Versions,
+    CRASH_MODEL, Case, Checker, Checks, CrashModel, Evaluated, FaultKind, Faults, Idle, Knob, Limits, Liveness,
+    LivenessProperty, MessageOf, Payload, Process, Property, RunOptions, Spec, StaticMajority, Survival, System, Types,
+    VERSIONS_BEHIND, Versions,
 };
 
 use super::expectations::{CoverageGoal, Exemption, Expectations, HealthCheck};
@@ -106,7 +106,7 @@ where
     pub fn versions(self, versions: Vec<Versions>) -> Self {
         let newest = versions.iter().map(|group| group.labels.len() as u64 - 1).max();
         let builder = Builder { room: Room { versions, ..self.room }, ..self };
-        newest.into_iter().fold(builder, |builder, newest| builder.default_knob(FIRST_VERSION, 0..=newest))
+        newest.into_iter().fold(builder, |builder, newest| builder.default_knob(VERSIONS_BEHIND, 0..=newest))
     }
 
     /// Sets the message latency without faults.

@@ -2,13 +2,13 @@
 
 use crate::folder::Folder;
 
-/// The second version refuses the file of the first one.
+/// Only the last version has a command of its own.
 const VERSIONS: &str = r#"duration = "1s"
     faults.only = ["pause", "clock_rate"]
     [nodes.db]
     count = 2
     command = ["sh", "-c", "echo old > format; exec sleep 99"]
-    versions = [{ name = "1.0" }, { name = "2.0", command = ["sh", "-c", "NEW; exec sleep 99"] }]
+    versions = [{ name = "0.9" }, { name = "1.0" }, { name = "2.0", command = ["sh", "-c", "NEW; exec sleep 99"] }]
 "#;
 
 fn with_versions(new: &str) -> Folder {
@@ -19,10 +19,12 @@ fn with_versions(new: &str) -> Folder {
 fn a_bug_of_an_upgrade_shrinks_to_one_upgrade() {
     let folder = with_versions("test -e format && exit 3");
     folder.run("squall fuzz s.toml --base 1 --seeds 20 --without stop").shows(0, "");
-    let found = folder.run("squall fuzz s.toml --base 1 --seeds 20 --jobs 1");
-    found.shows(1, "boots again in version 2.0").shows(1, " 1.0 -> 2.0");
-    assert!(found.after("plan:").contains(" upgrade n") && !found.after("plan:").contains('·'), "{}", found.text);
-    folder.run(found.after("replay:")).shows(1, "called exit(3)");
+    for base in 1..=4 {
+        let found = folder.run(&format!("squall fuzz s.toml --base {base} --seeds 20 --jobs 1 --out {base}"));
+        found.shows(1, "boots again in version 2.0").shows(1, " 1.0 -> 2.0");
+        assert!(found.after("plan:").contains(" upgrade n") && !found.after("plan:").contains('·'), "{}", found.text);
+        folder.run(found.after("replay:")).shows(1, "called exit(3)");
+    }
 }
 
 #[test]
@@ -35,8 +37,9 @@ fn a_bug_of_the_new_version_alone_needs_no_upgrade() {
 fn an_added_stop_is_no_upgrade() {
     let folder = with_versions("test -e format && exit 3");
     let replay = |item: &str| folder.run(&format!("squall replay s.toml --scenario s --seed 1 --without stop {item}"));
-    replay("--with 'at 0.1s upgrade n1 for 1ms'").shows(1, "called exit(3)");
-    replay("--with 'at 5s upgrade n1 for 1ms' --with 'at 0.1s stop n1 for 1ms'").shows(0, "");
+    let upgrades = "--with 'at 0.1s upgrade n1+n2 for 1ms' --with 'at 0.2s upgrade n1+n2 for 1ms'";
+    replay(upgrades).shows(1, "called exit(3)");
+    replay(&upgrades.replace("0.1s", "5s").replace("0.2s upgrade", "0.2s stop")).shows(0, "");
 }
 
 /// Returns a scenario whose node writes one record of the Antithesis SDK.
@@ -57,6 +60,7 @@ fn a_broken_assertion_fails_replays_and_can_be_ignored() {
     let replayed = folder.run(found.shows(1, "FAILED s  s::assert.it_works ").after("replay:"));
     replayed.shows(1, "n1 broke the assertion Kind(\"it works\") at db.go:7");
     folder.run("squall fuzz s.toml --base 1 --seeds 2 --ignore-property assert.it_works").shows(0, "");
+    assert!(!folder.run("cat $(find . -name 'assert*.json')").shows(0, "signature").text.contains("\"assert.it_works"));
 }
 
 #[test]

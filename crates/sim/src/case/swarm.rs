@@ -15,7 +15,7 @@ use crate::case::plan::{Heal, Item, Plan, Point, Target, When};
 use crate::case::schedule::{THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{Expansion, Knob, Scale, Spec};
 use crate::case::stream::Stream;
-use crate::case::upgrades::{self, FIRST_VERSION, VersionStep};
+use crate::case::upgrades::{self, VERSIONS_BEHIND, VersionStep};
 use crate::case::{Case, ClientLoad, Disks, Network, Workload};
 use crate::vocabulary::{Channel, NodeId, PPM, Salts, Seed, Time, map_of, nanos};
 
@@ -76,10 +76,10 @@ impl Spec {
             let kinds = self.fault_kinds(expansion);
             case.plan.items.retain(|item| item.fault.kind().is_none_or(|kind| kinds.contains(&kind)));
         }
-        if let (groups @ [_, ..], Some(first)) = (self.versions(expansion), case.knobs.get(FIRST_VERSION)) {
+        if let (groups @ [_, ..], Some(behind)) = (self.versions(expansion), case.knobs.get(VERSIONS_BEHIND)) {
             let (stream, safety_ns) = (Stream::new(seed, "upgrades", "steps"), case.plan.heal.at_ns.as_nanos());
             let at = case.plan.items.partition_point(|item| item.id < Plan::ARRANGED_IDS);
-            case.plan.items.splice(at..at, upgrades::items(groups, stream, &case.nodes, *first, safety_ns));
+            case.plan.items.splice(at..at, upgrades::items(groups, stream, &case.nodes, *behind, safety_ns));
         }
         case
     }
@@ -153,7 +153,7 @@ impl<'a> Draw<'a> {
         let values = if may_be_off { 1..=*knob.values.end() } else { knob.values.clone() };
         let value = match knob.scale {
             _ if may_be_off && stream.chance(CHOICE_OFF_PPM) => 0,
-            _ if knob.name == FIRST_VERSION => upgrades::first_version(&mut stream, &values),
+            _ if knob.name == VERSIONS_BEHIND => upgrades::versions_behind(&mut stream, &values),
             Scale::Linear => stream.between(&values),
             Scale::Octaves => stream.octaves(&values),
         };

@@ -9,8 +9,8 @@ use crate::case::plan::{Item, Target, When};
 use crate::case::stream::Stream;
 use crate::vocabulary::{NodeId, PPM, Time};
 
-/// The knob with the position of the version in which all nodes begin.
-pub const FIRST_VERSION: &str = "sim.first_version";
+/// The knob with the version in which the nodes begin, counted back from the newest one. So a case without it tests the newest one.
+pub const VERSIONS_BEHIND: &str = "sim.versions_behind";
 
 /// Begins the label that a node reaches at each boot. The name of its version follows.
 pub const VERSION_PREFIX: &str = "sim.version.";
@@ -90,9 +90,9 @@ impl Item {
 }
 
 impl Versions {
-    /// Returns the version in which the nodes begin. Another group can have more versions.
+    /// Returns the version in which the nodes begin. Another group can have older ones.
     pub(crate) fn first(&self, knob: u64) -> usize {
-        knob.min(self.labels.len() as u64 - 1) as usize
+        (self.labels.len() as u64 - 1).saturating_sub(knob) as usize
     }
 
     /// Returns the reason why an operator would not take this step. `own` is the version of the node, and `all` those of its group.
@@ -110,6 +110,15 @@ impl Versions {
         }
     }
 
+    /// Returns how many of these nodes can have the new version when a rollback begins.
+    fn most_rolled_back(&self, nodes: usize) -> usize {
+        match self.rollback {
+            Rollback::Never => 0,
+            Rollback::WhileMixed => nodes.saturating_sub(1),
+            Rollback::Always => nodes,
+        }
+    }
+
     /// Draws the order of the steps.
     fn steps(&self, stream: &mut Stream, nodes: &[NodeId], first: usize) -> Vec<(VersionStep, NodeId)> {
         let mut members: Vec<NodeId> = self.nodes.iter().copied().filter(|id| nodes.contains(id)).collect();
@@ -117,8 +126,8 @@ impl Versions {
         for _ in first + 1..self.labels.len() {
             stream.choose(&mut members, count);
             let mut add = |step, nodes: &[NodeId]| steps.extend(nodes.iter().map(|node| (step, *node)));
-            let most = count - usize::from(self.rollback == Rollback::WhileMixed && count > 0);
-            if self.rollback != Rollback::Never && most > 0 && stream.chance(PPM / 2) {
+            let most = self.most_rolled_back(count);
+            if most > 0 && stream.chance(PPM / 2) {
                 let tried = &members[..=stream.below(most as u64) as usize];
                 add(VersionStep::Upgrade, tried);
                 add(VersionStep::Rollback, tried);
@@ -133,10 +142,10 @@ impl Versions {
     }
 }
 
-/// Draws the value of [`FIRST_VERSION`].
-pub(super) fn first_version(stream: &mut Stream, values: &RangeInclusive<u64>) -> u64 {
-    let (oldest, newest) = (*values.start(), *values.end());
-    if oldest == newest || stream.chance(NEWEST_PPM) { newest } else { stream.between(&(oldest..=newest - 1)) }
+/// Draws the value of [`VERSIONS_BEHIND`].
+pub(super) fn versions_behind(stream: &mut Stream, values: &RangeInclusive<u64>) -> u64 {
+    let (fewest, most) = (*values.start(), *values.end());
+    if fewest == most || stream.chance(NEWEST_PPM) { fewest } else { stream.between(&(fewest + 1..=most)) }
 }
 
 /// Draws the steps of all groups. Each node is back before the next one of its group stops.
@@ -164,5 +173,5 @@ pub(super) fn items(groups: &[Versions], mut stream: Stream, nodes: &[NodeId], k
 pub(super) fn goals(groups: &[Versions]) -> Vec<&'static str> {
     let mut changing = groups.iter().filter(|group| group.labels.len() > 1).peekable();
     let upgrades = changing.peek().map(|_| [UPGRADED, UPGRADED_ALL]).into_iter().flatten();
-    upgrades.chain(changing.any(|group| group.rollback != Rollback::Never).then_some(ROLLED_BACK)).collect()
+    upgrades.chain(changing.any(|group| group.most_rolled_back(group.nodes.len()) > 0).then_some(ROLLED_BACK)).collect()
 }

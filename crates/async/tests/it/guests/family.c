@@ -221,11 +221,13 @@ static void parent(void) {
 
 static void quitter(void) { exit(status_of(CHILD(pause()))); }
 
+static void straggler(void) { status_of(CHILD(pause())), sleep(3), exit(1); }
+
 int main(int count, char **arguments) {
 #define NAMED(function) {#function, function}
     struct { char *name; void (*run)(void); } all[] = {
         NAMED(memory), NAMED(pipes), NAMED(signals), NAMED(programs), NAMED(successor), NAMED(pointers), NAMED(bomb), NAMED(parent),
-        NAMED(races), NAMED(relatives), NAMED(quitter), NAMED(segments),
+        NAMED(races), NAMED(relatives), NAMED(quitter), NAMED(straggler), NAMED(segments),
     };
     own_path = arguments[0];
     setvbuf(stdout, NULL, _IOLBF, 0);

@@ -209,6 +209,7 @@ static pthread_mutex_t held = PTHREAD_MUTEX_INITIALIZER;
 static void *waits_for_ever(void *mutex) {
     if (mutex) pthread_mutex_lock(mutex);
     for (;;) pause();
+    return NULL;
 }
 
 static void joins_with(pthread_mutex_t *mutex) {

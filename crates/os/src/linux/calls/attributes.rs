@@ -11,7 +11,7 @@ use super::status;
 use crate::disk::{Timestamp, timestamp};
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::files::inode::Inode;
-use crate::linux::kernel::invented::USER_ID;
+use crate::linux::kernel::invented::{Device, Entry, USER_ID};
 use crate::linux::process::with;
 
 /// The seconds that ext4 can store.
@@ -47,6 +47,8 @@ impl Target {
         with(|kernel| match self.0.find(kernel, self.1)? {
             // Servers restrict a socket before they bind it. That has no effect on anything that they can see here.
             Found::Open(_) => Ok(()),
+            // The SDK for C++ expects a file of its own.
+            Found::Invented(_, Entry::Device(Device::Assertions)) => Ok(()),
             found => {
                 let file = found.own(EPERM)?;
                 allows(kernel.machine.files.inode(file))?;

@@ -12,6 +12,7 @@ use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::{Buffer, Errno, Id};
 use crate::linux::kernel::files::Need;
 use crate::linux::kernel::files::inode::WRITE;
+use crate::linux::kernel::invented::Device;
 use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::process::threads::{Awaited, Breaks, Wait};
 use crate::linux::process::{wait, with};
@@ -155,6 +156,10 @@ pub fn truncate_open(descriptor: c_int, len: i64) -> Result<(), Errno> {
     let len = u64::try_from(len).or(Err(EINVAL))?;
     with(|kernel| {
         let object = object(kernel, descriptor)?;
+        // The SDK for Go expects a file, and would drop all records after an error.
+        if let Kind::Device(Device::Assertions) = kernel.machine.object(object).kind {
+            return Ok(());
+        }
         let file = regular(kernel, object).filter(|_| kernel.machine.object(object).check_writable().is_ok());
         kernel.machine.files.truncate(file.ok_or(EINVAL)?, len, &mut kernel.machine.base)
     })

@@ -91,8 +91,7 @@ impl Call {
             _ => open.check_readable().or(Err(EACCES)),
         }?;
         let file = regular(kernel, object).ok_or(libc::ENODEV)?;
-        // A map of the real file would not show later writes.
-        if is_writable {
+        if kernel.machine.files.inode(file).may_change {
             kernel.machine.files.store(file, &mut kernel.machine.base)?;
         }
         let is_real = !kernel.machine.files.inode(file).is_stored;

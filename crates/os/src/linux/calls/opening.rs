@@ -126,6 +126,9 @@ fn prepare(kernel: &mut Kernel, file: FileId, flags: c_int) -> Result<(), Errno>
         _ => inode.permit(needed),
     }?;
     files.attempt(file, Need::Device, base)?;
+    if writes {
+        files.expect_change(file);
+    }
     if flags & O_TRUNC != 0 {
         files.truncate(file, 0, base)?;
     }

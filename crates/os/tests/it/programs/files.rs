@@ -246,7 +246,10 @@ fn a_real_file_is_copied_at_its_first_write_and_not_before() {
         let start = Instant::now();
         untouched.sync_all().unwrap();
         assert!(start.elapsed() < Duration::from_micros(1), "the disk has nothing to sync");
+        let reader = File::open(FILES[0]).unwrap();
+        let shown = unsafe { libc::mmap(ptr::null_mut(), 2, libc::PROT_READ, libc::MAP_SHARED, reader.as_raw_fd(), 0) };
         written.write_all_at(b"?", 1).unwrap();
+        assert_eq!(unsafe { shown.cast::<[u8; 2]>().read() }, *b"[?");
         unsafe { map(&mapped, 2).add(1).write(b'?') };
     };
     let second = || assert_eq!(FILES.map(|path| fs::read(path).unwrap()[..3].to_vec()), [b"[?a", b"/?!", b"//!"]);

@@ -183,7 +183,7 @@ impl dyn Shell {
         let Some(kind) = item.fault.kind() else { return };
         let mut slots = self.targets(item, subject);
         // At its end, this item restarts or resumes only the processes it struck. The others belong to another item.
-        let step = item.version_step();
+        let step = item.version_step().filter(|_| !self.faults.versions.is_empty());
         let objection = step.and_then(|step| slots.iter().find_map(|slot| self.objection(step, *slot)));
         slots.retain(|slot| objection.is_none() && self.can_strike(kind, *slot));
         slots.sort_unstable();

@@ -1,7 +1,7 @@
 //! The version that each node boots.
 
 use super::{Slot, State};
-use crate::case::upgrades::{FIRST_VERSION, ROLLED_BACK, UPGRADED, UPGRADED_ALL, VersionStep, Versions};
+use crate::case::upgrades::{ROLLED_BACK, UPGRADED, UPGRADED_ALL, VERSIONS_BEHIND, VersionStep, Versions};
 
 impl State {
     fn versions_of(&self, slot: Slot) -> Option<&Versions> {
@@ -9,7 +9,7 @@ impl State {
     }
 
     fn first_version(&self, group: &Versions) -> usize {
-        group.first(self.cluster.knobs.get(FIRST_VERSION).copied().unwrap_or(0))
+        group.first(self.cluster.knobs.get(VERSIONS_BEHIND).copied().unwrap_or(0))
     }
 
     /// Returns the version of each node of a group.

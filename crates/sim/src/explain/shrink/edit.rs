@@ -1,5 +1,6 @@
 //! One change to a case, as data. An edit without a change, or with a less simple result, has no effect.
 
+use std::collections::BTreeMap;
 use std::mem;
 
 use super::number::{is_simpler, is_step, rounded_up};
@@ -9,7 +10,7 @@ use crate::case::knobs::UNSYNCED_KEPT_PPM;
 use crate::case::moment::{ON_RECOVERY, ON_SYNC};
 use crate::case::plan::{Item, ItemOutcome, Point, Target, When};
 use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, SWITCHES};
-use crate::case::upgrades::FIRST_VERSION;
+use crate::case::upgrades::{VERSIONS_BEHIND, VersionStep};
 use crate::case::{Case, ClientLoad, Network};
 use crate::engine::outcome::{Fates, Outcome};
 use crate::vocabulary::{Domain, Hex, NodeId, OperationId, PPM, Time};
@@ -64,8 +65,8 @@ pub(super) enum Edit {
     DropChoice(String),
     /// Removes these [buckets](DROPPED_SWITCHES) of the switches between threads.
     DropSwitches(u64),
-    /// Removes all upgrades and rollbacks, and lets the nodes begin with this version.
-    BeginWith(u64),
+    /// Lets the nodes begin with the next version, and removes the steps that have led there.
+    BeginLater,
     /// Simplifies the time of the heal, in nanoseconds.
     Heal(u64),
     /// Ends the safety phase at this time, in nanoseconds. It may be far earlier.
@@ -245,11 +246,7 @@ impl Edit {
             }
             Edit::DropChoice(name) => case.knobs.get_mut(name).into_iter().for_each(|knob| *knob = 0),
             Edit::DropSwitches(buckets) => drop_switches(case, *buckets, best),
-            Edit::BeginWith(version) if case.plan.items.iter().any(|item| item.version_step().is_some()) => {
-                case.plan.items.retain(|item| item.version_step().is_none());
-                case.knobs.insert(FIRST_VERSION.to_owned(), *version);
-            }
-            Edit::BeginWith(_) => {}
+            Edit::BeginLater => begin_later(case, best),
             Edit::Heal(nanos) => {
                 let mut at_ns = case.plan.heal.at_ns.as_nanos();
                 simplify(&mut at_ns, *nanos);
@@ -296,6 +293,21 @@ fn strike_from(item: &mut Item, at: Time) {
 fn advance(item: &mut Item, by_ns: u64) {
     let (When::At { at_ns: time } | When::On { from_ns: time, .. }) = &mut item.when;
     *time = Time::from_nanos(time.as_nanos().saturating_sub(by_ns));
+}
+
+fn begin_later(case: &mut Case, best: &Best) {
+    let Some(behind) = case.knobs.get_mut(VERSIONS_BEHIND).filter(|behind| **behind > 0) else { return };
+    *behind -= 1;
+    let mut steps: Vec<&Item> = best.case.plan.items.iter().filter(|item| item.version_step().is_some()).collect();
+    steps.sort_by_key(|item| best.struck(item.id));
+    let (mut upgrades, mut kept) = (BTreeMap::<&Target, i32>::new(), Vec::new());
+    for item in steps.into_iter().filter(|item| best.struck(item.id).is_some()) {
+        let (count, is_upgrade) =
+            (upgrades.entry(&item.target).or_default(), item.version_step() == Some(VersionStep::Upgrade));
+        let before = mem::replace(count, *count + if is_upgrade { 1 } else { -1 });
+        kept.extend((before.min(*count) > 0).then_some(item.id));
+    }
+    case.plan.items.retain(|item| item.version_step().is_none() || kept.contains(&item.id));
 }
 
 fn drop_switches(case: &mut Case, buckets: u64, best: &Best) {

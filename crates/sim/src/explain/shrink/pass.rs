@@ -13,7 +13,7 @@ use crate::case::moment::{Moment, ON_RECOVERY};
 use crate::case::plan::{Item, Point, When};
 use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{FINISH_NS, Spec};
-use crate::case::upgrades::FIRST_VERSION;
+use crate::case::upgrades::VERSIONS_BEHIND;
 use crate::case::{Case, ClientLoad, Network};
 use crate::vocabulary::{NodeId, PPM, Time};
 
@@ -26,8 +26,8 @@ pub(super) enum Pass {
     Calm,
     /// Turns choices of the operating system off.
     Choices,
-    /// Lets all nodes stay in one version.
-    OneVersion,
+    /// Removes the oldest version.
+    Versions,
     /// Removes all switches between threads.
     NoSwitches,
     /// Removes more and more of them. This comes late: with few switches left, a smaller cluster hardly ever fails.
@@ -102,10 +102,7 @@ impl Pass {
             Pass::Idle => idle(best),
             Pass::Calm => vec![calm(case)],
             Pass::Choices => choices(case),
-            Pass::OneVersion => {
-                let knobs = spec.knobs.iter().filter(|knob| knob.name == FIRST_VERSION);
-                knobs.flat_map(|knob| knob.values.clone()).map(Edit::BeginWith).collect()
-            }
+            Pass::Versions => vec![Edit::BeginLater],
             Pass::NoSwitches => vec![Edit::DropSwitches(ALL_SWITCHES)],
             Pass::Switches => switches(),
             Pass::Probes => vec![Edit::DropChoice(INSTRUMENTED.to_owned())],
@@ -381,7 +378,7 @@ fn knobs(case: &Case, spec: &Spec) -> Vec<Edit> {
     let is_fault_free = |(name, value): &(&String, &u64)| *name == UNSYNCED_KEPT_PPM && **value == u64::from(PPM);
     // After the fix of the bug, the case must still wait for the last reads of its clients. A choice is only on or off.
     // No crash model, schedule or version is simpler than another.
-    let fixed = [FINISH_NS, CRASH_MODEL, THREAD_SCHEDULE, DROPPED_SWITCHES, FIRST_VERSION];
+    let fixed = [FINISH_NS, CRASH_MODEL, THREAD_SCHEDULE, DROPPED_SWITCHES, VERSIONS_BEHIND];
     let is_fixed = |name: &str| fixed.contains(&name) || is_choice(name) || is_fingerprint(name);
     case.knobs.iter().filter(|knob| !is_fault_free(knob) && !is_fixed(knob.0)).flat_map(edits).collect()
 }

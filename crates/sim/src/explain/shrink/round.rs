@@ -32,7 +32,7 @@ impl Round {
             Round::Thorough => &[
                 Idle,
                 Choices,
-                OneVersion,
+                Versions,
                 NoSwitches,
                 Kinds,
                 Latency,

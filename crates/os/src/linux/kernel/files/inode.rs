@@ -31,6 +31,8 @@ pub struct Inode {
     pub holders: u32,
     /// Whether it is on the simulated disk. A real file gets there with its first change.
     pub is_stored: bool,
+    /// Whether it has been open for writing.
+    pub may_change: bool,
     /// Whether it may get a name although it has none, as after `O_TMPFILE`.
     pub is_linkable: bool,
     /// Whether `rmdir` has removed it. ext4 then sets its length to 0, which a rename onto it does not.
@@ -57,6 +59,7 @@ impl Inode {
             links: 0,
             holders: 0,
             is_stored,
+            may_change: false,
             is_linkable: false,
             is_emptied: false,
             real: None,

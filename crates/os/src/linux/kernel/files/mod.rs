@@ -227,6 +227,11 @@ impl Files {
         Ok(())
     }
 
+    /// Notes that a file is open for writing. A real one is copied only when it changes, or gets a map, which would not show a later write.
+    pub fn expect_change(&mut self, file: FileId) {
+        self.inode_mut(file).may_change = true;
+    }
+
     /// Returns an open file. The caller has checked the permissions.
     pub fn open(&mut self, file: FileId, opening: Option<Opening>) -> Result<OpenFile, Errno> {
         let real = self.real;
