@@ -54,7 +54,7 @@ impl Dialogue {
 
     /// Whether the client has read all data after the heal.
     pub(super) fn is_over(&self, io: &Io<'_, Vocabulary>) -> bool {
-        of_client(io.id(), |machine| machine.final_reads == self.rules.model.final_reads())
+        of_client(io.id(), |machine| machine.final_reads) == self.rules.model.final_reads(io)
     }
 
     /// Takes a line from the program's stdout.
@@ -107,9 +107,10 @@ impl Dialogue {
     fn next(&mut self, io: &Io<'_, Vocabulary>) -> Option<(OperationId, Request)> {
         let (Rules { model, skip, .. }, client) = (&self.rules, io.id());
         if io.is_healed() {
+            let parts = model.final_reads(io);
             let ordinal = of_client(client, |machine| {
                 machine.final_tries += 1;
-                (FIRST_FINAL + machine.final_tries) * model.final_reads() + machine.final_reads
+                (FIRST_FINAL + machine.final_tries) * parts + machine.final_reads
             });
             let id = OperationId { client, ordinal };
             return Some((id, model.draw(id, io)));

@@ -21,6 +21,7 @@
 //! | `properties` | the checkers of a scenario |
 //! | `progress` | how far a run has come |
 //! | `workload` | the operations of each model, as lines |
+//! | `key_sets` | the keys of transactions over time |
 //! | `command` | an executable with its arguments and files |
 //! | `format` | the keys of the file |
 //! | `template` | texts with placeholders |
@@ -29,6 +30,7 @@ mod client;
 mod command;
 mod dialogue;
 mod format;
+mod key_sets;
 mod node;
 mod progress;
 mod properties;
@@ -169,6 +171,9 @@ impl ScenarioFile {
             }
             if let Some(interval_ms) = description.interval_ms() {
                 builder = builder.knob_octaves(INTERVAL_MS, interval_ms);
+            }
+            if description.clients.as_ref().is_some_and(|clients| clients.isolation.is_some()) {
+                builder = builder.knob_octaves(key_sets::OPERATIONS, key_sets::OPERATIONS_RANGE);
             }
             for goal in description.clients.iter().flat_map(ClientSettings::goals) {
                 builder = builder.rare_goal(goal, GOAL_SEEDS);

@@ -68,7 +68,12 @@ pub(super) fn of_client<T>(id: NodeId, action: impl FnOnce(&mut Machine) -> T) -
 
 /// Returns the time since the start of the run, until the heal. The clock of a process begins anew with each boot.
 pub(super) fn elapsed(io: &Io<'_, Vocabulary>) -> Duration {
-    with(|progress| progress.heal_at.as_duration()).saturating_sub(io.until_heal())
+    duration().saturating_sub(io.until_heal())
+}
+
+/// Returns the time with faults.
+pub(super) fn duration() -> Duration {
+    with(|progress| progress.heal_at.as_duration())
 }
 
 /// States a fact whose text is this sentence.

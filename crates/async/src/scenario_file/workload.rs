@@ -13,6 +13,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sim::{Io, OperationId};
 
+use super::key_sets;
 use crate::record::{Recorded, interned};
 use crate::vocabulary::Vocabulary;
 
@@ -85,8 +86,12 @@ impl Model {
     }
 
     /// The number of operations that read all data after the heal. The ordinal of each one, modulo this number, selects its part.
-    pub(super) fn final_reads(self) -> u32 {
-        if self == Model::Map { KEYS.len() as u32 } else { 1 }
+    pub(super) fn final_reads(self, io: &Io<'_, Vocabulary>) -> u32 {
+        match self {
+            Model::Map => KEYS.len() as u32,
+            Model::ListAppend | Model::Registers => key_sets::final_reads(io),
+            _ => 1,
+        }
     }
 
     /// Whether a final read with this reply leaves data unread.
@@ -102,10 +107,14 @@ impl Model {
             Model::Set => of_set(Set::operation(id, io)),
             Model::Queue => of_queue(Queue::operation(id, io)),
             Model::Lock => of_lock(Lock::operation(id, io)),
-            Model::ListAppend => {
-                of_transaction::<Vec<u64>>(Transaction::list_append(Draw::of(id, io)), "ok [[1, 2], []]")
-            }
-            Model::Registers => of_transaction::<Option<u64>>(Transaction::registers(Draw::of(id, io)), "ok [1, null]"),
+            Model::ListAppend => of_transaction::<Vec<u64>>(
+                key_sets::moved(Transaction::list_append(Draw::of(id, io)), id, io),
+                "ok [[1, 2], []]",
+            ),
+            Model::Registers => of_transaction::<Option<u64>>(
+                key_sets::moved(Transaction::registers(Draw::of(id, io)), id, io),
+                "ok [1, null]",
+            ),
             Model::Bank => of_bank(BANK.operation(Draw::of(id, io))),
         }
     }
