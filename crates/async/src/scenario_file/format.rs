@@ -12,7 +12,7 @@ use sim::{CrashModel, FaultKind, Faults, Rollback};
 
 use super::template::Template;
 use super::workload::{Model, SCRIPT_STARTED, goal_of};
-use super::{INTERVAL_MS, key_sets};
+use super::{INTERVAL_MS, KEY_SET_INTERVALS};
 use crate::{choices, version};
 
 /// The limit for the nodes of a group, and that for the clients. Each one is a process.
@@ -229,7 +229,7 @@ fn refusal_of_knob(name: &str, highest: u64) -> Option<String> {
         Some(_) => (highest > CHOICE_MAX).then(|| format!("knob {name:?}: expected at most {CHOICE_MAX}")),
         None if name == sim::THREAD_SCHEDULE => (highest > *choices::SCHEDULES.end())
             .then(|| format!("knob {name:?}: expected at most {}", choices::SCHEDULES.end())),
-        None if is_plain && ![INTERVAL_MS, key_sets::OPERATIONS].contains(&name) => None,
+        None if is_plain && ![INTERVAL_MS, KEY_SET_INTERVALS].contains(&name) => None,
         None => {
             Some(format!("knob {name:?}: expected a choice of Linux, or a new name of letters, digits, `_` and `-`"))
         }

@@ -2,17 +2,13 @@
 //!
 //! A database creates a row by other code than it changes one. With fixed keys, that code would run only at the start of a seed.
 
-use std::ops::RangeInclusive;
+use std::time::Duration;
 
 use oracle::isolation::{Access, Transaction};
 use sim::{Io, OperationId};
 
-use super::{INTERVAL_MS, progress};
+use super::{INTERVAL_MS, KEY_SET_INTERVALS, progress};
 use crate::vocabulary::Vocabulary;
-
-/// The knob with the operations of a client that use one set of keys.
-pub(super) const OPERATIONS: &str = "operations_per_key_set";
-pub(super) const OPERATIONS_RANGE: RangeInclusive<u64> = 1..=255;
 
 /// Then the first set comes again. The clients must be able to read all sets after the heal.
 const SETS_MAX: u64 = 128;
@@ -22,8 +18,12 @@ const STRIDE: u64 = 10;
 
 /// Returns the number of sets that each client reads after the heal.
 pub(super) fn final_reads(io: &Io<'_, Vocabulary>) -> u32 {
-    let operations = progress::duration().as_millis() as u64 / io.knob(INTERVAL_MS);
-    (operations / io.knob(OPERATIONS) + 1).min(SETS_MAX).div_ceil(io.clients().len() as u64) as u32
+    (set_at(progress::duration(), io) + 1).min(SETS_MAX).div_ceil(io.clients().len() as u64) as u32
+}
+
+/// The time decides, and not the ordinal: a client that has fallen behind must still meet the others.
+fn set_at(time: Duration, io: &Io<'_, Vocabulary>) -> u64 {
+    time.as_millis() as u64 / io.knob(INTERVAL_MS) / io.knob(KEY_SET_INTERVALS)
 }
 
 /// Moves a transaction to the keys of its time. After the heal, the clients share the sets.
@@ -33,7 +33,7 @@ pub(super) fn moved(mut transaction: Transaction, id: OperationId, io: &Io<'_, V
             let position = io.clients().iter().take_while(|client| **client != id.client).count();
             u64::from(id.ordinal % final_reads(io)) * io.clients().len() as u64 + position as u64
         }
-        false => u64::from(id.ordinal) / io.knob(OPERATIONS),
+        false => set_at(progress::elapsed(io), io),
     };
     for access in &mut transaction.accesses {
         if let Access::Read { key } | Access::Append { key, .. } | Access::Write { key, .. } = access {

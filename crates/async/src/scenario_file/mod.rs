@@ -62,6 +62,9 @@ use crate::version::Version;
 /// The knob with the time between two operations of a client.
 const INTERVAL_MS: &str = "client_interval_ms";
 
+/// The knob with the number of such intervals for which transactions use one set of keys.
+const KEY_SET_INTERVALS: &str = "operations_per_key_set";
+
 /// The seeds within which clients must reach their goals. Most seeds reach all of them.
 const GOAL_SEEDS: u64 = 50;
 
@@ -173,7 +176,7 @@ impl ScenarioFile {
                 builder = builder.knob_octaves(INTERVAL_MS, interval_ms);
             }
             if description.clients.as_ref().is_some_and(|clients| clients.isolation.is_some()) {
-                builder = builder.knob_octaves(key_sets::OPERATIONS, key_sets::OPERATIONS_RANGE);
+                builder = builder.knob_octaves(KEY_SET_INTERVALS, 1..=255);
             }
             for goal in description.clients.iter().flat_map(ClientSettings::goals) {
                 builder = builder.rare_goal(goal, GOAL_SEEDS);

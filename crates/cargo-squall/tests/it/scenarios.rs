@@ -23,6 +23,15 @@ fn each_model_accepts_a_sound_server_and_refuses_a_flawed_one() {
 }
 
 #[test]
+fn transactions_move_to_new_keys_and_the_final_reads_cover_all_of_them() {
+    let folder = Folder::with(service("list-append", "sound") + "isolation = 'serializable'");
+    let report = folder.fuzz(8);
+    assert!(!report.shows(0, "ok_append").text.contains("unread"), "{}", report.text);
+    let trace = |seed| folder.run(&format!("squall replay s.toml --scenario s --seed {seed} --trace text")).text;
+    assert!((1..=8).any(|seed| trace(seed).contains("k20")));
+}
+
+#[test]
 fn skipped_operations_never_reach_the_client() {
     let trace = |skip: &str| {
         Folder::with(service("map", "sound") + skip).run("squall replay s.toml --scenario s --seed 1 --trace text").text
