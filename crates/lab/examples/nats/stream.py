@@ -32,7 +32,8 @@ def ask(subject: str, body: str) -> Any:
 
 
 def create() -> None:
-    stream = {"name": "log", "subjects": ["log"], "num_replicas": 3}
+    replicas = len(sys.argv[2].split(","))
+    stream = {"name": "log", "subjects": ["log"], "num_replicas": replicas}
     while "config" not in (ask("$JS.API.STREAM.CREATE.log", json.dumps(stream)) or {}):
         time.sleep(0.5)
 
@@ -53,8 +54,11 @@ def read(position: int) -> str | None:
         answer = ask("$JS.API.STREAM.MSG.GET.log", json.dumps({"seq": position})) or {}
         if "message" in answer:
             return b64decode(answer["message"]["data"]).decode()
-        if answer.get("error", {}).get("description") == "no message found":
+        error = answer.get("error", {}).get("description")
+        if error == "no message found":
             return None
+        if error == "stream not found" and "," not in sys.argv[2]:
+            sys.exit("the stream is gone")
         time.sleep(0.5)
 
 

@@ -1,9 +1,11 @@
 """A client for the model `list-append`, by the wire protocol of PostgreSQL. Each list is one row."""
 
 import json
+import random
 import socket
 import struct
 import sys
+import time
 
 CREATE = "CREATE TABLE IF NOT EXISTS lists (key int PRIMARY KEY, items bigint[])"
 READ = "SELECT to_json(items) FROM lists WHERE key = {0}"
@@ -49,6 +51,8 @@ class Session:
 
     def transact(self, line: str) -> str:
         reads = []
+        # An application computes between its statements, so short transactions overtake long ones.
+        pause = random.choice([0, 0, 0.01, 0.1])
         try:
             self.query("BEGIN ISOLATION LEVEL SERIALIZABLE")
             for verb, *numbers in map(str.split, line.split(";")):
@@ -56,6 +60,7 @@ class Session:
                     reads.append(json.loads(self.query(READ.format(*numbers)) or "[]"))
                 else:
                     self.query(APPEND.format(*numbers))
+                time.sleep(pause)
             self.query("COMMIT")
         except Aborted:
             self.query("ROLLBACK")
