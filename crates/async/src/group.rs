@@ -148,10 +148,9 @@ pub fn cluster(name: &str, groups: impl IntoIterator<Item = Group>) -> Program<(
     };
     let (nodes, survival) = (layout.nodes(), EachGroup::new(layout.clone(), budgets));
     let versions = releases.iter().enumerate().filter(|(_, (names, _))| !names.is_empty());
-    let versions = versions.map(|(group, (names, rollback))| Versions {
-        nodes: layout.members(group).collect(),
-        labels: names.iter().map(|name| interned(&format!("{VERSION_PREFIX}{name}"))).collect(),
-        rollback: *rollback,
+    let versions = versions.map(|(group, (names, rollback))| {
+        let labels = names.iter().map(|name| interned(&format!("{VERSION_PREFIX}{name}")));
+        Versions::new(layout.members(group).collect(), labels.collect(), *rollback)
     });
     let versions = versions.collect();
     let mut program = Program::new(name, layout, mains, setups);

@@ -104,7 +104,7 @@ where
     #[doc(hidden)] // Only hosted programs have versions.
     #[must_use]
     pub fn versions(self, versions: Vec<Versions>) -> Self {
-        let newest = versions.iter().map(|group| group.labels.len() as u64 - 1).max();
+        let newest = versions.iter().map(Versions::newest).max();
         let builder = Builder { room: Room { versions, ..self.room }, ..self };
         newest.into_iter().fold(builder, |builder, newest| builder.default_knob(VERSIONS_BEHIND, 0..=newest))
     }

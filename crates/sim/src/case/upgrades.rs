@@ -44,15 +44,16 @@ pub enum Rollback {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Versions {
     /// All nodes that the group can have.
-    pub nodes: Vec<NodeId>,
+    pub(crate) nodes: Vec<NodeId>,
     /// The [label](VERSION_PREFIX) of each version, from the oldest on. There is at least one.
-    pub labels: Vec<&'static str>,
+    pub(crate) labels: Vec<&'static str>,
     /// The promise for rollbacks.
-    pub rollback: Rollback,
+    rollback: Rollback,
 }
 
 /// A change of a node's version.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub enum VersionStep {
     /// To the next version.
     Upgrade,
@@ -90,9 +91,19 @@ impl Item {
 }
 
 impl Versions {
+    /// Describes a group.
+    pub fn new(nodes: Vec<NodeId>, labels: Vec<&'static str>, rollback: Rollback) -> Versions {
+        Versions { nodes, labels, rollback }
+    }
+
+    /// The position of the newest version.
+    pub fn newest(&self) -> u64 {
+        self.labels.len() as u64 - 1
+    }
+
     /// Returns the version in which the nodes begin. Another group can have older ones.
     pub(crate) fn first(&self, knob: u64) -> usize {
-        (self.labels.len() as u64 - 1).saturating_sub(knob) as usize
+        self.newest().saturating_sub(knob) as usize
     }
 
     /// Returns the reason why an operator would not take this step. `own` is the version of the node, and `all` those of its group.
