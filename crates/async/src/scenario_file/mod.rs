@@ -168,6 +168,7 @@ impl ScenarioFile {
                 Budget::AllReturn => group.survival(AllReturn),
             }
         });
+        let recovered = Recovered { groups: description.nodes.len(), has_setup: description.setup.is_some() };
         let mut program = cluster(&source.name, groups).scenario(|mut builder| {
             for (name, values) in &description.knobs {
                 builder = builder.knob(name, values.range());
@@ -191,7 +192,7 @@ impl ScenarioFile {
                 .safety(description.duration())
                 .faults(description.faults.kinds())
                 .checks(properties::of(&description))
-                .liveness("recovery", description.recover_within.0, Recovered::new(&description))
+                .liveness("recovery", description.recover_within.0, recovered)
         });
         let executables = nodes.iter().flatten().chain(clients.commands()).map(Command::executable).collect();
         let patterns: Vec<_> = description.nodes.values().map(Patterns::of).collect();

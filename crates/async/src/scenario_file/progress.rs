@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use sim::{Case, Event, Fact, Io, Liveness, NodeId, Observed, PlanEvent, ProcessEvent, Time};
 
-use super::format::Description;
 use crate::record::{Recorded, Stated};
 use crate::vocabulary::Vocabulary;
 
@@ -99,14 +98,8 @@ impl Progress {
 /// Demands that the healed nodes are ready, and that each client comes to its end.
 #[derive(Clone)]
 pub(super) struct Recovered {
-    groups: usize,
-    has_setup: bool,
-}
-
-impl Recovered {
-    pub(super) fn new(description: &Description) -> Recovered {
-        Recovered { groups: description.nodes.len(), has_setup: description.setup.is_some() }
-    }
+    pub(super) groups: usize,
+    pub(super) has_setup: bool,
 }
 
 impl Liveness<Vocabulary> for Recovered {
