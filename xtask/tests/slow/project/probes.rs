@@ -28,7 +28,8 @@ fn line(text: &str) -> usize {
 fn races_between_calls_are_found_shrunk_and_replayed() {
     let project = project("probes");
     for name in ["two_atomics", "two_locks", "lost_update"] {
-        let found = project.run(&format!("cargo squall fuzz --instrument {name} --seeds 200 --base 1"));
+        let found =
+            project.run(&format!("cargo squall fuzz --instrument {name} --seeds 200 --base 1 --shrink-time 5m"));
         assert_eq!(found.exit, Some(1), "{found:?}");
         let switches = found.stderr.lines().find_map(|line| line.strip_prefix("  threads: ")).unwrap_or_default();
         assert!(switches.ends_with(", 1 switch") || switches.ends_with(", 2 switches"), "{found:?}");

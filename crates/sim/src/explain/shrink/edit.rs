@@ -65,6 +65,8 @@ pub(super) enum Edit {
     DropChoice(String),
     /// Removes these [buckets](DROPPED_SWITCHES) of the switches between threads.
     DropSwitches(u64),
+    /// Keeps one switch in 2 to this power, whichever were removed before. It leaves two switches alone: a race needs one or two.
+    ThinSwitches(u32),
     /// Lets the nodes begin with the next version, and removes the steps that have led there.
     BeginLater,
     /// Simplifies the time of the heal, in nanoseconds.
@@ -246,6 +248,11 @@ impl Edit {
             }
             Edit::DropChoice(name) => case.knobs.get_mut(name).into_iter().for_each(|knob| *knob = 0),
             Edit::DropSwitches(buckets) => drop_switches(case, *buckets, best),
+            Edit::ThinSwitches(power) if best.switches() > 2 => {
+                let halves = (0..*power).fold(0, |halves, byte| halves | 0x0f << (8 * byte));
+                case.knobs.insert(DROPPED_SWITCHES.to_owned(), halves);
+            }
+            Edit::ThinSwitches(_) => {}
             Edit::BeginLater => begin_later(case, best),
             Edit::Heal(nanos) => {
                 let mut at_ns = case.plan.heal.at_ns.as_nanos();

@@ -30,6 +30,8 @@ pub(super) enum Pass {
     Versions,
     /// Removes all switches between threads.
     NoSwitches,
+    /// Searches other schedules with few switches. In a tangle of them, each one can be needed to bring the next one to its place.
+    OtherSwitches,
     /// Removes more and more of them. This comes late: with few switches left, a smaller cluster hardly ever fails.
     Switches,
     /// Lets a case run in an ordinary build. This comes last: without probes, a thread that spins costs 10 s.
@@ -104,6 +106,7 @@ impl Pass {
             Pass::Choices => choices(case),
             Pass::Versions => vec![Edit::BeginLater],
             Pass::NoSwitches => vec![Edit::DropSwitches(ALL_SWITCHES)],
+            Pass::OtherSwitches => [4, 2, 6, 3, 5, 1].map(Edit::ThinSwitches).into(),
             Pass::Switches => switches(),
             Pass::Probes => vec![Edit::DropChoice(INSTRUMENTED.to_owned())],
             Pass::OneKind => one_kind(best),
@@ -149,6 +152,7 @@ impl Pass {
             Pass::Kinds | Pass::Choices | Pass::Clients | Pass::Latency => 10,
             Pass::Items | Pass::StatedFates if is_few => 50,
             Pass::StatedLatencies if is_few => 5,
+            Pass::OtherSwitches => 40,
             Pass::Switches => 2,
             // The retry lets the operations behind the omitted ones start earlier.
             Pass::Operations => 1,

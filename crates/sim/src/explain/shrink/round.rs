@@ -53,25 +53,39 @@ impl Round {
                 Latencies,
                 StatedLatencies,
                 Salts,
+                OtherSwitches,
                 Switches,
                 Probes,
             ],
-            Round::Plain => {
-                &[Idle, Choices, Kinds, Nodes, Clients, Items, Triggers, Operations, Numbers, Salts, Switches]
-            }
+            Round::Plain => &[
+                Idle,
+                Choices,
+                Kinds,
+                Nodes,
+                Clients,
+                Items,
+                Triggers,
+                Operations,
+                Numbers,
+                Salts,
+                OtherSwitches,
+                Switches,
+            ],
         }
     }
 
     /// Returns the limit for the [retries](Pass::retries) of a pass that begins with this case.
     pub(super) fn retries_max(self, pass: Pass, best: &Best) -> u32 {
         let (Some(size), Some(outcome)) = (best.size(), &best.outcome) else { return 0 };
+        // Long runs get fewer retries, because a later round repeats them with shorter runs.
+        let by_length = u32::try_from(RETRIED_EVENTS_MAX / outcome.events.max(1)).unwrap_or(u32::MAX).max(1);
         match self {
+            _ if pass == Pass::OtherSwitches => by_length,
             Round::Sketch | Round::Plain => u32::from(pass == Pass::Operations),
             // Salts mostly decide the races between nodes.
             Round::Thorough if size.nodes == 1 && size.faults <= READABLE_FAULTS => SINGLE_NODE_RETRIES_MAX,
             Round::Thorough if pass == Pass::Recent => u32::MAX,
-            // Long runs get fewer retries, because a later round repeats them with shorter runs.
-            Round::Thorough => u32::try_from(RETRIED_EVENTS_MAX / outcome.events.max(1)).unwrap_or(u32::MAX).max(1),
+            Round::Thorough => by_length,
         }
     }
 }

@@ -142,7 +142,7 @@ impl Walk {
         let is_all_stated = before.fates.as_ref().is_some_and(|fates| fates.complete);
         match self.pass() {
             Some(Pass::Fates) => !is_all_stated || before.digest == outcome.digest,
-            Some(Pass::NoSwitches | Pass::Switches) => switches(outcome) < switches(before),
+            Some(Pass::NoSwitches | Pass::OtherSwitches | Pass::Switches) => switches(outcome) < switches(before),
             // Under its first salts, the case can have more switches again.
             Some(Pass::Salts) => switches(outcome) <= switches(before),
             _ => true,
