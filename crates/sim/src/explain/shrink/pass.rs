@@ -106,7 +106,7 @@ impl Pass {
             Pass::Choices => choices(case),
             Pass::Versions => vec![Edit::BeginLater],
             Pass::NoSwitches => vec![Edit::DropSwitches(ALL_SWITCHES)],
-            Pass::OtherSwitches => [4, 2, 6, 3, 5, 1].map(Edit::ThinSwitches).into(),
+            Pass::OtherSwitches => [3, 5, 1].map(Edit::ThinSwitches).into(),
             Pass::Switches => switches(),
             Pass::Probes => vec![Edit::DropChoice(INSTRUMENTED.to_owned())],
             Pass::OneKind => one_kind(best),
@@ -152,7 +152,7 @@ impl Pass {
             Pass::Kinds | Pass::Choices | Pass::Clients | Pass::Latency => 10,
             Pass::Items | Pass::StatedFates if is_few => 50,
             Pass::StatedLatencies if is_few => 5,
-            Pass::OtherSwitches => 40,
+            Pass::OtherSwitches => 150,
             Pass::Switches => 2,
             // The retry lets the operations behind the omitted ones start earlier.
             Pass::Operations => 1,
