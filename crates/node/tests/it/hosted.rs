@@ -90,6 +90,9 @@ async fn use_partitions(place: Place) {
     };
     for call in place.calls() {
         sleep(Duration::from_millis(call.below(400, "think"))).await;
+        if call.below(16, "monitor") == 0 {
+            monitor(&client, &place.nodes()[call.below(place.nodes().len() as u64, "watched") as usize]).await;
+        }
         let operation = operation(|end, label| call.below(end, label));
         call.record(operation.clone(), ask(&operation)).await;
     }
@@ -103,6 +106,16 @@ async fn use_partitions(place: Place) {
             }
         };
         place.final_call().await.record(read.clone(), answer).await;
+    }
+}
+
+/// Reads the pages for operators. They must also work during moves and elections.
+async fn monitor(client: &HttpClient, node: &Host) {
+    for page in ["status", "metrics"] {
+        let Ok((status, body)) = client.send("GET", &format!("{}/{page}", node.at(HTTP_PORT)), "").await else {
+            return;
+        };
+        assert!([200, 503].contains(&status), "/{page}: {status} {body}");
     }
 }
 
