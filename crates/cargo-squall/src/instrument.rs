@@ -106,11 +106,12 @@ pub fn wrap() -> Option<ExitCode> {
 
 fn flags(package: &str, has_lines: bool) -> Vec<&'static str> {
     let mut flags = vec!["-Cforce-frame-pointers", "-Cstrip=none"];
-    match package {
-        // Below this level, it would share the instrumented copies of generic functions, and run probes outside of any turn.
-        "squall-os" => flags.extend(["-Copt-level=2", "-Cdebuginfo=0"]),
-        _ if HARNESS.contains(&package) => flags.push("-Cdebuginfo=0"),
-        _ => flags.extend(PROBES.into_iter().chain((!has_lines).then_some("-Cdebuginfo=1"))),
+    if HARNESS.contains(&package) {
+        // Below this level, crates share their copies of generic functions. A user's `Mutex::lock` would then call the harness's
+        // `compare_exchange`, which has no probe, and the kernel would run probes outside of any turn.
+        flags.extend(["-Copt-level=2", "-Cdebuginfo=0"]);
+    } else {
+        flags.extend(PROBES.into_iter().chain((!has_lines).then_some("-Cdebuginfo=1")));
     }
     flags
 }
