@@ -172,6 +172,8 @@ static void relatives(void) {
     SHOW(status_of(child) >> 8);
     SHOW(status_of(CHILD(SHOW(clock_getcpuclockid(getpid(), &(clockid_t){0})))));
     SHOW(status_of(CHILD(prctl(PR_SET_CHILD_SUBREAPER, 1); CHILD(CHILD(usleep(20000))); SHOW((wait(NULL) > 0) + (wait(NULL) > 0)))));
+    SHOW(prctl(PR_GET_SECUREBITS) + prctl(PR_GET_KEEPCAPS));
+    for (long capability = 0; capability < 200; capability += 100) SHOW(prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_IS_SET, capability, 0L, 0L));
 }
 
 static long attachments(int id) {

@@ -157,8 +157,20 @@ pub fn priority_range(policy: c_int) -> Result<[c_int; 2], Errno> {
     }
 }
 
+const CAP_LAST_CAP: usize = 40;
+
+/// The user of a node has no capability.
+fn ambient_capabilities(operation: c_int, capability: usize) -> Result<c_int, Errno> {
+    match (operation, capability) {
+        (libc::PR_CAP_AMBIENT_IS_SET | libc::PR_CAP_AMBIENT_LOWER, ..=CAP_LAST_CAP)
+        | (libc::PR_CAP_AMBIENT_CLEAR_ALL, 0) => Ok(0),
+        (libc::PR_CAP_AMBIENT_RAISE, ..=CAP_LAST_CAP) => Err(EPERM),
+        _ => Err(EINVAL),
+    }
+}
+
 /// Carries out the operations of `prctl` that do not reach the real kernel.
-pub fn control(operation: c_int, argument: Argument) -> Result<c_int, Errno> {
+pub fn control(operation: c_int, argument: Argument, detail: Argument) -> Result<c_int, Errno> {
     // These settings can be read back. Only the first two have another effect: there is no debugger or core file.
     let setting =
         |name: c_int, default: c_int| with(|kernel| kernel.process.settings.get(&name).copied().unwrap_or(default));
@@ -177,8 +189,9 @@ pub fn control(operation: c_int, argument: Argument) -> Result<c_int, Errno> {
         libc::PR_GET_DUMPABLE => Ok(setting(libc::PR_SET_DUMPABLE, 1)),
         libc::PR_GET_NO_NEW_PRIVS => Ok(setting(libc::PR_SET_NO_NEW_PRIVS, 0)),
         libc::PR_GET_TIMERSLACK => Ok(Some(setting(libc::PR_SET_TIMERSLACK, 0)).filter(|ns| *ns > 0).unwrap_or(50_000)),
-        libc::PR_GET_SECCOMP => Ok(0),
-        libc::PR_CAPBSET_READ if argument.number() <= 40 => Ok(0),
+        libc::PR_GET_SECCOMP | libc::PR_GET_SECUREBITS | libc::PR_GET_KEEPCAPS => Ok(0),
+        libc::PR_CAP_AMBIENT => ambient_capabilities(argument.int(), detail.number()),
+        libc::PR_CAPBSET_READ if argument.number() <= CAP_LAST_CAP => Ok(0),
         // libcap asks until it has found the last capability.
         libc::PR_CAPBSET_READ => Err(EINVAL),
         // `PR_GET_AUXV`, whose callers then read `/proc/self/auxv` or ask libc.

@@ -244,7 +244,7 @@ table! {
     SYS_getrlimit => processes::change_limit(0, a.int() as u32, Argument::NULL, b)?,
     SYS_setrlimit => b.read::<u64>().and_then(|_| processes::change_limit(0, a.int() as u32, b, Argument::NULL))?,
     SYS_prlimit64 => processes::change_limit(a.int(), b.int() as u32, c, d)?,
-    SYS_prctl => processes::control(a.int(), b)?,
+    SYS_prctl => processes::control(a.int(), b, c)?,
     SYS_getrusage => processes::usage(a.int(), b)?,
     SYS_times => processes::times(a)?,
     SYS_sysinfo => processes::describe_machine(a)?,
