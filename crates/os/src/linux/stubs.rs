@@ -136,10 +136,11 @@ pub unsafe fn read(to: usize, from: usize, len: usize) -> bool {
     // SAFETY: the caller vouches for the destination, and each piece fits into the buffer.
     unsafe {
         let Some(mailbox) = load(&SELECTED) else { return real::copy(to, from, len) };
-        pieces(len).all(|(at, len)| {
-            mailbox.ask(Order::Copy { to: mailbox.buffer(), from: from + at, len }) != 0
-                && real::copy(to + at, mailbox.buffer(), len)
-        })
+        mailbox.copy_directly(libc::SYS_process_vm_readv, to, from, len)
+            || pieces(len).all(|(at, len)| {
+                mailbox.ask(Order::Copy { to: mailbox.buffer(), from: from + at, len }) != 0
+                    && real::copy(to + at, mailbox.buffer(), len)
+            })
     }
 }
 
@@ -151,10 +152,11 @@ pub unsafe fn write(to: usize, from: usize, len: usize) -> bool {
     // SAFETY: the caller vouches for the destination, and each piece fits into the buffer.
     unsafe {
         let Some(mailbox) = load(&SELECTED) else { return real::copy(to, from, len) };
-        pieces(len).all(|(at, len)| {
-            real::copy(mailbox.buffer(), from + at, len)
-                && mailbox.ask(Order::Copy { to: to + at, from: mailbox.buffer(), len }) != 0
-        })
+        mailbox.copy_directly(libc::SYS_process_vm_writev, from, to, len)
+            || pieces(len).all(|(at, len)| {
+                real::copy(mailbox.buffer(), from + at, len)
+                    && mailbox.ask(Order::Copy { to: to + at, from: mailbox.buffer(), len }) != 0
+            })
     }
 }
 
@@ -237,6 +239,16 @@ fn serve(mailbox: &'static Mailbox) -> ! {
 impl Mailbox {
     fn buffer(&self) -> usize {
         self.letter.get() as usize + std::mem::offset_of!(Letter, bytes)
+    }
+
+    /// Tries a copy without the two context switches of an order. A container may forbid the call, so a failure decides nothing.
+    ///
+    /// # Safety
+    /// The write must be allowed.
+    unsafe fn copy_directly(&self, call: c_long, here: usize, there: usize, len: usize) -> bool {
+        let (pid, here, there) = (self.pid.load(Ordering::Relaxed) as usize, [here, len], [there, len]);
+        // SAFETY: each array is an `iovec`, and the caller vouches for the write.
+        unsafe { real::call(call, [pid, here.as_ptr() as usize, 1, there.as_ptr() as usize, 1, 0]) as usize == len }
     }
 
     fn pass(&self, turn: u32) {

@@ -23,6 +23,8 @@ int main(int count, char **words) {
         NO(open_by_handle_at), NO(open_tree), NO(perf_event_open), NO(pidfd_getfd), NO(pivot_root), NO(process_madvise), NO(quotactl),
         NO(reboot), NO(request_key), NO(set_mempolicy), NO(setdomainname), NO(sethostname), NO(setns), NO(settimeofday), NO(swapoff),
         NO(swapon), NO(sysfs), NO(syslog), NO(umount2), NO(unshare), NO(uselib), NO(userfaultfd), NO(ustat), NO(vhangup),
+        // Docker forbids these only on old kernels.
+        NO(process_vm_readv), NO(process_vm_writev),
         // `clone` with a new namespace.
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_clone, 0, 3), LOAD(args), BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, 0x7e020000, 0, 1), FAIL(EPERM),
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
