@@ -6,7 +6,7 @@ use std::{env, fs, thread};
 
 use antithesis_sdk::{assert_always, assert_reachable, assert_sometimes, assert_unreachable};
 use sim::{Fact, Faults};
-use squall_async::{Base, Campaign, Program, STEP_LIMIT, Watchdog, blocking_program, fact, reached};
+use squall_async::{Base, Campaign, HealthCheck, Program, STEP_LIMIT, Watchdog, blocking_program, fact, reached};
 
 use crate::run::{calmly, seed, to_end};
 
@@ -33,6 +33,13 @@ fn true_assertions_are_goals_and_touch_no_disk() {
         [("assert.starts", 1), ("assert.the_stock_is_large", 0), ("assert.the_stock_is_not_negative", 1)]
     );
     assert_eq!((run.outcome.activity.disk_requests, run.lines.len()), (0, 0));
+}
+
+/// With a thousand seeds, the large stock would be a missed goal.
+#[test]
+fn check_runs_no_further_seeds_for_an_assertion() {
+    let program = asserting("unhurried", 1);
+    program.scenario(|builder| builder.faults(Faults::none()).allow(HealthCheck::NothingHappened)).check();
 }
 
 #[test]

@@ -88,6 +88,32 @@ fn the_disk_stays_and_a_seed_without_stops_has_no_upgrade() {
 }
 
 #[test]
+fn a_stop_with_the_id_of_an_upgrade_strikes_in_a_scenario_without_versions() {
+    let versioned = three_versions("ids", Rollback::Never, Faults::none());
+    let mut items = seeds(&versioned).map(|case| case.plan.items).find(|items| !items.is_empty()).unwrap();
+    items.truncate(1);
+    let plain = Group::blocking("db", 3..=3, |_| {
+        println!("boots");
+        std::iter::repeat_with(thread::park).for_each(drop);
+    });
+    let plain =
+        cluster("plain", [plain.survival(AllReturn)]).scenario(|builder| builder.faults(Faults::none())).build();
+    let mut case = seeds(&plain).next().unwrap();
+    items[0].when = sim::When::At { at_ns: sim::Time::from_nanos(1_000_000) };
+    case.plan.items = items;
+    assert_eq!(run::case(&plain, &case).lines.len(), 4);
+}
+
+#[test]
+fn a_lone_node_is_never_mixed_and_so_has_no_goal_for_rollbacks() {
+    for (name, rollback, has_goal) in [("mixed", Rollback::WhileMixed, false), ("ever", Rollback::Always, true)] {
+        let db = Group::with_versions("db", 1..=1, ["0", "1"].map(noting)).rollback(rollback);
+        let goals = cluster(name, [db]).build().spec().upgrade_goals(&Expansion::default());
+        assert_eq!(goals.contains(&"sim.rolled_back"), has_goal, "{goals:?}");
+    }
+}
+
+#[test]
 #[should_panic = "group \"db\": two versions are called \"1\""]
 fn versions_need_distinct_names() {
     drop(Group::with_versions("db", 1..=1, ["1", "1"].map(noting)));

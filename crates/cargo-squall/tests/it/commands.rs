@@ -48,6 +48,11 @@ fn two_processes_agree_under_the_filter_of_docker() {
     assert!(folder.command("cc").arg(source).args(["-o", "confined"]).status().expect("a C compiler").success());
     folder.run("./confined \"$(command -v setarch)\" -R true").shows(1, "not permitted");
     folder.run("./confined \"$0\" twin s.toml --seeds 5 --base 1").shows(0, "");
+
+    // The filter also forbids the direct way to the memory of a child.
+    folder.write("s.toml", "duration = '1s'\nnodes.db.command = ['sh', '-c', 'echo a | tr a b; exec sleep 99']");
+    let replay = |prefix| folder.run(&format!("{prefix} \"$0\" replay s.toml --scenario s --seed 1 --trace text"));
+    assert_eq!(replay("./confined").shows(0, "| b").text, replay("").text);
 }
 
 #[test]
