@@ -13,7 +13,7 @@ cd "$folder"
 "$@" initdb --username postgres --auth trust --no-locale --no-sync --wal-segsize 1 data > /dev/null
 # The recovery from a crash opens each file, and two thirds of them belong to the templates.
 printf '%s\n' 'UPDATE pg_database SET datistemplate = false' 'DROP DATABASE template0' 'DROP DATABASE template1' |
-    "$@" postgres --single -D data postgres > /dev/null
+    "$@" postgres --single -D data -c log_checkpoints=off postgres > /dev/null
 echo 'host all all all trust' >> data/pg_hba.conf
 # The data fits only this version, and a node has a PATH of its own.
 command -v postgres > server
