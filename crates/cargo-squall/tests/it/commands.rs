@@ -49,10 +49,11 @@ fn two_processes_agree_under_the_filter_of_docker() {
     folder.run("./confined \"$(command -v setarch)\" -R true").shows(1, "not permitted");
     folder.run("./confined \"$0\" twin s.toml --seeds 5 --base 1").shows(0, "");
 
-    // The filter also forbids the direct way to the memory of a child.
-    folder.write("s.toml", "duration = '1s'\nnodes.db.command = ['sh', '-c', 'echo a | tr a b; exec sleep 99']");
+    // The filter also forbids the direct way to the memory of a child. The other way takes a large copy in pieces.
+    folder.write("db.sh", "seq 30000 > a; dd if=a of=b bs=1M; cmp a b && tail -n 1 b; exec sleep 99");
+    folder.write("s.toml", "duration = '1s'\nfaults.only = []\nnodes.db.command = ['sh', 'db.sh']");
     let replay = |prefix| folder.run(&format!("{prefix} \"$0\" replay s.toml --scenario s --seed 1 --trace text"));
-    assert_eq!(replay("./confined").shows(0, "| b").text, replay("").text);
+    assert_eq!(replay("./confined").shows(0, "| 30000").text, replay("").text);
 }
 
 #[test]
