@@ -81,15 +81,12 @@ impl Raft {
     /// 2. A delayed append with entries 1 to 3 arrives and removes 4 and 5.
     /// 3. The leader crashes. Too few copies of a committed entry remain.
     fn merge(&mut self, entries: &[Entry], effects: &mut Effects) {
-        for entry in entries {
-            if self.log.matches(entry.position()) {
-                continue;
-            }
-            if self.log.get(entry.index).is_some() {
-                self.truncate(entry.index, effects);
-            }
-            self.append(entry.clone(), effects);
+        let Some(first_new) = entries.iter().position(|entry| !self.log.matches(entry.position())) else { return };
+        let new = &entries[first_new..];
+        if self.log.get(new[0].index).is_some() {
+            self.truncate(new[0].index, effects);
         }
+        self.append(new.iter().cloned(), effects);
     }
 
     /// Advances the commit index, but no further than this message verified. Later entries in our log may come from a

@@ -94,7 +94,7 @@ impl Raft {
     }
 
     fn append_members(&mut self, members: Members, effects: &mut Effects) -> Position {
-        let position = self.append_own(Payload::Members(Arc::new(members)), effects);
+        let position = self.append_own([Payload::Members(Arc::new(members))], effects);
         self.track_members();
         position
     }

@@ -60,6 +60,11 @@ impl Durability {
         Some(write.expect("invariant: each entry of the log is durable or being written").write)
     }
 
+    /// Returns the oldest write that is not durable yet.
+    pub(crate) fn oldest(&self) -> Option<WriteId> {
+        self.under_way.front().map(|oldest| oldest.write)
+    }
+
     /// Returns the number of writes that are not durable yet.
     pub(crate) fn pending(&self) -> usize {
         self.under_way.len()

@@ -162,6 +162,11 @@ impl Effects {
         self.list.push(effect);
     }
 
+    #[inline(always)]
+    pub(crate) fn apply(&mut self, entries: &[Entry]) {
+        self.list.extend(entries.iter().cloned().map(Effect::Apply));
+    }
+
     /// Returns the write of this step, if one was begun.
     pub(crate) fn write(&self) -> Option<WriteId> {
         self.write
@@ -176,12 +181,18 @@ impl Effects {
 
     /// Adds a record to the write of this step. A second hard state in a row replaces the first, which would have no
     /// effect.
-    #[inline(always)]
     pub(crate) fn push_record(&mut self, record: Record) {
         assert!(self.write.is_some(), "invariant: records belong to a write");
         match (self.records.last_mut(), &record) {
             (Some(last @ Record::HardState(_)), Record::HardState(_)) => *last = record,
             _ => self.records.push(record),
         }
+    }
+
+    /// Adds a record for each entry.
+    #[inline(always)]
+    pub(crate) fn push_entries(&mut self, entries: &[Entry]) {
+        assert!(self.write.is_some(), "invariant: records belong to a write");
+        self.records.extend(entries.iter().cloned().map(Record::Append));
     }
 }

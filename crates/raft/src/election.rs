@@ -10,7 +10,7 @@ use crate::ignored::Ignored;
 use crate::message::Body;
 use crate::raft::Raft;
 use crate::record::HardState;
-use crate::role::{Batch, Candidate, Contact, Follower, Leader, Peer, Role, State};
+use crate::role::{Batch, Candidate, Contact, Follower, Leader, Peer, Role, Stall, State};
 use crate::rounds::LeaderReads;
 
 impl Raft {
@@ -120,6 +120,30 @@ impl Raft {
         leader.contact_deadline = now.saturating_add(self.config.election_timeout_min);
     }
 
+    /// Steps down if the leader's disk holds back committed entries, and has completed no write for the shortest election timeout.
+    /// Its heartbeats would prevent an election, and it can answer no client.
+    ///
+    /// The followers alone have committed these entries, so they can elect one of them. A leader that the quorum needs stays: with
+    /// equally slow disks, no other one would do better.
+    pub(crate) fn check_disk(&mut self, now: Duration, effects: &mut Effects) {
+        let State::Leader(leader) = &mut self.state else {
+            return;
+        };
+        let awaited = self.durability.oldest().filter(|_| self.commit > self.durability.durable_index());
+        match leader.stall {
+            Some(Stall { write, deadline }) if awaited == Some(write) => {
+                if now >= deadline {
+                    self.follow(now, None, effects);
+                }
+            }
+            // The wait may have begun right after the last heartbeat.
+            _ => {
+                let deadline = now.saturating_add(self.config.election_timeout_min - self.config.heartbeat_interval);
+                leader.stall = awaited.map(|write| Stall { write, deadline });
+            }
+        }
+    }
+
     /// Grants at most one vote per term. A candidate or leader of the term has already voted for itself.
     ///
     /// A repeated request of the same candidate gets the same answer, because the first one may be lost.
@@ -192,12 +216,13 @@ impl Raft {
             peers: followers.into_iter().map(|id| Peer::new(id, next)).collect(),
             heartbeat_deadline: now.saturating_add(self.config.heartbeat_interval),
             contact_deadline: now.saturating_add(self.config.election_timeout_min),
+            stall: None,
             batch: Batch::default(),
             transfer: None,
             reads: LeaderReads::default(),
         };
         self.become_role(State::Leader(leader), effects);
-        self.append_own(Payload::Noop, effects);
+        self.append_own([Payload::Noop], effects);
         self.replicate(effects);
     }
 }

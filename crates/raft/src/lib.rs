@@ -90,6 +90,8 @@
 //!   message once that write is durable, and drops it if the node crashes first. Nothing else waits for a disk.
 //! - **Stop after a failed write.** Never report or retry it, because the disk's contents are then unknown. Stop the
 //!   node and restart it from the records that can be read back.
+//! - **Report each write.** A leader steps down if its disk holds back committed entries, and completes no write for the shortest
+//!   election timeout.
 //! - **Keep time.** Pass [`Input::Deadline`] when [`Raft::next_deadline`] has come.
 //! - **Restart from disk.** Replay the durable records into a [`Recovered`] and build a new [`Raft`]. It applies the
 //!   log again from index 1, or after the recovered snapshot. So the state machine must start empty, or with the state
@@ -116,7 +118,7 @@
 //! | module | contents |
 //! |---|---|
 //! | `raft` | the node: construction, `step`, getters, message dispatch |
-//! | `election` | campaigns, votes, terms, the start of a leadership |
+//! | `election` | campaigns, votes, terms, the start and the end of a leadership |
 //! | `append` | a follower's side of replication |
 //! | `replication` | a leader's side, and the commit rule |
 //! | `reads`, `rounds`, `follower_reads` | linearizable reads without log entries, on leaders and followers |

@@ -99,15 +99,24 @@ impl Log {
         }
     }
 
+    /// Adds entries, and returns them.
     #[inline(always)]
-    pub(crate) fn append(&mut self, entry: Entry) {
-        let last = self.last();
-        assert!(entry.index == last.index.next(), "invariant: the log has no gaps");
-        assert!(entry.term >= last.term, "invariant: terms never decrease along the log");
-        if let Some(total) = self.totals.last() {
-            self.totals.push(total.saturating_add(entry.len() as u64));
+    pub(crate) fn append(&mut self, entries: impl Iterator<Item = Entry>) -> &[Entry] {
+        let (mut last, count) = (self.last(), self.entries.len());
+        self.entries.extend(entries);
+        let new = &self.entries[count..];
+        for entry in new {
+            assert!(entry.index == last.index.next(), "invariant: the log has no gaps");
+            assert!(entry.term >= last.term, "invariant: terms never decrease along the log");
+            last = entry.position();
         }
-        self.entries.push(entry);
+        if let Some(mut total) = self.totals.last().copied() {
+            self.totals.extend(new.iter().map(|entry| {
+                total = total.saturating_add(entry.len() as u64);
+                total
+            }));
+        }
+        new
     }
 
     /// Removes the entry at `from` and all later ones.
@@ -224,10 +233,10 @@ mod tests {
         log.truncate(Index(4));
         log.compact(Index(1));
         assert_eq!([bytes(&log, 0, 4), bytes(&log, 1, 3), bytes(&log, 2, 3)], [7, 7, 7]);
-        log.append(command((4, 2)));
+        log.append([(4, 2)].into_iter().map(command));
         assert_eq!(bytes(&log, 0, 4), 9);
         log.stop_counting_bytes();
-        log.append(command((5, 30)));
+        log.append([(5, 30)].into_iter().map(command));
         log.count_bytes();
         assert_eq!(bytes(&log, 3, 5), 32);
     }
@@ -247,6 +256,6 @@ mod tests {
     #[test]
     #[should_panic(expected = "invariant: the log has no gaps")]
     fn an_entry_after_a_gap_is_refused() {
-        log(&[1]).append(Entry { term: Term(1), index: Index(3), payload: Payload::Noop });
+        log(&[1]).append([Entry { term: Term(1), index: Index(3), payload: Payload::Noop }].into_iter());
     }
 }

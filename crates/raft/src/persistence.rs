@@ -25,19 +25,27 @@ impl Raft {
         self.durability.carry_hard_state();
     }
 
-    /// Appends an entry of this leader's own term, and returns its position.
-    pub(crate) fn append_own(&mut self, payload: Payload, effects: &mut Effects) -> Position {
-        let index = self.log.last().index.next();
-        let entry = Entry { term: self.term(), index, payload };
-        let position = entry.position();
-        self.append(entry, effects);
-        position
+    /// Appends entries of this leader's own term, and returns the position of the last one.
+    pub(crate) fn append_own(
+        &mut self,
+        payloads: impl IntoIterator<Item = Payload>,
+        effects: &mut Effects,
+    ) -> Position {
+        let (term, mut index) = (self.term(), self.log.last().index);
+        let entry = |payload| {
+            index = index.next();
+            Entry { term, index, payload }
+        };
+        self.append(payloads.into_iter().map(entry), effects);
+        self.log.last()
     }
 
-    pub(crate) fn append(&mut self, entry: Entry, effects: &mut Effects) {
-        self.configurations.append(&entry);
-        self.log.append(entry.clone());
-        self.record(Record::Append(entry), effects);
+    /// Appends at least one entry.
+    pub(crate) fn append(&mut self, entries: impl Iterator<Item = Entry>, effects: &mut Effects) {
+        self.begin_write(effects);
+        let new = self.log.append(entries);
+        new.iter().for_each(|entry| self.configurations.append(entry));
+        effects.push_entries(new);
         self.durability.extend(self.log.last().index);
     }
 
@@ -74,11 +82,15 @@ impl Raft {
         self.snapshot = Some(snapshot);
     }
 
-    #[inline(always)]
     fn record(&mut self, record: Record, effects: &mut Effects) {
+        self.begin_write(effects);
+        effects.push_record(record);
+    }
+
+    #[inline(always)]
+    fn begin_write(&mut self, effects: &mut Effects) {
         if effects.write().is_none() {
             effects.begin_write(self.durability.begin(self.log.last().index));
         }
-        effects.push_record(record);
     }
 }

@@ -265,7 +265,7 @@ impl Raft {
         digest.word(commit.0);
         digest.word(applied.0);
         digest.remaining(*leader_alive_until, now);
-        state.digest(now, &mut digest);
+        state.digest(now, durability.oldest(), &mut digest);
         digest.count(confirmed_reads.len());
         for (index, request) in confirmed_reads {
             digest.word(index.0);
@@ -346,6 +346,7 @@ impl Raft {
                 }
                 if heartbeat_is_due {
                     // These do nothing if the node has just stepped down.
+                    self.check_disk(now, effects);
                     self.expire_transfer(now);
                     self.ask_for_confirmation(effects);
                     self.send_heartbeats(now, effects);
@@ -365,11 +366,8 @@ impl Raft {
         if let Some(outcome) = outcome {
             return effects.push(Effect::Reply { request, outcome });
         }
-        for command in commands {
-            self.counters.proposals += 1;
-            self.append_own(Payload::Command(command), effects);
-        }
-        let Position { term, index } = self.log.last();
+        self.counters.proposals += commands.as_ref().len() as u64;
+        let Position { term, index } = self.append_own(commands.into_iter().map(Payload::Command), effects);
         let outcome = Outcome::Appended { index, term };
         effects.push(Effect::Reply { request, outcome });
         self.replicate(effects);
@@ -474,10 +472,12 @@ impl Raft {
             self.applied = snapshot.last.index;
             effects.push(Effect::Restore(snapshot.clone()));
         }
-        while self.applied < through {
-            self.applied = self.applied.next();
-            let entry = self.log.get(self.applied).expect("invariant: committed entries are in the log");
-            effects.push(Effect::Apply(entry.clone()));
+        if self.applied < through {
+            let count = (through.0 - self.applied.0) as usize;
+            let entries = self.log.slice(self.applied.next(), count);
+            assert!(entries.len() == count, "invariant: committed entries are in the log");
+            effects.apply(entries);
+            self.applied = Index(self.applied.0 + count as u64);
         }
     }
 

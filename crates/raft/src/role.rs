@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::digest::Digest;
 use crate::entry::Entry;
 use crate::follower_reads::FollowerReads;
-use crate::id::{Index, NodeId, RequestId};
+use crate::id::{Index, NodeId, RequestId, WriteId};
 use crate::log::Log;
 use crate::progress::Progress;
 use crate::rounds::LeaderReads;
@@ -58,9 +58,18 @@ pub(crate) struct Leader {
     pub(crate) heartbeat_deadline: Duration,
     /// When the leader next checks which followers have answered.
     pub(crate) contact_deadline: Duration,
+    pub(crate) stall: Option<Stall>,
     pub(crate) batch: Batch,
     pub(crate) transfer: Option<Transfer>,
     pub(crate) reads: LeaderReads,
+}
+
+/// A write of the leader that held back committed entries at the last heartbeat.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Stall {
+    pub(crate) write: WriteId,
+    /// When the leader steps down, unless the write is durable.
+    pub(crate) deadline: Duration,
 }
 
 /// The transfer of a leadership to another node.
@@ -121,7 +130,8 @@ impl State {
         }
     }
 
-    pub(crate) fn digest(&self, now: Duration, digest: &mut Digest) {
+    /// `oldest` is the oldest pending write.
+    pub(crate) fn digest(&self, now: Duration, oldest: Option<WriteId>, digest: &mut Digest) {
         digest.word(self.role() as u64);
         match self {
             Self::Follower(Follower { leader, election_deadline, incoming, reads }) => {
@@ -137,7 +147,7 @@ impl State {
                 digest.remaining(*election_deadline, now);
             }
             // The batch only decides whether memory is shared.
-            Self::Leader(Leader { peers, heartbeat_deadline, contact_deadline, batch: _, transfer, reads }) => {
+            Self::Leader(Leader { peers, heartbeat_deadline, contact_deadline, stall, batch: _, transfer, reads }) => {
                 for Peer { id, progress, contact, snapshot } in peers {
                     digest.word(id.0);
                     progress.digest(digest);
@@ -147,6 +157,7 @@ impl State {
                 }
                 digest.remaining(*heartbeat_deadline, now);
                 digest.remaining(*contact_deadline, now);
+                stall.iter().filter(|it| Some(it.write) == oldest).for_each(|it| digest.remaining(it.deadline, now));
                 digest.option(transfer.map(|transfer| transfer.to.0));
                 transfer.iter().for_each(|transfer| digest.remaining(transfer.deadline, now));
                 reads.digest(now, digest);

@@ -1,5 +1,6 @@
 //! PreVote, CheckQuorum, and refused votes while a leader is alive. They protect a working leader.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use raft::{Body, Config, Ignored, Index, NodeId, Recovered, Role, Term};
@@ -173,4 +174,39 @@ fn entries_beyond_the_window_wait_and_are_sent_together() {
     assert_eq!(sent, [1, 1, 1, 0, 0, 0]);
     assert_eq!(leader.receive(2, 1, accepted(2)).appends_to(2), [(4, vec![5])]);
     assert_eq!(leader.receive(2, 1, accepted(5)).appends_to(2), [(5, vec![6, 7])]);
+}
+
+/// Proposes a command at each heartbeat, which these followers acknowledge. Returns the time until the leader has stepped down.
+///
+/// The leader's disk completes its oldest write at each heartbeat if it `works`. So it stays behind in both cases.
+fn time_in_office(followers: &[u64], works: bool) -> Option<Duration> {
+    let mut leader = leader();
+    let start = leader.now;
+    let mut writes = VecDeque::from([leader.propose(0)]);
+    for proposal in 1..100 {
+        writes.push_back(leader.propose(proposal));
+        for follower in followers {
+            leader.receive(*follower, 1, accepted(leader.raft.last_position().index.0));
+        }
+        if let Some(oldest) = writes.pop_front_if(|_| works) {
+            leader.persisted(&oldest);
+        }
+        let heartbeats = leader.fire();
+        if leader.raft.role() != Role::Leader {
+            assert_eq!(heartbeats.sends().count(), 0, "a heartbeat would delay the election");
+            return Some(leader.now - start);
+        }
+    }
+    None
+}
+
+#[test]
+fn a_leader_with_a_stalled_disk_steps_down_after_the_shortest_timeout() {
+    assert_eq!(time_in_office(&[2, 3], false), Some(Duration::from_millis(150)));
+}
+
+#[test]
+fn a_leader_stays_if_its_disk_is_only_slow_or_if_the_quorum_needs_it() {
+    assert_eq!(time_in_office(&[2, 3], true), None);
+    assert_eq!(time_in_office(&[2], false), None);
 }
