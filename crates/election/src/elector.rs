@@ -26,7 +26,15 @@ enum State {
     /// The node asks for pre-votes.
     Polling { supporters: BTreeSet<u64> },
     /// The node leads. At `check_at`, it counts the followers that have answered since the last check.
-    Leading { answered: BTreeSet<u64>, check_at: Duration },
+    Leading { answered: BTreeSet<u64>, check_at: Duration, stall: Option<Stall> },
+}
+
+/// A write that holds back the leader.
+#[derive(Clone, Copy, Debug)]
+struct Stall {
+    write: u64,
+    /// When the leader resigns, unless the write is durable.
+    deadline: Duration,
 }
 
 /// An action for the host.
@@ -114,7 +122,8 @@ impl Elector {
     /// Notes that the core leads.
     pub fn lead(&mut self, now: Duration) {
         if !matches!(self.state, State::Leading { .. }) {
-            self.state = State::Leading { answered: BTreeSet::new(), check_at: now + self.config.timeout_min };
+            let check_at = now + self.config.timeout_min;
+            self.state = State::Leading { answered: BTreeSet::new(), check_at, stall: None };
             self.deadline = now + self.config.heartbeat_interval;
         }
     }
@@ -148,8 +157,26 @@ impl Elector {
         }
     }
 
+    /// Notes the write for which the core's committed entries wait, if there is one. Call it before each [`on_deadline`](Self::on_deadline).
+    ///
+    /// A leader resigns if one write holds it back for the shortest timeout. Its heartbeats would prevent an election, and it can answer
+    /// no client.
+    pub fn awaits_write(&mut self, now: Duration, write: Option<u64>) {
+        if let State::Leading { stall, .. } = &mut self.state
+            && stall.map(|stall| stall.write) != write
+        {
+            // The wait may have begun right after the last heartbeat.
+            let deadline = now + self.config.timeout_min - self.config.heartbeat_interval;
+            *stall = write.map(|write| Stall { write, deadline });
+        }
+    }
+
     fn on_leader_deadline(&mut self, now: Duration) -> Option<Advice> {
-        if let State::Leading { answered, check_at } = &mut self.state
+        if matches!(self.state, State::Leading { stall: Some(stall), .. } if now >= stall.deadline) {
+            self.wait(now);
+            return Some(Advice::Resign);
+        }
+        if let State::Leading { answered, check_at, .. } = &mut self.state
             && now >= *check_at
         {
             if self.config.check_quorum && !self.config.is_quorum(answered.len()) {

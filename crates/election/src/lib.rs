@@ -3,7 +3,7 @@
 //! Paxos and Zab stay safe with any number of candidates, but they make progress only with one. Their papers leave the choice to an
 //! oracle. An [`Elector`] is that oracle for one node. It follows the rules of Raft, so the three protocols can be compared.
 //!
-//! The host tells the elector whom its core hears, and passes each [`Advice`] to the core.
+//! The host tells the elector whom its core hears and which write it waits for, and passes each [`Advice`] to the core.
 //!
 //! ```
 //! use std::time::Duration;

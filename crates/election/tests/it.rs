@@ -96,3 +96,20 @@ fn slow_heartbeats_are_refused() {
     let expected = "expected 0 < heartbeat_interval < timeout_min <= timeout_max, received 150ms, 150ms and 300ms";
     assert_eq!(error.to_string(), expected);
 }
+
+#[test]
+fn leader_resigns_only_if_one_write_holds_it_back_for_the_shortest_timeout() {
+    let resignation = |awaited: fn(u64) -> Option<u64>| {
+        let mut elector = elector(PLAIN);
+        elector.lead(Duration::ZERO);
+        (0..20).find_map(|beat| {
+            let now = elector.next_deadline();
+            elector.awaits_write(now, awaited(beat));
+            (expire(&mut elector) == Some(Advice::Resign)).then_some(now)
+        })
+    };
+    assert_eq!(resignation(|_| Some(7)), Some(ms(150)));
+    assert_eq!(resignation(|beat| (beat >= 4).then_some(7)), Some(ms(350)));
+    assert_eq!(resignation(|beat| Some(beat / 2)), None);
+    assert_eq!(resignation(|_| None), None);
+}

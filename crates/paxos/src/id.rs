@@ -20,6 +20,14 @@ pub struct Slot(pub u64);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct WriteId(pub(crate) u64);
 
+impl WriteId {
+    /// Returns the id as a plain number, for the host's own tables and logs.
+    #[must_use]
+    pub const fn get(self) -> u64 {
+        self.0
+    }
+}
+
 impl Slot {
     pub(crate) fn next(self) -> Slot {
         self.plus(1)

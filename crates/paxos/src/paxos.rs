@@ -109,6 +109,13 @@ impl Paxos {
         self.applied
     }
 
+    /// Returns the oldest pending write, if the disk holds back chosen values. A leader that waits long for one should resign: the
+    /// others have chosen them without it.
+    #[must_use]
+    pub fn awaited_write(&self) -> Option<WriteId> {
+        self.writes.oldest().filter(|_| self.chosen > self.applied)
+    }
+
     /// Returns the highest slot with a value.
     #[must_use]
     pub fn last(&self) -> Slot {

@@ -34,6 +34,10 @@ impl Writes {
         }
     }
 
+    pub(crate) fn oldest(&self) -> Option<WriteId> {
+        self.pending.front().map(|(write, _)| *write)
+    }
+
     /// Turns the records of this step into a write.
     pub(crate) fn begin(&mut self, mark: Mark) -> WriteId {
         let write = WriteId(self.count);

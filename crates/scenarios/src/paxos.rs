@@ -110,11 +110,14 @@ impl Adapter {
             Input::Propose(command) => paxos::Input::Propose { command },
             Input::Compact(state) => paxos::Input::Compact(Snapshot { last: self.paxos.applied(), state }),
             Input::Persisted(write) => paxos::Input::Persisted { write },
-            _ => match elected::consult(&mut self.elector, &input, Rank([0, 0, self.paxos.rank().0]), host)? {
-                Order::Campaign => paxos::Input::Campaign,
-                Order::Heartbeat => paxos::Input::Heartbeat,
-                Order::Resign => paxos::Input::Resign,
-            },
+            _ => {
+                let (rank, write) = (Rank([0, 0, self.paxos.rank().0]), self.paxos.awaited_write());
+                match elected::consult(&mut self.elector, &input, rank, write.map(WriteId::get), host)? {
+                    Order::Campaign => paxos::Input::Campaign,
+                    Order::Heartbeat => paxos::Input::Heartbeat,
+                    Order::Resign => paxos::Input::Resign,
+                }
+            }
         })
     }
 

@@ -116,11 +116,14 @@ impl Adapter {
             Input::Propose(command) => zab::Input::Propose { command },
             Input::Compact(state) => zab::Input::Compact(Snapshot { last: self.zab.delivered(), state }),
             Input::Persisted(write) => zab::Input::Persisted { write },
-            _ => match elected::consult(&mut self.elector, &input, rank(self.zab.rank()), host)? {
-                Order::Campaign => zab::Input::Campaign,
-                Order::Heartbeat => zab::Input::Heartbeat,
-                Order::Resign => zab::Input::Resign,
-            },
+            _ => {
+                let (rank, write) = (rank(self.zab.rank()), self.zab.awaited_write());
+                match elected::consult(&mut self.elector, &input, rank, write.map(WriteId::get), host)? {
+                    Order::Campaign => zab::Input::Campaign,
+                    Order::Heartbeat => zab::Input::Heartbeat,
+                    Order::Resign => zab::Input::Resign,
+                }
+            }
         })
     }
 

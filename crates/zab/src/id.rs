@@ -35,6 +35,14 @@ pub struct Position {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct WriteId(pub(crate) u64);
 
+impl WriteId {
+    /// Returns the id as a plain number, for the host's own tables and logs.
+    #[must_use]
+    pub const fn get(self) -> u64 {
+        self.0
+    }
+}
+
 impl Zxid {
     /// Returns the identifier of the next transaction, in `epoch`.
     pub(crate) fn next(self, epoch: Epoch) -> Zxid {

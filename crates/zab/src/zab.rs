@@ -7,7 +7,7 @@ use crate::id::{Epoch, NodeId, Position, WriteId, Zxid};
 use crate::input::Input;
 use crate::message::{Body, Message};
 use crate::record::{Epochs, Record, Recovered};
-use crate::role::State;
+use crate::role::{Phase, State};
 use crate::writes::Writes;
 
 /// One node of a Zab cluster.
@@ -93,6 +93,14 @@ impl Zab {
     #[must_use]
     pub fn delivered(&self) -> Zxid {
         self.delivered
+    }
+
+    /// Returns the oldest pending write, if the disk holds back committed transactions or an established leader. A leader that waits
+    /// long for one should resign: the others are a quorum without it.
+    #[must_use]
+    pub fn awaited_write(&self) -> Option<WriteId> {
+        let is_established = matches!(&self.state, State::Leading(leader) if leader.phase == Phase::Established);
+        self.writes.oldest().filter(|_| is_established || self.committed > self.delivered)
     }
 
     /// Returns the end of the history. It may not be durable yet.

@@ -63,10 +63,14 @@ pub(crate) fn consult<M, C: Core<Message = Mixed<M>>>(
     elector: &mut Elector,
     input: &Input<C>,
     rank: Rank,
+    awaited_write: Option<u64>,
     host: &mut Host<'_, '_, impl Service<Peer = Mixed<M>>, C::Write>,
 ) -> Option<Order> {
     let advice = match *input {
-        Input::Deadline => elector.on_deadline(host.now(), rank)?,
+        Input::Deadline => {
+            elector.awaits_write(host.now(), awaited_write);
+            elector.on_deadline(host.now(), rank)?
+        }
         Input::Message(from, Mixed::Election(message)) => {
             elector.on_message(host.now(), number(from), message, rank)?
         }
