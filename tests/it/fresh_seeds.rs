@@ -18,6 +18,11 @@ fn raft_members() {
 }
 
 #[test]
+fn raft_bursts() {
+    registered("raft/bursts").check();
+}
+
+#[test]
 fn paxos() {
     registered("paxos").check();
 }
@@ -83,6 +88,7 @@ fn every_scenario_has_a_test_here() {
         "raft",
         "raft/partial",
         "raft/members",
+        "raft/bursts",
         "paxos",
         "zab",
         "kv",

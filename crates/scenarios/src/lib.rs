@@ -9,7 +9,7 @@
 //!
 //! | module | scenario |
 //! |---|---|
-//! | [`raft`] | a log replicated by the Raft core; also with changing members, and with nodes that stay disconnected |
+//! | [`raft`] | a log replicated by the Raft core; also with changing members, with group commit, and with nodes that stay disconnected |
 //! | [`paxos`](mod@paxos), [`zab`](mod@zab) | a log replicated by the core of Multi-Paxos, or of Zab |
 //! | [`kv`] | a key-value store on each of the three cores, judged by the answers to clients |
 //! | [`ring`](mod@ring) | keys that the ring core spreads over nodes; with wide positions and with narrow ones |
@@ -40,6 +40,7 @@ pub fn registry() -> Vec<campaign::Scenario> {
         raft::scenario().build(),
         raft::partial::scenario().build(),
         raft::members::scenario().build(),
+        raft::bursts().build(),
         paxos::scenario().build(),
         zab::scenario().build(),
         kv::scenario().build(),

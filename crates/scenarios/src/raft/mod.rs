@@ -2,7 +2,7 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | here | the scenario: knobs, triggers, goals, checks |
+//! | here | the scenarios `raft` and `raft/bursts`: knobs, triggers, goals, checks |
 //! | `node` | the adapter: carries out the core's effects |
 //! | `reporter` | the facts and coverage goals of each step |
 //! | `settings` | the core's settings and first state, from the knobs |
@@ -66,7 +66,21 @@ pub fn scenario() -> Builder<Node, Client, impl Checks<Log>, DurableMajority> {
 
 /// Returns `raft` with other nodes, such as a variation of [`Node`].
 pub fn scenario_on<N: Process<Protocol = Log>>() -> Builder<N, Client, impl Checks<Log>, DurableMajority> {
-    cluster("raft").goals(&["overloaded"]).checks(consensus::checks(PROGRESS_BOUND)).checks(core_checks()).liveness(
+    judged("raft")
+}
+
+/// Returns the scenario `raft/bursts`.
+pub fn bursts() -> Builder<Node, Client, impl Checks<Log>, DurableMajority> {
+    judged::<Node>("raft/bursts")
+        .about(
+            "raft with group commit: a leader collects proposals while its disk is busy, and passes them as one input",
+        )
+        .knob_octaves("burst_max", 2..=64)
+        .goals(&["burst", "burst_refused"])
+}
+
+fn judged<N: Process<Protocol = Log>>(name: &str) -> Builder<N, Client, impl Checks<Log> + use<N>, DurableMajority> {
+    cluster(name).goals(&["overloaded"]).checks(consensus::checks(PROGRESS_BOUND)).checks(core_checks()).liveness(
         "steady_elections",
         PROGRESS_BOUND,
         Steady::new("elected", 0, quiet_interval),

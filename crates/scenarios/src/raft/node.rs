@@ -26,6 +26,9 @@ pub struct Replica<P, M> {
     compact_every: u64,
     /// Proposals with a place in the log, by index.
     waiting: BTreeMap<u64, Waiting>,
+    /// Proposals that wait for the end of a write, and their limit. Only `raft/bursts` has more than one.
+    burst: Vec<(Proposer, Command)>,
+    burst_max: usize,
     /// Reads without an answer.
     reads: BTreeMap<RequestId, (Proposer, Command)>,
     /// The number of reads so far.
@@ -82,6 +85,8 @@ where
             reporter,
             compact_every: io.knob("compact_every"),
             waiting: BTreeMap::new(),
+            burst: Vec::new(),
+            burst_max: io.find_knob("burst_max").unwrap_or(1) as usize,
             reads: BTreeMap::new(),
             read_count: 0,
             effects: None,
@@ -96,16 +101,18 @@ where
     fn on_message(&mut self, from: NodeId, packet: Packet<M::Output>, io: &mut Io<'_, P>) {
         let Some(message) = packet.open() else { return io.reached("corrupted_dropped") };
         match message {
-            Message::Peer(message) => self.step(Input::Message { from: raft_id(from), message }, None, io),
+            Message::Peer(message) => self.step(Input::Message { from: raft_id(from), message }, &[], io),
             Message::Propose { ordinal, command } => self.propose(Proposer { client: from, ordinal }, command, io),
             Message::Answer { .. } => {}
         }
     }
 
     fn on_deadline(&mut self, io: &mut Io<'_, P>) {
-        self.step(Input::Deadline, None, io);
+        // A stalled disk would hold back the proposals for ever.
+        self.propose_burst(io);
+        self.step(Input::Deadline, &[], io);
         if let Some(change) = operator::change(&self.raft, io) {
-            self.step(change, None, io);
+            self.step(change, &[], io);
         }
     }
 
@@ -128,7 +135,8 @@ where
             return io.stop(format_args!("the journal: {error}"));
         }
         if let Some(write) = self.journal.synced(request, io) {
-            self.step(Input::Persisted { write }, None, io);
+            self.step(Input::Persisted { write }, &[], io);
+            self.propose_burst(io);
         }
     }
 }
@@ -147,16 +155,35 @@ where
             io.fact(LogFact::ReadAsked { read: self.read_count });
             let request = RequestId(self.read_count);
             self.reads.insert(request, (proposer, command));
-            return self.step(Input::Read { request }, None, io);
+            return self.step(Input::Read { request }, &[], io);
         }
         // The core replies within the step, so all proposals can share the id 0.
-        self.step(Input::Propose { request: RequestId(0), command }, Some(proposer), io);
+        if self.burst_max > 1 && self.raft.role() == Role::Leader && self.journal.is_busy() {
+            self.burst.push((proposer, command));
+            if self.burst.len() == self.burst_max {
+                self.propose_burst(io);
+            }
+        } else {
+            self.step(Input::Propose { request: RequestId(0), command }, &[proposer], io);
+        }
         if let Some(transfer) = operator::transfer(&self.raft, io) {
-            self.step(transfer, None, io);
+            self.step(transfer, &[], io);
         }
     }
 
-    fn step(&mut self, input: Input, proposer: Option<Proposer>, io: &mut Io<'_, P>) {
+    fn propose_burst(&mut self, io: &mut Io<'_, P>) {
+        if self.burst.is_empty() {
+            return;
+        }
+        let (proposers, commands): (Vec<_>, _) = self.burst.drain(..).unzip();
+        let proposals = self.waiting.len();
+        self.step(Input::ProposeAll { request: RequestId(0), commands }, &proposers, io);
+        if proposers.len() > 1 {
+            io.reached(if self.waiting.len() > proposals { "burst" } else { "burst_refused" });
+        }
+    }
+
+    fn step(&mut self, input: Input, proposers: &[Proposer], io: &mut Io<'_, P>) {
         let mut effects = self.effects.take().unwrap_or_default();
         self.reporter.input(&self.raft, &input, io);
         self.raft.step(io.now().as_duration(), input, &mut effects);
@@ -165,7 +192,7 @@ where
         let written = persist.as_ref().map(|persist| self.persist(persist, io));
         self.reporter.claims(&self.raft, persist.map_or(&[], |persist| persist.records), io);
         for effect in list {
-            self.carry_out(effect, written, proposer, io);
+            self.carry_out(effect, written, proposers, io);
         }
         self.effects = Some(effects);
         self.compact(io);
@@ -176,7 +203,7 @@ where
         let compacted = self.raft.snapshot().map_or(0, |snapshot| self.origin.stated(snapshot.last.index));
         if self.applied >= compacted + self.compact_every {
             let state = snapshot::encode(&self.reporter.log()[..self.applied as usize], &self.machine);
-            self.step(Input::Compact { request: RequestId(0), index: self.origin.core(self.applied), state }, None, io);
+            self.step(Input::Compact { request: RequestId(0), index: self.origin.core(self.applied), state }, &[], io);
         }
     }
 
@@ -195,7 +222,7 @@ where
     }
 
     /// Carries out one effect of a step. `written` is the last request of the step's own write, if it has one.
-    fn carry_out(&mut self, effect: Effect, written: Option<Request>, proposer: Option<Proposer>, io: &mut Io<'_, P>) {
+    fn carry_out(&mut self, effect: Effect, written: Option<Request>, proposers: &[Proposer], io: &mut Io<'_, P>) {
         match effect {
             // A candidate votes for itself. The core counts that vote, and sends its requests, after this write.
             Effect::RoleChanged { role: Role::Candidate, term, .. } => {
@@ -207,10 +234,11 @@ where
             Effect::Restore(snapshot) => self.restore(&snapshot, io),
             Effect::Read { request } => self.read(request, io),
             Effect::Reply { request, outcome } => {
-                let reader = self.reads.remove(&request).map(|(reader, _)| reader);
+                let reader = self.reads.remove(&request).map(|(reader, _)| [reader]);
                 // Nobody waits for the answer to a transfer, a change or a compaction.
-                if let Some(proposer) = reader.or(proposer) {
-                    self.place(outcome, proposer, io);
+                let proposers = reader.as_ref().map_or(proposers, |reader| reader);
+                for (later, proposer) in (0..proposers.len() as u64).rev().zip(proposers) {
+                    self.place(outcome, later, *proposer, io);
                 }
             }
             Effect::Ignored { from, reason } => io.note(format_args!("ignored a message of {from}: {reason}")),
@@ -273,11 +301,11 @@ where
         io.send(client, Message::Answer { ordinal, answer: Answer::Applied(output) }.into());
     }
 
-    /// Handles the core's reply to a proposal, or its refusal of a read.
-    fn place(&mut self, outcome: Outcome, Proposer { client, ordinal }: Proposer, io: &mut Io<'_, P>) {
+    /// Handles the core's reply to a proposal, or its refusal of a read. `later` counts the commands behind it in its burst.
+    fn place(&mut self, outcome: Outcome, later: u64, Proposer { client, ordinal }: Proposer, io: &mut Io<'_, P>) {
         match outcome {
             Outcome::Appended { index, term } => {
-                self.waiting.insert(self.origin.stated(index), Waiting { term: term.0, client, ordinal });
+                self.waiting.insert(self.origin.stated(index) - later, Waiting { term: term.0, client, ordinal });
             }
             Outcome::NotLeader { leader } => {
                 let answer = Answer::NotLeader { leader: leader.map(sim_id) };

@@ -87,6 +87,7 @@ pub fn scenario() -> Builder<Node, Client, impl Checks<Log>, Electable> {
         .knob("check_quorum", 1..=1)
         // With so few links, each node may be essential.
         .without(FaultKind::BitRot)
+        .knob(sim::LASTING_STALLS, 0..=0)
         .arrange(break_links)
         .goals(&["overloaded"])
         .survival(Electable::default())

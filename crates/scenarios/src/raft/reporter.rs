@@ -9,7 +9,7 @@ use raft::{Body, Effect, FollowerStatus, Input, Members, Message, Mode, Payload,
 use sim::{Io, NodeId, Protocol, Request, content_hash};
 
 use super::settings::{Origin, founders, sim_id};
-use crate::replicated::snapshot;
+use crate::replicated::{Command, snapshot};
 
 /// Reports one life of a node. Each step calls the methods in their order here.
 pub(super) struct Reporter {
@@ -93,8 +93,9 @@ impl Reporter {
             io.fact(LogFact::Leased { term: raft.term().0 });
         }
         match input {
-            Input::Propose { command, .. } if raft.role() == Role::Leader => {
-                io.fact(LogFact::Proposed { payload: content_hash(&Payload::Command(command.clone())) });
+            Input::Propose { command, .. } if raft.role() == Role::Leader => io.fact(proposed(command)),
+            Input::ProposeAll { commands, .. } if raft.role() == Role::Leader => {
+                commands.iter().for_each(|command| io.fact(proposed(command)));
             }
             Input::Message { message: Message { term, body: Body::VoteRequest { .. } }, .. }
                 if self.candidacy == Candidacy::Alone && *term == raft.term() =>
@@ -248,6 +249,10 @@ impl Reporter {
             io.fact(LogFact::Adopted { voters: voters_of(raft.members()), applied: None });
         }
     }
+}
+
+fn proposed(command: &Command) -> LogFact {
+    LogFact::Proposed { payload: content_hash(&Payload::Command(command.clone())) }
 }
 
 fn voters_of(members: &Members) -> Voters {

@@ -68,6 +68,11 @@ impl<W: Copy + Eq> Journal<W> {
         self.segments.sync(io);
     }
 
+    /// Whether a write of the core is not durable yet.
+    pub(crate) fn is_busy(&self) -> bool {
+        !self.under_way.is_empty()
+    }
+
     /// Returns the request that makes one of the core's writes durable; `None` if the write is durable already.
     ///
     /// A message that waits for this request leaves when its segment is synced. The name of the segment and all earlier

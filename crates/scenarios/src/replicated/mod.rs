@@ -28,7 +28,10 @@ use std::time::Duration;
 
 use campaign::Builder;
 use oracle::consensus::{Acknowledged, LogFact, Replicated};
-use sim::{DurableMajority, FaultClass, FaultKind, Faults, NodeId, Process, Protocol, content_hash};
+use sim::{
+    Case, DurableMajority, Fault, FaultClass, FaultKind, Faults, Item, LASTING_STALLS, NodeId, Plan, Process, Protocol,
+    Target, Time, When, content_hash, mix, sample,
+};
 
 pub use client::Client;
 pub use elected::Mixed;
@@ -119,5 +122,17 @@ where
         .knob_octaves("client_window", 1..=16)
         .knob_octaves("client_timeout_ms", 50..=2_000)
         .knob_octaves("think_ms", 0..=1_000)
+        .knob(LASTING_STALLS, 0..=1)
         .faults(faults())
+        .arrange(stall_for_good)
+}
+
+/// Stalls one disk shortly before the heal. If it is that of a leader outside of the healed core, progress needs another leader.
+fn stall_for_good(case: &mut Case) {
+    if case.knobs[LASTING_STALLS] > 0 {
+        let place = sample::below(mix(case.seed.0, content_hash(LASTING_STALLS)), case.nodes.len() as u64);
+        let when = When::At { at_ns: Time::from_nanos(case.plan.heal.at_ns.as_nanos() / 100 * 99) };
+        let (id, target, fault) = (Plan::ARRANGED_IDS, Target::Node(case.nodes[place as usize]), Fault::DiskStall);
+        case.plan.items.push(Item { id, when, target, fault, lasts_ns: None, outlasts_heal: false });
+    }
 }

@@ -33,6 +33,10 @@ pub const KILL_CHILD_PPM: &str = "sim.os.kill_child_ppm";
 /// The knob with the time from SIGTERM to the kill, in nanoseconds. Without it, or at 0, the time is 2 s.
 pub const GRACE_NS: &str = "sim.grace_ns";
 
+/// The knob with which the heal ends the stalls of disks only in its core, if it is 1. The system must then replace a leader that is
+/// alive and cannot write.
+pub const LASTING_STALLS: &str = "sim.lasting_stalls";
+
 /// The prefix of knobs that only record a hash of an input, such as an executable. A case may have any of them, with any value.
 pub const FINGERPRINT_PREFIX: &str = "sim.fingerprint.";
 

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use sim::{
-    Case, Class, End, Event, Expansion, Fate, Fault, Hex, Io, Item, ItemOutcome, Liveness, LivenessProperty, NodeId,
-    Observed, PlanEvent, Recoverable, Recovery, Refusal, Target, Time,
+    Case, Class, End, Event, Expansion, Fate, Fault, Hex, Io, Item, ItemOutcome, Knob, LASTING_STALLS, Liveness,
+    LivenessProperty, NodeId, Observed, PlanEvent, Recoverable, Recovery, Refusal, Request, Target, Time,
 };
 
 use crate::rig::{
@@ -134,6 +134,47 @@ fn nodes_outside_the_core_stay_as_they_are() {
     assert_eq!(lines, ["1000000us n3 restarted"]);
     let End::Failed(violation) = run(&system, &case).end else { panic!("n2 cannot receive") };
     assert_eq!((violation.class, violation.signature.as_str()), (Class::Liveness, "rig::progress"));
+}
+
+/// Syncs a file after the stall has begun, and notes the end of that sync.
+struct Syncs(bool);
+
+impl Actor for Syncs {
+    fn boot(_: &mut Io<'_, Numbers>) -> Result<Syncs, Refusal> {
+        Ok(Syncs(false))
+    }
+
+    fn on_deadline(&mut self, io: &mut Io<'_, Numbers>) {
+        self.0 = true;
+        let file = io.open("log");
+        io.sync(file);
+    }
+
+    fn next_deadline(&self) -> Option<Time> {
+        (!self.0).then(|| ms(10))
+    }
+
+    fn on_sync(&mut self, _: Request, io: &mut Io<'_, Numbers>) {
+        io.note("synced");
+    }
+}
+
+#[test]
+fn stall_outside_of_the_core_ends_unless_the_scenario_lets_it_last() {
+    let synced = |lasts: u64| {
+        let never = LivenessProperty::new("progress", Duration::from_millis(100), Never);
+        let mut system = rig::<Syncs>().checks(never).survival(Lenient(Recoverable::Unknown));
+        system.spec.knobs.push(Knob::linear(LASTING_STALLS, 0..=1));
+        let mut case = with_items(
+            calm(2),
+            [1, 2].map(|node| at(u64::from(node) * MS, Target::Node(n(node)), Fault::DiskStall, FOREVER)),
+        );
+        case.plan.heal.core = Some(vec![n(1)]);
+        case.knobs.insert(LASTING_STALLS.into(), lasts);
+        transcript(&system, &case)
+    };
+    assert_eq!(synced(0), ["1000000us n1 synced", "1000000us n2 synced"]);
+    assert_eq!(synced(1), ["1000000us n1 synced"]);
 }
 
 #[test]

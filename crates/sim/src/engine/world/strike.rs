@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::aim::{Aims, request_of};
 use super::{Due, Phase, Shell, Slot, State, World};
 use crate::case::fault::{Fault, FaultKind};
+use crate::case::knobs::LASTING_STALLS;
 use crate::case::plan::{Item, ItemOutcome, Point, Target, When};
 use crate::engine::by_name::ByName;
 use crate::engine::disk::Condition;
@@ -261,14 +262,15 @@ impl dyn Shell {
     /// Corrects all clocks, and ends all stalls and slowness, even outside of the core. No system can survive a node
     /// that is alive and blocked forever. For example, a leader outside of the core with a stopped clock sends no
     /// heartbeats, and never notices its missing followers. A leader with a stalled disk keeps its followers, but never
-    /// has a durable entry to apply and answer.
+    /// has a durable entry to apply and answer. A system that replaces such a leader sets [`LASTING_STALLS`].
     fn unblock_all(&mut self) {
+        let ends_stalls = self.case.knobs.get(LASTING_STALLS).is_none_or(|lasts| *lasts == 0);
         for slot in 0..self.hosts.len() {
             if self.hosts[slot].clock.rate_error_ppm() != 0 {
                 self.set_clock_rate(slot, 0);
             }
             self.hosts[slot].slowed_by_ns = 0;
-            if self.hosts[slot].state.disk.condition() == Condition::Stalled {
+            if ends_stalls && self.hosts[slot].state.disk.condition() == Condition::Stalled {
                 self.mend_disk(slot);
             }
         }
