@@ -65,7 +65,7 @@ impl Driver {
         }
     }
 
-    /// Runs until `stop` completes or the disk fails.
+    /// Runs until the disk fails, or until `stop` has completed and other nodes have the leaderships.
     pub(crate) async fn run(
         mut self,
         tick: Duration,
@@ -79,8 +79,12 @@ impl Driver {
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (mut arrived, mut commanded) = (Vec::new(), Vec::new());
         tokio::pin!(stop);
+        let mut is_stopping = false;
         loop {
             self.carry_out(&observe)?;
+            if is_stopping && !self.store.is_preparing_stop() {
+                break;
+            }
             tokio::select! {
                 _ = ticks.tick() => self.on_tick(),
                 synced = self.disk.synced() => match synced {
@@ -89,7 +93,10 @@ impl Driver {
                 },
                 1.. = arrivals.recv_many(&mut arrived, BATCH_LEN) => {}
                 1.. = commands.recv_many(&mut commanded, BATCH_LEN) => {}
-                _ = &mut stop => break,
+                _ = &mut stop, if !is_stopping => {
+                    is_stopping = true;
+                    self.store.prepare_stop();
+                }
             }
             arrived.drain(..).for_each(|arrival| self.on_arrival(arrival));
             commanded.drain(..).for_each(|command| self.on_command(command));

@@ -7,18 +7,20 @@ use std::time::Duration;
 
 use axum::extract::rejection::StringRejection;
 use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
-use axum::http::{Method, StatusCode, Uri};
+use axum::http::header::ETAG;
+use axum::http::{HeaderMap, Method, StatusCode, Uri};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::{Json, Router, routing};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use store::{Action, NodeId, Operation, Output, Status};
+use store::{Action, Batch, NodeId, Operation, Output, Status};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::driver::{Command, Failure};
 use crate::metrics::Metrics;
+use crate::preconditions::{Current, Preconditions, Unmet, tag};
 use crate::report::Report;
 
 #[derive(Clone)]
@@ -59,11 +61,12 @@ const BODY_BYTES_MAX: usize = 4 * Operation::BYTES_MAX;
 impl Api {
     pub(crate) fn router(self) -> Router {
         Router::new()
-            .route("/kv/{partition}/{*key}", routing::get(get).put(put).delete(delete))
             .route("/kv/{partition}", routing::get(scan).post(batch))
             .route("/members/{id}", routing::delete(remove))
             .route("/status", routing::get(status))
             .route("/metrics", routing::get(metrics))
+            .route_layer(middleware::from_fn(untagged))
+            .route("/kv/{partition}/{*key}", routing::get(get).put(put).delete(delete))
             .fallback(unknown_path)
             .method_not_allowed_fallback(unknown_method)
             .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
@@ -71,17 +74,40 @@ impl Api {
             .with_state(self)
     }
 
-    async fn run(&self, partition: String, action: Action) -> Answer {
-        match self.ask(|reply| Command::Run(Operation { partition, action }, reply)).await? {
-            Ok(Output::Value(Some(value))) => Ok(value.into_response()),
-            Ok(Output::Page(page)) => Ok(Json(page).into_response()),
-            Ok(Output::Written) => Ok(StatusCode::NO_CONTENT.into_response()),
-            Ok(Output::Value(None)) => Err(refusal(StatusCode::NOT_FOUND, "the key does not exist")),
-            Ok(Output::Conflict) => {
-                Err(refusal(StatusCode::CONFLICT, "a key does not have its expected value; nothing was written"))
+    async fn run(&self, partition: &str, action: Action) -> Answer<Output> {
+        let operation = Operation { partition: partition.to_owned(), action };
+        self.ask(|reply| Command::Run(operation, reply)).await?.map_err(|failure| match failure {
+            Failure::TooLarge(error) => refusal(StatusCode::PAYLOAD_TOO_LARGE, error),
+            Failure::Expired(error) => refusal(StatusCode::SERVICE_UNAVAILABLE, error),
+        })
+    }
+
+    async fn value(&self, partition: &str, key: &str) -> Answer<Option<String>> {
+        match self.run(partition, Action::Get(key.to_owned())).await? {
+            Output::Value(value) => Ok(value),
+            output => unreachable!("a read has returned {output:?}"),
+        }
+    }
+
+    /// Sets or removes a key. The store compares only values, so preconditions need a read and a compare-and-swap.
+    async fn write(&self, Path((partition, key)): Key, uri: &Uri, headers: &HeaderMap, new: Option<String>) -> Answer {
+        let (Condition { expect }, preconditions) = (parameters(uri)?, preconditions(headers)?);
+        if preconditions.is_empty() {
+            let expect = expect.map(|old| (key.clone(), Some(old))).into_iter().collect();
+            return respond(self.run(&partition, Action::Write(Batch { expect, set: [(key, new)].into() })).await?);
+        }
+        loop {
+            let old = self.value(&partition, &key).await?;
+            preconditions
+                .check(old.as_deref().map(tag).as_deref().map_or(Current::Missing, Current::Tagged))
+                .map_err(failed)?;
+            if expect.is_some() && expect != old {
+                return respond(Output::Conflict);
             }
-            Err(Failure::TooLarge(error)) => Err(refusal(StatusCode::PAYLOAD_TOO_LARGE, error)),
-            Err(Failure::Expired(error)) => Err(refusal(StatusCode::SERVICE_UNAVAILABLE, error)),
+            // After a conflict, the new value may meet the conditions too.
+            if self.run(&partition, Action::compare_and_swap(&key, old, new.clone())).await? == Output::Written {
+                return respond(Output::Written);
+            }
         }
     }
 
@@ -111,39 +137,45 @@ async fn timed(State(api): State<Api>, request: Request, next: Next) -> Response
     response
 }
 
-async fn get(api: State<Api>, Path((partition, key)): Key, uri: Uri) -> Answer {
-    let NoParameters {} = parameters(&uri)?;
-    api.run(partition, Action::Get(key)).await
+/// Handles the preconditions for all resources but keys. They have no entity tags, and no compare-and-swap covers them as a whole.
+async fn untagged(request: Request, next: Next) -> Answer {
+    let preconditions = preconditions(request.headers())?;
+    if !preconditions.is_empty() && !request.method().is_safe() {
+        let reason = "expected If-Match and If-None-Match only for a key; a batch has `expect`";
+        return Err(refusal(StatusCode::BAD_REQUEST, reason));
+    }
+    conditional(next.run(request).await, preconditions.check(Current::Untagged))
 }
 
-async fn put(api: State<Api>, Path((partition, key)): Key, uri: Uri, value: Text) -> Answer {
+async fn get(api: State<Api>, Path((partition, key)): Key, uri: Uri, headers: HeaderMap) -> Answer {
+    let (NoParameters {}, preconditions) = (parameters(&uri)?, preconditions(&headers)?);
+    let Some(value) = api.value(&partition, &key).await? else { return respond(Output::Value(None)) };
+    let tag = tag(&value);
+    let response = conditional(value.into_response(), preconditions.check(Current::Tagged(&tag)))?;
+    Ok(([(ETAG, tag)], response).into_response())
+}
+
+async fn put(api: State<Api>, key: Key, uri: Uri, headers: HeaderMap, value: Text) -> Answer {
     let value = text(value)?;
-    let action = match parameters::<Condition>(&uri)?.expect {
-        Some(old) => Action::compare_and_swap(&key, Some(old), Some(value)),
-        None => Action::put(key, value),
-    };
-    api.run(partition, action).await
+    let tag = tag(&value);
+    Ok(([(ETAG, tag)], api.write(key, &uri, &headers, Some(value)).await?).into_response())
 }
 
-async fn delete(api: State<Api>, Path((partition, key)): Key, uri: Uri) -> Answer {
-    let action = match parameters::<Condition>(&uri)?.expect {
-        Some(old) => Action::compare_and_swap(&key, Some(old), None),
-        None => Action::delete(key),
-    };
-    api.run(partition, action).await
+async fn delete(api: State<Api>, key: Key, uri: Uri, headers: HeaderMap) -> Answer {
+    api.write(key, &uri, &headers, None).await
 }
 
 async fn scan(api: State<Api>, Path(partition): Path<String>, uri: Uri) -> Answer {
     let Bounds { from, limit } = parameters(&uri)?;
-    api.run(partition, Action::Scan { from: from.unwrap_or_default(), limit: limit.map_or(1_000, NonZeroU32::get) })
-        .await
+    let scan = Action::Scan { from: from.unwrap_or_default(), limit: limit.map_or(1_000, NonZeroU32::get) };
+    respond(api.run(&partition, scan).await?)
 }
 
 /// Reads JSON whatever the content type, because `curl -d` declares a form.
 async fn batch(api: State<Api>, Path(partition): Path<String>, uri: Uri, body: Text) -> Answer {
     let NoParameters {} = parameters(&uri)?;
     let invalid = |error| refusal(StatusCode::BAD_REQUEST, format!("expected a batch in JSON: {error}"));
-    api.run(partition, Action::Write(serde_json::from_str(&text(body)?).map_err(invalid)?)).await
+    respond(api.run(&partition, Action::Write(serde_json::from_str(&text(body)?).map_err(invalid)?)).await?)
 }
 
 async fn remove(api: State<Api>, Path(name): Path<String>) -> Answer<StatusCode> {
@@ -182,6 +214,36 @@ async fn unknown_path(uri: Uri) -> Refusal {
 async fn unknown_method(method: Method) -> Refusal {
     let expected = "GET, PUT or DELETE for a key, GET or POST for a partition, or DELETE for a member";
     refusal(StatusCode::METHOD_NOT_ALLOWED, format!("expected {expected}, received {method}"))
+}
+
+fn respond(output: Output) -> Answer {
+    match output {
+        Output::Value(Some(value)) => Ok(value.into_response()),
+        Output::Page(page) => Ok(Json(page).into_response()),
+        Output::Written => Ok(StatusCode::NO_CONTENT.into_response()),
+        Output::Value(None) => Err(refusal(StatusCode::NOT_FOUND, "the key does not exist")),
+        Output::Conflict => {
+            Err(refusal(StatusCode::CONFLICT, "a key does not have its expected value; nothing was written"))
+        }
+    }
+}
+
+/// Returns the response to a read under its preconditions. They do not hide an error (RFC 9110 §13.2.1).
+fn conditional(response: Response, verdict: Result<(), Unmet>) -> Answer {
+    match verdict {
+        Err(Unmet::IfNoneMatch) if response.status().is_success() => Ok(StatusCode::NOT_MODIFIED.into_response()),
+        Err(unmet) if response.status().is_success() => Err(failed(unmet)),
+        _ => Ok(response),
+    }
+}
+
+fn failed(unmet: Unmet) -> Refusal {
+    let name = if unmet == Unmet::IfMatch { "If-Match" } else { "If-None-Match" };
+    refusal(StatusCode::PRECONDITION_FAILED, format!("the condition of {name} is false; nothing was written"))
+}
+
+fn preconditions(headers: &HeaderMap) -> Answer<Preconditions> {
+    Preconditions::read(headers).map_err(|reason| refusal(StatusCode::BAD_REQUEST, reason))
 }
 
 fn parameters<T: DeserializeOwned>(uri: &Uri) -> Answer<T> {

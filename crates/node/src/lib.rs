@@ -21,6 +21,7 @@
 //! | `node` | start and stop |
 //! | `driver` | the task that owns the store and its client |
 //! | `http` | the API for clients and operators |
+//! | `preconditions` | entity tags, `If-Match` and `If-None-Match` |
 //! | `network`, `frame` | connections between nodes, and their bytes |
 //! | `listener` | a limit on open connections |
 //! | `disk` | the thread that owns the journal |
@@ -40,6 +41,7 @@ mod metrics;
 mod network;
 mod node;
 mod overview;
+mod preconditions;
 mod report;
 mod settings;
 

@@ -53,7 +53,7 @@ impl Node {
         Ok(Self { settings, http, peers, disk, store })
     }
 
-    /// Serves until `stop` completes. Then it answers the requests under way, and completes its writes.
+    /// Serves until `stop` completes. Then it answers the requests under way, hands over its leaderships, and completes its writes.
     ///
     /// # Errors
     ///

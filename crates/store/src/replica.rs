@@ -39,6 +39,8 @@ pub(crate) struct Replica {
     last_step: Index,
     /// The earliest time for another transfer of the leadership.
     next_transfer: Duration,
+    /// The node to which this one has handed over before its stop.
+    heir: Option<NodeId>,
     /// The buffer of every step. A step takes it out.
     effects: Option<Box<Effects>>,
 }
@@ -95,6 +97,7 @@ impl Replica {
             proposed: BTreeMap::new(),
             last_step: Index::ZERO,
             next_transfer: Duration::ZERO,
+            heir: None,
             effects: None,
         };
         if let Some(snapshot) = snapshot {
@@ -164,6 +167,16 @@ impl Replica {
         if let Some(Outcome::Appended { index, .. }) = outcome {
             self.last_step = index;
         }
+    }
+
+    /// Transfers the leadership, because the node stops. Returns whether it leads, and another voter can.
+    pub(crate) fn resign(&mut self, placement: &Placement, out: &mut Outbox) -> bool {
+        let target = placement.groups.get(&self.group).map_or(&[][..], |assignment| &assignment.target);
+        let Some(to) = steering::heir(&self.raft, target) else { return false };
+        if let Some(Outcome::Transferring { to }) = self.step(Input::Transfer { request: AT_ONCE, to }, out) {
+            self.heir = Some(ReplicaId::from(to).node);
+        }
+        true
     }
 
     pub(crate) fn receive(&mut self, from: ReplicaId, message: raft::Message, out: &mut Outbox) {
@@ -294,6 +307,7 @@ impl Replica {
     }
 
     fn redirect(&self) -> Reply {
-        self.raft.leader().map_or(Reply::Unavailable, |leader| Reply::Redirect(ReplicaId::from(leader).node))
+        let leader = self.raft.leader().map(|leader| ReplicaId::from(leader).node);
+        leader.or(self.heir).map_or(Reply::Unavailable, Reply::Redirect)
     }
 }

@@ -6,6 +6,8 @@ mod replicas;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use raft::Body;
+
 use crate::config::Config;
 use crate::detector::Detector;
 use crate::effect::{Effect, Input};
@@ -37,11 +39,12 @@ pub struct Store {
     start_record: u64,
     /// The number of ticks for which the oldest pending sync has lasted.
     sync_ticks: u32,
+    /// The ticks that a stopping node still needs.
+    leave_ticks: Option<u32>,
     out: Outbox,
 }
 
-/// A node falls silent if a sync takes this long. A leader with a stalled disk would otherwise keep sending
-/// heartbeats, and so prevent an election.
+/// A node falls silent if a sync takes this long, so that other nodes take over its replicas. Its leaders step down earlier.
 const STALL_TICKS: u32 = 2 * Config::ELECTION_TICKS;
 
 impl Store {
@@ -68,6 +71,7 @@ impl Store {
             unanswered_ticks: u32::MAX,
             start_record: 0,
             sync_ticks: 0,
+            leave_ticks: None,
             out: Outbox::new(journal),
         };
         for (group, (id, state)) in replicas {
@@ -104,6 +108,21 @@ impl Store {
     /// Takes out the effects of the start and of all steps so far. They have at most one sync, and one packet for each node.
     pub fn effects(&mut self) -> impl Iterator<Item = Effect> {
         self.out.drain(self.placement.epoch, self.disk)
+    }
+
+    /// Prepares a stop: passes the leaderships to other nodes, and takes no new ones. Their groups then need no election timeout.
+    ///
+    /// Go on with all inputs while the node [`is_preparing_stop`](Self::is_preparing_stop), and then drop it.
+    pub fn prepare_stop(&mut self) {
+        if self.leave_ticks.is_none() {
+            self.leave_ticks = Some(if self.transfer_leaderships() { Config::ELECTION_TICKS } else { 0 });
+        }
+    }
+
+    /// Whether [`prepare_stop`](Self::prepare_stop) has not ended yet. It takes at most [`Config::ELECTION_TICKS`].
+    #[must_use]
+    pub fn is_preparing_stop(&self) -> bool {
+        self.is_serving() && self.leave_ticks.is_some_and(|left| left > 0)
     }
 
     /// Returns the latest placement that this node knows.
@@ -155,11 +174,26 @@ impl Store {
         self.report_rosters();
         for replica in self.replicas.values_mut() {
             replica.tick(&self.config, &mut self.out);
-            replica.steer(&self.placement, &self.config, &mut self.out);
+            if self.leave_ticks.is_none() {
+                replica.steer(&self.placement, &self.config, &mut self.out);
+            }
+        }
+        if let Some(left) = self.leave_ticks.map(|left| left.saturating_sub(1)) {
+            // For one more tick, the node sends its votes, and redirects clients to the new leaders.
+            self.leave_ticks = Some(if self.transfer_leaderships() { left } else { left.min(1) });
         }
         self.say_hello();
         self.detect_silence();
         self.shorten_journal();
+    }
+
+    /// Returns whether there are any that other nodes can take.
+    fn transfer_leaderships(&mut self) -> bool {
+        let mut has_any = false;
+        for replica in self.replicas.values_mut() {
+            has_any |= replica.resign(&self.placement, &mut self.out);
+        }
+        has_any
     }
 
     fn on_packet(&mut self, from: NodeId, packet: Packet) {
@@ -175,6 +209,12 @@ impl Store {
 
     fn on_message(&mut self, sender: NodeId, disk: DiskId, message: Message) {
         match message {
+            // After an acknowledgement, the new leader would hand back to this node, which the ring prefers. Its group would take no
+            // writes until that transfer has expired.
+            Message::Raft {
+                message: raft::Message { body: Body::Append { .. } | Body::TimeoutNow { .. }, .. },
+                ..
+            } if self.leave_ticks.is_some() => {}
             Message::Raft { group, from, to, message } => {
                 if let Some(replica) = self.replicas.get_mut(&group).filter(|replica| replica.id() == to) {
                     replica.receive(from, message, &mut self.out);

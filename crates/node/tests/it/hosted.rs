@@ -2,7 +2,6 @@
 
 mod translated;
 
-use std::future::pending;
 use std::time::Duration;
 
 use node::{Contact, Founder, HttpClient, Node, Settings, Tuning};
@@ -11,6 +10,7 @@ use scenarios::store::{Losses, Noticed, PARTITIONS, checks, final_read, operatio
 use sim::{Case, Event, FaultKind, Faults, Liveness, Observed};
 use squall_async::{Host, Place, Vocabulary, fact, program};
 use store::NodeId;
+use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 
 use self::translated::Translated;
@@ -70,7 +70,9 @@ async fn serve(place: Place) -> Result<(), node::Error> {
             ..Tuning::default()
         },
     };
-    Node::start(settings).await?.run(|notice| fact(&Noticed(notice.clone())), pending()).await
+    let mut terminate = signal(SignalKind::terminate()).expect("a process may handle this signal");
+    let stop = async move { _ = terminate.recv().await };
+    Node::start(settings).await?.run(|notice| fact(&Noticed(notice.clone())), stop).await
 }
 
 fn founder(host: &Host) -> Founder {

@@ -7,6 +7,8 @@ mod commands;
 mod faults;
 mod hosted;
 mod operations;
+mod preconditions;
 mod processes;
 mod proxy;
 mod released;
+mod restarts;

@@ -11,8 +11,11 @@ pub struct Cluster {
     pub stores: BTreeMap<NodeId, Store>,
     pub journals: BTreeMap<NodeId, BTreeMap<u64, Vec<u8>>>,
     pub client: Client,
+    pub tick_count: usize,
     /// A node that receives no packets.
     pub deaf: Option<NodeId>,
+    /// A node whose syncs never end.
+    pub stalled: Option<NodeId>,
     pub notices: Vec<Notice>,
     pub packet_count: usize,
     pub sync_count: usize,
@@ -39,7 +42,9 @@ impl Cluster {
                 .collect(),
             journals: BTreeMap::new(),
             client: Client::new(ClientId(u64::MAX), vec![NodeId(1)]),
+            tick_count: 0,
             deaf: None,
+            stalled: None,
             notices: Vec::new(),
             packet_count: 0,
             sync_count: 0,
@@ -54,6 +59,7 @@ impl Cluster {
         for _ in 0..count {
             self.stores.values_mut().for_each(|store| store.step(Input::Tick));
             self.client.tick();
+            self.tick_count += 1;
             self.settle();
         }
     }
@@ -79,7 +85,7 @@ impl Cluster {
         panic!("expected all answers within 100 ticks");
     }
 
-    fn settle(&mut self) {
+    pub fn settle(&mut self) {
         loop {
             for effect in self.client.effects().collect::<Vec<_>>() {
                 match effect {
@@ -104,6 +110,7 @@ impl Cluster {
         match effect {
             Effect::Append(record) => _ = journal.insert(journal.keys().next_back().map_or(1, |last| last + 1), record),
             Effect::Trim { before } => *journal = journal.split_off(&before),
+            Effect::Sync { .. } if self.stalled == Some(node) => {}
             Effect::Sync { through } => {
                 self.sync_count += 1;
                 self.step(node, Input::Synced { through });
@@ -120,6 +127,8 @@ impl Cluster {
     }
 
     fn step(&mut self, node: NodeId, input: Input) {
-        self.stores.get_mut(&node).expect("the node exists").step(input);
+        if let Some(store) = self.stores.get_mut(&node) {
+            store.step(input);
+        }
     }
 }

@@ -147,3 +147,66 @@ fn ranges_of_an_interrupted_founding_never_return() {
     journal.pop();
     assert_eq!([start(1, &mut journal), start(1, &mut journal)], [2, 2]);
 }
+
+/// Writes to all ranges, and returns the ticks that this takes.
+fn ticks_for_writes(cluster: &mut Cluster) -> usize {
+    let before = cluster.tick_count;
+    cluster.run_all((0..100).map(|it: u32| Operation { partition: it.to_string(), action: Action::put("k", "v") }));
+    cluster.tick_count - before
+}
+
+fn leaderships(cluster: &Cluster, node: u16) -> usize {
+    cluster.stores[&NodeId(node)].status().leaderships.len()
+}
+
+#[test]
+fn stopping_node_hands_over_at_once_and_gets_nothing_back() {
+    let mut cluster = Cluster::new((1..=3).map(|node| config(node, 3, 12)));
+    ticks_for_writes(&mut cluster);
+    assert!(leaderships(&cluster, 2) > 0);
+    cluster.stores.get_mut(&NodeId(2)).expect("a founder").prepare_stop();
+    cluster.settle();
+    assert_eq!(leaderships(&cluster, 1) + leaderships(&cluster, 3), 13, "the ranges and the directory");
+    assert_eq!(ticks_for_writes(&mut cluster), 0, "the node redirects its clients");
+    cluster.tick(2);
+    assert!(!cluster.stores[&NodeId(2)].is_preparing_stop());
+    cluster.stores.remove(&NodeId(2));
+    for _ in 0..3 * Config::ELECTION_TICKS {
+        assert_eq!(ticks_for_writes(&mut cluster), 0, "a transfer to the stopped node would block the writes");
+        cluster.tick(1);
+    }
+}
+
+#[test]
+fn preparation_of_a_stop_ends_if_nobody_takes_over() {
+    let mut alone = Cluster::new([config(1, 1, 2)]);
+    alone.stores.values_mut().for_each(Store::prepare_stop);
+    assert!(!alone.stores.values().any(Store::is_preparing_stop));
+
+    let mut cluster = Cluster::new((1..=3).map(|node| config(node, 3, 12)));
+    cluster.stores.values_mut().for_each(Store::prepare_stop);
+    assert!(cluster.stores.values().all(Store::is_preparing_stop));
+    cluster.tick(Config::ELECTION_TICKS as usize);
+    assert!(!cluster.stores.values().any(Store::is_preparing_stop));
+}
+
+#[test]
+fn ranges_of_a_stalled_disk_have_new_leaders_within_three_election_timeouts() {
+    let mut cluster = Cluster::new((1..=3).map(|node| config(node, 3, 12)));
+    ticks_for_writes(&mut cluster);
+    cluster.stalled = Some(NodeId(2));
+    for number in 0..100 {
+        let write = Operation { partition: number.to_string(), action: Action::put("k", "w") };
+        cluster.client.begin(1_000 + number, write).expect("it is small");
+    }
+    cluster.settle();
+    let ranges = |cluster: &Cluster, node| {
+        let status = cluster.stores[&NodeId(node)].status();
+        status.leaderships.iter().filter(|it| it.group != GroupId::Directory).count()
+    };
+    assert!(ranges(&cluster, 2) > 0);
+    cluster.tick(Config::ELECTION_TICKS as usize);
+    assert_eq!(ranges(&cluster, 2), 0);
+    cluster.tick(2 * Config::ELECTION_TICKS as usize);
+    assert_eq!(ranges(&cluster, 1) + ranges(&cluster, 3), 12);
+}
