@@ -3,14 +3,17 @@
 use std::collections::BTreeMap;
 
 use os::disk::{Attributes, DiskError, DiskOutput, Entry, File, FileId, Mount, Scope};
-use os::message::Input;
+use os::message::{Boot, Input};
 use sim::file_system::{self, FileSystem, Kind, Stored};
 use sim::{CRASH_MODEL, CrashModel, Io, Protocol, Request};
 
-use crate::choices;
 use crate::setup::{Files, Initial};
 
+/// The bytes in the message of a boot that are set aside for all but the data of a file.
+const ROOM: usize = 512;
+
 /// The disk of a node, with the ids that its process uses.
+#[derive(Default)]
 pub(crate) struct Disk {
     files: BTreeMap<FileId, sim::File>,
     /// The tickets of the syncs that have not ended yet.
@@ -52,24 +55,28 @@ pub(crate) fn trouble<P: Protocol>(io: &mut Io<'_, P>) -> Option<DiskError> {
 }
 
 impl Disk {
-    /// Returns the files that have survived.
-    pub(crate) fn boot<P: Protocol>(io: &mut Io<'_, P>) -> (Disk, Mount) {
+    /// Adds the files that have survived to a boot, and encodes it.
+    pub(crate) fn boot<P: Protocol>(boot: Boot<'_>, io: &mut Io<'_, P>) -> (Disk, Vec<u8>) {
         let is_ext4 = io.find_knob(CRASH_MODEL) == Some(CrashModel::Ext4.to_knob());
-        choices::decide_failed_pages(io);
         let (trouble, disk) = (trouble(io), io.file_system());
         let stored = disk.surviving();
         let ids: BTreeMap<sim::File, FileId> = stored.iter().map(|stored| stored.file).zip(0..).collect();
-        let file = |Stored { attributes, entries, len, pages, .. }: Stored<'_>| File {
+        // A buffer that grows would copy the data again.
+        let room =
+            stored.iter().map(|stored| ROOM + stored.pages.iter().map(|(_, bytes)| bytes.len() + 8).sum::<usize>());
+        let message = Vec::with_capacity(boot.argument.len() + room.sum::<usize>());
+        let files = stored.into_iter().map(|Stored { attributes, entries, len, pages, .. }| File {
             attributes: match attributes {
                 [] => Attributes::root(),
                 bytes => postcard::from_bytes(bytes).expect("an earlier boot has encoded them"),
             },
             entries: entries.into_iter().map(|(name, file)| (name.to_owned(), ids[&file])).collect(),
             len,
-            pages: pages.into_iter().map(|(page, bytes)| (page, bytes.to_vec().into())).collect(),
-        };
-        let mount = Mount { files: stored.into_iter().map(file).collect(), trouble, is_ext4 };
-        (Disk { files: ids.into_iter().map(|(file, id)| (id, file)).collect(), syncs: BTreeMap::new() }, mount)
+            pages: pages.into_iter().map(|(page, bytes)| (page, bytes.into())).collect(),
+        });
+        let boot = Boot { disk: Mount { files: files.collect(), trouble, is_ext4 }, ..boot };
+        let message = postcard::to_extend(&boot, message).expect("messages are plain data");
+        (Disk { files: ids.into_iter().map(|(file, id)| (id, file)).collect(), syncs: BTreeMap::new() }, message)
     }
 
     /// Returns the input for the program at the end of a sync.

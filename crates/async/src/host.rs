@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use os::message::{Answer, Boot, Exit, Input, Output, Panic, Step, Time as Clocks, killed_by};
+use os::disk::Mount;
+use os::message::{Answer, Boot, Exit, Input, Output, Panic, Patient, Step, Time as Clocks, killed_by};
 use sim::{
     ABSENT_PREFIX, Io, NodeId, OperationId, Process, Refusal, Request, SWITCHES, Signal, Stop, THREAD_NOTE, Time,
 };
@@ -36,6 +37,9 @@ pub struct Hosted {
     started_ns: u64,
     /// The time at which the node continues by itself.
     wakes_at: Option<Time>,
+    patient: Patient,
+    /// The acknowledgements that wait for the next step.
+    held: Vec<(u64, os::packet::Packet)>,
     has_got_sigterm: bool,
     /// Until then, the kill of a child excuses its exit.
     may_give_up_until: Option<Time>,
@@ -67,7 +71,13 @@ impl Process for Hosted {
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, io: &mut Io<'_, Vocabulary>) {
-        self.run(Some(Input::Packet(wire::incoming(from, self.own, packet))), io);
+        let packet = wire::incoming(from, self.own, packet);
+        if self.patient.can_wait(&packet) && self.wakes_at.is_some_and(|time| time > io.now()) {
+            self.held.push((self.clocks(io).monotonic_ns, packet));
+            self.supervise(io);
+        } else {
+            self.run(Some(Input::Packet(packet)), io);
+        }
     }
 
     fn on_deadline(&mut self, io: &mut Io<'_, Vocabulary>) {
@@ -119,14 +129,16 @@ impl Process for Hosted {
 impl Hosted {
     fn start(started_ns: u64, remains: Option<Vec<u8>>, io: &mut Io<'_, Vocabulary>) -> Hosted {
         let Prepared { process, hosts, briefing, supervisor } = prepare(io);
-        let (disk, mount) = Disk::boot(io);
+        choices::decide_failed_pages(io);
         io.set_finished(false);
         let mut hosted = Hosted {
             own: io.id(),
             process,
-            disk,
+            disk: Disk::default(),
             started_ns,
             wakes_at: None,
+            patient: Patient::default(),
+            held: Vec::new(),
             has_got_sigterm: false,
             may_give_up_until: None,
             printed: Printed::default(),
@@ -146,10 +158,12 @@ impl Hosted {
             until_heal_ns: until_heal_ns(io),
             remains,
             has_input: hosted.supervision.as_ref().is_some_and(Supervision::gives_input),
-            disk: mount,
+            disk: Mount::default(),
             argument: encode(&briefing),
         };
-        hosted.exchange(&encode(&boot), io);
+        let (disk, message) = Disk::boot(boot, io);
+        hosted.disk = disk;
+        hosted.exchange(&message, io);
         hosted.supervise(io);
         hosted
     }
@@ -163,6 +177,7 @@ impl Hosted {
             time: self.clocks(io),
             trouble: disk::trouble(io),
             until_heal_ns: until_heal_ns(io),
+            held: std::mem::take(&mut self.held),
             inputs: input.into_iter().collect(),
         };
         self.exchange(&encode(&step), io);
@@ -207,6 +222,7 @@ impl Hosted {
         io.set_ahead_until(Time::from_nanos(monotonic_ns - self.started_ns));
         self.wakes_at =
             pause.deadline_ns.map(|deadline_ns| Time::from_nanos(deadline_ns.saturating_sub(self.started_ns)));
+        self.patient = pause.patient;
         io.set_has_children(pause.has_children);
         choices::count(pause.struck, io);
         // At its first boot, a program can read only what it has just written.
@@ -307,5 +323,6 @@ fn until_heal_ns(io: &Io<'_, Vocabulary>) -> u64 {
 }
 
 fn encode(message: &impl serde::Serialize) -> Vec<u8> {
-    postcard::to_allocvec(message).expect("messages are plain data")
+    // Most steps fit.
+    postcard::to_extend(message, Vec::with_capacity(256)).expect("messages are plain data")
 }

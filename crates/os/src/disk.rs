@@ -5,7 +5,7 @@
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
-use serde_bytes::ByteBuf;
+use serde_bytes::{ByteBuf, Bytes};
 
 /// The number by which both sides know a file during one boot.
 pub type FileId = u64;
@@ -15,9 +15,10 @@ pub const ROOT: FileId = 0;
 
 /// The disk as a process finds it.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Mount {
+pub struct Mount<'a> {
     /// All files, by their ids.
-    pub files: Vec<File>,
+    #[serde(borrow)]
+    pub files: Vec<File<'a>>,
     /// The error of a disk that is failing or full.
     pub trouble: Option<DiskError>,
     /// Whether the disk must act as ext4 does. Otherwise it may do all that POSIX allows.
@@ -26,7 +27,7 @@ pub struct Mount {
 
 /// A file, a folder or a link on the disk.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct File {
+pub struct File<'a> {
     /// Its kind and its status.
     pub attributes: Attributes,
     /// The names in a folder.
@@ -34,7 +35,8 @@ pub struct File {
     /// The length of a regular file.
     pub len: u64,
     /// Its pages of 4096 bytes, each with its number. All other bytes are zeros.
-    pub pages: Vec<(u64, ByteBuf)>,
+    #[serde(borrow)]
+    pub pages: Vec<(u64, &'a Bytes)>,
 }
 
 /// Seconds since 1970, and nanoseconds.

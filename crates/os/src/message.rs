@@ -9,12 +9,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::choice::Choice;
 use crate::disk::{DiskError, DiskOutput, Mount};
-use crate::packet::Packet;
+use crate::packet::{Connection, Content, Packet, Segment};
 use crate::schedule::{Schedule, Switch, Waiter};
 
 /// The start of a node.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Boot {
+pub struct Boot<'a> {
     /// The seed of all random numbers of the process.
     pub seed: u64,
     /// The number of this start, from 1 on.
@@ -34,7 +34,8 @@ pub struct Boot {
     /// Whether stdin is a pipe for [`Input::Text`], and not `/dev/null`.
     pub has_input: bool,
     /// The files.
-    pub disk: Mount,
+    #[serde(borrow)]
+    pub disk: Mount<'a>,
     /// Bytes for the program.
     #[serde(with = "serde_bytes")]
     pub argument: Vec<u8>,
@@ -58,6 +59,8 @@ pub struct Step {
     pub trouble: Option<DiskError>,
     /// The time until the faults end.
     pub until_heal_ns: u64,
+    /// The packets that [could wait](Patient::can_wait) for this step, each with the monotonic time of its arrival.
+    pub held: Vec<(u64, Packet)>,
     /// The events since the last step, in order.
     pub inputs: Vec<Input>,
 }
@@ -120,8 +123,22 @@ pub struct Pause {
     pub switches: Vec<Switch>,
     /// Whether it has more than one process.
     pub has_children: bool,
+    /// The connections whose acknowledgements can wait for the next step.
+    pub patient: Patient,
     /// The name and the length of the file that the program read last, if the outputs end the program.
     pub last_read: Option<(String, u64)>,
+}
+
+/// The sides of connections on which a bare acknowledgement would only stop or delay a timer, and not the next one of the node.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Patient(pub Vec<(Connection, bool)>);
+
+impl Patient {
+    /// Whether a packet needs no step of its own.
+    pub fn can_wait(&self, packet: &Packet) -> bool {
+        matches!(packet, Packet::Segment(_, Segment { connection, from_opener, number: 0, content: Content::Nothing, .. })
+            if self.0.contains(&(*connection, !from_opener)))
+    }
 }
 
 /// An action of a node.

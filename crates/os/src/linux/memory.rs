@@ -2,12 +2,13 @@
 
 use std::fs::File;
 use std::io;
+use std::mem::MaybeUninit;
 use std::os::fd::{AsRawFd, FromRawFd};
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use crate::linux::debugger;
-use crate::linux::real::{Scope, wait_on, wake};
+use crate::linux::real::{self, Scope, wait_on, wake};
 
 /// The number of places, each for one process.
 pub const PLACES: usize = 1 << 10;
@@ -48,8 +49,8 @@ struct Head {
     status: AtomicU32,
     /// The length of the bytes in the buffer.
     len: AtomicU32,
-    /// Whether the other side shall hand back the turn at once, and receive the rest of a message.
-    unfinished: AtomicU32,
+    /// The length of the rest of the message. Unless it is 0, the other side hands back the turn at once.
+    rest: AtomicUsize,
 }
 
 /// The side that may use a place.
@@ -196,25 +197,24 @@ impl Place {
         self.head.turn.store(Turn::Nobody as u32, Ordering::Release);
     }
 
-    /// Sends a message, and receives the answer. Calls `give_up` about once a second while the answer is missing.
+    /// Sends a message, and receives the answer. The engine calls `give_up` about once a second while the answer is missing.
     pub fn exchange(
         &self,
         own: Turn,
-        message: &[u8],
+        mut message: &[u8],
         answer: &mut Vec<u8>,
         mut give_up: impl FnMut() -> Option<Ended>,
     ) -> Result<(), Ended> {
         let other = if own == Turn::Engine { Turn::Node } else { Turn::Engine };
-        let mut chunks = message.chunks(BUFFER_LEN).peekable();
         loop {
-            let chunk = chunks.next().unwrap_or_default();
+            let chunk;
+            (chunk, message) = message.split_at(message.len().min(BUFFER_LEN));
             // SAFETY: it is this side's turn, so nobody else uses the buffer.
             unsafe { (&mut *self.buffer.get())[..chunk.len()].copy_from_slice(chunk) };
             self.head.len.store(chunk.len() as u32, Ordering::Relaxed);
-            let is_last = chunks.peek().is_none();
-            self.head.unfinished.store(u32::from(!is_last), Ordering::Relaxed);
+            self.head.rest.store(message.len(), Ordering::Relaxed);
             self.pass(own, other);
-            if is_last {
+            if message.is_empty() {
                 break;
             }
             self.wait(own, &mut give_up)?;
@@ -233,10 +233,14 @@ impl Place {
         message.clear();
         loop {
             self.wait(own, &mut give_up)?;
-            let len = self.head.len.load(Ordering::Relaxed) as usize;
+            let (len, rest) = (self.head.len.load(Ordering::Relaxed) as usize, self.head.rest.load(Ordering::Relaxed));
+            if rest > 0 && message.capacity() < message.len() + len + rest {
+                message.reserve_exact(len + rest);
+                populate(message.spare_capacity_mut());
+            }
             // SAFETY: it is this side's turn, so nobody else uses the buffer.
             message.extend_from_slice(unsafe { &(&*self.buffer.get())[..len] });
-            if self.head.unfinished.load(Ordering::Relaxed) == 0 {
+            if rest == 0 {
                 return Ok(());
             }
             self.pass(own, other);
@@ -258,7 +262,8 @@ impl Place {
             if turn == Turn::Ended as u32 {
                 return Err(Ended::Status(self.head.status.load(Ordering::Acquire) as i32));
             }
-            wait_on(&self.head.turn, turn, Some(1_000), Scope::Machine);
+            // A node never gives up, and a timer makes each wait slower.
+            wait_on(&self.head.turn, turn, (own == Turn::Engine).then_some(1_000), Scope::Machine);
             if self.head.turn.load(Ordering::Acquire) == turn
                 && let Some(ended) = give_up()
             {
@@ -266,4 +271,12 @@ impl Place {
             }
         }
     }
+}
+
+/// Maps the pages of new memory with one call. A fault for each of them would take most of the time of a boot with a large disk.
+fn populate(memory: &mut [MaybeUninit<u8>]) {
+    let start = memory.as_mut_ptr().addr().next_multiple_of(4_096);
+    let len = memory.as_mut_ptr_range().end.addr().saturating_sub(start);
+    // SAFETY: the call changes no content. Linux knows it since 5.14, and without it the pages come one by one.
+    unsafe { real::call(libc::SYS_madvise, [start, len, libc::MADV_POPULATE_WRITE as usize, 0, 0, 0]) };
 }

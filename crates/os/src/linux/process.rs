@@ -99,8 +99,7 @@ pub fn run(
 ) {
     let mut message = Vec::new();
     place.receive(Turn::Node, &mut message, || None).expect("the engine waits for this process");
-    let mut boot: Boot = postcard::from_bytes(&message).expect("the engine sends a boot first");
-    drop(message);
+    let mut boot: Boot<'_> = postcard::from_bytes(message.leak()).expect("the engine sends a boot first");
     PLACE.set(place).unwrap_or_else(|_| unreachable!("a process has one place"));
     let argument = std::mem::take(&mut boot.argument);
     let heritage = real_files::heritage();
@@ -459,6 +458,9 @@ pub fn next_thread() -> ThreadId {
     }
 }
 
+/// Most answers fit into this many bytes.
+const ANSWER_LEN: usize = 512;
+
 /// Gives the engine the actions of this process, and continues with its answer. Returns false once the process has ended.
 ///
 /// All of it happens within the kernel, so that the calls of an allocator cannot start a second exchange.
@@ -467,7 +469,7 @@ fn exchange(is_busy: bool) -> bool {
     let (is_alive, is_asked) = with(|kernel| {
         mappings::take_stores(kernel);
         let answer = Answer { pause: kernel.pause(is_busy), monotonic_ns: kernel.machine.base.now() };
-        let answer = postcard::to_allocvec(&answer).expect("messages are plain data");
+        let answer = postcard::to_extend(&answer, Vec::with_capacity(ANSWER_LEN)).expect("messages are plain data");
         let mut step = Vec::new();
         place.exchange(Turn::Node, &answer, &mut step, || None).expect("only the engine ends this process");
         (kernel.step(postcard::from_bytes::<Step>(&step).expect("the engine sends steps")), kernel.is_asked)

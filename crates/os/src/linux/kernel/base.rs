@@ -117,7 +117,7 @@ pub struct Base {
 }
 
 impl Base {
-    pub fn new(boot: &Boot) -> Base {
+    pub fn new(boot: &Boot<'_>) -> Base {
         let mut seeds = Random(!boot.seed);
         let randoms = Choice::ALL.map(|_| Random(seeds.draw()));
         Base {

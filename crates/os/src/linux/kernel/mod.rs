@@ -115,7 +115,7 @@ pub enum Spin {
 
 impl Kernel {
     /// Starts a process with one thread and the three standard descriptors.
-    pub fn boot(boot: &mut Boot, real: &'static dyn RealFiles) -> Kernel {
+    pub fn boot(boot: &mut Boot<'static>, real: &'static dyn RealFiles) -> Kernel {
         let mut order = Random(boot.seed.rotate_left(32));
         let mut kernel = Kernel {
             machine: Machine::boot(boot, real, &mut order),
@@ -381,21 +381,28 @@ impl Kernel {
         }
         let alarm = self.processes().filter_map(|it| Some(self.machine.base.look_at(it.alarm.next?))).min();
         let deadlines = [self.machine.deadline(), self.deadline(), alarm, is_busy.then(|| self.machine.base.now())];
+        let deadline_ns = deadlines.into_iter().flatten().min();
         let (has_children, machine) = (self.processes().count() > 1, &mut self.machine);
         let (switch_count, switches) = self.scheduler.as_mut().map(Scheduler::take_switches).unwrap_or_default();
         Pause {
             switch_count,
             switches,
-            deadline_ns: deadlines.into_iter().flatten().min(),
+            deadline_ns,
             outputs: std::mem::take(&mut machine.base.outputs),
             struck: std::mem::take(&mut machine.base.choices.struck),
             has_children,
+            patient: machine.tcp.patient(deadline_ns),
             last_read: has_ended.then(|| machine.files.last_read()).flatten(),
         }
     }
 
     /// Continues at a later time. Returns false once the process has ended.
-    pub fn step(&mut self, Step { time, trouble, until_heal_ns, inputs }: Step) -> bool {
+    pub fn step(&mut self, Step { time, trouble, until_heal_ns, held, inputs }: Step) -> bool {
+        for (arrived_ns, packet) in held {
+            let time = &mut self.machine.base.time;
+            time.monotonic_ns = time.monotonic_ns.max(arrived_ns);
+            self.machine.take_packet(packet);
+        }
         self.machine.files.trouble = trouble;
         // The time of its calls has brought the node ahead of the engine.
         let ahead_ns = self.machine.base.now().saturating_sub(time.monotonic_ns);

@@ -126,11 +126,11 @@ fn errno(error: DiskError) -> Errno {
 }
 
 impl Files {
-    pub fn mount(Mount { files, trouble, is_ext4 }: Mount, real: &'static dyn RealFiles) -> Files {
+    pub fn mount(Mount { files, trouble, is_ext4 }: Mount<'static>, real: &'static dyn RealFiles) -> Files {
         let (mut inodes, mut names) = (BTreeMap::new(), vec![((ROOT, String::new()), ROOT)]);
         for (id, File { attributes, entries, len, pages }) in (ROOT..).zip(files) {
             names.extend(entries.iter().map(|(name, file)| ((id, name.clone()), *file)));
-            let pages = Pages::new(len, pages.into_iter().map(|(page, bytes)| (page, bytes.into_vec())));
+            let pages = Pages::new(len, pages.into_iter().map(|(page, bytes)| (page, &**bytes)));
             inodes.insert(id, Inode { pages, entries: entries.into_iter().collect(), ..Inode::new(attributes, true) });
         }
         for (name, file) in names {

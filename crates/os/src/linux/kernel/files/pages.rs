@@ -1,5 +1,6 @@
 //! The content of a sparse file, and sets of its pages.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -9,10 +10,13 @@ pub const PAGE_LEN: u64 = 4_096;
 
 const ZEROS: [u8; PAGE_LEN as usize] = [0; PAGE_LEN as usize];
 
+const BLOCK_LEN: usize = 128;
+
 /// The bytes of a file. A page can be short or missing, and zeros stand for the rest.
 #[derive(Default)]
 pub struct Pages {
-    pages: BTreeMap<u64, Vec<u8>>,
+    /// Until its first change, a page stays in the message of the boot.
+    pages: BTreeMap<u64, Cow<'static, [u8]>>,
     len: u64,
 }
 
@@ -36,8 +40,8 @@ fn pieces(bytes: Range<u64>) -> impl Iterator<Item = (u64, Range<usize>)> {
 }
 
 impl Pages {
-    pub fn new(len: u64, pages: impl Iterator<Item = (u64, Vec<u8>)>) -> Pages {
-        Pages { pages: pages.collect(), len }
+    pub fn new(len: u64, pages: impl Iterator<Item = (u64, &'static [u8])>) -> Pages {
+        Pages { pages: pages.map(|(page, bytes)| (page, bytes.into())).collect(), len }
     }
 
     pub fn len(&self) -> u64 {
@@ -77,14 +81,20 @@ impl Pages {
     /// The first to the last position in which a page differs from these bytes.
     pub fn difference(&self, page: u64, new: &[u8]) -> Option<Range<usize>> {
         let old = self.pages.get(&page).map_or(&[][..], |bytes| bytes);
-        let differs = |at: &usize| new[*at] != old.get(*at).copied().unwrap_or(0);
-        Some((0..new.len()).find(differs)?..(0..new.len()).rfind(differs)? + 1)
+        let mut padded = ZEROS;
+        padded[..old.len()].copy_from_slice(old);
+        // Most of a page is equal, and a comparison of blocks is much faster than one of bytes.
+        let blocks = || new.chunks(BLOCK_LEN).zip(padded[..new.len()].chunks(BLOCK_LEN));
+        let (first, last) = (blocks().position(|(a, b)| a != b)?, blocks().rposition(|(a, b)| a != b)?);
+        let changed = first * BLOCK_LEN..new.len().min((last + 1) * BLOCK_LEN);
+        let differs = |at: &usize| new[*at] != padded[*at];
+        Some(changed.clone().find(differs)?..changed.clone().rfind(differs)? + 1)
     }
 
     pub fn write(&mut self, at: u64, mut bytes: &[u8]) {
         let end = at + bytes.len() as u64;
         for (page, within) in pieces(at..end) {
-            let (page, piece) = (self.pages.entry(page).or_default(), bytes.split_off(..within.len()));
+            let (page, piece) = (self.pages.entry(page).or_default().to_mut(), bytes.split_off(..within.len()));
             page.resize(page.len().max(within.end), 0);
             page[within].copy_from_slice(piece.expect("the pieces have the length of the bytes"));
         }
@@ -94,7 +104,7 @@ impl Pages {
     pub fn resize(&mut self, len: u64) {
         self.pages.split_off(&len.div_ceil(PAGE_LEN));
         if let Some(last) = self.pages.get_mut(&(len / PAGE_LEN)) {
-            last.truncate((len % PAGE_LEN) as usize);
+            last.to_mut().truncate((len % PAGE_LEN) as usize);
         }
         self.len = len;
     }
@@ -105,7 +115,7 @@ impl Pages {
         for (page, content) in self.pages.range_mut(pages_of(&bytes)) {
             let within = |at: u64| at.saturating_sub(page * PAGE_LEN).min(content.len() as u64) as usize;
             let within = within(bytes.start)..within(bytes.end);
-            content[within].fill(0);
+            content.to_mut()[within].fill(0);
         }
     }
 

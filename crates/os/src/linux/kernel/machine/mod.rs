@@ -106,7 +106,7 @@ impl Object {
 }
 
 impl Machine {
-    pub fn boot(boot: &mut Boot, real: &'static dyn RealFiles, random: &mut Random) -> Machine {
+    pub fn boot(boot: &mut Boot<'static>, real: &'static dyn RealFiles, random: &mut Random) -> Machine {
         let host = Host(boot.hosts.first().expect("the first host is the node itself").1);
         let boot_id = u128::from(random.draw()) << 64 | u128::from(random.draw());
         let Remains { mut tcp, last_id, boot_id } = match &boot.remains {

@@ -15,6 +15,7 @@ use crate::linux::kernel::base::events::{ANY, BROKEN, READABLE};
 use crate::linux::kernel::base::{Base, Errno, Id, Random, SECOND_NS};
 use crate::linux::kernel::options::{BIND_NO_PORT, DEFER_ACCEPT_S};
 use crate::linux::kernel::socket::{Shut, queue_max};
+use crate::message::Patient;
 use crate::packet::{Connection, Content, Packet, Segment, host_of};
 
 /// The time for which a closed socket waits for the peer's FIN, and that of TIME-WAIT.
@@ -43,6 +44,8 @@ pub struct Connections {
     lingering: VecDeque<(u64, Id)>,
     /// The sockets that may owe an acknowledgement.
     owing: Vec<Id>,
+    /// The sockets that may be [patient](Tcp::is_patient).
+    patient: Vec<Id>,
 }
 
 impl Connections {
@@ -60,6 +63,7 @@ impl Connections {
             timers: BTreeSet::new(),
             lingering: VecDeque::new(),
             owing: Vec::new(),
+            patient: Vec::new(),
         }
     }
 
@@ -118,6 +122,9 @@ impl Connections {
         if due != tcp.due {
             std::mem::replace(&mut tcp.due, due).into_iter().for_each(|before| _ = self.timers.remove(&(before, id)));
             self.timers.extend(due.map(|due| (due, id)));
+        }
+        if tcp.is_patient() && !self.patient.contains(&id) {
+            self.patient.push(id);
         }
         if tcp.state == State::Closed && tcp.is_orphan {
             self.ports.release(id, &mut tcp.endpoint);
@@ -466,6 +473,17 @@ impl Connections {
                 .into_iter()
                 .for_each(|it| it.acknowledge(base));
         }
+    }
+
+    /// Returns the connections whose acknowledgements can wait, because they would not even change the deadline of the node.
+    pub fn patient(&mut self, deadline: Option<u64>) -> Patient {
+        let mut sides = Vec::new();
+        self.patient.retain(|id| {
+            let Some(tcp) = self.sockets.get(id).filter(|tcp| tcp.is_patient()) else { return false };
+            sides.extend(tcp.transport.as_ref().filter(|_| tcp.due > deadline).map(|transport| transport.side));
+            true
+        });
+        Patient(sides)
     }
 
     pub fn deadline(&self) -> Option<u64> {

@@ -122,6 +122,12 @@ impl Tcp {
         }
     }
 
+    /// Whether an acknowledgement is due that would wake nobody, and send nothing.
+    pub fn is_patient(&self) -> bool {
+        let is_open = matches!(self.state, State::Established | State::CloseWait);
+        is_open && !self.was_full && self.transport.as_ref().is_some_and(Transport::is_only_unacknowledged)
+    }
+
     /// A full window counts, even if `SO_RCVLOWAT` asks for more.
     pub fn is_readable(&self) -> bool {
         self.received.len() >= (self.options().number(LOW_WATER) as usize).min(window(self.options()) as usize / 2)

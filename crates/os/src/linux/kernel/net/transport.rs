@@ -129,6 +129,11 @@ impl Transport {
         self.sent.is_empty() && self.unsent.is_empty() && !self.finishes
     }
 
+    /// Whether segments wait for their first acknowledgement, and nothing waits behind them.
+    pub fn is_only_unacknowledged(&self) -> bool {
+        !self.sent.is_empty() && self.attempts == 0 && self.unsent.is_empty() && !self.finishes
+    }
+
     /// Whether a segment belongs to this connection, and not to one that another boot of the peer has accepted or refused.
     pub fn owns(&self, segment: &Segment) -> bool {
         self.acceptor == 0 || segment.acceptor == self.acceptor || matches!(segment.content, Content::Open { .. })
