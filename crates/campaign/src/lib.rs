@@ -78,7 +78,7 @@
 //! | `SIM_EXPORT_DISK=path` | writes the files that each restart in the run of `SIM_SEED` or `SIM_CASE` has found |
 //! | `SIM_SEEDS=1000` | number of fresh seeds for each test; 200 by default |
 //! | `SIM_SHRINK=300` | time for shrinking a failure, in seconds; by default 10, and up to 60 for a slow program. With it, stored failures are shrunk too. 0 turns shrinking off |
-//! | `SIM_JOBS=4` | number of threads for each `check()`; by default 1 for the seeds, because test runners are already parallel, and all cores for shrinking |
+//! | `SIM_JOBS=4` | number of threads for each `check()`; by default 1 for the seeds, more for a slow hosted program while cores are idle, and all cores for shrinking |
 //! | `SIM_BASE=…` | source of the fresh seeds: a number or a commit hash; random by default |
 //! | `SIM_PERSIST=0` | writes new cases to `target/sim/cases` and not to the corpus; this is the default if `CI` is set |
 //! | `SIM_DIR=path` | folder of the corpus; by default `sim-seeds` beside the nearest `Cargo.lock` |

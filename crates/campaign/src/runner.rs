@@ -6,15 +6,15 @@
 //! A guided campaign runs in generations. The cases of a generation follow from the archive as it was at its beginning.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::thread;
 use std::time::Duration;
+use std::{fmt, iter, thread};
 
 use sim::{Case, Expansion, RunOptions};
 
+use crate::environment::cores::Cores;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Base, Watchdog};
 use crate::report::{HarnessError, Report, Run, Sample, ShardReport};
@@ -22,6 +22,9 @@ use crate::run::archive::{Archive, Explored, GENERATION};
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::{HealthCheck, Scenario};
 use crate::sorting::sort_by_key;
+
+/// The idle cores that a campaign takes after one seed. A thread without a seed returns its core at once, so this also ends the loop.
+const HELPERS_PER_SEED: usize = 4;
 
 /// The settings of a campaign for one scenario.
 #[derive(Clone, Debug)]
@@ -122,10 +125,11 @@ impl Campaign {
         stop: &AtomicBool,
         progress: &(dyn Fn(&Report) + Sync),
     ) -> Report {
-        self.run_until(scenario, watchdog, stop, progress, &|_| false)
+        self.run_until(scenario, watchdog, stop, progress, &|_| false, None)
     }
 
-    /// Runs like [`run`](Self::run), and also ends with the first seed after which the report `is_enough`.
+    /// Runs like [`run`](Self::run), and also ends with the first seed after which the report `is_enough`. A campaign with one job
+    /// also uses the idle ones of `cores`.
     pub(crate) fn run_until(
         &self,
         scenario: &Scenario,
@@ -133,6 +137,7 @@ impl Campaign {
         stop: &AtomicBool,
         progress: &(dyn Fn(&Report) + Sync),
         is_enough: &(dyn Fn(&Report) -> bool + Sync),
+        cores: Option<&Cores>,
     ) -> Report {
         let is_enough =
             |report: &Report| self.events.is_some_and(|events| report.events >= events) || is_enough(report);
@@ -151,7 +156,7 @@ impl Campaign {
         let mut archive = Archive::default();
         loop {
             Worker { campaign: self, runs, archive: &archive, stop, started: &started, shared: &shared }
-                .run_generation(progress);
+                .run_generation(cores, progress);
             let shared = shared.get_mut().unwrap_or_else(PoisonError::into_inner);
             // The generation is incomplete, so a limit or a failure has ended the campaign.
             if shared.next < shared.end {
@@ -250,30 +255,30 @@ struct Worker<'a, 'b> {
 
 impl<'b> Worker<'_, 'b> {
     /// Runs the current generation on all threads.
-    fn run_generation(&self, progress: &(dyn Fn(&Report) + Sync)) {
-        match self.campaign.jobs.get() {
+    fn run_generation(&self, cores: Option<&Cores>, progress: &(dyn Fn(&Report) + Sync)) {
+        thread::scope(|scope| match self.campaign.jobs.get() {
             // Test runners capture output by thread, so a single job stays on the caller's thread.
-            1 => self.work(progress),
-            jobs => thread::scope(|scope| {
-                for _ in 0..jobs {
-                    scope.spawn(|| self.work(progress));
-                }
-            }),
-        }
-    }
-
-    fn work(&self, progress: &(dyn Fn(&Report) + Sync)) {
-        while let Some((position, index)) = self.next() {
-            let seed = self.campaign.base.seed(index);
-            match self.campaign.run_seed(self.runs, self.archive, index) {
-                Ok(run) => self.finish(position, Ok(run), progress),
-                Err(error) => {
-                    let (scenario, reason) = (self.runs.scenario.name().to_owned(), error.to_string());
-                    let error = HarnessError { scenario, seed, reason };
-                    self.finish(position, Err(error), progress);
+            1 => {
+                while self.run_next(progress) {
+                    let idle = || cores?.take_idle(self.started.elapsed());
+                    for core in iter::from_fn(idle).take(HELPERS_PER_SEED) {
+                        scope.spawn(move || while !core.is_wanted() && self.run_next(progress) {});
+                    }
                 }
             }
-        }
+            jobs => (0..jobs).for_each(|_| _ = scope.spawn(|| while self.run_next(progress) {})),
+        });
+    }
+
+    /// Returns false if the campaign is over.
+    fn run_next(&self, progress: &(dyn Fn(&Report) + Sync)) -> bool {
+        let Some((position, index)) = self.next() else { return false };
+        let run = self.campaign.run_seed(self.runs, self.archive, index).map_err(|error| {
+            let (scenario, seed) = (self.runs.scenario.name().to_owned(), self.campaign.base.seed(index));
+            HarnessError { scenario, seed, reason: error.to_string() }
+        });
+        self.finish(position, run, progress);
+        true
     }
 
     fn shared(&self) -> MutexGuard<'_, Shared<'b>> {
@@ -329,5 +334,43 @@ impl Shared<'_> {
             }
             self.folded += 1;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::environment::STEP_LIMIT;
+
+    struct Silence;
+
+    #[derive(Clone, Debug, Hash)]
+    struct Nothing;
+
+    impl sim::Payload for Nothing {}
+
+    impl sim::Protocol for Silence {
+        type Message = Nothing;
+        type Fact = sim::NoFact;
+        type Operation = ();
+        type Reply = ();
+    }
+
+    #[test]
+    fn idle_cores_are_used_and_change_no_result() {
+        let scenario = crate::scenario::<sim::Idle<Silence>>("silence").build();
+        let run = |count: usize| {
+            let (cores, were_all_used) = (Cores::new(count, Duration::ZERO), AtomicBool::new(false));
+            let _own = cores.take();
+            let watch =
+                |_: &Report| _ = were_all_used.fetch_or(cores.take_idle(Duration::ZERO).is_none(), Ordering::Relaxed);
+            let (watchdog, stop) = (Watchdog::new(STEP_LIMIT), AtomicBool::new(false));
+            let campaign = Campaign::new(Base::parse("1").expect("a number"), 100);
+            let report = campaign.run_until(&scenario, &watchdog, &stop, &watch, &|it| it.seeds >= 60, Some(&cores));
+            (report.seeds, report.events, report.digest, were_all_used.into_inner())
+        };
+        let alone = run(1);
+        assert_eq!((alone.0, alone.3), (60, true));
+        assert_eq!(run(2), alone);
     }
 }

@@ -12,7 +12,8 @@ use std::{env, io, panic, thread};
 use sim::{Checks, End, Expansion, Process, Seed, Survival};
 
 use self::printer::Test;
-use crate::environment::settings::export_folder;
+use crate::environment::cores::Cores;
+use crate::environment::settings::{ShrinkVariables, export_folder};
 use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog, has_seed_count};
 use crate::export::{Export, ExportError};
 use crate::pipeline::previous::Previous;
@@ -104,7 +105,11 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
     Error::if_oversize(scenario)?;
     let test = &Test { scenario, place, package: env::var("CARGO_PKG_NAME").ok(), name };
     let base = settings.base.unwrap_or_else(Base::from_os);
+    let _own_core = Cores::of_process().take();
+    // A state machine may read thread-locals of its test, or share statics with another run. A hosted program has its own processes.
+    let is_hosted = scenario.spec().knobs.iter().any(|knob| knob.name == sim::THREAD_SCHEDULE);
     let pipeline = &Pipeline {
+        idle_cores: (is_hosted && ShrinkVariables::from_env().jobs.is_none()).then(Cores::of_process),
         rules: Rules::Test { shrinks_stored: settings.shrink.is_some(), seeks_goals: !has_seed_count() },
         printer: test,
         place,

@@ -7,9 +7,11 @@
 //! | `hint`, `cargo` | the command that replays a case, and the options of cargo for it |
 //! | `place`, `file` | the folder of the corpus, and atomic writes |
 //! | `wall`, `watchdog` | wall time, and the detection of endless calls; neither changes the result of a run |
+//! | `cores` | the idle cores of the process |
 //! | `debugger` | whether a debugger is attached, and how to start one |
 
 pub(crate) mod cargo;
+pub(crate) mod cores;
 pub(crate) mod debugger;
 pub mod file;
 mod hint;

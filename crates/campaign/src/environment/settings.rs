@@ -20,7 +20,7 @@ pub struct Settings {
     /// `SIM_SEEDS`: the number of fresh seeds.
     pub seeds: u64,
     /// `SIM_JOBS`: the number of threads for the seeds of each `check()`. The default is 1, because test runners already
-    /// run tests in parallel. Without the variable, shrinking uses all cores.
+    /// run tests in parallel. Without the variable, a slow hosted program also uses idle cores, and shrinking all cores.
     pub jobs: NonZeroUsize,
     /// `SIM_SHRINK`: the time for shrinking a failure, in seconds. Without it, the case of a stored failure stays as it is.
     /// The value 0 turns shrinking off, and is `None` here.

@@ -36,6 +36,7 @@ pub(crate) use self::problem::{Cause, Problem};
 use self::shards::Shards;
 pub(crate) use self::stored::StoredResult;
 pub(crate) use self::warning::Warning;
+use crate::environment::cores::Cores;
 use crate::environment::{Place, Watchdog};
 use crate::report::{Failed, HarnessError, Report};
 use crate::run::Runs;
@@ -53,6 +54,8 @@ pub(crate) struct Pipeline<'a> {
     pub(crate) stop: &'a AtomicBool,
     /// All scenarios share its time. Its other limits hold for each of them.
     pub(crate) campaign: Campaign,
+    /// The cores of which a slow campaign may take the idle ones.
+    pub(crate) idle_cores: Option<&'a Cores>,
     /// The folder for new cases.
     pub(crate) directory: PathBuf,
     /// The finder that new cases record.
@@ -203,9 +206,9 @@ impl Pipeline<'_> {
                             || report.symptoms().any(|it| it.is_vacuous()))
                 };
                 let longer = Campaign { seeds: Some(CoverageGoal::NEEDS_SEEDS), ..campaign };
-                longer.run_until(scenario, self.watchdog, self.stop, &show, &is_enough)
+                longer.run_until(scenario, self.watchdog, self.stop, &show, &is_enough, self.idle_cores)
             }
-            _ => campaign.run(scenario, self.watchdog, self.stop, &show),
+            _ => campaign.run_until(scenario, self.watchdog, self.stop, &show, &|_| false, self.idle_cores),
         }
     }
 

@@ -117,6 +117,7 @@ impl Context<'_> {
         let shrink_time = ShrinkLimits::of(campaign.jobs, handling.shrink_time);
         let pipeline = Pipeline {
             rules: Rules::Command { deny_miss: definition.deny_miss },
+            idle_cores: None,
             printer: &terminal,
             place,
             watchdog,
