@@ -71,9 +71,9 @@ impl Process for Hosted {
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, io: &mut Io<'_, Vocabulary>) {
-        let packet = wire::incoming(from, self.own, packet);
-        if self.patient.can_wait(&packet) && self.wakes_at.is_some_and(|time| time > io.now()) {
-            self.held.push((self.clocks(io).monotonic_ns, packet));
+        let (packet, now_ns) = (wire::incoming(from, self.own, packet), self.clocks(io).monotonic_ns);
+        if self.patient.can_wait(&packet, now_ns) {
+            self.held.push((now_ns, packet));
             self.supervise(io);
         } else {
             self.run(Some(Input::Packet(packet)), io);

@@ -17,7 +17,7 @@ use sim::{Case, Expansion, RunOptions};
 use crate::environment::cores::Cores;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Base, Watchdog};
-use crate::report::{HarnessError, Report, Run, Sample, ShardReport};
+use crate::report::{Failed, HarnessError, Report, Run, Sample, ShardReport};
 use crate::run::archive::{Archive, Explored, GENERATION};
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::{HealthCheck, Scenario};
@@ -139,8 +139,7 @@ impl Campaign {
         is_enough: &(dyn Fn(&Report) -> bool + Sync),
         cores: Option<&Cores>,
     ) -> Report {
-        let is_enough =
-            |report: &Report| self.events.is_some_and(|events| report.events >= events) || is_enough(report);
+        let ends = |report: &Report| self.events.is_some_and(|events| report.events >= events) || is_enough(report);
         let mut shared = Mutex::new(Shared {
             next: 0,
             end: if self.guided { GENERATION } else { u64::MAX },
@@ -148,15 +147,16 @@ impl Campaign {
             folded: 0,
             failed_at: None,
             waiting: BTreeMap::new(),
-            is_enough: &is_enough,
+            is_enough: &ends,
             report: self.empty_report(scenario),
         });
         let runs = Runs { scenario, watchdog };
         let started = Stopwatch::start();
-        let mut archive = Archive::default();
+        let (mut archive, mut has_had_help) = (Archive::default(), false);
         loop {
-            Worker { campaign: self, runs, archive: &archive, stop, started: &started, shared: &shared }
-                .run_generation(cores, progress);
+            has_had_help |=
+                Worker { campaign: self, runs, archive: &archive, stop, started: &started, shared: &shared }
+                    .run_generation(cores, progress);
             let shared = shared.get_mut().unwrap_or_else(PoisonError::into_inner);
             // The generation is incomplete, so a limit or a failure has ended the campaign.
             if shared.next < shared.end {
@@ -167,6 +167,14 @@ impl Campaign {
         }
         let shared = shared.into_inner().unwrap_or_else(PoisonError::into_inner);
         let mut report = shared.report;
+        // A checker may read a thread-local of its test, or share a static with another run.
+        let repeats = |failed: &Failed| {
+            self.run_seed(runs, &archive, failed.index)
+                .is_ok_and(|run| run.failure.is_some_and(|it| it.digest == failed.failure.digest))
+        };
+        if has_had_help && (report.error.is_some() || !report.failures.iter().all(repeats)) {
+            return self.run_until(scenario, watchdog, stop, progress, is_enough, None);
+        }
         report.wall_time = started.elapsed();
         report
     }
@@ -254,20 +262,23 @@ struct Worker<'a, 'b> {
 }
 
 impl<'b> Worker<'_, 'b> {
-    /// Runs the current generation on all threads.
-    fn run_generation(&self, cores: Option<&Cores>, progress: &(dyn Fn(&Report) + Sync)) {
+    /// Runs the current generation on all threads. Returns whether it has taken idle cores.
+    fn run_generation(&self, cores: Option<&Cores>, progress: &(dyn Fn(&Report) + Sync)) -> bool {
+        let mut has_had_help = false;
         thread::scope(|scope| match self.campaign.jobs.get() {
             // Test runners capture output by thread, so a single job stays on the caller's thread.
             1 => {
                 while self.run_next(progress) {
                     let idle = || cores?.take_idle(self.started.elapsed());
                     for core in iter::from_fn(idle).take(HELPERS_PER_SEED) {
+                        has_had_help = true;
                         scope.spawn(move || while !core.is_wanted() && self.run_next(progress) {});
                     }
                 }
             }
             jobs => (0..jobs).for_each(|_| _ = scope.spawn(|| while self.run_next(progress) {})),
         });
+        has_had_help
     }
 
     /// Returns false if the campaign is over.
@@ -339,6 +350,8 @@ impl Shared<'_> {
 
 #[cfg(test)]
 mod tests {
+    use std::cell::Cell;
+
     use super::*;
     use crate::environment::STEP_LIMIT;
 
@@ -354,6 +367,31 @@ mod tests {
         type Fact = sim::NoFact;
         type Operation = ();
         type Reply = ();
+    }
+
+    thread_local! {
+        static IS_TEST: Cell<bool> = const { Cell::new(false) };
+    }
+
+    #[derive(Clone)]
+    struct NeedsItsThread;
+
+    impl sim::Checker<Silence> for NeedsItsThread {
+        fn observe(&mut self, _: &sim::Observed<'_, Silence>) -> sim::Judgement {
+            assert!(IS_TEST.get());
+            sim::Judgement::Irrelevant
+        }
+    }
+
+    #[test]
+    fn failure_that_needs_another_thread_does_not_count() {
+        IS_TEST.set(true);
+        let scenario = crate::scenario::<sim::Idle<Silence>>("silence").checker("thread", NeedsItsThread).build();
+        let (cores, watchdog) = (Cores::new(4, Duration::ZERO), Watchdog::new(STEP_LIMIT));
+        let campaign = Campaign::new(Base::parse("1").expect("a number"), 500);
+        let report =
+            campaign.run_until(&scenario, &watchdog, &AtomicBool::new(false), &|_| {}, &|_| false, Some(&cores));
+        assert_eq!((report.seeds, report.failures.len(), report.error), (500, 0, None));
     }
 
     #[test]

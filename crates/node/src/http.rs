@@ -91,7 +91,9 @@ impl Api {
 
     /// Sets or removes a key. The store compares only values, so preconditions need a read and a compare-and-swap.
     async fn write(&self, Path((partition, key)): Key, uri: &Uri, headers: &HeaderMap, new: Option<String>) -> Answer {
-        let (Condition { expect }, preconditions) = (parameters(uri)?, preconditions(headers)?);
+        let Condition { expect } = parameters(uri)?;
+        let preconditions =
+            Preconditions::of_write(headers).map_err(|reason| refusal(StatusCode::BAD_REQUEST, reason))?;
         if preconditions.is_empty() {
             let expect = expect.map(|old| (key.clone(), Some(old))).into_iter().collect();
             return respond(self.run(&partition, Action::Write(Batch { expect, set: [(key, new)].into() })).await?);
@@ -139,7 +141,7 @@ async fn timed(State(api): State<Api>, request: Request, next: Next) -> Response
 
 /// Handles the preconditions for all resources but keys. They have no entity tags, and no compare-and-swap covers them as a whole.
 async fn untagged(request: Request, next: Next) -> Answer {
-    let preconditions = preconditions(request.headers())?;
+    let preconditions = Preconditions::of_read(request.headers());
     if !preconditions.is_empty() && !request.method().is_safe() {
         let reason = "expected If-Match and If-None-Match only for a key; a batch has `expect`";
         return Err(refusal(StatusCode::BAD_REQUEST, reason));
@@ -148,7 +150,7 @@ async fn untagged(request: Request, next: Next) -> Answer {
 }
 
 async fn get(api: State<Api>, Path((partition, key)): Key, uri: Uri, headers: HeaderMap) -> Answer {
-    let (NoParameters {}, preconditions) = (parameters(&uri)?, preconditions(&headers)?);
+    let (NoParameters {}, preconditions) = (parameters(&uri)?, Preconditions::of_read(&headers));
     let Some(value) = api.value(&partition, &key).await? else { return respond(Output::Value(None)) };
     let tag = tag(&value);
     let response = conditional(value.into_response(), preconditions.check(Current::Tagged(&tag)))?;
@@ -240,10 +242,6 @@ fn conditional(response: Response, verdict: Result<(), Unmet>) -> Answer {
 fn failed(unmet: Unmet) -> Refusal {
     let name = if unmet == Unmet::IfMatch { "If-Match" } else { "If-None-Match" };
     refusal(StatusCode::PRECONDITION_FAILED, format!("the condition of {name} is false; nothing was written"))
-}
-
-fn preconditions(headers: &HeaderMap) -> Answer<Preconditions> {
-    Preconditions::read(headers).map_err(|reason| refusal(StatusCode::BAD_REQUEST, reason))
 }
 
 fn parameters<T: DeserializeOwned>(uri: &Uri) -> Answer<T> {

@@ -40,8 +40,14 @@ enum Tags {
 
 impl Preconditions {
     /// Returns one line for a malformed header. Ignoring it would turn a conditional write into a plain one.
-    pub(crate) fn read(headers: &HeaderMap) -> Result<Self, String> {
+    pub(crate) fn of_write(headers: &HeaderMap) -> Result<Self, String> {
         Ok(Self { if_match: Tags::read(headers, &IF_MATCH)?, if_none_match: Tags::read(headers, &IF_NONE_MATCH)? })
+    }
+
+    /// A malformed header matches nothing.
+    pub(crate) fn of_read(headers: &HeaderMap) -> Self {
+        let tags = |name| Tags::read(headers, &name).unwrap_or(Some(Tags::Listed(Vec::new())));
+        Self { if_match: tags(IF_MATCH), if_none_match: tags(IF_NONE_MATCH) }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -77,7 +83,7 @@ impl Tags {
     }
 }
 
-/// Splits a list of at least one tag. A tag can contain commas, and the list can have empty elements.
+/// Splits a list. A tag can contain commas, and the list can have empty elements.
 fn list(mut text: &[u8]) -> Option<Vec<Vec<u8>>> {
     let mut tags = Vec::new();
     loop {
@@ -89,7 +95,7 @@ fn list(mut text: &[u8]) -> Option<Vec<Vec<u8>>> {
             text = rest.trim_ascii_start();
         }
         if text.is_empty() {
-            return (!tags.is_empty()).then_some(tags);
+            return Some(tags);
         }
         text = text.strip_prefix(b",")?;
     }

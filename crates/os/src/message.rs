@@ -131,13 +131,19 @@ pub struct Pause {
 
 /// The sides of connections on which a bare acknowledgement would only stop or delay a timer, and not the next one of the node.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Patient(pub Vec<(Connection, bool)>);
+pub struct Patient {
+    /// The sides.
+    pub sides: Vec<(Connection, bool)>,
+    /// The monotonic time from which any step could let a thread run.
+    pub until_ns: u64,
+}
 
 impl Patient {
-    /// Whether a packet needs no step of its own.
-    pub fn can_wait(&self, packet: &Packet) -> bool {
-        matches!(packet, Packet::Segment(_, Segment { connection, from_opener, number: 0, content: Content::Nothing, .. })
-            if self.0.contains(&(*connection, !from_opener)))
+    /// Whether a packet that arrives at this time needs no step of its own.
+    pub fn can_wait(&self, packet: &Packet, now_ns: u64) -> bool {
+        now_ns < self.until_ns
+            && matches!(packet, Packet::Segment(_, Segment { connection, from_opener, number: 0, content: Content::Nothing, .. })
+            if self.sides.contains(&(*connection, !from_opener)))
     }
 }
 

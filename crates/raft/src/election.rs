@@ -120,11 +120,11 @@ impl Raft {
         leader.contact_deadline = now.saturating_add(self.config.election_timeout_min);
     }
 
-    /// Steps down if the leader's disk holds back committed entries, and has completed no write for the shortest election timeout.
+    /// Steps down if the leader's disk holds back committed entries, and has completed no write for about the shortest election timeout.
     /// Its heartbeats would prevent an election, and it can answer no client.
     ///
-    /// The followers alone have committed these entries, so they can elect one of them. A leader that the quorum needs stays: with
-    /// equally slow disks, no other one would do better.
+    /// The followers alone have committed these entries, so they can elect one of them. Otherwise the leader stays: the
+    /// others may be no quorum, or have equally slow disks.
     pub(crate) fn check_disk(&mut self, now: Duration, effects: &mut Effects) {
         let State::Leader(leader) = &mut self.state else {
             return;

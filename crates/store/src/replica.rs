@@ -169,14 +169,19 @@ impl Replica {
         }
     }
 
-    /// Transfers the leadership, because the node stops. Returns whether it leads, and another voter can.
-    pub(crate) fn resign(&mut self, placement: &Placement, out: &mut Outbox) -> bool {
-        let target = placement.groups.get(&self.group).map_or(&[][..], |assignment| &assignment.target);
-        let Some(to) = steering::heir(&self.raft, target) else { return false };
-        if let Some(Outcome::Transferring { to }) = self.step(Input::Transfer { request: AT_ONCE, to }, out) {
+    /// Whether this replica leads, and another one could.
+    pub(crate) fn can_resign(&self) -> bool {
+        steering::has_heir(&self.raft)
+    }
+
+    /// Transfers the leadership to a follower that is ready for it, because the node stops.
+    pub(crate) fn resign(&mut self, to: ReplicaId, out: &mut Outbox) {
+        let to = to.into();
+        if self.raft.followers().any(|follower| follower.id == to && steering::is_ready(&self.raft, &follower))
+            && let Some(Outcome::Transferring { to }) = self.step(Input::Transfer { request: AT_ONCE, to }, out)
+        {
             self.heir = Some(ReplicaId::from(to).node);
         }
-        true
     }
 
     pub(crate) fn receive(&mut self, from: ReplicaId, message: raft::Message, out: &mut Outbox) {

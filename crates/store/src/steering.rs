@@ -41,23 +41,22 @@ pub(crate) fn successor(raft: &Raft, target: &[NodeId]) -> Option<raft::NodeId> 
     let mut preferred = target.iter().take_while(|node| **node != node_of(raft.id()));
     preferred.find_map(|node| {
         let follower = raft.followers().find(|follower| node_of(follower.id) == *node)?;
-        (may_lead(raft, &follower) && is_close(raft, &follower)).then_some(follower.id)
+        is_ready(raft, &follower).then_some(follower.id)
     })
 }
 
-/// Returns the voter that takes over from a leader that stops. One that is ready comes first, and then the ring decides.
-pub(crate) fn heir(raft: &Raft, target: &[NodeId]) -> Option<raft::NodeId> {
-    let place = |id| target.iter().take_while(|node| **node != ReplicaId::from(id).node).count();
-    let voters = raft.followers().filter(|follower| may_lead(raft, follower));
-    voters.min_by_key(|follower| (!is_close(raft, follower), place(follower.id))).map(|follower| follower.id)
+/// Whether any follower could take over.
+pub(crate) fn has_heir(raft: &Raft) -> bool {
+    raft.followers().any(|follower| may_lead(raft, &follower))
+}
+
+/// Whether this follower could take over now.
+pub(crate) fn is_ready(raft: &Raft, follower: &FollowerStatus) -> bool {
+    may_lead(raft, follower) && follower.progress.mode() == Mode::Replicate && lag(raft, follower) <= SUCCESSOR_LAG_MAX
 }
 
 fn may_lead(raft: &Raft, follower: &FollowerStatus) -> bool {
     follower.is_responsive && raft.members().voters().contains(&follower.id)
-}
-
-fn is_close(raft: &Raft, follower: &FollowerStatus) -> bool {
-    follower.progress.mode() == Mode::Replicate && lag(raft, follower) <= SUCCESSOR_LAG_MAX
 }
 
 /// Returns the number of committed entries that a follower has not acknowledged.

@@ -115,7 +115,7 @@ impl Store {
     /// Go on with all inputs while the node [`is_preparing_stop`](Self::is_preparing_stop), and then drop it.
     pub fn prepare_stop(&mut self) {
         if self.leave_ticks.is_none() {
-            self.leave_ticks = Some(if self.transfer_leaderships() { Config::ELECTION_TICKS } else { 0 });
+            self.leave_ticks = Some(if self.can_resign() { Config::ELECTION_TICKS } else { 0 });
         }
     }
 
@@ -180,20 +180,15 @@ impl Store {
         }
         if let Some(left) = self.leave_ticks.map(|left| left.saturating_sub(1)) {
             // For one more tick, the node sends its votes, and redirects clients to the new leaders.
-            self.leave_ticks = Some(if self.transfer_leaderships() { left } else { left.min(1) });
+            self.leave_ticks = Some(if self.can_resign() { left } else { left.min(1) });
         }
         self.say_hello();
         self.detect_silence();
         self.shorten_journal();
     }
 
-    /// Returns whether there are any that other nodes can take.
-    fn transfer_leaderships(&mut self) -> bool {
-        let mut has_any = false;
-        for replica in self.replicas.values_mut() {
-            has_any |= replica.resign(&self.placement, &mut self.out);
-        }
-        has_any
+    fn can_resign(&self) -> bool {
+        self.replicas.values().any(Replica::can_resign)
     }
 
     fn on_packet(&mut self, from: NodeId, packet: Packet) {
@@ -217,7 +212,12 @@ impl Store {
             } if self.leave_ticks.is_some() => {}
             Message::Raft { group, from, to, message } => {
                 if let Some(replica) = self.replicas.get_mut(&group).filter(|replica| replica.id() == to) {
+                    // The first follower to answer is alive. One that has just stopped still counts as responsive.
+                    let resigns = self.leave_ticks.is_some() && matches!(message.body, Body::AppendAccepted { .. });
                     replica.receive(from, message, &mut self.out);
+                    if resigns {
+                        replica.resign(from, &mut self.out);
+                    }
                 }
             }
             Message::Hello { profile, unanswered_ticks } => self.on_hello(sender, disk, profile, unanswered_ticks),

@@ -61,7 +61,8 @@ async fn write_takes_effect_only_if_its_preconditions_hold() {
         ("If-None-Match: \"other\"", 204, 204),
         ("If-Match: *\nIf-None-Match: RED", 412, 412),
         ("If-Match: red", 400, 400),
-        ("If-Match:", 400, 400),
+        ("If-Match:", 412, 412),
+        ("If-None-Match:", 204, 204),
         ("If-None-Match: *, RED", 400, 400),
         ("If-None-Match: \"open", 400, 400),
         ("If-None-Match: \"one\" \"two\"", 400, 400),
@@ -88,6 +89,7 @@ async fn reads_and_other_resources_obey_or_refuse_preconditions() {
     for (method, path, headers, body, status) in [
         ("GET", APPLE, "If-None-Match: RED", "", 304),
         ("GET", APPLE, "If-None-Match: \"other\"", "", 200),
+        ("GET", APPLE, "If-None-Match: malformed", "", 200),
         ("GET", APPLE, "If-Match: \"other\"", "", 412),
         ("GET", "/kv/fruit/pear", "If-Match: *", "", 404),
         ("GET", "/kv/fruit", "If-None-Match: RED", "", 200),

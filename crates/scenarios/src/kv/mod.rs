@@ -98,7 +98,10 @@ pub fn leases() -> Builder<Node, Client, impl Checks<Kv>, DurableMajority> {
         .knob("lease_drift_ppm", DRIFT_PPM..=DRIFT_PPM)
         .knob("check_quorum", 1..=1)
         .knob("logged_reads", 0..=0)
-        .arrange(without_stopped_clocks)
+        .arrange(|case| {
+            crate::replicated::stall_for_good(case);
+            without_stopped_clocks(case);
+        })
         .checker("lease_exclusive", LeaseExclusive::default())
 }
 

@@ -5,8 +5,8 @@ mod cluster;
 use std::collections::BTreeMap;
 
 use store::{
-    Action, Client, ClientId, Config, Effect, GroupId, NodeId, Notice, Operation, Output, RecoveryError,
-    SessionExpired, Store,
+    Action, Client, ClientId, Config, Effect, GroupId, NodeId, Notice, Operation, Output, Placement, Profile,
+    RecoveryError, SessionExpired, Store,
 };
 
 use crate::cluster::{Cluster, config};
@@ -165,7 +165,7 @@ fn stopping_node_hands_over_at_once_and_gets_nothing_back() {
     ticks_for_writes(&mut cluster);
     assert!(leaderships(&cluster, 2) > 0);
     cluster.stores.get_mut(&NodeId(2)).expect("a founder").prepare_stop();
-    cluster.settle();
+    cluster.tick(1);
     assert_eq!(leaderships(&cluster, 1) + leaderships(&cluster, 3), 13, "the ranges and the directory");
     assert_eq!(ticks_for_writes(&mut cluster), 0, "the node redirects its clients");
     cluster.tick(2);
@@ -175,6 +175,19 @@ fn stopping_node_hands_over_at_once_and_gets_nothing_back() {
         assert_eq!(ticks_for_writes(&mut cluster), 0, "a transfer to the stopped node would block the writes");
         cluster.tick(1);
     }
+}
+
+#[test]
+fn stopping_node_does_not_choose_one_that_has_just_stopped() {
+    let profile = |node: u16| Profile::in_zone(node.to_string());
+    let founding = Placement::founding((1..=5).map(|node| (NodeId(node), profile(node))).collect(), 5, 40);
+    let founding = founding.expect("the numbers fit");
+    let mut cluster = Cluster::new((1..=5).map(|node| Config::new(NodeId(node), profile(node), founding.clone())));
+    let others = leaderships(&cluster, 2);
+    cluster.stores.remove(&NodeId(2));
+    cluster.stores.get_mut(&NodeId(1)).expect("a founder").prepare_stop();
+    cluster.tick(1);
+    assert_eq!((3..=5).map(|node| leaderships(&cluster, node)).sum::<usize>(), 41 - others);
 }
 
 #[test]

@@ -48,7 +48,7 @@ use self::process::{Descriptor, Process, ProcessId};
 use self::scheduler::Scheduler;
 use crate::choice::Choice;
 use crate::disk::ROOT;
-use crate::message::{Boot, Input, Output, Pause, Step, Stream, Time};
+use crate::message::{Boot, Input, Output, Patient, Pause, Step, Stream, Time};
 
 /// The operating system of one node.
 pub struct Kernel {
@@ -382,6 +382,7 @@ impl Kernel {
         let alarm = self.processes().filter_map(|it| Some(self.machine.base.look_at(it.alarm.next?))).min();
         let deadlines = [self.machine.deadline(), self.deadline(), alarm, is_busy.then(|| self.machine.base.now())];
         let deadline_ns = deadlines.into_iter().flatten().min();
+        let patient = self.patient(deadline_ns);
         let (has_children, machine) = (self.processes().count() > 1, &mut self.machine);
         let (switch_count, switches) = self.scheduler.as_mut().map(Scheduler::take_switches).unwrap_or_default();
         Pause {
@@ -391,8 +392,21 @@ impl Kernel {
             outputs: std::mem::take(&mut machine.base.outputs),
             struck: std::mem::take(&mut machine.base.choices.struck),
             has_children,
-            patient: machine.tcp.patient(deadline_ns),
+            patient,
             last_read: has_ended.then(|| machine.files.last_read()).flatten(),
+        }
+    }
+
+    /// Returns the acknowledgements for which a step would change nothing but a timer. A step can also continue a busy thread, end a
+    /// [nap](Self::nap), or wake a thread that has spun.
+    fn patient(&mut self, deadline_ns: Option<u64>) -> Patient {
+        let (sides, until_ns) =
+            (self.machine.tcp.patient(deadline_ns), deadline_ns.unwrap_or(0).saturating_sub(NAP_MAX_NS));
+        let rests = || self.processes().any(|it| it.threads.any_waits(|wait| wait.on == Awaited::Input));
+        if sides.is_empty() || until_ns <= self.machine.base.now() || rests() {
+            Patient::default()
+        } else {
+            Patient { sides, until_ns }
         }
     }
 

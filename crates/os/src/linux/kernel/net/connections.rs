@@ -15,7 +15,6 @@ use crate::linux::kernel::base::events::{ANY, BROKEN, READABLE};
 use crate::linux::kernel::base::{Base, Errno, Id, Random, SECOND_NS};
 use crate::linux::kernel::options::{BIND_NO_PORT, DEFER_ACCEPT_S};
 use crate::linux::kernel::socket::{Shut, queue_max};
-use crate::message::Patient;
 use crate::packet::{Connection, Content, Packet, Segment, host_of};
 
 /// The time for which a closed socket waits for the peer's FIN, and that of TIME-WAIT.
@@ -476,14 +475,14 @@ impl Connections {
     }
 
     /// Returns the connections whose acknowledgements can wait, because they would not even change the deadline of the node.
-    pub fn patient(&mut self, deadline: Option<u64>) -> Patient {
+    pub fn patient(&mut self, deadline: Option<u64>) -> Vec<Side> {
         let mut sides = Vec::new();
         self.patient.retain(|id| {
             let Some(tcp) = self.sockets.get(id).filter(|tcp| tcp.is_patient()) else { return false };
             sides.extend(tcp.transport.as_ref().filter(|_| tcp.due > deadline).map(|transport| transport.side));
             true
         });
-        Patient(sides)
+        sides
     }
 
     pub fn deadline(&self) -> Option<u64> {
