@@ -39,7 +39,7 @@ pub(crate) struct Replica {
     last_step: Index,
     /// The earliest time for another transfer of the leadership.
     next_transfer: Duration,
-    /// The node to which this one has handed over before its stop.
+    /// The node in whose favour this one has resigned. Clients go there until it knows a leader.
     heir: Option<NodeId>,
     /// The buffer of every step. A step takes it out.
     effects: Option<Box<Effects>>,
@@ -174,7 +174,12 @@ impl Replica {
         steering::has_heir(&self.raft)
     }
 
-    /// Transfers the leadership to a follower that is ready for it, because the node stops.
+    /// Whether the others have committed entries that this node's disk lacks.
+    pub(crate) fn awaits_disk(&self) -> bool {
+        self.raft.commit_index() > self.raft.durable_index()
+    }
+
+    /// Transfers the leadership to a follower, if that one is ready for it.
     pub(crate) fn resign(&mut self, to: ReplicaId, out: &mut Outbox) {
         let to = to.into();
         if self.raft.followers().any(|follower| follower.id == to && steering::is_ready(&self.raft, &follower))
@@ -249,6 +254,7 @@ impl Replica {
                     Some((from, call, _)) => out.respond(from, call.ticket, self.redirect()),
                     None => reply = Some(outcome),
                 },
+                Effect::RoleChanged { leader: Some(_), .. } => self.heir = None,
                 Effect::RoleChanged { .. } | Effect::Ignored { .. } => {}
             }
         }

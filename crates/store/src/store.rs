@@ -44,7 +44,10 @@ pub struct Store {
     out: Outbox,
 }
 
-/// A node falls silent if a sync takes this long, so that other nodes take over its replicas. Its leaders step down earlier.
+/// A leader transfers its office if a sync holds it back this long. The core would step down a tick later, and the election could split.
+const RESIGN_TICKS: u32 = Config::ELECTION_TICKS - 1;
+
+/// A node falls silent if a sync takes this long, so that other nodes take over its replicas.
 const STALL_TICKS: u32 = 2 * Config::ELECTION_TICKS;
 
 impl Store {
@@ -213,7 +216,9 @@ impl Store {
             Message::Raft { group, from, to, message } => {
                 if let Some(replica) = self.replicas.get_mut(&group).filter(|replica| replica.id() == to) {
                     // The first follower to answer is alive. One that has just stopped still counts as responsive.
-                    let resigns = self.leave_ticks.is_some() && matches!(message.body, Body::AppendAccepted { .. });
+                    let is_unfit =
+                        self.leave_ticks.is_some() || (self.sync_ticks >= RESIGN_TICKS && replica.awaits_disk());
+                    let resigns = is_unfit && matches!(message.body, Body::AppendAccepted { .. });
                     replica.receive(from, message, &mut self.out);
                     if resigns {
                         replica.resign(from, &mut self.out);

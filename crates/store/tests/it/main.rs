@@ -204,7 +204,7 @@ fn preparation_of_a_stop_ends_if_nobody_takes_over() {
 }
 
 #[test]
-fn ranges_of_a_stalled_disk_have_new_leaders_within_three_election_timeouts() {
+fn ranges_of_a_stalled_disk_have_new_leaders_within_one_election_timeout() {
     let mut cluster = Cluster::new((1..=3).map(|node| config(node, 3, 12)));
     ticks_for_writes(&mut cluster);
     cluster.stalled = Some(NodeId(2));
@@ -220,6 +220,5 @@ fn ranges_of_a_stalled_disk_have_new_leaders_within_three_election_timeouts() {
     assert!(ranges(&cluster, 2) > 0);
     cluster.tick(Config::ELECTION_TICKS as usize);
     assert_eq!(ranges(&cluster, 2), 0);
-    cluster.tick(2 * Config::ELECTION_TICKS as usize);
     assert_eq!(ranges(&cluster, 1) + ranges(&cluster, 3), 12);
 }
