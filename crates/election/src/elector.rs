@@ -159,14 +159,13 @@ impl Elector {
 
     /// Notes the write for which the core's committed entries wait, if there is one. Call it before each [`on_deadline`](Self::on_deadline).
     ///
-    /// A leader resigns if one write holds it back for the shortest timeout, give or take one heartbeat. Its heartbeats would prevent an
-    /// election, and it can answer no client.
+    /// A leader resigns if one write holds it back for the shortest timeout. Its heartbeats would prevent an election, and it can answer
+    /// no client.
     pub fn awaits_write(&mut self, now: Duration, write: Option<u64>) {
         if let State::Leading { stall, .. } = &mut self.state
             && stall.map(|stall| stall.write) != write
         {
-            // The wait may have begun right after the last heartbeat.
-            let deadline = now + self.config.timeout_min - self.config.heartbeat_interval;
+            let deadline = now + self.config.timeout_min;
             *stall = write.map(|write| Stall { write, deadline });
         }
     }

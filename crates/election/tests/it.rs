@@ -108,8 +108,8 @@ fn leader_resigns_only_if_one_write_holds_it_back_for_the_shortest_timeout() {
             (expire(&mut elector) == Some(Advice::Resign)).then_some(now)
         })
     };
-    assert_eq!(resignation(|_| Some(7)), Some(ms(150)));
-    assert_eq!(resignation(|beat| (beat >= 4).then_some(7)), Some(ms(350)));
-    assert_eq!(resignation(|beat| Some(beat / 2)), None);
+    assert_eq!(resignation(|_| Some(7)), Some(ms(200)));
+    assert_eq!(resignation(|beat| (beat >= 4).then_some(7)), Some(ms(400)));
+    assert_eq!(resignation(|beat| Some(beat / 3)), None);
     assert_eq!(resignation(|_| None), None);
 }

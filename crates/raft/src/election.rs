@@ -120,7 +120,7 @@ impl Raft {
         leader.contact_deadline = now.saturating_add(self.config.election_timeout_min);
     }
 
-    /// Steps down if the leader's disk holds back committed entries, and has completed no write for about the shortest election timeout.
+    /// Steps down if the leader's disk holds back committed entries, and has completed no write for the shortest election timeout.
     /// Its heartbeats would prevent an election, and it can answer no client.
     ///
     /// The followers alone have committed these entries, so they can elect one of them. Otherwise the leader stays: the
@@ -136,9 +136,9 @@ impl Raft {
                     self.follow(now, None, effects);
                 }
             }
-            // The wait may have begun right after the last heartbeat.
+            // The wait may have only just begun.
             _ => {
-                let deadline = now.saturating_add(self.config.election_timeout_min - self.config.heartbeat_interval);
+                let deadline = now.saturating_add(self.config.election_timeout_min);
                 leader.stall = awaited.map(|write| Stall { write, deadline });
             }
         }

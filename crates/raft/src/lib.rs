@@ -91,7 +91,7 @@
 //! - **Stop after a failed write.** Never report or retry it, because the disk's contents are then unknown. Stop the
 //!   node and restart it from the records that can be read back.
 //! - **Report each write.** A leader steps down if its disk holds back committed entries, and completes no write for the shortest
-//!   election timeout. It looks at each heartbeat, so the time can be shorter or longer by one interval.
+//!   election timeout. It looks at each heartbeat, so it can notice this an interval later.
 //! - **Keep time.** Pass [`Input::Deadline`] when [`Raft::next_deadline`] has come.
 //! - **Restart from disk.** Replay the durable records into a [`Recovered`] and build a new [`Raft`]. It applies the
 //!   log again from index 1, or after the recovered snapshot. So the state machine must start empty, or with the state

@@ -44,7 +44,7 @@ pub struct Store {
     out: Outbox,
 }
 
-/// A leader transfers its office if a sync holds it back this long. The core would step down a tick later, and the election could split.
+/// A leader transfers its office if a sync holds it back this long. The core would soon step down, and the election could split.
 const RESIGN_TICKS: u32 = Config::ELECTION_TICKS - 1;
 
 /// A node falls silent if a sync takes this long, so that other nodes take over its replicas.

@@ -202,7 +202,7 @@ fn time_in_office(followers: &[u64], works: bool) -> Option<Duration> {
 
 #[test]
 fn a_leader_with_a_stalled_disk_steps_down_after_the_shortest_timeout() {
-    assert_eq!(time_in_office(&[2, 3], false), Some(Duration::from_millis(150)));
+    assert_eq!(time_in_office(&[2, 3], false), Some(Duration::from_millis(50 + 150)), "from the first heartbeat on");
 }
 
 #[test]
