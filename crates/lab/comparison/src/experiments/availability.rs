@@ -112,10 +112,12 @@ fn check_claims(rows: &Rows<[Figure; TROUBLES.len()]>, draft: &mut Draft) {
     let column = |place: usize| rows.map(|shares| shares[place]);
     let are_alike = (0..TROUBLES.len()).all(|place| column(place).are_alike(&Protocol::OURS));
     draft.claim("Raft, Multi-Paxos and Zab are equally available.", are_alike);
-    let mut sick = TROUBLES.iter().enumerate().filter(|(_, (kind, ..))| ["slow", "disk_stall"].contains(kind));
-    let is_replaced =
-        sick.all(|(place, _)| Protocol::OURS.iter().all(|ours| column(place).is_lower(*ours, Protocol::Omnipaxos)));
-    draft.claim("Only omnipaxos replaces a sick leader.", is_replaced);
+    let of = |name: &str| column(TROUBLES.iter().position(|(kind, ..)| *kind == name).expect("a kind of the table"));
+    let is_replaced = Protocol::OURS.iter().all(|ours| of("slow").is_lower(*ours, Protocol::Omnipaxos));
+    draft.claim("Only omnipaxos replaces a slow leader.", is_replaced);
+    // The window has 20 election timeouts.
+    let is_soon = of("disk_stall").all(|_, share| *share >= Figure::ratio(100 * (20 - 3), 20));
+    draft.claim("A stalled disk of the leader costs at most three election timeouts.", is_soon);
 }
 
 /// Returns the timely answers in percent, unless the fault cannot strike this contender.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use campaign::Base;
 use rayon::prelude::*;
-use sim::{Disks, Fault, Network, NodeId, Seed, Target};
+use sim::{Disks, Fault, Network, NodeId, Seed, Target, mix};
 
 use crate::contender::{Contender, Detector, Protocol, Rule};
 use crate::lab::{LOAD, Seen};
@@ -96,6 +96,10 @@ fn election(range: [u64; 2], sync: Duration, seed: Seed) -> Duration {
     trial.strike(Fault::Crash, Target::Node(leader), crash, None);
     trial.strike(Fault::Partition, Target::Node(LOAD), crash, None);
 
+    // A sync can take longer than the shortest of these timeouts. The leader then steps down before the experiment.
+    if trial.run(crash - LATENCY).leader() != Some(leader) {
+        return election(range, sync, sim::Hex(mix(seed.0, 1)));
+    }
     let first =
         [8, 200].into_iter().find_map(|count| elections(&trial, crash, crash + count * timeout).first().copied());
     match first {
