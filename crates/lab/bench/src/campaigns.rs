@@ -120,7 +120,7 @@ impl Program {
         Program::build(shell::root())
     }
 
-    /// Builds a commit, unless an earlier run has. Neither the clone nor its list of worktrees changes.
+    /// Builds a commit, unless an earlier run has.
     fn of_commit(commit: &str) -> Result<Program, String> {
         let sources = shell::folder("before")?.join(commit);
         // A name such as `HEAD` can mean another commit by now.
@@ -128,11 +128,7 @@ impl Program {
             return Ok(Program::within(&sources));
         }
         eprintln!("bench: building {commit}");
-        let sources = shell::folder(&format!("before/{commit}"))?;
-        let mut git = Command::new("git");
-        git.current_dir(shell::root()).env("GIT_INDEX_FILE", sources.join("index")).arg("--work-tree").arg(&sources);
-        shell::run(git.args(["read-tree", "--reset", "-u", commit]))?;
-        Program::build(&sources)
+        Program::build(&shell::sources_of(commit)?)
     }
 
     fn build(sources: &Path) -> Result<Program, String> {

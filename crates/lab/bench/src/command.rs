@@ -11,7 +11,7 @@ use clap::{Parser, ValueEnum};
 use crate::report::{self, Report};
 use crate::suite::Bench;
 use crate::turns::Effort;
-use crate::{heartbeats, instructions, shell};
+use crate::{heartbeats, hosted, instructions, shell};
 
 /// Measures this project's code beside other code, as ratios. Without arguments, it also writes docs/results/performance.md.
 #[derive(Parser)]
@@ -29,7 +29,7 @@ struct Arguments {
     /// The number of rounds
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
-    /// Compare campaigns and shrinking with this commit
+    /// Compare campaigns, shrinking and hosted programs with this commit
     #[arg(long, value_name = "COMMIT")]
     before: Option<String>,
     /// Count the instructions of fixed work instead; needs valgrind
@@ -91,6 +91,8 @@ fn act(scenarios: &[Scenario], arguments: &Arguments, writes_document: bool) -> 
 
 /// Runs the benchmarks, and prints the table of each at once.
 fn measure(scenarios: &[Scenario], arguments: &Arguments) -> Result<Report, String> {
+    // As above. It reads the executable, which a count of instructions must not include.
+    drop(hosted::idle_etcd());
     let benches = if arguments.names.is_empty() { Bench::value_variants() } else { arguments.names.as_slice() };
     let effort = Effort { events: arguments.events, rounds: arguments.rounds };
     let mut report = Report::default();

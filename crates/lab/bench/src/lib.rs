@@ -21,6 +21,7 @@
 //! | `logs` | histories with known verdicts: generated ones, and those of other projects |
 //! | `transactions` | our analysis of isolation beside `adya`: the speed, and a test of the verdicts |
 //! | `heartbeats` | async programs under our simulation, beside `turmoil` |
+//! | `hosted` | the tests of hosted programs, and idle members of etcd |
 //! | `instructions` | the recorded instruction counts that CI checks |
 //! | `callgrind` | the instructions of a program, in total and by layer |
 //! | `turns`, `row` | several sides with the same work, measured in turns, and the result |
@@ -35,6 +36,7 @@ mod heap;
 mod heartbeats;
 mod histories;
 mod history_floor;
+mod hosted;
 mod instructions;
 mod logs;
 mod ping_pong;

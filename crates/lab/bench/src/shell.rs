@@ -28,6 +28,14 @@ pub(crate) fn empty_folder(name: &str) -> Result<PathBuf, String> {
     folder(name)
 }
 
+/// Returns a folder with the files of a commit. Neither the clone nor its list of worktrees changes.
+pub(crate) fn sources_of(commit: &str) -> Result<PathBuf, String> {
+    let sources = folder(&format!("before/{commit}"))?;
+    let mut git = Command::new("git");
+    git.current_dir(root()).env("GIT_INDEX_FILE", sources.join("index")).arg("--work-tree").arg(&sources);
+    run(git.args(["read-tree", "--reset", "-u", commit])).map(|()| sources)
+}
+
 pub(crate) fn read(path: &Path) -> Result<String, String> {
     fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))
 }

@@ -5,7 +5,7 @@ use clap::ValueEnum;
 
 use crate::row::Results;
 use crate::turns::Effort;
-use crate::{builds, campaigns, cores, heartbeats, histories, ping_pong, rings, steady, transactions};
+use crate::{builds, campaigns, cores, heartbeats, histories, hosted, ping_pong, rings, steady, transactions};
 
 /// A benchmark.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
@@ -32,6 +32,10 @@ pub(crate) enum Bench {
     Transactions,
     /// Async programs under our simulation and under turmoil
     Async,
+    /// The tests of SQLite, openraft, redb and squall-node
+    Hosted,
+    /// Three idle members of etcd; needs etcd
+    Etcd,
 }
 
 impl Bench {
@@ -39,7 +43,7 @@ impl Bench {
         self.to_possible_value().expect("no benchmark is hidden").get_name().to_owned()
     }
 
-    /// Runs the benchmark. Campaigns and shrinking also run the commit `before`, if there is one.
+    /// Runs the benchmark. Campaigns, shrinking and hosted programs also run the commit `before`, if there is one.
     pub(crate) fn measure(
         self,
         scenarios: &[Scenario],
@@ -66,6 +70,8 @@ impl Bench {
             Bench::History => histories::measure(effort)?,
             Bench::Transactions => transactions::measure(effort)?,
             Bench::Async => heartbeats::measure(effort),
+            Bench::Hosted => hosted::measure(before, effort)?,
+            Bench::Etcd => hosted::measure_etcd(effort)?,
         })
     }
 }
