@@ -41,14 +41,18 @@ impl Patience {
     }
 }
 
-/// Whether no thread of the process can run, and its processor time. None if the process has ended.
+/// Whether no thread of the process or of its descendants can run, and its own processor time. None if the process has ended.
 fn status(pid: u32) -> Option<(bool, Duration)> {
     let (mut is_asleep, mut ticks) = (true, 0);
     for thread in fs::read_dir(format!("/proc/{pid}/task")).ok()? {
-        let line = fs::read_to_string(thread.ok()?.path().join("stat")).ok()?;
+        let thread = thread.ok()?.path();
+        // A test may wait for a compiler before its `check()`, and so does its copy.
+        let children = fs::read_to_string(thread.join("children")).unwrap_or_default();
+        is_asleep &= children.split_whitespace().filter_map(|child| status(child.parse().ok()?)).all(|(is, _)| is);
+        let line = fs::read_to_string(thread.join("stat")).ok()?;
         // The name before the last parenthesis can contain anything.
         let fields: Vec<&str> = line.rsplit_once(')')?.1.split_whitespace().collect();
-        is_asleep &= fields.first() == Some(&"S");
+        is_asleep &= matches!(fields.first(), Some(&("S" | "Z")));
         ticks += fields.get(11)?.parse::<u64>().ok()? + fields.get(12)?.parse::<u64>().ok()?;
     }
     // Linux counts these times in hundredths of a second.
@@ -64,4 +68,24 @@ fn blocking_call(pid: u32) -> String {
     });
     let unusual = calls.into_iter().find(|call| ![libc::SYS_futex, libc::SYS_pause].contains(call));
     unusual.map_or_else(|| "a lock of libc".into(), name)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{BufRead, BufReader};
+    use std::process::{Command, Stdio};
+
+    use super::*;
+
+    #[test]
+    fn process_that_waits_for_a_busy_child_is_not_blocked() {
+        // The child ends with its parent.
+        let script = "(echo; while kill -0 $$ 2> /dev/null; do :; done) & wait";
+        let mut shell = Command::new("sh").args(["-c", script]).stdout(Stdio::piped()).spawn().unwrap();
+        BufReader::new(shell.stdout.take().unwrap()).read_line(&mut String::new()).unwrap();
+        let mut patience = Patience::default();
+        let ended = (0..100 * SLEEPS_MAX).find_map(|_| patience.lose(shell.id()));
+        shell.kill().and_then(|()| shell.wait()).unwrap();
+        assert_eq!(ended, None);
+    }
 }
