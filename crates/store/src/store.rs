@@ -215,7 +215,7 @@ impl Store {
             } if self.leave_ticks.is_some() => {}
             Message::Raft { group, from, to, message } => {
                 if let Some(replica) = self.replicas.get_mut(&group).filter(|replica| replica.id() == to) {
-                    // The first follower to answer is alive. One that has just stopped still counts as responsive.
+                    // The office goes to the first follower that answers: one that has just stopped still counts as responsive.
                     let is_unfit =
                         self.leave_ticks.is_some() || (self.sync_ticks >= RESIGN_TICKS && replica.awaits_disk());
                     let resigns = is_unfit && matches!(message.body, Body::AppendAccepted { .. });

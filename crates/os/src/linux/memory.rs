@@ -273,7 +273,7 @@ impl Place {
     }
 }
 
-/// Maps the pages of new memory with one call. A fault for each of them would take most of the time of a boot with a large disk.
+/// Maps the pages of new memory with one call. Otherwise a boot with a large disk has a page fault for each of them.
 fn populate(memory: &mut [MaybeUninit<u8>]) {
     let start = memory.as_mut_ptr().addr().next_multiple_of(4_096);
     let len = memory.as_mut_ptr_range().end.addr().saturating_sub(start);

@@ -108,7 +108,7 @@ where
     }
 
     fn on_deadline(&mut self, io: &mut Io<'_, P>) {
-        // A stalled disk would hold back the proposals for ever.
+        // Otherwise a stalled disk would hold back the proposals for ever.
         self.propose_burst(io);
         self.step(Input::Deadline, &[], io);
         if let Some(change) = operator::change(&self.raft, io) {
@@ -157,13 +157,13 @@ where
             self.reads.insert(request, (proposer, command));
             return self.step(Input::Read { request }, &[], io);
         }
-        // The core replies within the step, so all proposals can share the id 0.
         if self.burst_max > 1 && self.raft.role() == Role::Leader && self.journal.is_busy() {
             self.burst.push((proposer, command));
             if self.burst.len() == self.burst_max {
                 self.propose_burst(io);
             }
         } else {
+            // The core replies within the step, so all proposals can share the id 0.
             self.step(Input::Propose { request: RequestId(0), command }, &[proposer], io);
         }
         if let Some(transfer) = operator::transfer(&self.raft, io) {

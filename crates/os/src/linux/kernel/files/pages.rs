@@ -10,6 +10,7 @@ pub const PAGE_LEN: u64 = 4_096;
 
 const ZEROS: [u8; PAGE_LEN as usize] = [0; PAGE_LEN as usize];
 
+/// The bytes that [`Pages::difference`] compares at once.
 const BLOCK_LEN: usize = 128;
 
 /// The bytes of a file. A page can be short or missing, and zeros stand for the rest.
