@@ -64,7 +64,7 @@ impl Disk {
         // A buffer that grows would copy the data again.
         let room =
             stored.iter().map(|stored| ROOM + stored.pages.iter().map(|(_, bytes)| bytes.len() + 8).sum::<usize>());
-        let message = Vec::with_capacity(boot.argument.len() + room.sum::<usize>());
+        let mut message = Vec::with_capacity(boot.argument.len() + room.sum::<usize>());
         let files = stored.into_iter().map(|Stored { attributes, entries, len, pages, .. }| File {
             attributes: match attributes {
                 [] => Attributes::root(),
@@ -75,7 +75,7 @@ impl Disk {
             pages: pages.into_iter().map(|(page, bytes)| (page, bytes.into())).collect(),
         });
         let boot = Boot { disk: Mount { files: files.collect(), trouble, is_ext4 }, ..boot };
-        let message = postcard::to_extend(&boot, message).expect("messages are plain data");
+        os::message::encode(&boot, &mut message);
         (Disk { files: ids.into_iter().map(|(file, id)| (id, file)).collect(), syncs: BTreeMap::new() }, message)
     }
 

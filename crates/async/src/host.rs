@@ -224,7 +224,9 @@ impl Hosted {
             pause.deadline_ns.map(|deadline_ns| Time::from_nanos(deadline_ns.saturating_sub(self.started_ns)));
         self.patient = pause.patient;
         io.set_has_children(pause.has_children);
-        choices::count(pause.struck, io);
+        if let Some(struck) = pause.struck {
+            choices::count(struck, io);
+        }
         // At its first boot, a program can read only what it has just written.
         self.printed.last_read = pause.last_read.filter(|_| io.incarnation() > 1);
         io.count(SWITCHES, pause.switch_count);
@@ -324,5 +326,7 @@ fn until_heal_ns(io: &Io<'_, Vocabulary>) -> u64 {
 
 fn encode(message: &impl serde::Serialize) -> Vec<u8> {
     // Most steps fit.
-    postcard::to_extend(message, Vec::with_capacity(256)).expect("messages are plain data")
+    let mut bytes = Vec::with_capacity(256);
+    os::message::encode(message, &mut bytes);
+    bytes
 }

@@ -23,7 +23,7 @@ pub(crate) fn schedule<P: Protocol>(io: &Io<'_, P>) -> Option<Schedule> {
 
 /// Returns the note about a switch.
 pub(crate) fn note(Switch { from, to, point, frames, .. }: &Switch) -> String {
-    let place = match (point, line_of(frames)) {
+    let place = match (point, frames.as_ref().and_then(line_of)) {
         (Point::Call(number), _) => format!("before {}()", os::call_name(*number)),
         (Point::Loop, Some(line)) => format!("in a loop at {line}"),
         (Point::Loop, None) => "in a loop".to_owned(),

@@ -115,8 +115,8 @@ pub struct Pause {
     pub deadline_ns: Option<u64>,
     /// The actions since the last pause, in order.
     pub outputs: Vec<Output>,
-    /// How often each choice has struck since the last pause, in the order of [`Choice::ALL`].
-    pub struck: [u32; Choice::ALL.len()],
+    /// How often each choice has struck since the last pause, in the order of [`Choice::ALL`], if any has.
+    pub struck: Option<[u32; Choice::ALL.len()]>,
     /// The number of switches since the last pause.
     pub switch_count: u64,
     /// The last ones of them.
@@ -235,6 +235,39 @@ pub struct Panic {
     pub file: String,
     /// The line in the file.
     pub line: u32,
+}
+
+/// Replaces the content of a buffer by a message.
+pub fn encode(message: &impl Serialize, buffer: &mut Vec<u8>) {
+    buffer.clear();
+    postcard::serialize_with_flavor(message, Appender(buffer)).expect("messages are plain data");
+}
+
+/// `postcard::to_extend` would copy the pages of a disk byte by byte, unless the build is fully optimised.
+struct Appender<'a>(&'a mut Vec<u8>);
+
+impl postcard::ser_flavors::Flavor for Appender<'_> {
+    type Output = ();
+
+    #[inline]
+    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
+        self.0.push(byte);
+        Ok(())
+    }
+
+    #[inline]
+    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
+        match bytes {
+            // Most numbers have one byte, which is not worth a call of `memcpy`.
+            [byte] => self.0.push(*byte),
+            _ => self.0.extend_from_slice(bytes),
+        }
+        Ok(())
+    }
+
+    fn finalize(self) -> postcard::Result<()> {
+        Ok(())
+    }
 }
 
 /// Returns a sentence about a process that a signal of Linux has ended.

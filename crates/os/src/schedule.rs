@@ -33,6 +33,7 @@ pub struct ThreadName {
     /// Its id.
     pub id: u32,
     /// What it has called itself, up to the first zero.
+    #[serde(with = "serde_bytes")]
     pub name: [u8; 16],
 }
 
@@ -71,7 +72,7 @@ pub struct Switch {
     /// Where it stops.
     pub point: Point,
     /// The same in its source, unless the point is a call.
-    pub frames: Frames,
+    pub frames: Option<Frames>,
     /// The number of outputs of its step before it.
     pub position: usize,
 }

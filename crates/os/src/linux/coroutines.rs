@@ -7,8 +7,9 @@
 use std::arch::{asm, global_asm};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::ffi::c_long;
 use std::ops::{Index, IndexMut};
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicPtr, AtomicUsize, Ordering};
 
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::process::signals::Action;
@@ -19,12 +20,16 @@ const STACK_LEN: usize = 256 << 10;
 const GUARD_LEN: usize = 4_096;
 
 /// The parts of the vector state that a guest keeps: x87, SSE, AVX and AVX-512. They end before this length.
-const FEATURES: u64 = 0xe7;
+pub const FEATURES: u64 = 0xe7;
 pub const VECTORS_LEN: usize = 2_752;
+
+/// The operations of `arch_prctl` for the register FS.
+pub const SET_FS: usize = 0x1002;
+pub const GET_FS: usize = 0x1003;
 
 /// Positions in the area of `xsave`.
 const CONTROL: usize = 24;
-const HEADER: usize = 512;
+pub const HEADER: usize = 512;
 
 // `squall_swap(save, load)` leaves one kernel stack for another. `squall_enter(stack, function)` begins anew on a stack.
 // `squall_resume(registers, vectors)` goes on in the guest. Only `iretq` sets the flags, the stack and the instruction at once.
@@ -125,9 +130,13 @@ thread_local! {
 /// The register FS of this program, or 0 while it has loaded no executable.
 static OWN_FS: AtomicUsize = AtomicUsize::new(0);
 
+/// The guest that has run last in this real process.
+pub static RESUMED: AtomicPtr<Guest> = AtomicPtr::new(std::ptr::null_mut());
+
 static IS_IN_GUEST: AtomicBool = AtomicBool::new(false);
 
 /// Whether this process runs a loaded executable.
+#[inline]
 pub fn is_active() -> bool {
     OWN_FS.load(Ordering::Relaxed) != 0
 }
@@ -229,18 +238,40 @@ pub fn enter(entry: Entry) -> ! {
 /// Lets the guest of the running thread go on. No frame of the caller is dropped.
 pub fn resume() -> ! {
     // SAFETY: the box keeps it in place.
-    unsafe { jump_to(own(|guest| &raw const *guest)) }
+    unsafe { jump_to(own(|guest| &raw mut *guest)) }
 }
 
 /// Lets a guest go on in this real process.
 ///
 /// # Safety
 /// The guest must stay in place, and `Vectors::repair` must have made its vectors valid.
-pub unsafe fn jump_to(guest: *const Guest) -> ! {
+pub unsafe fn jump_to(guest: *mut Guest) -> ! {
+    RESUMED.store(guest, Ordering::Relaxed);
     // SAFETY: the caller vouches for the guest.
     unsafe {
         continue_with((*guest).fs);
         squall_resume(&raw const (*guest).registers, &raw const (*guest).vectors)
+    }
+}
+
+/// Whether a program may use the instructions for FS. Linux allows it since 5.9.
+pub fn has_fs_instructions() -> bool {
+    const FSGSBASE: u64 = 2;
+    // SAFETY: the call has no requirements.
+    unsafe { libc::getauxval(libc::AT_HWCAP2) & FSGSBASE != 0 }
+}
+
+/// Sets FS on any kernel.
+///
+/// # Safety
+/// The next code that uses a thread-local must belong to this address.
+#[inline(always)]
+pub unsafe fn set_fs(fs: usize) {
+    if has_fs_instructions() {
+        write_fs(fs);
+    } else {
+        // SAFETY: the caller vouches for the address.
+        unsafe { real::call(libc::SYS_arch_prctl, [SET_FS, fs, 0, 0, 0, 0]) };
     }
 }
 
@@ -290,6 +321,15 @@ impl Vectors {
         self.0[CONTROL + 2..][..2].fill(0);
         self.0[HEADER] &= FEATURES as u8;
         self.0[HEADER + 1..][..63].fill(0);
+    }
+}
+
+impl Registers {
+    /// The number and the arguments of a system call.
+    #[inline]
+    pub fn call(&self) -> (c_long, [usize; 6]) {
+        let [r8, r9, r10, _, _, _, _, _, rdi, rsi, _, _, rdx, rax, ..] = self.0;
+        (rax as c_long, [rdi, rsi, rdx, r10, r8, r9])
     }
 }
 

@@ -31,7 +31,7 @@ pub fn for_addresses_below(end: usize) -> Vec<sock_filter> {
     vec![load(ADDRESS + 4), jump(libc::BPF_JGE, (end >> 32) as u32, 1), allow, trap]
 }
 
-/// Traps the calls of a linked program, except those for its memory and its threads.
+/// Traps the calls of a linked program, except those for its memory and the state of its threads.
 pub fn for_linked_program() -> Vec<sock_filter> {
     let (allow, trap) = (verdict(libc::SECCOMP_RET_ALLOW), verdict(libc::SECCOMP_RET_TRAP));
     let equals = |value, no| jump(libc::BPF_JEQ, value, no);
@@ -42,16 +42,15 @@ pub fn for_linked_program() -> Vec<sock_filter> {
         vec![load(ADDRESS), equals(own as u32, 3), load(ADDRESS + 4), equals((own >> 32) as u32, 1), allow];
     program.extend([load(ARCHITECTURE), equals(X86_64, 1), statement(libc::BPF_JMP | libc::BPF_JA, 1)]);
     program.extend([verdict(libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32), load(NUMBER)]);
-    for number in calls::PASSED {
+    // The `exit` of one thread would end the real one, on which all run.
+    for number in calls::PASSED.into_iter().filter(|number| *number != libc::SYS_exit) {
         program.extend([equals(number as u32, 1), allow]);
     }
     program.extend([equals(libc::SYS_prctl as u32, 2 * calls::PASSED_CONTROLS.len() as u8 + 2), load(ARGUMENTS)]);
     program.extend(calls::PASSED_CONTROLS.into_iter().flat_map(|operation| [equals(operation as u32, 1), allow]));
     program.push(trap);
-    // Without `clone3`, libc falls back to `clone`, whose flags are visible here.
+    // Without `clone3`, libc falls back to `clone`.
     program.extend([equals(libc::SYS_clone3 as u32, 1), verdict(libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32)]);
-    let is_thread = contains(libc::CLONE_THREAD, 1);
-    program.extend([equals(libc::SYS_clone as u32, 4), load(ARGUMENTS), is_thread, allow, trap]);
     // Allocators change their memory often, and only mapped files need the kernel.
     let bits = mappings::ADDRESSES.start.trailing_zeros();
     let shift = statement(libc::BPF_ALU | libc::BPF_RSH | libc::BPF_K, bits - 32);

@@ -13,8 +13,8 @@
 //! | `panics` | reports the panics of a program, or lets it catch them |
 //! | `process` | the process of a node: the switches between its threads and the engine |
 //! | `probes` | the runtime of an instrumented build |
-//! | `turns` | the real threads, of which one runs |
-//! | `coroutines` | the threads of an executable, on one real thread |
+//! | `turns` | the threads of a linked program, on one real thread |
+//! | `coroutines` | the threads of an executable, likewise |
 //! | `spaces` | the address spaces of its processes |
 //! | `segments` | the shared memory of System V |
 //! | `mappings` | the memory that shows files, and the stores to it |

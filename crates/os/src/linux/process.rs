@@ -4,7 +4,7 @@ use std::backtrace::Backtrace;
 use std::cell::{Cell, UnsafeCell};
 use std::ffi::{c_int, c_long, c_void};
 use std::mem::MaybeUninit;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering, compiler_fence};
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
@@ -19,8 +19,9 @@ use crate::linux::kernel::process::threads::{Ending, ThreadId, Wait};
 use crate::linux::kernel::scheduler;
 use crate::linux::kernel::{Kernel, Spin};
 use crate::linux::memory::{Place, Turn};
+use crate::linux::real::Scope;
 use crate::linux::{mappings, probes, real, real_files, signal_stack, spaces, turns};
-use crate::message::{Answer, Boot, Exit, Output, Panic, Step};
+use crate::message::{Answer, Boot, Exit, Output, Panic, Step, encode};
 use crate::schedule::{Point, Waiter};
 
 /// What a thread is to the simulation.
@@ -61,15 +62,19 @@ pub fn is_inside() -> bool {
 }
 
 /// Whether the running code is that of the kernel.
+#[inline]
 pub fn is_in_kernel() -> bool {
     KERNEL.is_used.load(Ordering::Relaxed)
 }
 
 /// Uses the kernel. The closure must neither wait nor call the program.
 pub fn with<R>(act: impl FnOnce(&mut Kernel) -> R) -> R {
-    if KERNEL.is_used.swap(true, Ordering::Acquire) {
+    if is_in_kernel() {
         abort("a function inside of the simulated kernel called it again");
     }
+    // One real thread uses the kernel, so only its signal handlers must see the flag.
+    KERNEL.is_used.store(true, Ordering::Relaxed);
+    compiler_fence(Ordering::SeqCst);
     // SAFETY: the flag excludes a second reference.
     let kernel = unsafe { &mut *KERNEL.kernel.get() };
     let kernel = kernel.as_mut().expect("the kernel exists before the program runs");
@@ -117,14 +122,15 @@ pub fn run(
             let _ = kernel.describe(object, libc::O_CLOEXEC, number);
         }
     });
-    let turn = with(|_| turns::add(PROCESS_ID));
+    let is_alone = AtomicU32::new(0);
     // The program gets a thread of its own: the thread-locals of this one contain random numbers that all boots share.
     std::thread::scope(|scope| {
         let program = std::thread::Builder::new().name("main".into()).stack_size(8 << 20);
         let program = program.spawn_scoped(scope, || {
-            turns::wait_for(&turn);
-            // SAFETY: the thread is the caller.
-            unsafe { turns::name(PROCESS_ID, libc::pthread_self()) };
+            while is_alone.load(Ordering::Acquire) == 0 {
+                real::wait_on(&is_alone, 0, None, Scope::Process);
+            }
+            with(|_| turns::start(PROCESS_ID));
             signal_stack::open();
             let is_caught = trap();
             ROLE.set(Role::Member);
@@ -138,7 +144,12 @@ pub fn run(
             exit(Exit::failed(main(argument)));
         });
         program.expect("a process can have a second thread");
-        turns::pass_for_ever(PROCESS_ID)
+        is_alone.store(1, Ordering::Release);
+        real::wake(&is_alone, Scope::Process);
+        loop {
+            // SAFETY: the call has no arguments.
+            unsafe { real::call(libc::SYS_pause, [0; 6]) };
+        }
     });
 }
 
@@ -371,7 +382,7 @@ pub type Handler = extern "C" fn(c_int, *mut libc::siginfo_t, *mut c_void);
 ///
 /// Those of an executable run later, when its call has returned.
 pub fn handle_signals() -> bool {
-    handle_signals_and_block(None)
+    with(|kernel| kernel.process.signals.is_quiet()) || handle_signals_and_block(None)
 }
 
 /// The same, and the first handler returns to this mask in place of the present one.
@@ -408,9 +419,7 @@ fn switch() {
     if next != me && coroutines::is_active() {
         coroutines::switch_to(next);
     } else if next != me {
-        let turn = turns::of(me);
         turns::pass_to(next);
-        turns::wait_for(&turn);
         if with(|kernel| kernel.is_asked) {
             describe_threads(Some(me));
         }
@@ -458,21 +467,19 @@ pub fn next_thread() -> ThreadId {
     }
 }
 
-/// Most answers fit into this many bytes.
-const ANSWER_LEN: usize = 512;
-
 /// Gives the engine the actions of this process, and continues with its answer. Returns false once the process has ended.
 ///
 /// All of it happens within the kernel, so that the calls of an allocator cannot start a second exchange.
 fn exchange(is_busy: bool) -> bool {
+    static BUFFERS: Mutex<[Vec<u8>; 2]> = Mutex::new([Vec::new(), Vec::new()]);
     let place = PLACE.get().expect("a process has a place before it runs");
     let (is_alive, is_asked) = with(|kernel| {
         mappings::take_stores(kernel);
         let answer = Answer { pause: kernel.pause(is_busy), monotonic_ns: kernel.machine.base.now() };
-        let answer = postcard::to_extend(&answer, Vec::with_capacity(ANSWER_LEN)).expect("messages are plain data");
-        let mut step = Vec::new();
-        place.exchange(Turn::Node, &answer, &mut step, || None).expect("only the engine ends this process");
-        (kernel.step(postcard::from_bytes::<Step>(&step).expect("the engine sends steps")), kernel.is_asked)
+        let [sent, step] = &mut *BUFFERS.lock().unwrap_or_else(PoisonError::into_inner);
+        encode(&answer, sent);
+        place.exchange(Turn::Node, sent, step, || None).expect("only the engine ends this process");
+        (kernel.step(postcard::from_bytes::<Step>(step).expect("the engine sends steps")), kernel.is_asked)
     });
     if is_asked && is_alive {
         describe_threads((role() == Role::Member).then(|| with(|kernel| kernel.process.threads.running())));
@@ -487,19 +494,17 @@ pub type Function = extern "C" fn(*mut c_void) -> *mut c_void;
 pub struct Start {
     pub function: Function,
     pub argument: *mut c_void,
-    pub turn: turns::Turn,
 }
 
 /// Runs a new thread.
 pub extern "C" fn begin_thread(start: *mut c_void) -> *mut c_void {
     // SAFETY: `pthread_create` has passed ownership of a `Start`.
     let start = unsafe { Box::from_raw(start.cast::<Start>()) };
-    turns::wait_for(&start.turn);
+    turns::begin();
     signal_stack::open();
     ROLE.set(Role::Member);
     end_with_destructors();
-    let Start { function, argument, turn } = *start;
-    drop(turn);
+    let Start { function, argument } = *start;
     function(argument)
 }
 
@@ -531,13 +536,12 @@ unsafe extern "C" fn end_of_round(round: *mut c_void) {
     }
     ROLE.set(Role::Former);
     signal_stack::close();
-    turns::leave(with(|kernel| {
+    with(|kernel| {
         for word in turns::abandon_mutexes(kernel.process.threads.running()) {
             kernel.process.threads.wake_futex(word, u32::MAX, 1, &mut kernel.machine.base);
         }
         kernel.process.threads.end();
         kernel.process.signals.interrupt_receivers(&mut kernel.process.threads);
-        kernel.process.threads.running()
-    }));
-    turns::pass_to(next_thread());
+    });
+    turns::leave_to(next_thread());
 }

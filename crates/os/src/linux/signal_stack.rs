@@ -10,6 +10,11 @@ use crate::linux::real;
 /// Pages that nobody uses cost nothing.
 const LEN: usize = 1 << 20;
 
+/// A `stack_t`: the start, the flags and the length.
+pub type Setting = [usize; 3];
+
+pub const NONE: Setting = [0, libc::SS_DISABLE as usize, 0];
+
 thread_local! {
     static START: Cell<usize> = const { Cell::new(0) };
 }
@@ -27,12 +32,25 @@ pub fn open() {
     }
 }
 
+/// The end of the stack of this thread.
+pub fn top() -> usize {
+    START.get() + LEN
+}
+
+/// Gives the real thread a setting that it has had before. Returns its present one.
+pub fn replace(setting: Setting) -> Setting {
+    let mut before = NONE;
+    // SAFETY: both live during the call.
+    unsafe { real::call(libc::SYS_sigaltstack, [setting.as_ptr() as usize, before.as_mut_ptr() as usize, 0, 0, 0, 0]) };
+    before
+}
+
 /// Returns the stack of a thread that ends.
 pub fn close() {
-    let (start, disabled) = (START.take(), [0, libc::SS_DISABLE as usize, 0]);
+    let start = START.take();
     // SAFETY: the range belongs to this thread, and the first call fails while a handler runs on it.
     unsafe {
-        if start != 0 && real::call(libc::SYS_sigaltstack, [disabled.as_ptr() as usize, 0, 0, 0, 0, 0]) == 0 {
+        if start != 0 && real::call(libc::SYS_sigaltstack, [NONE.as_ptr() as usize, 0, 0, 0, 0, 0]) == 0 {
             real::call(libc::SYS_munmap, [start, LEN, 0, 0, 0, 0]);
         }
     }

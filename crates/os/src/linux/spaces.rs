@@ -12,12 +12,14 @@ use crate::linux::mappings::{self, Maps, maps};
 use crate::linux::segments::Segment;
 use crate::linux::stubs::{self, Stub};
 
-/// The bytes that a guest has taken of each region.
+/// The bytes that a guest has taken of each region, and the number of its traps.
 #[derive(Clone, Copy, Default)]
 pub struct Usage {
     pub maps: usize,
     pub low_maps: usize,
     pub heap: usize,
+    pub trampolines: [usize; 2],
+    pub traps: usize,
 }
 
 /// The shared segments in a space, by their addresses.

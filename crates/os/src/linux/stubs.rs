@@ -229,7 +229,7 @@ fn serve(mailbox: &'static Mailbox) -> ! {
                 Order::Call(number, arguments) => real::call(number, arguments),
                 Order::Copy { to, from, len } => real::copy(to, from, len).into(),
                 Order::Fork(other) => fork(other, libc::CLONE_PARENT),
-                Order::Run => coroutines::jump_to((*letter).guest.as_ptr()),
+                Order::Run => coroutines::jump_to((*letter).guest.as_mut_ptr()),
             };
         }
         mailbox.pass(KERNEL);

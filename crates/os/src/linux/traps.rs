@@ -1,6 +1,6 @@
 //! Catches the system calls of a program that bypass the replaced functions of libc.
 //!
-//! A filter in the real kernel lets calls pass if they come from this crate, or concern only memory and threads. For all others
+//! A filter in the real kernel lets calls pass if they come from this crate, or concern only memory. For all others
 //! the thread receives a signal, whose handler simulates the call. So it does not matter which code makes a call: a
 //! function of libc, a copy of that function in C code, or a crate with its own assembly.
 //!
@@ -16,8 +16,8 @@ use libc::{REG_RIP, sigaction, siginfo_t, ucontext_t};
 use crate::linux::coroutines::Registers;
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::process::signals::{Action, SIGNAL_MAX};
-use crate::linux::process::{Handler, Role, abort, end_with_backtrace, is_in_kernel, is_inside, role, with};
-use crate::linux::{calls, filter, mappings, real, stubs};
+use crate::linux::process::{Handler, Role, abort, end_with_backtrace, give_up, is_in_kernel, is_inside, role, with};
+use crate::linux::{calls, filter, mappings, real, stubs, turns};
 use crate::message::Output;
 
 /// The signals that an instruction causes.
@@ -162,10 +162,13 @@ pub extern "C" fn on_call(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
     // SAFETY: the kernel has passed the pointer, and the program the arguments.
     unsafe {
         let registers = registers(context);
-        let arguments = [libc::REG_RDI, libc::REG_RSI, libc::REG_RDX, libc::REG_R10, libc::REG_R8, libc::REG_R9];
-        let arguments = arguments.map(|register| registers[register]);
+        let (number, arguments) = registers.call();
         let errno = *libc::__errno_location();
-        let result = match (registers[libc::REG_RAX] as c_long, role()) {
+        let result = match (number, role()) {
+            (libc::SYS_clone, _) if arguments[0] as c_int & libc::CLONE_THREAD != 0 => {
+                Ok(turns::clone(registers).unwrap_or_else(|| refuse_thread()))
+            }
+            (libc::SYS_exit, Role::Former) => turns::exit(),
             (number, _) if is_inside() => calls::simulate(number, arguments),
             // libc blocks all signals at the start and the end of a thread, and the next trap would then end the process.
             (libc::SYS_rt_sigprocmask, _) => Ok(0),
@@ -175,11 +178,18 @@ pub extern "C" fn on_call(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
                 Ok(0)
             }
             (number, Role::Member | Role::Former) => calls::pass(number, arguments),
-            (_, Role::Stranger) => abort("a thread that `pthread_create` has not started made a system call"),
+            (_, Role::Stranger) => abort("libc made an unknown system call at the start of a thread"),
         };
         *libc::__errno_location() = errno;
         registers[libc::REG_RAX] = result.unwrap_or_else(|error| -error as isize as usize);
     }
+}
+
+fn refuse_thread() -> ! {
+    if !is_inside() {
+        abort("the allocator has started a thread within the simulated kernel");
+    }
+    give_up("started a thread without `pthread_create`, which is not simulated".into(), "use that function")
 }
 
 extern "C" fn on_fault(signal: c_int, info: *mut siginfo_t, context: *mut c_void) {

@@ -3,6 +3,7 @@
 //! The linker prefers these definitions to those of libc, also for code in C. Most are here only for their speed: a trap takes
 //! about a microsecond. The others make no system call that could be caught.
 
+use std::arch::global_asm;
 use std::ffi::{CStr, c_char, c_int, c_long, c_uint, c_void};
 use std::sync::OnceLock;
 
@@ -85,6 +86,35 @@ calls! {
     getrandom(start: *mut c_void, len: usize, flags: c_uint) -> isize = SYS_getrandom(start, len, flags);
 }
 
+/// The same with weak symbols, for functions that a test may define itself to inject errors. They pass all arguments on.
+macro_rules! weak_calls {
+    ($($name:ident = $number:ident,)*) => {$(
+        global_asm!(
+            concat!(".weak ", stringify!($name)),
+            concat!(".type ", stringify!($name), ", @function"),
+            concat!(stringify!($name), ": jmp {}"),
+            sym forward::<{ libc::$number }>,
+        );
+    )*};
+}
+
+weak_calls! {
+    close = SYS_close,
+    epoll_ctl = SYS_epoll_ctl,
+    fcntl64 = SYS_fcntl,
+    fdatasync = SYS_fdatasync,
+    fstat64 = SYS_fstat,
+    fsync = SYS_fsync,
+    pread64 = SYS_pread64,
+    pwrite64 = SYS_pwrite64,
+    setsockopt = SYS_setsockopt,
+}
+
+unsafe extern "C" fn forward<const NUMBER: c_long>(a: usize, b: usize, c: usize, d: usize, e: usize) -> isize {
+    // SAFETY: the caller has promised it to libc, and each call ignores the registers that it does not need.
+    unsafe { call(NUMBER, &[a, b, c, d, e]) }
+}
+
 /// Rust calls this for futexes, and for functions that an old libc does not have.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn syscall(number: c_long, a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> c_long {
@@ -164,31 +194,27 @@ unsafe extern "C" fn pthread_create(
     function: Function,
     argument: *mut c_void,
 ) -> c_int {
-    let (mut started, mut start_argument) = (function, argument);
-    let mut number = 0;
-    if is_inside() {
-        number = with(|kernel| kernel.add_thread());
-        let turn = with(|_| turns::add(number));
-        started = begin_thread;
-        start_argument = Box::into_raw(Box::new(Start { function, argument, turn })).cast();
-    } else if startup::is_main_of_copy() && FIRST.set(function).is_ok() {
-        started = begin_first;
+    let create = |function, argument| {
+        original!(pthread_create: fn(
+            thread: *mut pthread_t, attributes: *const pthread_attr_t, function: Function, argument: *mut c_void
+        ) -> c_int)
+    };
+    if !is_inside() {
+        let is_first = startup::is_main_of_copy() && FIRST.set(function).is_ok();
+        return create(if is_first { begin_first } else { function }, argument);
     }
-    let result = original!(pthread_create: fn(
-        thread: *mut pthread_t, attributes: *const pthread_attr_t, started: Function, start_argument: *mut c_void
-    ) -> c_int);
-    if is_inside() {
-        if result != 0 {
-            give_up(
-                format!("needs a thread, which this machine refuses with error {result}"),
-                "start fewer or smaller threads",
-            );
-        }
-        // SAFETY: libc has written the id of the new thread.
-        unsafe { turns::name(number, *thread) };
-        with(|kernel| kernel.process.threads.make_runnable(number));
+    let number = with(|kernel| kernel.add_thread());
+    with(|_| turns::add(number));
+    let start = Box::into_raw(Box::new(Start { function, argument }));
+    let result = turns::creating(number, || create(begin_thread, start.cast()));
+    if result != 0 {
+        give_up(
+            format!("needs a thread, which this machine refuses with error {result}"),
+            "start fewer or smaller threads",
+        );
     }
-    result
+    with(|kernel| kernel.process.threads.make_runnable(number));
+    0
 }
 
 #[unsafe(no_mangle)]

@@ -57,6 +57,12 @@ impl Argument {
         Argument(value)
     }
 
+    /// # Safety
+    /// As for [`new`](Self::new).
+    pub unsafe fn all([a, b, c, d, e, f]: [usize; 6]) -> [Argument; 6] {
+        [Argument(a), Argument(b), Argument(c), Argument(d), Argument(e), Argument(f)]
+    }
+
     pub fn number(self) -> usize {
         self.0
     }

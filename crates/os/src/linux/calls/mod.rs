@@ -65,8 +65,7 @@ pub const PASSED: [c_long; 8] = [
 ];
 
 /// The same for operations of `prctl`.
-pub const PASSED_CONTROLS: [c_int; 4] =
-    [libc::PR_GET_NAME, libc::PR_SET_VMA, libc::PR_SET_THP_DISABLE, libc::PR_GET_THP_DISABLE];
+pub const PASSED_CONTROLS: [c_int; 3] = [libc::PR_SET_VMA, libc::PR_SET_THP_DISABLE, libc::PR_GET_THP_DISABLE];
 
 /// Simulates a system call of the running thread. For an executable it returns [`RESTART`] if the call begins again after a handler.
 ///
@@ -86,11 +85,14 @@ pub unsafe fn simulate(number: c_long, raw: [usize; 6]) -> Result<usize, Errno> 
             libc::SYS_prctl if raw[0] as c_int == libc::PR_SET_NAME => {
                 return real::result(real::call(number, raw)).inspect(|_| threads::note_name(Pointer::new(raw[1])));
             }
+            libc::SYS_prctl if raw[0] as c_int == libc::PR_GET_NAME => {
+                return Pointer::new(raw[1]).write(with(|kernel| kernel.process.threads.own().comm())).and(Ok(0));
+            }
             _ => {}
         }
     }
     // SAFETY: the caller vouches for the arguments.
-    let arguments = raw.map(|argument| unsafe { Argument::new(argument) });
+    let arguments = unsafe { Argument::all(raw) };
     begin_call(
         number,
         match number {

@@ -12,7 +12,6 @@ use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::{Buffer, Errno, SECOND_NS};
 use crate::linux::kernel::invented::{FREE_BYTES, MEMORY_BYTES, RELEASE, RESIDENT_BYTES, UPTIME_NS, USER_ID, VERSION};
 use crate::linux::process::with;
-use crate::linux::turns;
 
 /// The unit of `times`.
 const TICK_NS: u64 = SECOND_NS / 100;
@@ -25,9 +24,9 @@ pub fn thread_id() -> u32 {
     with(|kernel| kernel.process.threads.running())
 }
 
-/// Succeeds for 0, and for the id of a thread. `pthread_create` makes a call of the scheduler with the real id, if the attributes ask for it.
+/// Succeeds for 0, and for the id of a thread.
 pub fn check_thread(id: c_int) -> Result<(), Errno> {
-    children::ties(id).map(drop).or_else(|error| if turns::is_real(id) { Ok(()) } else { Err(error) })
+    children::ties(id).map(drop)
 }
 
 pub fn write_ids(outs: [Pointer; 3]) -> Result<(), Errno> {

@@ -76,16 +76,22 @@ impl Random {
 pub struct Choices {
     values: [u64; Choice::ALL.len()],
     randoms: [Random; Choice::ALL.len()],
-    pub struck: [u32; Choice::ALL.len()],
+    pub struck: Option<[u32; Choice::ALL.len()]>,
 }
 
 impl Choices {
     /// Decides by the chance of a choice. If it strikes, returns random numbers for the details.
     pub fn strikes(&mut self, choice: Choice) -> Option<&mut Random> {
-        let (value, random) = (self.values[choice as usize], &mut self.randoms[choice as usize]);
-        let strikes = value > 0 && random.draw() % 1_000_000 < value;
-        self.struck[choice as usize] += u32::from(strikes);
-        strikes.then_some(random)
+        let value = self.values[choice as usize];
+        let strikes = value > 0 && self.randoms[choice as usize].draw() % 1_000_000 < value;
+        self.count(choice, strikes);
+        strikes.then_some(&mut self.randoms[choice as usize])
+    }
+
+    fn count(&mut self, choice: Choice, strikes: bool) {
+        if strikes {
+            self.struck.get_or_insert_default()[choice as usize] += 1;
+        }
     }
 
     pub fn is_on(&self, choice: Choice) -> bool {
@@ -95,7 +101,7 @@ impl Choices {
     /// Returns a number up to the value of a choice.
     pub fn up_to(&mut self, choice: Choice) -> u64 {
         let drawn = self.randoms[choice as usize].draw() % self.values[choice as usize].saturating_add(1);
-        self.struck[choice as usize] += u32::from(drawn > 0);
+        self.count(choice, drawn > 0);
         drawn
     }
 }
@@ -122,7 +128,7 @@ impl Base {
         let randoms = Choice::ALL.map(|_| Random(seeds.draw()));
         Base {
             time: boot.time,
-            choices: Choices { values: boot.choices, randoms, struck: Default::default() },
+            choices: Choices { values: boot.choices, randoms, struck: None },
             entropy: Random(boot.seed),
             outputs: Vec::new(),
             looped: VecDeque::new(),
@@ -143,6 +149,7 @@ impl Base {
     }
 
     /// The time until a deadline, unless a clock jumps.
+    #[inline]
     pub fn until(&self, deadline: Deadline) -> u64 {
         match deadline {
             Deadline::Monotonic(at) => at.saturating_sub(self.time.monotonic_ns),
@@ -151,6 +158,7 @@ impl Base {
     }
 
     /// The monotonic time at which to look at a deadline again. Nobody tells a node of a jump of its wall clock.
+    #[inline]
     pub fn look_at(&self, deadline: Deadline) -> u64 {
         match deadline {
             Deadline::Monotonic(at) => at,

@@ -9,7 +9,7 @@ use super::base::Errno;
 use super::files::Folder;
 use super::invented::PROCESS_ID;
 use super::process::signals::{BY_KERNEL, BY_KILL, Signal};
-use super::process::threads::{Awaited, ThreadId};
+use super::process::threads::{Awaited, Thread, ThreadId};
 use super::process::{Command, Process, ProcessId, Ties};
 
 /// Beyond so many living processes, `fork` fails as at the limit of a control group.
@@ -68,7 +68,7 @@ impl Kernel {
     pub fn add_thread(&mut self) -> ThreadId {
         let threads = &mut self.process.threads;
         self.last_thread += 1;
-        threads.add(self.last_thread, threads.alive.get(&threads.running()).map_or(0, |thread| thread.mask));
+        threads.add(self.last_thread, threads.alive.get(&threads.running()).map(Thread::child).unwrap_or_default());
         self.last_thread
     }
 
@@ -91,10 +91,10 @@ impl Kernel {
 
     /// Prepares the running process for another program. Its only thread then has the id of the process.
     pub fn exec(&mut self, command: Command) {
-        let mask = self.process.threads.own().mask;
+        let thread = self.process.threads.own().child();
         self.end_threads();
         let process = &mut self.process;
-        process.threads.add(process.ties.id, mask);
+        process.threads.add(process.ties.id, thread);
         process.threads.make_runnable(process.ties.id);
         process.threads.next(0);
         process.signals.forget_handlers();

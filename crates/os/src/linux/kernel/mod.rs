@@ -228,7 +228,18 @@ impl Kernel {
     }
 
     /// Carries out what follows from the last changes: packets to this host arrive, and waiters wake up.
+    #[inline]
     pub fn settle(&mut self) {
+        // Each call gets here several times.
+        if self.machine.base.looped.is_empty() && self.machine.base.woken.is_empty() && self.process.signals.is_quiet()
+        {
+            self.machine.pending_signals = 0;
+        } else {
+            self.settle_changes();
+        }
+    }
+
+    fn settle_changes(&mut self) {
         while let Some(packet) = self.machine.base.looped.pop_front() {
             self.machine.take_packet(packet);
         }

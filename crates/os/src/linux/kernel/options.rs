@@ -32,7 +32,13 @@ use Values::{Buffer, Flag, OrDefault, Privileged, Within};
 macro_rules! numbers {
     ($($(#[$note:meta])* $constant:ident = $level:ident, $name:ident, $default:expr, $values:expr;)*) => {
         $($(#[$note])* pub const $constant: Name = ($level, libc::$name);)*
-        const NUMBERS: &[(Name, i32, Values)] = &[$(($constant, $default, $values)),*];
+
+        fn row(name: Name) -> Option<(i32, Values)> {
+            match name {
+                $($constant => Some(($default, $values)),)*
+                _ => None,
+            }
+        }
     };
 }
 
@@ -254,10 +260,6 @@ impl Options {
             (_, Buffer(least)) => Ok(((number as u32).min(BUFFER_BYTES as u32) as i32 * 2).max(least)),
         }
     }
-}
-
-fn row(name: Name) -> Option<(i32, Values)> {
-    NUMBERS.iter().find(|(known, ..)| *known == name).map(|(_, default, values)| (*default, *values))
 }
 
 /// Reads the `int` at a position.

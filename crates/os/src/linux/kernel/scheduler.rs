@@ -18,7 +18,7 @@ const SLICE_CALLS: u32 = 4_096;
 /// A boot has one of so many powers of two for the distance between its switches. Nobody knows the length of a race.
 const OCTAVES: u64 = 10;
 
-/// After so many switches the distance doubles, as far as the largest one. A switch enters the real kernel, and most calls do not.
+/// After so many switches the distance doubles, as far as the largest one. A switch costs more than most calls.
 const SWITCHES_PER_OCTAVE: u64 = 1_024;
 
 /// A starvation takes from 2^17 to 2^31 ns: 0.13 ms to 2.1 s.
@@ -118,7 +118,7 @@ impl Scheduler {
 
     /// Adds the place in the source to the last switch.
     pub fn locate(&mut self, frames: Frames) {
-        self.recorded.back_mut().into_iter().for_each(|switch| switch.frames = frames);
+        self.recorded.back_mut().into_iter().for_each(|switch| switch.frames = Some(frames));
     }
 
     fn hash(&self, stream: Stream, words: [u64; 3]) -> u64 {
@@ -193,9 +193,12 @@ impl Scheduler {
 impl Kernel {
     /// Lets the next thread run, of any process. None if all wait.
     pub fn next_thread(&mut self) -> Option<ThreadId> {
+        let runnable = self.runnable();
         let mut index = match &self.scheduler {
+            // Most of the time there is nothing to rank.
+            Some(_) if runnable <= 1 => runnable.checked_sub(1)?,
             Some(scheduler) => scheduler.best(self.processes())?.0 as u64,
-            None => self.order.draw().checked_rem(self.runnable())?,
+            None => self.order.draw().checked_rem(runnable)?,
         };
         self.scheduler.iter_mut().for_each(|scheduler| scheduler.chosen = None);
         // Each exchange brings the next candidate to the front.
@@ -316,7 +319,7 @@ impl Kernel {
             scheduler.recorded.pop_front();
         }
         let position = self.machine.base.outputs.len();
-        scheduler.recorded.push_back(Switch { from, to, point, frames: Frames::default(), position });
+        scheduler.recorded.push_back(Switch { from, to, point, frames: None, position });
         scheduler.count += 1;
     }
 

@@ -3,19 +3,22 @@
 //! The real kernel reports each call and each fault by a signal. Its handler saves the registers, and leaves for the kernel stack of the
 //! thread. It never returns, so other threads can run meanwhile, and the way back needs no real call.
 
+use std::arch::naked_asm;
 use std::cell::Cell;
 use std::ffi::{c_int, c_long, c_void};
+use std::mem::offset_of;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use libc::{REG_EFL, REG_RAX, REG_RIP, siginfo_t, ucontext_t};
 
 use super::space::{self, END};
-use super::{frames, processes, sharing, threads, vdso};
+use super::{frames, processes, rewriting, sharing, threads, vdso};
 use crate::linux::calls::{MAP_CHANGES, RESTART, simulate};
 use crate::linux::coroutines::{self, Delivery, Guest, VECTORS_LEN};
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::invented::PROCESS_ID;
 use crate::linux::process::{Prelude, begin_call, handle_signals, kill, watched, with};
-use crate::linux::{real, stubs, traps};
+use crate::linux::{real, signal_stack, stubs, traps};
 
 /// The most private writable memory of a guest and its kernel together. Beyond it, `mmap` and `brk` fail.
 const MEMORY_MAX: u64 = 4 << 30;
@@ -29,6 +32,12 @@ const RESUMES: usize = 1 << 16;
 /// The position in the area of `xsave` at which Linux notes its length.
 const SAVED_LEN: usize = 480;
 
+/// The `siginfo_t` of a rewritten call. Unlike that of a trap, it has no code.
+const JUMPED: [u64; 16] = [libc::SIGSYS as u64, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
+
+/// The end of the stack for signals. It is free while a guest runs.
+static STACK: AtomicUsize = AtomicUsize::new(0);
+
 thread_local! {
     /// The `siginfo_t` of the last fault.
     static FAULT: Cell<[u64; 16]> = const { Cell::new([0; 16]) };
@@ -37,6 +46,7 @@ thread_local! {
 /// Makes the caller the first thread of a guest, and begins to catch its calls and faults.
 pub fn begin(guest: Guest) -> Result<(), Errno> {
     coroutines::start(PROCESS_ID, guest, leave)?;
+    STACK.store(signal_stack::top(), Ordering::Relaxed);
     // SAFETY: the limit lives during the call.
     unsafe {
         real::call(libc::SYS_setrlimit, [libc::RLIMIT_DATA as usize, [MEMORY_MAX; 2].as_ptr() as usize, 0, 0, 0, 0])
@@ -79,40 +89,86 @@ unsafe fn serve_trap(signal: c_int, info: *mut siginfo_t, context: *mut c_void, 
         let len = vectors.add(SAVED_LEN).cast::<u32>().read() as usize;
         std::slice::from_raw_parts(vectors, len.min(VECTORS_LEN))
     };
-    let save = |guest: &mut Guest| {
-        (guest.registers, guest.fs) = (registers, fs);
-        guest.registers[REG_EFL] &= !RESUMES;
+    suspend(details, fs, |guest| {
+        guest.registers = registers;
         guest.vectors.0[..vectors.len()].copy_from_slice(vectors);
+    })
+}
+
+/// The target of a [rewritten](rewriting) call. It saves the registers as a trap would show them, and never uses the guest's stack.
+#[unsafe(naked)]
+unsafe extern "C" fn on_jump() -> ! {
+    naked_asm!(
+        "mov r11, [rip + {guest}@GOTPCREL]; mov r11, [r11]; lea r11, [r11 + {registers}]",
+        "mov [r11], r8; mov [r11 + 8], r9; mov [r11 + 16], r10",
+        "mov [r11 + 32], r12; mov [r11 + 40], r13; mov [r11 + 48], r14; mov [r11 + 56], r15",
+        "mov [r11 + 64], rdi; mov [r11 + 72], rsi; mov [r11 + 80], rbp; mov [r11 + 88], rbx; mov [r11 + 96], rdx",
+        "mov [r11 + 104], rax; mov [r11 + 112], rcx; mov [r11 + 120], rsp; mov [r11 + 128], rcx",
+        "mov rax, [rip + {stack}@GOTPCREL]; mov rsp, [rax]",
+        "pushfq; pop rax; mov [r11 + 136], rax; mov [r11 + 24], rax; cld",
+        "mov eax, {features}; xor edx, edx; xsave64 [r11 + {vectors} - {registers}]",
+        // Linux always marks x87 and SSE as saved. The processor's own marks depend on real context switches.
+        "or byte ptr [r11 + {vectors} + {header} - {registers}], 3",
+        "push 0; jmp {next}",
+        guest = sym coroutines::RESUMED,
+        stack = sym STACK,
+        next = sym after_jump,
+        registers = const offset_of!(Guest, registers),
+        vectors = const offset_of!(Guest, vectors),
+        header = const coroutines::HEADER,
+        features = const coroutines::FEATURES,
+    )
+}
+
+/// Like [`on_trap`], it may use no thread-local.
+extern "C" fn after_jump() -> ! {
+    suspend(JUMPED, coroutines::interrupt().expect("only a guest has rewritten calls"), |_| ())
+}
+
+/// Stores the state of the running guest, and goes on in the kernel.
+#[inline(never)]
+fn suspend(info: [u64; 16], fs: usize, save_registers: impl FnOnce(&mut Guest)) -> ! {
+    let save = |guest: &mut Guest| {
+        save_registers(guest);
+        guest.fs = fs;
+        guest.registers[REG_EFL] &= !RESUMES;
         guest.vectors.repair();
-        if signal == libc::SIGSYS {
+        if info[0] as c_int == libc::SIGSYS {
             // These describe the last real fault, which can be one of the kernel.
-            [libc::REG_ERR, libc::REG_TRAPNO, libc::REG_CR2]
-                .into_iter()
-                .for_each(|register| guest.registers[register] = 0);
+            for register in [libc::REG_ERR, libc::REG_TRAPNO, libc::REG_CR2] {
+                guest.registers[register] = 0;
+            }
         }
     };
     if stubs::is_stub() {
-        stubs::report(details, save);
+        stubs::report(info, save);
     }
     coroutines::own(save);
-    enter(details)
+    enter(info)
 }
 
-/// Goes on in the kernel, after the trap or fault with this `siginfo_t`.
+/// Goes on in the kernel, after the call or fault with this `siginfo_t`.
 fn enter(info: [u64; 16]) -> ! {
-    FAULT.set(info);
     vdso::charge();
-    coroutines::enter(if info[0] as c_int == libc::SIGSYS { on_call } else { on_fault })
+    if info[0] as c_int != libc::SIGSYS {
+        FAULT.set(info);
+        coroutines::enter(on_fault);
+    }
+    coroutines::enter(if info[1] == JUMPED[1] { on_call } else { on_trapped_call })
+}
+
+extern "C" fn on_trapped_call() -> ! {
+    let (number, behind) = coroutines::own(|guest| (guest.registers[REG_RAX], guest.registers[REG_RIP]));
+    rewriting::sample(number, behind, on_jump as *const () as usize);
+    on_call()
 }
 
 extern "C" fn on_call() -> ! {
-    let registers = coroutines::own(|guest| guest.registers);
-    let arguments = [libc::REG_RDI, libc::REG_RSI, libc::REG_RDX, libc::REG_R10, libc::REG_R8, libc::REG_R9];
-    let number = registers[REG_RAX] as c_long;
+    let (number, arguments) = coroutines::own(|guest| guest.registers.call());
     if number == libc::SYS_rt_sigreturn {
         frames::pop().unwrap_or_else(|_| kill(libc::SIGSEGV));
     } else {
-        let result = call(number, arguments.map(|register| registers[register]));
+        let result = call(number, arguments);
         coroutines::own(|guest| match result {
             Err(RESTART) => guest.registers[REG_RIP] -= CALL_LEN,
             result => guest.registers[REG_RAX] = result.unwrap_or_else(|error| -error as isize as usize),

@@ -7,6 +7,7 @@
 //! |---|---|
 //! | here | the start of a guest |
 //! | `entry` | the way from a trap to the kernel, and back |
+//! | `rewriting` | the way to the kernel without a trap |
 //! | `processes` | the calls that start processes and programs |
 //! | `threads` | the calls that start and end threads |
 //! | `sharing` | the calls for shared segments |
@@ -21,6 +22,7 @@ mod entry;
 mod frames;
 mod image;
 mod processes;
+mod rewriting;
 mod sharing;
 mod space;
 pub mod stack;
@@ -33,19 +35,15 @@ use self::elf::Refusal;
 use self::processes::Program;
 use crate::linux::kernel::process::signals::{Action, SIGNAL_MAX};
 use crate::linux::process::{give_up, has_disk_error, with};
-use crate::linux::startup;
+use crate::linux::{coroutines, startup};
 use crate::message::Exit;
-
-/// The bit of `AT_HWCAP2` that lets a program set the register FS.
-const FSGSBASE: u64 = 2;
 
 /// Replaces the program of this node by an executable or a script, with the arguments and variables of the node. A name without a slash is
 /// searched in `PATH`.
 ///
 /// It returns only if an injected error of the disk strikes first. Any other failure is a mistake of the test, and ends the run.
 pub fn exec(program: &Path) -> Exit {
-    // SAFETY: the call has no requirements.
-    if unsafe { libc::getauxval(libc::AT_HWCAP2) } & FSGSBASE == 0 {
+    if !coroutines::has_fs_instructions() {
         give_up("needs the instruction `wrfsbase`, which this machine refuses".into(), "use Linux 5.9 or later");
     }
     if (exec as *const () as usize) < space::END {

@@ -23,6 +23,8 @@ pub const BREAK: usize = 0x0f00_0000_0000;
 const MAPS: Range<usize> = 0x1000_0000_0000..ADDRESSES.start;
 /// The two pages of the vDSO.
 pub const VDSO: usize = BREAK - 2 * PAGE_LEN;
+/// The pages for rewritten calls. A jump reaches them from an executable with fixed addresses, and from the first maps.
+pub const TRAMPOLINES: [usize; 2] = [1 << 20, MAPS.start - PAGE_LEN];
 /// `MAP_32BIT` uses the second GiB.
 const LOW: Range<usize> = 1 << 30..2 << 30;
 

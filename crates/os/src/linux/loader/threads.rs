@@ -3,7 +3,7 @@
 use libc::{CLONE_CHILD_CLEARTID, CLONE_CHILD_SETTID, CLONE_PARENT_SETTID, CLONE_SETTLS, REG_RAX, REG_RSP};
 
 use super::space::{END, pointer};
-use crate::linux::coroutines::{self, Entry, Guest};
+use crate::linux::coroutines::{self, Entry, GET_FS, Guest, SET_FS};
 use crate::linux::kernel::base::Errno;
 use crate::linux::process::{self, next_thread, with};
 
@@ -13,10 +13,6 @@ pub const SHARES_ALL: i32 =
 
 /// Beyond so many threads, `clone` fails as at `RLIMIT_NPROC`.
 const THREADS_MAX: usize = 4_096;
-
-/// The operations of `arch_prctl` for the register FS.
-const SET_FS: usize = 0x1002;
-const GET_FS: usize = 0x1003;
 
 /// Returns the running thread as it begins in a new thread or process, by the arguments of `clone`.
 pub fn successor([flags, stack, _, child_id, fs, _]: [usize; 6]) -> Result<Guest, Errno> {

@@ -75,7 +75,9 @@ pub fn map() -> Result<(), Errno> {
 /// Lets the time of the guest's reads pass.
 pub fn charge() {
     let reads = clocks().reads.swap(0, Ordering::Relaxed).min(READS_MAX);
-    with(|kernel| kernel.spend(reads * READ_NS));
+    if reads > 0 {
+        with(|kernel| kernel.spend(reads * READ_NS));
+    }
 }
 
 /// Shows the guest the current time.

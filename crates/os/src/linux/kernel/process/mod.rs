@@ -117,7 +117,7 @@ impl Process {
             ..*self
         };
         child.settings.retain(|name, _| ![libc::PR_SET_PDEATHSIG, libc::PR_SET_CHILD_SUBREAPER].contains(name));
-        child.threads.add(id, self.threads.own().mask);
+        child.threads.add(id, self.threads.own().child());
         child.threads.make_runnable(id);
         child
     }

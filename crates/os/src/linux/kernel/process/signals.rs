@@ -120,6 +120,12 @@ impl Signals {
         self.action(signal).handler == SIG_DFL && threads.alive.values().any(|thread| thread.mask & bit(signal) == 0)
     }
 
+    /// Whether no signal waits for any thread.
+    #[inline]
+    pub fn is_quiet(&self) -> bool {
+        self.pending.is_empty()
+    }
+
     /// The set of the signals that wait for a thread.
     pub fn pending(&self, thread: ThreadId) -> u64 {
         let own = self.pending.iter().filter(|signal| signal.thread.is_none_or(|meant| meant == thread));

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::choice::Choice;
 use crate::linux::kernel::base::{Base, Deadline, Id};
+use crate::message::Time;
 
 /// The id of a thread, as `gettid` returns it. The main thread has that of the process.
 pub type ThreadId = u32;
@@ -19,6 +20,8 @@ pub struct Threads {
     running: ThreadId,
     /// The longest wait comes first.
     waiters: Vec<(ThreadId, Wait)>,
+    /// No wait times out before these times. Each call asks, and most end none.
+    earliest: Time,
     /// The futexes that had the value [`CONTENDED`] at their last wake-up. A mutex is free then, so these are counters.
     counters: BTreeSet<usize>,
 }
@@ -30,6 +33,8 @@ pub const CONTENDED: u32 = 2;
 pub struct Thread {
     /// What `PR_SET_NAME` has set.
     pub name: [u8; 16],
+    /// The name of its creator, which Linux shows until then.
+    inherited_name: [u8; 16],
     /// The number of points at which it could have given way.
     pub points: u64,
     /// When it last got the lowest priority, in a count of such changes.
@@ -101,10 +106,22 @@ pub enum Ending {
     Interrupted,
 }
 
+impl Thread {
+    /// The answer to `PR_GET_NAME`.
+    pub fn comm(&self) -> [u8; 16] {
+        if self.name[0] == 0 { self.inherited_name } else { self.name }
+    }
+
+    /// Returns a new thread, with all that it inherits from this one.
+    pub fn child(&self) -> Thread {
+        Thread { mask: self.mask, inherited_name: self.comm(), ..Thread::default() }
+    }
+}
+
 impl Threads {
     /// Adds a thread that cannot run yet.
-    pub fn add(&mut self, id: ThreadId, mask: u64) {
-        self.alive.insert(id, Thread { mask, ..Thread::default() });
+    pub fn add(&mut self, id: ThreadId, thread: Thread) {
+        self.alive.insert(id, thread);
         // A switch then needs no memory.
         self.runnable.reserve(self.alive.len());
     }
@@ -125,6 +142,7 @@ impl Threads {
 
     /// Lets the running thread wait once it [switches](Self::next).
     pub fn wait(&mut self, wait: Wait) {
+        lower(&mut self.earliest, wait.until);
         self.waiters.push((self.running, wait));
     }
 
@@ -207,7 +225,12 @@ impl Threads {
 
     /// Ends the waits whose time has come.
     pub fn wake_by_time(&mut self, base: &Base) {
+        if base.time.monotonic_ns < self.earliest.monotonic_ns && base.time.wall_ns < self.earliest.wall_ns {
+            return;
+        }
         self.end_waits(Ending::TimedOut, |_, wait| wait.until.is_some_and(|until| base.until(until) == 0));
+        self.earliest = Time { monotonic_ns: u64::MAX, wall_ns: u64::MAX };
+        self.waiters.iter().for_each(|(_, wait)| lower(&mut self.earliest, wait.until));
     }
 
     pub fn end_waits(&mut self, ending: Ending, mut ends: impl FnMut(ThreadId, &Wait) -> bool) {
@@ -226,5 +249,13 @@ impl Threads {
     /// The monotonic time at which the next wait may end.
     pub fn deadline(&self, base: &Base) -> Option<u64> {
         self.waiters.iter().filter_map(|(_, wait)| wait.until).map(|until| base.look_at(until)).min()
+    }
+}
+
+fn lower(time: &mut Time, to: Option<Deadline>) {
+    match to {
+        Some(Deadline::Monotonic(at)) => time.monotonic_ns = time.monotonic_ns.min(at),
+        Some(Deadline::Wall(at)) => time.wall_ns = time.wall_ns.min(at),
+        None => {}
     }
 }
