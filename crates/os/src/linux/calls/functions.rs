@@ -93,6 +93,7 @@ macro_rules! weak_calls {
             concat!(".weak ", stringify!($name)),
             concat!(".type ", stringify!($name), ", @function"),
             concat!(stringify!($name), ": jmp {}"),
+            concat!(".size ", stringify!($name), ", . - ", stringify!($name)),
             sym forward::<{ libc::$number }>,
         );
     )*};
