@@ -1,8 +1,10 @@
 //! The output of a step: at most one write, and a list of effects.
 
+use std::sync::Arc;
 use std::vec;
 
 use crate::entry::Entry;
+use crate::entry::Payload::Command;
 use crate::id::{Index, NodeId, RequestId, Term, WriteId};
 use crate::ignored::Ignored;
 use crate::message::Message;
@@ -164,7 +166,26 @@ impl Effects {
 
     #[inline(always)]
     pub(crate) fn apply(&mut self, entries: &[Entry]) {
-        self.list.extend(entries.iter().cloned().map(Effect::Apply));
+        if entries.len() > 1 && self.write.is_none() && self.records.len() == entries.len() {
+            self.apply_written(entries);
+        } else {
+            self.list.extend(entries.iter().cloned().map(Effect::Apply));
+        }
+    }
+
+    /// Moves the commands out of the last write, which the host has read. That saves two atomic operations for each.
+    #[inline(never)]
+    fn apply_written(&mut self, entries: &[Entry]) {
+        let apply = |(record, entry): (Record, &Entry)| match (record, &entry.payload) {
+            // The write can also be that of a later burst, or of another node.
+            (Record::Append(Entry { payload: Command(spare), .. }), Command(command))
+                if Arc::ptr_eq(&spare, command) =>
+            {
+                Effect::Apply(Entry { payload: Command(spare), ..*entry })
+            }
+            _ => Effect::Apply(entry.clone()),
+        };
+        self.list.extend(self.records.drain(..).zip(entries).map(apply));
     }
 
     /// Returns the write of this step, if one was begun.
@@ -194,5 +215,32 @@ impl Effects {
     pub(crate) fn push_entries(&mut self, entries: &[Entry]) {
         assert!(self.write.is_some(), "invariant: records belong to a write");
         self.records.extend(entries.iter().cloned().map(Record::Append));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn burst(commands: [u8; 2]) -> Vec<Entry> {
+        let entry = |(index, byte)| Entry { term: Term(1), index: Index(index), payload: Command([byte].into()) };
+        (1..).zip(commands).map(entry).collect()
+    }
+
+    #[test]
+    fn applied_entries_are_those_of_the_log_and_an_unread_write_stays_whole() {
+        let (own, other) = (burst([1, 2]), burst([3, 4]));
+        for (written, is_read) in [(&own, true), (&other, true), (&own, false)] {
+            let mut effects = Effects::new();
+            effects.begin_write(WriteId(1));
+            effects.push_entries(written);
+            if is_read {
+                drop(effects.drain());
+            }
+            effects.apply(&own);
+            let (persist, list) = effects.drain();
+            assert!(list.eq(own.iter().cloned().map(Effect::Apply)));
+            assert_eq!(persist.map(|persist| persist.records.len()), (!is_read).then_some(2));
+        }
     }
 }

@@ -10,7 +10,8 @@ pub(super) struct Nodes {
     nodes: Vec<Raft>,
     now: Duration,
     network: Network<(NodeId, Message)>,
-    effects: Effects,
+    /// One buffer for each node, as on separate machines.
+    effects: Vec<Effects>,
     applied: u64,
 }
 
@@ -18,8 +19,13 @@ impl Cluster for Nodes {
     fn start() -> Nodes {
         let node = |id| Raft::new(Duration::ZERO, config(id), Recovered::default()).expect("valid settings");
         let nodes = (1..=NODES).map(NodeId).map(node).collect();
-        let mut cluster =
-            Nodes { nodes, now: Duration::ZERO, network: Network::new(), effects: Effects::new(), applied: 0 };
+        let mut cluster = Nodes {
+            nodes,
+            now: Duration::ZERO,
+            network: Network::new(),
+            effects: vec![Effects::new(); NODES as usize],
+            applied: 0,
+        };
         cluster.fire();
         cluster
     }
@@ -59,15 +65,15 @@ impl Nodes {
 
     /// Passes an input to a node, and reports each of its writes as durable.
     fn step(&mut self, at: usize, input: Input) {
-        self.nodes[at].step(self.now, input, &mut self.effects);
+        self.nodes[at].step(self.now, input, &mut self.effects[at]);
         while let Some(write) = self.carry_out(self.nodes[at].id()) {
-            self.nodes[at].step(self.now, Input::Persisted { write }, &mut self.effects);
+            self.nodes[at].step(self.now, Input::Persisted { write }, &mut self.effects[at]);
         }
     }
 
     /// Carries out the effects of a node. Returns its write.
     fn carry_out(&mut self, from: NodeId) -> Option<WriteId> {
-        let (persist, effects) = self.effects.drain();
+        let (persist, effects) = self.effects[from.0 as usize - 1].drain();
         effects.for_each(|effect| match effect {
             Effect::Send { to, message, .. } => self.network.push_back((to.0 - 1, (from, message))),
             Effect::Apply(entry) => self.applied += u64::from(matches!(entry.payload, Payload::Command(_))),
