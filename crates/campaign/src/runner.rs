@@ -8,11 +8,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 use std::{fmt, iter, thread};
 
-use sim::{Case, Expansion, RunOptions};
+use sim::{Case, Digest, Evaluated, Expansion, RunOptions};
 
 use crate::environment::cores::Cores;
 use crate::environment::wall::Stopwatch;
@@ -152,11 +152,10 @@ impl Campaign {
         });
         let runs = Runs { scenario, watchdog };
         let started = Stopwatch::start();
-        let (mut archive, mut has_had_help) = (Archive::default(), false);
+        let (mut archive, witness) = (Archive::default(), OnceLock::new());
         loop {
-            has_had_help |=
-                Worker { campaign: self, runs, archive: &archive, stop, started: &started, shared: &shared }
-                    .run_generation(cores, progress);
+            Worker { campaign: self, runs, archive: &archive, stop, started: &started, shared: &shared }
+                .run_generation(cores, &witness, progress);
             let shared = shared.get_mut().unwrap_or_else(PoisonError::into_inner);
             // The generation is incomplete, so a limit or a failure has ended the campaign.
             if shared.next < shared.end {
@@ -168,12 +167,20 @@ impl Campaign {
         let shared = shared.into_inner().unwrap_or_else(PoisonError::into_inner);
         let mut report = shared.report;
         // A checker may read a thread-local of its test, or share a static with another run.
-        let repeats = |failed: &Failed| {
-            self.run_seed(runs, &archive, failed.index)
-                .is_ok_and(|run| run.failure.is_some_and(|it| it.digest == failed.failure.digest))
-        };
-        if has_had_help && (report.error.is_some() || !report.failures.iter().all(repeats)) {
-            return self.run_until(scenario, watchdog, stop, progress, is_enough, None);
+        if let Some(witness) = witness.get() {
+            let again = |index| self.run_seed(runs, &archive, index);
+            let repeats = |failed: &Failed| {
+                again(failed.index).is_ok_and(|run| run.failure.is_some_and(|it| it.digest == failed.failure.digest))
+            };
+            let unrepeated = report.failures.iter().find(|failed| !repeats(failed)).map(|it| self.base.seed(it.index));
+            if unrepeated.is_some()
+                || report.error.is_some()
+                || *witness != Witness::of(witness.index, &again(witness.index))
+            {
+                let mut alone = self.run_until(scenario, watchdog, stop, progress, is_enough, None);
+                alone.unrepeated = unrepeated;
+                return alone;
+            }
         }
         report.wall_time = started.elapsed();
         report
@@ -252,6 +259,19 @@ struct Shared<'a> {
     report: Report,
 }
 
+/// What a run on an idle core has tested. The thread of the test must see the same.
+#[derive(PartialEq, Eq)]
+struct Witness {
+    index: u64,
+    seen: Option<(Digest, Vec<Evaluated>)>,
+}
+
+impl Witness {
+    fn of(index: u64, run: &Result<Run, RunError>) -> Witness {
+        Witness { index, seen: run.as_ref().ok().map(|run| (run.outcome.digest, run.outcome.properties.clone())) }
+    }
+}
+
 struct Worker<'a, 'b> {
     campaign: &'a Campaign,
     runs: Runs<'a>,
@@ -262,29 +282,30 @@ struct Worker<'a, 'b> {
 }
 
 impl<'b> Worker<'_, 'b> {
-    /// Runs the current generation on all threads. Returns whether it has taken idle cores.
-    fn run_generation(&self, cores: Option<&Cores>, progress: &(dyn Fn(&Report) + Sync)) -> bool {
-        let mut has_had_help = false;
+    /// Runs the current generation on all threads. The first run on an idle core leaves a witness.
+    fn run_generation(&self, cores: Option<&Cores>, witness: &OnceLock<Witness>, progress: &(dyn Fn(&Report) + Sync)) {
         thread::scope(|scope| match self.campaign.jobs.get() {
             // Test runners capture output by thread, so a single job stays on the caller's thread.
             1 => {
-                while self.run_next(progress) {
+                while self.run_next(None, progress) {
                     let idle = || cores?.take_idle(self.started.elapsed());
                     for core in iter::from_fn(idle).take(HELPERS_PER_SEED) {
-                        has_had_help = true;
-                        scope.spawn(move || while !core.is_wanted() && self.run_next(progress) {});
+                        scope.spawn(move || while !core.is_wanted() && self.run_next(Some(witness), progress) {});
                     }
                 }
             }
-            jobs => (0..jobs).for_each(|_| _ = scope.spawn(|| while self.run_next(progress) {})),
+            jobs => (0..jobs).for_each(|_| _ = scope.spawn(|| while self.run_next(None, progress) {})),
         });
-        has_had_help
     }
 
     /// Returns false if the campaign is over.
-    fn run_next(&self, progress: &(dyn Fn(&Report) + Sync)) -> bool {
+    fn run_next(&self, witness: Option<&OnceLock<Witness>>, progress: &(dyn Fn(&Report) + Sync)) -> bool {
         let Some((position, index)) = self.next() else { return false };
-        let run = self.campaign.run_seed(self.runs, self.archive, index).map_err(|error| {
+        let run = self.campaign.run_seed(self.runs, self.archive, index);
+        if let Some(witness) = witness {
+            witness.get_or_init(|| Witness::of(index, &run));
+        }
+        let run = run.map_err(|error| {
             let (scenario, seed) = (self.runs.scenario.name().to_owned(), self.campaign.base.seed(index));
             HarnessError { scenario, seed, reason: error.to_string() }
         });
@@ -373,25 +394,45 @@ mod tests {
         static IS_TEST: Cell<bool> = const { Cell::new(false) };
     }
 
+    /// It judges only on the thread of its test. On another one it calls a function.
     #[derive(Clone)]
-    struct NeedsItsThread;
+    struct NeedsItsThread(fn());
 
     impl sim::Checker<Silence> for NeedsItsThread {
         fn observe(&mut self, _: &sim::Observed<'_, Silence>) -> sim::Judgement {
-            assert!(IS_TEST.get());
+            if IS_TEST.get() {
+                return sim::Judgement::Holds;
+            }
+            self.0();
             sim::Judgement::Irrelevant
         }
     }
 
-    #[test]
-    fn failure_that_needs_another_thread_does_not_count() {
+    /// Returns the reports of the same seeds with idle cores and without. They end only after an idle core has run one.
+    fn with_help(elsewhere: fn()) -> (Report, Report) {
         IS_TEST.set(true);
-        let scenario = crate::scenario::<sim::Idle<Silence>>("silence").checker("thread", NeedsItsThread).build();
+        let scenario =
+            crate::scenario::<sim::Idle<Silence>>("silence").checker("thread", NeedsItsThread(elsewhere)).build();
         let (cores, watchdog) = (Cores::new(4, Duration::ZERO), Watchdog::new(STEP_LIMIT));
-        let campaign = Campaign::new(Base::parse("1").expect("a number"), 500);
-        let report =
-            campaign.run_until(&scenario, &watchdog, &AtomicBool::new(false), &|_| {}, &|_| false, Some(&cores));
-        assert_eq!((report.seeds, report.failures.len(), report.error), (500, 0, None));
+        let campaign = Campaign::new(Base::parse("1").expect("a number"), u64::MAX);
+        let (stop, helped_at) = (AtomicBool::new(false), OnceLock::new());
+        let watch = |report: &Report| _ = (!IS_TEST.get()).then(|| helped_at.set(report.seeds));
+        let is_enough = |report: &Report| helped_at.get().is_some_and(|seeds| report.seeds >= seeds + 50);
+        let run = |cores| campaign.run_until(&scenario, &watchdog, &stop, &watch, &is_enough, cores);
+        (run(Some(&cores)), run(None))
+    }
+
+    #[test]
+    fn failure_that_needs_another_thread_is_only_a_warning() {
+        let (helped, alone) = with_help(|| panic!("on another thread"));
+        assert_eq!((helped.digest, helped.failures.len(), helped.error), (alone.digest, 0, None));
+        assert_eq!((helped.unrepeated.is_some(), alone.unrepeated), (true, None));
+    }
+
+    #[test]
+    fn checker_that_is_blind_on_another_thread_still_sees_all_seeds() {
+        let (helped, alone) = with_help(|| ());
+        assert_eq!(helped.properties, alone.properties);
     }
 
     #[test]

@@ -169,9 +169,9 @@ impl Check<'_> {
         }
         line += &cases;
         report.system_lines().iter().for_each(|system| _ = write!(line, "\n  {system}"));
-        for warning in
-            warnings.iter().filter(|warning| matches!(warning, Warning::Health(_) | Warning::UnreadWrites { .. }))
-        {
+        for warning in warnings.iter().filter(|warning| {
+            matches!(warning, Warning::Health(_) | Warning::UnreadWrites { .. } | Warning::Unrepeated(_))
+        }) {
             let _ = write!(line, "\n  health: {warning}");
         }
         Ok(line)

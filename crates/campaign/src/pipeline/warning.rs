@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use sim::UNREAD;
+use sim::{Hex, UNREAD};
 
 use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Symptom};
 
@@ -17,6 +17,8 @@ pub(crate) enum Warning {
     Unrecoverable { runs: u64, seeds: u64 },
     /// In most of the seeds, an acknowledged write was not read again, or not after the last restart of a node.
     UnreadWrites { runs: u64, seeds: u64 },
+    /// This seed failed while idle cores helped, and not alone.
+    Unrepeated(Hex),
     /// The health checks or a goal need more seeds for a decision.
     FewSeeds,
 }
@@ -28,6 +30,7 @@ impl Warning {
             report.misses().map(|goal| Warning::Goal(goal.clone(), report.describe(goal))).collect();
         all.extend(report.symptoms().map(Warning::Health));
         all.extend(report.unrecoverable.map(|stuck| Warning::Unrecoverable { runs: stuck.runs, seeds }));
+        all.extend(report.unrepeated.map(Warning::Unrepeated));
         // A run that failed had no time for its final reads.
         let failed: u64 = report.failures.iter().map(|failed| failed.hits).sum();
         let runs = report.counts.get(UNREAD).map_or(0, |count| count.seeds).saturating_sub(failed);
@@ -48,6 +51,7 @@ impl Warning {
             Warning::Health(symptom) => symptom.check.name(),
             Warning::Unrecoverable { .. } => "unrecoverable",
             Warning::UnreadWrites { .. } => "unread_writes",
+            Warning::Unrepeated(_) => "unrepeated_failure",
             Warning::FewSeeds => "few_seeds",
         }
     }
@@ -60,6 +64,7 @@ impl Warning {
             Warning::UnreadWrites { runs, seeds } => {
                 format!("{runs} of {seeds} seeds ended with acknowledged writes that were never read again")
             }
+            Warning::Unrepeated(seed) => format!("seed {seed} failed beside other runs, and not in the same way alone"),
             Warning::FewSeeds => String::new(),
         }
     }
@@ -74,6 +79,7 @@ impl Warning {
             Warning::UnreadWrites { .. } => {
                 "let clients read all data after the heal: see `final_call` or `Io::is_healed`"
             }
+            Warning::Unrepeated(_) => "look for a static or a thread-local in a checker, and run `cargo squall twin`",
             Warning::FewSeeds => "some goals or health checks need more seeds: raise --time or --seeds",
         }
     }
@@ -84,7 +90,9 @@ impl fmt::Display for Warning {
         match self {
             Warning::Goal(_, sentence) => f.write_str(sentence),
             Warning::Health(symptom) => symptom.fmt(f),
-            Warning::UnreadWrites { .. } => write!(f, "{}: {}; {}", self.kind(), self.seen(), self.advice()),
+            Warning::UnreadWrites { .. } | Warning::Unrepeated(_) => {
+                write!(f, "{}: {}; {}", self.kind(), self.seen(), self.advice())
+            }
             Warning::Unrecoverable { .. } | Warning::FewSeeds => write!(f, "{}: {}", self.kind(), self.advice()),
         }
     }

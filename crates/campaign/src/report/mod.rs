@@ -66,6 +66,8 @@ pub struct Report {
     pub divergences: Vec<String>,
     /// The number of seeds that no shard of a merge has.
     pub missing_seeds: u64,
+    /// A seed that failed while idle cores helped, and not alone.
+    pub(crate) unrepeated: Option<sim::Hex>,
     first_passed: Option<Sample>,
     pub(crate) coverage: Coverage,
     pub(crate) health_data: HealthData,
@@ -180,6 +182,7 @@ impl Report {
             error: None,
             behaviours: Behaviours::default(),
             divergences: Vec::new(),
+            unrepeated: None,
             missing_seeds: 0,
             first_passed: None,
             coverage: Coverage::new(scenario.spec(), &scenario.expected, expansion),
