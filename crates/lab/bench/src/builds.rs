@@ -35,11 +35,15 @@ fn runs() {
 }
 "#;
 
-/// Measures both builds once, because each takes about a minute.
-pub(crate) fn measure() -> Result<Results, String> {
+/// Measures the builds. The floor has no dependency.
+pub(crate) fn measure(rounds: u32) -> Result<Results, String> {
     let squall = format!("squall = {{ path = {:?}, default-features = false }}", shell::root().join("crates/squall"));
-    let row = try_in_turns("a clean build of one test".into(), &["turmoil"], 1, || {
-        Ok([build_ns(&squall, ON_SQUALL)?, build_ns(r#"turmoil = "=0.7.2""#, ON_TURMOIL)?])
+    let row = try_in_turns("a clean build of one test".into(), &["turmoil", "empty test"], rounds, || {
+        Ok([
+            build_ns(&squall, ON_SQUALL)?,
+            build_ns(r#"turmoil = "=0.7.2""#, ON_TURMOIL)?,
+            build_ns("", "#[test]\nfn runs() {}")?,
+        ])
     });
     [row].into_iter().collect()
 }
@@ -47,7 +51,9 @@ pub(crate) fn measure() -> Result<Results, String> {
 fn build_ns(dependency: &str, test: &str) -> Result<f64, String> {
     let folder = shell::empty_folder("project")?;
     let package = "[package]\nname = \"project\"\nedition = \"2024\"\n[lib]\npath = \"lib.rs\"\n[workspace]";
-    shell::write(&folder.join("Cargo.toml"), &format!("{package}\n[dev-dependencies]\n{dependency}\n"))?;
+    // As in the README. Cargo does this by itself for crates from a registry, but not for those with a path.
+    let profile = "[profile.dev.package]\n\"*\".incremental = false";
+    shell::write(&folder.join("Cargo.toml"), &format!("{package}\n{profile}\n[dev-dependencies]\n{dependency}\n"))?;
     shell::write(&folder.join("lib.rs"), &format!("#![cfg(test)]\n{test}"))?;
     // Both projects get the versions of this workspace.
     shell::write(&folder.join("Cargo.lock"), &shell::read(&shell::root().join("crates/lab/Cargo.lock"))?)?;

@@ -1,11 +1,12 @@
-//! Five async programs that send each other heartbeats: under our simulation, and under turmoil.
+//! Five async programs that send each other heartbeats: under our simulation, under turmoil, and as bare tasks.
 
 use std::io;
 use std::time::Duration;
 
 use sim::{Expansion, Faults, Hex, RunOptions, Time};
 use squall_async::{Place, Scenario, program};
-use tokio::time::{MissedTickBehavior, interval};
+use tokio::sync::mpsc;
+use tokio::time::{MissedTickBehavior, interval, sleep};
 
 use crate::row::Results;
 use crate::turns::{Effort, in_turns, unit_ns};
@@ -62,8 +63,12 @@ pub(crate) fn measure(Effort { events, rounds }: Effort) -> Results {
         let outcome = hosted.run(&case, &mut RunOptions::default()).expect("the case belongs to the scenario");
         assert!(outcome.activity.messages >= BEATS * seconds, "heartbeats are missing: {outcome:?}");
     };
-    let row = in_turns("a virtual second of five programs".into(), &["turmoil"], rounds, || {
-        [unit_ns(seconds, run_hosted), unit_ns(seconds, || run_turmoil(seconds))]
+    let row = in_turns("a virtual second of five programs".into(), &["turmoil", "bare tasks"], rounds, || {
+        [
+            unit_ns(seconds, run_hosted),
+            unit_ns(seconds, || run_turmoil(seconds)),
+            unit_ns(seconds, || run_tasks(seconds)),
+        ]
     });
     [row].into_iter().collect()
 }
@@ -77,4 +82,25 @@ fn run_turmoil(seconds: u64) {
     while turmoil.elapsed() < duration {
         turmoil.step().expect("no host fails");
     }
+}
+
+/// The floor has channels in place of sockets, and the paused clock of one runtime.
+fn run_tasks(seconds: u64) {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
+    let (runtime, channels) = (runtime.expect("it needs no resource"), NAMES.map(|_| mpsc::unbounded_channel()));
+    let (senders, receivers): (Vec<_>, Vec<_>) = channels.into_iter().unzip();
+    for (own, mut receiver) in receivers.into_iter().enumerate() {
+        let mut peers = senders.clone();
+        peers.remove(own);
+        runtime.spawn(async move {
+            let mut beats = interval(INTERVAL);
+            loop {
+                tokio::select! {
+                    _ = beats.tick() => peers.iter().for_each(|peer| _ = peer.send(own)),
+                    _ = receiver.recv() => {}
+                }
+            }
+        });
+    }
+    runtime.block_on(async { sleep(Duration::from_secs(seconds)).await });
 }

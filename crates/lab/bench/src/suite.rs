@@ -66,7 +66,7 @@ impl Bench {
                 let parts = [ping_pong::allocations_row(), cores::allocations_row()];
                 parts.into_iter().chain(scenarios.iter().map(steady::allocations_row)).collect()
             }
-            Bench::Builds => builds::measure()?,
+            Bench::Builds => builds::measure(effort.rounds)?,
             Bench::History => histories::measure(effort)?,
             Bench::Transactions => transactions::measure(effort)?,
             Bench::Async => heartbeats::measure(effort),
