@@ -55,7 +55,14 @@ def load_symbols() -> None:
 def threads() -> dict[int, dict[str, int]]:
     start, count = words(number("&squall_threads"), 2)
     pairs = [words(start + 16 * index, 2) for index in range(count)]
-    return {id: dict(zip(REGISTERS, words(at, len(REGISTERS)))) for id, at in pairs}
+    saved = {id: dict(zip(REGISTERS, words(at, len(REGISTERS)))) for id, at in pairs}
+    # The running thread of a linked program has no saved registers.
+    return {id: it if it["rip"] else get_registers() for id, it in saved.items()}
+
+
+def get_registers() -> dict[str, int]:
+    run("select-frame level 0")
+    return {register: number(f"${register}") for register in REGISTERS}
 
 
 def set_registers(values: dict[str, int]) -> None:
@@ -65,7 +72,7 @@ def set_registers(values: dict[str, int]) -> None:
 
 
 class Guest(gdb.Command):
-    """guest threads: list the threads of the executable, each at its last system call.
+    """guest threads: list the threads of the node, each at its last system call.
     guest thread ID COMMAND: run a command, such as `bt`, in one of them.
     guest symbols: read the symbols of the libraries that it has loaded since the stop."""
 
@@ -79,8 +86,7 @@ class Guest(gdb.Command):
                 for id, registers in threads().items():
                     print(f"{id:5}  {gdb.format_address(registers['rip'])}")
             case ["thread", name, command] if name in map(str, threads()):
-                run("select-frame level 0")
-                before = {register: number(f"${register}") for register in REGISTERS}
+                before = get_registers()
                 try:
                     set_registers(threads()[int(name)])
                     gdb.execute(command)

@@ -42,8 +42,7 @@ pub fn for_linked_program() -> Vec<sock_filter> {
         vec![load(ADDRESS), equals(own as u32, 3), load(ADDRESS + 4), equals((own >> 32) as u32, 1), allow];
     program.extend([load(ARCHITECTURE), equals(X86_64, 1), statement(libc::BPF_JMP | libc::BPF_JA, 1)]);
     program.extend([verdict(libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32), load(NUMBER)]);
-    // The `exit` of one thread would end the real one, on which all run.
-    for number in calls::PASSED.into_iter().filter(|number| *number != libc::SYS_exit) {
+    for number in calls::PASSED {
         program.extend([equals(number as u32, 1), allow]);
     }
     program.extend([equals(libc::SYS_prctl as u32, 2 * calls::PASSED_CONTROLS.len() as u8 + 2), load(ARGUMENTS)]);

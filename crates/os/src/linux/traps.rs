@@ -1,6 +1,6 @@
 //! Catches the system calls of a program that bypass the replaced functions of libc.
 //!
-//! A filter in the real kernel lets calls pass if they come from this crate, or concern only memory. For all others
+//! A filter in the real kernel lets calls pass if they come from this crate, or concern only memory and registers. For all others
 //! the thread receives a signal, whose handler simulates the call. So it does not matter which code makes a call: a
 //! function of libc, a copy of that function in C code, or a crate with its own assembly.
 //!
@@ -178,6 +178,12 @@ pub extern "C" fn on_call(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
                 Ok(0)
             }
             (number, Role::Member | Role::Former) => calls::pass(number, arguments),
+            // `setuid` waits for the start of each new thread.
+            (libc::SYS_futex, Role::Stranger) if arguments[1] as c_int & libc::FUTEX_CMD_MASK == libc::FUTEX_WAKE => {
+                Ok(with(|kernel| {
+                    kernel.process.threads.wake_futex(arguments[0], u32::MAX, 1, &mut kernel.machine.base)
+                }))
+            }
             (_, Role::Stranger) => abort("libc made an unknown system call at the start of a thread"),
         };
         *libc::__errno_location() = errno;

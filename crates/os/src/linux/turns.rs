@@ -1,4 +1,4 @@
-//! The threads of a linked program. They take turns on one real thread, because a switch by the real kernel costs as much as fifty calls.
+//! The threads of a linked program. They take turns on one real thread, because a switch by the real kernel takes microseconds.
 //!
 //! libc prepares the stack and the thread-locals of a new thread as always. Its `clone` and its `exit` trap, and end here. A switch
 //! exchanges what Linux keeps for each thread: the registers, FS, the controls of floats, and the stack for signals.
@@ -219,6 +219,8 @@ fn arrive() {
     let threads = &mut *threads();
     let own = threads.get(threads.running);
     own.floats.restore();
+    // This tells a debugger that the thread runs.
+    own.registers[libc::REG_RIP] = 0;
     let setting = signal_stack::replace(own.signal_stack);
     if let Some(previous) = threads.alive.get_mut(&threads.previous) {
         previous.signal_stack = setting;

@@ -53,12 +53,10 @@ use crate::linux::process::{Prelude, begin_call, give_up, handle_signals, is_ins
 use crate::linux::{probes, real};
 
 /// The calls that the real kernel answers. They concern only the memory and the threads of the process.
-pub const PASSED: [c_long; 8] = [
+pub const PASSED: [c_long; 6] = [
     libc::SYS_arch_prctl,
     libc::SYS_brk,
-    libc::SYS_exit,
     libc::SYS_membarrier,
-    libc::SYS_rseq,
     libc::SYS_rt_sigreturn,
     libc::SYS_set_robust_list,
     libc::SYS_sigaltstack,

@@ -58,7 +58,7 @@ pub fn limit(error: Errno) -> Option<(&'static str, &'static str)> {
 }
 
 /// The calls that programs only probe, each with the error of a kernel or a file system without it.
-pub const ABSENT: [(c_long, Errno); 31] = [
+pub const ABSENT: [(c_long, Errno); 32] = [
     (libc::SYS_clone3, libc::ENOSYS),
     (libc::SYS_copy_file_range, libc::ENOSYS),
     (libc::SYS_futex_waitv, libc::ENOSYS),
@@ -73,6 +73,8 @@ pub const ABSENT: [(c_long, Errno); 31] = [
     (libc::SYS_perf_event_open, libc::ENOSYS),
     (libc::SYS_pidfd_open, libc::ENOSYS),
     (libc::SYS_pkey_alloc, libc::ENOSYS),
+    // All threads would share one area. glibc does not ask in a node, because its call has already failed after the relaunch.
+    (libc::SYS_rseq, libc::ENOSYS),
     (libc::SYS_sendfile, libc::ENOSYS),
     (libc::SYS_set_mempolicy, libc::ENOSYS),
     (libc::SYS_splice, libc::ENOSYS),

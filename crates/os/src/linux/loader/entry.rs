@@ -1,6 +1,6 @@
 //! The way from a trap of the guest to the kernel, and back.
 //!
-//! The real kernel reports each call and each fault by a signal. Its handler saves the registers, and leaves for the kernel stack of the
+//! The real kernel reports a fault by a signal, and so each call that is not rewritten. The handler saves the registers, and leaves for the kernel stack of the
 //! thread. It never returns, so other threads can run meanwhile, and the way back needs no real call.
 
 use std::arch::naked_asm;

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | below [`BREAK`] | an executable with fixed addresses, the maps that a guest places itself, and at last the vDSO |
 //! | from [`BREAK`] | the heap of `brk` |
+//! | [`TRAMPOLINES`] | one page in each of these two ranges |
 //! | [`MAPS`] | all other memory; no address is used twice |
 //! | [`ADDRESSES`] | the files of the node |
 //! | below [`END`] | the first stack |

@@ -154,3 +154,21 @@ fn segmentation_offload_is_absent() {
     });
     run.to_end();
 }
+
+thread_local! {
+    static DATA_SYNCS: std::cell::Cell<u32> = const { std::cell::Cell::new(0) };
+}
+
+#[unsafe(no_mangle)]
+extern "C" fn fdatasync(file: i32) -> i32 {
+    DATA_SYNCS.set(DATA_SYNCS.get() + 1);
+    unsafe { libc::syscall(libc::SYS_fdatasync, file) as i32 }
+}
+
+#[test]
+fn test_can_define_a_function_for_files_itself() {
+    on_both("own_function", || {
+        _ = std::fs::File::open("/dev/null").unwrap().sync_data();
+        assert_eq!(DATA_SYNCS.get(), 1);
+    });
+}

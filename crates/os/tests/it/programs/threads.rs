@@ -7,7 +7,7 @@ use std::sync::Barrier;
 use std::time::{Duration, Instant};
 use std::{mem, ptr, thread};
 
-use super::run::{Run, handle, now, on_both};
+use super::run::{Run, checked, handle, now, on_both};
 
 /// libc makes these calls with the id that it has stored for the thread.
 #[test]
@@ -83,6 +83,24 @@ fn threads_can_wait_for_each_other_within_the_handler_of_a_fault() {
         let fault = || (0..3).for_each(|_| unsafe { std::arch::asm!("int3") });
         thread::scope(|scope| (0..3).for_each(|_| drop(scope.spawn(fault))));
     });
+}
+
+#[test]
+fn process_can_set_its_group_while_a_thread_starts() {
+    on_both("own_group", || {
+        let sleeper = thread::spawn(|| thread::sleep(Duration::from_millis(10)));
+        assert_eq!(unsafe { libc::setgid(libc::getgid()) }, 0);
+        sleeper.join().unwrap();
+    });
+}
+
+#[test]
+fn first_thread_is_called_main_and_has_no_restartable_sequences() {
+    let ask = || {
+        assert!(own_name().starts_with(b"main\0"));
+        assert_eq!(checked(unsafe { libc::syscall(libc::SYS_rseq, 0, 32, 0, 0) }), Err(libc::ENOSYS));
+    };
+    Run::new("first", ask).to_end();
 }
 
 #[test]
