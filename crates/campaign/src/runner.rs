@@ -173,10 +173,8 @@ impl Campaign {
                 again(failed.index).is_ok_and(|run| run.failure.is_some_and(|it| it.digest == failed.failure.digest))
             };
             let unrepeated = report.failures.iter().find(|failed| !repeats(failed)).map(|it| self.base.seed(it.index));
-            if unrepeated.is_some()
-                || report.error.is_some()
-                || *witness != Witness::of(witness.index, &again(witness.index))
-            {
+            let unrepeated = unrepeated.or(report.error.as_ref().map(|error| error.seed));
+            if unrepeated.is_some() || *witness != Witness::of(witness.index, &again(witness.index)) {
                 let mut alone = self.run_until(scenario, watchdog, stop, progress, is_enough, None);
                 alone.unrepeated = unrepeated;
                 return alone;
