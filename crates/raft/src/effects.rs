@@ -1,10 +1,9 @@
 //! The output of a step: at most one write, and a list of effects.
 
 use std::sync::Arc;
-use std::vec;
+use std::{mem, vec};
 
-use crate::entry::Entry;
-use crate::entry::Payload::Command;
+use crate::entry::{Entry, Payload};
 use crate::id::{Index, NodeId, RequestId, Term, WriteId};
 use crate::ignored::Ignored;
 use crate::message::Message;
@@ -176,16 +175,18 @@ impl Effects {
     /// Moves the commands out of the last write, which the host has read. That saves two atomic operations for each.
     #[inline(never)]
     fn apply_written(&mut self, entries: &[Entry]) {
-        let apply = |(record, entry): (Record, &Entry)| match (record, &entry.payload) {
+        let apply = |(record, entry): (&mut Record, &Entry)| match record {
             // The write can also be that of a later burst, or of another node.
-            (Record::Append(Entry { payload: Command(spare), .. }), Command(command))
-                if Arc::ptr_eq(&spare, command) =>
-            {
-                Effect::Apply(Entry { payload: Command(spare), ..*entry })
+            Record::Append(Entry { payload: spare, .. }) if is_same_command(spare, &entry.payload) => {
+                Effect::Apply(Entry { payload: mem::replace(spare, Payload::Noop), ..*entry })
             }
             _ => Effect::Apply(entry.clone()),
         };
-        self.list.extend(self.records.drain(..).zip(entries).map(apply));
+        self.list.extend(self.records.iter_mut().zip(entries).map(apply));
+        // These own nothing now, and `clear` would call a destructor for each.
+        while let Some(Record::Append(Entry { payload: Payload::Noop, .. })) = self.records.last() {
+            mem::forget(self.records.pop());
+        }
     }
 
     /// Returns the write of this step, if one was begun.
@@ -218,8 +219,13 @@ impl Effects {
     }
 }
 
+fn is_same_command(one: &Payload, other: &Payload) -> bool {
+    matches!((one, other), (Payload::Command(one), Payload::Command(other)) if Arc::ptr_eq(one, other))
+}
+
 #[cfg(test)]
 mod tests {
+    use super::Payload::Command;
     use super::*;
 
     fn burst(commands: [u8; 2]) -> Vec<Entry> {

@@ -195,7 +195,9 @@ impl Batch {
             total = total.saturating_add(entry.len());
             total > bytes
         };
-        let wanted = &wanted[..wanted.iter().position(is_beyond).map_or(wanted.len(), |end| end.max(1))];
+        let all_fit = wanted.last().is_none_or(|last| log.bytes(from.previous(), last.index) <= bytes);
+        let end = if all_fit { None } else { wanted.iter().position(is_beyond) };
+        let wanted = &wanted[..end.map_or(wanted.len(), |end| end.max(1))];
         let is_held =
             self.0.len() == wanted.len() && self.0.first().map(Entry::position) == wanted.first().map(Entry::position);
         if !is_held {
