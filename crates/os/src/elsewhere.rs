@@ -104,6 +104,9 @@ pub fn is_inside() -> bool {
 }
 
 /// Does nothing.
+pub fn undo_tuning() {}
+
+/// Does nothing.
 pub fn tell(_: &[u8]) {}
 
 /// Only calls the function.

@@ -41,6 +41,8 @@ unsafe impl Sync for Place {}
 struct Head {
     /// A [`Turn`].
     turn: AtomicU32,
+    /// The sides that sleep. A node often preempts the engine at its wake-up, and then needs no call to hand back.
+    sleepers: AtomicU32,
     /// The process.
     pid: AtomicU32,
     /// The stub that runs in its place, or 0.
@@ -193,6 +195,7 @@ impl Place {
     /// Frees the place for the next process.
     pub fn free(&self) {
         self.delegate(0);
+        self.head.sleepers.store(0, Ordering::Relaxed);
         self.head.pid.store(0, Ordering::Release);
         self.head.turn.store(Turn::Nobody as u32, Ordering::Release);
     }
@@ -249,8 +252,10 @@ impl Place {
 
     fn pass(&self, from: Turn, to: Turn) {
         // The process may have ended meanwhile, and this must not be forgotten.
-        let _ = self.head.turn.compare_exchange(from as u32, to as u32, Ordering::AcqRel, Ordering::Relaxed);
-        wake(&self.head.turn, Scope::Machine);
+        let _ = self.head.turn.compare_exchange(from as u32, to as u32, Ordering::SeqCst, Ordering::Relaxed);
+        if self.head.sleepers.load(Ordering::SeqCst) > 0 {
+            wake(&self.head.turn, Scope::Machine);
+        }
     }
 
     fn wait(&self, own: Turn, give_up: &mut impl FnMut() -> Option<Ended>) -> Result<(), Ended> {
@@ -262,8 +267,10 @@ impl Place {
             if turn == Turn::Ended as u32 {
                 return Err(Ended::Status(self.head.status.load(Ordering::Acquire) as i32));
             }
+            self.head.sleepers.fetch_add(1, Ordering::SeqCst);
             // A node never gives up, and a timer makes each wait slower.
             wait_on(&self.head.turn, turn, (own == Turn::Engine).then_some(1_000), Scope::Machine);
+            self.head.sleepers.fetch_sub(1, Ordering::Relaxed);
             if self.head.turn.load(Ordering::Acquire) == turn
                 && let Some(ended) = give_up()
             {

@@ -23,6 +23,7 @@
 //! | `signal_stack` | the stack on which a thread handles a fault |
 //! | `memory` | the memory that a process shares with the engine |
 //! | `debugger` | the script for gdb, and what it reads |
+//! | `tuning` | the settings of an engine's thread that make handovers cheaper |
 //! | `real`, `real_files` | the real operating system, and what a node may read of it |
 
 mod calls;
@@ -48,6 +49,7 @@ mod spaces;
 mod startup;
 mod stubs;
 mod traps;
+mod tuning;
 mod turns;
 
 pub use calls::{Limits, limits, name as call_name};
@@ -58,3 +60,4 @@ pub use panics::watch_panics;
 pub use probes::is_instrumented;
 pub use process::{exit, has_disk_error, is_inside, printed_by, tell, uptime};
 pub use startup::{arguments, copy_of_program, start_with, variables};
+pub use tuning::undo as undo_tuning;

@@ -21,7 +21,7 @@ use std::time::Duration;
 use crate::linux::memory::{Ended, Memory, PLACES, Place, Turn};
 use crate::linux::patience::Patience;
 use crate::linux::pinning::{Pinned, stay_on};
-use crate::linux::{calls, process, real, real_files, startup, traps};
+use crate::linux::{calls, process, real, real_files, startup, traps, tuning};
 
 /// The time for a nursery to end its processes.
 const END_MAX_MS: u32 = 1_000;
@@ -171,6 +171,7 @@ impl Process {
     /// # Errors
     /// Returns [`Ended`] if the process ends first.
     pub fn exchange(&mut self, input: &[u8], output: &mut Vec<u8>) -> Result<(), Ended> {
+        tuning::apply();
         self.place.announce();
         let mut patience = Patience::default();
         self.place.exchange(Turn::Engine, input, output, || match self.place.pid() {

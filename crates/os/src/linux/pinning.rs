@@ -6,6 +6,8 @@
 use std::cell::RefCell;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
+use crate::linux::tuning;
+
 /// The processors of all pinned threads.
 static TAKEN: Mutex<Vec<usize>> = Mutex::new(Vec::new());
 
@@ -55,6 +57,7 @@ impl Pinned {
 
 impl Drop for Pinned {
     fn drop(&mut self) {
+        tuning::undo();
         let mut taken = TAKEN.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(index) = taken.iter().position(|cpu| *cpu == self.cpu) {
             taken.swap_remove(index);

@@ -21,7 +21,7 @@ use crate::linux::kernel::process::threads::{Awaited, Breaks, Wait};
 use crate::linux::process::{
     Function, Role, Start, begin_thread, give_up, handle_signals, is_inside, refuse, role, wait, with,
 };
-use crate::linux::{panics, real, startup, turns};
+use crate::linux::{panics, real, startup, tuning, turns};
 
 pub const KEEP: *const () = read as *const ();
 
@@ -100,15 +100,26 @@ macro_rules! weak_calls {
 }
 
 weak_calls! {
+    accept4 = SYS_accept4,
     close = SYS_close,
+    connect = SYS_connect,
     epoll_ctl = SYS_epoll_ctl,
+    fcntl = SYS_fcntl,
     fcntl64 = SYS_fcntl,
     fdatasync = SYS_fdatasync,
     fstat64 = SYS_fstat,
     fsync = SYS_fsync,
+    ftruncate64 = SYS_ftruncate,
+    geteuid = SYS_geteuid,
+    getpeername = SYS_getpeername,
+    getpid = SYS_getpid,
+    getsockname = SYS_getsockname,
+    getsockopt = SYS_getsockopt,
     pread64 = SYS_pread64,
     pwrite64 = SYS_pwrite64,
     setsockopt = SYS_setsockopt,
+    shutdown = SYS_shutdown,
+    socket = SYS_socket,
 }
 
 unsafe extern "C" fn forward<const NUMBER: c_long>(a: usize, b: usize, c: usize, d: usize, e: usize) -> isize {
@@ -145,6 +156,7 @@ macro_rules! original {
 #[unsafe(no_mangle)]
 unsafe extern "C" fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_int {
     if role() == Role::Stranger {
+        tuning::undo();
         return original!(clock_gettime: fn(clock: clockid_t, time: *mut timespec) -> c_int);
     }
     // SAFETY: the caller has promised it to libc.
@@ -154,6 +166,7 @@ unsafe extern "C" fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_i
 #[unsafe(no_mangle)]
 unsafe extern "C" fn gettimeofday(time: *mut timeval, zone: *mut c_void) -> c_int {
     if !is_inside() {
+        tuning::undo();
         return original!(gettimeofday: fn(time: *mut timeval, zone: *mut c_void) -> c_int);
     }
     // SAFETY: the caller has promised it to libc.
@@ -201,6 +214,7 @@ unsafe extern "C" fn pthread_create(
         ) -> c_int)
     };
     if !is_inside() {
+        tuning::undo();
         let is_first = startup::is_main_of_copy() && FIRST.set(function).is_ok();
         return create(if is_first { begin_first } else { function }, argument);
     }
@@ -277,6 +291,7 @@ extern "C" fn fork() -> pid_t {
     if is_inside() {
         refuse("fork()", NO_PROCESSES);
     }
+    tuning::undo();
     original!(fork: fn() -> pid_t)
 }
 
@@ -296,6 +311,7 @@ unsafe extern "C" fn posix_spawnp(
         let program = program.text().unwrap_or_default();
         refuse(&format!("posix_spawnp({program:?}, {arguments:?})"), NO_PROCESSES);
     }
+    tuning::undo();
     original!(posix_spawnp: fn(
         pid: *mut pid_t, program: *const c_char, actions: *const c_void, attributes: *const c_void,
         arguments: *const *const c_char, environment: *const *const c_char
