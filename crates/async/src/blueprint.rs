@@ -15,6 +15,7 @@ use crate::layout::Layout;
 use crate::nurseries::Route;
 use crate::packet::address_of;
 use crate::place::{Call, Host, Place};
+use crate::runner::Runner;
 use crate::setup::{Launch, Setup};
 use crate::supervisor::{Supervised, Supervisor};
 
@@ -99,7 +100,7 @@ pub(crate) struct Briefing {
 
 /// A process that waits for its boot.
 pub(crate) struct Prepared {
-    pub(crate) process: os::Process,
+    pub(crate) process: Runner,
     /// Each name with each of its addresses. The first one is the name of this host.
     pub(crate) hosts: Vec<(String, Ipv4Addr)>,
     pub(crate) briefing: Briefing,
@@ -136,7 +137,7 @@ pub(crate) fn prepare<P: Protocol>(io: &mut Io<'_, P>) -> Prepared {
     }
     let ids = io.nodes().iter().filter(|_| layout.has_groups()).map(|id| (id.to_string(), address_of(*id)));
     let hosts = place.names().map(|(name, host)| (name.to_owned(), host.address)).chain(ids).collect();
-    Prepared { process: blueprint.route.boot(), hosts, briefing: Briefing { place, launch }, supervisor }
+    Prepared { process: Runner::new(blueprint.route.nursery()), hosts, briefing: Briefing { place, launch }, supervisor }
 }
 
 impl Blueprint {

@@ -16,6 +16,7 @@ use crate::ending::{frames_of_program, give_up, shortened};
 use crate::output::Printed;
 use crate::packet::Packet;
 use crate::record::{Stated, Told, interned};
+use crate::runner::Runner;
 use crate::supervisor::{Ending, Order, Supervision};
 use crate::threads;
 use crate::vocabulary::Vocabulary;
@@ -31,7 +32,7 @@ const GIVING_UP: Duration = Duration::from_secs(2);
 /// If only the program ends, that process goes on as its machine: it closes the sockets, and refuses new connections.
 pub struct Hosted {
     own: NodeId,
-    process: os::Process,
+    process: Runner,
     disk: Disk,
     /// The time for which the machine had been up when this program started.
     started_ns: u64,

@@ -80,6 +80,7 @@
 //! | `assertions` | the assertions of the Antithesis SDK |
 //! | `answers` | counts the operations without an answer |
 //! | `host` | the engine's side of a program |
+//! | `runner` | its process, and the beginnings that the runs of a search share |
 //! | `vocabulary` | the types in its events |
 //! | `supervisor` | the engine's side of a program's input and output |
 //! | `fingerprints` | the hashes of executables and libraries, as knobs |
@@ -111,6 +112,7 @@ mod packet;
 mod place;
 mod program;
 mod record;
+mod runner;
 #[cfg(feature = "toml")]
 pub mod scenario_file;
 mod setup;

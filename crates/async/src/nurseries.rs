@@ -54,15 +54,13 @@ impl Route {
         &self.program
     }
 
-    /// Starts a process of the hosted program. The run ends if the operating system refuses that.
-    pub fn boot(&self) -> os::Process {
+    /// Returns the nursery of the hosted program. The run ends if the operating system refuses one.
+    pub fn nursery(&self) -> &'static Nursery {
         let mut nurseries = NURSERIES.lock().unwrap_or_else(PoisonError::into_inner);
         if !nurseries.contains_key(self) {
             nurseries.insert(self.clone(), self.start());
         }
-        nurseries[self].boot().unwrap_or_else(|error| {
-            give_up(&format!("cannot start: {error}"), "allow more processes, or use fewer jobs", "")
-        })
+        nurseries[self]
     }
 
     fn start(&self) -> &'static Nursery {

@@ -55,6 +55,21 @@ impl Process {
     pub fn exchange(&mut self, _: &[u8], _: &mut Vec<u8>) -> Result<(), Ended> {
         match self.0 {}
     }
+
+    /// Copies the process.
+    pub fn snapshot(&mut self) -> Option<Snapshot> {
+        match self.0 {}
+    }
+}
+
+/// A copy of a process.
+pub struct Snapshot(Infallible);
+
+impl Snapshot {
+    /// Starts a process from the copy.
+    pub fn resume(&self) -> Option<Process> {
+        match self.0 {}
+    }
 }
 
 /// Fails, because there is no support for this platform.

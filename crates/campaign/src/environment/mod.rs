@@ -26,4 +26,5 @@ pub use self::place::{Place, shell_quoted};
 pub use self::seed::{Base, parse_seed};
 pub use self::settings::{DEFAULT_SEEDS, Only, Settings};
 pub(crate) use self::settings::{has_seed_count, wants_backtraces};
+pub(crate) use self::watchdog::show_progress;
 pub use self::watchdog::{STEP_LIMIT, Watchdog};

@@ -3,9 +3,10 @@
 //! Limits on virtual time and events end every run, so only a single call can hang. A thread cannot be stopped from
 //! outside, so the watchdog prints the scenario and the seed, and ends the process. It rests while a debugger is attached.
 
+use std::cell::RefCell;
 use std::process;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, mpsc};
+use std::sync::{Arc, Mutex, PoisonError, Weak, mpsc};
 use std::thread;
 use std::time::Duration;
 
@@ -47,6 +48,18 @@ pub(crate) struct Watch<'a> {
     pub(crate) pulse: Arc<AtomicU64>,
 }
 
+thread_local! {
+    /// The pulse of the run on this thread.
+    static PULSE: RefCell<Weak<AtomicU64>> = const { RefCell::new(Weak::new()) };
+}
+
+/// Gives the present call of this thread the whole limit again.
+pub(crate) fn show_progress() {
+    if let Some(pulse) = PULSE.with_borrow(Weak::upgrade) {
+        pulse.fetch_add(1, Ordering::Relaxed);
+    }
+}
+
 impl Watchdog {
     /// Creates a watchdog. It ends the process with exit code 70 if one call takes longer than `limit`, usually
     /// [`STEP_LIMIT`].
@@ -67,6 +80,7 @@ impl Watchdog {
 
     pub(crate) fn watch(&self, scenario: &str, seed: Seed) -> Watch<'_> {
         let pulse = Arc::new(AtomicU64::new(0));
+        PULSE.set(Arc::downgrade(&pulse));
         let watched =
             Watched { scenario: scenario.to_owned(), seed, pulse: Arc::clone(&pulse), last_event: 0, quiet_rounds: 0 };
         self.watched.lock().unwrap_or_else(PoisonError::into_inner).push(watched);

@@ -14,7 +14,7 @@ use sim::{
 };
 
 use super::triage::normalized;
-use super::{RunError, Runs};
+use super::{Memo, RunError, Runs};
 
 /// The moments of the first overview, equally spaced in events.
 const MOMENTS: usize = 12;
@@ -55,12 +55,12 @@ impl Branches<'_> {
     /// Measures the failure rate along the run, whose events have these times.
     pub(crate) fn search(&self, mut times: Vec<Time>) -> Result<Likelihood, RunError> {
         times.dedup();
-        let mut failed = BTreeMap::new();
+        let (mut failed, memo) = (BTreeMap::new(), Memo::default());
         let mut rate = |index: usize| -> Result<u32, RunError> {
             if let Some(known) = failed.get(&times[index]) {
                 return Ok(*known);
             }
-            let count = self.failures_after(times[index])?;
+            let count = self.failures_after(times[index], &memo)?;
             failed.insert(times[index], count);
             Ok(count)
         };
@@ -98,7 +98,7 @@ impl Branches<'_> {
     }
 
     /// Returns the number of failures among the branches that begin after this moment.
-    fn failures_after(&self, time: Time) -> Result<u32, RunError> {
+    fn failures_after(&self, time: Time, memo: &Memo) -> Result<u32, RunError> {
         let next = AtomicU32::new(0);
         let work = || {
             let mut failed = 0;
@@ -107,7 +107,8 @@ impl Branches<'_> {
                 if number >= self.search.branches {
                     return Ok(failed);
                 }
-                failed += u32::from(self.fails(&self.branch(time, number))?);
+                let branch = self.branch(time, number);
+                failed += u32::from(memo.run(|| self.fails(&branch))?);
             }
         };
         thread::scope(|scope| {

@@ -4,6 +4,7 @@ pub(crate) mod archive;
 pub(crate) mod branches;
 pub(crate) mod ext4;
 pub(crate) mod failure;
+mod memo;
 pub(crate) mod shrinking;
 mod stored;
 mod triage;
@@ -17,6 +18,7 @@ use sim::file_system::ShowDisk;
 use sim::{Case, CaseError, NOT_SIMULATED, Outcome, Record, RunOptions};
 
 pub use self::failure::{Failure, FailureClass};
+pub use self::memo::Memo;
 pub use self::shrinking::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
 pub use self::stored::{CASE_FORMAT, Expect, Found, StoredCase};
 pub(crate) use self::triage::{FailureKey, normalized};

@@ -11,7 +11,7 @@ use sim::{Candidate, Shrinker, Shrunk, Size};
 use super::ext4::{self, NotOnExt4};
 use super::failure::{Failure, FailureClass};
 use super::stored::StoredCase;
-use super::{RunError, Runs};
+use super::{Memo, RunError, Runs};
 use crate::environment::settings::ShrinkVariables;
 use crate::environment::wall::Stopwatch;
 
@@ -125,6 +125,7 @@ impl ShrinkLimits {
         let search = Search {
             runs,
             shrinker: Mutex::new(shrinker),
+            memo: Memo::default(),
             reported: Condvar::new(),
             started: Stopwatch::start(),
             limits: *self,
@@ -208,6 +209,7 @@ impl ShrinkBudget {
 struct Search<'a> {
     runs: &'a Runs<'a>,
     shrinker: Mutex<Shrinker>,
+    memo: Memo,
     /// Signals a finished run, because there may be new candidates.
     reported: Condvar,
     started: Stopwatch,
@@ -221,7 +223,7 @@ struct Search<'a> {
 impl Search<'_> {
     fn work(&self) {
         while let Some(candidate) = self.next() {
-            let run = self.runs.run_variant(&candidate.case, candidate.options());
+            let run = self.memo.run(|| self.runs.run_variant(&candidate.case, candidate.options()));
             let mut shrinker = self.shrinker();
             match run {
                 Ok(outcome) => shrinker.report(&candidate, Ok(outcome)),

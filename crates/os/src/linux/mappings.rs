@@ -186,23 +186,41 @@ pub fn take_stores(kernel: &mut Kernel) {
     }
 }
 
+/// Gives a fork of the node's process mirrors of its own. All maps must be shared and clean.
+pub fn unshare(kernel: &Kernel) {
+    kernel.machine.files.refill_mirrors();
+    for map in maps().by_start.values() {
+        let mirror = kernel.machine.files.inode(map.file).mirror.as_ref().expect("a map holds its file");
+        let [access, flags, descriptor] =
+            [map.clean_access(), libc::MAP_SHARED | libc::MAP_FIXED, mirror.descriptor()].map(|it| it as usize);
+        // SAFETY: the new map has the same content.
+        let mapped = unsafe { real::call(libc::SYS_mmap, [map.start, map.len, access, flags, descriptor, map.at as usize]) };
+        real::result(mapped).expect("the host has memory");
+    }
+}
+
 /// A `memfd` of the real kernel.
 struct Memory(c_int);
 
 pub fn mirror() -> Result<Box<dyn Mirror>, Errno> {
     let mut limit = [0u64; 2];
-    // SAFETY: the limit and the name live during the calls.
-    let descriptor = unsafe {
+    // SAFETY: the limit lives during the calls.
+    unsafe {
         // Search engines map thousands of files, and the soft limit of the test is 1024 on most machines.
         real::call(libc::SYS_getrlimit, [libc::RLIMIT_NOFILE as usize, limit.as_mut_ptr() as usize, 0, 0, 0, 0]);
         limit[0] = limit[1];
         real::call(libc::SYS_setrlimit, [libc::RLIMIT_NOFILE as usize, limit.as_ptr() as usize, 0, 0, 0, 0]);
-        real::call(libc::SYS_memfd_create, [c"mirror".as_ptr() as usize, 0, 0, 0, 0, 0])
-    };
-    Ok(Box::new(Memory(real::result(descriptor).or(Err(libc::ENOMEM))? as c_int)))
+    }
+    Ok(Box::new(Memory::new()?))
 }
 
 impl Memory {
+    fn new() -> Result<Memory, Errno> {
+        // SAFETY: the name ends with a zero.
+        let descriptor = unsafe { real::call(libc::SYS_memfd_create, [c"mirror".as_ptr() as usize, 0, 0, 0, 0, 0]) };
+        Ok(Memory(real::result(descriptor).or(Err(libc::ENOMEM))? as c_int))
+    }
+
     /// # Safety
     /// The arguments must be valid for this call.
     unsafe fn call(&self, number: c_long, [a, b, c]: [usize; 3]) -> usize {
@@ -223,6 +241,11 @@ impl RealFile for Memory {
 }
 
 impl Mirror for Memory {
+    fn replace(&self) {
+        // SAFETY: this value owns the descriptor that the call replaces.
+        unsafe { Memory::new().expect("the host has memory").call(libc::SYS_dup2, [self.0 as usize, 0, 0]) };
+    }
+
     fn write_at(&self, at: u64, bytes: &[u8]) {
         // SAFETY: the buffer has this length.
         unsafe { self.call(libc::SYS_pwrite64, [bytes.as_ptr() as usize, bytes.len(), at as usize]) };

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io;
 use std::mem::MaybeUninit;
 use std::os::fd::{AsRawFd, FromRawFd};
-use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicIsize, AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use crate::linux::debugger;
@@ -53,6 +53,10 @@ struct Head {
     len: AtomicU32,
     /// The length of the rest of the message. Unless it is 0, the other side hands back the turn at once.
     rest: AtomicUsize,
+    /// Unless it is 0, the engine sends no message, but asks for a fork at the place that is so far from this one.
+    fork_distance: AtomicIsize,
+    /// The processor for that fork.
+    fork_cpu: AtomicUsize,
 }
 
 /// The side that may use a place.
@@ -122,6 +126,11 @@ impl Memory {
     }
 }
 
+/// Whether a line of `/proc/PID/maps` shows this memory, or the coverage of an instrumented build. All nodes must share these.
+pub fn is_own_map(line: &str) -> bool {
+    line.contains("/memfd:squall") || line.ends_with(".squall-blocks")
+}
+
 /// The reason why a process cannot answer.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Ended {
@@ -171,6 +180,11 @@ impl Place {
             .unwrap_or(self.head.pid.load(Ordering::Acquire))
     }
 
+    /// The id of the node's own process, or 0 before its start.
+    pub fn own_pid(&self) -> &AtomicU32 {
+        &self.head.pid
+    }
+
     /// Lets a debugger see which process runs next.
     pub fn announce(&self) {
         debugger::hand_over(&self.head.pid);
@@ -196,16 +210,16 @@ impl Place {
     pub fn free(&self) {
         self.delegate(0);
         self.head.sleepers.store(0, Ordering::Relaxed);
+        self.head.fork_distance.store(0, Ordering::Relaxed);
         self.head.pid.store(0, Ordering::Release);
         self.head.turn.store(Turn::Nobody as u32, Ordering::Release);
     }
 
-    /// Sends a message, and receives the answer. The engine calls `give_up` about once a second while the answer is missing.
-    pub fn exchange(
+    /// Sends a message. The engine calls `give_up` about once a second while it waits.
+    pub fn send(
         &self,
         own: Turn,
         mut message: &[u8],
-        answer: &mut Vec<u8>,
         mut give_up: impl FnMut() -> Option<Ended>,
     ) -> Result<(), Ended> {
         let other = if own == Turn::Engine { Turn::Node } else { Turn::Engine };
@@ -218,11 +232,10 @@ impl Place {
             self.head.rest.store(message.len(), Ordering::Relaxed);
             self.pass(own, other);
             if message.is_empty() {
-                break;
+                return Ok(());
             }
             self.wait(own, &mut give_up)?;
         }
-        self.receive(own, answer, give_up)
     }
 
     /// Waits for a message.
@@ -248,6 +261,30 @@ impl Place {
             }
             self.pass(own, other);
         }
+    }
+
+    /// Asks the process for a fork at another place of the same memory. That place has a process afterwards, unless this one refuses.
+    pub fn ask_for_fork(&self, other: &Place, cpu: usize, mut give_up: impl FnMut() -> Option<Ended>) -> Result<(), Ended> {
+        let distance = std::ptr::from_ref(other).addr().wrapping_sub(std::ptr::from_ref(self).addr());
+        self.head.fork_distance.store(distance as isize, Ordering::Relaxed);
+        self.head.fork_cpu.store(cpu, Ordering::Relaxed);
+        self.pass(Turn::Engine, Turn::Node);
+        self.wait(Turn::Engine, &mut give_up)
+    }
+
+    /// Waits for the turn of the node. Returns the place and the processor of a fork, if the engine asks for one.
+    pub fn next_fork(&self) -> Option<(&'static Place, usize)> {
+        self.wait(Turn::Node, &mut || None).expect("only the engine ends this process");
+        let distance = self.head.fork_distance.load(Ordering::Relaxed);
+        // SAFETY: all places lie in one map, which stays until the process ends.
+        let other = || unsafe { &*std::ptr::from_ref(self).byte_offset(distance) };
+        (distance != 0).then(|| (other(), self.head.fork_cpu.load(Ordering::Relaxed)))
+    }
+
+    /// Answers the request for a fork.
+    pub fn end_fork(&self) {
+        self.head.fork_distance.store(0, Ordering::Relaxed);
+        self.pass(Turn::Node, Turn::Engine);
     }
 
     fn pass(&self, from: Turn, to: Turn) {

@@ -12,6 +12,7 @@
 //! | `traps`, `filter` | catch the calls that bypass libc |
 //! | `panics` | reports the panics of a program, or lets it catch them |
 //! | `process` | the process of a node: the switches between its threads and the engine |
+//! | `forks` | the copies of that process for snapshots |
 //! | `probes` | the runtime of an instrumented build |
 //! | `turns` | the threads of a linked program, on one real thread |
 //! | `coroutines` | the threads of an executable, likewise |
@@ -20,6 +21,7 @@
 //! | `mappings` | the memory that shows files, and the stores to it |
 //! | `stubs` | the real processes that hold all of them but the first |
 //! | `kernel` | the state of the operating system, without `unsafe` |
+//! | `heap` | huge pages for the heap of a node |
 //! | `signal_stack` | the stack on which a thread handles a fault |
 //! | `memory` | the memory that a process shares with the engine |
 //! | `debugger` | the script for gdb, and what it reads |
@@ -30,6 +32,8 @@ mod calls;
 mod coroutines;
 mod debugger;
 mod filter;
+mod forks;
+mod heap;
 mod kernel;
 mod loader;
 mod mappings;
@@ -55,7 +59,7 @@ mod turns;
 pub use calls::{Limits, limits, name as call_name};
 pub use loader::exec;
 pub use memory::Ended;
-pub use nursery::{Nursery, Process, serve};
+pub use nursery::{Nursery, Process, Snapshot, serve};
 pub use panics::watch_panics;
 pub use probes::is_instrumented;
 pub use process::{exit, has_disk_error, is_inside, printed_by, tell, uptime};

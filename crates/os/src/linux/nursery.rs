@@ -21,7 +21,7 @@ use std::time::Duration;
 use crate::linux::memory::{Ended, Memory, PLACES, Place, Turn};
 use crate::linux::patience::Patience;
 use crate::linux::pinning::{Pinned, stay_on};
-use crate::linux::{calls, process, real, real_files, startup, traps, tuning};
+use crate::linux::{calls, forks, heap, process, real, real_files, startup, traps, tuning};
 
 /// The time for a nursery to end its processes.
 const END_MAX_MS: u32 = 1_000;
@@ -43,6 +43,8 @@ pub struct Nursery {
 #[derive(Clone, Copy)]
 enum Order {
     Boot { place: u16, cpu: u16 },
+    /// A node has forked, and the copy is a child of the nursery.
+    Adopt { place: u16 },
     End { place: u16 },
 }
 
@@ -50,7 +52,8 @@ impl Order {
     fn bytes(self) -> [u8; 5] {
         let (kind, place, cpu) = match self {
             Order::Boot { place, cpu } => (0, place, cpu),
-            Order::End { place } => (1, place, 0),
+            Order::Adopt { place } => (1, place, 0),
+            Order::End { place } => (2, place, 0),
         };
         let ([a, b], [c, d]) = (place.to_le_bytes(), cpu.to_le_bytes());
         [kind, a, b, c, d]
@@ -58,7 +61,11 @@ impl Order {
 
     fn read([kind, a, b, c, d]: [u8; 5]) -> Order {
         let (place, cpu) = (u16::from_le_bytes([a, b]), u16::from_le_bytes([c, d]));
-        if kind == 0 { Order::Boot { place, cpu } } else { Order::End { place } }
+        match kind {
+            0 => Order::Boot { place, cpu },
+            1 => Order::Adopt { place },
+            _ => Order::End { place },
+        }
     }
 }
 
@@ -103,9 +110,9 @@ impl Nursery {
     /// # Errors
     /// Returns the error of the connection to the nursery, which must have ended.
     pub fn boot(&'static self) -> io::Result<Process> {
-        let (number, pinned) = (self.memory.take_place(), Pinned::this_thread());
-        self.order(Order::Boot { place: number as u16, cpu: pinned.cpu() as u16 })?;
-        Ok(Process { nursery: self, number, place: self.memory.place(number), _pinned: pinned })
+        let (tenant, pinned) = (Tenant::new(self), Pinned::this_thread());
+        self.order(Order::Boot { place: tenant.number, cpu: pinned.cpu() as u16 })?;
+        Ok(Process { tenant, pinned })
     }
 
     fn order(&self, order: Order) -> io::Result<()> {
@@ -157,12 +164,49 @@ extern "C" fn end_all() {
     }
 }
 
+/// A place, and the process in it. Both end when this value is dropped.
+struct Tenant {
+    nursery: &'static Nursery,
+    number: u16,
+    place: &'static Place,
+}
+
+impl Tenant {
+    fn new(nursery: &'static Nursery) -> Tenant {
+        let number = nursery.memory.take_place();
+        Tenant { nursery, number: number as u16, place: nursery.memory.place(number) }
+    }
+
+    /// Returns a function that tells why the process will not answer.
+    fn patience(&self) -> impl FnMut() -> Option<Ended> {
+        let mut patience = Patience::default();
+        move || match self.place.pid() {
+            _ if self.nursery.has_ended() => Some(Ended::Lost),
+            // The copy may wait for a lock of this test.
+            0 => patience.lose(self.nursery.copy().id()).and(Some(Ended::Lost)),
+            pid => patience.lose(pid),
+        }
+    }
+
+    fn fork(&mut self, cpu: usize) -> Option<Tenant> {
+        let fork = Tenant::new(self.nursery);
+        let asked = self.place.ask_for_fork(fork.place, cpu, self.patience());
+        let exists = fork.place.pid() != 0 && self.nursery.order(Order::Adopt { place: fork.number }).is_ok();
+        (exists && asked.is_ok()).then_some(fork)
+    }
+}
+
+impl Drop for Tenant {
+    fn drop(&mut self) {
+        // Without a nursery there is no process either.
+        let _ = self.nursery.order(Order::End { place: self.number });
+    }
+}
+
 /// A process of a node. It ends when this value is dropped.
 pub struct Process {
-    nursery: &'static Nursery,
-    number: usize,
-    place: &'static Place,
-    _pinned: Arc<Pinned>,
+    tenant: Tenant,
+    pinned: Arc<Pinned>,
 }
 
 impl Process {
@@ -171,22 +215,29 @@ impl Process {
     /// # Errors
     /// Returns [`Ended`] if the process ends first.
     pub fn exchange(&mut self, input: &[u8], output: &mut Vec<u8>) -> Result<(), Ended> {
+        let (place, mut patience) = (self.tenant.place, self.tenant.patience());
         tuning::apply();
-        self.place.announce();
-        let mut patience = Patience::default();
-        self.place.exchange(Turn::Engine, input, output, || match self.place.pid() {
-            _ if self.nursery.has_ended() => Some(Ended::Lost),
-            // The copy may wait for a lock of this test.
-            0 => patience.lose(self.nursery.copy().id()).and(Some(Ended::Lost)),
-            pid => patience.lose(pid),
-        })
+        place.announce();
+        place.send(Turn::Engine, input, &mut patience)?;
+        place.receive(Turn::Engine, output, patience)
+    }
+
+    /// Copies the process after an [exchange](Self::exchange). Returns none if it has memory that a fork would share or lose.
+    pub fn snapshot(&mut self) -> Option<Snapshot> {
+        let fork = forks::is_possible(self.tenant.place.pid()).then(|| self.tenant.fork(self.pinned.cpu()))??;
+        Some(Snapshot(Mutex::new(fork)))
     }
 }
 
-impl Drop for Process {
-    fn drop(&mut self) {
-        // Without a nursery there is no process either.
-        let _ = self.nursery.order(Order::End { place: self.number as u16 });
+/// A copy of a process that never runs. It ends when this value is dropped.
+pub struct Snapshot(Mutex<Tenant>);
+
+impl Snapshot {
+    /// Returns a process that goes on from here, unless the machine refuses one.
+    pub fn resume(&self) -> Option<Process> {
+        let pinned = Pinned::this_thread();
+        let tenant = self.0.lock().unwrap_or_else(PoisonError::into_inner).fork(pinned.cpu())?;
+        Some(Process { tenant, pinned })
     }
 }
 
@@ -223,6 +274,7 @@ fn raise(memory: &Memory) -> Option<&'static Place> {
     let mut orders = unsafe { UnixStream::from_raw_fd(0) };
     let (own, mut pids) = (std::process::id(), vec![0; PLACES]);
     let signals = Signals::hold_back();
+    heap::prepare();
     // The stubs of a node die after it, and the first process of a container may reap nobody.
     // SAFETY: the arguments are numbers.
     unsafe { libc::prctl(libc::PR_SET_CHILD_SUBREAPER, 1) };
@@ -261,6 +313,14 @@ fn raise(memory: &Memory) -> Option<&'static Place> {
                     Err(_) => memory.place(place.into()).end(0),
                 }
                 pids[usize::from(place)] = pid;
+            }
+            Order::Adopt { place } => {
+                let (pid, mut status) = (memory.place(place.into()).pid() as i32, libc::SIGKILL);
+                // SAFETY: the status lives during the call. It fails if `reap` has already met the process.
+                match unsafe { libc::waitpid(pid, &mut status, libc::WNOHANG) } {
+                    0 if pid > 0 => pids[usize::from(place)] = pid,
+                    _ => memory.place(place.into()).end(status),
+                }
             }
             Order::End { place } => {
                 let pid = std::mem::take(&mut pids[usize::from(place)]);

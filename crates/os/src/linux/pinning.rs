@@ -6,7 +6,7 @@
 use std::cell::RefCell;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-use crate::linux::tuning;
+use crate::linux::{real, tuning};
 
 /// The processors of all pinned threads.
 static TAKEN: Mutex<Vec<usize>> = Mutex::new(Vec::new());
@@ -78,7 +78,7 @@ pub fn stay_on(cpu: usize) {
     unsafe {
         let mut set: libc::cpu_set_t = std::mem::zeroed();
         libc::CPU_SET(cpu, &mut set);
-        libc::sched_setaffinity(0, size_of_val(&set), &set);
+        real::call(libc::SYS_sched_setaffinity, [0, size_of_val(&set), &raw const set as usize, 0, 0, 0]);
     }
 }
 

@@ -4,7 +4,7 @@ use std::backtrace::Backtrace;
 use std::cell::{Cell, UnsafeCell};
 use std::ffi::{c_int, c_long, c_void};
 use std::mem::MaybeUninit;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering, compiler_fence};
+use std::sync::atomic::{AtomicBool, AtomicPtr, AtomicU32, Ordering, compiler_fence};
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ use crate::linux::kernel::scheduler;
 use crate::linux::kernel::{Kernel, Spin};
 use crate::linux::memory::{Place, Turn};
 use crate::linux::real::Scope;
-use crate::linux::{mappings, probes, real, real_files, signal_stack, spaces, turns};
+use crate::linux::{forks, mappings, probes, real, real_files, signal_stack, spaces, turns};
 use crate::message::{Answer, Boot, Exit, Output, Panic, Step, encode};
 use crate::schedule::{Point, Waiter};
 
@@ -41,7 +41,7 @@ thread_local! {
 
 static KERNEL: Shared = Shared { kernel: UnsafeCell::new(None), is_used: AtomicBool::new(false) };
 
-static PLACE: OnceLock<&'static Place> = OnceLock::new();
+static PLACE: AtomicPtr<Place> = AtomicPtr::new(std::ptr::null_mut());
 
 struct Shared {
     kernel: UnsafeCell<Option<Kernel>>,
@@ -50,6 +50,15 @@ struct Shared {
 
 // SAFETY: only the running thread uses the kernel, and threads take turns. `with` checks it.
 unsafe impl Sync for Shared {}
+
+fn place() -> &'static Place {
+    // SAFETY: only `move_to` sets it.
+    unsafe { PLACE.load(Ordering::Relaxed).as_ref() }.expect("a process has a place before it runs")
+}
+
+fn move_to(place: &'static Place) {
+    PLACE.store(std::ptr::from_ref(place).cast_mut(), Ordering::Relaxed);
+}
 
 pub fn role() -> Role {
     ROLE.get()
@@ -105,7 +114,7 @@ pub fn run(
     let mut message = Vec::new();
     place.receive(Turn::Node, &mut message, || None).expect("the engine waits for this process");
     let mut boot: Boot<'_> = postcard::from_bytes(message.leak()).expect("the engine sends a boot first");
-    PLACE.set(place).unwrap_or_else(|_| unreachable!("a process has one place"));
+    move_to(place);
     let argument = std::mem::take(&mut boot.argument);
     let heritage = real_files::heritage();
     // SAFETY: no other thread exists.
@@ -215,10 +224,9 @@ fn end_child(death: Death) {
 
 /// Lets the engine watch the processor time of a stub, while a function runs.
 pub fn watched<T>(stub: u32, function: impl FnOnce() -> T) -> T {
-    let place = PLACE.get().expect("a process has a place before it runs");
-    place.delegate(stub);
+    place().delegate(stub);
     let result = function();
-    place.delegate(0);
+    place().delegate(0);
     result
 }
 
@@ -472,13 +480,14 @@ pub fn next_thread() -> ThreadId {
 /// All of it happens within the kernel, so that the calls of an allocator cannot start a second exchange.
 fn exchange(is_busy: bool) -> bool {
     static BUFFERS: Mutex<[Vec<u8>; 2]> = Mutex::new([Vec::new(), Vec::new()]);
-    let place = PLACE.get().expect("a process has a place before it runs");
     let (is_alive, is_asked) = with(|kernel| {
         mappings::take_stores(kernel);
         let answer = Answer { pause: kernel.pause(is_busy), monotonic_ns: kernel.machine.base.now() };
         let [sent, step] = &mut *BUFFERS.lock().unwrap_or_else(PoisonError::into_inner);
         encode(&answer, sent);
-        place.exchange(Turn::Node, sent, step, || None).expect("only the engine ends this process");
+        place().send(Turn::Node, sent, || None).expect("only the engine ends this process");
+        move_to(forks::serve(place(), kernel));
+        place().receive(Turn::Node, step, || None).expect("only the engine ends this process");
         (kernel.step(postcard::from_bytes::<Step>(step).expect("the engine sends steps")), kernel.is_asked)
     });
     if is_asked && is_alive {

@@ -4,7 +4,7 @@ use std::arch::global_asm;
 use std::ffi::{CStr, c_int, c_long, c_void};
 use std::fs::File;
 use std::io::Read;
-use std::sync::atomic::{AtomicPtr, Ordering};
+use std::sync::atomic::{AtomicPtr, AtomicU32, Ordering};
 
 use crate::linux::kernel::base::Errno;
 
@@ -114,7 +114,7 @@ impl Original {
 }
 
 /// Waits until the word no longer has this value, or for at most `timeout_ms`. It can also return earlier.
-pub fn wait_on(word: &std::sync::atomic::AtomicU32, value: u32, timeout_ms: Option<u64>, scope: Scope) {
+pub fn wait_on(word: &AtomicU32, value: u32, timeout_ms: Option<u64>, scope: Scope) {
     let timeout =
         timeout_ms.map(|ms| libc::timespec { tv_sec: (ms / 1_000) as i64, tv_nsec: (ms % 1_000 * 1_000_000) as i64 });
     let timeout = timeout.as_ref().map_or(0, |timeout| std::ptr::from_ref(timeout) as usize);
@@ -124,10 +124,31 @@ pub fn wait_on(word: &std::sync::atomic::AtomicU32, value: u32, timeout_ms: Opti
 }
 
 /// Wakes a thread that [waits](wait_on) on this word.
-pub fn wake(word: *const std::sync::atomic::AtomicU32, scope: Scope) {
+pub fn wake(word: *const AtomicU32, scope: Scope) {
     let operation = libc::FUTEX_WAKE | scope as c_int;
     // SAFETY: the kernel only compares the address.
     unsafe { call(libc::SYS_futex, [word as usize, operation as usize, 1, 0, 0, 0]) };
+}
+
+/// Starts a copy of this thread's process, which ends with its parent. Returns what the call does. `pid` gets the id before the copy runs.
+///
+/// libc knows nothing of it, so the locks of other threads stay locked there.
+pub fn fork(flags: c_int, pid: &AtomicU32) -> isize {
+    let asks = if flags & libc::CLONE_PARENT == 0 { libc::SYS_getpid } else { libc::SYS_getppid };
+    let flags = (flags | libc::CLONE_PARENT_SETTID | libc::SIGCHLD) as usize;
+    // SAFETY: the word lives during the call, and the other arguments are numbers.
+    unsafe {
+        let parent = call(asks, [0; 6]);
+        let result = call(libc::SYS_clone, [flags, 0, pid.as_ptr() as usize, 0, 0, 0]);
+        if result == 0 {
+            call(libc::SYS_prctl, [libc::PR_SET_PDEATHSIG as usize, libc::SIGKILL as usize, 0, 0, 0, 0]);
+            // If the parent has ended since the fork, that signal never comes.
+            if call(libc::SYS_getppid, [0; 6]) != parent {
+                call(libc::SYS_exit_group, [0; 6]);
+            }
+        }
+        result
+    }
 }
 
 /// Waits until the first thread of this process sleeps, for at most two seconds. It allocates nothing.
@@ -139,7 +160,7 @@ pub fn let_main_thread_settle() {
         if line.rsplit(|byte| *byte == b')').next().is_some_and(|rest| rest.starts_with(b" S")) {
             return;
         }
-        wait_on(&std::sync::atomic::AtomicU32::new(0), 0, Some(1), Scope::Process);
+        wait_on(&AtomicU32::new(0), 0, Some(1), Scope::Process);
     }
 }
 

@@ -6,6 +6,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ffi::c_int;
 use std::rc::{Rc, Weak};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use libc::{EACCES, EEXIST, EINVAL, ENOENT, IPC_CREAT, IPC_EXCL, IPC_PRIVATE};
 
@@ -58,6 +59,14 @@ thread_local! {
     static TABLE: RefCell<Table> = RefCell::default();
 }
 
+/// The first look at the table allocates.
+static WERE_USED: AtomicBool = AtomicBool::new(false);
+
+/// Whether this node has ever had a segment.
+pub fn were_used() -> bool {
+    WERE_USED.load(Ordering::Relaxed)
+}
+
 /// Carries out `shmget`.
 pub fn get(key: c_int, len: usize, flags: c_int, creator: u32) -> Result<c_int, Errno> {
     let (has, mode) = (|flag: c_int| flags & flag == flag, flags as u32 & 0o777);
@@ -77,6 +86,7 @@ pub fn get(key: c_int, len: usize, flags: c_int, creator: u32) -> Result<c_int, 
             None if table.slots.len() == SEGMENTS_MAX => return Err(libc::ENOSPC),
             None => {}
         }
+        WERE_USED.store(true, Ordering::Relaxed);
         let (id, segment) = (table.next_id, Segment { memory: mirror()?, len, mode, creator });
         segment.memory.resize(segment.mapped_len() as u64);
         table.slots.insert(id, Slot::Listed(key, Rc::new(segment)));

@@ -8,7 +8,7 @@ use std::ffi::{c_int, c_long};
 use std::mem::MaybeUninit;
 use std::ptr;
 use std::sync::OnceLock;
-use std::sync::atomic::{AtomicI32, AtomicPtr, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicPtr, AtomicU32, Ordering};
 
 use crate::linux::coroutines::{self, Guest};
 use crate::linux::kernel::base::Errno;
@@ -28,7 +28,7 @@ const STUB: u32 = 1;
 struct Mailbox {
     turn: AtomicU32,
     /// The real id of the stub.
-    pid: AtomicI32,
+    pid: AtomicU32,
     letter: UnsafeCell<Letter>,
 }
 
@@ -90,8 +90,7 @@ impl Stub {
         let free = free.expect("the model limits the processes");
         free.turn.store(KERNEL, Ordering::Relaxed);
         let pid = load(&SELECTED).map_or_else(|| fork(free, 0), |parent| parent.ask(Order::Fork(free)));
-        free.pid.store(real::result(pid)? as i32, Ordering::Relaxed);
-        Ok(Stub(free))
+        real::result(pid).map(|_| Stub(free))
     }
 }
 
@@ -113,7 +112,7 @@ pub fn select(stub: Option<&Stub>) {
 
 /// The real id of the selected stub.
 pub fn selected() -> Option<u32> {
-    load(&SELECTED).map(|mailbox| mailbox.pid.load(Ordering::Relaxed) as u32)
+    load(&SELECTED).map(|mailbox| mailbox.pid.load(Ordering::Relaxed))
 }
 
 /// Makes a real call for the selected memory.
@@ -199,19 +198,9 @@ pub fn report(info: [u64; 16], save: impl FnOnce(&mut Guest)) -> ! {
 
 /// Starts a stub as a child of the node's process. Returns what the call does.
 fn fork(mailbox: &'static Mailbox, flags: c_int) -> isize {
-    let asks = if flags & libc::CLONE_PARENT == 0 { libc::SYS_getpid } else { libc::SYS_getppid };
-    // SAFETY: the arguments are numbers. The child uses no lock and no allocator.
-    unsafe {
-        let node = real::call(asks, [0; 6]);
-        let pid = real::call(libc::SYS_clone, [(flags | libc::CLONE_FILES | libc::SIGCHLD) as usize, 0, 0, 0, 0, 0]);
-        if pid != 0 {
-            return pid;
-        }
-        real::call(libc::SYS_prctl, [libc::PR_SET_PDEATHSIG as usize, libc::SIGKILL as usize, 0, 0, 0, 0]);
-        // If the node has ended since the fork, that signal never comes.
-        if real::call(libc::SYS_getppid, [0; 6]) != node {
-            real::call(libc::SYS_exit_group, [0; 6]);
-        }
+    let pid = real::fork(flags | libc::CLONE_FILES, &mailbox.pid);
+    if pid != 0 {
+        return pid;
     }
     OWN.store(ptr::from_ref(mailbox).cast_mut(), Ordering::Relaxed);
     serve(mailbox)

@@ -16,6 +16,7 @@ use libc::{REG_RIP, sigaction, siginfo_t, ucontext_t};
 use crate::linux::coroutines::Registers;
 use crate::linux::kernel::base::Errno;
 use crate::linux::kernel::process::signals::{Action, SIGNAL_MAX};
+use crate::linux::memory::is_own_map;
 use crate::linux::process::{Handler, Role, abort, end_with_backtrace, give_up, is_in_kernel, is_inside, role, with};
 use crate::linux::{calls, filter, mappings, real, stubs, turns};
 use crate::message::Output;
@@ -122,9 +123,7 @@ fn detach_pages() {
         };
         let is_clock = line.ends_with("[vvar]") || line.ends_with("[vvar_vclock]");
         let is_code = line.ends_with("[vdso]");
-        // The second one has the coverage of an instrumented build.
-        let is_own = line.contains("/memfd:squall") || line.ends_with(".squall-blocks");
-        if !is_clock && !is_code && (!access.ends_with('s') || is_own) {
+        if !is_clock && !is_code && (!access.ends_with('s') || is_own_map(line)) {
             continue;
         }
         let (len, flags) = (end - start, (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS) as usize);

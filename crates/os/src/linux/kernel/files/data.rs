@@ -7,7 +7,7 @@ use libc::{EFBIG, EINVAL, EISDIR, ENXIO};
 
 use super::host::Mirror;
 use super::inode::Inode;
-use super::pages::{PAGE_LEN, pages_of, pages_within, subtract, unite};
+use super::pages::{PAGE_LEN, Pages, pages_of, pages_within, subtract, unite};
 use super::{Content, DATA_MAX, Files, LEN_MAX, Need, OpenFile, TOO_MUCH_DATA, disk};
 use crate::choice::Choice;
 use crate::disk::{DiskError, DiskOutput, FileId};
@@ -163,6 +163,14 @@ impl Files {
         self.put(file, place.start, bytes[changed].to_vec(), base);
     }
 
+    /// Gives each mirror new memory with the same content.
+    pub fn refill_mirrors(&self) {
+        for (mirror, pages) in self.inodes.values().filter_map(|inode| Some((inode.mirror.as_ref()?, &inode.pages))) {
+            mirror.replace();
+            fill(&**mirror, pages);
+        }
+    }
+
     /// Returns the real descriptor that a map of a held file shows. `mirror` makes a new one.
     pub fn backing(&mut self, file: FileId, mirror: fn() -> Result<Box<dyn Mirror>, Errno>) -> Result<c_int, Errno> {
         match self.inode_mut(file) {
@@ -170,8 +178,7 @@ impl Files {
             Inode { mirror: Some(mirror), .. } => Ok(mirror.descriptor()),
             Inode { mirror: none, pages, .. } => {
                 let mirror = none.insert(mirror()?);
-                mirror.resize(pages.len());
-                pages.iter().for_each(|(at, bytes)| mirror.write_at(at, bytes));
+                fill(&**mirror, pages);
                 Ok(mirror.descriptor())
             }
         }
@@ -257,4 +264,9 @@ impl Files {
         };
         Ok(open.position)
     }
+}
+
+fn fill(mirror: &dyn Mirror, pages: &Pages) {
+    mirror.resize(pages.len());
+    pages.iter().for_each(|(at, bytes)| mirror.write_at(at, bytes));
 }

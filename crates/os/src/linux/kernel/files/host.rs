@@ -23,6 +23,8 @@ pub trait RealFile {
 
 /// A copy of a file in real memory, which the maps of this file show.
 pub trait Mirror: RealFile {
+    /// Gives its descriptor new, empty memory. Maps keep the old one.
+    fn replace(&self);
     fn write_at(&self, at: u64, bytes: &[u8]);
     fn resize(&self, len: u64);
     fn punch(&self, bytes: Range<u64>);

@@ -1,0 +1,59 @@
+//! What the runs of one search remember for each other.
+
+use std::any::Any;
+use std::cell::RefCell;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use crate::environment::show_progress;
+
+/// A place in which hosted programs keep the beginnings of their runs, for a search through similar cases of one scenario.
+///
+/// A run that confirms a result has none, so it still notices a program that is not deterministic.
+#[doc(hidden)]
+#[derive(Clone, Default)]
+pub struct Memo(Arc<Shared>);
+
+#[derive(Default)]
+struct Shared {
+    content: OnceLock<Arc<dyn Any + Send + Sync>>,
+    is_spoilt: AtomicBool,
+}
+
+thread_local! {
+    static CURRENT: RefCell<Option<Arc<Shared>>> = const { RefCell::new(None) };
+}
+
+impl Memo {
+    /// Makes a run with this memo. If that is [spoilt](Self::spoil) by the end of the run, makes it again without.
+    pub fn run<T>(&self, mut run: impl FnMut() -> T) -> T {
+        struct Restore(Option<Arc<Shared>>);
+        impl Drop for Restore {
+            fn drop(&mut self) {
+                CURRENT.set(self.0.take());
+            }
+        }
+        let is_spoilt = || self.0.is_spoilt.load(Ordering::Relaxed);
+        let with_memo = (!is_spoilt()).then(|| {
+            let _outer = Restore(CURRENT.replace(Some(Arc::clone(&self.0))));
+            run()
+        });
+        with_memo.filter(|_| !is_spoilt()).unwrap_or_else(run)
+    }
+
+    /// Returns the content of the memo of this thread's run, if it has one. The first caller chooses the type.
+    pub fn current<T: Default + Send + Sync + 'static>() -> Option<Arc<T>> {
+        let shared = CURRENT.with_borrow(Clone::clone)?;
+        Arc::clone(shared.content.get_or_init(|| Arc::new(T::default()))).downcast().ok()
+    }
+
+    /// Declares that this content is wrong.
+    pub fn spoil() {
+        CURRENT.with_borrow(|shared| shared.iter().for_each(|shared| shared.is_spoilt.store(true, Ordering::Relaxed)));
+    }
+
+    /// Tells the watchdog that a call makes progress. One call can replay all that a program has done in an earlier run.
+    pub fn show_progress() {
+        show_progress();
+    }
+}
