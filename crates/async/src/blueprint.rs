@@ -137,7 +137,12 @@ pub(crate) fn prepare<P: Protocol>(io: &mut Io<'_, P>) -> Prepared {
     }
     let ids = io.nodes().iter().filter(|_| layout.has_groups()).map(|id| (id.to_string(), address_of(*id)));
     let hosts = place.names().map(|(name, host)| (name.to_owned(), host.address)).chain(ids).collect();
-    Prepared { process: Runner::new(blueprint.route.nursery()), hosts, briefing: Briefing { place, launch }, supervisor }
+    Prepared {
+        process: Runner::new(blueprint.route.nursery()),
+        hosts,
+        briefing: Briefing { place, launch },
+        supervisor,
+    }
 }
 
 impl Blueprint {

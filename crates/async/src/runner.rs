@@ -50,9 +50,9 @@ impl Runner {
 }
 
 fn boot(nursery: &'static Nursery) -> Process {
-    nursery
-        .boot()
-        .unwrap_or_else(|error| give_up(&format!("cannot start: {error}"), "allow more processes, or use fewer jobs", ""))
+    nursery.boot().unwrap_or_else(|error| {
+        give_up(&format!("cannot start: {error}"), "allow more processes, or use fewer jobs", "")
+    })
 }
 
 /// The tree for the next boots of a search.
@@ -151,7 +151,9 @@ impl Position {
         let (from, mut process) = resumed.unwrap_or_else(|| (ROOT, boot(nursery)));
         let missed: Vec<[Arc<[u8]>; 2]> = {
             let tree = lock(&self.tree);
-            tree.path(from, self.at).map(|at| [&tree.nodes[at].message, &tree.nodes[at].answer].map(Arc::clone)).collect()
+            tree.path(from, self.at)
+                .map(|at| [&tree.nodes[at].message, &tree.nodes[at].answer].map(Arc::clone))
+                .collect()
         };
         for [message, recorded] in missed.iter().rev() {
             process.exchange(message, answer)?;

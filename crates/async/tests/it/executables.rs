@@ -10,7 +10,7 @@ use squall_async::{AllReturn, Fault, Group, PlannedFault, Program, Setup, Target
 use crate::run::{self, Run, calmly};
 
 /// Returns the path of a file for this test. Its copy for the nodes has the same one.
-fn scratch(name: &str) -> PathBuf {
+pub fn scratch(name: &str) -> PathBuf {
     let test = thread::current().name().unwrap_or_default().replace("::", "-");
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("executables").join(test);
     fs::create_dir_all(&folder).expect("a folder for the test");
@@ -18,7 +18,7 @@ fn scratch(name: &str) -> PathBuf {
 }
 
 /// Compiles a guest. A node may be running the last build, so the new one replaces it by a rename.
-fn guest(name: &str, flags: &[&str]) -> PathBuf {
+pub fn guest(name: &str, flags: &[&str]) -> PathBuf {
     let (path, new) = (scratch(name), scratch(&format!("{name}.{}", process::id())));
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/it/guests/{name}.c"));
     let mut cc = Command::new("cc");

@@ -22,6 +22,7 @@ mod processors;
 mod report;
 mod run;
 mod setup;
+mod snapshots;
 mod stops;
 mod storage;
 mod streams;

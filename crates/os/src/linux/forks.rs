@@ -6,7 +6,7 @@
 use std::fs;
 
 use crate::linux::kernel::Kernel;
-use crate::linux::mappings::{self, ADDRESSES};
+use crate::linux::mappings::{self, ADDRESSES, CLOCKS};
 use crate::linux::memory::{Place, is_own_map};
 use crate::linux::pinning::stay_on;
 use crate::linux::{real, segments};
@@ -53,6 +53,7 @@ fn is_copied(map: &str, flags: &str) -> bool {
     match start {
         // `MADV_DONTFORK` and `MADV_WIPEONFORK`. Libraries of TLS use the second one to notice a fork.
         _ if has("dc") || has("wf") => false,
+        Some(CLOCKS) => has("sh"),
         // A private map of a file could not move to another mirror without losing its stores.
         Some(start) if ADDRESSES.contains(&start) => is_mirror && has("sh"),
         // The stubs of further processes share a map too.

@@ -33,7 +33,8 @@ pub fn prepare() {
         }
         // glibc prefers free blocks to the end of its heap, and these have small pages.
         for len in [64 << 10, 4 << 10] {
-            let is_behind = |filler: &*mut libc::c_void| (LEN..2 * LEN).contains(&filler.addr().wrapping_sub(block.addr()));
+            let is_behind =
+                |filler: &*mut libc::c_void| (LEN..2 * LEN).contains(&filler.addr().wrapping_sub(block.addr()));
             (0..FILLERS_MAX).map(|_| allocate(len)).find(is_behind).into_iter().for_each(|filler| libc::free(filler));
         }
         let start = (block.addr() + 2 * HEADER_LEN).next_multiple_of(HUGE_PAGE_LEN);

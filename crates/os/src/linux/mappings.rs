@@ -26,6 +26,9 @@ pub const GUEST_END: usize = 0x5000_0000_0000;
 
 pub const PAGE_LEN: usize = 4_096;
 
+/// The page from which all processes of an executable read their clocks. Its content matters only while one of them runs.
+pub const CLOCKS: usize = 0x0f00_0000_0000 - PAGE_LEN;
+
 /// A range of addresses that shows a part of a file.
 #[derive(Clone, Copy)]
 pub struct Map {
@@ -186,16 +189,23 @@ pub fn take_stores(kernel: &mut Kernel) {
     }
 }
 
-/// Gives a fork of the node's process mirrors of its own. All maps must be shared and clean.
+/// Gives a fork of the node's process mirrors and clocks of its own. All maps must be shared and clean.
 pub fn unshare(kernel: &Kernel) {
+    let share = |start: usize, len: usize, access: c_int, flags: c_int, descriptor: c_int, at: u64| {
+        let [access, flags, descriptor] =
+            [access, flags | libc::MAP_SHARED | libc::MAP_FIXED, descriptor].map(|it| it as usize);
+        // SAFETY: the new map has the same content, as far as that matters.
+        let mapped = unsafe { real::call(libc::SYS_mmap, [start, len, access, flags, descriptor, at as usize]) };
+        real::result(mapped).expect("the host has memory");
+    };
+    // SAFETY: the call changes nothing. It fails if the page is not mapped.
+    if unsafe { real::call(libc::SYS_msync, [CLOCKS, PAGE_LEN, 0, 0, 0, 0]) } == 0 {
+        share(CLOCKS, PAGE_LEN, libc::PROT_READ | PROT_WRITE, libc::MAP_ANONYMOUS, -1, 0);
+    }
     kernel.machine.files.refill_mirrors();
     for map in maps().by_start.values() {
         let mirror = kernel.machine.files.inode(map.file).mirror.as_ref().expect("a map holds its file");
-        let [access, flags, descriptor] =
-            [map.clean_access(), libc::MAP_SHARED | libc::MAP_FIXED, mirror.descriptor()].map(|it| it as usize);
-        // SAFETY: the new map has the same content.
-        let mapped = unsafe { real::call(libc::SYS_mmap, [map.start, map.len, access, flags, descriptor, map.at as usize]) };
-        real::result(mapped).expect("the host has memory");
+        share(map.start, map.len, map.clean_access(), 0, mirror.descriptor(), map.at);
     }
 }
 

@@ -216,12 +216,7 @@ impl Place {
     }
 
     /// Sends a message. The engine calls `give_up` about once a second while it waits.
-    pub fn send(
-        &self,
-        own: Turn,
-        mut message: &[u8],
-        mut give_up: impl FnMut() -> Option<Ended>,
-    ) -> Result<(), Ended> {
+    pub fn send(&self, own: Turn, mut message: &[u8], mut give_up: impl FnMut() -> Option<Ended>) -> Result<(), Ended> {
         let other = if own == Turn::Engine { Turn::Node } else { Turn::Engine };
         loop {
             let chunk;
@@ -264,7 +259,12 @@ impl Place {
     }
 
     /// Asks the process for a fork at another place of the same memory. That place has a process afterwards, unless this one refuses.
-    pub fn ask_for_fork(&self, other: &Place, cpu: usize, mut give_up: impl FnMut() -> Option<Ended>) -> Result<(), Ended> {
+    pub fn ask_for_fork(
+        &self,
+        other: &Place,
+        cpu: usize,
+        mut give_up: impl FnMut() -> Option<Ended>,
+    ) -> Result<(), Ended> {
         let distance = std::ptr::from_ref(other).addr().wrapping_sub(std::ptr::from_ref(self).addr());
         self.head.fork_distance.store(distance as isize, Ordering::Relaxed);
         self.head.fork_cpu.store(cpu, Ordering::Relaxed);

@@ -42,10 +42,17 @@ pub struct Nursery {
 /// A request to the nursery.
 #[derive(Clone, Copy)]
 enum Order {
-    Boot { place: u16, cpu: u16 },
+    Boot {
+        place: u16,
+        cpu: u16,
+    },
     /// A node has forked, and the copy is a child of the nursery.
-    Adopt { place: u16 },
-    End { place: u16 },
+    Adopt {
+        place: u16,
+    },
+    End {
+        place: u16,
+    },
 }
 
 impl Order {

@@ -16,14 +16,14 @@ use libc::{EINVAL, ENOMEM, MAP_ANONYMOUS, MAP_FIXED, MAP_FIXED_NOREPLACE, MAP_PR
 
 use crate::linux::calls::{Pointer, simulate};
 use crate::linux::kernel::base::Errno;
-use crate::linux::mappings::ADDRESSES;
+use crate::linux::mappings::{ADDRESSES, CLOCKS};
 pub use crate::linux::mappings::{GUEST_END as END, PAGE_LEN};
 use crate::linux::spaces::{attached, usage};
 
-pub const BREAK: usize = 0x0f00_0000_0000;
+pub const BREAK: usize = CLOCKS + PAGE_LEN;
 const MAPS: Range<usize> = 0x1000_0000_0000..ADDRESSES.start;
 /// The two pages of the vDSO.
-pub const VDSO: usize = BREAK - 2 * PAGE_LEN;
+pub const VDSO: usize = CLOCKS - PAGE_LEN;
 /// The pages for rewritten calls. A jump reaches them from an executable with fixed addresses, and from the first maps.
 pub const TRAMPOLINES: [usize; 2] = [1 << 20, MAPS.start - PAGE_LEN];
 /// `MAP_32BIT` uses the second GiB.

@@ -9,11 +9,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use super::space::{self, PAGE_LEN, WRITABLE, pointer};
 use crate::linux::kernel::base::{Errno, SECOND_NS};
 use crate::linux::kernel::invented::UPTIME_NS;
+use crate::linux::mappings::CLOCKS;
 use crate::linux::process::with;
 
-/// The pages of the library and of the clocks.
+/// The page of the library.
 const START: usize = space::VDSO;
-const CLOCKS: usize = START + PAGE_LEN;
 
 /// The time of a read.
 const READ_NS: u64 = 100;
