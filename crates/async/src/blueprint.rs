@@ -123,8 +123,6 @@ pub(crate) fn prepare<P: Protocol>(io: &mut Io<'_, P>) -> Prepared {
         sim::note(format_args!("sim: {} is {}", io.id(), place.host().name));
     }
     let program = place.group().unwrap_or(io.scenario());
-    // A set-up may run a tool by `system` of libc.
-    os::undo_tuning();
     let (setup, supervisor) = match &blueprint.setups.supervised {
         Some(supervised) => (supervised.start)(io.id(), &place),
         None => (blueprint.setup(io.id(), &place), None),

@@ -16,6 +16,7 @@ const REPLAY_MIN: usize = 64;
 
 /// Each snapshot is a sleeping process.
 const SNAPSHOTS_MAX: usize = 64;
+const SNAPSHOT_BYTES_MAX: u64 = 1 << 30;
 
 /// A tree of this size gives way to an empty one.
 const BYTES_MAX: usize = 256 << 20;
@@ -37,6 +38,11 @@ impl Runner {
 
     /// Returns the answer to a message in a buffer.
     pub(crate) fn exchange(&mut self, message: &[u8], answer: &mut Vec<u8>) -> Result<(), Ended> {
+        // The end may be that of a replay or of a fork, and no fault of the program at this message.
+        self.ask(message, answer).inspect_err(|_| Memo::spoil())
+    }
+
+    fn ask(&mut self, message: &[u8], answer: &mut Vec<u8>) -> Result<(), Ended> {
         if let (None, Some(position)) = (&self.process, &mut self.position) {
             if position.follow(message, answer) {
                 return Ok(());
@@ -96,6 +102,16 @@ impl Default for Tree {
 impl Tree {
     fn child(&self, parent: usize, message: &[u8]) -> Option<usize> {
         self.nodes[parent].children.iter().copied().find(|child| *self.nodes[*child].message == *message)
+    }
+
+    /// Adds a snapshot, and ends those that were not used for the longest time.
+    fn keep(&mut self, at: usize, snapshot: Snapshot) {
+        self.snapshots.push_back((at, Arc::new(snapshot)));
+        while self.snapshots.len() > SNAPSHOTS_MAX
+            || self.snapshots.iter().map(|(_, snapshot)| snapshot.bytes()).sum::<u64>() > SNAPSHOT_BYTES_MAX
+        {
+            self.snapshots.pop_front();
+        }
     }
 
     /// Returns the last snapshot on the path to a position, with its own position.
@@ -161,9 +177,7 @@ impl Position {
             Memo::show_progress();
         }
         if let Some(snapshot) = (missed.len() >= REPLAY_MIN).then(|| process.snapshot()).flatten() {
-            let snapshots = &mut lock(&self.tree).snapshots;
-            snapshots.push_back((self.at, Arc::new(snapshot)));
-            snapshots.drain(..snapshots.len().saturating_sub(SNAPSHOTS_MAX));
+            lock(&self.tree).keep(self.at, snapshot);
         }
         Ok(process)
     }

@@ -66,6 +66,11 @@ impl Process {
 pub struct Snapshot(Infallible);
 
 impl Snapshot {
+    /// The memory that it keeps.
+    pub fn bytes(&self) -> u64 {
+        match self.0 {}
+    }
+
     /// Starts a process from the copy.
     pub fn resume(&self) -> Option<Process> {
         match self.0 {}
@@ -117,9 +122,6 @@ pub fn is_instrumented() -> bool {
 pub fn is_inside() -> bool {
     false
 }
-
-/// Does nothing.
-pub fn undo_tuning() {}
 
 /// Does nothing.
 pub fn tell(_: &[u8]) {}

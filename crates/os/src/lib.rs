@@ -40,7 +40,7 @@ use linux as platform;
 pub use linux::{Limits, limits};
 pub use platform::{Ended, Nursery, Process, Snapshot, exit, is_inside, printed_by, serve, tell, uptime, watch_panics};
 pub use platform::{
-    arguments, call_name, copy_of_program, exec, has_disk_error, is_instrumented, start_with, undo_tuning, variables,
+    arguments, call_name, copy_of_program, exec, has_disk_error, is_instrumented, start_with, variables,
 };
 
 /// The most arguments of a node, without the name of its program.

@@ -64,7 +64,8 @@ fn executable_goes_on_from_a_snapshot_unless_a_fork_would_share_or_lose_its_memo
         .survival(AllReturn)
         .setup(move |_| Setup::new().args([*current.lock().unwrap(), &path]))
         .build();
-    let kinds = ["private", "shared_file", "private_file", "shared", "segment", "wiped", "unforked", "child"];
+    let kinds =
+        ["private", "shared_file", "private_file", "beyond_end", "shared", "segment", "wiped", "unforked", "child"];
     let resumed = kinds.into_iter().filter(|next| {
         *kind.lock().unwrap() = next;
         resumes(&scenario, &file, next)

@@ -24,6 +24,9 @@ const EXIT_CODE: i32 = 70;
 /// debugger and the sleep of a laptop.
 const ROUNDS: u32 = 8;
 
+/// A pulse has the number of the event below this bit, and from it on the progress within a call.
+const PROGRESS: u64 = 1 << 40;
+
 /// Watches runs on its own thread until it is dropped.
 #[derive(Debug)]
 pub struct Watchdog {
@@ -56,7 +59,7 @@ thread_local! {
 /// Gives the present call of this thread the whole limit again.
 pub(crate) fn show_progress() {
     if let Some(pulse) = PULSE.with_borrow(Weak::upgrade) {
-        pulse.fetch_add(1, Ordering::Relaxed);
+        pulse.fetch_add(PROGRESS, Ordering::Relaxed);
     }
 }
 
@@ -106,11 +109,29 @@ fn check_calls(watched: &Mutex<Vec<Watched>>, limit: Duration) {
         watched.quiet_rounds += 1;
         // The first round may have begun before the call.
         if watched.quiet_rounds > ROUNDS {
-            let Watched { scenario, seed, .. } = watched;
+            let (Watched { scenario, seed, .. }, event) = (watched, event % PROGRESS);
             eprintln!(
                 "sim: WATCHDOG {scenario}  seed {seed}  the call after event {event} did not return within {limit:?}"
             );
             process::exit(EXIT_CODE);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn progress_within_a_call_restarts_the_count_and_keeps_the_number_of_the_event() {
+        let watchdog = Watchdog::new(STEP_LIMIT);
+        let watch = watchdog.watch("slow", sim::Hex(1));
+        watch.pulse.store(7, Ordering::Relaxed);
+        for _ in 0..2 * ROUNDS {
+            show_progress();
+            check_calls(&watchdog.watched, STEP_LIMIT);
+        }
+        let watched = &watchdog.watched.lock().unwrap()[0];
+        assert_eq!((watched.quiet_rounds, watched.last_event % PROGRESS), (0, 7));
     }
 }

@@ -4,6 +4,7 @@
 //! that of a process which has never forked.
 
 use std::fs;
+use std::os::unix::fs::MetadataExt;
 
 use crate::linux::kernel::Kernel;
 use crate::linux::mappings::{self, ADDRESSES, CLOCKS};
@@ -11,12 +12,15 @@ use crate::linux::memory::{Place, is_own_map};
 use crate::linux::pinning::stay_on;
 use crate::linux::{real, segments};
 
+/// The name of a mirror in `/proc`.
+const MIRROR: &str = "/memfd:mirror";
+
 /// Forks on request, until the engine sends a message. Returns the place of the process that gets it.
 pub fn serve(own: &'static Place, kernel: &Kernel) -> &'static Place {
-    let mut place = own;
+    let (mut place, is_exact) = (own, !segments::were_used() && !kernel.machine.files.may_have_stores_beyond_end);
     while let Some((other, cpu)) = place.next_fork() {
         // The nursery ends and reaps all processes of nodes.
-        if !segments::were_used() && real::fork(libc::CLONE_PARENT, other.own_pid()) == 0 {
+        if is_exact && real::fork(libc::CLONE_PARENT, other.own_pid()) == 0 {
             stay_on(cpu);
             place = other;
         } else {
@@ -29,9 +33,15 @@ pub fn serve(own: &'static Place, kernel: &Kernel) -> &'static Place {
     place
 }
 
-/// Whether a fork of this process would be an independent and exact copy.
-pub fn is_possible(pid: u32) -> bool {
-    fs::read_to_string(format!("/proc/{pid}/smaps")).is_ok_and(|maps| are_all_copied(&maps))
+/// Returns the bytes of a process and of its mirrors, if its maps let a fork be an independent and exact copy.
+pub fn size(pid: u32) -> Option<u64> {
+    let maps = fs::read_to_string(format!("/proc/{pid}/smaps")).ok().filter(|maps| are_all_copied(maps))?;
+    let kibibytes = |line: &str| line.strip_prefix("Anonymous:")?.strip_suffix("kB")?.trim().parse::<u64>().ok();
+    let descriptors = fs::read_dir(format!("/proc/{pid}/fd")).ok()?.flatten().map(|entry| entry.path());
+    let mirrors =
+        descriptors.filter(|path| fs::read_link(path).is_ok_and(|name| name.to_string_lossy().starts_with(MIRROR)));
+    let blocks: u64 = mirrors.filter_map(|path| Some(fs::metadata(path).ok()?.blocks())).sum();
+    Some(1_024 * maps.lines().filter_map(kibibytes).sum::<u64>() + 512 * blocks)
 }
 
 /// Each map begins with its line of `/proc/PID/maps`, and ends with its flags.
@@ -49,7 +59,7 @@ fn are_all_copied(maps: &str) -> bool {
 fn is_copied(map: &str, flags: &str) -> bool {
     let has = |flag: &str| flags.split(' ').any(|known| known == flag);
     let start = map.split_once('-').and_then(|(start, _)| usize::from_str_radix(start, 16).ok());
-    let is_mirror = map.contains("/memfd:mirror");
+    let is_mirror = map.contains(MIRROR);
     match start {
         // `MADV_DONTFORK` and `MADV_WIPEONFORK`. Libraries of TLS use the second one to notice a fork.
         _ if has("dc") || has("wf") => false,

@@ -8,8 +8,8 @@ use crate::linux::real;
 
 const HUGE_PAGE_LEN: usize = 2 << 20;
 
-/// glibc gives each larger block a map of its own.
-const LEN: usize = 30 << 20;
+/// `calloc` clears a block from here at once, and one from a map of its own only page by page. So more would slow down large ones.
+const LEN: usize = 10 << 20;
 
 /// The room for the header of a block.
 const HEADER_LEN: usize = 64;
@@ -17,10 +17,10 @@ const HEADER_LEN: usize = 64;
 /// The most free blocks of each size to use up.
 const FILLERS_MAX: usize = 256;
 
-/// Lets the next blocks of `malloc` come from untouched memory with huge pages. The nursery must not use it: a fork splits each huge
-/// page that it shares.
+/// Lets the next blocks of `malloc` come from untouched memory with huge pages. The nursery must not use it: the first store of a
+/// node would split each huge page that both share.
 ///
-/// This follows the ways of glibc's allocator. With another one, or without huge pages, it only leaks addresses.
+/// This follows the ways of glibc's allocator. With another one it only leaks addresses.
 pub fn prepare() {
     // SAFETY: each block is freed at most once, and the advice changes no content.
     unsafe {

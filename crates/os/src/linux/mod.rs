@@ -25,7 +25,7 @@
 //! | `signal_stack` | the stack on which a thread handles a fault |
 //! | `memory` | the memory that a process shares with the engine |
 //! | `debugger` | the script for gdb, and what it reads |
-//! | `tuning` | the settings of an engine's thread that make handovers cheaper |
+//! | `tuning` | the settings of the real kernel that make a handover cheap |
 //! | `real`, `real_files` | the real operating system, and what a node may read of it |
 
 mod calls;
@@ -64,4 +64,3 @@ pub use panics::watch_panics;
 pub use probes::is_instrumented;
 pub use process::{exit, has_disk_error, is_inside, printed_by, tell, uptime};
 pub use startup::{arguments, copy_of_program, start_with, variables};
-pub use tuning::undo as undo_tuning;

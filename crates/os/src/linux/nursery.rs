@@ -231,19 +231,27 @@ impl Process {
 
     /// Copies the process after an [exchange](Self::exchange). Returns none if it has memory that a fork would share or lose.
     pub fn snapshot(&mut self) -> Option<Snapshot> {
-        let fork = forks::is_possible(self.tenant.place.pid()).then(|| self.tenant.fork(self.pinned.cpu()))??;
-        Some(Snapshot(Mutex::new(fork)))
+        let bytes = forks::size(self.tenant.place.pid())?;
+        Some(Snapshot { tenant: Mutex::new(self.tenant.fork(self.pinned.cpu())?), bytes })
     }
 }
 
 /// A copy of a process that never runs. It ends when this value is dropped.
-pub struct Snapshot(Mutex<Tenant>);
+pub struct Snapshot {
+    tenant: Mutex<Tenant>,
+    bytes: u64,
+}
 
 impl Snapshot {
+    /// The most memory that it keeps.
+    pub fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
     /// Returns a process that goes on from here, unless the machine refuses one.
     pub fn resume(&self) -> Option<Process> {
         let pinned = Pinned::this_thread();
-        let tenant = self.0.lock().unwrap_or_else(PoisonError::into_inner).fork(pinned.cpu())?;
+        let tenant = self.tenant.lock().unwrap_or_else(PoisonError::into_inner).fork(pinned.cpu())?;
         Some(Process { tenant, pinned })
     }
 }
@@ -282,6 +290,7 @@ fn raise(memory: &Memory) -> Option<&'static Place> {
     let (own, mut pids) = (std::process::id(), vec![0; PLACES]);
     let signals = Signals::hold_back();
     heap::prepare();
+    tuning::shorten_slice();
     // The stubs of a node die after it, and the first process of a container may reap nobody.
     // SAFETY: the arguments are numbers.
     unsafe { libc::prctl(libc::PR_SET_CHILD_SUBREAPER, 1) };

@@ -1,11 +1,13 @@
-//! Two settings of an engine's thread that make its handovers cheaper. Both hold only while it talks to nodes.
+//! The settings of the real kernel that make a handover cheap.
+//!
+//! Nodes have a [short time slice](shorten_slice). A thread of the engine has two settings while it talks to them:
 //!
 //! - It has the policy `SCHED_BATCH`. Otherwise its wake-up preempts a node that is about to sleep, and that node needs two more
 //!   context switches to get there.
 //! - It traps `rdtsc`, as its nodes do. Otherwise Linux writes CR4 at each context switch, which leaves a virtual machine on AMD.
 //!
 //! The code of the test runs on this thread too. So the functions of libc that read a clock, or start a thread or a process, [`undo`]
-//! the settings first. Any other `rdtsc` does that by its fault.
+//! the settings first; only `vfork` cannot. Any other `rdtsc` does that by its fault.
 
 use std::cell::Cell;
 use std::ffi::{c_int, c_void};
@@ -29,7 +31,23 @@ thread_local! {
 /// The action for `SIGSEGV` before ours.
 static PREVIOUS: OnceLock<libc::sigaction> = OnceLock::new();
 
-/// Gives this thread both settings.
+/// Lets this process and its forks preempt the engine at each wake-up, from Linux 6.12 on. The engine then never sleeps, which saves
+/// two of the four calls of a handover.
+pub fn shorten_slice() {
+    /// Linux begins with at least 700 µs.
+    const SLICE_NS: u64 = 500_000;
+    // SAFETY: all zeros is a valid value, and the structure lives during the calls.
+    unsafe {
+        let mut own: libc::sched_attr = std::mem::zeroed();
+        let is_known = real::call(libc::SYS_sched_getattr, [0, &raw mut own as usize, size_of_val(&own), 0, 0, 0]) == 0;
+        if is_known && own.sched_policy == SCHED_OTHER as u32 {
+            own.sched_runtime = SLICE_NS;
+            real::call(libc::SYS_sched_setattr, [0, &raw const own as usize, 0, 0, 0, 0]);
+        }
+    }
+}
+
+/// Gives this thread of the engine both settings.
 pub fn apply() {
     if CHANGED.get().is_none() {
         let mut mode: c_int = 0;
@@ -74,11 +92,15 @@ fn handles_faults() -> bool {
     unsafe {
         let (mut action, mut blocked): (libc::sigaction, libc::sigset_t) = (std::mem::zeroed(), std::mem::zeroed());
         PREVIOUS.get_or_init(|| {
-            let mut previous = action;
-            // The handler of the standard library reports an overflow of the stack.
-            (action.sa_sigaction, action.sa_flags) = (handler, libc::SA_SIGINFO | libc::SA_ONSTACK);
-            libc::sigaction(SIGSEGV, &action, &mut previous);
-            previous
+            libc::sigaction(SIGSEGV, std::ptr::null(), &mut action);
+            // The previous handler keeps its stack and its mask.
+            let sa_flags = (action.sa_flags | libc::SA_SIGINFO) & !libc::SA_RESETHAND;
+            libc::sigaction(
+                SIGSEGV,
+                &libc::sigaction { sa_sigaction: handler, sa_flags, ..action },
+                std::ptr::null_mut(),
+            );
+            action
         });
         libc::sigaction(SIGSEGV, std::ptr::null(), &mut action);
         libc::pthread_sigmask(libc::SIG_BLOCK, std::ptr::null(), &mut blocked);

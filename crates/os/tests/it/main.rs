@@ -3,6 +3,7 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #![expect(clippy::disallowed_methods, reason = "the tests use the real machine")]
 
+mod engine;
 mod generated;
 mod interfaces;
 mod isolation;

@@ -16,7 +16,8 @@ static int file;
 
 static long *memory(const char *kind) {
     file = open("/count", O_RDWR | O_CREAT, 0600);
-    if (ftruncate(file, 4096)) abort();
+    if (ftruncate(file, strcmp(kind, "beyond_end") ? 4096 : 8)) abort();
+    if (!strcmp(kind, "beyond_end")) return (long *)mmap(NULL, 4096, BOTH, MAP_SHARED, file, 0) + 100;
     if (!strcmp(kind, "shared_file")) return mmap(NULL, 4096, BOTH, MAP_SHARED, file, 0);
     if (!strcmp(kind, "private_file")) return mmap(NULL, 4096, BOTH, MAP_PRIVATE, file, 0);
     if (!strcmp(kind, "shared")) return mmap(NULL, 4096, BOTH, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -86,17 +86,23 @@ calls! {
     getrandom(start: *mut c_void, len: usize, flags: c_uint) -> isize = SYS_getrandom(start, len, flags);
 }
 
-/// The same with weak symbols, for functions that a test may define itself to inject errors. They pass all arguments on.
-macro_rules! weak_calls {
-    ($($name:ident = $number:ident,)*) => {$(
+/// Defines weak symbols, for functions that a test may define itself to inject errors. They pass all arguments on.
+macro_rules! weak {
+    ($($name:ident = $function:path,)*) => {$(
         global_asm!(
             concat!(".weak ", stringify!($name)),
             concat!(".type ", stringify!($name), ", @function"),
             concat!(stringify!($name), ": jmp {}"),
             concat!(".size ", stringify!($name), ", . - ", stringify!($name)),
-            sym forward::<{ libc::$number }>,
+            sym $function,
         );
     )*};
+}
+
+macro_rules! weak_calls {
+    ($($name:ident = $number:ident,)*) => {
+        weak! { $($name = forward::<{ libc::$number }>,)* }
+    };
 }
 
 weak_calls! {
@@ -316,6 +322,26 @@ unsafe extern "C" fn posix_spawnp(
         pid: *mut pid_t, program: *const c_char, actions: *const c_void, attributes: *const c_void,
         arguments: *const *const c_char, environment: *const *const c_char
     ) -> c_int)
+}
+
+static SPAWNERS: [real::Original; 3] =
+    [real::Original::new(c"popen"), real::Original::new(c"posix_spawn"), real::Original::new(c"system")];
+
+weak! {
+    popen = spawn::<0>,
+    posix_spawn = spawn::<1>,
+    system = spawn::<2>,
+}
+
+/// Calls one of the [`SPAWNERS`].
+unsafe extern "C" fn spawn<const INDEX: usize>(a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> usize {
+    tuning::undo();
+    // SAFETY: the caller has promised it to libc, and each function ignores the registers that it does not need.
+    unsafe {
+        let real: unsafe extern "C" fn(usize, usize, usize, usize, usize, usize) -> usize =
+            std::mem::transmute(SPAWNERS[INDEX].address());
+        real(a, b, c, d, e, f)
+    }
 }
 
 /// Gives libc the address in place of the name of one host. Otherwise it would read `/etc/hosts` with nine trapped calls, and some

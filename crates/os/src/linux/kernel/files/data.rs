@@ -147,6 +147,7 @@ impl Files {
 
     /// Takes the changes that the program has made to a page through a map.
     pub fn take_stores(&mut self, file: FileId, page: u64, base: &mut Base) {
+        self.may_have_stores_beyond_end |= self.inode(file).len() < (page + 1) * PAGE_LEN;
         let (inode, start) = (self.inode(file), page * PAGE_LEN);
         let mut bytes = vec![0; inode.len().saturating_sub(start).min(PAGE_LEN) as usize];
         let mirror = inode.mirror.as_ref().expect("a map holds its file");

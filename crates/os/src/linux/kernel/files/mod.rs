@@ -98,6 +98,8 @@ pub struct Files {
     pub trouble: Option<DiskError>,
     /// Whether that has failed or shortened a call. The crash test excuses errors of an engine only then.
     pub has_failed: bool,
+    /// Whether a mirror may hold bytes behind the end of its file, which the pages lack.
+    pub may_have_stores_beyond_end: bool,
     is_ext4: bool,
     /// The results of syncs that their threads have not seen yet.
     synced: BTreeMap<u64, Option<DiskError>>,
@@ -148,6 +150,7 @@ impl Files {
             touched: BTreeSet::new(),
             trouble,
             has_failed: false,
+            may_have_stores_beyond_end: false,
             is_ext4,
             synced: BTreeMap::new(),
             tickets: 0,
