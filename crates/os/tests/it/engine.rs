@@ -1,4 +1,5 @@
 //! The process of the engine: the code of the test goes on as always there, and a lost process of a node is noticed.
+#![expect(clippy::undocumented_unsafe_blocks, reason = "each block is a plain call of libc")]
 
 use std::ffi::{c_int, c_void};
 use std::hint::black_box;
