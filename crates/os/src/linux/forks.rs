@@ -16,18 +16,20 @@ use crate::linux::{real, segments};
 const MIRROR: &str = "/memfd:mirror";
 
 /// Forks on request, until the engine sends a message. Returns the place of the process that gets it.
-pub fn serve(own: &'static Place, kernel: &Kernel) -> &'static Place {
-    let (mut place, is_exact) = (own, !segments::were_used() && !kernel.machine.files.may_have_stores_beyond_end);
+pub fn serve(mut place: &'static Place, kernel: &Kernel) -> &'static Place {
+    let is_exact = !segments::were_used() && !kernel.machine.files.may_have_stores_beyond_end;
+    // The place does not tell: a fork can get that of its ended ancestor.
+    let mut is_fork = false;
     while let Some((other, cpu)) = place.next_fork() {
         // The nursery ends and reaps all processes of nodes.
         if is_exact && real::fork(libc::CLONE_PARENT, other.own_pid()) == 0 {
             stay_on(cpu);
-            place = other;
+            (place, is_fork) = (other, true);
         } else {
             place.end_fork();
         }
     }
-    if !std::ptr::eq(place, own) {
+    if is_fork {
         mappings::unshare(kernel);
     }
     place
