@@ -216,7 +216,7 @@ mod tests {
     #[test]
     fn only_followers_at_the_same_index_share_a_batch() {
         let entry = |index| Entry { term: Term(1), index: Index(index), payload: Payload::Noop };
-        let log = Log::new(Position::ZERO, (1..=5).map(entry).collect());
+        let log = log_of_leader((1..=5).map(entry).collect());
         let mut batch = Batch::default();
 
         let first = batch.take(&log, Index(2), 3, 9);
@@ -233,9 +233,15 @@ mod tests {
             let payload = Payload::Command(vec![0; length].into());
             Entry { term: Term(1), index: Index(index), payload }
         };
-        let log = Log::new(Position::ZERO, (1..).zip([3, 3, 3, 9]).map(entry).collect());
+        let log = log_of_leader((1..).zip([3, 3, 3, 9]).map(entry).collect());
         let count = |from, bytes| batch_len(&log, from, bytes);
         assert_eq!([count(1, 9), count(1, 8), count(1, 2), count(4, 2), count(1, usize::MAX)], [3, 2, 1, 1, 4]);
+    }
+
+    fn log_of_leader(entries: Vec<Entry>) -> Log {
+        let mut log = Log::new(Position::ZERO, entries);
+        log.count_bytes();
+        log
     }
 
     fn batch_len(log: &Log, from: u64, bytes: usize) -> usize {
