@@ -80,8 +80,7 @@ const ROOT: usize = 0;
 
 struct Tree {
     nodes: Vec<Node>,
-    /// Each with the position at which it was taken. The last one was used last.
-    snapshots: VecDeque<(usize, Arc<Snapshot>)>,
+    snapshots: Snapshots<Arc<Snapshot>>,
     bytes: usize,
 }
 
@@ -95,7 +94,7 @@ struct Node {
 
 impl Default for Tree {
     fn default() -> Tree {
-        Tree { nodes: vec![Node::default()], snapshots: VecDeque::new(), bytes: 0 }
+        Tree { nodes: vec![Node::default()], snapshots: Snapshots(VecDeque::new()), bytes: 0 }
     }
 }
 
@@ -104,27 +103,46 @@ impl Tree {
         self.nodes[parent].children.iter().copied().find(|child| *self.nodes[*child].message == *message)
     }
 
-    /// Adds a snapshot, and ends those that were not used for the longest time.
-    fn keep(&mut self, at: usize, snapshot: Snapshot) {
-        self.snapshots.push_back((at, Arc::new(snapshot)));
-        while self.snapshots.len() > SNAPSHOTS_MAX
-            || self.snapshots.iter().map(|(_, snapshot)| snapshot.bytes()).sum::<u64>() > SNAPSHOT_BYTES_MAX
-        {
-            self.snapshots.pop_front();
-        }
-    }
-
     /// Returns the last snapshot on the path to a position, with its own position.
     fn last_snapshot(&mut self, to: usize) -> Option<(usize, Arc<Snapshot>)> {
-        let index = self.path(ROOT, to).find_map(|at| self.snapshots.iter().position(|(taken, _)| *taken == at))?;
-        let found = self.snapshots.remove(index)?;
-        self.snapshots.push_back(found.clone());
-        Some(found)
+        let at = self.path(ROOT, to).find(|at| self.snapshots.index(*at).is_some())?;
+        Some((at, self.snapshots.get(at)?))
     }
 
     /// The positions from `to` back to the one after `from`.
     fn path(&self, from: usize, to: usize) -> impl Iterator<Item = usize> {
         std::iter::successors(Some(to), |at| Some(self.nodes[*at].parent)).take_while(move |at| *at != from)
+    }
+}
+
+/// Snapshots by the position at which they were taken. The last one was used last.
+struct Snapshots<S>(VecDeque<Kept<S>>);
+
+struct Kept<S> {
+    at: usize,
+    bytes: u64,
+    snapshot: S,
+}
+
+impl<S: Clone> Snapshots<S> {
+    /// Adds a snapshot, and ends the least recently used ones. One that is too large alone ends no other.
+    fn keep(&mut self, at: usize, bytes: u64, snapshot: S) {
+        if bytes > SNAPSHOT_BYTES_MAX {
+            return;
+        }
+        self.0.push_back(Kept { at, bytes, snapshot });
+        while self.0.len() > SNAPSHOTS_MAX || self.0.iter().map(|kept| kept.bytes).sum::<u64>() > SNAPSHOT_BYTES_MAX {
+            self.0.pop_front();
+        }
+    }
+
+    fn index(&self, at: usize) -> Option<usize> {
+        self.0.iter().position(|kept| kept.at == at)
+    }
+
+    fn get(&mut self, at: usize) -> Option<S> {
+        let kept = self.0.remove(self.index(at)?)?;
+        Some(self.0.push_back_mut(kept).snapshot.clone())
     }
 }
 
@@ -177,7 +195,7 @@ impl Position {
             Memo::show_progress();
         }
         if let Some(snapshot) = (missed.len() >= REPLAY_MIN).then(|| process.snapshot()).flatten() {
-            lock(&self.tree).keep(self.at, snapshot);
+            lock(&self.tree).snapshots.keep(self.at, snapshot.bytes(), Arc::new(snapshot));
         }
         Ok(process)
     }
@@ -193,4 +211,48 @@ fn check(answer: &[u8], recorded: &[u8]) {
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn positions(snapshots: &Snapshots<()>) -> Vec<usize> {
+        snapshots.0.iter().map(|kept| kept.at).collect()
+    }
+
+    #[test]
+    fn one_snapshot_too_many_ends_the_least_recently_used() {
+        let mut snapshots = Snapshots(VecDeque::new());
+        (1..=64).for_each(|at| snapshots.keep(at, 1, ()));
+        assert_eq!(snapshots.get(1), Some(()));
+        snapshots.keep(65, 1, ());
+        assert_eq!(positions(&snapshots), Vec::from_iter((3..=64).chain([1, 65])));
+    }
+
+    #[test]
+    fn snapshots_have_one_gibibyte_together() {
+        let mut snapshots = Snapshots(VecDeque::new());
+        (1..=4).for_each(|at| snapshots.keep(at, 256 << 20, ()));
+        assert_eq!(positions(&snapshots), [1, 2, 3, 4]);
+        snapshots.keep(5, (256 << 20) + 1, ());
+        assert_eq!(positions(&snapshots), [3, 4, 5]);
+        snapshots.keep(6, (1 << 30) + 1, ());
+        assert_eq!(positions(&snapshots), [3, 4, 5]);
+    }
+
+    #[test]
+    fn full_tree_serves_its_boots_to_their_end_and_the_next_boot_records_anew() {
+        let (newest, mut answer) = (Newest::default(), Vec::new());
+        let (mut first, mut second) = (newest.root(), newest.root());
+        assert!(first.record(b"boot", b"up"));
+        lock(&first.tree).bytes = BYTES_MAX;
+        assert!(!first.record(b"tick", b"tock"));
+
+        let mut next = newest.root();
+        assert!(!next.follow(b"boot", &mut answer));
+        assert!(next.record(b"boot", b"up"));
+        assert!(second.follow(b"boot", &mut answer) && second.follow(b"tick", &mut answer));
+        assert_eq!(answer, b"tock");
+    }
 }

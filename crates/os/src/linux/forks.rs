@@ -10,7 +10,7 @@ use crate::linux::kernel::Kernel;
 use crate::linux::mappings::{self, ADDRESSES, CLOCKS};
 use crate::linux::memory::{Place, is_own_map};
 use crate::linux::pinning::stay_on;
-use crate::linux::{real, segments};
+use crate::linux::{coroutines, real, segments};
 
 /// The name of a mirror in `/proc`.
 const MIRROR: &str = "/memfd:mirror";
@@ -18,19 +18,16 @@ const MIRROR: &str = "/memfd:mirror";
 /// Forks on request, until the engine sends a message. Returns the place of the process that gets it.
 pub fn serve(mut place: &'static Place, kernel: &Kernel) -> &'static Place {
     let is_exact = !segments::were_used() && !kernel.machine.files.may_have_stores_beyond_end;
-    // The place does not tell: a fork can get that of its ended ancestor.
-    let mut is_fork = false;
     while let Some((other, cpu)) = place.next_fork() {
         // The nursery ends and reaps all processes of nodes.
         if is_exact && real::fork(libc::CLONE_PARENT, other.own_pid()) == 0 {
             stay_on(cpu);
-            (place, is_fork) = (other, true);
+            place = other;
+            // A snapshot too, or it would keep the mirrors of its parent, which go on growing.
+            mappings::unshare(kernel, coroutines::is_active());
         } else {
             place.end_fork();
         }
-    }
-    if is_fork {
-        mappings::unshare(kernel);
     }
     place
 }
@@ -70,5 +67,23 @@ fn is_copied(map: &str, flags: &str) -> bool {
         Some(start) if ADDRESSES.contains(&start) => is_mirror && has("sh"),
         // The stubs of further processes share a map too.
         _ => !is_mirror && (!has("sh") || is_own_map(map)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::hint::black_box;
+
+    use super::*;
+
+    #[test]
+    fn size_has_the_used_pages_of_the_heap_and_of_mirrors() {
+        let mebibytes = || size(std::process::id()).unwrap() >> 20;
+        let (before, bytes) = (mebibytes(), black_box(vec![1; 32 << 20]));
+        let mirror = mappings::mirror().unwrap();
+        mirror.resize(1 << 30);
+        mirror.write_at(1 << 20, &bytes);
+        // Other tests run in this process too.
+        assert!((56..=72).contains(&(mebibytes() - before)), "{before} MiB, then {}", mebibytes());
     }
 }

@@ -189,8 +189,8 @@ pub fn take_stores(kernel: &mut Kernel) {
     }
 }
 
-/// Gives a fork of the node's process mirrors and clocks of its own. All maps must be shared and clean.
-pub fn unshare(kernel: &Kernel) {
+/// Gives a fork of the node's process mirrors of its own, and that of an executable its [`CLOCKS`]. All maps must be shared and clean.
+pub fn unshare(kernel: &Kernel, is_executable: bool) {
     let share = |start: usize, len: usize, access: c_int, flags: c_int, descriptor: c_int, at: u64| {
         let [access, flags, descriptor] =
             [access, flags | libc::MAP_SHARED | libc::MAP_FIXED, descriptor].map(|it| it as usize);
@@ -198,8 +198,7 @@ pub fn unshare(kernel: &Kernel) {
         let mapped = unsafe { real::call(libc::SYS_mmap, [start, len, access, flags, descriptor, at as usize]) };
         real::result(mapped).expect("the host has memory");
     };
-    // SAFETY: the call changes nothing. It fails if the page is not mapped.
-    if unsafe { real::call(libc::SYS_msync, [CLOCKS, PAGE_LEN, 0, 0, 0, 0]) } == 0 {
+    if is_executable {
         share(CLOCKS, PAGE_LEN, libc::PROT_READ | PROT_WRITE, libc::MAP_ANONYMOUS, -1, 0);
     }
     kernel.machine.files.refill_mirrors();

@@ -3,13 +3,16 @@
 
 use std::ffi::{c_int, c_void};
 use std::hint::black_box;
+use std::os::fd::AsRawFd;
+use std::os::unix::fs::MetadataExt;
 use std::process::Command;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicPtr, Ordering};
 use std::time::Duration;
 use std::{env, fs, mem, ptr, thread};
 
 use squall_async::{
-    AllReturn, Expansion, Fault, FaultKind, Hex, Memo, PlannedFault, RunOptions, Target, Time, When, blocking_program,
+    AllReturn, Expansion, Fault, FaultKind, Hex, Memo, Outcome, PlannedFault, RunOptions, Scenario, Target, Time, When,
+    blocking_program,
 };
 
 use crate::node::{self, Node};
@@ -97,39 +100,101 @@ fn overflow_of_the_stack_during_a_run_has_its_usual_message() {
     }
 }
 
-#[test]
-fn run_whose_replay_kills_the_process_is_made_again_without_the_memo() {
-    let file = node::folder("replay");
-    let path = file.clone();
-    let main = move |_| {
-        if fs::exists(&path).unwrap() {
-            // Without a stack for the handler, Linux ends the real process.
-            let none = libc::stack_t { ss_sp: ptr::null_mut(), ss_flags: libc::SS_DISABLE, ss_size: 0 };
-            unsafe { libc::sigaltstack(&none, ptr::null_mut()) };
-            recurse(0);
-        }
-        loop {
-            thread::sleep(Duration::from_millis(100));
-        }
-    };
-    let (scenario, memo) =
-        (blocking_program::<()>("replay", main).nodes(1..=1).survival(AllReturn).build(), Memo::default());
+/// Runs a program for a second without a fault, or with one pause.
+fn run(scenario: &Scenario, is_paused: bool) -> Outcome {
     let mut case = scenario.spec().expand(Hex(1), &Expansion { without: FaultKind::ALL.to_vec() });
-    let run = |case: &_| scenario.run(case, &mut RunOptions::default()).unwrap();
     case.plan.heal.at_ns = Time::from_duration(Duration::from_secs(1));
-    assert_eq!(memo.run(|| run(&case)).violation(), None);
-
-    fs::write(&file, "").unwrap();
-    case.plan.items.push(PlannedFault {
+    case.plan.items.extend(is_paused.then_some(PlannedFault {
         id: 0,
         when: When::At { at_ns: Time::from_duration(Duration::from_millis(450)) },
         target: Target::Node(case.nodes[0]),
         fault: Fault::Pause,
         lasts_ns: Some(200_000_000),
         outlasts_heal: false,
-    });
-    let (shared, alone) = (memo.run(|| run(&case)), run(&case));
+    }));
+    scenario.run(&case, &mut RunOptions::default()).unwrap()
+}
+
+/// Returns a program that calls one function at its boot, and another one at each tick, with the number of that tick.
+fn ticker(name: &str, boot: impl Fn() + Send + Sync + 'static, tick: fn(u32)) -> Scenario {
+    let main = move |_| {
+        boot();
+        for number in 0.. {
+            thread::sleep(Duration::from_millis(2));
+            tick(number);
+        }
+    };
+    blocking_program(name, main).nodes(1..=1).survival(AllReturn).build()
+}
+
+/// Records a run, and then makes each boot call `act`. Returns the outcome of a run that must replay the recording.
+fn after_change(name: &str, act: fn()) -> Outcome {
+    let (file, memo) = (node::folder(name), Memo::default());
+    let path = file.clone();
+    let scenario = ticker(name, move || fs::exists(&path).unwrap().then(act).unwrap_or_default(), |_| {});
+    assert_eq!(memo.run(|| run(&scenario, false)).violation(), None);
+
+    fs::write(&file, "").unwrap();
+    let (shared, alone) = (memo.run(|| run(&scenario, true)), run(&scenario, true));
     fs::remove_file(file).unwrap();
-    assert!(alone.violation().is_some_and(|violation| violation.explanation.contains("SIGSEGV")), "{alone:?}");
-    assert_eq!((shared.end, shared.digest), (alone.end, alone.digest));
+    assert_eq!((&shared.end, shared.digest), (&alone.end, alone.digest));
+    shared
+}
+
+#[test]
+fn run_whose_replay_kills_the_process_is_made_again_without_the_memo() {
+    let outcome = after_change("replay", || {
+        // Without a stack for the handler, Linux ends the real process.
+        let none = libc::stack_t { ss_sp: ptr::null_mut(), ss_flags: libc::SS_DISABLE, ss_size: 0 };
+        unsafe { libc::sigaltstack(&none, ptr::null_mut()) };
+        recurse(0);
+    });
+    assert!(outcome.violation().is_some_and(|violation| violation.explanation.contains("SIGSEGV")), "{outcome:?}");
+}
+
+#[test]
+fn run_whose_replay_gets_another_answer_is_made_again_without_the_memo() {
+    let outcome = after_change("answer", || fs::write("/new", "").unwrap());
+    assert_eq!(outcome.violation(), None);
+}
+
+/// Returns the bytes in each mirror of a process and of its descendants.
+fn mirrors(pid: &str) -> Vec<u64> {
+    let list =
+        |name: &str| fs::read_dir(format!("/proc/{pid}/{name}")).into_iter().flatten().flatten().map(|it| it.path());
+    let own = list("fd")
+        .filter(|path| fs::read_link(path).is_ok_and(|name| name.to_string_lossy().starts_with("/memfd:mirror")))
+        .filter_map(|path| Some(512 * fs::metadata(path).ok()?.blocks()));
+    let children: String = list("task").filter_map(|task| fs::read_to_string(task.join("children")).ok()).collect();
+    own.chain(children.split_whitespace().flat_map(mirrors)).collect()
+}
+
+#[test]
+fn snapshot_does_not_keep_the_pages_that_its_parent_maps_later() {
+    const LEN: usize = 16 << 20;
+    static MAP: AtomicPtr<u8> = AtomicPtr::new(ptr::null_mut());
+    if !node::is_copy() && alone(true).is_some() {
+        return;
+    }
+    let map = || {
+        let file = fs::File::create_new("/sparse").unwrap();
+        file.set_len(LEN as u64).unwrap();
+        let start = unsafe { libc::mmap(ptr::null_mut(), LEN, libc::PROT_READ, libc::MAP_SHARED, file.as_raw_fd(), 0) };
+        MAP.store(start.cast(), Ordering::Relaxed);
+    };
+    let scan = |tick| {
+        for at in (0..LEN).step_by(4_096).filter(|_| tick == 300) {
+            assert_eq!(unsafe { MAP.load(Ordering::Relaxed).add(at).read_volatile() }, 0);
+        }
+    };
+    let (scenario, memo) = (ticker("sparse", map, scan), Memo::default());
+    for is_paused in [false, true] {
+        assert_eq!(memo.run(|| run(&scenario, is_paused)).violation(), None);
+    }
+    // The nursery ends the processes of both runs a moment later.
+    let is_left = (0..1_000).any(|_| {
+        thread::sleep(Duration::from_millis(10));
+        mirrors("self") == [0]
+    });
+    assert!(is_left, "expected the empty mirror of one snapshot: {:?}", mirrors("self"));
 }
