@@ -368,16 +368,16 @@ impl Shared<'_> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use std::cell::Cell;
 
     use super::*;
     use crate::environment::STEP_LIMIT;
 
-    struct Silence;
+    pub(crate) struct Silence;
 
     #[derive(Clone, Debug, Hash)]
-    struct Nothing;
+    pub(crate) struct Nothing;
 
     impl sim::Payload for Nothing {}
 
