@@ -148,6 +148,7 @@ extern "C" fn on_fault(signal: c_int, info: *mut siginfo_t, context: *mut c_void
 }
 
 #[cfg(test)]
+#[expect(clippy::disallowed_methods, reason = "the settings belong to a real thread")]
 mod tests {
     use std::os::unix::thread::JoinHandleExt;
     use std::sync::atomic::{AtomicU32, Ordering};
