@@ -19,6 +19,8 @@ impl Inode {
         let pages = units(range, PAGE_LEN);
         let synced = pages.start * PAGE_LEN..pages.end.saturating_mul(PAGE_LEN);
         let (changes, bytes) = self.take_pending();
+        let before_sync = changes.iter().take_while(|pending| pending.request <= sync);
+        let len_at_sync = before_sync.fold(self.durable.len(), |len, pending| pending.change.length_after(len));
         for (Pending { request, change }, bytes) in with_bytes(&changes, &bytes) {
             let written = change.written();
             let inside = overlap(&written, &synced);
@@ -26,6 +28,8 @@ impl Inode {
                 Change::Resize { len, .. } if request <= sync => self.durable.resize(len.max(self.durable.len())),
                 Change::Write { at, .. } if request <= sync && !inside.is_empty() => {
                     self.durable.write(inside.start, slice(bytes, at, &inside));
+                    // Linux writes whole pages. One byte at 0 of a file with 8,193 leaves 4,096, and not 1.
+                    self.durable.resize(inside.end.next_multiple_of(PAGE_LEN).min(len_at_sync).max(self.durable.len()));
                     self.push_part(request, at, bytes, at..inside.start);
                     self.push_part(request, at, bytes, inside.end..written.end);
                 }

@@ -193,6 +193,19 @@ fn sync_of_a_range_leaves_other_pages_pending() {
 }
 
 #[test]
+fn sync_of_a_range_keeps_the_length_up_to_the_end_of_its_last_written_page() {
+    let (near, far) = (Write("f", 0, vec![1]), Write("f", 8_192, vec![1]));
+    let lengths = |writes: &[Step]| {
+        let script = [&durable("f", Vec::new()), writes, &[Sync("f", Scope::Range(0..8_192))]].concat();
+        MODELS.map(|model| left_by(&script, &case(model, 1, 0, [crash()]))["f"].bytes().len())
+    };
+    assert_eq!(lengths(&[far.clone(), near.clone()]), [8_193, 4_096, 4_096]);
+    assert_eq!(lengths(&[near.clone(), far.clone()]), [8_193, 4_096, 4_096]);
+    assert_eq!(lengths(&[near]), [1, 1, 1]);
+    assert_eq!(lengths(&[far]), [8_193, 0, 0]);
+}
+
+#[test]
 fn independent_names_survive_in_order_only_with_a_journal() {
     let in_order = "nothing, a/, a/ b/";
     assert_states(SECTOR, &[&[Folder("a"), Folder("b")]], [in_order, in_order, "nothing, a/, b/, a/ b/"]);
