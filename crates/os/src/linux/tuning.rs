@@ -199,5 +199,6 @@ mod tests {
             unsafe { libc::pthread_kill(engine.as_pthread_t(), libc::SIGPROF) };
             thread::yield_now();
         }
+        engine.join().unwrap();
     }
 }
