@@ -368,25 +368,12 @@ impl Shared<'_> {
 }
 
 #[cfg(test)]
-pub(crate) mod tests {
+mod tests {
     use std::cell::Cell;
 
     use super::*;
     use crate::environment::STEP_LIMIT;
-
-    pub(crate) struct Silence;
-
-    #[derive(Clone, Debug, Hash)]
-    pub(crate) struct Nothing;
-
-    impl sim::Payload for Nothing {}
-
-    impl sim::Protocol for Silence {
-        type Message = Nothing;
-        type Fact = sim::NoFact;
-        type Operation = ();
-        type Reply = ();
-    }
+    use crate::scenario::silence::Silence;
 
     thread_local! {
         static IS_TEST: Cell<bool> = const { Cell::new(false) };

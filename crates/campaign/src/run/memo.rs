@@ -70,7 +70,7 @@ mod tests {
     use crate::run::branches::{Branches, Search};
     use crate::run::shrinking::ShrinkLimits;
     use crate::run::{Failure, Runs, Shrinking};
-    use crate::runner::tests::Silence;
+    use crate::scenario::silence::Silence;
 
     /// Fails at the heal, and notes whether the run has a memo.
     #[derive(Clone, Default)]

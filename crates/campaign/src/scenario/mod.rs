@@ -8,6 +8,8 @@
 
 mod builder;
 mod expectations;
+#[cfg(test)]
+pub(crate) mod silence;
 
 use std::collections::BTreeSet;
 
