@@ -1,7 +1,7 @@
 //! A web service that saves texts in SQLite: `axum`, and `rusqlite` in WAL mode.
 //!
 //! No client sees a commit that a power loss can take back. That needs two precautions, and the scenarios [`few_syncs`] and
-//! [`no_checkpoint`] show the need for each.
+//! [`no_checkpoint`] show the need for each. A third one protects the creation of the database.
 //!
 //! The services of [`lists`] and [`bank`] run concurrent transactions, with the same precautions.
 
@@ -10,6 +10,8 @@ pub mod lists;
 mod web;
 
 use std::error::Error;
+use std::fs::{self, File};
+use std::io;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -31,6 +33,8 @@ use tokio::time::{sleep, timeout};
 use crate::operations;
 
 const PORT: u16 = 8080;
+
+const PATH: &str = "/data.db";
 
 const DURABLE: &str = "PRAGMA synchronous = FULL; PRAGMA wal_checkpoint";
 
@@ -92,7 +96,8 @@ fn texts(name: &str, settings: &'static str) -> Program<impl Checks<Vocabulary>,
 type Database = Arc<Mutex<Connection>>;
 
 async fn serve(address: SocketAddr, settings: &str) -> Result<(), Box<dyn Error>> {
-    let database = Connection::open("/data.db")?;
+    sync_if_empty()?;
+    let database = Connection::open(PATH)?;
     database.pragma_update(None, "journal_mode", "WAL")?;
     database.execute_batch(settings)?;
     database.execute("CREATE TABLE IF NOT EXISTS texts (key TEXT PRIMARY KEY, text TEXT NOT NULL)", ())?;
@@ -100,6 +105,16 @@ async fn serve(address: SocketAddr, settings: &str) -> Result<(), Box<dyn Error>
     let service = Router::new().route("/{key}", texts).with_state(Arc::new(Mutex::new(database)));
     axum::serve(TcpListener::bind(address).await?, service).await?;
     Ok(())
+}
+
+/// A process can end between the rollback of a new database and its sync. SQLite then removes the journal of the empty file, and a crash
+/// brings back a torn first page that nothing repairs.
+fn sync_if_empty() -> io::Result<()> {
+    match fs::metadata(PATH) {
+        Ok(file) if file.len() == 0 => File::open(PATH)?.sync_all(),
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+        _ => Ok(()),
+    }
 }
 
 async fn read(State(database): State<Database>, Path(key): Path<String>) -> Result<String, StatusCode> {

@@ -18,7 +18,7 @@ use tokio::net::TcpListener;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, MissedTickBehavior, interval_at, sleep, timeout};
 
-use super::{DURABLE, PORT, failed};
+use super::{DURABLE, PATH, PORT, failed, sync_if_empty};
 
 /// The time between two requests of a client.
 const PERIOD: Duration = Duration::from_millis(50);
@@ -52,6 +52,7 @@ where
     Request: DeserializeOwned + Send + 'static,
     Response: Serialize + Send + 'static,
 {
+    sync_if_empty()?;
     // It stays open, because the last connection that closes copies the whole log into the database.
     let database = connect()?;
     database.pragma_update(None, "journal_mode", "WAL")?;
@@ -66,7 +67,7 @@ where
 }
 
 fn connect() -> rusqlite::Result<Connection> {
-    let database = Connection::open("/data.db")?;
+    let database = Connection::open(PATH)?;
     database.busy_timeout(Duration::from_millis(200))?;
     database.pragma_update(None, "synchronous", "FULL")?;
     Ok(database)
