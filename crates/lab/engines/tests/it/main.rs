@@ -142,7 +142,7 @@ fn sqlite_in_wal_mode_survives_crashes() {
     without(test::<Sqlite<true, FULL>>("engines/sqlite-wal-crashes"), &[IoError, NoSpace]).check();
 }
 
-/// The stored case shows the loss after a failed sync.
+/// The stored cases show the loss after a failed sync, and that of a delete after a kill.
 #[test]
 fn sqlite_in_wal_mode_without_a_checkpoint() {
     without(test::<Sqlite<true, FULL, false>>("engines/sqlite-wal-plain"), &[IoError, NoSpace]).check();
