@@ -124,6 +124,8 @@ mod explain;
 mod judge;
 mod vocabulary;
 
+#[doc(hidden)]
+pub use case::action::{Action as PlanAction, VersionStep};
 pub use case::crash_model::{CRASH_MODEL, CrashModel};
 pub use case::fault::{Family, Fate, Fault, FaultKind, FaultKinds};
 pub use case::knobs::{
@@ -140,7 +142,7 @@ pub use case::schedule::{INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 pub use case::spec::{Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec};
 pub use case::upgrades::{Rollback, VERSIONS_BEHIND};
 #[doc(hidden)]
-pub use case::upgrades::{VERSION_PREFIX, VersionStep, Versions};
+pub use case::upgrades::{VERSION_PREFIX, Versions};
 pub use case::{Case, CaseError, ClientLoad, Disks, Network, Workload};
 pub use engine::disk::File;
 pub use engine::features::Feature;

@@ -3,7 +3,7 @@
 use clap::Args;
 use serde::Deserialize;
 use serde::de::value::{Error, StrDeserializer};
-use sim::{Case, Fault, FaultKind, Item, NodeId, Target, Time, VersionStep, When};
+use sim::{Case, Fault, FaultKind, Item, NodeId, PlanAction, Target, Time, When};
 
 use crate::environment::shell_quoted;
 
@@ -46,16 +46,8 @@ impl Changes {
             items.remove(position);
         }
         for item in &self.with {
-            let (step, last) = (item.version_step(), items.iter().map(|item| item.id).max().unwrap_or(0));
-            let id = match step {
-                Some(step) => step.ids().find(|id| items.iter().all(|item| item.id != *id)),
-                // The next id could turn a stop into an upgrade.
-                None => (last..u32::MAX)
-                    .map(|id| id + 1)
-                    .find(|id| Item { id: *id, ..item.clone() }.version_step().is_none()),
-            };
-            let id = id.ok_or_else(|| format!("--with: no id is left after that of item {last}"))?;
-            items.push(Item { id, ..item.clone() });
+            let last = case.plan.items.iter().map(|item| item.id).max().unwrap_or(0);
+            case.plan.add(item.clone()).ok_or_else(|| format!("--with: no id is left after that of item {last}"))?;
         }
         Ok(())
     }
@@ -90,25 +82,22 @@ fn parse(text: &str) -> Option<Item> {
         Some((words, duration)) => (words, Some(nanos(duration)?)),
         None => (rest, None),
     };
-    let of_step = |step: VersionStep| {
-        Some((*step.ids().start(), (Fault::Stop, target(words.strip_prefix(step.verb())?.strip_prefix(' ')?)?)))
-    };
-    let of_kind = || FaultKind::ALL.into_iter().find_map(|kind| Some((1, fault(kind, words)?)));
-    let (id, (fault, target)) = VersionStep::ALL.into_iter().find_map(of_step).or_else(of_kind)?;
-    Some(Item { id, when, target, fault, lasts_ns, outlasts_heal: false })
+    let of_verb = |(action, verb)| Some((action, target(words.strip_prefix(verb)?.strip_prefix(' ')?)?));
+    let of_kind = || FaultKind::ALL.into_iter().find_map(|kind| fault(kind, words));
+    let (action, target) = PlanAction::verbs().find_map(of_verb).or_else(of_kind)?;
+    Some(action.item(when, target, lasts_ns))
 }
 
 /// Returns the fault and its target if these words describe a fault of this kind. Faults with a size are missing here.
-fn fault(kind: FaultKind, words: &str) -> Option<(Fault, Target)> {
-    let fault = Fault::deserialize(StrDeserializer::<Error>::new(kind.name())).ok()?;
+fn fault(kind: FaultKind, words: &str) -> Option<(PlanAction, Target)> {
+    let action = PlanAction::Inject(Fault::deserialize(StrDeserializer::<Error>::new(kind.name())).ok()?);
     // The words stand around the target. So a printed example shows them.
     let example = NodeId::node(NodeId::NUMBER_MAX);
     let when = When::At { at_ns: Time::ZERO };
-    let printed = Item { id: 1, when, target: Target::Node(example), fault, lasts_ns: None, outlasts_heal: false };
-    let printed = printed.to_string();
+    let printed = action.item(when, Target::Node(example), None).to_string();
     let (before, after) = printed.split_once(&example.to_string())?;
     let (_, before) = before.strip_prefix("at ")?.split_once(' ')?;
-    Some((fault, target(words.strip_prefix(before)?.strip_suffix(after)?)?))
+    Some((action, target(words.strip_prefix(before)?.strip_suffix(after)?)?))
 }
 
 fn target(text: &str) -> Option<Target> {

@@ -10,7 +10,8 @@ use std::thread;
 use std::time::Duration;
 
 use sim::{
-    Case, Domain, Fault, Hex, Item, ItemOutcome, Outcome, RunOptions, Seed, Spec, Target, Time, Violation, When, mix,
+    Case, Domain, Hex, Item, ItemOutcome, Outcome, PlanAction, RunOptions, Seed, Spec, Target, Time, Violation, When,
+    mix,
 };
 
 use super::triage::normalized;
@@ -161,7 +162,9 @@ impl Redraw {
             outcomes.iter().map(|outcome| matches!(outcome, ItemOutcome::Fired(time) if *time <= begin));
         case.plan.items.retain(|item| {
             // No other seed has upgrades that fit those so far.
-            has_struck.next().unwrap_or(false) || !is_replaced(item) || item.version_step().is_some()
+            has_struck.next().unwrap_or(false)
+                || !is_replaced(item)
+                || matches!(item.action(), PlanAction::ChangeVersion(_))
         });
         let next = begin + Duration::from_nanos(1);
         let redrawn = spec.redraw(&case, seed).into_iter().filter(is_replaced).filter_map(|mut item| {
@@ -172,14 +175,8 @@ impl Redraw {
             }
             Some(item)
         });
-        let reseeded = Domain::ALL.into_iter().map(|domain| Item {
-            id: 0,
-            when: When::At { at_ns: next },
-            target: Target::All,
-            fault: Fault::Reseed { domain, salt: seed },
-            lasts_ns: None,
-            outlasts_heal: false,
-        });
+        let reseed = |domain| PlanAction::Reseed(domain, seed).item(When::At { at_ns: next }, Target::All, None);
+        let reseeded = Domain::ALL.into_iter().map(reseed);
         let new: Vec<Item> = reseeded.chain(redrawn).collect();
         // The case may have had such a change before.
         let first_id = case.plan.items.iter().map(|item| item.id + 1).fold(FIRST_ID, u32::max);

@@ -1,9 +1,11 @@
 //! One concrete run, as data. A seed expands to a case. The case is run, stored, shrunk and replayed.
 
+pub(crate) mod action;
 mod aimed;
 mod bursts;
 pub(crate) mod crash_model;
 pub(crate) mod fault;
+mod ids;
 pub(crate) mod knobs;
 pub(crate) mod moment;
 pub(crate) mod plan;

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::case::fault::{Fault, TargetShape};
+use crate::case::ids;
 use crate::vocabulary::{Hex, NodeId, Time};
 
 /// The planned faults of a run, and its heal.
@@ -155,7 +156,7 @@ pub enum ItemOutcome {
 impl Plan {
     /// The first id for items of [`Spec::arrange`](crate::Spec::arrange). Lower ids belong to the expansion of the
     /// seed.
-    pub const ARRANGED_IDS: u32 = 20_001;
+    pub const ARRANGED_IDS: u32 = ids::FIRST_ARRANGED;
 
     /// Returns the reason if a cluster of these processes cannot carry out the plan.
     pub(crate) fn refusal(&self, nodes: &[NodeId], clients: &[NodeId]) -> Option<String> {

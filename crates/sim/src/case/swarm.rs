@@ -10,12 +10,13 @@ use std::time::Duration;
 use crate::case::aimed::{Series, Setting};
 use crate::case::bursts::Bursts;
 use crate::case::fault::{Family, Fault, FaultKind, Harm, TargetShape};
+use crate::case::ids;
 use crate::case::knobs::{ENGINE_KNOBS, is_choice};
 use crate::case::plan::{Heal, Item, Plan, Point, Target, When};
 use crate::case::schedule::{THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{Expansion, Knob, Scale, Spec};
 use crate::case::stream::Stream;
-use crate::case::upgrades::{self, VERSIONS_BEHIND, VersionStep};
+use crate::case::upgrades::{self, VERSIONS_BEHIND};
 use crate::case::{Case, ClientLoad, Disks, Network, Workload};
 use crate::vocabulary::{Channel, NodeId, PPM, Salts, Seed, Time, map_of, nanos};
 
@@ -25,13 +26,6 @@ const OFF_PPM: u32 = 300_000;
 const CHOICE_OFF_PPM: u32 = PPM / 3;
 /// The highest number of timed faults of one kind.
 const ITEMS_MAX: u64 = 64;
-/// The number of item ids reserved for each fault kind, and for each series of faults.
-const IDS_PER_GROUP: u32 = 100;
-const FIRST_ID_OF_SERIES: u32 = 10_001;
-const _: () = assert!(FIRST_ID_OF_SERIES > FaultKind::PLANNED.len() as u32 * IDS_PER_GROUP);
-const FIRST_AIMED_ID: u32 = FIRST_ID_OF_SERIES + 4 * IDS_PER_GROUP;
-const _: () = assert!(*VersionStep::Upgrade.ids().start() > FIRST_AIMED_ID + 3 * IDS_PER_GROUP);
-const _: () = assert!(Plan::ARRANGED_IDS > *VersionStep::Rollback.ids().end());
 /// The same limit for disk damage. If half of the nodes are damaged, the survival budget withholds most
 /// other faults.
 const DAMAGING_ITEMS_MAX: u64 = 3;
@@ -269,9 +263,7 @@ impl<'a> Draw<'a> {
 
     fn items(&self, nodes: &[NodeId], clients: &[NodeId], safety_ns: u64) -> Vec<Item> {
         let mut items = Vec::new();
-        // Each kind and each series has its own range of ids. Random decisions depend on the id, so they do not change
-        // with the other items.
-        for (first_id, kind) in (1..).step_by(IDS_PER_GROUP as usize).zip(FaultKind::PLANNED) {
+        for (first_id, kind) in ids::blocks(ids::SINGLE).zip(FaultKind::PLANNED) {
             let strikes = self.timed(kind, nodes, clients, safety_ns);
             items.extend((first_id..).zip(strikes).map(|(id, strike)| strike.item(id)));
         }
@@ -281,7 +273,7 @@ impl<'a> Draw<'a> {
             self.swizzle(nodes, safety_ns),
             self.blackouts(nodes, safety_ns),
         ];
-        for (first_id, series) in (FIRST_ID_OF_SERIES..).step_by(IDS_PER_GROUP as usize).zip(all_series) {
+        for (first_id, series) in ids::blocks(ids::SERIES).zip(all_series) {
             items.extend((first_id..).zip(series).map(|(id, strike)| strike.item(id)));
         }
         if self.spec.faults.has_bursts
@@ -317,7 +309,7 @@ impl<'a> Draw<'a> {
             series(FaultKind::NoSpace).map(|series| series.failures(Fault::NoSpace)),
         ];
         let mut items = Vec::new();
-        for (first_id, series) in (FIRST_AIMED_ID..).step_by(IDS_PER_GROUP as usize).zip(all_series) {
+        for (first_id, series) in ids::blocks(ids::AIMED).zip(all_series) {
             items.extend((first_id..).zip(series.unwrap_or_default()).map(|(id, item)| Item { id, ..item }));
         }
         // A kind that is off leaves the items of the others as they are.

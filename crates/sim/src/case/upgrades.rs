@@ -1,10 +1,8 @@
 //! Rolling upgrades and rollbacks.
-//!
-//! `Fault` cannot grow. So each step is a `Stop`, and the id of its item tells the direction.
 
 use std::ops::RangeInclusive;
 
-use crate::case::fault::Fault;
+use crate::case::action::{Action, VersionStep};
 use crate::case::plan::{Item, Target, When};
 use crate::case::stream::Stream;
 use crate::vocabulary::{NodeId, PPM, Time};
@@ -49,45 +47,6 @@ pub struct Versions {
     pub(crate) labels: Vec<&'static str>,
     /// The promise for rollbacks.
     rollback: Rollback,
-}
-
-/// A change of a node's version.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub enum VersionStep {
-    /// To the next version.
-    Upgrade,
-    /// To the one before.
-    Rollback,
-}
-
-impl VersionStep {
-    /// Both directions.
-    pub const ALL: [VersionStep; 2] = [VersionStep::Upgrade, VersionStep::Rollback];
-
-    /// The ids of its plan items.
-    pub const fn ids(self) -> RangeInclusive<u32> {
-        match self {
-            VersionStep::Upgrade => 12_001..=16_000,
-            VersionStep::Rollback => 16_001..=20_000,
-        }
-    }
-
-    /// Its words in a printed plan.
-    pub const fn verb(self) -> &'static str {
-        match self {
-            VersionStep::Upgrade => "upgrade",
-            VersionStep::Rollback => "roll back",
-        }
-    }
-}
-
-impl Item {
-    /// The change of the version, if this is such a stop.
-    #[doc(hidden)]
-    pub fn version_step(&self) -> Option<VersionStep> {
-        VersionStep::ALL.into_iter().find(|step| self.fault == Fault::Stop && step.ids().contains(&self.id))
-    }
 }
 
 impl Versions {
@@ -171,9 +130,8 @@ pub(super) fn items(groups: &[Versions], mut stream: Stream, nodes: &[NodeId], k
         for (position, (step, node)) in (0..).zip(steps) {
             let when = When::At { at_ns: Time::from_nanos(start_ns + position * gap_ns) };
             let lasts_ns = Some(stream.octaves(&DOWN_NS).min(gap_ns / 2).max(1));
-            let target = Target::Node(node);
-            let item = |id| Item { id, when, target, fault: Fault::Stop, lasts_ns, outlasts_heal: false };
-            items.extend(ids[step as usize].next().map(item));
+            let item = Action::ChangeVersion(step).item(when, Target::Node(node), lasts_ns);
+            items.extend(ids[step as usize].next().map(|id| Item { id, ..item }));
         }
     }
     items.sort_by_key(|item| item.id);

@@ -33,7 +33,7 @@ pub(super) fn request_of<P: Protocol>(effect: &Effect<P>) -> Option<(Request, Op
 #[derive(Clone)]
 pub(super) struct Aims {
     /// In the order of `from`.
-    waiting: Vec<Aim>,
+    waiting: Vec<Counting>,
     following: Vec<Following>,
     /// The time from which any of them counts requests.
     pub(super) from: Time,
@@ -41,7 +41,7 @@ pub(super) struct Aims {
 
 /// An item that waits for its moment.
 #[derive(Clone)]
-pub(super) struct Aim {
+pub(super) struct Counting {
     pub(super) item: usize,
     pub(super) moment: Moment,
     /// The process whose requests count. Without one, those of all nodes count.
@@ -68,7 +68,7 @@ impl Default for Aims {
 }
 
 impl Aims {
-    pub(super) fn add(&mut self, aim: Aim) {
+    pub(super) fn add(&mut self, aim: Counting) {
         self.from = self.from.min(aim.from);
         self.waiting.insert(self.waiting.partition_point(|earlier| earlier.from <= aim.from), aim);
     }
@@ -114,7 +114,7 @@ impl State {
     #[cold]
     fn set_off_aims(&mut self, slot: Slot, incarnation: u32, due: &mut Vec<usize>) {
         while let Some(at) = self.aims.waiting.iter().position(|aim| aim.left == 0) {
-            let Aim { item, point, .. } = self.aims.waiting.remove(at);
+            let Counting { item, point, .. } = self.aims.waiting.remove(at);
             self.items[item].subject = Some(slot);
             match point {
                 Point::Effects(0) => due.push(item),

@@ -5,14 +5,14 @@ use std::mem::ManuallyDrop;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::aim::{Aim, Aims};
+use super::aim::{Aims, Counting};
 use super::disk::DiskChances;
 use super::strike::ItemState;
 use super::{Due, Host, Input, Pending, Phase, PlainEvent, Queued, Slot, State, Stuck, Tuning, Waiting, Which};
-use crate::case::fault::{FaultKind, FaultKinds, Harm};
+use crate::case::action::{Aim, Cue};
+use crate::case::fault::{Fault, FaultKind, FaultKinds, Harm};
 use crate::case::knobs::{ENGINE_KNOBS, Knobs};
-use crate::case::moment::Moment;
-use crate::case::plan::{ItemOutcome, Target, When};
+use crate::case::plan::{ItemOutcome, When};
 use crate::case::spec::{FINISH_NS, Spec};
 use crate::case::{Case, CaseError};
 use crate::engine::by_name::ByName;
@@ -322,20 +322,26 @@ impl State {
         }
         let case = Arc::clone(&self.case);
         for (index, item) in case.plan.items.iter().enumerate() {
-            match (&item.when, &item.target) {
-                (_, Target::Message { from, to, tag, occurrence }) => {
-                    let (Some(from), Some(to)) = (self.slot(*from), self.slot(*to)) else { continue };
-                    if let crate::case::fault::Fault::Message(fate) = item.fault {
-                        self.network.plan((from, to), tag.0, *occurrence, index, fate);
+            match (&item.when, item.aim()) {
+                (_, Aim::Message { from, to, tag, occurrence }) => {
+                    if let (Some(from), Some(to), Fault::Message(fate)) = (self.slot(from), self.slot(to), item.fault) {
+                        self.network.plan((from, to), tag.0, occurrence, index, fate);
                     }
                 }
                 (When::At { at_ns }, _) => self.schedule(*at_ns, Due::Item(index as u32)),
-                (When::On { fact, node, from_ns, nth, point }, _) => match Moment::labelled(fact) {
-                    Some(moment) => {
+                (When::On { fact, node, from_ns, nth, point }, _) => match item.cue() {
+                    Cue::Request(moment) => {
                         let slot = node.and_then(|node| self.slot(node));
-                        self.aims.add(Aim { item: index, moment, slot, from: *from_ns, left: *nth, point: *point });
+                        self.aims.add(Counting {
+                            item: index,
+                            moment,
+                            slot,
+                            from: *from_ns,
+                            left: *nth,
+                            point: *point,
+                        });
                     }
-                    None => self.armed.entry(fact.clone()).add(index, *from_ns),
+                    _ => self.armed.entry(fact.clone()).add(index, *from_ns),
                 },
             }
         }

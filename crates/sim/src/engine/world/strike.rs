@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use super::aim::{Aims, request_of};
 use super::{Due, Phase, Shell, Slot, State, World};
+use crate::case::action::{Action, Aim};
 use crate::case::fault::{Fault, FaultKind};
 use crate::case::knobs::LASTING_STALLS;
-use crate::case::plan::{Item, ItemOutcome, Point, Target, When};
+use crate::case::plan::{Item, ItemOutcome, Point, When};
 use crate::engine::by_name::ByName;
 use crate::engine::disk::Condition;
 use crate::engine::network::Route;
@@ -141,17 +142,15 @@ impl State {
 
     fn targets(&self, item: &Item, subject: Option<Slot>) -> Vec<Slot> {
         let nodes = 0..self.cluster.nodes.len();
-        match &item.target {
-            Target::Node(id) => self.slot(*id).into_iter().collect(),
-            Target::Nodes(ids) => ids.iter().filter_map(|id| self.slot(*id)).collect(),
-            Target::Between { one, other } => one.iter().chain(other).filter_map(|id| self.slot(*id)).collect(),
-            Target::AllBut(ids) => nodes.filter(|slot| !ids.contains(&self.id(*slot))).collect(),
-            Target::Subject => subject.into_iter().collect(),
-            Target::All => nodes.collect(),
-            Target::Link { from, to } if self.network.has_sessions() || item.fault == Fault::Clog => {
-                [from, to].into_iter().filter_map(|id| self.slot(*id)).collect()
+        match item.aim() {
+            Aim::Processes(ids) => ids.iter().filter_map(|id| self.slot(*id)).collect(),
+            Aim::Between(one, other) => one.iter().chain(other).filter_map(|id| self.slot(*id)).collect(),
+            Aim::OtherNodes(ids) => nodes.filter(|slot| !ids.contains(&self.id(*slot))).collect(),
+            Aim::Subject => subject.into_iter().collect(),
+            Aim::Link(from, to) if self.network.has_sessions() || item.fault == Fault::Clog => {
+                [from, to].into_iter().filter_map(|id| self.slot(id)).collect()
             }
-            Target::Link { .. } | Target::Message { .. } => Vec::new(),
+            Aim::Link(..) | Aim::Message { .. } => Vec::new(),
         }
     }
 }
@@ -178,13 +177,14 @@ impl dyn Shell {
         }
         let case = std::sync::Arc::clone(&self.case);
         let item = &case.plan.items[index];
-        if let Fault::Reseed { domain, salt } = item.fault {
-            return self.reseed(index, domain, salt);
-        }
+        let step = match item.action() {
+            Action::Reseed(domain, salt) => return self.reseed(index, domain, salt),
+            Action::ChangeVersion(step) => Some(step).filter(|_| !self.faults.versions.is_empty()),
+            Action::Inject(_) => None,
+        };
         let Some(kind) = item.fault.kind() else { return };
         let mut slots = self.targets(item, subject);
         // At its end, this item restarts or resumes only the processes it struck. The others belong to another item.
-        let step = item.version_step().filter(|_| !self.faults.versions.is_empty());
         let objection = step.and_then(|step| slots.iter().find_map(|slot| self.objection(step, *slot)));
         slots.retain(|slot| objection.is_none() && self.can_strike(kind, *slot));
         slots.sort_unstable();

@@ -1,7 +1,8 @@
 //! The version that each node boots.
 
 use super::{Slot, State};
-use crate::case::upgrades::{ROLLED_BACK, UPGRADED, UPGRADED_ALL, VERSIONS_BEHIND, VersionStep, Versions};
+use crate::case::action::VersionStep;
+use crate::case::upgrades::{ROLLED_BACK, UPGRADED, UPGRADED_ALL, VERSIONS_BEHIND, Versions};
 
 impl State {
     fn versions_of(&self, slot: Slot) -> Option<&Versions> {

@@ -5,12 +5,13 @@ use std::mem;
 
 use super::number::{is_simpler, is_step, rounded_up};
 use super::size::Size;
+use crate::case::action::{Action, VersionStep};
 use crate::case::fault::{Fate, Fault, FaultKind};
 use crate::case::knobs::UNSYNCED_KEPT_PPM;
 use crate::case::moment::{ON_RECOVERY, ON_SYNC};
 use crate::case::plan::{Item, ItemOutcome, Point, Target, When};
 use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, SWITCHES};
-use crate::case::upgrades::{VERSIONS_BEHIND, VersionStep};
+use crate::case::upgrades::VERSIONS_BEHIND;
 use crate::case::{Case, ClientLoad, Network};
 use crate::engine::outcome::{Fates, Outcome};
 use crate::vocabulary::{Domain, Hex, NodeId, OperationId, PPM, Time};
@@ -305,16 +306,17 @@ fn advance(item: &mut Item, by_ns: u64) {
 fn begin_later(case: &mut Case, best: &Best) {
     let Some(behind) = case.knobs.get_mut(VERSIONS_BEHIND).filter(|behind| **behind > 0) else { return };
     *behind -= 1;
-    let mut steps: Vec<&Item> = best.case.plan.items.iter().filter(|item| item.version_step().is_some()).collect();
+    let is_step = |item: &Item| matches!(item.action(), Action::ChangeVersion(_));
+    let mut steps: Vec<&Item> = best.case.plan.items.iter().filter(|item| is_step(item)).collect();
     steps.sort_by_key(|item| best.struck(item.id));
     let (mut upgrades, mut kept) = (BTreeMap::<&Target, i32>::new(), Vec::new());
     for item in steps.into_iter().filter(|item| best.struck(item.id).is_some()) {
         let (count, is_upgrade) =
-            (upgrades.entry(&item.target).or_default(), item.version_step() == Some(VersionStep::Upgrade));
+            (upgrades.entry(&item.target).or_default(), item.action() == Action::ChangeVersion(VersionStep::Upgrade));
         let before = mem::replace(count, *count + if is_upgrade { 1 } else { -1 });
         kept.extend((before.min(*count) > 0).then_some(item.id));
     }
-    case.plan.items.retain(|item| item.version_step().is_none() || kept.contains(&item.id));
+    case.plan.items.retain(|item| !is_step(item) || kept.contains(&item.id));
 }
 
 fn drop_switches(case: &mut Case, buckets: u64, best: &Best) {

@@ -6,10 +6,11 @@ use super::edit::{Best, Edit, ItemNumber, NetworkNumber};
 use super::number::{rounded_up, simpler};
 use super::size::READABLE_FAULTS;
 use super::sweep::Sweep;
+use crate::case::action::Cue;
 use crate::case::crash_model::CRASH_MODEL;
 use crate::case::fault::{Fate, Fault, FaultKind};
 use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM, is_choice, is_fingerprint};
-use crate::case::moment::{Moment, ON_RECOVERY};
+use crate::case::moment::Moment;
 use crate::case::plan::{Item, Point, When};
 use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{FINISH_NS, Spec};
@@ -321,8 +322,8 @@ fn operations(best: &Best) -> Vec<Edit> {
 fn triggers(case: &Case) -> Vec<Edit> {
     /// It is longer than a sync of a fresh seed.
     const LATER_NS: u64 = 20_000_000;
-    let edits = |&Item { id: item, ref when, .. }: &Item| match when {
-        When::On { fact, .. } if Moment::labelled(fact).is_some() => vec![
+    let edits = |whole @ &Item { id: item, ref when, .. }: &Item| match when {
+        _ if matches!(whole.cue(), Cue::Request(_)) => vec![
             Edit::Time { item, after_ns: LATER_NS },
             Edit::FirstFact(item),
             Edit::TimeForCount { item, after_ns: 0 },
@@ -333,8 +334,7 @@ fn triggers(case: &Case) -> Vec<Edit> {
             vec![Edit::Time { item, after_ns: 0 }, Edit::Time { item, after_ns: 1 }, Edit::FirstFact(item)]
         }
     };
-    let recoveries =
-        case.plan.items.iter().filter(|item| matches!(&item.when, When::On { fact, .. } if fact == ON_RECOVERY));
+    let recoveries = case.plan.items.iter().filter(|item| item.cue() == Cue::Request(Moment::Recovery));
     let alone = recoveries.map(|item| Edit::Alone { item: item.id, at: Time::ZERO });
     alone.chain(case.plan.items.iter().flat_map(edits)).collect()
 }

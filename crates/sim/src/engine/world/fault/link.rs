@@ -3,8 +3,9 @@
 use std::fmt;
 use std::mem;
 
+use crate::case::action::Aim;
 use crate::case::fault::{Fate, Fault};
-use crate::case::plan::{Item, Target};
+use crate::case::plan::Item;
 use crate::engine::network::Route;
 use crate::engine::world::{Shell, Slot, State};
 use crate::vocabulary::Span;
@@ -88,8 +89,8 @@ impl dyn Shell {
 impl State {
     /// Returns the links of a partition, each once.
     fn links_to_cut(&self, item: &Item, struck: &[Slot]) -> Vec<Route> {
-        let (one, other): (Vec<Slot>, Vec<Slot>) = match &item.target {
-            Target::Between { other, .. } => struck.iter().partition(|slot| !other.contains(&self.id(**slot))),
+        let (one, other): (Vec<Slot>, Vec<Slot>) = match item.aim() {
+            Aim::Between(_, other) => struck.iter().partition(|slot| !other.contains(&self.id(**slot))),
             _ => (struck.to_vec(), (0..self.hosts.len()).filter(|slot| !struck.contains(slot)).collect()),
         };
         let pairs = one.iter().flat_map(|from| other.iter().map(move |to| (*from, *to)));
@@ -100,7 +101,7 @@ impl State {
     /// Returns the links of a clog, each once. These are the links between two processes, or all links of the struck
     /// processes.
     fn links_to_clog(&self, item: &Item, struck: &[Slot]) -> Vec<Route> {
-        let is_between = matches!(item.target, Target::Link { .. });
+        let is_between = matches!(item.aim(), Aim::Link(..));
         let is_struck = |one: Slot, other: Slot| {
             let (one, other) = (struck.contains(&one), struck.contains(&other));
             if is_between { one && other } else { one || other }

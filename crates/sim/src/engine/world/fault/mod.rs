@@ -10,8 +10,8 @@ mod process;
 use std::fmt;
 
 use super::{Shell, Slot};
+use crate::case::action::Cue;
 use crate::case::fault::{Family, Fault, FaultKind};
-use crate::case::moment::Moment;
 use crate::case::plan::{Item, Point, Target, When};
 use crate::vocabulary::{Span, Time};
 
@@ -93,10 +93,10 @@ impl fmt::Display for Item {
             When::At { .. } if matches!(self.target, Target::Message { .. }) => {}
             When::At { at_ns } => write!(f, "at {at_ns} ")?,
             When::On { fact, node, from_ns, nth, point } => {
-                match (Moment::labelled(fact), node) {
-                    (Some(moment), _) => moment.write(f, *nth, *node, *point)?,
-                    (None, Some(node)) => write!(f, "on {fact}({node})#{nth}")?,
-                    (None, None) => write!(f, "on {fact}#{nth}")?,
+                match (self.cue(), node) {
+                    (Cue::Request(moment), _) => moment.write(f, *nth, *node, *point)?,
+                    (_, Some(node)) => write!(f, "on {fact}({node})#{nth}")?,
+                    (_, None) => write!(f, "on {fact}#{nth}")?,
                 }
                 if *from_ns > Time::ZERO {
                     write!(f, " from {from_ns}")?;
@@ -104,13 +104,11 @@ impl fmt::Display for Item {
                 f.write_str(" ")?;
             }
         }
-        match self.version_step() {
-            Some(step) => write!(f, "{} {}", step.verb(), self.target)?,
+        match self.action().verb() {
+            Some(verb) => write!(f, "{verb} {}", self.target)?,
             None => self.fault.write(f, &self.target)?,
         }
-        if let When::On { fact, point, .. } = &self.when
-            && Moment::labelled(fact).is_none()
-        {
+        if let (When::On { point, .. }, Cue::Fact) = (&self.when, self.cue()) {
             match point {
                 Point::Effects(0) => f.write_str(" before effects")?,
                 Point::Effects(1) => f.write_str(" after 1 effect")?,

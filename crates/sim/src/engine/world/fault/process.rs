@@ -2,6 +2,7 @@
 
 use std::{fmt, mem};
 
+use crate::case::action::Action;
 use crate::case::fault::{Fault, FaultKind};
 use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
 use crate::engine::world::{Due, Shell, Slot};
@@ -44,8 +45,8 @@ impl dyn Shell {
 
     pub(super) fn strike_process(&mut self, fault: Fault, slot: Slot, item: usize) {
         let is_running = self.hosts[slot].service == Service::Up;
-        let may_spare =
-            is_running && self.hosts[slot].state.has_children && self.case.plan.items[item].version_step().is_none();
+        let is_injected = matches!(self.case.plan.items[item].action(), Action::Inject(_));
+        let may_spare = is_running && self.hosts[slot].state.has_children && is_injected;
         match fault {
             Fault::Crash | Fault::PowerLoss => self.crash(slot),
             Fault::Stop if may_spare && self.chooses(KILL_CHILD_PPM, item, slot) => {
