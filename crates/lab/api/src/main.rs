@@ -6,7 +6,8 @@
 //! api list FOLDER         prints the list of the workspace in a folder
 //! ```
 //!
-//! A list has one promise in each line, and `released.txt` is the list of the release. The exit code is 1 for a break,
+//! A list has one promise in each line. `released.txt` is the list of the latest release. That release has passed the
+//! check itself, so its list includes the promises of the earlier ones. The exit code is 1 for a break,
 //! and 2 if the check could not run. `docs/compatibility.md` says what the check refuses and what it cannot see.
 //!
 //! # Map
