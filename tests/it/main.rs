@@ -26,7 +26,7 @@
 //! | `nights` | new, known and fixed failures, and the jobs of `campaign` |
 //! | `properties` | property tests of samples, seeds and cases |
 //! | `raft` | the scenarios `raft` and `raft/partial` |
-//! | `released` | the cases and the report of release 0.1.0 |
+//! | `released` | the cases and the report of the releases |
 //! | `reports` | a program's text in JUnit XML, Markdown, HTML and printed commands |
 //! | `ring` | the scenario `ring` |
 //! | `shards` | shards and their merge |

@@ -1,4 +1,4 @@
-//! The cases and the report in `tests/released`, which release 0.1.0 wrote.
+//! The cases and the report in `tests/released`, which the releases wrote.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -10,40 +10,25 @@ use crate::program::Desk;
 
 const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/released");
 
+/// The folder with the cases of each release. A table of the same name has their results.
+const CASES: [&str; 2] = ["cases", "42ff58bf/cases"];
+
+/// Its programs need Python, so `.ci/slow servers` runs it.
+const PYTHON_CASE: &str = "42ff58bf/counter/case.json";
+
 /// Its scenario is in the async tutorial, so the test of that tutorial runs it.
 const TUTORIAL_CASE: &str = "votes.json";
 
 #[test]
 fn cases_run_without_a_migration_and_keep_their_exit_codes_and_digests() {
-    let desk = Desk::new("released/cases");
-    let table = read("cases.tsv");
-    let mut listed = BTreeSet::new();
-    for row in table.lines().skip(1) {
-        let [name, exit, digest] = row.split('\t').collect::<Vec<_>>()[..] else { panic!("three columns: {row}") };
-        listed.insert(name.to_owned());
-        if name == TUTORIAL_CASE {
-            continue;
-        }
-        // A stale case has an exit code of its own.
-        let ended = desk.sim(&["replay", desk.write(name, &read(&format!("cases/{name}")))]);
-        assert_eq!(ended.exit, Some(exit.parse().expect("an exit code")), "{name}: {ended:?}");
-        // The line of the run itself has the events. A remark on a changed digest could name the released one too.
-        let run = ended
-            .stdout
-            .lines()
-            .chain(ended.stderr.lines())
-            .find(|line| line.contains("  seed 0x") && line.contains(" event") && line.contains(" digest "));
-        assert!(run.is_some_and(|line| line.ends_with(&format!(" digest {digest}"))), "{name}, {digest}: {ended:?}");
-    }
-    assert_eq!((listed.len(), listed), (10, case_names()));
+    assert_eq!(CASES.map(replay_all), [10, 8]);
 }
 
 #[test]
 fn cases_lose_no_field_when_they_are_read_and_written() {
-    let names = case_names();
-    assert!(names.contains(TUTORIAL_CASE), "{names:?}");
-    for name in names {
-        let text = read(&format!("cases/{name}"));
+    let paths = |folder| case_names(folder).into_iter().map(move |name| format!("{folder}/{name}"));
+    for name in CASES.into_iter().flat_map(paths).chain([PYTHON_CASE.to_owned()]) {
+        let text = read(&name);
         let case: StoredCase = serde_json::from_str(&text).unwrap_or_else(|error| panic!("{name}: {error}"));
         let released: Value = serde_json::from_str(&text).expect("a case is JSON");
         assert_eq!(serde_json::to_value(&case).expect("a case is plain data"), released, "{name}");
@@ -64,11 +49,37 @@ fn failure_of_the_report_is_known_in_the_next_night() {
     assert_eq!(found, [["canary::election_safety", "known", "0x0000000000000000, night 1"]]);
 }
 
+/// Compares the cases of a folder with their table, and returns their number.
+fn replay_all(folder: &str) -> usize {
+    let desk = Desk::new(&format!("released/{folder}"));
+    let table = read(&format!("{folder}.tsv"));
+    let mut listed = BTreeSet::new();
+    for row in table.lines().skip(1) {
+        let [name, exit, digest] = row.split('\t').collect::<Vec<_>>()[..] else { panic!("three columns: {row}") };
+        listed.insert(name.to_owned());
+        if name == TUTORIAL_CASE {
+            continue;
+        }
+        // A stale case has an exit code of its own.
+        let ended = desk.sim(&["replay", desk.write(name, &read(&format!("{folder}/{name}")))]);
+        assert_eq!(ended.exit, Some(exit.parse().expect("an exit code")), "{name}: {ended:?}");
+        // The line of the run itself has the events. A remark on a changed digest could name the released one too.
+        let run = ended
+            .stdout
+            .lines()
+            .chain(ended.stderr.lines())
+            .find(|line| line.contains("  seed 0x") && line.contains(" event") && line.contains(" digest "));
+        assert!(run.is_some_and(|line| line.ends_with(&format!(" digest {digest}"))), "{name}, {digest}: {ended:?}");
+    }
+    assert_eq!(listed, case_names(folder));
+    listed.len()
+}
+
 fn read(name: &str) -> String {
     fs::read_to_string(format!("{RELEASED}/{name}")).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 
-fn case_names() -> BTreeSet<String> {
-    let entries = fs::read_dir(format!("{RELEASED}/cases")).expect("the cases are in the repository");
+fn case_names(folder: &str) -> BTreeSet<String> {
+    let entries = fs::read_dir(format!("{RELEASED}/{folder}")).expect("the cases are in the repository");
     entries.map(|entry| entry.expect("an entry can be read").file_name().to_string_lossy().into_owned()).collect()
 }

@@ -5,4 +5,5 @@ mod commands;
 mod folder;
 mod mistakes;
 mod promises;
+mod released;
 mod scenarios;
