@@ -22,6 +22,7 @@
 //! | `known_failures` | known failures of third-party code |
 //! | `lifecycle` | stored cases: shrinking, comparison, migration and removal |
 //! | `logs` | the log of hosted code in a trace |
+//! | `median_seed` | the answers, restarts and longest outage of a typical seed |
 //! | `models` | the workload of each client model, on a right server and on a forgetful one |
 //! | `nights` | new, known and fixed failures, and the jobs of `campaign` |
 //! | `properties` | property tests of samples, seeds and cases |
@@ -58,6 +59,7 @@ mod keep_going;
 mod known_failures;
 mod lifecycle;
 mod logs;
+mod median_seed;
 mod models;
 mod nights;
 mod properties;

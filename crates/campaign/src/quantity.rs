@@ -48,10 +48,8 @@ impl fmt::Display for Span {
 }
 
 /// A duration, shown in milliseconds if it is below one second.
-#[cfg(feature = "cli")]
 pub(crate) struct ShortSpan(pub(crate) Duration);
 
-#[cfg(feature = "cli")]
 impl fmt::Display for ShortSpan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0.as_millis() {

@@ -165,6 +165,8 @@ pub use explain::story::{Part, STORY_LINES_MAX, Story, StoryLine, StoryTeller};
 pub use judge::check::{
     Checker, Class, Extent, Flaw, Judgement, Liveness, Observed, UNANSWERED, UNREAD, Violation, Witness,
 };
+#[doc(hidden)]
+pub use judge::labels::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, LONGEST_OUTAGE_NS, RESTARTS};
 pub use judge::property::{Checks, Evaluated, Finding, LivenessProperty, Property, Recovery};
 pub use judge::steady::Steady;
 pub use judge::survival::{

@@ -168,6 +168,7 @@ impl Check<'_> {
             let _ = write!(line, ", {hits} known failures ({})", failure.finding().unwrap_or_default());
         }
         line += &cases;
+        report.median_seed().iter().for_each(|median| _ = write!(line, "\n{}: {median}", report.scenario));
         report.system_lines().iter().for_each(|system| _ = write!(line, "\n  {system}"));
         for warning in warnings.iter().filter(|warning| {
             matches!(warning, Warning::Health(_) | Warning::UnreadWrites { .. } | Warning::Unrepeated(_))

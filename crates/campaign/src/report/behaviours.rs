@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use sim::{ABSENT_PREFIX, CHOICE_PREFIX, End, FaultKind, Hex, Outcome, content_hash};
+use sim::{End, FaultKind, Hex, Outcome, content_hash};
+
+use super::labels::is_behaviour;
 
 /// The behaviours that some seeds have shown.
 ///
@@ -92,9 +94,7 @@ fn observations(outcome: &Outcome) -> impl Iterator<Item = Hex> {
     let facts = outcome.counts.iter().map(|(name, count)| ("fact", *name, *count));
     let labels = outcome.reached.iter().map(|(name, count)| ("label", *name, *count));
     let faults = outcome.faults.iter().map(|(kind, count)| ("fault", kind.name(), count.fired));
-    // These count what the simulated operating system did, and the knobs of a seed decide most of it.
-    let is_of_system = |name: &str| name.starts_with(CHOICE_PREFIX) || name.starts_with(ABSENT_PREFIX);
-    let of_program = facts.chain(labels).filter(move |(_, name, _)| !is_of_system(name));
+    let of_program = facts.chain(labels).filter(|(_, name, _)| is_behaviour(name));
     let all = of_program.chain(faults).chain([("end", end, 1)]);
     all.filter_map(|(sort, name, count)| Some(Hex(content_hash(&(sort, name, count.checked_ilog2()?)))))
 }

@@ -5,6 +5,9 @@ mod behaviours;
 pub(crate) mod choices;
 mod coverage;
 mod health;
+mod histogram;
+pub(crate) mod labels;
+pub(crate) mod median_seed;
 mod part;
 pub(crate) mod recovery;
 pub(crate) mod silence;
@@ -20,6 +23,8 @@ use self::coverage::Coverage;
 pub use self::coverage::{GoalState, GoalTotal, Sought};
 pub use self::health::{HEALTH_SEEDS, Symptom};
 use self::health::{HealthData, Signs};
+use self::histogram::Histogram;
+use self::median_seed::SeedFigures;
 pub(crate) use self::part::Sample;
 pub use self::part::ShardReport;
 pub use self::recovery::{Closest, Recoveries};
@@ -69,6 +74,7 @@ pub struct Report {
     /// A seed that failed while idle cores helped, and not alone.
     pub(crate) unrepeated: Option<sim::Hex>,
     first_passed: Option<Sample>,
+    figures: SeedFigures,
     pub(crate) coverage: Coverage,
     pub(crate) health_data: HealthData,
 }
@@ -81,7 +87,7 @@ pub struct Count {
     /// The number of seeds with at least one.
     pub seeds: u64,
     /// The number of seeds for each count above zero.
-    by_count: BTreeMap<u64, u64>,
+    by_count: Histogram,
 }
 
 /// The numbers of one fault kind.
@@ -185,6 +191,7 @@ impl Report {
             unrepeated: None,
             missing_seeds: 0,
             first_passed: None,
+            figures: SeedFigures::default(),
             coverage: Coverage::new(scenario.spec(), &scenario.expected, expansion),
             health_data: HealthData::new(scenario, expansion, allowed),
         }
@@ -237,7 +244,7 @@ impl Report {
         self.digest = Digest::from_u64(self.digest.as_u64().wrapping_add(mix(outcome.digest.as_u64(), index)));
         // A fact and a label can have the same name, and the seed must count once.
         let facts = outcome.counts.keys().filter(|name| !outcome.reached.contains_key(**name));
-        for label in facts.chain(outcome.reached.keys()) {
+        for label in facts.chain(outcome.reached.keys().filter(|label| !labels::is_time(label))) {
             let times = [&outcome.counts, &outcome.reached].into_iter().filter_map(|seen| seen.get(label)).sum();
             self.counts.entry(label).or_default().add(times);
         }
@@ -256,6 +263,7 @@ impl Report {
         for recovery in &outcome.recoveries {
             Recoveries::take(&mut self.recoveries, recovery, seed, index);
         }
+        self.figures.take(&outcome);
         self.coverage.take(&outcome, self.seeds);
         self.health_data.signs.merge(Signs::of(&outcome));
         if is_fresh {
@@ -306,30 +314,22 @@ impl Count {
         if times > 0 {
             self.total += times;
             self.seeds += 1;
-            *self.by_count.entry(times).or_default() += 1;
+            self.by_count.add(times);
         }
     }
 
     fn merge(&mut self, Count { total, seeds, by_count }: &Count) {
         self.total += total;
         self.seeds += seeds;
-        by_count.iter().for_each(|(count, seeds)| *self.by_count.entry(*count).or_default() += seeds);
+        self.by_count.merge(by_count);
     }
 
     /// Returns the lower median over `seeds` seeds, including those with a count of zero.
     fn median(&self, seeds: u64) -> u64 {
-        let mut below = seeds - self.seeds;
-        let middle = seeds.div_ceil(2);
-        if below >= middle {
-            return 0;
+        match seeds.div_ceil(2).saturating_sub(seeds - self.seeds) {
+            0 => 0,
+            rank => self.by_count.at_rank(rank).unwrap_or(0),
         }
-        for (count, seeds) in &self.by_count {
-            below += seeds;
-            if below >= middle {
-                return *count;
-            }
-        }
-        0
     }
 }
 

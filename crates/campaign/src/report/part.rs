@@ -8,6 +8,7 @@ use sim::{Digest, FaultKind, Hex};
 
 use super::coverage::Reached;
 use super::health::Signs;
+use super::median_seed::SeedFigures;
 use super::{Behaviours, Count, FaultTotal, HarnessError, Recoveries, Report, Undecided, Unrecoverable};
 use crate::sorting::map_of;
 
@@ -33,6 +34,9 @@ pub struct ShardReport {
     reached: Reached,
     signs: Signs,
     behaviours: Behaviours,
+    /// The shards of earlier versions lack it.
+    #[serde(default)]
+    figures: SeedFigures,
     /// The first run without a failure, and the first run of each failure.
     pub(crate) samples: Vec<Sample>,
 }
@@ -72,6 +76,7 @@ impl Report {
             reached: self.coverage.reached(),
             signs: self.health_data.signs,
             behaviours: self.behaviours.clone(),
+            figures: self.figures.clone(),
             samples: self.first_passed.iter().cloned().chain(failures).collect(),
         }
     }
@@ -90,6 +95,7 @@ impl Report {
         self.coverage.merge(&part.reached, self.seeds);
         self.health_data.signs.merge(part.signs);
         self.behaviours.merge(&part.behaviours);
+        self.figures.merge(&part.figures);
         self.error = self.error.take().into_iter().chain(part.error.clone()).min_by_key(|error| error.seed);
         self.add_stuck(part);
     }

@@ -6,6 +6,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use sim::{Recovery, Seed};
 
+use super::histogram::Histogram;
+
 /// The recovery times of one liveness property.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Recoveries {
@@ -14,7 +16,7 @@ pub struct Recoveries {
     /// The run closest to its bound, as a share of the bound. Bounds can differ between cases.
     pub closest: Closest,
     /// The number of runs for each rounded time.
-    by_nanos: BTreeMap<u64, u64>,
+    by_nanos: Histogram,
 }
 
 /// The run closest to its bound.
@@ -35,13 +37,13 @@ impl Recoveries {
     pub(crate) fn take(known: &mut BTreeMap<&'static str, Recoveries>, recovery: &Recovery, seed: Seed, index: u64) {
         let Recovery { property, took, bound } = *recovery;
         let closest = Closest { took, bound, seed, index };
-        let none = || Recoveries { runs: 0, closest, by_nanos: BTreeMap::new() };
+        let none = || Recoveries { runs: 0, closest, by_nanos: Histogram::default() };
         let recoveries = known.entry(property).or_insert_with(none);
         recoveries.runs += 1;
         if closest.is_closer_than(&recoveries.closest) {
             recoveries.closest = closest;
         }
-        *recoveries.by_nanos.entry(rounded(took)).or_default() += 1;
+        recoveries.by_nanos.add_rounded(nanos(took));
     }
 
     /// Adds the recoveries of other seeds.
@@ -50,18 +52,13 @@ impl Recoveries {
         if closest.is_closer_than(&self.closest) {
             self.closest = *closest;
         }
-        by_nanos.iter().for_each(|(nanos, runs)| *self.by_nanos.entry(*nanos).or_default() += runs);
+        self.by_nanos.merge(by_nanos);
     }
 
     /// Returns a percentile, such as 50 for the median. The result is rounded down by less than 1/64.
     pub fn percentile(&self, percent: u64) -> Duration {
-        let place = (self.runs.saturating_mul(percent)).div_ceil(100);
-        let mut below = 0;
-        let mut within = self.by_nanos.iter().filter_map(|(nanos, runs)| {
-            below += runs;
-            (below >= place).then_some(*nanos)
-        });
-        Duration::from_nanos(within.next().unwrap_or_default())
+        let rank = self.runs.saturating_mul(percent).div_ceil(100);
+        Duration::from_nanos(self.by_nanos.at_rank(rank).unwrap_or_default())
     }
 }
 
@@ -70,14 +67,6 @@ impl Closest {
         let product = |one: Duration, other: Duration| u128::from(nanos(one)) * u128::from(nanos(other));
         (product(self.took, other.bound), other.index) > (product(other.took, self.bound), self.index)
     }
-}
-
-/// Keeps the seven leading bits of the nanoseconds. This gives at most a few thousand different values, even in a
-/// campaign of a week.
-fn rounded(time: Duration) -> u64 {
-    let nanos = nanos(time);
-    let shift = (u64::BITS - nanos.leading_zeros()).saturating_sub(7);
-    nanos >> shift << shift
 }
 
 /// Returns the nanoseconds, limited to 64 bits, because a bound may be "never".
@@ -110,7 +99,7 @@ mod tests {
             let (exact, reported) = (Duration::from_millis(ms), recoveries.percentile(percent));
             assert!(reported <= exact && reported >= exact * 63 / 64, "{percent} %: {reported:?} of {exact:?}");
         }
-        assert!(recoveries.by_nanos.len() < 1_000 / 2, "rounding merges similar times");
+        assert_eq!(recoveries.percentile(100), Duration::from_nanos(998_244_352), "times are rounded");
         assert_eq!(of(&[(0, 1)]).percentile(50), Duration::ZERO);
         assert_eq!(of(&[(0, 1), (0, 1), (40, 50)]).percentile(50), Duration::ZERO);
     }
@@ -125,13 +114,5 @@ mod tests {
         assert_eq!(closest(&[(11, 60), (9, 10)]), (9, 10, Hex(2)));
         assert_eq!(closest(&[(0, 60), (0, 60)]), (0, 60, Hex(1)));
         assert_eq!(closest(&[(0, 60), (1, 60)]), (1, 60, Hex(2)));
-    }
-
-    #[test]
-    fn short_times_are_exact_and_long_ones_rounded_down() {
-        for (nanos, kept) in [(0, 0), (127, 127), (128, 128), (129, 128), (1_000_000_007, 998_244_352)] {
-            assert_eq!(rounded(Duration::from_nanos(nanos)), kept);
-        }
-        assert_eq!(rounded(Duration::MAX), 0x7f << 57);
     }
 }

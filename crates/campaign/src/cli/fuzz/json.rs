@@ -14,6 +14,7 @@ use super::terminal::message;
 use crate::environment::file;
 use crate::pipeline::history::{Fixed, History};
 use crate::pipeline::{Error, Findings, HandledFailure, Problem, ScenarioResult, Standing, StoredResult};
+use crate::report::median_seed::MedianSeed;
 use crate::report::recovery::nanos;
 use crate::report::{Closest, GoalTotal, Recoveries, ShardReport};
 use crate::run::{Failure, normalized};
@@ -73,6 +74,9 @@ struct ScenarioDocument<'a> {
     virtual_ns: u64,
     wall_ns: u64,
     digest: String,
+    /// Absent for state machines.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    median_seed: Option<MedianSeed>,
     counts: Object<CountDocument>,
     /// Absent if no choice struck.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -365,6 +369,7 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         virtual_ns: nanos(report.virtual_time),
         wall_ns: nanos(report.wall_time),
         digest: report.digest.to_string(),
+        median_seed: report.median_seed(),
         counts: Object::of(counts.collect()),
         choices: map_of(report.choices()),
         absent_calls: report.absent_calls().collect(),

@@ -2,11 +2,10 @@
 
 use std::io::{self, Write};
 
-use sim::{ABSENT_PREFIX, CHOICE_PREFIX};
-
 use crate::environment::Base;
 use crate::pipeline::{HandledFailure, ScenarioResult, Standing};
 use crate::quantity::{Quantity, ShortSpan, Span};
+use crate::report::labels::is_of_system;
 use crate::report::{Closest, GoalState, GoalTotal, Report, Sought, Unrecoverable};
 
 /// Prints one line per scenario, then the details of each one.
@@ -34,6 +33,9 @@ pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult<'
             failed,
             report.digest
         )?;
+    }
+    for ScenarioResult { report, .. } in results {
+        report.median_seed().iter().try_for_each(|median| writeln!(out, "{}: {median}", report.scenario))?;
     }
     results.iter().try_for_each(|result| details(out, base, result))
 }
@@ -78,8 +80,8 @@ fn faults(out: &mut dyn Write, report: &Report) -> io::Result<()> {
 
 fn counts(out: &mut dyn Write, report: &Report) -> io::Result<()> {
     writeln!(out, "  {:<30} {:>9} {:>9} {:>9}", "seen", "total", "median", "in seeds")?;
-    let has_own_line = |name: &str| name.starts_with(CHOICE_PREFIX) || name.starts_with(ABSENT_PREFIX);
-    for (name, count) in report.counts.iter().filter(|(name, count)| count.total > 0 && !has_own_line(name)) {
+    // The labels of the system have lines of their own.
+    for (name, count) in report.counts.iter().filter(|(name, count)| count.total > 0 && !is_of_system(name)) {
         let (total, median) = (Quantity(count.total), Quantity(report.median(name)));
         writeln!(out, "  {name:<30} {total:>9} {median:>9} {:>9}", share(count.seeds, report.seeds))?;
     }

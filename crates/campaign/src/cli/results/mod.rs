@@ -13,6 +13,7 @@ use serde_json::{Map, Value};
 
 use super::Exit;
 use crate::environment::file;
+use crate::report::median_seed::MedianSeed;
 
 /// The JSON file of `fuzz`. Unlisted fields stay as they are.
 #[derive(Serialize, Deserialize, Default)]
@@ -48,6 +49,8 @@ struct Scenario {
     name: String,
     seeds: u64,
     wall_ns: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    median_seed: Option<MedianSeed>,
     failures: Vec<Failure>,
     #[serde(default)]
     fixed: Vec<Fixed>,

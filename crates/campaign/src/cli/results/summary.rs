@@ -1,4 +1,4 @@
-//! The results on one screen: a row for each scenario, their total, the choices, the warnings, and the verdict.
+//! The results on one screen: a row for each scenario, their total, the medians, the choices, the warnings, and the verdict.
 
 use std::borrow::Cow;
 use std::fmt::Write;
@@ -58,10 +58,13 @@ impl Results {
         if self.scenarios.len() > 1 {
             let _ = writeln!(text, "{:width$}{}", "total", total.text());
         }
+        text.push('\n');
+        for Scenario { name, median_seed, .. } in &self.scenarios {
+            median_seed.iter().for_each(|median| _ = writeln!(text, "{name}: {median}"));
+        }
         let known = self.scenarios.iter().flat_map(|scenario| &scenario.failures).filter(|it| it.known).count();
         let mut groups = self.groups();
-        fold(&mut groups, LINES_MAX.saturating_sub(text.lines().count() + known + 2));
-        text.push('\n');
+        fold(&mut groups, LINES_MAX.saturating_sub(text.lines().count() + known + 1));
         groups.iter().for_each(|group| group.write(&mut text, self.scenarios.len()));
         text + &self.verdict(known)
     }
