@@ -25,6 +25,7 @@
 //! | `median_seed` | the answers, restarts and longest outage of a typical seed |
 //! | `models` | the workload of each client model, on a right server and on a forgetful one |
 //! | `nights` | new, known and fixed failures, and the jobs of `campaign` |
+//! | `no_contact` | campaigns whose clients never reach a node |
 //! | `properties` | property tests of samples, seeds and cases |
 //! | `raft` | the scenarios `raft` and `raft/partial` |
 //! | `released` | the cases and the report of the releases |
@@ -62,6 +63,7 @@ mod logs;
 mod median_seed;
 mod models;
 mod nights;
+mod no_contact;
 mod properties;
 mod raft;
 mod released;

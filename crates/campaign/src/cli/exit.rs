@@ -18,7 +18,8 @@ pub enum Exit {
     Liveness = 2,
     /// Two runs of one seed differ.
     Divergence = 3,
-    /// No operation had an answer. With `--deny-miss` also a missed goal, an outdated exemption, or another failed health check.
+    /// No operation had an answer, or no client reached a node. With `--deny-miss` also a missed goal, an outdated exemption,
+    /// or another failed health check.
     Missed = 4,
     /// It is unknown whether progress was possible.
     Undecided = 5,

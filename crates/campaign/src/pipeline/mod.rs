@@ -75,7 +75,7 @@ pub(crate) enum Rules {
     /// With `seeks_goals`, more seeds run while a label of a goal is missing.
     Test { shrinks_stored: bool, seeks_goals: bool },
     /// All stored cases run, and all failures share the time for shrinking. Warnings are problems only on request,
-    /// except for a campaign without any answer.
+    /// except for a campaign without any answer or contact.
     Command { deny_miss: bool },
 }
 
@@ -203,6 +203,7 @@ impl Pipeline<'_> {
                     report.seeds >= planned
                         && (!report.coverage.has_open_label()
                             || (!has_known && !report.failures.is_empty())
+                            || report.lacks_contact()
                             || report.symptoms().any(|it| it.is_vacuous()))
                 };
                 let longer = Campaign { seeds: Some(CoverageGoal::NEEDS_SEEDS), ..campaign };

@@ -10,7 +10,7 @@ use super::{HandledFailure, Pipeline, Rules, ScenarioResult, Warning};
 use crate::corpus::Unreadable;
 use crate::environment::Base;
 use crate::report::{GoalState, GoalTotal, Undecided};
-use crate::scenario::{HealthCheck, Scenario};
+use crate::scenario::Scenario;
 
 /// Another reason than a failure why a scenario has not passed, such as a stale case.
 pub(crate) struct Problem {
@@ -71,7 +71,7 @@ impl Pipeline<'_> {
             Rules::Test { .. } if self.awaited(scenario).is_some() => Vec::new(),
             // A campaign that tested nothing misses goals too, so its symptom is the better explanation.
             Rules::Test { .. } => {
-                let vacuous = warnings.iter().find(|it| matches!(it, Warning::Health(symptom) if symptom.is_vacuous()));
+                let vacuous = warnings.iter().find(|it| it.is_vacuous());
                 // The further seeds for a label do not make other goals due.
                 let is_due = |goal: &GoalTotal| {
                     goal.is_open_label()
@@ -81,14 +81,13 @@ impl Pipeline<'_> {
                 let missed = || warnings.iter().find(|it| matches!(it, Warning::Goal(goal, _) if is_due(goal)));
                 vacuous.or_else(missed).into_iter().collect()
             }
-            Rules::Command { deny_miss: true } => {
-                warnings.iter().filter(|it| matches!(it, Warning::Goal(..) | Warning::Health(_))).collect()
-            }
+            Rules::Command { deny_miss: true } => warnings
+                .iter()
+                .filter(|it| matches!(it, Warning::Goal(..) | Warning::NoContact | Warning::Health(_)))
+                .collect(),
             // A failure explains the missing answers better.
             Rules::Command { deny_miss: false } if failures.iter().any(HandledFailure::counts) => Vec::new(),
-            Rules::Command { deny_miss: false } => {
-                warnings.iter().filter(|it| it.kind() == HealthCheck::AllOperationsFailed.name()).collect()
-            }
+            Rules::Command { deny_miss: false } => warnings.iter().filter(|it| it.is_unserved()).collect(),
         };
         let (seeds, base) = (report.seeds, self.campaign.base);
         let problem =

@@ -5,12 +5,15 @@ use std::fmt;
 use sim::{Hex, UNREAD};
 
 use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Symptom};
+use crate::scenario::HealthCheck;
 
 /// A sign that a campaign tested less than it seems to.
 #[derive(Clone)]
 pub(crate) enum Warning {
     /// A missed goal or an outdated exemption, with a sentence about it.
     Goal(GoalTotal, String),
+    /// Clients tried to reach the nodes, and nothing got through.
+    NoContact,
     /// A failed health check.
     Health(Symptom),
     /// No progress was possible in some `runs`, so they did not test liveness.
@@ -28,6 +31,8 @@ impl Warning {
         let seeds = report.seeds;
         let mut all: Vec<Warning> =
             report.misses().map(|goal| Warning::Goal(goal.clone(), report.describe(goal))).collect();
+        // It explains missing answers, and a test shows only the first reason.
+        all.extend(report.lacks_contact().then_some(Warning::NoContact));
         all.extend(report.symptoms().map(Warning::Health));
         all.extend(report.unrecoverable.map(|stuck| Warning::Unrecoverable { runs: stuck.runs, seeds }));
         all.extend(report.unrepeated.map(Warning::Unrepeated));
@@ -43,11 +48,26 @@ impl Warning {
         all
     }
 
+    /// Whether the seeds tested nothing.
+    pub(super) fn is_vacuous(&self) -> bool {
+        match self {
+            Warning::NoContact => true,
+            Warning::Health(symptom) => symptom.is_vacuous(),
+            _ => false,
+        }
+    }
+
+    /// Whether no client was served.
+    pub(super) fn is_unserved(&self) -> bool {
+        matches!(self, Warning::NoContact | Warning::Health(Symptom { check: HealthCheck::AllOperationsFailed, .. }))
+    }
+
     /// Returns the name that similar warnings share.
     pub(crate) fn kind(&self) -> &'static str {
         match self {
             Warning::Goal(goal, _) if goal.state == GoalState::Missed => "missed_goal",
             Warning::Goal(..) => "outdated_exemption",
+            Warning::NoContact => "no_contact",
             Warning::Health(symptom) => symptom.check.name(),
             Warning::Unrecoverable { .. } => "unrecoverable",
             Warning::UnreadWrites { .. } => "unread_writes",
@@ -60,6 +80,7 @@ impl Warning {
     pub(crate) fn seen(&self) -> String {
         match self {
             Warning::Goal(_, seen) | Warning::Health(Symptom { seen, .. }) => seen.clone(),
+            Warning::NoContact => "no connection or datagram of a client got through to a node".to_owned(),
             Warning::Unrecoverable { runs, seeds } => format!("{runs} of {seeds} seeds"),
             Warning::UnreadWrites { runs, seeds } => {
                 format!("{runs} of {seeds} seeds ended with acknowledged writes that were never read again")
@@ -74,6 +95,9 @@ impl Warning {
         match self {
             Warning::Goal(goal, _) if goal.state == GoalState::Missed => "make it more likely, or mark it as rare",
             Warning::Goal(..) => "remove the exemption",
+            Warning::NoContact => {
+                "check the address and the port, and that the server does not listen on loopback only"
+            }
             Warning::Health(symptom) => symptom.advice(),
             Warning::Unrecoverable { .. } => "no progress was possible in these seeds, so they tested only safety",
             Warning::UnreadWrites { .. } => {
@@ -90,7 +114,7 @@ impl fmt::Display for Warning {
         match self {
             Warning::Goal(_, sentence) => f.write_str(sentence),
             Warning::Health(symptom) => symptom.fmt(f),
-            Warning::UnreadWrites { .. } | Warning::Unrepeated(_) => {
+            Warning::NoContact | Warning::UnreadWrites { .. } | Warning::Unrepeated(_) => {
                 write!(f, "{}: {}; {}", self.kind(), self.seen(), self.advice())
             }
             Warning::Unrecoverable { .. } | Warning::FewSeeds => write!(f, "{}: {}", self.kind(), self.advice()),

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use sim::{Expansion, FaultKind, Outcome};
+use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultKind, Outcome};
 
 use crate::quantity::Quantity;
 use crate::report::{FaultTotal, Report, Unrecoverable};
@@ -118,6 +118,12 @@ impl Report {
         let seen = |check| self.seen(check).map(|seen| Symptom { check, seen });
         let seeds_min = |check| if check == HealthCheck::AllOperationsFailed { UNANSWERED_SEEDS } else { HEALTH_SEEDS };
         judged.filter(move |check| self.seeds >= seeds_min(*check)).filter_map(seen)
+    }
+
+    /// Whether clients tried to reach the nodes, and never did. Whoever accepts a campaign without answers accepts this too.
+    pub(crate) fn lacks_contact(&self) -> bool {
+        let is_allowed = self.health_data.allowed.contains(&HealthCheck::AllOperationsFailed);
+        self.total(CLIENT_ATTEMPTS) > 0 && self.total(CLIENT_CONTACTS) == 0 && !is_allowed
     }
 
     /// Returns the finding of a check, or `None` if it passes.

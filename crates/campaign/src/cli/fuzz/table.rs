@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 
 use crate::environment::Base;
-use crate::pipeline::{HandledFailure, ScenarioResult, Standing};
+use crate::pipeline::{HandledFailure, ScenarioResult, Standing, Warning};
 use crate::quantity::{Quantity, ShortSpan, Span};
 use crate::report::labels::is_of_system;
 use crate::report::{Closest, GoalState, GoalTotal, Report, Sought, Unrecoverable};
@@ -34,8 +34,12 @@ pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult<'
             report.digest
         )?;
     }
-    for ScenarioResult { report, .. } in results {
+    for ScenarioResult { report, warnings, .. } in results {
         report.median_seed().iter().try_for_each(|median| writeln!(out, "{}: {median}", report.scenario))?;
+        // No table shows this reason for the exit code.
+        if let Some(warning) = warnings.iter().find(|it| matches!(it, Warning::NoContact)) {
+            writeln!(out, "{}: {warning}", report.scenario)?;
+        }
     }
     results.iter().try_for_each(|result| details(out, base, result))
 }
