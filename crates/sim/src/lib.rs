@@ -133,13 +133,14 @@ pub use case::knobs::{
     SIGTERM_PPM,
 };
 #[doc(hidden)]
-pub use case::knobs::{ASSERTION_PREFIX, FREE_KNOBS};
+pub use case::knobs::{ASSERTION_PREFIX, FREE_KNOBS, free_knobs};
 pub use case::moment::{ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE};
 pub use case::plan::{Heal, Item, ItemOutcome, Plan, Point, Target, When};
 #[doc(hidden)]
 pub use case::schedule::{DROPPED_SWITCHES, SWITCH_NOTE, SWITCHES, THREAD_NOTE};
 pub use case::schedule::{INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 pub use case::spec::{Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec};
+pub use case::style::{PlanStyle, Plans};
 pub use case::upgrades::{Rollback, VERSIONS_BEHIND};
 #[doc(hidden)]
 pub use case::upgrades::{VERSION_PREFIX, Versions};
@@ -167,10 +168,13 @@ pub use judge::check::{
 };
 #[doc(hidden)]
 pub use judge::labels::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, LONGEST_OUTAGE_NS, RESTARTS};
+#[doc(hidden)]
+pub use judge::property::WarmUp;
 pub use judge::property::{Checks, Evaluated, Finding, LivenessProperty, Property, Recovery};
 pub use judge::steady::Steady;
 pub use judge::survival::{
-    AllReturn, Damage, DurableMajority, NodeDamage, Permission, Recoverable, Service, StaticMajority, Strike, Survival,
+    AllReturn, Damage, DurableMajority, MajorityReturns, NodeDamage, Permission, Recoverable, Service, StaticMajority,
+    Strike, Survival,
 };
 pub use vocabulary::{
     Channel, ContentHasher, Digest, DiskError, Domain, Epoch, Fact, Hex, Link, NoFact, NodeId, OperationId, Payload,

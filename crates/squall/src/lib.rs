@@ -16,7 +16,7 @@
 //! | check a property | [`Checker`], [`Liveness`], [`Checks`], [`Steady`], [`Judgement`], [`Flaw`], [`Witness`] |
 //! | read the events of a run | [`Observed`], [`LiveEvent`], [`Event`], [`PlanEvent`] |
 //! | choose the faults | [`Faults`], [`FaultKind`], [`FaultClass`], [`Fault`] |
-//! | limit the damage | [`Survival`], [`AllReturn`], [`StaticMajority`], [`DurableMajority`], [`Damage`], [`Strike`], [`Permission`], [`Recoverable`] |
+//! | limit the damage | [`Survival`], [`AllReturn`], [`StaticMajority`], [`DurableMajority`], [`struct@MajorityReturns`], [`Damage`], [`Strike`], [`Permission`], [`Recoverable`] |
 //! | run a case from your own tool | [`Case`], [`RunOptions`], [`Outcome`] |
 //! | use a ready-made checker | [`oracle`]: linearizability, transactions, replicated logs, rings, group membership |
 //! | use a ready-made part | [`hosting`]: a client that retries, workloads, a journal on disk, loggers |
@@ -124,10 +124,10 @@ pub use oracle;
 pub use sim::{
     AllReturn, CRASH_MODEL, Case, Channel, Checker, Checks, CrashModel, Damage, DiskError, DurableMajority, Event,
     Fact, Fault, FaultClass, FaultKind, Faults, File, Flaw, GRACE_NS, Io, Judgement, Limits, LiveEvent, Liveness,
-    NoFact, NodeId, ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, Observed, OperationId, Outcome, Payload,
-    Permission, PlanEvent, Process, Protocol, Recoverable, Refusal, Request, RunOptions, SIGCONT_PPM, SIGTERM_PPM,
-    Signal, StaticMajority, Status, Steady, Stop, Strike, Survival, Time, Timers, Witness, content_hash, hash_printed,
-    note, sample,
+    MajorityReturns, NoFact, NodeId, ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, Observed, OperationId,
+    Outcome, Payload, Permission, PlanEvent, Process, Protocol, Recoverable, Refusal, Request, RunOptions, SIGCONT_PPM,
+    SIGTERM_PPM, Signal, StaticMajority, Status, Steady, Stop, Strike, Survival, Time, Timers, Witness, content_hash,
+    hash_printed, note, sample,
 };
 
 // The first names of these types also mean something else, in this crate or in one that it works with.

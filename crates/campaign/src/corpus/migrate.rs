@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::{Expansion, FREE_KNOBS, Outcome};
+use sim::{Expansion, Outcome, free_knobs};
 
 use super::status::{lost, status_of};
 use super::{CaseStatus, RUSTC, commit};
@@ -52,7 +52,7 @@ pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase) -> Migration {
 fn adopt_knobs(knobs: &mut BTreeMap<String, u64>, today: &BTreeMap<String, u64>) -> Vec<String> {
     let mut changes = Vec::new();
     knobs.retain(|name, value| {
-        let stays = today.contains_key(name) || FREE_KNOBS.contains(&name.as_str());
+        let stays = today.contains_key(name) || free_knobs().any(|free| free == name);
         if !stays {
             changes.push(format!("removed knob `{name}` (was {value})"));
         }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim::{Case, Expansion, Feature, ItemOutcome, Outcome, Seed, Spec, mix, sample};
+use sim::{Case, Expansion, Feature, ItemOutcome, Outcome, Seed, Spec, Time, mix, sample};
 
 use super::branches::Redraw;
 
@@ -23,20 +23,26 @@ pub(crate) struct Archive {
 pub(crate) struct Explored {
     case: Case,
     items: Vec<ItemOutcome>,
+    origin: Time,
     /// In the archive these are only the new ones.
     features: Vec<Feature>,
 }
 
 impl Explored {
     pub(crate) fn new(case: Case, outcome: &Outcome) -> Explored {
-        Explored { case, items: outcome.items.clone(), features: outcome.features.clone() }
+        Explored {
+            case,
+            items: outcome.items.clone(),
+            origin: outcome.plan_origin(),
+            features: outcome.features.clone(),
+        }
     }
 }
 
 impl Archive {
     /// Adds a run if it reached a new feature before its heal. Later ones are of no use, because no fault strikes after the heal.
     pub(crate) fn add(&mut self, mut run: Explored) {
-        let heal = run.case.plan.heal.at_ns;
+        let heal = run.origin + run.case.plan.heal.at_ns.as_duration();
         run.features.retain(|feature| feature.time < heal && self.known.insert(feature.id));
         if !run.features.is_empty() {
             self.runs.push(run);
@@ -50,10 +56,10 @@ impl Archive {
         if self.runs.is_empty() || draw(0, FRESH) == 0 {
             return None;
         }
-        let Explored { case, items, features } = &self.runs[draw(1, self.runs.len() as u64) as usize];
+        let Explored { case, items, origin, features } = &self.runs[draw(1, self.runs.len() as u64) as usize];
         let begin = features[draw(2, features.len() as u64) as usize].time;
         let percent = 1 + draw(3, 50);
-        let mut case = Redraw { begin, seed, percent }.apply(case.clone(), items, spec);
+        let mut case = Redraw { begin, origin: *origin, seed, percent }.apply(case.clone(), items, spec);
         let kinds = spec.fault_kinds(expansion);
         case.plan.items.retain(|item| item.fault.kind().is_none_or(|kind| kinds.contains(&kind)));
         Some(case)

@@ -129,17 +129,22 @@ impl Branches<'_> {
 
     /// Whether the failed run ended before its heal. The branches of other runs need the same heal.
     fn ends_before_heal(&self) -> bool {
-        self.violation.time < self.case.plan.heal.at_ns
+        self.outcome.plan_time(self.violation.time) < self.case.plan.heal.at_ns
     }
 
     /// Returns the case of a branch. All branches end at the same time, shortly after the violation.
     fn branch(&self, begin: Time, number: u32) -> Case {
         let mut case = self.case.clone();
         if self.ends_before_heal() {
-            case.plan.heal.at_ns = self.violation.time + Duration::from_nanos(self.violation.time.as_nanos() / 8);
+            case.plan.heal.at_ns =
+                self.outcome.plan_time(self.violation.time) + Duration::from_nanos(self.violation.time.as_nanos() / 8);
         }
         let seed = Hex(mix(case.seed.0, u64::from(number)));
-        Redraw { begin, seed, percent: 100 }.apply(case, &self.outcome.items, self.runs.scenario.spec())
+        Redraw { begin, origin: self.outcome.plan_origin(), seed, percent: 100 }.apply(
+            case,
+            &self.outcome.items,
+            self.runs.scenario.spec(),
+        )
     }
 }
 
@@ -147,6 +152,8 @@ impl Branches<'_> {
 pub(crate) struct Redraw {
     /// The last moment of the old run.
     pub(crate) begin: Time,
+    /// The moment from which the times of its plan count.
+    pub(crate) origin: Time,
     /// The seed of all later random decisions.
     pub(crate) seed: Seed,
     /// The share of later faults to replace, in percent.
@@ -156,7 +163,7 @@ pub(crate) struct Redraw {
 impl Redraw {
     /// Changes a case whose plan had these outcomes.
     pub(crate) fn apply(&self, mut case: Case, outcomes: &[ItemOutcome], spec: &Spec) -> Case {
-        let Redraw { begin, seed, percent } = *self;
+        let Redraw { begin, origin, seed, percent } = *self;
         let is_replaced = |item: &Item| mix(seed.0, u64::from(item.id)) % 100 < percent;
         let mut has_struck =
             outcomes.iter().map(|outcome| matches!(outcome, ItemOutcome::Fired(time) if *time <= begin));
@@ -167,11 +174,12 @@ impl Redraw {
                 || matches!(item.action(), PlanAction::ChangeVersion(_))
         });
         let next = begin + Duration::from_nanos(1);
+        let next_in_plan = Time::from_duration(next - origin);
         let redrawn = spec.redraw(&case, seed).into_iter().filter(is_replaced).filter_map(|mut item| {
             match &mut item.when {
-                When::At { at_ns } if *at_ns <= begin => return None,
+                When::At { at_ns } if *at_ns < next_in_plan => return None,
                 When::At { .. } => {}
-                When::On { from_ns, .. } => *from_ns = next.max(*from_ns),
+                When::On { from_ns, .. } => *from_ns = next_in_plan.max(*from_ns),
             }
             Some(item)
         });

@@ -9,8 +9,8 @@ use oracle::isolation::{Isolation, Level, Transactional};
 use sim::file_system::ShowDisk;
 use sim::{
     CRASH_MODEL, Case, Checker, Checks, CrashModel, Evaluated, FaultKind, Faults, Idle, Knob, Limits, Liveness,
-    LivenessProperty, MessageOf, Payload, Process, Property, RunOptions, Spec, StaticMajority, Survival, System, Types,
-    VERSIONS_BEHIND, Versions,
+    LivenessProperty, MessageOf, Payload, Plans, Process, Property, RunOptions, Spec, StaticMajority, Survival, System,
+    Types, VERSIONS_BEHIND, Versions,
 };
 
 use super::expectations::{CoverageGoal, Exemption, Expectations, HealthCheck};
@@ -98,6 +98,13 @@ where
     #[must_use]
     pub fn bursts(self, has_bursts: bool) -> Self {
         Builder { room: Room { has_bursts, ..self.room }, ..self }
+    }
+
+    /// Sets the styles of the plans. It must follow [`faults`](Self::faults).
+    #[doc(hidden)] // Only hosted programs have styles.
+    #[must_use]
+    pub fn plans(self, plans: Plans) -> Self {
+        self.specified(|spec| spec.faults = spec.faults.clone().with_plans(plans))
     }
 
     /// Lets seeds upgrade these groups of nodes.

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use sim::{Item, Network, Shrunk, Story};
+use sim::{Item, Network, Shrunk, Story, Time};
 
 use super::Strikes;
 use crate::quantity::{Percent, Span};
@@ -71,6 +71,9 @@ impl fmt::Display for Block<'_> {
         }
         let is_minimal = shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
         let shown = if is_minimal { usize::MAX } else { ITEMS_SHOWN };
+        if self.strikes.origin > Time::ZERO && !struck.is_empty() {
+            writeln!(f, "  warm-up: until {}; the times of the plan count from there", self.strikes.origin)?;
+        }
         writeln!(f, "  plan:   {}", self.plan(struck, case.plan.items.len(), shown))?;
         if let Some(model) = &self.model {
             writeln!(f, "  crash:  {model}")?;

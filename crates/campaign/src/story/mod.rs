@@ -104,6 +104,7 @@ fn story(
     let mut teller = StoryTeller::about(violation);
     let mut output = LastLines::before(violation);
     threads.count(&outcome);
+    strikes.origin = outcome.plan_origin();
     let mut observe = |record: &Record| {
         threads.observe(record);
         strikes.observe(record);
@@ -120,6 +121,8 @@ fn story(
 
 /// The strikes of the plan items in one run.
 pub(crate) struct Strikes<'a> {
+    /// The moment from which the times of the plan count.
+    origin: Time,
     /// The events in which items struck, by item. Items on messages are in `messages`.
     events: BTreeMap<u32, u64>,
     /// The messages named by plan items. The plan names them by their tags, which are meaningless to readers.
@@ -136,7 +139,11 @@ struct Sent {
 impl<'a> Strikes<'a> {
     fn of(items: &'a [Item]) -> Strikes<'a> {
         let of_messages = items.iter().filter(|item| matches!(item.target, Target::Message { .. }));
-        Strikes { events: BTreeMap::new(), messages: of_messages.map(|item| (&item.target, None)).collect() }
+        Strikes {
+            origin: Time::ZERO,
+            events: BTreeMap::new(),
+            messages: of_messages.map(|item| (&item.target, None)).collect(),
+        }
     }
 
     fn observe(&mut self, record: &Record) {
@@ -161,7 +168,10 @@ impl<'a> Strikes<'a> {
 
     /// Formats an item, with the content of its message if known.
     pub(crate) fn describe(&self, item: &Item) -> String {
-        self.message(item).map_or_else(|| item.to_string(), |sent| item.with_message(sent.time, &sent.message))
+        self.message(item).map_or_else(
+            || item.to_string(),
+            |sent| item.with_message(Time::from_duration(sent.time - self.origin), &sent.message),
+        )
     }
 
     fn message(&self, item: &Item) -> Option<&Sent> {

@@ -253,6 +253,13 @@ impl FaultKind {
         matches!(self, FaultKind::Partition | FaultKind::OneWayPartition | FaultKind::PartialPartition)
     }
 
+    /// Whether it takes a process, a disk or a link out of service until it ends.
+    pub(crate) const fn is_outage(self) -> bool {
+        self.cuts_links()
+            || matches!(self, FaultKind::Clog | FaultKind::DiskStall | FaultKind::Wipe)
+            || !matches!(self.harm(), Harm::None | Harm::Damage)
+    }
+
     /// Whether it needs a disk with files.
     pub const fn is_of_disks(self) -> bool {
         matches!(self.family(), Family::Disk)

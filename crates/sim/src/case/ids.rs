@@ -18,8 +18,8 @@ pub(super) const ROLLBACKS: RangeInclusive<u32> = 16_001..=20_000;
 /// All ids from here on belong to users.
 pub(super) const FIRST_ARRANGED: u32 = 20_001;
 
-/// The number of ids for one kind of fault, or for one series.
-const BLOCK: u32 = 100;
+/// The number of ids for one kind of short faults, for one series, or for one round of long faults.
+pub(super) const BLOCK: u32 = 100;
 const _: () = assert!(FaultKind::PLANNED.len() as u32 * BLOCK <= *SINGLE.end());
 
 /// Returns the first id of each block. With a block of its own, an item keeps its id when those of another kind are off.

@@ -8,6 +8,7 @@ use std::ops::{Bound, RangeInclusive};
 use crate::case::crash_model::{CRASH_MODEL, CrashModel};
 use crate::case::schedule::{DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{FINISH_NS, Knob, Spec};
+use crate::case::style::{PLAN_STYLE, PlanStyle, WARM_UP_NS};
 use crate::vocabulary::PPM;
 
 const PREFIX: &str = "sim.";
@@ -59,8 +60,16 @@ pub(crate) const ENGINE_KNOBS: [Declared<'static>; 3] = [
 const CRASH_MODELS: Declared<'static> =
     Declared { name: CRASH_MODEL, values: 0..=CrashModel::Posix.to_knob(), off: Some(0) };
 
-/// The knobs that a case may have although its scenario does not declare them.
+const PLAN_STYLES: Declared<'static> =
+    Declared { name: PLAN_STYLE, values: 0..=PlanStyle::Long.to_knob(), off: Some(0) };
+
+/// Some of the [`free_knobs`]. Its length is a part of its released type.
 pub const FREE_KNOBS: [&str; 3] = [CRASH_MODEL, DROPPED_SWITCHES, INSTRUMENTED];
+
+/// Returns the knobs that a case may have although its scenario does not declare them.
+pub fn free_knobs() -> impl Iterator<Item = &'static str> {
+    FREE_KNOBS.into_iter().chain([PLAN_STYLE, WARM_UP_NS])
+}
 
 /// A knob that the cases of a scenario have.
 pub(crate) struct Declared<'a> {
@@ -118,7 +127,7 @@ impl<'a> Knobs<'a> {
         let mut absent = self.absent(values).peekable();
         // The search is slow, and shrinking validates thousands of short runs.
         let is_suspect = absent.peek().is_some() || values.len() > self.0.len();
-        let is_free = |name: &str| FREE_KNOBS.contains(&name) || is_fingerprint(name);
+        let is_free = |name: &str| free_knobs().any(|free| free == name) || is_fingerprint(name);
         let unknown =
             values.keys().find(|name| is_suspect && !is_free(name) && self.0.iter().all(|knob| knob.name != *name));
         let outside = |knob @ Declared { name, values: range, .. }: &Declared<'_>| {
@@ -133,14 +142,14 @@ impl<'a> Knobs<'a> {
             .or_else(|| lacks_build.then(|| "the case needs the build of `cargo squall --instrument`".to_owned()))
             .or_else(|| absent.find(|knob| knob.off.is_none()).map(|knob| format!("knob `{}` is missing", knob.name)))
             .or_else(|| self.0.iter().find_map(outside))
-            .or_else(|| outside(&CRASH_MODELS))
+            .or_else(|| [CRASH_MODELS, PLAN_STYLES].iter().find_map(outside))
     }
 
     /// Adds the missing knobs to values that fit.
     pub(crate) fn complete(&self, values: &mut BTreeMap<String, u64>) {
         let from_fingerprints = values.range::<str, _>((Bound::Included(FINGERPRINT_PREFIX), Bound::Unbounded));
         let fingerprints = from_fingerprints.take_while(|(name, _)| is_fingerprint(name)).count();
-        let free = FREE_KNOBS.iter().filter(|name| values.contains_key(**name)).count();
+        let free = free_knobs().filter(|name| values.contains_key(*name)).count();
         if values.len() < self.0.len() + free + fingerprints {
             for knob in &self.0 {
                 knob.off.into_iter().for_each(|off| _ = values.entry(knob.name.to_owned()).or_insert(off));

@@ -1,24 +1,25 @@
 //! One concrete run, as data. A seed expands to a case. The case is run, stored, shrunk and replayed.
 
 pub(crate) mod action;
-mod aimed;
-mod bursts;
 pub(crate) mod crash_model;
 pub(crate) mod fault;
 mod ids;
 pub(crate) mod knobs;
 pub(crate) mod moment;
+mod outage;
 pub(crate) mod plan;
 pub(crate) mod schedule;
 mod size;
 pub(crate) mod spec;
 mod stream;
+pub(crate) mod style;
 pub(crate) mod swarm;
 pub(crate) mod upgrades;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::RangeInclusive;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -27,6 +28,7 @@ use crate::case::fault::{FaultKind, Harm};
 use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM, is_choice};
 use crate::case::plan::{Item, Plan};
 use crate::case::schedule::{THREAD_SCHEDULE, ThreadSchedule};
+use crate::case::style::{PLAN_STYLE, PlanStyle, WARM_UP_NS};
 use crate::vocabulary::{NodeId, PPM, Salts, Seed, Time};
 
 /// One concrete run, as data.
@@ -259,6 +261,29 @@ impl Case {
     /// Returns the policy that the knob [`THREAD_SCHEDULE`] selects, if it selects one.
     pub fn thread_schedule(&self) -> Option<ThreadSchedule> {
         ThreadSchedule::from_knob(*self.knobs.get(THREAD_SCHEDULE)?)
+    }
+
+    /// Returns the style of the plan. A state machine has none, nor has a [classic](crate::Plans::classic) seed.
+    pub fn plan_style(&self) -> Option<PlanStyle> {
+        PlanStyle::from_knob(*self.knobs.get(PLAN_STYLE)?)
+    }
+
+    /// Returns the time within which the cluster must get ready, if the faults wait for that. The times of the plan then count from
+    /// [that moment](crate::Outcome::plan_origin).
+    pub fn warm_up(&self) -> Option<Duration> {
+        self.knobs.get(WARM_UP_NS).filter(|bound_ns| **bound_ns > 0).map(|bound_ns| Duration::from_nanos(*bound_ns))
+    }
+
+    /// Returns the time that each bound after the heal grows by. TCP doubles its timeout with each retransmission, so a connection
+    /// can stay silent for as long again as the outage has lasted.
+    pub(crate) fn backoff_allowance(&self) -> Duration {
+        match self.plan_style() {
+            None | Some(PlanStyle::Cold) => Duration::ZERO,
+            Some(_) => {
+                let longest = self.plan.longest_outage(&mut self.plan.items.iter().map(|item| Some(item.earliest())));
+                Duration::from_millis(longest.as_millis() as u64)
+            }
+        }
     }
 
     /// Returns the [choices](crate::CHOICE_PREFIX) that are on, with their values.

@@ -8,6 +8,7 @@ use std::time::Duration;
 use crate::case::fault::{Fate, Fault};
 use crate::case::plan::{Item, Point, When};
 use crate::case::spec::{FINISH_NS, Spec};
+use crate::case::style::WARM_UP_NS;
 use crate::case::{Case, ClientLoad};
 use crate::vocabulary::Time;
 
@@ -38,6 +39,7 @@ impl Case {
             ("network.reordering_hold_ns", network.reordering_hold_ns),
             ("disks.delay_mean_ns", disks.delay_mean_ns),
             (FINISH_NS, self.knobs.get(FINISH_NS).copied().unwrap_or_default()),
+            (WARM_UP_NS, self.knobs.get(WARM_UP_NS).copied().unwrap_or_default()),
         ];
         count("nodes", nodes.len() as u64, PROCESSES_MAX)
             .or_else(|| count("workload.clients", workload.clients.len() as u64, PROCESSES_MAX))

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::case::Case;
 use crate::case::fault::{FaultKind, Harm};
+use crate::case::style::Plans;
 use crate::case::upgrades::{self, Versions};
 use crate::vocabulary::{Channel, nanos};
 
@@ -190,6 +191,8 @@ pub struct Faults {
     pub(super) has_lone_restarts: bool,
     pub(super) has_sequential_nodes: bool,
     pub(crate) versions: Vec<Versions>,
+    /// Only hosted programs have them.
+    pub(crate) plans: Option<Plans>,
 }
 
 impl Faults {
@@ -211,6 +214,7 @@ impl Faults {
             has_lone_restarts: true,
             has_sequential_nodes: false,
             versions: Vec::new(),
+            plans: None,
         }
     }
 
@@ -259,6 +263,13 @@ impl Faults {
     #[must_use]
     pub fn with_versions(self, versions: Vec<Versions>) -> Faults {
         Faults { versions, ..self }
+    }
+
+    /// Sets the styles of the plans.
+    #[doc(hidden)] // The builder of a hosted program sets it.
+    #[must_use]
+    pub fn with_plans(self, plans: Plans) -> Faults {
+        Faults { plans: Some(plans), ..self }
     }
 
     /// The class of `kind`.

@@ -42,6 +42,15 @@ impl Stream {
         Chance::from_ppm(ppm).hits(self.word())
     }
 
+    /// Draws an element in proportion to its weight, unless all weights are 0.
+    pub(crate) fn weighted<T: Copy>(&mut self, from: &[T], weight: impl Fn(T) -> u64) -> Option<T> {
+        let (drawn, mut sum) = (self.below(from.iter().map(|element| weight(*element)).sum()), 0);
+        from.iter().copied().find(|element| {
+            sum += weight(*element);
+            drawn < sum
+        })
+    }
+
     /// Moves `count` random elements to the front.
     pub(crate) fn choose<T>(&mut self, from: &mut [T], count: usize) {
         for index in 0..count.min(from.len()) {

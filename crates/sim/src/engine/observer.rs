@@ -10,7 +10,7 @@ use crate::engine::disk::{Blow, File};
 use crate::engine::features::{Feature, Features};
 use crate::engine::process::HostState;
 use crate::engine::tally::Tally;
-use crate::event::{Causes, Event, FileNames, PlanEvent, Record, TracedEvent};
+use crate::event::{Causes, Event, FileNames, PlanEvent, Record, TracedEvent, WARMED_UP};
 use crate::judge::check::{Class, Violation};
 use crate::judge::property::Finding;
 use crate::vocabulary::{Digest, Fact, NodeId, Payload, Time};
@@ -193,7 +193,7 @@ impl Trace {
         let Step { time, number, scheduled } = step;
         let node = match &what {
             Event::Plan(PlanEvent::Struck { nodes, .. }) if let [node] = nodes[..] => Some(node),
-            Event::Plan(_) => None,
+            Event::Plan(_) | Event::Reached { label: WARMED_UP } => None,
             _ => Some(host.id),
         };
         let has_previous = node.is_some() && host.last_step > 0 && host.last_step != scheduled;

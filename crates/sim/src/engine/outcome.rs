@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::case::fault::{Fate, FaultKind};
 use crate::case::plan::{ItemOutcome, Target};
+use crate::case::style::WARM_UP_NS;
 use crate::engine::features::Feature;
 use crate::judge::check::Violation;
 use crate::judge::property::{Evaluated, Recovery};
@@ -89,6 +90,16 @@ pub enum End {
 }
 
 impl Outcome {
+    /// The moment from which the times of the plan count: the end of the [warm-up](crate::Case::warm_up), or else 0.
+    pub fn plan_origin(&self) -> Time {
+        Time::from_nanos(self.reached.get(WARM_UP_NS).copied().unwrap_or(0))
+    }
+
+    /// Converts a time of this run into one of its plan.
+    pub fn plan_time(&self, time: Time) -> Time {
+        Time::from_duration(time - self.plan_origin())
+    }
+
     /// The violation, if the run failed.
     pub fn violation(&self) -> Option<&Violation> {
         match &self.end {

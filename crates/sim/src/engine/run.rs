@@ -157,6 +157,7 @@ fn finish(world: &mut (dyn Shell + 'static), mut recoveries: Vec<Recovery>, opti
         *count = count.saturating_add(times);
     }
     world.reached(&mut reached);
+    world.add_measures(&mut reached);
     reached.retain(|label, _| !label.starts_with(ASSERTION_PREFIX) || !observer.ignores(label));
     if end != End::Passed {
         recoveries.clear();

@@ -26,6 +26,9 @@ pub(crate) const KILLED: &str = "sim.killed";
 /// The label for a process whose grace period the heal has cut short.
 pub(crate) const KILLED_AT_HEAL: &str = "sim.killed_at_heal";
 
+/// The label for the end of the warm-up. Its record has no process.
+pub(crate) const WARMED_UP: &str = "sim.warmed_up";
+
 /// An event while it happens: it refers to the values of the protocol.
 pub type LiveEvent<'a, P> = Event<
     &'a <P as Protocol>::Message,

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::{
     ClockEvent, Death, DiskEvent, Event, Input, KILLED, KILLED_AT_HEAL, NameChange, PlanEvent, ProcessEvent,
-    SessionEvent, Taken, TracedEvent,
+    SessionEvent, Taken, TracedEvent, WARMED_UP,
 };
 
 use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
@@ -119,6 +119,7 @@ impl fmt::Display for TracedEvent {
             Event::Reached { label: KILLED_AT_HEAL } => {
                 f.write_str("is killed, because the faults end during its shutdown")
             }
+            Event::Reached { label: WARMED_UP } => f.write_str("the warm-up ends, and the faults begin"),
             Event::Reached { label } => match label.strip_prefix(VERSION_PREFIX) {
                 Some(version) => write!(f, "runs version {version}"),
                 None => write!(f, "reached {label}"),

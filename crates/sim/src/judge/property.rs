@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::case::Case;
 use crate::event::{Event, PlanEvent};
 use crate::judge::check::{Checker, Extent, Flaw, Judgement, Liveness, Observed};
-use crate::vocabulary::{Protocol, Time};
+use crate::vocabulary::{NodeId, Protocol, Time};
 
 /// All properties of a system: a [`Property`], a [`LivenessProperty`], or a tuple of [`Checks`]. The types are static,
 /// so an observation reaches each checker without dynamic dispatch.
@@ -50,6 +50,24 @@ pub trait Checks<P: Protocol>: Clone + Send + Sync + 'static {
     fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
         let _ = goals;
     }
+
+    /// Tells how far the [warm-up](Case::warm_up) has come.
+    #[doc(hidden)]
+    fn readiness(&self) -> WarmUp {
+        WarmUp::Complete
+    }
+}
+
+/// The stages of a warm-up, in order.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
+pub enum WarmUp {
+    /// The cluster waits for this process. The sentence says what is missing.
+    Starting(NodeId, String),
+    /// The cluster is ready, and no client has got an answer yet.
+    Unanswered,
+    /// The faults can begin.
+    Complete,
 }
 
 /// Checks nothing.
@@ -90,6 +108,10 @@ macro_rules! checks_of_tuple {
 
             fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
                 $(self.$at.reached(goals);)+
+            }
+
+            fn readiness(&self) -> WarmUp {
+                WarmUp::Complete$(.min(self.$at.readiness()))+
             }
         }
     };
@@ -227,7 +249,8 @@ impl<L> LivenessProperty<L> {
 
 impl<P: Protocol, L: Liveness<P>> Checks<P> for LivenessProperty<L> {
     fn begin(&mut self, case: &Case) {
-        self.bound = self.bound_of.map_or(self.bound, |bound_of| bound_of(case));
+        self.bound =
+            self.bound_of.map_or(self.bound, |bound_of| bound_of(case)).saturating_add(case.backoff_allowance());
         self.liveness.begin(case);
     }
 

@@ -191,6 +191,38 @@ impl<P: Protocol> Survival<P> for DurableMajority {
     }
 }
 
+/// The budget of a replicated system that keeps its data on disks. Any number of nodes may be down before the heal, and a minority
+/// after it.
+///
+/// It withholds only damage that would leave no majority of sound disks.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct MajorityReturns {}
+
+/// The budget [`MajorityReturns`](struct@MajorityReturns).
+#[expect(non_upper_case_globals, reason = "it reads like the other budgets, and its type can still grow")]
+pub const MajorityReturns: MajorityReturns = MajorityReturns {};
+
+impl<P: Protocol> Survival<P> for MajorityReturns {
+    fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission {
+        let sound = damage.nodes.iter().filter(|node| node.is_able() && !strike.nodes.contains(&node.id));
+        let damages = strike.kind.harm() == Harm::Damage && !strike.nodes.is_empty();
+        if damages && sound.count() < majority(damage.nodes.len()) {
+            Permission::Withhold("it would leave no majority of sound disks")
+        } else {
+            Permission::Fire
+        }
+    }
+
+    fn core(&self, damage: &Damage, draw: u64) -> Vec<NodeId> {
+        Survival::<P>::core(&StaticMajority, damage, draw)
+    }
+
+    fn recoverable(&self, damage: &Damage) -> Recoverable {
+        Survival::<P>::recoverable(&StaticMajority, damage)
+    }
+}
+
 /// The budget of a system without redundancy, such as a single server, or nodes with parts of the data each. All nodes
 /// are healed. The system only promises to be correct at all times, and to make progress once all nodes have returned.
 ///
@@ -275,6 +307,19 @@ mod tests {
         let refused = damage(&[Service::Up, Service::Refused]);
         let never = Recoverable::No("a node refused to serve");
         assert_eq!(Survival::<Nothing>::recoverable(&AllReturn, &refused), never);
+    }
+
+    #[test]
+    fn majority_returns_lets_all_nodes_be_down_and_keeps_a_majority_of_disks() {
+        let mut state = damage(&[Service::Down, Service::Down, Service::Up]);
+        let fires = |state: &Damage, kind| {
+            let strike = Strike { kind, nodes: &[NodeId::node(3)] };
+            Survival::<Nothing>::allows(&MajorityReturns, state, &strike) == Permission::Fire
+        };
+        assert!(fires(&state, FaultKind::Crash) && fires(&state, FaultKind::Wipe));
+        state.nodes[0].is_damaged = true;
+        assert!(fires(&state, FaultKind::Crash) && !fires(&state, FaultKind::Wipe));
+        assert_eq!(Survival::<Nothing>::core(&MajorityReturns, &state, 7), [2, 3].map(NodeId::node));
     }
 
     #[test]

@@ -83,16 +83,27 @@ impl Network {
     pub(crate) fn new(ids: Vec<NodeId>, network: &case::Network, has_streams: bool) -> Network {
         let processes = ids.len();
         let entities = ids.iter().flat_map(|from| ids.iter().map(|to| from.key() << 16 | to.key()));
-        let is_thin = network.bandwidth_bytes_per_s > 0;
         Network {
             links: entities.map(|entity| Link { entity, cuts: 0, tags: Tags::default() }).collect(),
             weather: Weather::new(network),
             planned: BTreeMap::new(),
-            pipes: is_thin.then(|| Box::new(Pipes::new(processes * processes, network))),
+            pipes: Pipes::if_thin(processes * processes, network),
             sessions: has_streams.then(|| Box::new(Sessions::new(processes, network.latency_max_ns))),
             fates: None,
             ids,
         }
+    }
+
+    /// Turns the faults by chance off, before the first message.
+    pub(crate) fn calm(&mut self) {
+        self.weather.calm();
+        self.pipes = None;
+    }
+
+    /// Turns them on, before the first clog.
+    pub(crate) fn disturb(&mut self, network: &case::Network) {
+        self.weather = Weather::new(network);
+        self.pipes = Pipes::if_thin(self.links.len(), network);
     }
 
     /// States the fate of one message.

@@ -57,6 +57,11 @@ impl Pipes {
         }
     }
 
+    /// Returns the pipes of a network with a limited bandwidth.
+    pub(super) fn if_thin(links: usize, network: &case::Network) -> Option<Box<Pipes>> {
+        (network.bandwidth_bytes_per_s > 0).then(|| Box::new(Pipes::new(links, network)))
+    }
+
     /// Whether no message waits on any link, now or later.
     pub(super) fn are_wide(&self) -> bool {
         self.bytes_per_s == 0 && self.clogs.iter().all(|clogs| *clogs == 0)

@@ -106,5 +106,7 @@ pub(crate) struct Cluster {
     pub(crate) nodes: Vec<NodeId>,
     pub(crate) clients: Vec<NodeId>,
     pub(crate) knobs: ByName<String, u64>,
+    /// The moment from which the times of the plan count. During the warm-up there is none, and the heal is at the end of time.
+    pub(crate) origin: Option<Time>,
     pub(crate) heal_at: Time,
 }

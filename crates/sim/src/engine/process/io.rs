@@ -88,6 +88,12 @@ impl<P: Protocol> Io<'_, P> {
         self.healed
     }
 
+    /// Whether the faults still wait for the [warm-up](crate::Case::warm_up). The time of the heal is unknown until then.
+    #[doc(hidden)]
+    pub fn is_warming_up(&self) -> bool {
+        self.cluster.origin.is_none()
+    }
+
     /// The virtual time until the faults end; zero after that. Like [`is_healed`](Self::is_healed), this is for clients.
     pub fn until_heal(&self) -> Duration {
         self.cluster.heal_at.as_duration().saturating_sub(self.clock.1.as_duration())

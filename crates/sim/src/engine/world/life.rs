@@ -14,6 +14,12 @@ use crate::vocabulary::{Refusal, Time};
 /// The time until a stopped process restarts, in nanoseconds.
 const SUPERVISOR_NS: u64 = 100_000_000;
 
+/// A node that exits within this time of its boot may be in a crash loop.
+const QUICK_EXIT: Time = Time::from_nanos(10_000_000_000);
+/// From this number of such exits on, its supervisor waits for [`CRASH_LOOP_NS`]. A minute would otherwise cost 600 boots.
+const CRASH_LOOP_EXITS: u32 = 5;
+const CRASH_LOOP_NS: u64 = 2_000_000_000;
+
 impl dyn Shell {
     /// Boots the process of a slot.
     pub(super) fn start(&mut self, slot: Slot) {
@@ -135,8 +141,17 @@ impl dyn Shell {
         if !may_stop {
             self.fail_by_stop(slot, reason);
         } else if !was_terminating {
-            self.schedule_after(SUPERVISOR_NS, Due::Supervised(slot as u16, incarnation));
+            let delay_ns = if self.count_exit(slot) { CRASH_LOOP_NS } else { SUPERVISOR_NS };
+            self.schedule_after(delay_ns, Due::Supervised(slot as u16, incarnation));
         }
+    }
+
+    /// Counts an exit, and returns whether the supervisor backs off. It does so only in a case with a warm-up.
+    fn count_exit(&mut self, slot: Slot) -> bool {
+        let (now, backs_off) = (self.now(), self.case.warm_up().is_some() && !self.id(slot).is_client());
+        let host = &mut self.hosts[slot];
+        host.quick_exits = if host.clock.monotonic(now) < QUICK_EXIT { host.quick_exits + 1 } else { 0 };
+        backs_off && host.quick_exits >= CRASH_LOOP_EXITS
     }
 
     /// Restarts a process that stopped itself, unless it has already restarted.

@@ -15,6 +15,7 @@
 //! | `dyn Shell` | the state, and the system through dynamic calls | `life` | the boot and the end of a process |
 //! | either | | `disk` | disk requests, and the repair of disks |
 //! | | | `links` | the consequences of changes to the network |
+//! | | | `start` | the first boots, the warm-up, and the start of the plan |
 //! | | | `strike` | the triggers and ends of plan items, and the heal |
 //! | | | `fault` | the effects of planned faults |
 //! | | | `aim` | plan items that wait for a disk request |
@@ -31,6 +32,7 @@ mod machine;
 mod message;
 mod shell;
 mod signal;
+mod start;
 mod state;
 mod step;
 mod strike;
@@ -183,6 +185,8 @@ enum Due {
     Ready(u16),
     Item(u32),
     ItemEnd(u32),
+    /// A look at a cluster that warms up, with the number of earlier ones that have found it ready.
+    WarmUp(u32),
     Heal,
     Demand,
 }
@@ -225,6 +229,8 @@ struct Host {
     stalled: Vec<Request>,
     /// The number of failed requests in this incarnation.
     failed_requests: u32,
+    /// The number of times in a row that the process has stopped itself soon after its boot.
+    quick_exits: u32,
     /// The additional time for each call.
     slowed_by_ns: u64,
     /// The faults that its disk has suffered.
@@ -406,6 +412,7 @@ impl dyn Shell {
             Due::Boot(slot) => self.start(slot as Slot),
             Due::Item(index) => self.item_due(index as usize),
             Due::ItemEnd(index) => self.item_ends(index as usize),
+            Due::WarmUp(unanswered) => self.warm_up(unanswered),
             Due::Heal => self.heal(),
             Due::Demand => self.demand(),
             Due::Arrive(_) | Due::Ready(_) => unreachable!("the world fires the frequent events itself"),

@@ -11,7 +11,7 @@ use crate::engine::process::{Effect, Process, Stop};
 use crate::engine::system::Types;
 use crate::engine::tickets::Ticket;
 use crate::event::Event;
-use crate::judge::property::{Checks, Evaluated, Finding, Recovery};
+use crate::judge::property::{Checks, Evaluated, Finding, Recovery, WarmUp};
 use crate::judge::survival::{Damage, Permission, Recoverable, Strike, Survival};
 use crate::vocabulary::{DiskError, Fact, NodeId, Request, Time};
 
@@ -57,6 +57,7 @@ pub(crate) trait Shell {
     fn judge(&mut self, slot: Slot, event: PlainEvent<'_>);
 
     // Those of `Checks`.
+    fn readiness(&self) -> WarmUp;
     fn met(&self) -> bool;
     fn bounds(&self, bounds: &mut Vec<Duration>);
     fn find_overdue(&self, since_heal: Duration, found: &mut Vec<Finding>);
@@ -196,6 +197,10 @@ impl<S: Types> Shell for World<S> {
             _ => unreachable!("no other event of the engine concerns checkers"),
         };
         World::judge(self, slot, &event);
+    }
+
+    fn readiness(&self) -> WarmUp {
+        self.checks.readiness()
     }
 
     fn met(&self) -> bool {

@@ -5,15 +5,15 @@ use std::mem::ManuallyDrop;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::aim::{Aims, Counting};
+use super::aim::Aims;
 use super::disk::DiskChances;
 use super::strike::ItemState;
 use super::{Due, Host, Input, Pending, Phase, PlainEvent, Queued, Slot, State, Stuck, Tuning, Waiting, Which};
-use crate::case::action::{Aim, Cue};
-use crate::case::fault::{Fault, FaultKind, FaultKinds, Harm};
+use crate::case::fault::{FaultKind, FaultKinds, Harm};
 use crate::case::knobs::{ENGINE_KNOBS, Knobs};
-use crate::case::plan::{ItemOutcome, When};
+use crate::case::plan::ItemOutcome;
 use crate::case::spec::{FINISH_NS, Spec};
+use crate::case::style::WARM_UP_NS;
 use crate::case::{Case, CaseError};
 use crate::engine::by_name::ByName;
 use crate::engine::clock::Clock;
@@ -25,8 +25,9 @@ use crate::engine::outcome::Fates;
 use crate::engine::process::{Cluster, HostState, Load};
 use crate::engine::queue::Queue;
 use crate::event::Event;
+use crate::judge::labels::{LONGEST_OUTAGE_NS, RESTARTS};
 use crate::judge::survival::{Damage, NodeDamage, Service};
-use crate::vocabulary::{Chance, Mixer, NodeId, OperationId, Status, Time, map_of};
+use crate::vocabulary::{Chance, Mixer, NodeId, OperationId, Status, Time, map_of, nanos};
 
 impl State {
     pub(super) fn new(spec: &Spec, case: &Case, has_streams: bool) -> Result<State, CaseError> {
@@ -52,7 +53,8 @@ impl State {
                 nodes: case.nodes.clone(),
                 clients,
                 knobs: case.knobs.iter().map(|(name, value)| (name.clone(), *value)).collect(),
-                heal_at: case.plan.heal.at_ns,
+                origin: None,
+                heal_at: Time::MAX,
             }),
             tuning: Tuning { service_ns, sync_ns },
             disk_chances: DiskChances {
@@ -99,6 +101,23 @@ impl State {
     /// The sums of [`Io::count`](crate::Io::count), for each process.
     pub(crate) fn counted(&self) -> impl Iterator<Item = (&'static str, u64)> + '_ {
         self.hosts.iter().flat_map(|host| &host.state.counts).map(|(label, times)| (*label, *times))
+    }
+
+    /// Adds the length of the warm-up, and what a hosted program has gone through.
+    pub(crate) fn add_measures(&self, measures: &mut BTreeMap<&'static str, u64>) {
+        let origin = self.cluster.origin.unwrap_or(self.now());
+        if origin > Time::ZERO {
+            measures.insert(WARM_UP_NS, origin.as_nanos());
+        }
+        if self.faults.plans.is_some() {
+            let mut strikes = self.items.iter().map(|item| match item.outcome {
+                ItemOutcome::Fired(time) if !item.spares_process => Some(Time::from_duration(time - origin)),
+                _ => None,
+            });
+            let nodes = self.hosts[..self.cluster.nodes.len()].iter();
+            measures.insert(LONGEST_OUTAGE_NS, nanos(self.case.plan.longest_outage(&mut strikes)));
+            measures.insert(RESTARTS, nodes.map(|host| u64::from(host.state.incarnation.saturating_sub(1))).sum());
+        }
     }
 
     pub(crate) fn disk_requests(&self) -> u64 {
@@ -216,7 +235,7 @@ impl State {
     pub(crate) fn finish_by(&self) -> Option<Time> {
         let waits = self.phase == Phase::Over && self.stuck.is_none();
         let bound_ns = self.case.knobs.get(FINISH_NS).filter(|bound_ns| waits && **bound_ns > 0)?;
-        Some(self.cluster.heal_at.plus_nanos(*bound_ns))
+        Some(self.cluster.heal_at.plus_nanos(*bound_ns) + self.case.backoff_allowance())
     }
 
     /// Whether the run should not wait for its clients any longer. It has passed, so their work must not make it fail by its length.
@@ -307,46 +326,6 @@ impl State {
             Phase::Safety | Phase::Healing | Phase::Over => None,
         }
     }
-
-    /// Schedules the boots, the first sessions, the timed items and the heal.
-    fn schedule_start(&mut self) {
-        for slot in 0..self.hosts.len() {
-            self.schedule(Time::ZERO, Due::Boot(slot as u16));
-        }
-        if let Some(begins) = self.network.first_sessions_at() {
-            for one in 0..self.hosts.len() {
-                for other in one + 1..self.hosts.len() {
-                    self.schedule(begins, Due::SessionBegins(one as u16, other as u16));
-                }
-            }
-        }
-        let case = Arc::clone(&self.case);
-        for (index, item) in case.plan.items.iter().enumerate() {
-            match (&item.when, item.aim()) {
-                (_, Aim::Message { from, to, tag, occurrence }) => {
-                    if let (Some(from), Some(to), Fault::Message(fate)) = (self.slot(from), self.slot(to), item.fault) {
-                        self.network.plan((from, to), tag.0, occurrence, index, fate);
-                    }
-                }
-                (When::At { at_ns }, _) => self.schedule(*at_ns, Due::Item(index as u32)),
-                (When::On { fact, node, from_ns, nth, point }, _) => match item.cue() {
-                    Cue::Request(moment) => {
-                        let slot = node.and_then(|node| self.slot(node));
-                        self.aims.add(Counting {
-                            item: index,
-                            moment,
-                            slot,
-                            from: *from_ns,
-                            left: *nth,
-                            point: *point,
-                        });
-                    }
-                    _ => self.armed.entry(fact.clone()).add(index, *from_ns),
-                },
-            }
-        }
-        self.schedule(case.plan.heal.at_ns, Due::Heal);
-    }
 }
 
 /// Finds an id in a sorted list. Most lists have no gaps, so it first tries the position of the id's number.
@@ -414,6 +393,7 @@ impl Host {
             withheld: Vec::new(),
             stalled: Vec::new(),
             failed_requests: 0,
+            quick_exits: 0,
             slowed_by_ns: 0,
             suffered: FaultKinds::default(),
             status: None,

@@ -31,11 +31,20 @@ pub(super) struct ItemState {
     pub(super) struck: Vec<(Slot, u32)>,
     /// The cut or clogged links.
     pub(super) links: Vec<Route>,
+    /// Whether a stop has ended only a child, so that there is no outage.
+    pub(super) spares_process: bool,
 }
 
 impl Default for ItemState {
     fn default() -> ItemState {
-        ItemState { outcome: ItemOutcome::Never, seen: 0, subject: None, struck: Vec::new(), links: Vec::new() }
+        ItemState {
+            outcome: ItemOutcome::Never,
+            seen: 0,
+            subject: None,
+            struck: Vec::new(),
+            links: Vec::new(),
+            spares_process: false,
+        }
     }
 }
 
@@ -112,18 +121,19 @@ impl State {
 
     /// Disarms the items triggered by a fact with this label. Returns each with its point.
     fn set_off(&mut self, label: &str, slot: Slot) -> Vec<(usize, Point)> {
-        let (id, now) = (self.id(slot), self.now());
+        let origin_ns = self.cluster.origin.map_or(0, Time::as_nanos);
+        let (id, plan_time) = (self.id(slot), Time::from_nanos(self.now().as_nanos() - origin_ns));
         let mut set_off = Vec::new();
         let Some(armed) = self.armed.get_mut(label) else { return set_off };
         armed.from = Time::MAX;
         armed.items.retain(|index| {
             let (item, state) = (&self.case.plan.items[*index], &mut self.items[*index]);
-            let point = due(item, id, now, &mut state.seen);
+            let point = due(item, id, plan_time, &mut state.seen);
             if let Some(point) = point {
                 state.subject = Some(slot);
                 set_off.push((*index, point));
             } else if let When::On { from_ns, .. } = item.when {
-                armed.from = armed.from.min(from_ns);
+                armed.from = armed.from.min(from_ns.plus_nanos(origin_ns));
             }
             point.is_none()
         });

@@ -101,17 +101,19 @@ impl dyn Shell {
             }
             Recoverable::Yes => {
                 let violation = self.observer.violation_of(Class::Liveness, finding);
-                self.observer.fail(violation);
-                if self.observer.is_tracing() {
-                    self.note_threads();
-                }
+                self.fail_with_threads(violation);
             }
             Recoverable::No(reason) => self.stuck = Some(Stuck::Unrecoverable(reason)),
             Recoverable::Unknown => self.stuck = Some(Stuck::Unknown(finding.flaw.explanation)),
         }
     }
 
-    fn note_threads(&mut self) {
+    /// Fails a run without progress. Its trace tells what each thread waits for.
+    pub(super) fn fail_with_threads(&mut self, violation: Violation) {
+        self.observer.fail(violation);
+        if !self.observer.is_tracing() {
+            return;
+        }
         for slot in 0..self.hosts.len() {
             for line in self.threads(slot) {
                 self.note(slot, &Event::Note { text: format!("{THREAD_NOTE}{line}") });

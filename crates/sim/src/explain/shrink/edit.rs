@@ -152,7 +152,12 @@ impl Best {
 
     /// Returns whether the case fails before its heal, or nothing before its first run.
     pub(super) fn fails_before_heal(&self) -> Option<bool> {
-        self.outcome.as_ref().map(|outcome| outcome.time < self.case.plan.heal.at_ns)
+        self.failed_at().map(|time| time < self.case.plan.heal.at_ns)
+    }
+
+    /// Returns the time of the failure. Like those of strikes, it counts from the origin of the plan.
+    pub(super) fn failed_at(&self) -> Option<Time> {
+        self.outcome.as_ref().map(|outcome| outcome.plan_time(outcome.time))
     }
 
     /// Returns the number of switches between threads.
@@ -162,9 +167,11 @@ impl Best {
 
     /// Returns the times of all strikes.
     pub(super) fn strikes(&self) -> impl Iterator<Item = Time> {
-        self.outcome.iter().flat_map(|outcome| &outcome.items).filter_map(|item| match item {
-            ItemOutcome::Fired(time) => Some(*time),
-            ItemOutcome::Withheld(_) | ItemOutcome::Never => None,
+        self.outcome.iter().flat_map(|outcome| {
+            outcome.items.iter().filter_map(|item| match item {
+                ItemOutcome::Fired(time) => Some(outcome.plan_time(*time)),
+                ItemOutcome::Withheld(_) | ItemOutcome::Never => None,
+            })
         })
     }
 
@@ -177,7 +184,7 @@ impl Best {
         let outcome = self.outcome.as_ref()?;
         let index = self.case.plan.items.iter().position(|item| item.id == id)?;
         match outcome.items[index] {
-            ItemOutcome::Fired(time) => Some((time, outcome.subjects[index])),
+            ItemOutcome::Fired(time) => Some((outcome.plan_time(time), outcome.subjects[index])),
             ItemOutcome::Withheld(_) | ItemOutcome::Never => None,
         }
     }
@@ -196,6 +203,9 @@ impl Edit {
                 let first = case.plan.items.iter().filter_map(|item| Some(best.struck(item.id)?.0)).min();
                 let by_ns = first.map_or(0, |first| first.as_nanos().saturating_sub(*nanos));
                 case.plan.items.iter_mut().for_each(|item| advance(item, by_ns));
+                if case.warm_up().is_some() {
+                    advance_scheduled(case, by_ns);
+                }
             }
             Edit::Cut(nanos) if is_simpler(*nanos, case.plan.heal.at_ns.as_nanos()) => {
                 case.plan.heal.at_ns = Time::from_nanos(*nanos);
@@ -303,6 +313,21 @@ fn advance(item: &mut Item, by_ns: u64) {
     *time = Time::from_nanos(time.as_nanos().saturating_sub(by_ns));
 }
 
+/// Moves the heal and the operations of a case with a warm-up, which are planned around its faults. Those that would come before the
+/// origin go.
+fn advance_scheduled(case: &mut Case, by_ns: u64) {
+    let advanced = |time: Time| Time::from_nanos(time.as_nanos().saturating_sub(by_ns));
+    case.plan.heal.at_ns = advanced(case.plan.heal.at_ns);
+    for load in &mut case.workload.clients {
+        for (ordinal, start) in mem::take(&mut load.starts_ns) {
+            match start.as_nanos() < by_ns {
+                true => omit(load, ordinal),
+                false => _ = load.starts_ns.insert(ordinal, advanced(start)),
+            }
+        }
+    }
+}
+
 fn begin_later(case: &mut Case, best: &Best) {
     let Some(behind) = case.knobs.get_mut(VERSIONS_BEHIND).filter(|behind| **behind > 0) else { return };
     *behind -= 1;
@@ -383,7 +408,11 @@ fn omit(load: &mut ClientLoad, ordinal: u32) {
 
 /// Removes the operations behind the last one that started.
 fn drop_unstarted(load: &mut ClientLoad, best: &Best) {
-    let started = (0..load.operations).rev().find(|ordinal| best.start(load.id, *ordinal).is_some());
+    // The client of a scenario file takes all operations at its boot, and then waits for their times.
+    let end = best.failed_at().filter(|_| best.case.warm_up().is_some()).unwrap_or(Time::MAX);
+    let was_due = |ordinal: &u32| load.starts_ns.get(ordinal).is_none_or(|start| *start <= end);
+    let started =
+        (0..load.operations).rev().find(|ordinal| best.start(load.id, *ordinal).is_some() && was_due(ordinal));
     cut_off(load, started.map_or(0, |last| last + 1));
 }
 
@@ -421,7 +450,7 @@ fn state_latencies(case: &mut Case, best: &Best) {
     let usual_ns = case.network.latency_max_ns;
     // Planned fates have no effect after the heal. So the heal must come after the violation, which may happen long
     // after it if no fault is needed.
-    let showed = best.outcome.as_ref().map_or(Time::ZERO, |outcome| outcome.time);
+    let showed = best.failed_at().unwrap_or(Time::ZERO);
     case.plan.heal.at_ns = case.plan.heal.at_ns.max(Time::from_nanos(rounded_up(showed.as_nanos(), 1)));
     let is_usual = |fate: Fate| fate == Fate::Deliver { latency_ns: usual_ns };
     add_fates(case, best.fates().flat_map(|fates| &fates.carried).filter(|(_, fate)| !is_usual(*fate)));

@@ -14,6 +14,7 @@ use crate::case::moment::Moment;
 use crate::case::plan::{Item, Point, When};
 use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{FINISH_NS, Spec};
+use crate::case::style::{PLAN_STYLE, WARM_UP_NS};
 use crate::case::upgrades::VERSIONS_BEHIND;
 use crate::case::{Case, ClientLoad, Network};
 use crate::vocabulary::{NodeId, PPM, Time};
@@ -172,7 +173,7 @@ pub(super) fn stated_latencies(case: &Case) -> impl Iterator<Item = &Item> {
 /// after the heal.
 fn idle(best: &Best) -> Vec<Edit> {
     let end = match best.fails_before_heal() {
-        Some(true) => best.outcome.as_ref().map(|outcome| outcome.time),
+        Some(true) => best.failed_at(),
         _ => best.strikes().max(),
     };
     let heal = end.map(|end| Edit::Cut(rounded_up(end.as_nanos(), 1)));
@@ -383,7 +384,9 @@ fn knobs(case: &Case, spec: &Spec) -> Vec<Edit> {
     // After the fix of the bug, the case must still wait for the last reads of its clients. A choice is only on or off.
     // No crash model, schedule or version is simpler than another.
     let fixed = [FINISH_NS, CRASH_MODEL, THREAD_SCHEDULE, DROPPED_SWITCHES, VERSIONS_BEHIND];
-    let is_fixed = |name: &str| fixed.contains(&name) || is_choice(name) || is_fingerprint(name);
+    let is_fixed = |name: &str| {
+        fixed.contains(&name) || [PLAN_STYLE, WARM_UP_NS].contains(&name) || is_choice(name) || is_fingerprint(name)
+    };
     case.knobs.iter().filter(|knob| !is_fault_free(knob) && !is_fixed(knob.0)).flat_map(edits).collect()
 }
 

@@ -50,6 +50,7 @@ impl dyn Shell {
         match fault {
             Fault::Crash | Fault::PowerLoss => self.crash(slot),
             Fault::Stop if may_spare && self.chooses(KILL_CHILD_PPM, item, slot) => {
+                self.items[item].spares_process = true;
                 self.schedule_after(0, Due::KillChild(slot as u16));
             }
             Fault::Stop if is_running && self.chooses(SIGTERM_PPM, item, slot) => self.terminate(slot, item),

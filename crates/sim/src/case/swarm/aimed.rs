@@ -101,6 +101,12 @@ impl<'a> Series<'a> {
         self.items
     }
 
+    /// Draws a moment in the first commit of a node from this time on.
+    pub(super) fn next_commit(mut self, node: NodeId, from_ns: Time) -> When {
+        let moment = [Moment::Sync, Moment::Sync, Moment::Write][self.stream.below(3) as usize];
+        When::On { fact: moment.label().into(), node: Some(node), from_ns, nth: 1, point: self.point(moment) }
+    }
+
     fn trigger(&mut self, moment: Moment) -> Trigger {
         let node = self.setting.nodes[self.stream.below(self.setting.nodes.len() as u64) as usize];
         // A commit has several writes, and few commits have a rename.

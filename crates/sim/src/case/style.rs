@@ -1,0 +1,135 @@
+//! The styles of plans, and a scenario's choice among them.
+
+use std::fmt;
+use std::time::Duration;
+
+use crate::case::stream::Stream;
+
+/// The knob with the [`PlanStyle`] of a case. A case of any scenario may have it.
+pub(crate) const PLAN_STYLE: &str = "sim.plan_style";
+
+/// The knob that lets the faults wait until the cluster is ready, for at most this many nanoseconds. The times of the plan then count
+/// from that moment, which an outcome has under the same name. A case of any scenario may have it.
+pub(crate) const WARM_UP_NS: &str = "sim.warm_up_ns";
+
+/// The kind of plan that a seed has drawn.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum PlanStyle {
+    /// Many short faults, from the first boot on.
+    Cold,
+    /// Many short faults, always with crashes. In a scenario file they follow a warm-up.
+    Storm,
+    /// A few long faults, with time to recover between them. In a scenario file they follow a warm-up.
+    Long,
+}
+
+impl PlanStyle {
+    const ALL: [PlanStyle; 3] = [PlanStyle::Cold, PlanStyle::Storm, PlanStyle::Long];
+
+    pub(crate) const fn to_knob(self) -> u64 {
+        self as u64 + 1
+    }
+
+    pub(crate) fn from_knob(value: u64) -> Option<PlanStyle> {
+        PlanStyle::ALL.into_iter().find(|style| style.to_knob() == value)
+    }
+}
+
+/// Its name in a scenario file.
+impl fmt::Display for PlanStyle {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            PlanStyle::Cold => "cold",
+            PlanStyle::Storm => "storm",
+            PlanStyle::Long => "long",
+        })
+    }
+}
+
+/// The plans of a hosted program's fresh seeds. By default the styles `Cold` and `Long` have the weights 3 and 1.
+///
+/// ```
+/// # use sim::{PlanStyle, Plans};
+/// let mostly_long = Plans::weighted([(PlanStyle::Long, 4), (PlanStyle::Cold, 1)]).max_restarts(10);
+/// ```
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[must_use]
+pub struct Plans {
+    weights: [u32; PlanStyle::ALL.len()],
+    pub(super) restarts_max: Option<u32>,
+    pub(super) longest_timeout: Option<Duration>,
+    pub(super) warm_up: Option<Duration>,
+    pub(super) pauses_clients: bool,
+    pub(super) is_open_ended: bool,
+}
+
+impl Default for Plans {
+    fn default() -> Plans {
+        Plans::weighted([(PlanStyle::Cold, 3), (PlanStyle::Long, 1)])
+    }
+}
+
+impl Plans {
+    /// Each seed has the run that it had at commit 42ff58bf: many short faults, from the first boot on.
+    pub fn classic() -> Plans {
+        Plans {
+            weights: [0; PlanStyle::ALL.len()],
+            restarts_max: None,
+            longest_timeout: None,
+            warm_up: None,
+            pauses_clients: false,
+            is_open_ended: false,
+        }
+    }
+
+    /// Each seed draws one of these styles, in proportion to their weights.
+    ///
+    /// # Panics
+    /// Panics unless some weight is above 0.
+    #[track_caller]
+    pub fn weighted(styles: impl IntoIterator<Item = (PlanStyle, u32)>) -> Plans {
+        let mut plans = Plans::classic();
+        styles.into_iter().for_each(|(style, weight)| plans.weights[style as usize] = weight);
+        assert!(!plans.is_classic(), "expected a style with a weight above 0");
+        plans
+    }
+
+    /// Limits the planned crashes and stops of a seed, counted for each node that they strike. Upgrades do not count.
+    pub fn max_restarts(self, count: u32) -> Plans {
+        Plans { restarts_max: Some(count), ..self }
+    }
+
+    /// Names the longest timeout of the system, so that most long faults exceed it. Without it, each seed makes a guess.
+    pub fn longest_timeout(self, timeout: Duration) -> Plans {
+        Plans { longest_timeout: Some(timeout), ..self }
+    }
+
+    /// Lets the faults wait for [`Checks::readiness`](crate::Checks::readiness), within this bound.
+    #[doc(hidden)] // Only the clients of a scenario file can follow a heal that moves.
+    pub fn with_warm_up(self, bound: Duration) -> Plans {
+        Plans { warm_up: Some(bound), ..self }
+    }
+
+    /// Sets whether long pauses also strike clients.
+    #[doc(hidden)] // Scenario files set it.
+    pub fn with_client_pauses(self, pauses_clients: bool) -> Plans {
+        Plans { pauses_clients, ..self }
+    }
+
+    /// Sets whether long faults get the time that they need, in place of the scenario's safety phase.
+    #[doc(hidden)] // Scenario files set it.
+    pub fn with_open_end(self, is_open_ended: bool) -> Plans {
+        Plans { is_open_ended, ..self }
+    }
+
+    /// Whether the seeds are [classic](Self::classic).
+    pub fn is_classic(&self) -> bool {
+        self.weights.iter().all(|weight| *weight == 0)
+    }
+
+    /// Draws the style of a seed. A classic seed has none.
+    pub(super) fn style(&self, stream: &mut Stream) -> Option<PlanStyle> {
+        stream.weighted(&PlanStyle::ALL, |style| self.weights[style as usize].into())
+    }
+}

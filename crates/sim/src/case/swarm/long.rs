@@ -1,0 +1,138 @@
+//! Plans with a few long faults. Their kinds and targets follow the nemeses of Jepsen.
+
+use std::ops::{Range, RangeInclusive};
+
+use super::Draw;
+use super::aimed::{Series, Setting};
+use super::targets::{bridge, link, members, rack, ring, split};
+use super::timeline::Timeline;
+use crate::case::action::Action;
+use crate::case::fault::{Fault, FaultKind, Harm};
+use crate::case::ids;
+use crate::case::plan::{Item, Target, When};
+use crate::case::spec::{Expansion, Spec};
+use crate::case::stream::Stream;
+use crate::vocabulary::{NodeId, PPM, Time};
+
+/// The duration of a fault that is no outage. A minute with a stopped clock would break each correct lease.
+const MINOR_NS: RangeInclusive<u64> = 10_000_000..=1_000_000_000;
+
+impl Draw<'_> {
+    pub(super) fn long_faults(&self, nodes: &[NodeId], clients: &[NodeId], timeline: &Timeline) -> Vec<Item> {
+        // A disabled kind is drawn and then removed, so that the other items stay as they are.
+        let unrestricted = Expansion::default();
+        let (swarm, all) =
+            (Draw::new(self.spec, self.seed, &unrestricted, nodes.len()), planned_kinds(self.spec, nodes.len()));
+        let swarm = Draw { style: self.style, ..swarm };
+        let mut kinds: Vec<FaultKind> = all.clone().filter(|kind| swarm.stream_if_on(*kind).is_some()).collect();
+        if kinds.iter().all(|kind| weight(*kind) == 0) {
+            kinds = all.collect();
+        }
+        let mut items = Vec::new();
+        for (first_id, period_ns) in ids::blocks(ids::SINGLE).zip(timeline.rounds_ns.iter().cloned()) {
+            let round = Round {
+                setting: self.setting(nodes, timeline.heal_ns),
+                clients,
+                pauses_clients: self.plans.pauses_clients,
+                has_blackouts: self.spec.allows(FaultKind::PowerLoss, self.expansion),
+                period_ns,
+                stream: self.stream("long", &first_id.to_string()),
+            };
+            items.extend(
+                (first_id..first_id + ids::BLOCK).zip(round.items(&kinds)).map(|(id, item)| Item { id, ..item }),
+            );
+        }
+        items.retain(|item| item.fault.kind().is_some_and(|kind| self.spec.allows(kind, self.expansion)));
+        items
+    }
+}
+
+/// Whether a scenario has any kind of fault that can be long.
+pub(super) fn is_possible(spec: &Spec, node_count: usize) -> bool {
+    planned_kinds(spec, node_count).any(|kind| weight(kind) > 0)
+}
+
+/// Returns the kinds that a scenario can plan for this number of nodes.
+fn planned_kinds(spec: &Spec, node_count: usize) -> impl Iterator<Item = FaultKind> + Clone {
+    FaultKind::PLANNED.into_iter().filter(move |kind| spec.can_strike(*kind, node_count, &Expansion::default()))
+}
+
+/// Returns how often a kind is the long fault of a round, or 0 if it only accompanies one.
+fn weight(kind: FaultKind) -> u64 {
+    match kind {
+        FaultKind::Partition | FaultKind::Crash | FaultKind::Pause => 4,
+        FaultKind::Stop | FaultKind::PartialPartition => 2,
+        _ => kind.is_outage().into(),
+    }
+}
+
+/// One long fault, sometimes with a minor one beside it.
+struct Round<'a> {
+    setting: Setting<'a>,
+    clients: &'a [NodeId],
+    pauses_clients: bool,
+    /// Whether all machines may crash at once.
+    has_blackouts: bool,
+    period_ns: Range<u64>,
+    stream: Stream,
+}
+
+impl Round<'_> {
+    /// Draws the items, which have no ids yet.
+    fn items(mut self, kinds: &[FaultKind]) -> Vec<Item> {
+        let minor = self.stream.weighted(kinds, |kind| (weight(kind) == 0).into());
+        let minor = minor.filter(|_| self.stream.chance(PPM / 3)).map(|kind| self.minor(kind));
+        let long = self.stream.weighted(kinds, weight).map(|kind| self.long(kind));
+        long.into_iter().flatten().chain(minor).collect()
+    }
+
+    fn long(mut self, kind: FaultKind) -> Vec<Item> {
+        let (fault, targets) = (self.fault(kind), self.targets(kind));
+        let (at_ns, lasts_ns) = (Time::from_nanos(self.period_ns.start), self.period_ns.end - self.period_ns.start);
+        // A crash at a random time seldom finds anything unsynced.
+        let is_aimed = matches!(kind.harm(), Harm::Reboot | Harm::Restart) && self.stream.chance(PPM / 2);
+        let when = match targets[..] {
+            [Target::Node(node)] if is_aimed => Series::new(self.setting, self.stream).next_commit(node, at_ns),
+            _ => When::At { at_ns },
+        };
+        targets.into_iter().map(|target| Action::Inject(fault).item(when.clone(), target, Some(lasts_ns))).collect()
+    }
+
+    fn minor(&mut self, kind: FaultKind) -> Item {
+        let at_ns = Time::from_nanos(self.stream.between(&(self.period_ns.start..=self.period_ns.end)));
+        let (fault, target) = (self.fault(kind), self.targets(kind).remove(0));
+        Action::Inject(fault).item(When::At { at_ns }, target, fault.lasts().then(|| self.stream.octaves(&MINOR_NS)))
+    }
+
+    fn fault(&mut self, kind: FaultKind) -> Fault {
+        Fault::drawn(kind, &mut self.stream).expect("a round has only planned kinds")
+    }
+
+    /// Draws the target of each item.
+    fn targets(&mut self, kind: FaultKind) -> Vec<Target> {
+        let (stream, nodes, clients) = (&mut self.stream, self.setting.nodes, self.clients);
+        // With an item for each node, the survival budget and the shrinker can spare some of them.
+        let each = |ids: Vec<NodeId>| ids.into_iter().map(Target::Node).collect();
+        match kind {
+            FaultKind::Partition | FaultKind::OneWayPartition => vec![split(stream, nodes, clients)],
+            FaultKind::PartialPartition if nodes.len() > 3 && stream.chance(PPM / 2) => ring(stream, nodes),
+            FaultKind::PartialPartition => vec![bridge(stream, nodes, clients)],
+            FaultKind::PowerLoss => vec![rack(stream, nodes)],
+            FaultKind::SessionReset => vec![link(stream, nodes, clients)],
+            FaultKind::Pause if self.pauses_clients && !clients.is_empty() && stream.chance(PPM / 3) => {
+                each(members(stream, clients, 1))
+            }
+            FaultKind::Crash | FaultKind::Stop | FaultKind::Pause => {
+                let all = nodes.len();
+                let count = [1, 1, 1, (all - 1) / 2, all / 2 + 1, all][stream.below(6) as usize].max(1);
+                match kind == FaultKind::Crash && count == all && all > 1 {
+                    // A budget recognises a blackout only as one item.
+                    true if self.has_blackouts => vec![Target::Nodes(nodes.to_vec())],
+                    true => each(members(stream, nodes, all - 1)),
+                    false => each(members(stream, nodes, count)),
+                }
+            }
+            _ => each(members(stream, nodes, 1)),
+        }
+    }
+}

@@ -1,0 +1,306 @@
+//! The expansion of a seed to a case: its faults, their rates, and all other settings.
+//!
+//! Each fault kind can be off or have any rate, because a fault that is always on hides the behaviour without it. Each
+//! drawn value has its own random stream.
+//!
+//! | module | draws |
+//! |---|---|
+//! | here | the processes, the knobs, the faults by chance, and the style of the plan |
+//! | `short`, `bursts` | many short faults, and their rhythm |
+//! | `long`, `timeline` | a few long faults, and their times |
+//! | `aimed` | faults that wait for a disk request |
+//! | `targets` | the struck nodes, and the shapes of partitions |
+
+mod aimed;
+mod bursts;
+mod long;
+mod short;
+mod targets;
+mod timeline;
+
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use self::aimed::Setting;
+use self::timeline::Timeline;
+use crate::case::fault::{Family, FaultKind};
+use crate::case::knobs::{ENGINE_KNOBS, is_choice};
+use crate::case::outage::limit_restarts;
+use crate::case::plan::{Heal, Item, Plan};
+use crate::case::schedule::{THREAD_SCHEDULE, ThreadSchedule};
+use crate::case::spec::{Expansion, Knob, Scale, Spec};
+use crate::case::stream::Stream;
+use crate::case::style::{PLAN_STYLE, PlanStyle, Plans, WARM_UP_NS};
+use crate::case::upgrades::{self, VERSIONS_BEHIND};
+use crate::case::{Case, ClientLoad, Disks, Network, Workload};
+use crate::vocabulary::{Channel, NodeId, PPM, Salts, Seed, Time, map_of, nanos};
+
+/// The share of seeds without a given fault kind.
+const OFF_PPM: u32 = 300_000;
+/// The share of seeds without a given choice of the operating system.
+const CHOICE_OFF_PPM: u32 = PPM / 3;
+
+/// The share of seeds whose clients draw the order of magnitude of their workload. Many clients then finish before the heal. An
+/// idle cluster shows bugs that new writes would hide.
+const WORKLOAD_BY_MAGNITUDE_PPM: u32 = 250_000;
+
+/// The share of seeds with slow links, among those with both fault kinds for it.
+const SLOW_LINKS_PPM: u32 = 200_000;
+
+/// The share of seeds with faults of links and clocks, among those with a single node. Without peers, such faults mostly keep the
+/// clients away, and a crash then finds nothing to lose.
+const LONE_NODE_IN_FULL_SWARM_PPM: u32 = 250_000;
+
+/// The share of seeds with random faults of messages and syncs, among those with long faults. The others let the cluster recover.
+const LONG_WITH_NOISE_PPM: u32 = 250_000;
+
+const MICROSECOND: u64 = 1_000;
+const MILLISECOND: u64 = 1_000_000;
+const SECOND: u64 = 1_000_000_000;
+
+impl Spec {
+    /// Expands a seed to a case.
+    pub fn expand(&self, seed: Seed, expansion: &Expansion) -> Case {
+        let mut case = drawn(self, seed, expansion);
+        if let Some(arrange) = self.arrange {
+            arrange(&mut case);
+            let kinds = self.fault_kinds(expansion);
+            case.plan.items.retain(|item| item.fault.kind().is_none_or(|kind| kinds.contains(&kind)));
+        }
+        if let (groups @ [_, ..], Some(behind)) = (self.versions(expansion), case.knobs.get(VERSIONS_BEHIND)) {
+            let (stream, safety_ns) = (Stream::new(seed, "upgrades", "steps"), case.plan.heal.at_ns.as_nanos());
+            let at = case.plan.items.partition_point(|item| item.id < Plan::ARRANGED_IDS);
+            case.plan.items.splice(at..at, upgrades::items(groups, stream, &case.nodes, *behind, safety_ns));
+        }
+        case
+    }
+}
+
+impl Spec {
+    /// Draws the planned faults of another seed for the processes of a case, until its heal.
+    pub fn redraw(&self, case: &Case, seed: Seed) -> Vec<Item> {
+        let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
+        let expansion = Expansion::default();
+        let mut draw = Draw::new(self, seed, &expansion, case.nodes.len());
+        (draw.style, draw.plans.is_open_ended) = (case.plan_style(), false);
+        draw.plan(&case.nodes, &clients, case.plan.heal.at_ns.as_nanos()).items
+    }
+}
+
+fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion) -> Case {
+    let nodes = members(seed, "nodes", &spec.nodes, NodeId::node);
+    let clients = members(seed, "clients", &spec.clients, NodeId::client);
+    let draw = Draw::new(spec, seed, expansion, nodes.len());
+    let safety_ns = draw.stream("phase", "safety").between(&nanos_range(&spec.safety));
+    Case {
+        scenario: spec.name.clone(),
+        seed,
+        salts: Salts::new(),
+        knobs: map_of(
+            spec.knobs.iter().map(|knob| draw.knob(knob)).chain(draw.engine_knobs()).chain(draw.style_knobs()),
+        ),
+        network: draw.network(),
+        disks: draw.disks(),
+        workload: Workload { clients: clients.iter().map(|id| draw.load(*id)).collect() },
+        plan: draw.plan(&nodes, &clients, safety_ns),
+        nodes,
+        unbounded: false,
+        ignored_properties: BTreeSet::new(),
+    }
+}
+
+fn members(seed: Seed, entity: &str, count: &RangeInclusive<u16>, name: fn(u16) -> NodeId) -> Vec<NodeId> {
+    let range = u64::from(*count.start())..=u64::from(*count.end());
+    let count = Stream::new(seed, "topology", entity).between(&range) as u16;
+    (1..=count).map(name).collect()
+}
+
+struct Draw<'a> {
+    spec: &'a Spec,
+    seed: Seed,
+    expansion: &'a Expansion,
+    /// Whether this seed has only faults of processes and disks.
+    is_local: bool,
+    plans: Plans,
+    style: Option<PlanStyle>,
+}
+
+impl<'a> Draw<'a> {
+    fn new(spec: &'a Spec, seed: Seed, expansion: &'a Expansion, node_count: usize) -> Draw<'a> {
+        let has_local =
+            || FaultKind::PLANNED.into_iter().any(|kind| is_local(kind) && spec.can_strike(kind, 1, expansion));
+        let is_local = node_count == 1
+            && spec.faults.has_lone_restarts
+            && has_local()
+            && !Stream::new(seed, "swarm", "lone").chance(LONE_NODE_IN_FULL_SWARM_PPM);
+        let has_long = || long::is_possible(spec, node_count);
+        let style = spec.faults.plans.and_then(|plans| plans.style(&mut Stream::new(seed, "swarm", "style")));
+        let style = style.map(|style| if style == PlanStyle::Long && !has_long() { PlanStyle::Storm } else { style });
+        Draw { spec, seed, expansion, is_local, plans: spec.faults.plans.unwrap_or(Plans::classic()), style }
+    }
+
+    fn stream(&self, domain: &str, entity: &str) -> Stream {
+        Stream::new(self.seed, domain, entity)
+    }
+
+    fn knob(&self, knob: &Knob) -> (String, u64) {
+        let mut stream = self.stream("knob", &knob.name);
+        let may_be_off = is_choice(&knob.name) && *knob.values.start() == 0 && *knob.values.end() > 0;
+        let values = if may_be_off { 1..=*knob.values.end() } else { knob.values.clone() };
+        let value = match knob.scale {
+            _ if may_be_off && stream.chance(CHOICE_OFF_PPM) => 0,
+            _ if knob.name == VERSIONS_BEHIND => upgrades::versions_behind(&mut stream, &values),
+            Scale::Linear => stream.between(&values),
+            Scale::Octaves => stream.octaves(&values),
+        };
+        let starves = knob.name == THREAD_SCHEDULE && value == ThreadSchedule::Starvation.to_knob();
+        let is_excluded = starves && !self.spec.allows(FaultKind::Pause, self.expansion);
+        (knob.name.clone(), if is_excluded { ThreadSchedule::RandomWalk.to_knob() } else { value })
+    }
+
+    fn engine_knobs(&self) -> [(String, u64); ENGINE_KNOBS.len()] {
+        let [service, sync, kept] = ENGINE_KNOBS.map(|knob| knob.name);
+        [
+            (service.into(), self.stream("knob", service).octaves(&(0..=50 * MICROSECOND))),
+            (sync.into(), self.sync_ns()),
+            (kept.into(), self.kept_ppm()),
+        ]
+    }
+
+    fn style_knobs(&self) -> impl Iterator<Item = (String, u64)> {
+        let warm_up = self.plans.warm_up.filter(|_| self.style.is_some_and(|style| style != PlanStyle::Cold));
+        let style = self.style.map(|style| (PLAN_STYLE.into(), style.to_knob()));
+        style.into_iter().chain(warm_up.map(|bound| (WARM_UP_NS.into(), nanos(bound))))
+    }
+
+    fn sync_ns(&self) -> u64 {
+        let [_, sync, _] = ENGINE_KNOBS.map(|knob| knob.name);
+        self.stream("knob", sync).octaves(&(MICROSECOND..=10 * MILLISECOND))
+    }
+
+    /// Draws the chance of an unsynced sector to survive a crash. Most bugs of a disk format need a part of the data to survive.
+    fn kept_ppm(&self) -> u64 {
+        let all = u64::from(PPM);
+        if !self.spec.allows(FaultKind::UnsyncedLoss, self.expansion) {
+            return all;
+        }
+        let mut stream = self.stream("swarm", FaultKind::UnsyncedLoss.name());
+        match (stream.chance(OFF_PPM), stream.chance(PPM / 2)) {
+            (true, true) => all,
+            // A large write then lacks only a few sectors, and may look whole.
+            (true, false) => all - stream.octaves(&(all / 256..=all / 8)),
+            (false, false) if stream.chance(PPM / 7 * 5) => 0,
+            (false, _) => stream.between(&(0..=all)),
+        }
+    }
+
+    fn load(&self, id: NodeId) -> ClientLoad {
+        let range = u64::from(*self.spec.operations.start())..=u64::from(*self.spec.operations.end());
+        // A uniform draw from a wide range almost never gives a small number.
+        let is_wide = range.end() / range.start().max(&1) >= 100;
+        let by_magnitude = is_wide && self.stream("workload", "short").chance(WORKLOAD_BY_MAGNITUDE_PPM);
+        let mut stream = self.stream("workload", &id.to_string());
+        let operations = if by_magnitude { stream.octaves(&range) } else { stream.between(&range) };
+        ClientLoad::new(id, operations as u32)
+    }
+
+    /// Returns the stream of a fault kind, if this seed has the kind.
+    fn stream_if_on(&self, kind: FaultKind) -> Option<Stream> {
+        let mut stream = self.stream("swarm", kind.name());
+        // Slow links are rare already. If they were rarer, campaigns would miss their goal.
+        let is_spared =
+            self.is_local && !is_local(kind) && !matches!(kind, FaultKind::Bandwidth | FaultKind::QueueOverflow);
+        let is_on = match (self.style, !stream.chance(OFF_PPM)) {
+            (Some(PlanStyle::Storm), _) if kind == FaultKind::Crash => true,
+            (Some(PlanStyle::Long), true) if kind.is_by_chance() && kind != FaultKind::TornWrite => {
+                self.stream("long", "noise").chance(LONG_WITH_NOISE_PPM)
+            }
+            (_, is_on) => is_on,
+        };
+        (is_on && !is_spared && self.spec.allows(kind, self.expansion)).then_some(stream)
+    }
+
+    fn network(&self) -> Network {
+        let latency = self.latency();
+        let ppm = |kind: FaultKind, range: RangeInclusive<u64>| {
+            // Of these kinds, only a delay affects streams.
+            let fits = self.spec.channels.contains(&Channel::Datagram) || kind == FaultKind::Delay;
+            self.stream_if_on(kind).filter(|_| fits).map_or(0, |mut stream| stream.octaves(&range) as u32)
+        };
+        let size = |kind: FaultKind, range: RangeInclusive<u64>| self.stream("size", kind.name()).octaves(&range);
+        let (bandwidth_bytes_per_s, queue_max_bytes) = self.bandwidth().unwrap_or_default();
+        Network {
+            loss_ppm: ppm(FaultKind::Loss, 1_000..=200_000),
+            delay_ppm: ppm(FaultKind::Delay, 100..=50_000),
+            delay_mean_ns: size(FaultKind::Delay, 10 * MILLISECOND..=SECOND),
+            duplication_ppm: ppm(FaultKind::Duplication, 1_000..=100_000),
+            duplication_gap_ns: size(FaultKind::Duplication, MILLISECOND..=SECOND),
+            reordering_ppm: ppm(FaultKind::Reordering, 1_000..=200_000),
+            reordering_hold_ns: size(FaultKind::Reordering, MILLISECOND..=100 * MILLISECOND),
+            corruption_ppm: ppm(FaultKind::Corruption, 100..=50_000),
+            bandwidth_bytes_per_s,
+            queue_max_bytes,
+            ..Network::calm(latency)
+        }
+    }
+
+    /// Draws a part of the scenario's range. So a network can be fast or slow, and can reorder messages or not.
+    fn latency(&self) -> RangeInclusive<u64> {
+        let range = nanos_range(&self.spec.latency);
+        let mut stream = self.stream("size", "latency");
+        let max_ns = stream.between(&range);
+        let min_ns = if stream.chance(PPM / 2) { *range.start() } else { stream.between(&(*range.start()..=max_ns)) };
+        min_ns..=max_ns
+    }
+
+    /// Draws bandwidth and queue size of slow links, if this seed has any. Few seeds do, because most messages wait on
+    /// such links. The queue is limited, because a system that sends too much would only cause a message storm.
+    /// Nothing limits the queue of a stream, so a system with streams gets no slow links.
+    fn bandwidth(&self) -> Option<(u64, u64)> {
+        let mut bandwidth = self.stream_if_on(FaultKind::Bandwidth)?;
+        let mut queue = self.stream_if_on(FaultKind::QueueOverflow)?;
+        let is_slow = !self.spec.has_streams() && bandwidth.chance(SLOW_LINKS_PPM);
+        is_slow.then(|| (bandwidth.octaves(&(1_000..=10_000_000)), queue.octaves(&(200..=32_000))))
+    }
+
+    fn disks(&self) -> Disks {
+        let ppm = |kind: FaultKind, range: RangeInclusive<u64>| {
+            self.stream_if_on(kind).map_or(0, |mut stream| stream.octaves(&range) as u32)
+        };
+        let mut mean = self.stream("size", FaultKind::DiskDelay.name());
+        Disks {
+            torn_ppm: ppm(FaultKind::TornWrite, 10_000..=u64::from(PPM)),
+            delay_ppm: ppm(FaultKind::DiskDelay, 1_000..=200_000),
+            delay_mean_ns: mean.octaves(&(MILLISECOND..=SECOND)),
+        }
+    }
+
+    fn plan(&self, nodes: &[NodeId], clients: &[NodeId], safety_ns: u64) -> Plan {
+        let (mut items, heal_ns) = if self.style == Some(PlanStyle::Long) {
+            let (timeout_ns, duration_ns) =
+                (self.plans.longest_timeout.map(nanos), (!self.plans.is_open_ended).then_some(safety_ns));
+            let timeline = Timeline::drawn(&mut self.stream("long", "timeline"), timeout_ns, duration_ns);
+            (self.long_faults(nodes, clients, &timeline), timeline.heal_ns)
+        } else {
+            (self.short_faults(nodes, clients, safety_ns), safety_ns)
+        };
+        if let Some(most) = self.plans.restarts_max {
+            limit_restarts(&mut items, most, &mut self.stream("swarm", "restarts"));
+        }
+        Plan { heal: Heal { at_ns: Time::from_nanos(heal_ns), core: None }, items }
+    }
+
+    fn setting<'n>(&self, nodes: &'n [NodeId], safety_ns: u64) -> Setting<'n> {
+        Setting { nodes, safety_ns, sync_ns: self.sync_ns(), is_sequential: self.spec.faults.has_sequential_nodes }
+    }
+}
+
+/// Whether a kind strikes a process or a disk.
+fn is_local(kind: FaultKind) -> bool {
+    matches!(kind.family(), Family::Process | Family::Disk)
+}
+
+fn nanos_range(range: &RangeInclusive<Duration>) -> RangeInclusive<u64> {
+    nanos(*range.start())..=nanos(*range.end())
+}

@@ -1,0 +1,109 @@
+//! The start of a run: the first boots, the warm-up, and the start of the plan.
+//!
+//! Nobody knows beforehand how long a server needs to get ready. So the times of a plan count from its *origin*: the end of the warm-up,
+//! or else the first boot.
+
+use std::sync::Arc;
+
+use super::aim::Counting;
+use super::{Due, Shell, State};
+use crate::case::action::{Action, Aim, Cue};
+use crate::case::fault::Fault;
+use crate::case::plan::{Item, When};
+use crate::event::{Event, PlanEvent, WARMED_UP};
+use crate::judge::check::{Class, Violation};
+use crate::judge::property::WarmUp;
+use crate::vocabulary::{Chance, Time};
+
+/// The time between two looks at a cluster that warms up. It also keeps the origin in its place when shrinking changes a latency.
+const POLL_NS: u64 = 100_000_000;
+
+/// A ready cluster gets 30 s for its first answer. Some clients never get one, such as those that only send.
+const UNANSWERED_POLLS_MAX: u32 = 300;
+
+impl State {
+    /// Schedules the boots, the first sessions, and the plan or the warm-up.
+    pub(super) fn schedule_start(&mut self) {
+        for slot in 0..self.hosts.len() {
+            self.schedule(Time::ZERO, Due::Boot(slot as u16));
+        }
+        if let Some(begins) = self.network.first_sessions_at() {
+            for one in 0..self.hosts.len() {
+                for other in one + 1..self.hosts.len() {
+                    self.schedule(begins, Due::SessionBegins(one as u16, other as u16));
+                }
+            }
+        }
+        if self.case.warm_up().is_none() {
+            return self.start_plan(|_| true);
+        }
+        self.network.calm();
+        self.disk_chances.calm();
+        self.schedule_items(|item| !waits_for_warm_up(item));
+        self.schedule_after(POLL_NS, Due::WarmUp(0));
+    }
+
+    /// Makes this moment the origin, and schedules these items and the heal.
+    fn start_plan(&mut self, is_included: fn(&Item) -> bool) {
+        let (origin, cluster) = (self.now(), Arc::make_mut(&mut self.cluster));
+        (cluster.origin, cluster.heal_at) = (Some(origin), origin + self.case.plan.heal.at_ns.as_duration());
+        self.schedule_items(is_included);
+        self.schedule(self.cluster.heal_at, Due::Heal);
+    }
+
+    fn schedule_items(&mut self, is_included: fn(&Item) -> bool) {
+        let case = Arc::clone(&self.case);
+        for (index, item) in case.plan.items.iter().enumerate().filter(|(_, item)| is_included(item)) {
+            let from = self.now().plus_nanos(item.earliest().as_nanos());
+            match (&item.when, item.aim()) {
+                (_, Aim::Message { from, to, tag, occurrence }) => {
+                    if let (Some(from), Some(to), Fault::Message(fate)) = (self.slot(from), self.slot(to), item.fault) {
+                        self.network.plan((from, to), tag.0, occurrence, index, fate);
+                    }
+                }
+                (When::At { .. }, _) => self.schedule(from, Due::Item(index as u32)),
+                (When::On { fact, node, nth, point, .. }, _) => match item.cue() {
+                    Cue::Request(moment) => {
+                        let slot = node.and_then(|node| self.slot(node));
+                        self.aims.add(Counting { item: index, moment, slot, from, left: *nth, point: *point });
+                    }
+                    _ => self.armed.entry(fact.clone()).add(index, from),
+                },
+            }
+        }
+    }
+
+    fn end_warm_up(&mut self) {
+        self.emit_reached(0, WARMED_UP);
+        // WRITE_BACK
+        self.network.disturb(&self.case.network);
+        self.disk_chances.delay = Chance::from_ppm(self.case.disks.delay_ppm);
+        self.start_plan(waits_for_warm_up);
+    }
+}
+
+impl dyn Shell {
+    /// Looks at a cluster that warms up. `unanswered` is the number of looks that have found it ready.
+    pub(super) fn warm_up(&mut self, unanswered: u32) {
+        let bound = self.case.warm_up().expect("the case has a warm-up");
+        match self.readiness() {
+            WarmUp::Starting(id, missing) if self.now().as_duration() >= bound => {
+                self.note(0, &Event::Plan(PlanEvent::Demanded));
+                let explanation =
+                    format!("the cluster did not get ready within {bound:?}, without any fault: {missing}");
+                let violation = self.observer.violation(Class::Liveness, "sim::not_ready", explanation);
+                self.fail_with_threads(Violation { node: Some(id), ..violation });
+            }
+            WarmUp::Starting(..) => self.schedule_after(POLL_NS, Due::WarmUp(unanswered)),
+            WarmUp::Unanswered if unanswered < UNANSWERED_POLLS_MAX => {
+                self.schedule_after(POLL_NS, Due::WarmUp(unanswered + 1));
+            }
+            WarmUp::Unanswered | WarmUp::Complete => self.end_warm_up(),
+        }
+    }
+}
+
+/// A reseed does not wait, because a branch can begin within the warm-up. The fate of a message has no time.
+fn waits_for_warm_up(item: &Item) -> bool {
+    !matches!(item.action(), Action::Reseed(..) | Action::Inject(Fault::Message(_)))
+}
