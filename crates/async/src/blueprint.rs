@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use serde::{Deserialize, Serialize};
 use sim::{Case, Checks, Io, NodeId, OperationId, Protocol};
 
+use crate::contacts::Contacts;
 use crate::disk;
 use crate::layout::Layout;
 use crate::nurseries::Route;
@@ -46,6 +47,7 @@ pub(crate) struct Blueprint {
     pub(crate) setups: Setups,
     /// The names of the scenario's own knobs.
     pub(crate) knobs: Vec<String>,
+    pub(crate) has_executables: bool,
     pub(crate) route: Route,
 }
 
@@ -105,6 +107,7 @@ pub(crate) struct Prepared {
     pub(crate) hosts: Vec<(String, Ipv4Addr)>,
     pub(crate) briefing: Briefing,
     pub(crate) supervisor: Option<Box<dyn Supervisor>>,
+    pub(crate) contacts: Option<Contacts>,
 }
 
 /// Starts a process, and puts the initial files on a new disk. A mistake in the set-up ends the run.
@@ -140,6 +143,7 @@ pub(crate) fn prepare<P: Protocol>(io: &mut Io<'_, P>) -> Prepared {
         hosts,
         briefing: Briefing { place, launch },
         supervisor,
+        contacts: blueprint.has_executables.then(Contacts::default),
     }
 }
 

@@ -11,6 +11,7 @@ use sim::{
 use crate::assertions;
 use crate::blueprint::{Prepared, prepare};
 use crate::choices;
+use crate::contacts::{self, Contacts};
 use crate::disk::{self, Disk};
 use crate::ending::{frames_of_program, give_up, shortened};
 use crate::output::Printed;
@@ -48,6 +49,8 @@ pub struct Hosted {
     assertions: assertions::Reader,
     /// It ends with the program.
     supervision: Option<Supervision>,
+    /// Only a scenario with executables counts them.
+    contacts: Option<Contacts>,
     /// The buffer for messages.
     received: Vec<u8>,
 }
@@ -73,6 +76,10 @@ impl Process for Hosted {
 
     fn on_message(&mut self, from: NodeId, packet: Packet, io: &mut Io<'_, Vocabulary>) {
         let (packet, now_ns) = (wire::incoming(from, self.own, packet), self.clocks(io).monotonic_ns);
+        self.contacts.iter_mut().for_each(|contacts| contacts.on_receive(from, &packet, io));
+        if io.is_warming_up() && !from.is_client() && contacts::has_data(&packet) {
+            self.supervision.iter_mut().for_each(Supervision::on_data);
+        }
         if self.patient.can_wait(&packet, now_ns) {
             self.held.push((now_ns, packet));
             self.supervise(io);
@@ -129,7 +136,7 @@ impl Process for Hosted {
 
 impl Hosted {
     fn start(started_ns: u64, remains: Option<Vec<u8>>, io: &mut Io<'_, Vocabulary>) -> Hosted {
-        let Prepared { process, hosts, briefing, supervisor } = prepare(io);
+        let Prepared { process, hosts, briefing, supervisor, contacts } = prepare(io);
         choices::decide_failed_pages(io);
         io.set_finished(false);
         let mut hosted = Hosted {
@@ -145,6 +152,7 @@ impl Hosted {
             printed: Printed::default(),
             assertions: assertions::Reader::default(),
             supervision: supervisor.map(Supervision::new),
+            contacts,
             received: Vec::new(),
         };
         // The clocks must not show less than those of the last process, which ran ahead of the engine.
@@ -239,6 +247,7 @@ impl Hosted {
             output.into_iter().for_each(|output| self.carry_out(output, io));
         }
         self.printed.end_call();
+        self.contacts.iter_mut().for_each(|contacts| contacts.end_step(io));
     }
 
     /// Asks a node whose program has ended for one last answer. No time passes.
@@ -265,15 +274,7 @@ impl Hosted {
 
     fn carry_out(&mut self, output: Output, io: &mut Io<'_, Vocabulary>) {
         match output {
-            Output::Packet(packet) => match wire::outgoing(packet) {
-                Some((Receivers::One(receiver), packet)) => io.send(receiver, packet),
-                Some((Receivers::All, packet)) => {
-                    let others: Vec<NodeId> =
-                        io.nodes().iter().chain(io.clients()).copied().filter(|id| *id != self.own).collect();
-                    others.into_iter().for_each(|receiver| io.send(receiver, packet.clone()));
-                }
-                None => {}
-            },
+            Output::Packet(packet) => self.send(packet, io),
             Output::Absent(feature) => io.count(interned(&format!("{ABSENT_PREFIX}{feature}")), 1),
             Output::Disk(output) => self.disk.carry_out(output, io.file_system()),
             Output::Print(stream, text) => {
@@ -307,6 +308,19 @@ impl Hosted {
         }
     }
 
+    fn send(&mut self, packet: os::packet::Packet, io: &mut Io<'_, Vocabulary>) {
+        self.contacts.iter_mut().for_each(|contacts| contacts.on_send(&packet, io));
+        match wire::outgoing(packet) {
+            Some((Receivers::One(receiver), packet)) => io.send(receiver, packet),
+            Some((Receivers::All, packet)) => {
+                let others: Vec<NodeId> =
+                    io.nodes().iter().chain(io.clients()).copied().filter(|id| *id != self.own).collect();
+                others.into_iter().for_each(|receiver| io.send(receiver, packet.clone()));
+            }
+            None => {}
+        }
+    }
+
     /// Takes a message of the program.
     fn listen(&self, message: &[u8], io: &mut Io<'_, Vocabulary>) {
         let id = |ordinal| OperationId { client: self.own, ordinal };
@@ -321,8 +335,9 @@ impl Hosted {
     }
 }
 
+/// Threads can starve until then. That is a fault, so the warm-up has none.
 fn until_heal_ns(io: &Io<'_, Vocabulary>) -> u64 {
-    u64::try_from(io.until_heal().as_nanos()).unwrap_or(u64::MAX)
+    if io.is_warming_up() { 0 } else { u64::try_from(io.until_heal().as_nanos()).unwrap_or(u64::MAX) }
 }
 
 fn encode(message: &impl serde::Serialize) -> Vec<u8> {

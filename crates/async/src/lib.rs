@@ -98,6 +98,7 @@ mod assertions;
 mod blueprint;
 mod budgets;
 mod choices;
+mod contacts;
 mod disk;
 mod ending;
 mod fingerprints;
@@ -142,9 +143,9 @@ pub use setup::Setup;
 #[doc(inline)]
 pub use sim::{
     AllReturn, CRASH_MODEL, Case, Checker, Checks, CrashModel, Damage, DurableMajority, Event, Fault, FaultClass,
-    FaultKind, Faults, Flaw, Judgement, Limits, LiveEvent, Liveness, NodeId, ON_RECOVERY, ON_RENAME, ON_RESIZE,
-    ON_SYNC, ON_WRITE, Observed, OperationId, Outcome, Permission, PlanEvent, Recoverable, Rollback, RunOptions,
-    StaticMajority, Steady, Strike, Survival, ThreadSchedule, Time, Witness,
+    FaultKind, Faults, Flaw, Judgement, Limits, LiveEvent, Liveness, MajorityReturns, NodeId, ON_RECOVERY, ON_RENAME,
+    ON_RESIZE, ON_SYNC, ON_WRITE, Observed, OperationId, Outcome, Permission, PlanEvent, PlanStyle, Plans, Recoverable,
+    Rollback, RunOptions, StaticMajority, Steady, Strike, Survival, ThreadSchedule, Time, Witness,
 };
 pub use version::Version;
 pub use vocabulary::Vocabulary;

@@ -16,7 +16,7 @@ use os::message::Exit;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim::{
-    CRASH_MODEL, Checker, Checks, CrashModel, FaultKind, Liveness, LivenessProperty, Property, StaticMajority,
+    CRASH_MODEL, Checker, Checks, CrashModel, FaultKind, Liveness, LivenessProperty, Plans, Property, StaticMajority,
     Survival, THREAD_SCHEDULE, ThreadSchedule,
 };
 
@@ -54,6 +54,7 @@ where
     layout: Layout,
     pub(crate) setups: Setups,
     mains: Mains,
+    plans: Plans,
 }
 
 /// The code that runs in the processes of a scenario.
@@ -108,7 +109,7 @@ impl Program {
         // Calls of real processes take longer than those of simulated ones, so there are fewer.
         let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100).bursts(true);
         let mains = Mains { nodes, client: Main::Idle, allowed_panics: Vec::new() };
-        Program { builder, layout, setups: Setups { of_groups, ..Setups::default() }, mains }
+        Program { builder, layout, setups: Setups { of_groups, ..Setups::default() }, mains, plans: Plans::default() }
     }
 }
 
@@ -165,6 +166,12 @@ where
     #[must_use]
     pub fn without(self, kind: FaultKind) -> Self {
         self.scenario(|builder| builder.without(kind))
+    }
+
+    /// Sets the styles of the fault plans. With [`Plans::classic`], each seed has the run that it had at commit 42ff58bf.
+    #[must_use]
+    pub fn plans(self, plans: Plans) -> Self {
+        Program { plans, ..self }
     }
 
     /// Sets the states that a crash can leave on a disk, in fresh seeds. A stored case keeps its own model.
@@ -257,8 +264,8 @@ where
         L: Checks<Vocabulary>,
         W: Survival<Vocabulary>,
     {
-        let Program { builder, layout, setups, mains } = self;
-        Program { builder: change(builder), layout, setups, mains }
+        let Program { builder, layout, setups, mains, plans } = self;
+        Program { builder: change(builder), layout, setups, mains, plans }
     }
 
     /// Returns the finished scenario.
@@ -270,10 +277,11 @@ where
     /// [ignored property](Builder::ignore_property) or a [choice](sim::CHOICE_PREFIX) does not exist.
     #[track_caller]
     pub fn build(self) -> Scenario {
-        let Program { builder, layout, setups, mains } = self;
+        let Program { builder, layout, setups, mains, plans } = self;
         let carrier = Carrier::default();
+        let has_executables = setups.supervised.is_some() || mains.executables().next().is_some();
         // With this knob, the report of a failure tells whether it also happens on ext4.
-        let builder = builder.default_knob(CRASH_MODEL, 0..=0);
+        let builder = builder.default_knob(CRASH_MODEL, 0..=0).plans(plans);
         let supervised = setups.supervised.iter().flat_map(|supervised| &supervised.executables);
         let copies = setups.supervised.as_ref().map(|supervised| supervised.copies.clone()).unwrap_or_default();
         let fingerprints = Fingerprints::of(mains.executables().chain(supervised), &copies);
@@ -294,7 +302,7 @@ where
             mains.serve();
         }
         let knobs = spec.knobs.iter().map(|knob| knob.name.clone()).filter(|knob| !knob.starts_with("sim.")).collect();
-        carrier.load(Blueprint { layout, setups, knobs, route: Route::here(name) });
+        carrier.load(Blueprint { layout, setups, knobs, has_executables, route: Route::here(name) });
         scenario
     }
 

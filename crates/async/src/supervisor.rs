@@ -37,6 +37,9 @@ pub(crate) trait Supervisor: Send + Sync {
     /// Receives a line that the program has printed, without its end.
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>);
 
+    /// Learns during the warm-up that a node has sent data to the program.
+    fn on_data(&mut self) {}
+
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending;
 
     /// Runs whenever the program waits, and at the deadline.
@@ -103,6 +106,10 @@ impl Supervision {
             self.supervisor.on_line(stream, String::from_utf8_lossy(line).trim_end_matches(['\r', '\n']), io);
             line.clear();
         }
+    }
+
+    pub(crate) fn on_data(&mut self) {
+        self.supervisor.on_data();
     }
 
     pub(crate) fn end(mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {

@@ -15,17 +15,24 @@ pub(crate) enum Receivers {
     All,
 }
 
+/// Returns the processes that a packet of a kernel is for, unless none can have its address.
+pub(crate) fn receivers(packet: &inner::Packet) -> Option<Receivers> {
+    let host = match packet {
+        inner::Packet::Segment(host, _) => *host,
+        inner::Packet::Datagram(datagram) => match datagram.to.ip() {
+            to if to.is_multicast() || is_broadcast(to) => return Some(Receivers::All),
+            to => host_of(to)?,
+        },
+    };
+    process_at(host).map(Receivers::One)
+}
+
 /// Returns a packet of a kernel for the network, unless no process can have its address.
 pub(crate) fn outgoing(packet: inner::Packet) -> Option<(Receivers, Packet)> {
-    let (host, inner::Segment { connection, from_opener, number, mut expects, acceptor, content }) = match packet {
-        inner::Packet::Segment(host, segment) => (host, segment),
+    let receivers = receivers(&packet)?;
+    let inner::Segment { connection, from_opener, number, mut expects, acceptor, content } = match packet {
+        inner::Packet::Segment(_, segment) => segment,
         inner::Packet::Datagram(datagram) => {
-            let to = datagram.to.ip();
-            let receivers = if to.is_multicast() || is_broadcast(to) {
-                Receivers::All
-            } else {
-                Receivers::One(process_at(host_of(to)?)?)
-            };
             let packet = match (datagram.from, &receivers, &datagram.payload) {
                 (SocketAddr::V4(from), Receivers::One(_), Payload::Bytes(bytes)) if datagram.hops == HOPS => {
                     Packet::Datagram { from, to: datagram.to.port(), bytes: Bytes(Arc::from(&bytes[..])) }
@@ -53,7 +60,7 @@ pub(crate) fn outgoing(packet: inner::Packet) -> Option<(Receivers, Packet)> {
     let inner::Connection { opener, boot, number: serial, port } = connection;
     let connection = Connection { opener: process_at(opener)?, boot, number: serial, port };
     let segment = Segment { connection, from_opener, number, expects, acceptor, content };
-    Some((Receivers::One(process_at(host)?), Packet::Segment(segment)))
+    Some((receivers, Packet::Segment(segment)))
 }
 
 /// Returns a packet of the network for the kernel of its receiver.

@@ -11,7 +11,8 @@ use sim::{Io, NodeId, Time};
 use super::command::Command;
 use super::dialogue::{Dialogue, Rules};
 use super::format::{ClientSettings, Description, Program};
-use super::progress::{self, Stage, of_client, state};
+use super::goals::Goals;
+use super::progress::{self, POLL, Stage, of_client, state};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
 use super::workload::SCRIPT_STARTED;
 use crate::ending::shortened;
@@ -20,9 +21,6 @@ use crate::setup::Setup;
 use crate::supervisor::{Ending, Order, Supervisor};
 use crate::vocabulary::Vocabulary;
 
-/// The time between two looks at the other processes.
-const POLL: Duration = Duration::from_millis(50);
-
 /// The programs of the clients' machines.
 pub(super) struct Clients {
     setup: Option<Command>,
@@ -30,6 +28,7 @@ pub(super) struct Clients {
     client: Option<Command>,
     check: Option<Command>,
     rules: Option<Rules>,
+    goals: Goals,
 }
 
 impl Clients {
@@ -46,6 +45,7 @@ impl Clients {
             client: of("clients", clients.as_ref().and_then(ClientSettings::words))?,
             check: of("check", check.as_ref().map(|check| &check.command))?,
             rules: clients.as_ref().and_then(Rules::of),
+            goals: description.goals.clone(),
         })
     }
 
@@ -56,7 +56,7 @@ impl Clients {
     pub(super) fn boot(self: &Arc<Self>, id: NodeId, place: &Place) -> (Setup, Option<Box<dyn Supervisor>>) {
         let stage = of_client(id, |machine| {
             // Only the first boot has calls.
-            machine.planned.extend(place.calls.iter().map(|call| call.ordinal));
+            machine.agenda.ordinals.extend(place.calls.iter().map(|call| call.ordinal));
             machine.stage
         });
         let command = match stage {
@@ -157,7 +157,7 @@ impl Client {
             }
             None => {
                 self.begin_script(io);
-                self.deadline = Some(io.now() + io.until_heal().max(Duration::from_nanos(1)));
+                self.deadline = Some(io.now() + progress::until_next_phase(io));
                 None
             }
         }
@@ -170,10 +170,17 @@ impl Supervisor for Client {
     }
 
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
+        self.clients.goals.hear(line, io);
         match &mut self.dialogue {
             _ if line.trim().is_empty() => {}
             Some(dialogue) if stream == Stream::Stdout => dialogue.hear(line, io),
             _ => self.last_line = Some(line.to_owned()),
+        }
+    }
+
+    fn on_data(&mut self) {
+        if self.stage == Stage::Working && self.dialogue.is_none() {
+            progress::with(|progress| progress.has_answer = true);
         }
     }
 
@@ -186,7 +193,7 @@ impl Supervisor for Client {
                 state("set_up", 0, format_args!("has set the service up"), io);
                 self.enter(if self.clients.client.is_some() { Stage::Working } else { Stage::Waiting }, io);
             }
-            // Faults strike during the set-up too.
+            // The service may not serve yet, and after a cold start faults strike too.
             (Stage::SettingUp, _) => of_client(io.id(), |machine| machine.setback = Some(ending)),
             (Stage::Working, code) => {
                 self.begin_script(io);

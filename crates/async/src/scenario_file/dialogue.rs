@@ -1,12 +1,10 @@
 //! The operations and answers of one client program.
-//!
-//! Each operation has a time of its own, by its ordinal. So the others keep theirs when the shrinker removes it.
 
 use std::time::Duration;
 
-use sim::{Io, OperationId, Time, sample};
+use sim::{Io, OperationId, Time};
 
-use super::INTERVAL_MS;
+use super::agenda::Next;
 use super::format::ClientSettings;
 use super::progress::{self, of_client};
 use super::workload::{Model, Request, goal_of};
@@ -23,6 +21,9 @@ const FIRST_FINAL: u32 = 1_000_000;
 
 /// The time between a final read without an answer and the next one.
 const RETRY: Duration = Duration::from_millis(250);
+
+/// Only a pause delays a deadline by more.
+const LATENESS_MAX: Duration = Duration::from_millis(10);
 
 const SHOWN_CHARACTERS_MAX: usize = 200;
 
@@ -72,22 +73,33 @@ impl Dialogue {
             let way_out = format!("print a line such as `{example}`, `rejected` or `unknown`, and logs to stderr");
             give_up(&format!("printed {shown:?}, which is no answer to `{asked}`"), &way_out, "");
         };
-        io.count(goal_of(request.verb()), (reply.is_returned() && id.ordinal < FIRST_FINAL).into());
+        if reply.is_returned() {
+            progress::with(|progress| progress.has_answer = true);
+            io.count(goal_of(request.verb()), (id.ordinal < FIRST_FINAL && !io.is_warming_up()).into());
+        }
         self.answer(id, reply, &format!("printed {shown:?}"), io);
     }
 
     fn answer(&mut self, id: OperationId, reply: Recorded, what: &str, io: &mut Io<'_, Vocabulary>) {
         let is_final = id.ordinal >= FIRST_FINAL;
-        of_client(io.id(), |machine| {
+        let backoff = of_client(io.id(), |machine| {
             machine.final_reads += u32::from(is_final && reply.is_returned() && !self.rules.model.has_more(&reply));
             machine.setback = (!reply.is_returned()).then(|| what.to_owned());
+            machine.agenda.note_result(reply.is_returned());
+            machine.agenda.backoff()
         });
-        self.deadline = if is_final && !reply.is_returned() { io.now() + RETRY } else { Time::ZERO };
+        self.deadline = io.now() + if is_final && !reply.is_returned() { RETRY } else { backoff.min(io.until_heal()) };
         io.respond(id, reply);
     }
 
     pub(super) fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
         if io.now() < self.deadline {
+            return None;
+        }
+        // The answer may wait in the socket of a paused client. A restart would hide what the client does with it.
+        let was_paused = io.now() > self.deadline + LATENESS_MAX && progress::with(|progress| progress.has_warm_up);
+        if was_paused && self.open.is_some() {
+            self.deadline = io.now() + self.rules.timeout;
             return None;
         }
         if let Some((id, request)) = self.open.take() {
@@ -115,28 +127,22 @@ impl Dialogue {
             let id = OperationId { client, ordinal };
             return Some((id, model.draw(id, io)));
         }
-        let mut wait = io.until_heal();
-        while let Some(ordinal) = of_client(client, |machine| machine.planned.front().copied()) {
-            let id = OperationId { client, ordinal };
-            let due_in = start(id, io).saturating_sub(progress::elapsed(io));
-            if !due_in.is_zero() {
-                wait = wait.min(due_in);
-                break;
+        let wait = loop {
+            match progress::next_operation(io) {
+                Next::Due(ordinal) => {
+                    let id = OperationId { client, ordinal };
+                    let request = model.draw(id, io);
+                    // Many servers answer a read of nothing long before they accept a write.
+                    let proves_nothing = io.is_warming_up() && request.is_read();
+                    if !proves_nothing && !skip.iter().any(|verb| verb == request.verb()) {
+                        return Some((id, request));
+                    }
+                }
+                Next::In(wait) => break wait,
+                Next::Nothing => break Duration::MAX,
             }
-            of_client(client, |machine| machine.planned.pop_front());
-            let request = model.draw(id, io);
-            if !skip.iter().any(|verb| verb == request.verb()) {
-                return Some((id, request));
-            }
-        }
-        self.deadline = io.now() + wait.max(Duration::from_nanos(1));
+        };
+        self.deadline = io.now() + wait.min(progress::until_next_phase(io));
         None
     }
-}
-
-/// Returns the time of an operation. In half of all intervals it is their start, so that the operations of several clients overlap.
-fn start(id: OperationId, io: &Io<'_, Vocabulary>) -> Duration {
-    let interval_ns = io.knob(INTERVAL_MS) * 1_000_000;
-    let delay_ns = sample::below(io.operation_draw(id, "start"), 2 * interval_ns).saturating_sub(interval_ns);
-    Duration::from_nanos(u64::from(id.ordinal).saturating_mul(interval_ns).saturating_add(delay_ns))
 }

@@ -5,12 +5,14 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use oracle::isolation::Level;
-use regex_lite::Regex;
-use serde::de::{DeserializeOwned, Error as _};
-use serde::{Deserialize, Deserializer};
-use sim::{CrashModel, FaultKind, Faults, Rollback};
+use serde::Deserialize;
+use sim::{Plans, Rollback};
 
+use super::faults::FaultSettings;
+use super::goals::Goals;
+use super::load::OPERATIONS_MAX;
 use super::template::Template;
+use super::values::{Between, Pattern, Span, Words, one, seconds};
 use super::workload::{Model, SCRIPT_STARTED, goal_of};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS};
 use crate::{choices, version};
@@ -21,24 +23,28 @@ const COUNT_MAX: u16 = 100;
 /// A chance of 1, or a millisecond of timer slack.
 const CHOICE_MAX: u64 = 1_000_000;
 
-const OPERATIONS_MAX: u128 = 100_000;
+/// The time with short faults. A server needs seconds to start, so it is longer than that of other scenarios.
+const DURATION: RangeInclusive<Duration> = Duration::from_secs(5)..=Duration::from_secs(20);
 
-const SPAN: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_secs(86_400);
+const RECOVER_WITHIN: Duration = Duration::from_secs(60);
+
+/// A run can last 30 times as long.
+const TIMEOUT_MAX: Duration = Duration::from_secs(600);
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Description {
-    /// The time with faults. A server needs seconds to start, so it is longer than that of other scenarios.
-    #[serde(default = "seconds_between::<5, 20>")]
-    duration: Between<Span>,
-    #[serde(default = "seconds::<60>")]
-    pub(super) recover_within: Span,
+    duration: Option<Between<Span>>,
+    longest_timeout: Option<Span>,
+    recover_within: Option<Span>,
     pub(super) setup: Option<SetupSettings>,
     pub(super) check: Option<CheckSettings>,
     #[serde(default)]
     pub(super) copy: Vec<String>,
     #[serde(default)]
     pub(super) faults: FaultSettings,
+    #[serde(default)]
+    pub(super) goals: Goals,
     #[serde(default)]
     pub(super) knobs: BTreeMap<String, Between<u64>>,
     pub(super) nodes: BTreeMap<String, Nodes>,
@@ -61,6 +67,8 @@ pub(super) struct Nodes {
     pub(super) fail_on: Option<Pattern>,
     #[serde(default)]
     pub(super) sigterm_code: u8,
+    #[serde(default)]
+    pub(super) may_exit: bool,
     #[serde(default)]
     pub(super) survival: Budget,
     #[serde(default)]
@@ -103,6 +111,7 @@ pub(super) struct ClientSettings {
     pub(super) skip: Vec<String>,
     interval: Option<Between<Span>>,
     pub(super) timeout: Option<Span>,
+    pause: Option<bool>,
 }
 
 #[derive(Deserialize)]
@@ -120,30 +129,13 @@ pub(super) struct CheckSettings {
     pub(super) command: Words,
 }
 
-#[derive(Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct FaultSettings {
-    only: Option<Vec<FaultKind>>,
-    #[serde(default)]
-    with: Vec<FaultKind>,
-    #[serde(default)]
-    without: Vec<FaultKind>,
-    crash_model: Option<FileSystem>,
-}
-
-#[derive(Clone, Copy, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum FileSystem {
-    Ext4,
-    Posix,
-}
-
 /// Only the default suits each service: the others can leave the one node down that a client needs.
 #[derive(Clone, Copy, Default, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Budget {
     Majority,
     DurableMajority,
+    MajorityReturns,
     #[default]
     AllReturn,
 }
@@ -190,17 +182,47 @@ impl Description {
             Some(refusal)
         } else if let Some((name, refusal)) = self.nodes.iter().find_map(|(name, it)| Some((name, it.refusal()?))) {
             Some(format!("nodes.{name}: {refusal}"))
-        } else if operations > OPERATIONS_MAX {
+        } else if operations > OPERATIONS_MAX.into() {
             Some(format!(
                 "clients.interval: expected at most {OPERATIONS_MAX} operations in `duration`; received {operations}"
             ))
         } else {
-            self.clients.as_ref().and_then(ClientSettings::refusal)
+            self.clients.as_ref().and_then(ClientSettings::refusal).or_else(|| self.refusal_of_timeout())
         }
     }
 
+    fn refusal_of_timeout(&self) -> Option<String> {
+        let Span(timeout) = self.longest_timeout?;
+        let problem = match self.duration {
+            _ if self.faults.plans().is_classic() => {
+                "the classic plans have no long faults: expected other `faults.styles`".into()
+            }
+            Some(Between(_, Span(longest))) if longest < 2 * timeout => {
+                format!("expected no `duration`, or one of at least {:?}, so that a fault can outlast it", 2 * timeout)
+            }
+            None if timeout > TIMEOUT_MAX => format!("expected at most {TIMEOUT_MAX:?}, or else a `duration`"),
+            _ => return None,
+        };
+        Some(format!("longest_timeout: {problem}"))
+    }
+
     pub(super) fn duration(&self) -> RangeInclusive<Duration> {
-        self.duration.0.0..=self.duration.1.0
+        self.duration.map_or(DURATION, |Between(shortest, longest)| shortest.0..=longest.0)
+    }
+
+    /// The time for the recovery. By default it leaves room for two timeouts, such as those of a split vote.
+    pub(super) fn recover_within(&self) -> Duration {
+        let timeouts = self.longest_timeout.map_or(Duration::ZERO, |timeout| 2 * timeout.0);
+        self.recover_within.map_or(RECOVER_WITHIN + timeouts, |bound| bound.0)
+    }
+
+    pub(super) fn plans(&self) -> Plans {
+        let plans = self.longest_timeout.iter().fold(self.faults.plans(), |plans, span| plans.longest_timeout(span.0));
+        // After a cold start, a server has just as long to get ready.
+        plans
+            .with_warm_up(*self.duration().end() + self.recover_within())
+            .with_open_end(self.duration.is_none())
+            .with_client_pauses(self.clients.as_ref().is_some_and(|clients| clients.pause != Some(false)))
     }
 
     /// The number of machines for clients. The commands `setup` and `check` need one.
@@ -309,21 +331,6 @@ impl ClientSettings {
     }
 }
 
-impl FaultSettings {
-    pub(super) fn kinds(&self) -> Faults {
-        let base = if self.only.is_some() { Faults::none() } else { Faults::swarm() };
-        let with = self.only.iter().flatten().chain(&self.with).copied().fold(base, Faults::with);
-        self.without.iter().copied().fold(with, Faults::without)
-    }
-
-    pub(super) fn crash_model(&self) -> Option<CrashModel> {
-        self.crash_model.map(|model| match model {
-            FileSystem::Ext4 => CrashModel::Ext4,
-            FileSystem::Posix => CrashModel::Posix,
-        })
-    }
-}
-
 impl Isolation {
     pub(super) fn level(self) -> Level {
         match self {
@@ -333,91 +340,4 @@ impl Isolation {
             Isolation::StrictSerializable => Level::StrictSerializable,
         }
     }
-}
-
-/// A command: an executable and its arguments.
-#[derive(Clone)]
-pub(super) struct Words {
-    pub(super) executable: String,
-    pub(super) arguments: Vec<Template>,
-}
-
-impl<'de> Deserialize<'de> for Words {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Words, D::Error> {
-        const EXPECTED: &str =
-            "expected a list of words such as [\"server\", \"--port\", \"80\"], because no shell runs";
-        let toml::Value::Array(words) = toml::Value::deserialize(deserializer)? else {
-            return Err(D::Error::custom(EXPECTED));
-        };
-        let template = |word: &toml::Value| Template::try_from(word.as_str().ok_or(EXPECTED)?.to_owned());
-        let mut words: Vec<Template> =
-            words.iter().map(template).collect::<Result<_, _>>().map_err(D::Error::custom)?;
-        let executable = words.first().and_then(Template::plain).map(str::to_owned);
-        let executable =
-            executable.ok_or_else(|| D::Error::custom("expected an executable first, without placeholders"))?;
-        Ok(Words { executable, arguments: words.split_off(1) })
-    }
-}
-
-/// One value, or a list of the lowest and the highest one.
-#[derive(Clone, Copy)]
-pub(super) struct Between<T>(T, T);
-
-impl<T: Copy> Between<T> {
-    pub(super) fn range(self) -> RangeInclusive<T> {
-        self.0..=self.1
-    }
-}
-
-impl<'de, T: DeserializeOwned + Copy + Ord> Deserialize<'de> for Between<T> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Between<T>, D::Error> {
-        let end =
-            |value: &toml::Value| T::deserialize(value.clone()).map_err(|error| D::Error::custom(error.message()));
-        let between = match toml::Value::deserialize(deserializer)? {
-            toml::Value::Array(ends) if ends.len() == 2 => Some(Between(end(&ends[0])?, end(&ends[1])?)),
-            toml::Value::Array(_) => None,
-            value => Some(Between(end(&value)?, end(&value)?)),
-        };
-        let sorted = between.filter(|Between(lowest, highest)| lowest <= highest);
-        sorted.ok_or_else(|| D::Error::custom("expected one value, or [LOWEST, HIGHEST]"))
-    }
-}
-
-/// A virtual time, such as `1.5s`.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Deserialize)]
-#[serde(try_from = "toml::Value")]
-pub(super) struct Span(pub(super) Duration);
-
-impl TryFrom<toml::Value> for Span {
-    type Error = &'static str;
-
-    fn try_from(value: toml::Value) -> Result<Span, &'static str> {
-        let span = value.as_str().and_then(|text| humantime::parse_duration(text).ok());
-        span.filter(|span| SPAN.contains(span)).map(Span).ok_or("expected a time from \"1ms\" to \"24h\", in quotes")
-    }
-}
-
-/// A regular expression.
-#[derive(Clone, Deserialize)]
-#[serde(try_from = "String")]
-pub(super) struct Pattern(pub(super) Regex);
-
-impl TryFrom<String> for Pattern {
-    type Error = String;
-
-    fn try_from(text: String) -> Result<Pattern, String> {
-        Regex::new(&text).map(Pattern).map_err(|error| format!("expected a regular expression: {error}"))
-    }
-}
-
-fn one() -> Between<u16> {
-    Between(1, 1)
-}
-
-fn seconds<const SECONDS: u64>() -> Span {
-    Span(Duration::from_secs(SECONDS))
-}
-
-fn seconds_between<const LOWEST: u64, const HIGHEST: u64>() -> Between<Span> {
-    Between(seconds::<LOWEST>(), seconds::<HIGHEST>())
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use oracle::isolation::{Access, Transaction};
 use sim::{Io, OperationId};
 
+use super::load::WARM_UP_OPERATIONS;
 use super::{INTERVAL_MS, KEY_SET_INTERVALS, progress};
 use crate::vocabulary::Vocabulary;
 
@@ -21,9 +22,12 @@ pub(super) fn final_reads(io: &Io<'_, Vocabulary>) -> u32 {
     (set_at(progress::duration(), io) + 1).min(SETS_MAX).div_ceil(io.clients().len() as u64) as u32
 }
 
-/// The time decides, and not the ordinal: a client that has fallen behind must still meet the others.
+/// A client that has fallen behind must still meet the others, so its own ordinal does not decide. At a steady pace the time does, and
+/// otherwise the client that has come furthest.
 fn set_at(time: Duration, io: &Io<'_, Vocabulary>) -> u64 {
-    time.as_millis() as u64 / io.knob(INTERVAL_MS) / io.knob(KEY_SET_INTERVALS)
+    let furthest = progress::with(|progress| progress.has_warm_up.then_some(progress.furthest_ordinal));
+    let intervals = furthest.map(|ordinal| ordinal.saturating_sub(WARM_UP_OPERATIONS).into());
+    intervals.unwrap_or_else(|| time.as_millis() as u64 / io.knob(INTERVAL_MS)) / io.knob(KEY_SET_INTERVALS)
 }
 
 /// Moves a transaction to the keys of its time. After the heal, the clients share the sets.

@@ -20,21 +20,29 @@
 //! | `node` | the watch over a node's output |
 //! | `properties` | the checkers of a scenario |
 //! | `progress` | how far a run has come |
+//! | `agenda` | when a client's next operation is due |
+//! | `load` | the planned times of operations |
+//! | `goals` | patterns of output as coverage goals |
 //! | `workload` | the operations of each model, as lines |
 //! | `key_sets` | the keys of transactions over time |
 //! | `command` | an executable with its arguments and files |
-//! | `format` | the keys of the file |
+//! | `format`, `faults`, `values` | the keys of the file |
 //! | `template` | texts with placeholders |
 
+mod agenda;
 mod client;
 mod command;
 mod dialogue;
+mod faults;
 mod format;
+mod goals;
 mod key_sets;
+mod load;
 mod node;
 mod progress;
 mod properties;
 mod template;
+mod values;
 mod workload;
 
 use std::fmt;
@@ -43,13 +51,13 @@ use std::sync::Arc;
 
 use campaign::Scenario;
 use serde::{Deserialize, Serialize};
-use sim::{AllReturn, Case, DurableMajority, NodeId, StaticMajority};
+use sim::{AllReturn, DurableMajority, MajorityReturns, NodeId, StaticMajority};
 
 use self::client::Clients;
 use self::command::{Command, Inputs};
 use self::format::{Budget, ClientSettings, Description};
 use self::node::Patterns;
-use self::progress::Recovered;
+use self::progress::{Recovered, Warmed};
 use crate::group::{Group, cluster};
 use crate::host::Hosted;
 use crate::layout::Layout;
@@ -65,7 +73,7 @@ const INTERVAL_MS: &str = "client_interval_ms";
 /// The knob with the number of such intervals for which transactions use one set of keys.
 const KEY_SET_INTERVALS: &str = "operations_per_key_set";
 
-/// The seeds within which clients must reach their goals. Most seeds reach all of them.
+/// The seeds within which a campaign must reach the goals of its clients and its output.
 const GOAL_SEEDS: u64 = 50;
 
 const FILE_BYTES_MAX: u64 = 1 << 20;
@@ -165,11 +173,12 @@ impl ScenarioFile {
             match nodes.survival {
                 Budget::Majority => group.survival(StaticMajority),
                 Budget::DurableMajority => group.survival(DurableMajority),
+                Budget::MajorityReturns => group.survival(MajorityReturns),
                 Budget::AllReturn => group.survival(AllReturn),
             }
         });
         let recovered = Recovered { groups: description.nodes.len(), has_setup: description.setup.is_some() };
-        let mut program = cluster(&source.name, groups).scenario(|mut builder| {
+        let mut program = cluster(&source.name, groups).plans(description.plans()).scenario(|mut builder| {
             for (name, values) in &description.knobs {
                 builder = builder.knob(name, values.range());
             }
@@ -179,7 +188,7 @@ impl ScenarioFile {
             if description.clients.as_ref().is_some_and(|clients| clients.isolation.is_some()) {
                 builder = builder.knob_octaves(KEY_SET_INTERVALS, 1..=255);
             }
-            for goal in description.clients.iter().flat_map(ClientSettings::goals) {
+            for goal in description.clients.iter().flat_map(ClientSettings::goals).chain(description.goals.labels()) {
                 builder = builder.rare_goal(goal, GOAL_SEEDS);
             }
             if let Some(model) = description.faults.crash_model() {
@@ -188,14 +197,15 @@ impl ScenarioFile {
             builder
                 .clients::<Hosted>(description.clients())
                 .operations(1..=1)
-                .arrange(fill_with_operations)
+                .arrange(load::plan)
                 .safety(description.duration())
                 .faults(description.faults.kinds())
-                .checks(properties::of(&description))
-                .liveness("recovery", description.recover_within.0, recovered)
+                .checks((properties::of(&description), Warmed))
+                .liveness("recovery", description.recover_within(), recovered)
         });
         let executables = nodes.iter().flatten().chain(clients.commands()).map(Command::executable).collect();
-        let patterns: Vec<_> = description.nodes.values().map(Patterns::of).collect();
+        let patterns: Vec<_> =
+            description.nodes.values().map(|nodes| Patterns::of(nodes, &description.goals)).collect();
         let clients = Arc::new(clients);
         let start = move |id: NodeId, place: &Place| match place.group {
             Some(group) => {
@@ -209,11 +219,4 @@ impl ScenarioFile {
             Some(Supervised { start: Box::new(start), executables, copies: source.inputs.copies });
         program.build()
     }
-}
-
-/// Gives each client an operation for each interval before the heal.
-fn fill_with_operations(case: &mut Case) {
-    let intervals = case.knobs.get(INTERVAL_MS).map_or(0, |ms| case.plan.heal.at_ns.as_nanos() / 1_000_000 / ms);
-    let operations = u32::try_from(intervals).expect("the file limits the operations");
-    case.workload.clients.iter_mut().for_each(|client| client.operations = operations);
 }

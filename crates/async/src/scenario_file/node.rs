@@ -3,9 +3,11 @@
 use os::message::{Exit, Stream};
 use sim::Io;
 
-use super::format::{Nodes, Pattern};
+use super::format::Nodes;
+use super::goals::Goals;
 use super::progress::{READY, state};
 use super::properties::OUTPUT;
+use super::values::Pattern;
 use crate::ending::shortened;
 use crate::supervisor::{Ending, Order, Supervisor};
 use crate::vocabulary::Vocabulary;
@@ -15,12 +17,20 @@ use crate::vocabulary::Vocabulary;
 pub(super) struct Patterns {
     ready: Option<Pattern>,
     fail_on: Option<Pattern>,
+    goals: Goals,
     sigterm_code: u8,
+    may_exit: bool,
 }
 
 impl Patterns {
-    pub(super) fn of(nodes: &Nodes) -> Patterns {
-        Patterns { ready: nodes.ready.clone(), fail_on: nodes.fail_on.clone(), sigterm_code: nodes.sigterm_code }
+    pub(super) fn of(nodes: &Nodes, goals: &Goals) -> Patterns {
+        Patterns {
+            ready: nodes.ready.clone(),
+            fail_on: nodes.fail_on.clone(),
+            goals: goals.clone(),
+            sigterm_code: nodes.sigterm_code,
+            may_exit: nodes.may_exit,
+        }
     }
 
     /// Returns the supervisor for one boot of a node.
@@ -44,6 +54,7 @@ impl Watch {
 
 impl Supervisor for Watch {
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
+        self.patterns.goals.hear(line, io);
         let matches = |pattern: &Option<Pattern>| pattern.as_ref().is_some_and(|pattern| pattern.0.is_match(line));
         if matches(&self.patterns.fail_on) {
             state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
@@ -54,7 +65,13 @@ impl Supervisor for Watch {
     }
 
     fn on_exit(&mut self, exit: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
-        if exit.code == self.patterns.sigterm_code { Ending::Clean } else { Ending::of(exit) }
+        if self.patterns.may_exit {
+            Ending::Planned
+        } else if exit.code == self.patterns.sigterm_code {
+            Ending::Clean
+        } else {
+            Ending::of(exit)
+        }
     }
 
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {

@@ -1,16 +1,20 @@
 //! How far a run has come. The supervisors of its processes share this, as the control node of a real test would know it.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use sim::{Case, Event, Fact, Io, Liveness, NodeId, Observed, PlanEvent, ProcessEvent, Time};
+use sim::{Case, Checks, Event, Fact, Io, Liveness, NodeId, Observed, PlanEvent, ProcessEvent, Time, WarmUp};
 
+use super::agenda::{Agenda, Next};
 use crate::record::{Recorded, Stated};
 use crate::vocabulary::Vocabulary;
 
 /// The label of the fact that a node is ready. Its subject is the position of the node's group.
 pub(super) const READY: &str = "ready";
+
+/// The time between two looks at the other processes.
+pub(super) const POLL: Duration = Duration::from_millis(50);
 
 thread_local! {
     /// That of the run on this thread. A run begins its checks before its first boot, and stays on one thread.
@@ -24,10 +28,17 @@ pub(super) struct Progress {
     started: BTreeSet<u64>,
     /// The nodes that are ready now.
     ready: BTreeSet<NodeId>,
+    /// The nodes that have not been ready so far.
+    starting: BTreeSet<NodeId>,
     /// The healed nodes.
     core: Option<Vec<NodeId>>,
     heal_at: Time,
     pub(super) is_set_up: bool,
+    pub(super) has_warm_up: bool,
+    /// Whether an operation has had a result, or a node has sent data to a script.
+    pub(super) has_answer: bool,
+    /// The highest ordinal that has been due.
+    pub(super) furthest_ordinal: u32,
     pub(super) clients: BTreeMap<NodeId, Machine>,
 }
 
@@ -35,8 +46,9 @@ pub(super) struct Progress {
 #[derive(Default)]
 pub(super) struct Machine {
     pub(super) stage: Stage,
-    /// The ordinals of the operations before the heal.
-    pub(super) planned: VecDeque<u32>,
+    pub(super) agenda: Agenda,
+    /// Whether it has no operation left for the warm-up.
+    has_given_up: bool,
     /// The operations after the heal, and those of them that have read their part.
     pub(super) final_tries: u32,
     pub(super) final_reads: u32,
@@ -65,7 +77,7 @@ pub(super) fn of_client<T>(id: NodeId, action: impl FnOnce(&mut Machine) -> T) -
     with(|progress| action(progress.clients.get_mut(&id).expect("the case has this client")))
 }
 
-/// Returns the time since the start of the run, until the heal. The clock of a process begins anew with each boot.
+/// Returns the time since the origin of the plan, until the heal. The clock of a process begins anew with each boot.
 pub(super) fn elapsed(io: &Io<'_, Vocabulary>) -> Duration {
     duration().saturating_sub(io.until_heal())
 }
@@ -73,6 +85,29 @@ pub(super) fn elapsed(io: &Io<'_, Vocabulary>) -> Duration {
 /// Returns the time with faults.
 pub(super) fn duration() -> Duration {
     with(|progress| progress.heal_at.as_duration())
+}
+
+/// Returns the time for which a supervisor can sleep without missing the end of the warm-up, or the heal.
+pub(super) fn until_next_phase(io: &Io<'_, Vocabulary>) -> Duration {
+    if io.is_warming_up() { POLL } else { io.until_heal().max(Duration::from_nanos(1)) }
+}
+
+/// Takes the next operation of a client, if it is due.
+pub(super) fn next_operation(io: &Io<'_, Vocabulary>) -> Next {
+    let (now, has_answer) = (elapsed(io), with(|progress| progress.has_answer));
+    let next = of_client(io.id(), |machine| match io.is_warming_up() {
+        true if has_answer => Next::Nothing,
+        true => {
+            let next = machine.agenda.next_of_warm_up();
+            machine.has_given_up = next.is_none();
+            next.map_or(Next::Nothing, Next::Due)
+        }
+        false => machine.agenda.next(now, io),
+    });
+    if let Next::Due(ordinal) = next {
+        with(|progress| progress.furthest_ordinal = progress.furthest_ordinal.max(ordinal));
+    }
+    next
 }
 
 /// States a fact whose text is this sentence.
@@ -95,6 +130,40 @@ impl Progress {
     }
 }
 
+impl Machine {
+    /// Says what the client has failed to do.
+    fn missing(&self, id: NodeId) -> String {
+        let setback = self.setback.as_ref().map_or(String::new(), |setback| format!(" (it last {setback})"));
+        match self.stage {
+            Stage::Waiting | Stage::SettingUp => format!("the set-up on {id}{setback} did not succeed"),
+            Stage::Working => format!("{id}{setback} got no answers to its final reads"),
+            _ => format!("the check on {id} did not end"),
+        }
+    }
+}
+
+fn never_ready(node: NodeId) -> String {
+    format!("{node} printed no line that matches `ready`")
+}
+
+/// Lets the faults wait for all nodes, for the set-up, and for a first answer.
+#[derive(Clone)]
+pub(super) struct Warmed;
+
+impl Checks<Vocabulary> for Warmed {
+    fn readiness(&self) -> WarmUp {
+        with(|progress| {
+            let may_get_answer = |machine: &Machine| machine.stage <= Stage::Working && !machine.has_given_up;
+            match (progress.starting.first(), progress.clients.first_key_value()) {
+                (Some(node), _) => WarmUp::Starting(*node, never_ready(*node)),
+                (_, Some((id, machine))) if !progress.is_set_up => WarmUp::Starting(*id, machine.missing(*id)),
+                _ if !progress.has_answer && progress.clients.values().any(may_get_answer) => WarmUp::Unanswered,
+                _ => WarmUp::Complete,
+            }
+        })
+    }
+}
+
 /// Demands that the healed nodes are ready, and that each client comes to its end.
 #[derive(Clone)]
 pub(super) struct Recovered {
@@ -104,11 +173,14 @@ pub(super) struct Recovered {
 
 impl Liveness<Vocabulary> for Recovered {
     fn begin(&mut self, case: &Case) {
+        let machine = |load| Machine { agenda: Agenda::new(case, load), ..Machine::default() };
         PROGRESS.set(Progress {
             groups: self.groups,
+            starting: case.nodes.iter().copied().collect(),
+            has_warm_up: case.warm_up().is_some(),
             heal_at: case.plan.heal.at_ns,
             is_set_up: !self.has_setup,
-            clients: case.workload.clients.iter().map(|load| (load.id, Machine::default())).collect(),
+            clients: case.workload.clients.iter().map(|load| (load.id, machine(load))).collect(),
             ..Progress::default()
         });
     }
@@ -118,6 +190,7 @@ impl Liveness<Vocabulary> for Recovered {
         match observed.what {
             Event::Fact(fact) if fact.label() == READY => with(|progress| {
                 progress.started.insert(fact.subject());
+                progress.starting.remove(&observed.node);
                 progress.ready.insert(observed.node);
             }),
             Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. }) => {
@@ -135,19 +208,12 @@ impl Liveness<Vocabulary> for Recovered {
     fn missing(&self) -> String {
         with(|progress| {
             if let Some(node) = progress.unready() {
-                return format!("{node} printed no line that matches `ready`");
+                return never_ready(node);
             }
             // Those that wait or rest depend on the others.
             let is_busy = |stage| [Stage::SettingUp, Stage::Working, Stage::Checking].contains(&stage);
-            let Some((id, machine)) = progress.clients.iter().find(|(_, it)| is_busy(it.stage)) else {
-                return "the clients did not begin".into();
-            };
-            let setback = machine.setback.as_ref().map_or(String::new(), |setback| format!(" (it last {setback})"));
-            match machine.stage {
-                Stage::SettingUp => format!("the set-up on {id}{setback} did not succeed"),
-                Stage::Working => format!("{id}{setback} got no answers to its final reads"),
-                _ => format!("the check on {id} did not end"),
-            }
+            let busy = progress.clients.iter().find(|(_, it)| is_busy(it.stage));
+            busy.map_or_else(|| "the clients did not begin".into(), |(id, machine)| machine.missing(*id))
         })
     }
 }

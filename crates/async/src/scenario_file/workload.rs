@@ -245,6 +245,10 @@ impl Request {
         self.line.split(' ').next().unwrap_or_default()
     }
 
+    pub(super) fn is_read(&self) -> bool {
+        self.line.split("; ").all(|access| ["read", "get", "has"].iter().any(|verb| access.starts_with(verb)))
+    }
+
     /// Returns the reply in a line of the client, or none if the line is no answer to this operation.
     pub(super) fn reply(&self, line: &str) -> Option<Recorded> {
         let (word, rest) = line.trim().split_once(' ').unwrap_or((line.trim(), ""));

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use campaign::{Builder, Scenario};
-use sim::{AllReturn, CRASH_MODEL, Checks, CrashModel, FaultKind, SIGTERM_PPM};
+use sim::{AllReturn, CRASH_MODEL, Checks, CrashModel, FaultKind, Plans, SIGTERM_PPM};
 
 use super::driver::{Async, Blocking, FOLDER, Open, drive};
 use super::engine::{AsyncKeyValue, KeyValue};
@@ -37,6 +37,7 @@ impl CrashTest {
             .nodes(1..=1)
             .setup(|_| Setup::new().dir(FOLDER).args(judge::progress().to_arguments()))
             .allow_caught_panics("")
+            .plans(Plans::classic())
             .survival(AllReturn);
         CrashTest(program).scale(1).scenario(|builder| {
             KNOBS

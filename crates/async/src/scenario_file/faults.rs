@@ -1,0 +1,85 @@
+//! The table `faults` of a scenario file.
+
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer};
+use sim::{CrashModel, FaultKind, Faults, PlanStyle, Plans};
+
+/// A seed with short faults restarts its servers dozens of times. With these weights, such seeds take about a third of the CPU time.
+const WEIGHTS: Weights = Weights { long: 6, storm: 1, cold: 1 };
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct FaultSettings {
+    only: Option<Vec<FaultKind>>,
+    #[serde(default)]
+    with: Vec<FaultKind>,
+    #[serde(default)]
+    without: Vec<FaultKind>,
+    crash_model: Option<FileSystem>,
+    #[serde(default)]
+    styles: Styles,
+    max_restarts: Option<u32>,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum FileSystem {
+    Ext4,
+    Posix,
+}
+
+impl FaultSettings {
+    pub(super) fn kinds(&self) -> Faults {
+        let base = if self.only.is_some() { Faults::none() } else { Faults::swarm() };
+        let with = self.only.iter().flatten().chain(&self.with).copied().fold(base, Faults::with);
+        self.without.iter().copied().fold(with, Faults::without)
+    }
+
+    pub(super) fn plans(&self) -> Plans {
+        self.max_restarts.into_iter().fold(self.styles.0, Plans::max_restarts)
+    }
+
+    pub(super) fn crash_model(&self) -> Option<CrashModel> {
+        self.crash_model.map(|model| match model {
+            FileSystem::Ext4 => CrashModel::Ext4,
+            FileSystem::Posix => CrashModel::Posix,
+        })
+    }
+}
+
+/// The word `"classic"`, or a table of weights.
+struct Styles(Plans);
+
+#[derive(Default, PartialEq, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Weights {
+    long: u32,
+    storm: u32,
+    cold: u32,
+}
+
+impl From<Weights> for Styles {
+    fn from(Weights { long, storm, cold }: Weights) -> Styles {
+        Styles(Plans::weighted([(PlanStyle::Long, long), (PlanStyle::Storm, storm), (PlanStyle::Cold, cold)]))
+    }
+}
+
+impl Default for Styles {
+    fn default() -> Styles {
+        WEIGHTS.into()
+    }
+}
+
+impl<'de> Deserialize<'de> for Styles {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Styles, D::Error> {
+        match toml::Value::deserialize(deserializer)? {
+            toml::Value::String(word) if word == "classic" => Ok(Styles(Plans::classic())),
+            table @ toml::Value::Table(_) => match Weights::deserialize(table) {
+                Ok(weights) if weights == Weights::default() => Err(D::Error::custom("expected a weight above 0")),
+                Ok(weights) => Ok(weights.into()),
+                Err(error) => Err(D::Error::custom(error.message())),
+            },
+            _ => Err(D::Error::custom("expected weights such as { long = 2, storm = 1, cold = 1 }, or \"classic\"")),
+        }
+    }
+}

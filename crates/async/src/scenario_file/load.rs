@@ -1,0 +1,109 @@
+//! Plans the operations of clients with a model.
+//!
+//! After a cold start they come at a steady pace. After a warm-up the pace follows the faults. The case then lists the time of each
+//! operation, so that it stays when the shrinker removes a fault.
+
+use std::iter;
+
+use sim::sample::{below, octaves};
+use sim::{Case, PlanStyle, Seed, Time, content_hash, mix};
+
+use super::INTERVAL_MS;
+
+/// The limit for the operations of one client.
+pub(super) const OPERATIONS_MAX: u32 = 100_000;
+
+/// The first operations of each client have no time. They try to get the first answer, and the end of the warm-up drops the rest.
+pub(super) const WARM_UP_OPERATIONS: u32 = 32;
+
+/// The gap between two operations is this part of their distance from the nearest start or end of a long fault. So their number grows
+/// only with the logarithm of an outage, and some still meet each timeout within it.
+const THINNING: u64 = 3;
+
+/// One in this many stretches is idle. New writes would repair a replica that has missed some.
+const IDLE_ONE_IN: u64 = 6;
+
+/// The number of stretches in a storm, whose faults are too close to mark any.
+const STORM_STRETCHES: u64 = 6;
+
+const BURSTS_MAX: u64 = 3;
+
+/// The moment of one operation of each client. Each one starts at `at_ns` or within the gap behind it.
+#[derive(Clone, Copy)]
+struct Slot {
+    at_ns: u64,
+    gap_ns: u64,
+}
+
+/// Gives the clients of a fresh seed their operations.
+pub(super) fn plan(case: &mut Case) {
+    let interval_ns = case.knobs.get(INTERVAL_MS).map(|ms| ms * 1_000_000);
+    let Some(interval_ns) = interval_ns.filter(|_| case.warm_up().is_some()) else {
+        let intervals = interval_ns.map_or(0, |interval_ns| case.plan.heal.at_ns.as_nanos() / interval_ns);
+        let operations = u32::try_from(intervals).expect("the file limits the operations");
+        return case.workload.clients.iter_mut().for_each(|client| client.operations = operations);
+    };
+    let slots = slots(case, interval_ns);
+    for client in &mut case.workload.clients {
+        let start = |(ordinal, slot): (u32, &Slot)| {
+            let word = mix(draw(case.seed, "start", ordinal.into()), client.id.number().into());
+            (ordinal, Time::from_nanos(slot.at_ns + delay_ns(word, slot.gap_ns)))
+        };
+        client.starts_ns = (WARM_UP_OPERATIONS..OPERATIONS_MAX).zip(&slots).map(start).collect();
+        client.operations = WARM_UP_OPERATIONS + client.starts_ns.len() as u32;
+    }
+}
+
+/// Returns the delay of an operation within its gap. Half of them have none, so that the operations of several clients overlap.
+pub(super) fn delay_ns(word: u64, gap_ns: u64) -> u64 {
+    below(word, 2 * gap_ns).saturating_sub(gap_ns)
+}
+
+fn slots(case: &Case, interval_ns: u64) -> Vec<Slot> {
+    let (seed, heal_ns) = (case.seed, case.plan.heal.at_ns.as_nanos());
+    let mut edges_ns: Vec<u64> = case.plan.outages().flat_map(|it| [it.start, it.end]).map(Time::as_nanos).collect();
+    let mut slots = bursts(case, &edges_ns);
+    let is_long = case.plan_style() == Some(PlanStyle::Long);
+    if !is_long {
+        edges_ns = (1..STORM_STRETCHES).map(|index| below(draw(seed, "stretch", index), heal_ns)).collect();
+    }
+    edges_ns.extend([0, heal_ns]);
+    edges_ns.sort_unstable();
+    edges_ns.dedup();
+    for (index, &[from_ns, to_ns]) in (0..).zip(edges_ns.array_windows()) {
+        // The first stretch writes the data that faults can lose.
+        let is_idle = index > 0 && below(draw(seed, "idle", index), IDLE_ONE_IN) == 0;
+        let mut at_ns = from_ns;
+        while !is_idle && at_ns < to_ns {
+            let distance_ns = if is_long { (at_ns - from_ns).min(to_ns - at_ns) } else { 0 };
+            let gap_ns = interval_ns.max(distance_ns / THINNING);
+            slots.push(Slot { at_ns, gap_ns });
+            at_ns += gap_ns;
+        }
+    }
+    slots.sort_by_key(|slot| slot.at_ns);
+    // A client keeps the order of its operations, so a late one would hold up a burst.
+    let mut next_ns = heal_ns;
+    for slot in slots.iter_mut().rev() {
+        (slot.gap_ns, next_ns) = (slot.gap_ns.min(next_ns - slot.at_ns), slot.at_ns);
+    }
+    slots
+}
+
+/// Draws a few bursts. A burst has no gaps, and is under way when a fault begins or ends.
+fn bursts(case: &Case, edges_ns: &[u64]) -> Vec<Slot> {
+    let burst = |index| {
+        let draw = |label| draw(case.seed, label, index);
+        let edge_ns = edges_ns.get(below(draw("edge"), edges_ns.len() as u64) as usize).copied();
+        let edge_ns = edge_ns.unwrap_or_else(|| below(draw("edge"), case.plan.heal.at_ns.as_nanos()));
+        let count = octaves(draw("size"), &(8..=127));
+        // Each operation takes at least one round trip.
+        let lead_ns = below(draw("lead"), count * 2 * case.network.latency_max_ns);
+        iter::repeat_n(Slot { at_ns: edge_ns.saturating_sub(lead_ns), gap_ns: 0 }, count as usize)
+    };
+    (0..below(draw(case.seed, "bursts", 0), BURSTS_MAX + 1)).flat_map(burst).collect()
+}
+
+fn draw(seed: Seed, label: &str, index: u64) -> u64 {
+    mix(mix(seed.0, content_hash(label)), index)
+}

@@ -1,0 +1,95 @@
+//! The kinds of value that several keys of a scenario file share.
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use regex_lite::Regex;
+use serde::de::{DeserializeOwned, Error as _};
+use serde::{Deserialize, Deserializer};
+
+use super::template::Template;
+
+const SPAN: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_secs(86_400);
+
+/// A command: an executable and its arguments.
+#[derive(Clone)]
+pub(super) struct Words {
+    pub(super) executable: String,
+    pub(super) arguments: Vec<Template>,
+}
+
+impl<'de> Deserialize<'de> for Words {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Words, D::Error> {
+        const EXPECTED: &str =
+            "expected a list of words such as [\"server\", \"--port\", \"80\"], because no shell runs";
+        let toml::Value::Array(words) = toml::Value::deserialize(deserializer)? else {
+            return Err(D::Error::custom(EXPECTED));
+        };
+        let template = |word: &toml::Value| Template::try_from(word.as_str().ok_or(EXPECTED)?.to_owned());
+        let mut words: Vec<Template> =
+            words.iter().map(template).collect::<Result<_, _>>().map_err(D::Error::custom)?;
+        let executable = words.first().and_then(Template::plain).map(str::to_owned);
+        let executable =
+            executable.ok_or_else(|| D::Error::custom("expected an executable first, without placeholders"))?;
+        Ok(Words { executable, arguments: words.split_off(1) })
+    }
+}
+
+/// One value, or a list of the lowest and the highest one.
+#[derive(Clone, Copy)]
+pub(super) struct Between<T>(pub(super) T, pub(super) T);
+
+impl<T: Copy> Between<T> {
+    pub(super) fn range(self) -> RangeInclusive<T> {
+        self.0..=self.1
+    }
+}
+
+impl<'de, T: DeserializeOwned + Copy + Ord> Deserialize<'de> for Between<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Between<T>, D::Error> {
+        let end =
+            |value: &toml::Value| T::deserialize(value.clone()).map_err(|error| D::Error::custom(error.message()));
+        let between = match toml::Value::deserialize(deserializer)? {
+            toml::Value::Array(ends) if ends.len() == 2 => Some(Between(end(&ends[0])?, end(&ends[1])?)),
+            toml::Value::Array(_) => None,
+            value => Some(Between(end(&value)?, end(&value)?)),
+        };
+        let sorted = between.filter(|Between(lowest, highest)| lowest <= highest);
+        sorted.ok_or_else(|| D::Error::custom("expected one value, or [LOWEST, HIGHEST]"))
+    }
+}
+
+/// A virtual time, such as `1.5s`.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Deserialize)]
+#[serde(try_from = "toml::Value")]
+pub(super) struct Span(pub(super) Duration);
+
+impl TryFrom<toml::Value> for Span {
+    type Error = &'static str;
+
+    fn try_from(value: toml::Value) -> Result<Span, &'static str> {
+        let span = value.as_str().and_then(|text| humantime::parse_duration(text).ok());
+        span.filter(|span| SPAN.contains(span)).map(Span).ok_or("expected a time from \"1ms\" to \"24h\", in quotes")
+    }
+}
+
+/// A regular expression.
+#[derive(Clone, Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct Pattern(pub(super) Regex);
+
+impl TryFrom<String> for Pattern {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Pattern, String> {
+        Regex::new(&text).map(Pattern).map_err(|error| format!("expected a regular expression: {error}"))
+    }
+}
+
+pub(super) fn one() -> Between<u16> {
+    Between(1, 1)
+}
+
+pub(super) fn seconds<const SECONDS: u64>() -> Span {
+    Span(Duration::from_secs(SECONDS))
+}
