@@ -5,8 +5,8 @@ use std::ops::RangeInclusive;
 use campaign::Builder;
 use os::choice::Choice;
 use sim::{
-    CHOICE_PREFIX, Checks, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, Process, Protocol, SIGCONT_PPM, SIGTERM_PPM,
-    Survival, THREAD_SCHEDULE, ThreadSchedule,
+    CHOICE_PREFIX, Checks, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, Plans, Process, Protocol, SIGCONT_PPM, SIGTERM_PPM,
+    Survival, THREAD_SCHEDULE, ThreadSchedule, WRITEBACK,
 };
 
 const ALWAYS: u64 = 1_000_000;
@@ -17,6 +17,9 @@ pub(crate) const FAILED_PAGES_PPM: &str = "sim.os.failed_pages_ppm";
 /// The schedules of fresh seeds.
 pub(crate) const SCHEDULES: RangeInclusive<u64> =
     ThreadSchedule::RandomWalk.to_knob()..=ThreadSchedule::Starvation.to_knob();
+
+/// The knobs that are off in [classic](Plans::classic) seeds. Each new one belongs here.
+const NOT_CLASSIC: [&str; 1] = [WRITEBACK];
 
 /// Returns the name of the knob, and the largest value of a fresh seed.
 fn knob(choice: Choice) -> (&'static str, u64) {
@@ -48,15 +51,17 @@ pub(crate) fn refusal(declared: &[Knob]) -> Option<String> {
 }
 
 /// Adds the knobs that a scenario lacks.
-pub(crate) fn declare<N, C, K, V>(builder: Builder<N, C, K, V>) -> Builder<N, C, K, V>
+pub(crate) fn declare<N, C, K, V>(builder: Builder<N, C, K, V>, plans: Plans) -> Builder<N, C, K, V>
 where
     N: Process,
     C: Process<Protocol = N::Protocol>,
     K: Checks<N::Protocol>,
     V: Survival<N::Protocol>,
 {
+    let absent = NOT_CLASSIC.into_iter().filter(|_| plans.is_classic());
+    let builder = absent.fold(builder, |builder, name| builder.default_knob(name, 0..=0));
     let builder = knobs().fold(builder, |builder, (name, most)| builder.default_knob(name, 0..=most));
-    let builder = builder.default_knob(THREAD_SCHEDULE, SCHEDULES);
+    let builder = builder.default_knob(THREAD_SCHEDULE, SCHEDULES).default_knob(WRITEBACK, 1..=1);
     if os::is_instrumented() { builder.default_knob(INSTRUMENTED, 1..=1) } else { builder }
 }
 

@@ -285,7 +285,7 @@ where
         let supervised = setups.supervised.iter().flat_map(|supervised| &supervised.executables);
         let copies = setups.supervised.as_ref().map(|supervised| supervised.copies.clone()).unwrap_or_default();
         let fingerprints = Fingerprints::of(mains.executables().chain(supervised), &copies);
-        let builder = fingerprints.declare(choices::declare(builder));
+        let builder = fingerprints.declare(choices::declare(builder, plans));
         let scenario =
             builder.checks((Unanswered::default(), fingerprints, Assertions)).checks(carrier.clone()).build();
         let (name, spec) = (scenario.name(), scenario.spec());

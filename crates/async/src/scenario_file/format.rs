@@ -251,6 +251,7 @@ fn refusal_of_knob(name: &str, highest: u64) -> Option<String> {
         Some(_) => (highest > CHOICE_MAX).then(|| format!("knob {name:?}: expected at most {CHOICE_MAX}")),
         None if name == sim::THREAD_SCHEDULE => (highest > *choices::SCHEDULES.end())
             .then(|| format!("knob {name:?}: expected at most {}", choices::SCHEDULES.end())),
+        None if name == sim::WRITEBACK => (highest > 1).then(|| format!("knob {name:?}: expected 0 or 1")),
         None if is_plain && ![INTERVAL_MS, KEY_SET_INTERVALS].contains(&name) => None,
         None => {
             Some(format!("knob {name:?}: expected a choice of Linux, or a new name of letters, digits, `_` and `-`"))

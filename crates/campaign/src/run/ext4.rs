@@ -1,6 +1,6 @@
 //! Whether a failure also happens on ext4. Maintainers doubt a failure that only the letter of POSIX allows.
 
-use sim::{CRASH_MODEL, Case, CrashModel, Domain, Fault, Hex, RunOptions, mix};
+use sim::{CRASH_MODEL, Case, CrashModel, Domain, Fault, Hex, RunOptions, WRITEBACK, mix};
 
 use super::Runs;
 use super::failure::Failure;
@@ -56,6 +56,8 @@ pub(super) fn find(runs: &Runs<'_>, failure: &Failure, goes_on: &dyn Fn() -> boo
 fn variation(case: &Case, number: u32) -> Case {
     let mut case = case.clone();
     case.knobs.insert(CRASH_MODEL.to_owned(), CrashModel::Ext4.to_knob());
+    // The real ext4 has the clock, even if the failing case lacks it.
+    case.knobs.insert(WRITEBACK.to_owned(), 1);
     let loses_all = case.knobs[UNSYNCED_KEPT_PPM] == 0;
     match number {
         0 => return case,

@@ -7,3 +7,4 @@ mod mistakes;
 mod promises;
 mod released;
 mod scenarios;
+mod writeback;

@@ -8,6 +8,10 @@ use std::fmt;
 /// sync its name.
 pub const CRASH_MODEL: &str = "sim.crash_model";
 
+/// The knob that turns the writeback clock on, if it is 1: names are durable after 5 s without a sync, and data after 35 s. Any case
+/// may have it. [`CrashModel::Posix`] ignores it.
+pub const WRITEBACK: &str = "sim.writeback";
+
 /// The states that a crash can leave on a disk.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 #[non_exhaustive]

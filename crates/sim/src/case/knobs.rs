@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::ops::{Bound, RangeInclusive};
 
-use crate::case::crash_model::{CRASH_MODEL, CrashModel};
+use crate::case::crash_model::{CRASH_MODEL, CrashModel, WRITEBACK};
 use crate::case::schedule::{DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{FINISH_NS, Knob, Spec};
 use crate::case::style::{PLAN_STYLE, PlanStyle, WARM_UP_NS};
@@ -68,7 +68,7 @@ pub const FREE_KNOBS: [&str; 3] = [CRASH_MODEL, DROPPED_SWITCHES, INSTRUMENTED];
 
 /// Returns the knobs that a case may have although its scenario does not declare them.
 pub fn free_knobs() -> impl Iterator<Item = &'static str> {
-    FREE_KNOBS.into_iter().chain([PLAN_STYLE, WARM_UP_NS])
+    FREE_KNOBS.into_iter().chain([PLAN_STYLE, WARM_UP_NS, WRITEBACK])
 }
 
 /// A knob that the cases of a scenario have.
@@ -101,6 +101,7 @@ fn allowed(knob: &Knob) -> RangeInclusive<u64> {
     match knob.name.as_str() {
         FINISH_NS => 0..=u64::MAX,
         CRASH_MODEL => CRASH_MODELS.values,
+        WRITEBACK => 0..=1,
         THREAD_SCHEDULE => 0..=ThreadSchedule::Starvation.to_knob(),
         name if is_choice(name) && name.ends_with("_ppm") => 0..=u64::from(PPM),
         name if is_choice(name) => 0..=u64::MAX,

@@ -9,6 +9,7 @@
 //! |---|---|
 //! | this one | the disk: its requests, their facts, and its faults |
 //! | `files` | the requests that only hosted programs make |
+//! | `flusher` | what becomes durable by its age |
 //! | `journal` | what a sync makes durable under each model, and the fate of metadata |
 //! | `losses` | the effect of a death on each file, in words |
 //! | `misread` | wrong data for one boot |
@@ -24,6 +25,7 @@ mod crash;
 mod dice;
 mod directory;
 mod files;
+mod flusher;
 mod inode;
 mod journal;
 mod losses;
@@ -44,6 +46,7 @@ pub(crate) use self::dice::{Place, SectorFate};
 use self::directory::Directory;
 use self::files::Asked;
 pub use self::files::{Scope, Stored};
+pub(crate) use self::flusher::Flusher;
 use self::inode::Inode;
 pub use self::inode::Kind;
 pub(crate) use self::inode::WriteTrap;

@@ -16,7 +16,7 @@ impl Stamp {
     }
 
     /// The stamp between a request and the next one.
-    pub(super) fn after(request: Request) -> Stamp {
+    pub(crate) fn after(request: Request) -> Stamp {
         Stamp { is_after: true, ..Stamp::of(request) }
     }
 

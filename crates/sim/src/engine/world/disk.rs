@@ -4,7 +4,7 @@ use std::mem;
 
 use super::{Due, Input, Shell, Slot, State};
 use crate::case::fault::Fault;
-use crate::engine::disk::{Condition, CrashLosses, DIRECTORY, Edit, Misread, Place, SectorFate};
+use crate::engine::disk::{Condition, CrashLosses, DIRECTORY, Edit, Misread, Place, SectorFate, Stamp};
 use crate::engine::process::{FileEffect, HostState};
 use crate::engine::tickets::Ticket;
 use crate::event::{DiskEvent, Event, NameChange};
@@ -43,12 +43,14 @@ impl State {
     pub(super) fn write(&mut self, slot: Slot, request: Request, at: u64, bytes: &[u8]) {
         let (len, content) = (bytes.len() as u64, content_hash(bytes));
         let written = self.hosts[slot].state.disk.write(request, at, bytes);
+        self.date_change(slot, Stamp::after(request));
         self.emit_plain(slot, Event::Disk(DiskEvent::Wrote { request, at, len, content }));
         self.answer(slot, request, written);
     }
 
     pub(super) fn truncate(&mut self, slot: Slot, request: Request, len: u64) {
         let cut = self.hosts[slot].state.disk.truncate(request, len);
+        self.date_change(slot, Stamp::after(request));
         self.emit_plain(slot, Event::Disk(DiskEvent::Truncated { request, len }));
         self.answer(slot, request, cut);
     }
@@ -66,6 +68,7 @@ impl State {
             self.note(slot, &Event::Disk(DiskEvent::Renamed { request, change }));
         }
         let changed = self.hosts[slot].state.disk.change_names(request, edit);
+        self.date_change(slot, Stamp::after(request));
         self.answer(slot, request, changed);
     }
 
@@ -76,11 +79,13 @@ impl State {
             FileEffect::Punch { request, range } => {
                 let (at, len) = (range.start, range.end - range.start);
                 host.state.disk.punch(request, range);
+                self.date_change(slot, Stamp::after(request));
                 // `DiskEvent` cannot grow, and a reader finds the same bytes after a write of zeros.
                 self.emit_plain(slot, Event::Disk(DiskEvent::Wrote { request, at, len, content: 0 }));
             }
             FileEffect::Attributes { file, stamp, attributes } => {
-                host.state.disk.set_attributes(file, stamp, attributes)
+                host.state.disk.set_attributes(file, stamp, attributes);
+                self.date_change(slot, stamp);
             }
             FileEffect::WriteBack(request) => host.state.disk.write_back(request),
             FileEffect::Release(file) => host.state.disk.release(file),
@@ -93,6 +98,33 @@ impl State {
                     self.detach_disk_faults(slot);
                 }
             }
+        }
+    }
+
+    /// Tells the writeback clock of a change.
+    #[inline]
+    fn date_change(&mut self, slot: Slot, change: Stamp) {
+        if let Some(flusher) = &mut self.hosts[slot].flusher {
+            flusher.record(change, self.observer.step.time);
+        }
+    }
+
+    /// Lets the writeback clock catch up. This must precede all that can lose unsynced data, or that holds writeback up.
+    #[inline]
+    pub(super) fn write_back_old(&mut self, slot: Slot) {
+        let host = &mut self.hosts[slot];
+        if let Some(flusher) = &mut host.flusher
+            && matches!(host.state.disk.condition(), Condition::Sound | Condition::Full)
+            && host.service != Service::Paused
+        {
+            flusher.catch_up(&mut host.state.disk, self.observer.step.time);
+        }
+    }
+
+    /// Makes all data and names durable at once, like `sync` on every machine. Syncs in flight still complete at their time.
+    pub(super) fn write_back_all(&mut self) {
+        for HostState { incarnation, disk, .. } in self.hosts.iter_mut().map(|host| &mut host.state) {
+            disk.flush(disk.stamp(*incarnation));
         }
     }
 
@@ -172,6 +204,7 @@ impl State {
 
     /// Carries out a sync, and adds the facts that became true to `self.facts`.
     fn sync_now(&mut self, slot: Slot, request: Request) -> Result<(), DiskError> {
+        self.write_back_old(slot);
         let HostState { id, disk, .. } = &mut self.hosts[slot].state;
         let result = disk.synced(request, &mut self.facts, self.disk_chances.fate_of(&self.cluster.mixer, id.key()));
         let event = match result {
@@ -184,6 +217,7 @@ impl State {
 
     /// Decides the fate of all unsynced data of a machine that loses its power.
     pub(super) fn crash_disk(&mut self, slot: Slot) -> CrashLosses<Ticket> {
+        self.write_back_old(slot);
         let HostState { id, incarnation, disk, .. } = &mut self.hosts[slot].state;
         // No sector has the number of this key.
         let draw =

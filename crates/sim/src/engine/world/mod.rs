@@ -49,7 +49,7 @@ use crate::case::spec::{Faults, Limits};
 use crate::case::{Case, CaseError};
 use crate::engine::by_name::ByName;
 use crate::engine::clock::Clock;
-use crate::engine::disk::Disk;
+use crate::engine::disk::{Disk, Flusher};
 use crate::engine::flight::Flights;
 use crate::engine::network::Network;
 use crate::engine::observer::{Observer, Step};
@@ -223,6 +223,7 @@ struct Host {
     inbox: VecDeque<Waiting>,
     ready_queued: bool,
     disk_busy_until: Time,
+    flusher: Option<Flusher>,
     /// The numbers of messages held for a disk request.
     withheld: Vec<(Request, NodeId, u32)>,
     /// The syncs waiting for the end of a stall.

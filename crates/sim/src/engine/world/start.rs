@@ -75,7 +75,8 @@ impl State {
 
     fn end_warm_up(&mut self) {
         self.emit_reached(0, WARMED_UP);
-        // WRITE_BACK
+        // A real cluster has run for days, so a crash cannot lose the files of its first start.
+        self.write_back_all();
         self.network.disturb(&self.case.network);
         self.disk_chances.delay = Chance::from_ppm(self.case.disks.delay_ppm);
         self.start_plan(waits_for_warm_up);

@@ -17,7 +17,7 @@ use crate::case::style::WARM_UP_NS;
 use crate::case::{Case, CaseError};
 use crate::engine::by_name::ByName;
 use crate::engine::clock::Clock;
-use crate::engine::disk::{Condition, Disk};
+use crate::engine::disk::{Condition, Disk, Flusher};
 use crate::engine::network::Network;
 use crate::engine::notes;
 use crate::engine::observer::Observer;
@@ -390,6 +390,7 @@ impl Host {
             inbox: VecDeque::new(),
             ready_queued: false,
             disk_busy_until: Time::ZERO,
+            flusher: Flusher::of(case),
             withheld: Vec::new(),
             stalled: Vec::new(),
             failed_requests: 0,

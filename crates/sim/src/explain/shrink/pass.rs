@@ -7,7 +7,7 @@ use super::number::{rounded_up, simpler};
 use super::size::READABLE_FAULTS;
 use super::sweep::Sweep;
 use crate::case::action::Cue;
-use crate::case::crash_model::CRASH_MODEL;
+use crate::case::crash_model::{CRASH_MODEL, WRITEBACK};
 use crate::case::fault::{Fate, Fault, FaultKind};
 use crate::case::knobs::{Knobs, UNSYNCED_KEPT_PPM, is_choice, is_fingerprint};
 use crate::case::moment::Moment;
@@ -382,11 +382,10 @@ fn knobs(case: &Case, spec: &Spec) -> Vec<Edit> {
     // by a later pass, for ever.
     let is_fault_free = |(name, value): &(&String, &u64)| *name == UNSYNCED_KEPT_PPM && **value == u64::from(PPM);
     // After the fix of the bug, the case must still wait for the last reads of its clients. A choice is only on or off.
-    // No crash model, schedule or version is simpler than another.
-    let fixed = [FINISH_NS, CRASH_MODEL, THREAD_SCHEDULE, DROPPED_SWITCHES, VERSIONS_BEHIND];
-    let is_fixed = |name: &str| {
-        fixed.contains(&name) || [PLAN_STYLE, WARM_UP_NS].contains(&name) || is_choice(name) || is_fingerprint(name)
-    };
+    // No crash model, schedule, version or style is simpler than another. Without its clock, a disk would lose what Linux keeps.
+    let fixed =
+        [FINISH_NS, CRASH_MODEL, WRITEBACK, THREAD_SCHEDULE, DROPPED_SWITCHES, VERSIONS_BEHIND, PLAN_STYLE, WARM_UP_NS];
+    let is_fixed = |name: &str| fixed.contains(&name) || is_choice(name) || is_fingerprint(name);
     case.knobs.iter().filter(|knob| !is_fault_free(knob) && !is_fixed(knob.0)).flat_map(edits).collect()
 }
 

@@ -5,6 +5,7 @@ mod classics;
 mod faults;
 mod state_machines;
 mod words;
+mod writeback;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};

@@ -38,6 +38,7 @@ impl State {
 
     /// Carries out a fault of a disk. The id of the plan item keys the random choice.
     pub(super) fn strike_disk(&mut self, fault: Fault, slot: Slot, item: u32) {
+        self.write_back_old(slot);
         let node = self.hosts[slot].state.id.key();
         let draw = self.cluster.mixer.decide(Domain::Damage, Address::new(node, u64::from(item), 0));
         let disk = &mut self.hosts[slot].state.disk;

@@ -77,6 +77,7 @@ impl dyn Shell {
     }
 
     fn pause(&mut self, slot: Slot, item: usize) {
+        self.write_back_old(slot);
         self.hosts[slot].gets_continue = self.chooses(SIGCONT_PPM, item, slot);
         self.hosts[slot].service = Service::Paused;
         self.set_deadline(slot, Time::MAX);

@@ -1,0 +1,38 @@
+//! A file that was never synced, and a crash some time later.
+
+use crate::folder::{Ended, Folder};
+
+/// Runs a campaign that fails if a crash loses a file of this age.
+fn fuzz(age_s: u32, settings: &str) -> Ended {
+    let folder = Folder::with(format!(
+        "duration = '10m'
+        faults.only = ['crash', 'unsynced_loss']
+        nodes.a = {{ command = ['sh', 'main.sh'], fail_on = 'LOST' }}
+        {settings}"
+    ));
+    let write = format!("echo value > config; sleep {age_s}; : > aged; sync aged .");
+    folder.write(
+        "main.sh",
+        format!("if [ -e aged ]; then [ -s config ] || echo LOST; else {write}; fi; exec sleep 9999"),
+    );
+    folder.run("SIM_SHRINK=1 squall fuzz s.toml --seeds 6 --base 1 --jobs 1")
+}
+
+#[test]
+fn old_file_survives_on_ext4_and_by_default() {
+    for settings in ["faults.crash_model = 'ext4'", ""] {
+        fuzz(40, settings).shows(0, "passed");
+    }
+}
+
+#[test]
+fn loss_of_an_old_file_is_not_blamed_on_ext4() {
+    for settings in ["faults.crash_model = 'posix'", "knobs.'sim.writeback' = 0"] {
+        fuzz(40, settings).shows(1, "not on ext4");
+    }
+}
+
+#[test]
+fn loss_of_a_young_file_is_also_on_ext4() {
+    fuzz(1, "").shows(1, "also on ext4");
+}
