@@ -5,8 +5,8 @@ use std::ops::RangeInclusive;
 use campaign::Builder;
 use os::choice::Choice;
 use sim::{
-    CHOICE_PREFIX, Checks, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, Plans, Process, Protocol, SIGCONT_PPM, SIGTERM_PPM,
-    Survival, THREAD_SCHEDULE, ThreadSchedule, WRITEBACK,
+    CHOICE_PREFIX, Checks, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, Plans, Process, Protocol, SIGCONT_PPM, SIGSTOP_PPM,
+    SIGTERM_PPM, Survival, THREAD_SCHEDULE, ThreadSchedule, WRITEBACK,
 };
 
 const ALWAYS: u64 = 1_000_000;
@@ -19,7 +19,7 @@ pub(crate) const SCHEDULES: RangeInclusive<u64> =
     ThreadSchedule::RandomWalk.to_knob()..=ThreadSchedule::Starvation.to_knob();
 
 /// The knobs that are off in [classic](Plans::classic) seeds. Each new one belongs here.
-const NOT_CLASSIC: [&str; 1] = [WRITEBACK];
+const NOT_CLASSIC: [&str; 2] = [WRITEBACK, SIGSTOP_PPM];
 
 /// Returns the name of the knob, and the largest value of a fresh seed.
 fn knob(choice: Choice) -> (&'static str, u64) {
@@ -38,7 +38,7 @@ fn knob(choice: Choice) -> (&'static str, u64) {
 
 /// Returns all knobs, with those that the engine's process carries out.
 pub(crate) fn knobs() -> impl Iterator<Item = (&'static str, u64)> {
-    let others = [SIGTERM_PPM, SIGCONT_PPM, FAILED_PAGES_PPM, KILL_CHILD_PPM].map(|name| (name, ALWAYS));
+    let others = [SIGTERM_PPM, SIGSTOP_PPM, SIGCONT_PPM, FAILED_PAGES_PPM, KILL_CHILD_PPM].map(|name| (name, ALWAYS));
     Choice::ALL.map(knob).into_iter().chain(others)
 }
 

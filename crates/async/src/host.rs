@@ -42,6 +42,8 @@ pub struct Hosted {
     patient: Patient,
     /// The acknowledgements that wait for the next step.
     held: Vec<(u64, os::packet::Packet)>,
+    /// Whether only the kernel ran in the last step.
+    was_suspended: bool,
     has_got_sigterm: bool,
     /// Until then, the kill of a child excuses its exit.
     may_give_up_until: Option<Time>,
@@ -89,8 +91,9 @@ impl Process for Hosted {
     }
 
     fn on_deadline(&mut self, io: &mut Io<'_, Vocabulary>) {
+        let pause_begins_or_ends = self.was_suspended != io.is_suspended();
         // The deadline may be that of the supervisor alone.
-        if self.supervision.is_none() || self.wakes_at.is_some_and(|time| time <= io.now()) {
+        if self.supervision.is_none() || pause_begins_or_ends || self.wakes_at.is_some_and(|time| time <= io.now()) {
             self.run(None, io);
         } else {
             self.supervise(io);
@@ -123,7 +126,8 @@ impl Process for Hosted {
     }
 
     fn next_deadline(&self) -> Option<Time> {
-        self.wakes_at.into_iter().chain(self.supervision.as_ref().and_then(Supervision::deadline)).min()
+        let supervision = self.supervision.as_ref().filter(|_| !self.was_suspended);
+        self.wakes_at.into_iter().chain(supervision.and_then(Supervision::deadline)).min()
     }
 
     fn threads(hosted: &mut Hosted) -> Vec<String> {
@@ -147,6 +151,7 @@ impl Hosted {
             wakes_at: None,
             patient: Patient::default(),
             held: Vec::new(),
+            was_suspended: false,
             has_got_sigterm: false,
             may_give_up_until: None,
             printed: Printed::default(),
@@ -182,10 +187,12 @@ impl Hosted {
     }
 
     fn run(&mut self, input: Option<Input>, io: &mut Io<'_, Vocabulary>) {
+        self.was_suspended = io.is_suspended();
         let step = Step {
             time: self.clocks(io),
             trouble: disk::trouble(io),
             until_heal_ns: until_heal_ns(io),
+            is_suspended: io.is_suspended(),
             held: std::mem::take(&mut self.held),
             inputs: input.into_iter().collect(),
         };
@@ -194,6 +201,9 @@ impl Hosted {
     }
 
     fn supervise(&mut self, io: &mut Io<'_, Vocabulary>) {
+        if io.is_suspended() {
+            return;
+        }
         match self.supervision.as_mut().and_then(|supervision| supervision.act(io)) {
             Some(Order::Write(text)) => self.run(Some(Input::Text(text)), io),
             Some(Order::Restart(reason)) => {

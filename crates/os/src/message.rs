@@ -59,6 +59,8 @@ pub struct Step {
     pub trouble: Option<DiskError>,
     /// The time until the faults end.
     pub until_heal_ns: u64,
+    /// Whether no thread may run, as after `SIGSTOP`.
+    pub is_suspended: bool,
     /// The packets that [could wait](Patient::can_wait) for this step, each with the monotonic time of its arrival.
     pub held: Vec<(u64, Packet)>,
     /// The events since the last step, in order.

@@ -130,7 +130,7 @@ pub use case::crash_model::{CRASH_MODEL, CrashModel, WRITEBACK};
 pub use case::fault::{Family, Fate, Fault, FaultKind, FaultKinds};
 pub use case::knobs::{
     ABSENT_PREFIX, CHOICE_PREFIX, FINGERPRINT_PREFIX, GRACE_NS, KILL_CHILD_PPM, LASTING_STALLS, SIGCONT_PPM,
-    SIGTERM_PPM,
+    SIGSTOP_PPM, SIGTERM_PPM,
 };
 #[doc(hidden)]
 pub use case::knobs::{ASSERTION_PREFIX, FREE_KNOBS, free_knobs};

@@ -31,7 +31,7 @@ fn replaced_builder_gets_the_choices() {
     let builder = scenario::<Hosted>("replaced").nodes(1..=1).clients::<Hosted>(0..=0);
     let replaced = named("replaced").scenario(|_| builder).build();
     assert_eq!(calmly(&replaced).lines, ["n1 replaced"]);
-    assert_eq!(choices(&replaced).len(), 12);
+    assert_eq!(choices(&replaced).len(), 13);
 }
 
 #[test]

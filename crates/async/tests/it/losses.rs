@@ -47,7 +47,7 @@ fn records(scenario: &Scenario, case: &Case) -> Vec<Record> {
     records
 }
 
-fn story(scenario: &Scenario, case: &Case) -> String {
+pub fn story(scenario: &Scenario, case: &Case) -> String {
     let mut teller = StoryTeller::about(run::case(scenario, case).violation());
     records(scenario, case).iter().for_each(|record| teller.hear(record));
     teller.tell().to_string()

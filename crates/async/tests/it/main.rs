@@ -17,6 +17,7 @@ mod logs;
 mod losses;
 mod network;
 mod pair;
+mod pauses;
 mod processes;
 mod processors;
 mod report;

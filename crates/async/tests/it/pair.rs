@@ -40,7 +40,7 @@ impl sim::Fact for Received {
 /// A case of one hour. Packets take 1 ms, and no choice of the operating system is on.
 #[derive(Clone)]
 pub struct Pair {
-    scenario: std::rc::Rc<Scenario>,
+    pub scenario: std::rc::Rc<Scenario>,
     pub case: Case,
 }
 

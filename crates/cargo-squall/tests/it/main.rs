@@ -4,6 +4,7 @@
 mod commands;
 mod folder;
 mod mistakes;
+mod pauses;
 mod promises;
 mod released;
 mod scenarios;

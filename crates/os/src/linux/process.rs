@@ -481,14 +481,19 @@ pub fn next_thread() -> ThreadId {
 fn exchange(is_busy: bool) -> bool {
     static BUFFERS: Mutex<[Vec<u8>; 2]> = Mutex::new([Vec::new(), Vec::new()]);
     let (is_alive, is_asked) = with(|kernel| {
-        mappings::take_stores(kernel);
-        let answer = Answer { pause: kernel.pause(is_busy), monotonic_ns: kernel.machine.base.now() };
-        let [sent, step] = &mut *BUFFERS.lock().unwrap_or_else(PoisonError::into_inner);
-        encode(&answer, sent);
-        place().send(Turn::Node, sent, || None).expect("only the engine ends this process");
-        move_to(forks::serve(place(), kernel));
-        place().receive(Turn::Node, step, || None).expect("only the engine ends this process");
-        (kernel.step(postcard::from_bytes::<Step>(step).expect("the engine sends steps")), kernel.is_asked)
+        loop {
+            mappings::take_stores(kernel);
+            let answer = Answer { pause: kernel.pause(is_busy), monotonic_ns: kernel.machine.base.now() };
+            let [sent, step] = &mut *BUFFERS.lock().unwrap_or_else(PoisonError::into_inner);
+            encode(&answer, sent);
+            place().send(Turn::Node, sent, || None).expect("only the engine ends this process");
+            move_to(forks::serve(place(), kernel));
+            place().receive(Turn::Node, step, || None).expect("only the engine ends this process");
+            let is_alive = kernel.step(postcard::from_bytes::<Step>(step).expect("the engine sends steps"));
+            if !kernel.is_suspended {
+                break (is_alive, kernel.is_asked);
+            }
+        }
     });
     if is_asked && is_alive {
         describe_threads((role() == Role::Member).then(|| with(|kernel| kernel.process.threads.running())));

@@ -25,6 +25,9 @@ pub const ABSENT_PREFIX: &str = "sim.absent.";
 /// The choice with the chance that a stop of a running process begins with [`Signal::Terminate`](crate::Signal::Terminate).
 pub const SIGTERM_PPM: &str = "sim.os.sigterm_ppm";
 
+/// The choice with the chance that a pause only [suspends](crate::Io::is_suspended) the process, and not its whole machine.
+pub const SIGSTOP_PPM: &str = "sim.os.sigstop_ppm";
+
 /// The choice with the chance that a pause ends with [`Signal::Continue`](crate::Signal::Continue).
 pub const SIGCONT_PPM: &str = "sim.os.sigcont_ppm";
 

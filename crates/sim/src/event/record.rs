@@ -9,7 +9,7 @@ use super::{
     SessionEvent, Taken, TracedEvent, WARMED_UP,
 };
 
-use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
+use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::case::upgrades::VERSION_PREFIX;
 use crate::vocabulary::{Digest, Epoch, Hex, NodeId, Span, Status, Time};
 
@@ -113,6 +113,7 @@ impl fmt::Display for TracedEvent {
             Event::Invoked { id, operation } => write!(f, "invokes {id} {operation}"),
             Event::Responded { id, reply } => write!(f, "{id} answered {reply}"),
             Event::Reached { label: SIGTERM_PPM } => f.write_str("gets SIGTERM"),
+            Event::Reached { label: SIGSTOP_PPM } => f.write_str("gets SIGSTOP: its kernel goes on"),
             Event::Reached { label: SIGCONT_PPM } => f.write_str("gets SIGCONT"),
             Event::Reached { label: KILL_CHILD_PPM } => f.write_str("loses a child process to SIGKILL"),
             Event::Reached { label: KILLED } => f.write_str("is killed, because it still runs after SIGTERM"),

@@ -5,6 +5,7 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the passing of time, and the exchange with the engine |
+//! | `suspension` | a kernel whose processes are paused |
 //! | `scheduler`, `waits` | the choice of the next thread; deadlocks |
 //! | `family` | the births and deaths of processes |
 //! | `process` | descriptors, threads, signals and limits |
@@ -29,6 +30,7 @@ mod pipe;
 pub mod process;
 pub mod scheduler;
 pub mod socket;
+mod suspension;
 pub mod unix;
 mod waits;
 
@@ -79,6 +81,8 @@ pub struct Kernel {
     pub scheduler: Option<Scheduler>,
     /// Whether the engine has asked for a description of the threads.
     pub is_asked: bool,
+    /// Whether no thread may run.
+    pub is_suspended: bool,
 }
 
 /// The time of a call. It varies, so that nodes which seed their generators from a clock differ.
@@ -134,6 +138,7 @@ impl Kernel {
             order,
             scheduler: boot.schedule.map(|schedule| Scheduler::new(schedule, boot.seed)),
             is_asked: false,
+            is_suspended: false,
         };
         kernel.expect_heal(boot.until_heal_ns);
         kernel.machine.files.hold(ROOT);
@@ -392,7 +397,8 @@ impl Kernel {
         }
         let alarm = self.processes().filter_map(|it| Some(self.machine.base.look_at(it.alarm.next?))).min();
         let deadlines = [self.machine.deadline(), self.deadline(), alarm, is_busy.then(|| self.machine.base.now())];
-        let deadline_ns = deadlines.into_iter().flatten().min();
+        let deadline_ns =
+            if self.is_suspended { self.machine.deadline() } else { deadlines.into_iter().flatten().min() };
         let patient = self.patient(deadline_ns);
         let (has_children, machine) = (self.processes().count() > 1, &mut self.machine);
         let (switch_count, switches) = self.scheduler.as_mut().map(Scheduler::take_switches).unwrap_or_default();
@@ -414,7 +420,7 @@ impl Kernel {
         let (sides, until_ns) =
             (self.machine.tcp.patient(deadline_ns), deadline_ns.unwrap_or(0).saturating_sub(NAP_MAX_NS));
         let rests = || self.processes().any(|it| it.threads.any_waits(|wait| wait.on == Awaited::Input));
-        if sides.is_empty() || until_ns <= self.machine.base.now() || rests() {
+        if sides.is_empty() || self.is_suspended || until_ns <= self.machine.base.now() || rests() {
             Patient::default()
         } else {
             Patient { sides, until_ns }
@@ -422,7 +428,7 @@ impl Kernel {
     }
 
     /// Continues at a later time. Returns false once the process has ended.
-    pub fn step(&mut self, Step { time, trouble, until_heal_ns, held, inputs }: Step) -> bool {
+    pub fn step(&mut self, Step { time, trouble, until_heal_ns, is_suspended, held, inputs }: Step) -> bool {
         for (arrived_ns, packet) in held {
             let time = &mut self.machine.base.time;
             time.monotonic_ns = time.monotonic_ns.max(arrived_ns);
@@ -439,9 +445,14 @@ impl Kernel {
             self.wake(Awaited::Input);
             self.take_input(input);
         }
-        // A wait whose event has come does not time out.
-        self.settle();
-        self.expire();
+        if is_suspended {
+            self.step_suspended();
+        } else {
+            self.resume();
+            // A wait whose event has come does not time out.
+            self.settle();
+            self.expire();
+        }
         self.find_process(PROCESS_ID).is_some()
     }
 

@@ -33,6 +33,8 @@ pub(crate) struct HostState {
     pub(crate) syncs_surviving: bool,
     /// Whether the process has ended, and its value lives on.
     pub(crate) is_machine: bool,
+    /// The value of [`Io::is_suspended`](crate::Io::is_suspended).
+    pub(crate) is_suspended: bool,
     /// The value of [`Io::set_has_children`](crate::Io::set_has_children).
     pub(crate) has_children: bool,
     /// Whether this incarnation is the first one with its disk.

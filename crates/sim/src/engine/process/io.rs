@@ -200,6 +200,15 @@ impl<P: Protocol> Io<'_, P> {
         self.host.has_children = has_children;
     }
 
+    /// Whether the process is paused on a machine that keeps running. Only a scenario with [`SIGSTOP_PPM`](crate::SIGSTOP_PPM) has
+    /// such pauses.
+    ///
+    /// The value still gets its inputs and deadlines, and must do only the work of a kernel. Its messages leave at once, and its disk
+    /// requests and operations wait. When the pause ends, its deadline is due.
+    pub fn is_suspended(&self) -> bool {
+        self.host.is_suspended
+    }
+
     /// Returns 64 random bits. They depend on the node, its incarnation, the label, and the number of earlier draws
     /// with this label.
     pub fn draw(&mut self, label: &'static str) -> u64 {

@@ -115,7 +115,7 @@ impl State {
         let host = &mut self.hosts[slot];
         if let Some(flusher) = &mut host.flusher
             && matches!(host.state.disk.condition(), Condition::Sound | Condition::Full)
-            && host.service != Service::Paused
+            && (host.service != Service::Paused || host.state.is_suspended)
         {
             flusher.catch_up(&mut host.state.disk, self.observer.step.time);
         }

@@ -169,6 +169,7 @@ impl dyn Shell {
         let host = &mut self.hosts[slot];
         host.wanted = Time::MAX;
         host.service = Service::Down;
+        host.state.is_suspended = false;
         host.failed_requests = 0;
         host.ready_queued = false;
         host.stalled.clear();

@@ -83,6 +83,7 @@ impl<S: Types> World<S> {
             Service::Down if host.state.is_machine => Taken::Handled,
             Service::Down | Service::Refused => Taken::Nobody,
             Service::Up if host.busy_until <= self.state.now() && host.inbox.is_empty() => Taken::Handled,
+            Service::Paused if host.state.is_suspended && host.inbox.is_empty() => Taken::Handled,
             Service::Up | Service::Paused => Taken::Waits,
         };
         let (from, tag, occurrence) = (self.state.id(from), Hex(sent.tag), sent.occurrence);

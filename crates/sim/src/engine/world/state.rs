@@ -182,7 +182,7 @@ impl State {
 
     pub(super) fn queue_ready(&mut self, slot: Slot) {
         let host = &mut self.hosts[slot];
-        if host.service == Service::Up && !host.ready_queued && !host.inbox.is_empty() {
+        if host.takes_input() && !host.ready_queued && !host.inbox.is_empty() {
             host.ready_queued = true;
             let free_at = host.busy_until.max(self.now());
             self.schedule(free_at, Due::Ready(slot as u16));
@@ -341,6 +341,12 @@ impl Host {
         matches!(self.service, Service::Down | Service::Refused)
     }
 
+    /// Whether the process runs, or its kernel acts for it.
+    #[inline]
+    pub(super) fn takes_input(&self) -> bool {
+        self.service == Service::Up || self.state.is_suspended
+    }
+
     /// The time at which the process can handle its deadline; never before `now`.
     #[inline]
     pub(super) fn deadline(&self, now: Time) -> Time {
@@ -350,6 +356,7 @@ impl Host {
                 due => due.max(self.busy_until).max(now),
             },
             Service::Down if self.state.is_machine => self.deadline_of_machine(now),
+            Service::Paused if self.state.is_suspended => self.deadline_of_machine(now),
             _ => Time::MAX,
         }
     }
@@ -377,6 +384,7 @@ impl Host {
                 ahead_until: Time::ZERO,
                 syncs_surviving: false,
                 is_machine: false,
+                is_suspended: false,
                 has_children: false,
                 has_new_disk: false,
                 installed: Vec::new(),

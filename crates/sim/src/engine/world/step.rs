@@ -19,7 +19,7 @@ impl<S: Types> World<S> {
         let host = &mut self.state.hosts[slot];
         host.ready_queued = false;
         let Some(front) = host.inbox.front().copied() else { return };
-        if host.service != Service::Up {
+        if !host.takes_input() {
             return;
         }
         if host.busy_until <= self.state.observer.step.time {
@@ -217,8 +217,9 @@ impl<S: Types> World<S> {
             }
             let host = &self.state.hosts[slot];
             let gone = host.state.incarnation != incarnation || host.service == Service::Down;
+            let goes_on = host.service == Service::Up || (host.state.is_suspended && effect.message().is_some());
             // A fact describes the process's memory, and that had changed before the fault struck.
-            if (states_facts && matches!(effect, Effect::Fact(_))) || (!gone && host.service == Service::Up) {
+            if (states_facts && matches!(effect, Effect::Fact(_))) || (!gone && goes_on) {
                 self.carry_out(slot, effect);
                 if let Some((request, _)) = request {
                     self.state.after_request(slot, request, &mut aimed);

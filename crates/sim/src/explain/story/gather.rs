@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::disk::Unsynced;
 use super::events::Events;
 use super::files::Files;
-use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
+use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::case::upgrades::VERSION_PREFIX;
 use crate::event::{DiskEvent, Event, KILLED, KILLED_AT_HEAL, Loss, PlanEvent, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::Violation;
@@ -150,7 +150,9 @@ fn is_state(event: &TracedEvent) -> bool {
             matches!(event, DiskEvent::Failed { .. } | DiskEvent::Rotted { .. } | DiskEvent::Misread { .. })
         }
         Event::Clock(_)
-        | Event::Reached { label: SIGTERM_PPM | SIGCONT_PPM | KILL_CHILD_PPM | KILLED | KILLED_AT_HEAL } => true,
+        | Event::Reached {
+            label: SIGTERM_PPM | SIGSTOP_PPM | SIGCONT_PPM | KILL_CHILD_PPM | KILLED | KILLED_AT_HEAL,
+        } => true,
         Event::Reached { label } => label.starts_with(VERSION_PREFIX),
         _ => false,
     }

@@ -12,7 +12,7 @@ use super::phrase::{
 };
 use super::{Draft, Rank};
 use crate::case::fault::{Family, FaultKind};
-use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
+use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::event::{ClockEvent, Death, DiskEvent, Event, KILLED, KILLED_AT_HEAL, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::{NodeId, Time};
@@ -311,7 +311,11 @@ impl Slice {
             // Adds the last disruption before the evidence too: the node may have just restarted, or may be paused.
             let before = disruptions.iter().rev().find(|(ordinal, severity)| *ordinal < first && *severity < LIGHT);
             if let Some((ordinal, severity)) = before.filter(|(ordinal, _)| first - ordinal < NEARBY) {
-                self.choose(*ordinal, Rank::Rest, (first - ordinal) << 2 | severity);
+                let earlier = disruptions.iter().rev().filter(|(at, severity)| at <= ordinal && *severity < LIGHT);
+                let sigstop = sigstop_of_pause(&self.events, earlier.map(|(at, _)| *at));
+                for chosen in sigstop.into_iter().chain([*ordinal]) {
+                    self.choose(chosen, Rank::Rest, (first - ordinal) << 2 | severity);
+                }
             }
         }
     }
@@ -461,6 +465,16 @@ pub(super) fn phrase_alone(events: &Events, ordinal: u64, is_shown: impl Fn(u64)
     }
 }
 
+/// Returns the SIGSTOP of a pause with which these disruptions end. The end alone does not tell the kind of the pause.
+fn sigstop_of_pause(events: &Events, mut latest_first: impl Iterator<Item = u64>) -> Option<u64> {
+    let is_end = |at| {
+        matches!(events.record(at).what, Event::Process(ProcessEvent::Resumed) | Event::Reached { label: SIGCONT_PPM })
+    };
+    latest_first
+        .find(|at| !is_end(*at))
+        .filter(|at| matches!(events.record(*at).what, Event::Reached { label: SIGSTOP_PPM }))
+}
+
 /// The first severity of light disruptions. They are shown only if there is room.
 const LIGHT: u64 = 2;
 
@@ -469,7 +483,7 @@ fn severity(event: &TracedEvent) -> Option<u64> {
     match event {
         Event::Process(ProcessEvent::Paused | ProcessEvent::Resumed) => Some(1),
         Event::Process(ProcessEvent::Booted { incarnation: 1 } | ProcessEvent::Supervised { .. }) => None,
-        Event::Reached { label: SIGCONT_PPM } => Some(1),
+        Event::Reached { label: SIGSTOP_PPM | SIGCONT_PPM } => Some(1),
         Event::Process(_) | Event::Reached { label: SIGTERM_PPM | KILL_CHILD_PPM | KILLED | KILLED_AT_HEAL } => Some(0),
         Event::Disk(DiskEvent::Failed { .. } | DiskEvent::Rotted { .. } | DiskEvent::Misread { .. }) => Some(0),
         Event::Clock(ClockEvent::Rate { .. }) => Some(LIGHT),

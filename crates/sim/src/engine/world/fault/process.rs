@@ -4,7 +4,7 @@ use std::{fmt, mem};
 
 use crate::case::action::Action;
 use crate::case::fault::{Fault, FaultKind};
-use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
+use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::engine::world::{Due, Shell, Slot};
 use crate::event::{Event, ProcessEvent};
 use crate::judge::survival::Service;
@@ -80,12 +80,22 @@ impl dyn Shell {
         self.write_back_old(slot);
         self.hosts[slot].gets_continue = self.chooses(SIGCONT_PPM, item, slot);
         self.hosts[slot].service = Service::Paused;
-        self.set_deadline(slot, Time::MAX);
+        // Between two effects the kernel is ahead of the world. It would retransmit an answer whose write is still held.
+        let suspends = !self.hosts[slot].has_effects_left && self.chooses(SIGSTOP_PPM, item, slot);
+        self.hosts[slot].state.is_suspended = suspends;
+        self.renew_deadline(slot);
         self.emit(slot, Event::Process(ProcessEvent::Paused));
+        if suspends {
+            self.emit_reached(slot, SIGSTOP_PPM);
+        }
     }
 
     pub(in crate::engine::world) fn resume(&mut self, slot: Slot) {
         self.hosts[slot].service = Service::Up;
+        if mem::take(&mut self.hosts[slot].state.is_suspended) {
+            // Its kernel has taken the inputs, so nothing else may wake the process.
+            self.hosts[slot].wanted = Time::ZERO;
+        }
         self.emit(slot, Event::Process(ProcessEvent::Resumed));
         let gets_continue = mem::take(&mut self.hosts[slot].gets_continue);
         self.perform_held(slot);
