@@ -5,7 +5,7 @@ use serde::{Deserialize, Deserializer};
 use sim::{CrashModel, FaultKind, Faults, PlanStyle, Plans};
 
 /// A seed with short faults restarts its servers dozens of times. With these weights, such seeds take about a third of the CPU time.
-const WEIGHTS: Weights = Weights { long: 6, storm: 1, cold: 1 };
+const WEIGHTS: Weights = Weights { long: 4, storm: 1, cold: 1 };
 
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]

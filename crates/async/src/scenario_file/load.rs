@@ -107,3 +107,31 @@ fn bursts(case: &Case, edges_ns: &[u64]) -> Vec<Slot> {
 fn draw(seed: Seed, label: &str, index: u64) -> u64 {
     mix(mix(seed.0, content_hash(label)), index)
 }
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use sim::{Expansion, Faults, Hex, Knob, Plans, Spec};
+
+    use super::*;
+
+    #[test]
+    fn long_runs_have_bursts_and_idle_stretches_and_few_operations_far_from_a_fault() {
+        let minute = Duration::from_secs(60);
+        let plans = Plans::weighted([(PlanStyle::Long, 1)]).longest_timeout(minute);
+        let faults = Faults::swarm().with_plans(plans.with_warm_up(minute).with_open_end(true));
+        let knobs = vec![Knob::linear(INTERVAL_MS, 10..=10)];
+        let spec = Spec { faults, knobs, arrange: Some(plan), ..Spec::new("load") };
+        let (mut with_burst, mut with_idle) = (0, 0);
+        for case in (0..100).map(|seed| spec.expand(Hex(seed), &Expansion::default())) {
+            let starts: Vec<Time> = case.workload.clients[0].starts_ns.values().copied().collect();
+            assert!(starts.is_sorted() && starts.last() <= Some(&case.plan.heal.at_ns));
+            // A steady pace would take 6,000 operations for each minute.
+            assert!((20..1_500).contains(&starts.len()), "{}", starts.len());
+            with_burst += u32::from(starts.windows(8).any(|starts| starts[0] == starts[7]));
+            with_idle += u32::from(starts.windows(2).any(|starts| starts[1] - starts[0] > minute));
+        }
+        assert!((50..90).contains(&with_burst) && (30..90).contains(&with_idle), "{with_burst} {with_idle}");
+    }
+}

@@ -5,6 +5,7 @@ mod commands;
 mod folder;
 mod mistakes;
 mod pauses;
+mod plans;
 mod promises;
 mod released;
 mod scenarios;

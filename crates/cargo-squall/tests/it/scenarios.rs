@@ -50,6 +50,7 @@ fn a_check_finds_what_the_set_up_and_the_scripts_have_written() {
 #[test]
 fn each_kind_of_failure_names_its_cause() {
     let idle = "nodes.db.command = ['./service', 'hello']\nfaults.only = []\nduration = '1s'\nrecover_within = '15s'\n";
+    let idle = format!("faults.styles.cold = 1\n{idle}");
     let client = |words: &str| format!("{idle}clients = {{ model = 'counter', command = ['./service', {words}] }}");
     for (scenario, code, cause) in [
         ("nodes.db.command = ['./service', 'exit', '0']".into(), 1, "n1 stopped, although none of its disk requests"),
@@ -126,8 +127,10 @@ fn a_process_gets_its_placeholders_variables_and_files() {
 
 #[test]
 fn clients_that_do_no_work_during_the_faults_miss_a_goal() {
-    let late =
-        format!("setup.command = ['./service', 'exit', '0']\n{}", service("counter", "flawed").replace("2s", "100ms"));
+    let late = format!(
+        "faults.styles.cold = 1\nsetup.command = ['./service', 'exit', '0']\n{}",
+        service("counter", "flawed").replace("2s", "100ms")
+    );
     let ended = Folder::with(late).run("squall fuzz s.toml --base 1 --jobs 1 --seeds 50 --deny-miss");
     assert!(ended.code > Some(2) && ended.text.contains("ok_add"), "{ended:?}");
     Folder::with(service("map", "sound")).fuzz(8).shows(0, "ok_delete");

@@ -31,6 +31,7 @@
 //! | `shrink` | the shrinker with known causes of failure |
 //! | `shrink_any` | the shrinker with random causes of failure |
 //! | `swarm` | the expansion of seeds |
+//! | `styles` | the plans of hosted programs |
 //! | `wipes` | wiped machines and their identities |
 //! | `validation` | invalid cases |
 
@@ -62,6 +63,7 @@ mod shrink;
 mod shrink_any;
 mod shrink_cause;
 mod signals;
+mod styles;
 mod swarm;
 mod trigger;
 mod validation;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Write};
-use std::net::{TcpListener, TcpStream};
+use std::net::{TcpListener, TcpStream, UdpSocket};
 use std::time::Duration;
 use std::{env, process, thread};
 
@@ -29,6 +29,13 @@ fn main() -> io::Result<()> {
             process::exit(i32::from(count < Some(1_000 + added)))
         }
         ["answer", text] => io::stdin().lines().try_for_each(|line| line.map(|_| println!("{text}"))),
+        ["listen", port] => {
+            let socket = UdpSocket::bind(format!("0.0.0.0:{port}"))?;
+            loop {
+                socket.recv(&mut [0])?;
+            }
+        }
+        ["send", address] => UdpSocket::bind("0.0.0.0:0")?.send_to(b"x", address).map(drop),
         ["exit", code] => process::exit(code.parse().expect("a number")),
         ref words => {
             words.iter().for_each(|word| println!("{}", fs::read_to_string(word).unwrap_or((*word).to_owned())));
