@@ -54,7 +54,8 @@ impl Plan {
         longest
     }
 
-    fn period(&self, item: &Item, strike: Time) -> Range<Time> {
+    /// Returns the time for which an item lasts before the heal.
+    pub(crate) fn period(&self, item: &Item, strike: Time) -> Range<Time> {
         strike..strike.plus_nanos(item.lasts_ns.unwrap_or(u64::MAX)).min(self.heal.at_ns)
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::mem;
+use std::ops::Range;
 
 use super::number::{is_simpler, is_step, rounded_up};
 use super::size::Size;
@@ -34,6 +35,8 @@ pub(super) enum Edit {
     Alone { item: u32, at: Time },
     /// Moves all times of items by the distance from the first strike to this earlier time, in nanoseconds.
     Earlier(u64),
+    /// Removes all other items, and the time before and after these.
+    Excerpt(Vec<u32>),
     /// Removes a fault kind from the plan and the network.
     DropKind(FaultKind),
     /// Removes one client from the case and the plan, if at least `least` clients remain.
@@ -175,6 +178,13 @@ impl Best {
         })
     }
 
+    /// Returns the id and the period of each outage that has struck.
+    pub(super) fn outages(&self) -> impl Iterator<Item = (u32, Range<Time>)> {
+        let plan = &self.case.plan;
+        let outages = plan.items.iter().filter(|item| item.fault.kind().is_some_and(FaultKind::is_outage));
+        outages.filter_map(|item| Some((item.id, plan.period(item, self.struck(item.id)?.0))))
+    }
+
     fn fates(&self) -> impl Iterator<Item = &Fates> {
         self.outcome.iter().filter_map(|outcome| outcome.fates.as_ref())
     }
@@ -202,11 +212,11 @@ impl Edit {
             Edit::Earlier(nanos) => {
                 let first = case.plan.items.iter().filter_map(|item| Some(best.struck(item.id)?.0)).min();
                 let by_ns = first.map_or(0, |first| first.as_nanos().saturating_sub(*nanos));
-                case.plan.items.iter_mut().for_each(|item| advance(item, by_ns));
-                if case.warm_up().is_some() {
-                    advance_scheduled(case, by_ns);
-                }
+                advance(case, by_ns);
             }
+            Edit::Excerpt(kept) => excerpt(case, kept, best),
+            // A rounder time is not worth a longer run of a server.
+            Edit::Cut(nanos) | Edit::Heal(nanos) if case.warm_up().is_some() && *nanos > case.plan.heal.at_ns.as_nanos() => {}
             Edit::Cut(nanos) if is_simpler(*nanos, case.plan.heal.at_ns.as_nanos()) => {
                 case.plan.heal.at_ns = Time::from_nanos(*nanos);
             }
@@ -308,15 +318,16 @@ fn strike_from(item: &mut Item, at: Time) {
     }
 }
 
-fn advance(item: &mut Item, by_ns: u64) {
-    let (When::At { at_ns: time } | When::On { from_ns: time, .. }) = &mut item.when;
-    *time = Time::from_nanos(time.as_nanos().saturating_sub(by_ns));
-}
-
-/// Moves the heal and the operations of a case with a warm-up, which are planned around its faults. Those that would come before the
-/// origin go.
-fn advance_scheduled(case: &mut Case, by_ns: u64) {
+/// Moves all items towards the origin. After a warm-up, the heal and the operations are planned around them, and move too.
+fn advance(case: &mut Case, by_ns: u64) {
     let advanced = |time: Time| Time::from_nanos(time.as_nanos().saturating_sub(by_ns));
+    for item in &mut case.plan.items {
+        let (When::At { at_ns: time } | When::On { from_ns: time, .. }) = &mut item.when;
+        *time = advanced(*time);
+    }
+    if case.warm_up().is_none() {
+        return;
+    }
     case.plan.heal.at_ns = advanced(case.plan.heal.at_ns);
     for load in &mut case.workload.clients {
         for (ordinal, start) in mem::take(&mut load.starts_ns) {
@@ -325,6 +336,21 @@ fn advance_scheduled(case: &mut Case, by_ns: u64) {
                 false => _ = load.starts_ns.insert(ordinal, advanced(start)),
             }
         }
+    }
+}
+
+/// The excerpt begins where the first fault did, and has half of its own length again for the recovery.
+fn excerpt(case: &mut Case, kept: &[u32], best: &Best) {
+    let periods = || best.outages().filter(|(id, _)| kept.contains(id)).map(|(_, period)| period);
+    let (start, end) = (periods().map(|it| it.start).min(), periods().map(|it| it.end).max());
+    // An earlier excerpt may have removed some of these items.
+    if let (Some(first), Some(start), Some(end)) = (best.strikes().min(), start, end)
+        && periods().count() == kept.len()
+        && kept.len() < case.plan.items.len()
+    {
+        case.plan.items.retain(|item| kept.contains(&item.id));
+        case.plan.heal.at_ns = case.plan.heal.at_ns.min(end + (end - start) / 2);
+        advance(case, start.as_nanos() - first.as_nanos());
     }
 }
 
@@ -409,7 +435,7 @@ fn omit(load: &mut ClientLoad, ordinal: u32) {
 /// Removes the operations behind the last one that started.
 fn drop_unstarted(load: &mut ClientLoad, best: &Best) {
     // The client of a scenario file takes all operations at its boot, and then waits for their times.
-    let end = best.failed_at().filter(|_| best.case.warm_up().is_some()).unwrap_or(Time::MAX);
+    let end = best.failed_at().filter(|_| best.case.warm_up().is_some()).map_or(Time::MAX, |end| end.min(best.case.plan.heal.at_ns));
     let was_due = |ordinal: &u32| load.starts_ns.get(ordinal).is_none_or(|start| *start <= end);
     let started =
         (0..load.operations).rev().find(|ordinal| best.start(load.id, *ordinal).is_some() && was_due(ordinal));

@@ -38,6 +38,8 @@ pub(super) enum Pass {
     Switches,
     /// Lets a case run in an ordinary build. This comes last: without probes, a thread that spins costs 10 s.
     Probes,
+    /// Keeps only one long fault, or two in a row, and cuts away the time before and after.
+    Excerpt,
     /// Keeps only the items of one kind.
     OneKind,
     /// Keeps only the items that struck last.
@@ -111,6 +113,7 @@ impl Pass {
             Pass::OtherSwitches => [3, 5, 1].map(Edit::ThinSwitches).into(),
             Pass::Switches => switches(),
             Pass::Probes => vec![Edit::DropChoice(INSTRUMENTED.to_owned())],
+            Pass::Excerpt => excerpts(best),
             Pass::OneKind => one_kind(best),
             Pass::Latest => latest(best),
             Pass::Alone => alone(best),
@@ -172,11 +175,15 @@ pub(super) fn stated_latencies(case: &Case) -> impl Iterator<Item = &Item> {
 /// Cuts off the end: all at once, or else part by part. The heal follows the violation, or the last strike if the violation came
 /// after the heal.
 fn idle(best: &Best) -> Vec<Edit> {
+    let has_warm_up = best.case.warm_up().is_some();
     let end = match best.fails_before_heal() {
         Some(true) => best.failed_at(),
+        // A server needs the whole fault to notice it.
+        _ if has_warm_up => best.outages().map(|(_, period)| period.end).max(),
         _ => best.strikes().max(),
     };
-    let heal = end.map(|end| Edit::Cut(rounded_up(end.as_nanos(), 1)));
+    // With one digit, 110 s would become 200 s.
+    let heal = end.map(|end| Edit::Cut(rounded_up(end.as_nanos(), if has_warm_up { 2 } else { 1 })));
     let parts: Vec<Edit> = [Edit::DropIdle, Edit::DropUnstarted].into_iter().chain(heal).collect();
     [vec![Edit::All(parts.clone())], parts].concat()
 }
@@ -208,6 +215,15 @@ fn switches() -> Vec<Edit> {
         |shift| [0x0f, 0xf0].into_iter().chain((0..8).map(|bit| 1 << bit)).map(move |bits: u64| bits << shift);
     let buckets = (0..ALL_SWITCHES.count_ones()).step_by(8).flat_map(of_byte);
     [ALL_SWITCHES].into_iter().chain(buckets).map(Edit::DropSwitches).collect()
+}
+
+/// Returns the excerpts with one moment of strikes, and then those with two: the latest first.
+fn excerpts(best: &Best) -> Vec<Edit> {
+    let mut outages: Vec<_> = best.outages().collect();
+    outages.sort_unstable_by_key(|(id, period)| (period.start, *id));
+    let rounds: Vec<_> = outages.chunk_by(|(_, one), (_, other)| one.start == other.start).collect();
+    let windows = [1, 2].into_iter().flat_map(|count| rounds.windows(count).rev());
+    windows.map(|window| Edit::Excerpt(window.concat().into_iter().map(|(id, _)| id).collect())).collect()
 }
 
 /// Keeps only one kind of items, if there are many: the fewest first.

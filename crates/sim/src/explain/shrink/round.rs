@@ -3,12 +3,16 @@
 use super::edit::Best;
 use super::pass::Pass;
 use super::size::READABLE_FAULTS;
+use crate::case::Case;
+use crate::case::style::PlanStyle;
 
 /// A list of passes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Round {
     /// Cuts off the end of the run and removes large parts, in a few dozen runs. A slow program may get no more.
     Sketch,
+    /// The sketch for a few long faults after a warm-up. Such a run takes minutes of virtual time, so it first gets shorter.
+    LongSketch,
     /// Has all passes, and retries edits under other salts.
     Thorough,
     /// Has only the passes that often succeed after a small change, and no retries.
@@ -22,6 +26,16 @@ const RETRIED_EVENTS_MAX: u64 = 50_000;
 const SINGLE_NODE_RETRIES_MAX: u32 = 2;
 
 impl Round {
+    /// Returns the first round for a case.
+    pub(super) fn sketch_of(case: &Case) -> Round {
+        let is_long = case.plan_style() == Some(PlanStyle::Long) && case.warm_up().is_some();
+        if is_long { Round::LongSketch } else { Round::Sketch }
+    }
+
+    pub(super) fn is_sketch(self) -> bool {
+        matches!(self, Round::Sketch | Round::LongSketch)
+    }
+
     /// Returns the passes, in order.
     pub(super) fn passes(self) -> &'static [Pass] {
         use Pass::*;
@@ -29,6 +43,7 @@ impl Round {
             Round::Sketch => {
                 &[Idle, Choices, Calm, OneKind, Latest, Kinds, Items, Earlier, Idle, Clients, First, NoSwitches]
             }
+            Round::LongSketch => &[Excerpt, Idle, Calm, Items, Earlier, Idle, Choices, Clients, First, NoSwitches],
             Round::Thorough => &[
                 Idle,
                 Choices,
@@ -81,7 +96,7 @@ impl Round {
         let by_length = u32::try_from(RETRIED_EVENTS_MAX / outcome.events.max(1)).unwrap_or(u32::MAX).max(1);
         match self {
             _ if pass == Pass::OtherSwitches => by_length,
-            Round::Sketch | Round::Plain => u32::from(pass == Pass::Operations),
+            Round::Sketch | Round::LongSketch | Round::Plain => u32::from(pass == Pass::Operations),
             // Salts mostly decide the races between nodes.
             Round::Thorough if size.nodes == 1 && size.faults <= READABLE_FAULTS => SINGLE_NODE_RETRIES_MAX,
             Round::Thorough if pass == Pass::Recent => u32::MAX,

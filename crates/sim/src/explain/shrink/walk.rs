@@ -66,7 +66,7 @@ impl Walk {
             self.from = self.from.or_else(|| best.size());
             let pass = match self.pass() {
                 Some(pass) if self.sketch_left > 0 => pass,
-                _ if self.round == Round::Sketch => return Next::Sketched,
+                _ if self.round.is_sketch() => return Next::Sketched,
                 _ if !self.found => return Next::Finished,
                 _ => {
                     self.next_round(best);
@@ -118,7 +118,7 @@ impl Walk {
     /// Handles a candidate that did not fail: tries another salt, or else the next group.
     pub(super) fn passed(&mut self) {
         let (Some(pass), Some((sweep, _))) = (self.pass(), &self.sweep) else { return };
-        self.sketch_left -= u32::from(self.round == Round::Sketch);
+        self.sketch_left -= u32::from(self.round.is_sketch());
         if self.tries < pass.retries(sweep).min(self.retries_max) {
             self.tries += 1;
         } else {

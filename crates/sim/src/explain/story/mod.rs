@@ -31,13 +31,13 @@ use std::cmp::Ordering;
 use std::fmt;
 
 use crate::case::schedule::SWITCH_NOTE;
-use crate::event::{Event, Record};
+use crate::event::{Event, PlanEvent, Record, WARMED_UP};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::Time;
 
 use events::Events;
 use gather::Gathered;
-use phrase::{phrase_losses, phrase_text, wrapped};
+use phrase::{describe, phrase_losses, phrase_text, wrapped};
 
 /// The maximum number of lines of a printed story: one screen.
 pub const STORY_LINES_MAX: usize = 24;
@@ -47,6 +47,10 @@ const FRAME_LINES: usize = 2;
 
 /// A story shows the switches between threads if the run has at most so many. Among more, nobody knows those that matter.
 const SWITCHES_MAX: usize = 6;
+
+/// After a warm-up, a story shows all faults if the run has at most so many. A server acts on a fault by a timeout, so no chain of
+/// messages leads from the fault to the evidence.
+const FAULTS_MAX: usize = 6;
 
 /// The events that led to a violation, in order of time.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -89,6 +93,8 @@ pub struct StoryTeller {
     heard: u64,
     /// The first switches between threads.
     switches: Vec<Draft>,
+    /// The end of the warm-up, and the first faults after it.
+    faults: Vec<Draft>,
 }
 
 impl StoryTeller {
@@ -99,6 +105,7 @@ impl StoryTeller {
             gathered: Gathered::about(violation),
             heard: 0,
             switches: Vec::new(),
+            faults: Vec::new(),
         }
     }
 
@@ -110,17 +117,29 @@ impl StoryTeller {
         {
             self.switches.push(Draft::of(self.heard, record, Rank::Disruption, 0, phrase_text(record.node, switch)));
         }
+        let is_fault = matches!(record.what, Event::Plan(PlanEvent::Struck { withheld: None, .. }));
+        let is_origin = matches!(record.what, Event::Reached { label: WARMED_UP });
+        if is_origin || (is_fault && (1..=FAULTS_MAX + 1).contains(&self.faults.len())) {
+            let text = phrase_text(record.node, &describe(record));
+            self.faults.push(Draft::of(self.heard, record, Rank::Disruption, 0, text));
+        }
         self.heard += 1;
     }
 
     /// Builds the story from the added records.
-    pub fn tell(self) -> Story {
+    pub fn tell(mut self) -> Story {
         let mut drafts = match self.violation.class {
             Class::Safety | Class::Panic => slice::drafts(&self.violation, self.gathered),
             Class::Liveness | Class::Limit => stuck::drafts(&self.violation, self.gathered),
         };
         if self.switches.len() <= SWITCHES_MAX {
             drafts.extend(self.switches);
+        }
+        if (2..=FAULTS_MAX + 1).contains(&self.faults.len()) {
+            let is_shown = |event| drafts.iter().any(|it| it.line.event == event && it.rank == Rank::Disruption);
+            self.faults.retain(|fault| !is_shown(fault.line.event));
+            drafts.retain(|draft| self.faults.iter().all(|fault| fault.line.record != draft.line.record));
+            drafts.extend(self.faults);
         }
         Story::of(drafts)
     }
