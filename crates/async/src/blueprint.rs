@@ -138,12 +138,13 @@ pub(crate) fn prepare<P: Protocol>(io: &mut Io<'_, P>) -> Prepared {
     }
     let ids = io.nodes().iter().filter(|_| layout.has_groups()).map(|id| (id.to_string(), address_of(*id)));
     let hosts = place.names().map(|(name, host)| (name.to_owned(), host.address)).chain(ids).collect();
+    let counts_contacts = blueprint.has_executables && supervisor.as_ref().is_none_or(|it| it.counts_contacts());
     Prepared {
         process: Runner::new(blueprint.route.nursery()),
         hosts,
         briefing: Briefing { place, launch },
         supervisor,
-        contacts: blueprint.has_executables.then(Contacts::default),
+        contacts: counts_contacts.then(Contacts::default),
     }
 }
 

@@ -79,7 +79,7 @@ impl Process for Hosted {
     fn on_message(&mut self, from: NodeId, packet: Packet, io: &mut Io<'_, Vocabulary>) {
         let (packet, now_ns) = (wire::incoming(from, self.own, packet), self.clocks(io).monotonic_ns);
         self.contacts.iter_mut().for_each(|contacts| contacts.on_receive(from, &packet, io));
-        if io.is_warming_up() && !from.is_client() && contacts::has_data(&packet) {
+        if !from.is_client() && contacts::has_data(&packet) {
             self.supervision.iter_mut().for_each(Supervision::on_data);
         }
         if self.patient.can_wait(&packet, now_ns) {
@@ -320,6 +320,9 @@ impl Hosted {
 
     fn send(&mut self, packet: os::packet::Packet, io: &mut Io<'_, Vocabulary>) {
         self.contacts.iter_mut().for_each(|contacts| contacts.on_send(&packet, io));
+        if matches!(packet, os::packet::Packet::Datagram(_)) && contacts::has_data(&packet) {
+            self.supervision.iter_mut().for_each(Supervision::on_data);
+        }
         match wire::outgoing(packet) {
             Some((Receivers::One(receiver), packet)) => io.send(receiver, packet),
             Some((Receivers::All, packet)) => {

@@ -34,10 +34,15 @@ pub(crate) trait Supervisor: Send + Sync {
         false
     }
 
+    /// Whether its connections show that clients reach the nodes. Those of a set-up would hide a script with the wrong port.
+    fn counts_contacts(&self) -> bool {
+        true
+    }
+
     /// Receives a line that the program has printed, without its end.
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>);
 
-    /// Learns during the warm-up that a node has sent data to the program.
+    /// Learns that a node has sent data to the program, or that the program has sent a datagram, which may need no answer.
     fn on_data(&mut self) {}
 
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending;

@@ -169,6 +169,10 @@ impl Supervisor for Client {
         self.dialogue.is_some()
     }
 
+    fn counts_contacts(&self) -> bool {
+        self.stage == Stage::Working
+    }
+
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         self.clients.goals.hear(line, io);
         match &mut self.dialogue {

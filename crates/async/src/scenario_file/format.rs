@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use oracle::isolation::Level;
 use serde::Deserialize;
-use sim::{Plans, Rollback};
+use sim::{PlanStyle, Plans, Rollback};
 
 use super::faults::FaultSettings;
 use super::goals::Goals;
@@ -28,7 +28,7 @@ const DURATION: RangeInclusive<Duration> = Duration::from_secs(5)..=Duration::fr
 
 const RECOVER_WITHIN: Duration = Duration::from_secs(60);
 
-/// A run can last 30 times as long.
+/// The limit for `longest_timeout` without a `duration`. A run lasts for up to 30 such timeouts.
 const TIMEOUT_MAX: Duration = Duration::from_secs(600);
 
 #[derive(Deserialize)]
@@ -68,7 +68,7 @@ pub(super) struct Nodes {
     #[serde(default)]
     pub(super) sigterm_code: u8,
     #[serde(default)]
-    pub(super) may_exit: bool,
+    pub(super) restart_codes: Vec<u8>,
     #[serde(default)]
     pub(super) survival: Budget,
     #[serde(default)]
@@ -194,8 +194,8 @@ impl Description {
     fn refusal_of_timeout(&self) -> Option<String> {
         let Span(timeout) = self.longest_timeout?;
         let problem = match self.duration {
-            _ if self.faults.plans().is_classic() => {
-                "the classic plans have no long faults: expected other `faults.styles`".into()
+            _ if self.faults.plans().weight(PlanStyle::Long) == 0 => {
+                "these `faults.styles` have no long faults: expected a weight for `long`".into()
             }
             Some(Between(_, Span(longest))) if longest < 2 * timeout => {
                 format!("expected no `duration`, or one of at least {:?}, so that a fault can outlast it", 2 * timeout)
@@ -218,7 +218,7 @@ impl Description {
 
     pub(super) fn plans(&self) -> Plans {
         let plans = self.longest_timeout.iter().fold(self.faults.plans(), |plans, span| plans.longest_timeout(span.0));
-        // After a cold start, a server has just as long to get ready.
+        // A cold start must be ready by the end of its recovery, so a warm-up gets the same time.
         plans
             .with_warm_up(*self.duration().end() + self.recover_within())
             .with_open_end(self.duration.is_none())

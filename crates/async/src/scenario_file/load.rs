@@ -112,9 +112,24 @@ fn draw(seed: Seed, label: &str, index: u64) -> u64 {
 mod tests {
     use std::time::Duration;
 
-    use sim::{Expansion, Faults, Hex, Knob, Plans, Spec};
+    use sim::{Expansion, Faults, Hex, Knob, NodeId, Plans, Rollback, Spec, VERSIONS_BEHIND, Versions};
 
     use super::*;
+
+    #[test]
+    fn operations_gather_at_upgrades_too() {
+        let minute = Duration::from_secs(60);
+        let plans = Plans::weighted([(PlanStyle::Long, 1)]).with_warm_up(minute).with_open_end(true);
+        let versions = vec![Versions::new(vec![NodeId::node(1)], vec!["old", "new"], Rollback::Never)];
+        let faults = Faults::none().with(sim::FaultKind::Pause).with_plans(plans).with_versions(versions);
+        let knobs = vec![Knob::linear(INTERVAL_MS, 10..=10), Knob::linear(VERSIONS_BEHIND, 1..=1)];
+        let case =
+            Spec { faults, knobs, arrange: Some(plan), ..Spec::new("load") }.expand(Hex(1), &Expansion::default());
+        let mut planned_again = case.clone();
+        plan(&mut planned_again);
+        assert!(case.plan.items.iter().any(|item| item.version_step().is_some()));
+        assert_eq!(case, planned_again);
+    }
 
     #[test]
     fn long_runs_have_bursts_and_idle_stretches_and_few_operations_far_from_a_fault() {

@@ -57,7 +57,7 @@ use self::client::Clients;
 use self::command::{Command, Inputs};
 use self::format::{Budget, ClientSettings, Description};
 use self::node::Patterns;
-use self::progress::{Recovered, Warmed};
+use self::progress::{RECOVERY, Recovered, Warmed};
 use crate::group::{Group, cluster};
 use crate::host::Hosted;
 use crate::layout::Layout;
@@ -200,8 +200,8 @@ impl ScenarioFile {
                 .arrange(load::plan)
                 .safety(description.duration())
                 .faults(description.faults.kinds())
-                .checks((properties::of(&description), Warmed))
-                .liveness("recovery", description.recover_within(), recovered)
+                .checks((properties::of(&description), Warmed::default()))
+                .liveness(RECOVERY, description.recover_within(), recovered)
         });
         let executables = nodes.iter().flatten().chain(clients.commands()).map(Command::executable).collect();
         let patterns: Vec<_> =

@@ -5,7 +5,7 @@ use sim::Io;
 
 use super::format::Nodes;
 use super::goals::Goals;
-use super::progress::{READY, state};
+use super::progress::{READY, is_in_service, state};
 use super::properties::OUTPUT;
 use super::values::Pattern;
 use crate::ending::shortened;
@@ -19,7 +19,7 @@ pub(super) struct Patterns {
     fail_on: Option<Pattern>,
     goals: Goals,
     sigterm_code: u8,
-    may_exit: bool,
+    restart_codes: Vec<u8>,
 }
 
 impl Patterns {
@@ -29,7 +29,7 @@ impl Patterns {
             fail_on: nodes.fail_on.clone(),
             goals: goals.clone(),
             sigterm_code: nodes.sigterm_code,
-            may_exit: nodes.may_exit,
+            restart_codes: nodes.restart_codes.clone(),
         }
     }
 
@@ -54,7 +54,10 @@ impl Watch {
 
 impl Supervisor for Watch {
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
-        self.patterns.goals.hear(line, io);
+        // The first election would reach a goal such as "a new leader" in each seed.
+        if is_in_service(io) {
+            self.patterns.goals.hear(line, io);
+        }
         let matches = |pattern: &Option<Pattern>| pattern.as_ref().is_some_and(|pattern| pattern.0.is_match(line));
         if matches(&self.patterns.fail_on) {
             state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
@@ -65,7 +68,7 @@ impl Supervisor for Watch {
     }
 
     fn on_exit(&mut self, exit: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
-        if self.patterns.may_exit {
+        if self.patterns.restart_codes.contains(&exit.code) {
             Ending::Planned
         } else if exit.code == self.patterns.sigterm_code {
             Ending::Clean

@@ -13,6 +13,9 @@ use crate::vocabulary::Vocabulary;
 /// The label of the fact that a node is ready. Its subject is the position of the node's group.
 pub(super) const READY: &str = "ready";
 
+/// The name of the liveness property.
+pub(super) const RECOVERY: &str = "recovery";
+
 /// The time between two looks at the other processes.
 pub(super) const POLL: Duration = Duration::from_millis(50);
 
@@ -92,6 +95,11 @@ pub(super) fn until_next_phase(io: &Io<'_, Vocabulary>) -> Duration {
     if io.is_warming_up() { POLL } else { io.until_heal().max(Duration::from_nanos(1)) }
 }
 
+/// Whether the warm-up is over, or a cold start has come as far.
+pub(super) fn is_in_service(io: &Io<'_, Vocabulary>) -> bool {
+    with(|progress| if progress.has_warm_up { !io.is_warming_up() } else { progress.readiness() == WarmUp::Complete })
+}
+
 /// Takes the next operation of a client, if it is due.
 pub(super) fn next_operation(io: &Io<'_, Vocabulary>) -> Next {
     let (now, has_answer) = (elapsed(io), with(|progress| progress.has_answer));
@@ -125,6 +133,16 @@ impl Progress {
         self.core.is_some() && self.unready().is_none() && self.clients.values().all(|it| it.stage > Stage::Working)
     }
 
+    fn readiness(&self) -> WarmUp {
+        let may_get_answer = |machine: &Machine| machine.stage <= Stage::Working && !machine.has_given_up;
+        match (self.starting.first(), self.clients.first_key_value()) {
+            (Some(node), _) => WarmUp::Starting(*node, never_ready(*node)),
+            (_, Some((id, machine))) if !self.is_set_up => WarmUp::Starting(*id, machine.missing(*id)),
+            _ if !self.has_answer && self.clients.values().any(may_get_answer) => WarmUp::Unanswered,
+            _ => WarmUp::Complete,
+        }
+    }
+
     fn unready(&self) -> Option<NodeId> {
         self.core.iter().flatten().find(|id| !self.ready.contains(id)).copied()
     }
@@ -147,20 +165,21 @@ fn never_ready(node: NodeId) -> String {
 }
 
 /// Lets the faults wait for all nodes, for the set-up, and for a first answer.
-#[derive(Clone)]
-pub(super) struct Warmed;
+#[derive(Clone, Default)]
+pub(super) struct Warmed {
+    /// Whether the run demands no recovery. The faults then begin even if a node, such as a standby, never gets ready.
+    is_optional: bool,
+}
 
 impl Checks<Vocabulary> for Warmed {
+    fn begin(&mut self, case: &Case) {
+        self.is_optional =
+            case.unbounded || case.ignored_properties.contains(&format!("{}::{RECOVERY}", case.scenario));
+    }
+
     fn readiness(&self) -> WarmUp {
-        with(|progress| {
-            let may_get_answer = |machine: &Machine| machine.stage <= Stage::Working && !machine.has_given_up;
-            match (progress.starting.first(), progress.clients.first_key_value()) {
-                (Some(node), _) => WarmUp::Starting(*node, never_ready(*node)),
-                (_, Some((id, machine))) if !progress.is_set_up => WarmUp::Starting(*id, machine.missing(*id)),
-                _ if !progress.has_answer && progress.clients.values().any(may_get_answer) => WarmUp::Unanswered,
-                _ => WarmUp::Complete,
-            }
-        })
+        let stage = with(|progress| progress.readiness());
+        if self.is_optional { stage.max(WarmUp::Unanswered) } else { stage }
     }
 }
 

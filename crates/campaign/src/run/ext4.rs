@@ -89,6 +89,10 @@ fn keeping(mut case: Case, ppm: u64) -> Case {
 fn again(runs: &Runs<'_>, failure: &Failure, case: Case) -> Option<Failure> {
     let until_heal = failure.time < case.plan.heal.at_ns;
     let outcome = runs.run_variant(&case, RunOptions { until_heal, ..RunOptions::default() }).ok()?;
+    // The length of a warm-up is known only now.
+    if outcome.plan_time(failure.time) < case.plan.heal.at_ns && !until_heal && outcome.core.is_some() {
+        return None;
+    }
     let stored = StoredCase { case, ..(*failure.stored).clone() };
     Failure::of(runs.scenario, &stored, &outcome).filter(|found| found.shows(&failure.signature, &failure.identity))
 }

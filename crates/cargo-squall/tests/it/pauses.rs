@@ -42,13 +42,16 @@ fn paused_client_gets_no_operation_and_no_timeout() {
 }
 
 #[test]
-fn node_outside_of_the_core_stays_paused() {
+fn node_outside_of_the_core_stays_paused_and_its_kernel_falls_silent() {
     let folder = folder(
         "duration = '1s'
         nodes.a = { count = 3, command = ['sh', '-c', 'sleep 2; echo awake; sleep 9999'] }
-        check.command = ['sleep', '3']",
+        check.command = ['bash', '-c', '(: < /dev/tcp/10.0.0.1/1) & sleep 3; kill $!']",
     );
-    around(&["at 0.5s pause n1 for 1s"], &folder);
+    // A healed node refuses the connection at once.
+    folder
+        .run("squall replay s.toml --scenario s --seed 1 --with 'at 0.5s pause n1 for 1s' --save case.json")
+        .shows(1, "s::check");
     let mut case: Value = serde_json::from_slice(&fs::read(folder.0.join("case.json")).unwrap()).unwrap();
     case["plan"]["heal"]["core"] = json!(["n2", "n3"]);
     folder.write("case.json", case.to_string());

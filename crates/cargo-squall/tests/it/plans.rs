@@ -73,6 +73,9 @@ fn a_cluster_that_never_gets_ready_is_reported_as_just_that() {
     let never = "the cluster did not get ready within 3s, without any fault: ";
     let ended = Folder::with(format!("{idle}\nnodes.db.ready = 'never'")).fuzz(1);
     ended.shows(2, "sim::not_ready").shows(2, &format!("{never}n1 printed no line")).shows(2, "hello");
+    for option in ["--unbounded", "--ignore-property recovery"] {
+        trace(&Folder::with(format!("{idle}\nnodes.db.ready = 'never'")), 1, option).shows(0, "struck by");
+    }
     let ended = Folder::with(format!("{idle}\nsetup.command = ['./service', 'exit', '3']")).fuzz(1);
     ended.shows(2, &format!("{never}the set-up on c1 (it last called exit(3))"));
 }
@@ -92,8 +95,8 @@ fn the_time_for_the_recovery_grows_by_the_longest_outage() {
 #[test]
 fn a_node_that_may_exit_restarts_and_backs_off() {
     let scenario = format!("{CALM}duration = '20s'\n{}", shell("sleep 0.2; exit 3"));
-    trace(&Folder::with(&scenario), 1, "").shows(1, "sim::stopped");
-    let trace = trace(&Folder::with(scenario + "nodes.db.may_exit = true"), 1, "");
+    trace(&Folder::with(scenario.clone() + "nodes.db.restart_codes = [1]"), 1, "").shows(1, "sim::stopped");
+    let trace = trace(&Folder::with(scenario + "nodes.db.restart_codes = [1, 3]"), 1, "");
     assert!((10..20).contains(&times_ms(trace.shows(0, ""), "boots again").len()), "{}", trace.text);
 }
 
@@ -114,7 +117,7 @@ fn a_paused_client_keeps_its_process_and_a_scenario_can_spare_it() {
     let options = "--with 'at 0.5s pause c1 for 8s' --ignore-property linearizability";
     let folder = Folder::with(format!("{CALM}duration = '10s'\n{clients}"));
     for seed in 1..=3 {
-        assert_eq!(times_ms(trace(&folder, seed, options).shows(0, ""), "printed no answer"), []);
+        assert!(times_ms(trace(&folder, seed, options).shows(0, ""), "printed no answer").is_empty());
     }
     let pauses = |line: &str| {
         folder.write("s.toml", format!("faults.only = ['pause']\n{clients}{line}"));
@@ -133,15 +136,17 @@ fn a_failure_that_needs_a_long_outage_is_found_and_shrinks_to_it() {
     let folder = Folder::with(scenario);
     let ended = folder.run("squall fuzz s.toml --base 1 --seeds 30 --jobs 1 --out found");
     let plan = ended.shows(1, "warm-up: until 3.100s").after("plan:");
+    ended.shows(1, "the warm-up ends").shows(1, &format!(": {plan}"));
     assert!(plan.contains("pause n1 for") && !plan.contains('·'), "{}", ended.text);
     assert_eq!(folder.run(ended.after("replay:")).after("sim: FAILED"), ended.after("sim: FAILED"));
 }
 
 #[test]
-fn patterns_of_output_are_coverage_goals() {
-    let processes = "nodes.db.command = ['./service', 'elected']\nclients.script = ['./service', 'acknowledged']";
-    let goals = "goals = { leader = '^elect', write = 'acknowledged', ready = 'never' }";
-    let folder = Folder::with(format!("{CALM}duration = '1ms'\n{processes}\n{goals}"));
+fn patterns_of_output_after_the_start_are_coverage_goals() {
+    let processes =
+        shell("echo starts; sleep 1; echo elected; exec sleep 9") + "clients.script = ['echo', 'acknowledged']";
+    let goals = "goals = { leader = '^elect', write = 'acknowledged', ready = 'starts' }";
+    let folder = Folder::with(format!("{CALM}duration = '2s'\n{processes}\n{goals}"));
     let ended = folder.run("squall fuzz s.toml --base 1 --jobs 1 --seeds 50 --deny-miss --verbose");
     assert!(ended.code > Some(2) && ended.after("output:ready").starts_with("0 "), "{}", ended.text);
     assert!(
@@ -162,5 +167,28 @@ fn a_campaign_fails_if_no_connection_or_datagram_gets_through() {
     ] {
         let processes = format!("nodes.db.command = ['./service', {server}]\nclients.script = ['./service', {client}]");
         Folder::with(format!("{CALM}duration = '1s'\n{processes}")).fuzz(2).shows(code, "the median seed had");
+    }
+}
+
+#[test]
+fn a_set_up_does_not_hide_a_script_that_never_gets_through() {
+    let commands = "nodes.db.command = ['./service', 'serve', 'counter', 'sound']
+        setup.command = ['./service', 'ask', '10.0.0.1', 'read']
+        clients.script = ['./service', 'send', '10.0.0.1:1']";
+    Folder::with(format!("{CALM}duration = '1s'\n{commands}")).fuzz(1).shows(4, "no_contact");
+}
+
+#[test]
+fn a_server_that_never_syncs_escapes_no_aimed_crash() {
+    let folder = Folder::with(
+        "faults = { styles.long = 1, only = ['crash'] }\nduration = '2s'\nlongest_timeout = '1s'\nnodes.db.command = ['./service']",
+    );
+    for seed in 1..=8 {
+        let trace = trace(&folder, seed, "");
+        assert!(
+            ["  struck by item 1:", "  struck by item 2:"].iter().any(|first| trace.text.contains(first)),
+            "{}",
+            trace.text
+        );
     }
 }

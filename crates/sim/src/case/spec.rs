@@ -289,6 +289,23 @@ pub struct Limits {
     pub messages_in_flight: usize,
 }
 
+impl Limits {
+    /// Returns the limits for a case. They are made for runs of 20 s, and faults of 5 s. A clog of a minute holds far more messages of a
+    /// correct server, and releases them at once.
+    pub(crate) fn scaled_for(self, case: &Case) -> Limits {
+        if case.warm_up().is_none() {
+            return self;
+        }
+        let by_run = case.plan.heal.at_ns.as_duration().as_secs().div_ceil(20).max(1);
+        let by_outage = case.plan.outages().map(|it| (it.end - it.start).as_secs().div_ceil(5)).fold(1, u64::max);
+        Limits {
+            events: self.events.saturating_mul(by_run),
+            events_at_once: self.events_at_once.saturating_mul(by_outage),
+            messages_in_flight: self.messages_in_flight.saturating_mul(by_outage as usize),
+        }
+    }
+}
+
 impl Default for Limits {
     fn default() -> Limits {
         Limits { events: 20_000_000, events_at_once: 100_000, messages_in_flight: 100_000 }
@@ -300,7 +317,21 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
+    use crate::case::style::PlanStyle;
     use crate::vocabulary::Hex;
+
+    #[test]
+    fn limits_grow_with_long_faults_after_a_warm_up() {
+        let (usual, minute) = (Limits::default(), Duration::from_secs(60));
+        let long = Plans::weighted([(PlanStyle::Long, 1)]).longest_timeout(minute).with_open_end(true);
+        let limits = |plans| {
+            let spec = Spec { faults: Faults::swarm().with_plans(plans), ..Spec::new("long") };
+            usual.scaled_for(&spec.expand(Hex(1), &Expansion::default()))
+        };
+        let grown = limits(long.with_warm_up(minute));
+        assert!(grown.events > 3 * usual.events && grown.messages_in_flight >= 12 * usual.messages_in_flight);
+        assert_eq!(limits(long), usual);
+    }
 
     /// A campaign must see every named kind. If no seed has a named kind, all campaigns fail. If a kind is not named,
     /// no campaign notices its absence.

@@ -123,6 +123,11 @@ impl Plans {
         Plans { is_open_ended, ..self }
     }
 
+    /// The weight of a style.
+    pub fn weight(&self, style: PlanStyle) -> u32 {
+        self.weights[style as usize]
+    }
+
     /// Whether the seeds are [classic](Self::classic).
     pub fn is_classic(&self) -> bool {
         self.weights.iter().all(|weight| *weight == 0)
@@ -130,6 +135,6 @@ impl Plans {
 
     /// Draws the style of a seed. A classic seed has none.
     pub(super) fn style(&self, stream: &mut Stream) -> Option<PlanStyle> {
-        stream.weighted(&PlanStyle::ALL, |style| self.weights[style as usize].into())
+        stream.weighted(&PlanStyle::ALL, |style| self.weight(style).into())
     }
 }

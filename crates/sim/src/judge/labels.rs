@@ -11,5 +11,5 @@ pub const LONGEST_OUTAGE_NS: &str = "sim.longest_outage_ns";
 /// The connections and datagrams that clients sent to nodes.
 pub const CLIENT_ATTEMPTS: &str = "sim.client_attempts";
 
-/// Those of the [attempts](CLIENT_ATTEMPTS) that got through.
+/// The connections and datagrams that got through between clients and nodes, in either direction.
 pub const CLIENT_CONTACTS: &str = "sim.client_contacts";

@@ -45,8 +45,8 @@ fn long_faults_are_few_and_most_leave_time_to_recover() {
     let (mut overlapping, mut close, mut apart) = (0, 0, 0);
     for case in cases(&spec(long().with_open_end(true).longest_timeout(Duration::from_secs(10)))) {
         let mut periods: Vec<_> = case.plan.outages().collect();
-        periods.dedup();
-        assert!((3..=6).contains(&periods.len()), "{:?}", case.plan);
+        periods.dedup_by_key(|period| period.end);
+        assert!((1..=6).contains(&periods.len()), "{:?}", case.plan);
         for [first, second] in periods.array_windows() {
             match (second.start - first.end).as_millis() {
                 0 => overlapping += 1,
@@ -107,6 +107,12 @@ fn clients_are_on_either_side_of_a_partition_and_suffer_only_pauses() {
         _ => None,
     };
     assert_eq!(items(long()).into_iter().filter_map(has_client).collect::<BTreeSet<_>>().len(), 2);
+}
+
+#[test]
+fn some_runs_have_a_fault_before_a_short_script_ends() {
+    let is_early = |case: &&Case| case.plan.outages().any(|period| period.start.as_nanos() < SECOND_NS / 4);
+    assert!((30..100).contains(&cases(&spec(long().with_open_end(true))).iter().filter(is_early).count()));
 }
 
 #[test]

@@ -17,6 +17,9 @@ use crate::vocabulary::{NodeId, PPM, Time};
 /// The duration of a fault that is no outage. A minute with a stopped clock would break each correct lease.
 const MINOR_NS: RangeInclusive<u64> = 10_000_000..=1_000_000_000;
 
+/// The time for which an aimed crash waits for a commit.
+const COMMIT_WAIT_NS: u64 = 2_000_000_000;
+
 impl Draw<'_> {
     pub(super) fn long_faults(&self, nodes: &[NodeId], clients: &[NodeId], timeline: &Timeline) -> Vec<Item> {
         // A disabled kind is drawn and then removed, so that the other items stay as they are.
@@ -91,11 +94,18 @@ impl Round<'_> {
         let (at_ns, lasts_ns) = (Time::from_nanos(self.period_ns.start), self.period_ns.end - self.period_ns.start);
         // A crash at a random time seldom finds anything unsynced.
         let is_aimed = matches!(kind.harm(), Harm::Reboot | Harm::Restart) && self.stream.chance(PPM / 2);
-        let when = match targets[..] {
-            [Target::Node(node)] if is_aimed => Series::new(self.setting, self.stream).next_commit(node, at_ns),
-            _ => When::At { at_ns },
-        };
-        targets.into_iter().map(|target| Action::Inject(fault).item(when.clone(), target, Some(lasts_ns))).collect()
+        let item = |when, target, lasts_ns| Action::Inject(fault).item(when, target, Some(lasts_ns));
+        match targets[..] {
+            [Target::Node(node)] if is_aimed => {
+                // A server that never syncs must not escape. The second item finds nothing to strike if the first one has struck.
+                let wait_ns = COMMIT_WAIT_NS.min(lasts_ns / 2);
+                vec![
+                    item(Series::new(self.setting, self.stream).next_commit(node, at_ns), Target::Node(node), lasts_ns),
+                    item(When::At { at_ns: at_ns.plus_nanos(wait_ns) }, Target::Node(node), lasts_ns - wait_ns),
+                ]
+            }
+            _ => targets.into_iter().map(|target| item(When::At { at_ns }, target, lasts_ns)).collect(),
+        }
     }
 
     fn minor(&mut self, kind: FaultKind) -> Item {

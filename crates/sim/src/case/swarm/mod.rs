@@ -24,6 +24,7 @@ use std::time::Duration;
 
 use self::aimed::Setting;
 use self::timeline::Timeline;
+use crate::case::action::Action;
 use crate::case::fault::{Family, FaultKind};
 use crate::case::knobs::{ENGINE_KNOBS, is_choice};
 use crate::case::outage::limit_restarts;
@@ -63,21 +64,33 @@ impl Spec {
     /// Expands a seed to a case.
     pub fn expand(&self, seed: Seed, expansion: &Expansion) -> Case {
         let mut case = drawn(self, seed, expansion);
+        // After a warm-up, `arrange` plans the load around all stops. In other cases it may change the nodes and the heal.
+        let upgrades_first = case.warm_up().is_some();
+        if upgrades_first {
+            self.add_upgrades(&mut case, seed, expansion);
+        }
         if let Some(arrange) = self.arrange {
             arrange(&mut case);
             let kinds = self.fault_kinds(expansion);
-            case.plan.items.retain(|item| item.fault.kind().is_none_or(|kind| kinds.contains(&kind)));
+            let is_own_step = |item: &Item| upgrades_first && matches!(item.action(), Action::ChangeVersion(_));
+            case.plan
+                .items
+                .retain(|item| is_own_step(item) || item.fault.kind().is_none_or(|kind| kinds.contains(&kind)));
         }
+        if !upgrades_first {
+            self.add_upgrades(&mut case, seed, expansion);
+        }
+        case
+    }
+
+    fn add_upgrades(&self, case: &mut Case, seed: Seed, expansion: &Expansion) {
         if let (groups @ [_, ..], Some(behind)) = (self.versions(expansion), case.knobs.get(VERSIONS_BEHIND)) {
             let (stream, safety_ns) = (Stream::new(seed, "upgrades", "steps"), case.plan.heal.at_ns.as_nanos());
             let at = case.plan.items.partition_point(|item| item.id < Plan::ARRANGED_IDS);
             case.plan.items.splice(at..at, upgrades::items(groups, stream, &case.nodes, *behind, safety_ns));
         }
-        case
     }
-}
 
-impl Spec {
     /// Draws the planned faults of another seed for the processes of a case, until its heal.
     pub fn redraw(&self, case: &Case, seed: Seed) -> Vec<Item> {
         let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();

@@ -38,9 +38,12 @@ impl Timeline {
         let timeout_ns = timeout_ns.unwrap_or(stream.octaves(&guesses)).min(room_ns).clamp(1, u64::MAX / 1_024);
         let rest_ns = timeout_ns.max(duration_ns.unwrap_or(0) / RESTS_MAX);
         let count = if duration_ns.is_some() { 2 * RESTS_MAX } else { stream.between(&ROUNDS) };
-        // The clients need some time to write data that the first fault can lose.
+        // The clients need some time to write data that the first fault can lose. But a script may be over within a second.
         let lead_ns = rest_ns.min(room_ns / 4);
-        let mut at_ns = stream.between(&(lead_ns / 4..=lead_ns));
+        let mut at_ns = match stream.chance(PPM / 3) {
+            true => stream.octaves(&(lead_ns / 256..=lead_ns / 4)),
+            false => stream.between(&(lead_ns / 4..=lead_ns)),
+        };
         let (mut rounds_ns, mut calm_from_ns) = (Vec::new(), 0);
         while (rounds_ns.len() as u64) < count && at_ns < room_ns {
             let lasts_ns = match stream.chance(NOTICED_PPM) {

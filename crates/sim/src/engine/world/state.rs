@@ -63,7 +63,7 @@ impl State {
                 delay: Chance::from_ppm(case.disks.delay_ppm),
                 delay_mean_ns: case.disks.delay_mean_ns,
             },
-            limits: spec.limits,
+            limits: spec.limits.scaled_for(&case),
             faults: spec.faults.clone(),
             items: case.plan.items.iter().map(|_| ItemState::default()).collect(),
             armed: ByName::default(),

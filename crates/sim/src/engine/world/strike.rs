@@ -265,6 +265,7 @@ impl dyn Shell {
                 Service::Up | Service::Refused => {}
             }
         }
+        self.pause_suspended_machines();
         self.phase = Phase::Liveness(self.now());
         self.schedule_demands();
     }
@@ -282,6 +283,16 @@ impl dyn Shell {
             self.hosts[slot].slowed_by_ns = 0;
             if ends_stalls && self.hosts[slot].state.disk.condition() == Condition::Stalled {
                 self.mend_disk(slot);
+            }
+        }
+    }
+
+    /// Pauses the whole machine of each process that stays suspended. Its kernel would otherwise accept connections for ever, and a client
+    /// that fails over by a timeout of `connect` would hang.
+    fn pause_suspended_machines(&mut self) {
+        for slot in 0..self.hosts.len() {
+            if mem::take(&mut self.hosts[slot].state.is_suspended) {
+                self.renew_deadline(slot);
             }
         }
     }

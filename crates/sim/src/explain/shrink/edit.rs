@@ -216,7 +216,8 @@ impl Edit {
             }
             Edit::Excerpt(kept) => excerpt(case, kept, best),
             // A rounder time is not worth a longer run of a server.
-            Edit::Cut(nanos) | Edit::Heal(nanos) if case.warm_up().is_some() && *nanos > case.plan.heal.at_ns.as_nanos() => {}
+            Edit::Cut(nanos) | Edit::Heal(nanos)
+                if case.warm_up().is_some() && *nanos > case.plan.heal.at_ns.as_nanos() => {}
             Edit::Cut(nanos) if is_simpler(*nanos, case.plan.heal.at_ns.as_nanos()) => {
                 case.plan.heal.at_ns = Time::from_nanos(*nanos);
             }
@@ -435,7 +436,10 @@ fn omit(load: &mut ClientLoad, ordinal: u32) {
 /// Removes the operations behind the last one that started.
 fn drop_unstarted(load: &mut ClientLoad, best: &Best) {
     // The client of a scenario file takes all operations at its boot, and then waits for their times.
-    let end = best.failed_at().filter(|_| best.case.warm_up().is_some()).map_or(Time::MAX, |end| end.min(best.case.plan.heal.at_ns));
+    let end = best
+        .failed_at()
+        .filter(|_| best.case.warm_up().is_some())
+        .map_or(Time::MAX, |end| end.min(best.case.plan.heal.at_ns));
     let was_due = |ordinal: &u32| load.starts_ns.get(ordinal).is_none_or(|start| *start <= end);
     let started =
         (0..load.operations).rev().find(|ordinal| best.start(load.id, *ordinal).is_some() && was_due(ordinal));
