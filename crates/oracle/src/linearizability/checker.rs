@@ -236,7 +236,7 @@ pub(super) mod tests {
         type Message = NoMessage;
         type Fact = Effect;
         type Operation = super::super::model::register::Operation<u64>;
-        type Reply = Option<Output<u64>>;
+        type Reply = Answer<Output<u64>>;
     }
 
     #[derive(Clone, Debug, Hash)]
@@ -260,7 +260,7 @@ pub(super) mod tests {
         }
 
         fn answer(reply: &Self::Reply) -> Option<Answer<Output<u64>>> {
-            Some(reply.clone().map_or(Answer::Unknown, Answer::Returned))
+            Some(reply.clone())
         }
 
         fn effect(Effect(id): &Effect) -> Option<u64> {
@@ -272,7 +272,7 @@ pub(super) mod tests {
     /// |---|---|
     /// | `c1 asks write 4`, `c1 asks read` | an invocation |
     /// | `c1 got ok`, `c1 got 4`, `c1 got nothing` | its answer |
-    /// | `c1 gives up` | its end without an answer |
+    /// | `c1 gives up`, `c1 is rejected` | its end without an answer |
     /// | `c1 takes effect` | the system reports its effect |
     impl Vocabulary for Clients {
         fn interpret(words: &[&str], id: OperationId, emit: &mut dyn FnMut(sim::LiveEvent<'_, Clients>)) {
@@ -280,10 +280,11 @@ pub(super) mod tests {
                 ["asks", "read"] => return emit(Event::Invoked { id, operation: &Read }),
                 ["asks", "write", value] => return emit(Event::Invoked { id, operation: &Write(number(value)) }),
                 ["takes", "effect"] => return emit(Event::Fact(&Effect(id))),
-                ["gives", "up"] => None,
-                ["got", "ok"] => Some(Output::Done),
-                ["got", "nothing"] => Some(Output::Found(None)),
-                ["got", value] => Some(Output::Found(Some(number(value)))),
+                ["gives", "up"] => Answer::Unknown,
+                ["is", "rejected"] => Answer::Rejected,
+                ["got", "ok"] => Answer::Returned(Output::Done),
+                ["got", "nothing"] => Answer::Returned(Output::Found(None)),
+                ["got", value] => Answer::Returned(Output::Found(Some(number(value)))),
                 _ => panic!("unknown line: {words:?}"),
             };
             emit(Event::Responded { id, reply: &reply });
@@ -319,6 +320,15 @@ pub(super) mod tests {
                      after c1 got `ok` for `write 4` between 0.005s and 0.006s";
         refuses::<Clients>(Linearizability::default(), history, stale);
         accepts::<Clients>(Linearizability::default(), &history.replace("got 3", "got 4"));
+    }
+
+    #[test]
+    fn the_rejections_of_a_long_outage_do_not_flood_an_explanation() {
+        let outage = "c1 asks write 3\nc1 is rejected\n".repeat(30);
+        let history = format!("c1 asks write 4\nc1 got ok\n{outage}c2 asks read\nc2 got 3");
+        let short = "c2 got `3` for `read` between 0.063s and 0.064s, but only `4` was possible \
+                     after c1 got `ok` for `write 4` between 0.001s and 0.002s";
+        refuses::<Clients>(Linearizability::default(), &history, short);
     }
 
     #[test]

@@ -14,6 +14,9 @@ const ATTEMPT_MAX: u64 = 1_000;
 /// The most outputs that an explanation lists.
 const POSSIBLE_MAX: usize = 16;
 
+/// A reader can follow this many operations.
+const READABLE_MAX: usize = 8;
+
 /// An answer that no order of operations explains.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Contradiction<M: Model, T> {
@@ -46,8 +49,13 @@ pub(super) fn explain<M: Model, T: Clone>(
     intervals: &[Interval<T>],
     last: usize,
 ) -> Option<Contradiction<M, T>> {
-    let past = Past { starts, steps, last };
+    let mut past = Past { starts, steps, last, doubts_rejections: true };
     let mut others = past.smallest();
+    // A long outage leaves dozens of rejections, and each would explain the answer if it had taken effect after all.
+    if others.iter().filter(|at| steps[**at].output == Expected::Nothing).count() > READABLE_MAX {
+        past.doubts_rejections = false;
+        others = past.smallest();
+    }
     others.extend(past.last_write().filter(|at| !others.contains(at)));
     sort_steps(&mut others, &|at| steps[at].ended);
     let possible = past.possible(&others);
@@ -64,6 +72,8 @@ struct Past<'a, M: Model> {
     starts: &'a [Present<M>],
     steps: &'a [Step<M>],
     last: usize,
+    /// Whether the explanation names each rejection that it relies on.
+    doubts_rejections: bool,
 }
 
 impl<M: Model> Past<'_, M> {
@@ -106,7 +116,8 @@ impl<M: Model> Past<'_, M> {
     fn weaker(&self, kept: &[usize]) -> Vec<Step<M>> {
         let mut steps = self.steps.to_vec();
         for (at, step) in steps.iter_mut().enumerate() {
-            if at != self.last && step.ended != OPEN && !kept.contains(&at) {
+            let is_given = !self.doubts_rejections && step.output == Expected::Nothing;
+            if at != self.last && step.ended != OPEN && !is_given && !kept.contains(&at) {
                 step.ignore_answer();
             }
         }
