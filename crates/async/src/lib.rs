@@ -79,6 +79,7 @@
 //! | `linearizability`, `transactions` | judge the operations |
 //! | `assertions` | the assertions of the Antithesis SDK |
 //! | `answers` | counts the operations without an answer |
+//! | `contacts` | counts whether clients reach the nodes |
 //! | `host` | the engine's side of a program |
 //! | `runner` | its process, and the beginnings that the runs of a search share |
 //! | `vocabulary` | the types in its events |

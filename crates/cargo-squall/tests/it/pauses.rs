@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::folder::{Folder, service};
 
 fn folder(scenario: &str) -> Folder {
-    Folder::with(format!("faults.only = []\nknobs.'sim.os.sigstop_ppm' = 1000000\n{scenario}"))
+    Folder::with(format!("faults.only = []\nfaults.styles.cold = 1\nknobs.'sim.os.sigstop_ppm' = 1000000\n{scenario}"))
 }
 
 /// Returns the trace from the first pause to the first resumption, and the rest.

@@ -6,6 +6,7 @@ use crate::folder::{Ended, Folder};
 fn fuzz(age_s: u32, settings: &str) -> Ended {
     let folder = Folder::with(format!(
         "duration = '10m'
+        faults.styles.cold = 1
         faults.only = ['crash', 'unsynced_loss']
         nodes.a = {{ command = ['sh', 'main.sh'], fail_on = 'LOST' }}
         {settings}"

@@ -4,7 +4,7 @@ use std::ops::{Range, RangeInclusive};
 
 use super::Draw;
 use super::aimed::{Series, Setting};
-use super::targets::{bridge, link, members, rack, ring, split};
+use super::targets::{bridge, link, majorities, members, rack, split};
 use super::timeline::Timeline;
 use crate::case::action::Action;
 use crate::case::fault::{Fault, FaultKind, Harm};
@@ -125,7 +125,7 @@ impl Round<'_> {
         let each = |ids: Vec<NodeId>| ids.into_iter().map(Target::Node).collect();
         match kind {
             FaultKind::Partition | FaultKind::OneWayPartition => vec![split(stream, nodes, clients)],
-            FaultKind::PartialPartition if nodes.len() > 3 && stream.chance(PPM / 2) => ring(stream, nodes),
+            FaultKind::PartialPartition if nodes.len() > 3 && stream.chance(PPM / 2) => majorities(stream, nodes),
             FaultKind::PartialPartition => vec![bridge(stream, nodes, clients)],
             FaultKind::PowerLoss => vec![rack(stream, nodes)],
             FaultKind::SessionReset => vec![link(stream, nodes, clients)],

@@ -75,14 +75,14 @@ pub(super) fn bridge(stream: &mut Stream, nodes: &[NodeId], clients: &[NodeId]) 
 
 /// Draws a ring of four or more nodes, in which each one reaches only its neighbours. So each node sees a majority, and no two see the
 /// same one.
-pub(super) fn ring(stream: &mut Stream, nodes: &[NodeId]) -> Vec<Target> {
-    let (ring, count) = (members(stream, nodes, nodes.len()), nodes.len());
+pub(super) fn majorities(stream: &mut Stream, nodes: &[NodeId]) -> Vec<Target> {
+    let (circle, count) = (members(stream, nodes, nodes.len()), nodes.len());
     let reach = (count / 2).div_ceil(2);
     let cut = |(position, id): (usize, &NodeId)| {
-        let far = ring.get(position + reach + 1..count.min(count + position - reach))?;
+        let far = circle.get(position + reach + 1..count.min(count + position - reach))?;
         (!far.is_empty()).then(|| Target::Between { one: vec![*id], other: sorted(far.to_vec()) })
     };
-    ring.iter().enumerate().filter_map(cut).collect()
+    circle.iter().enumerate().filter_map(cut).collect()
 }
 
 fn sorted(mut ids: Vec<NodeId>) -> Vec<NodeId> {
@@ -101,7 +101,7 @@ mod tests {
     fn each_node_of_a_ring_sees_a_majority_of_its_own() {
         for count in 4..=12 {
             let nodes: Vec<NodeId> = (1..=count).map(NodeId::node).collect();
-            let cuts = ring(&mut Stream::new(Hex(1), "", ""), &nodes);
+            let cuts = majorities(&mut Stream::new(Hex(1), "", ""), &nodes);
             let parts = |from, to| {
                 cuts.iter().any(
                     |cut| matches!(cut, Target::Between { one, other } if one.contains(from) && other.contains(to)),

@@ -340,18 +340,18 @@ fn advance(case: &mut Case, by_ns: u64) {
     }
 }
 
-/// The excerpt begins where the first fault did, and has half of its own length again for the recovery.
+/// A server may need as long to settle as it needs to notice a fault. So the excerpt keeps that much time before it, and half of it after.
 fn excerpt(case: &mut Case, kept: &[u32], best: &Best) {
     let periods = || best.outages().filter(|(id, _)| kept.contains(id)).map(|(_, period)| period);
     let (start, end) = (periods().map(|it| it.start).min(), periods().map(|it| it.end).max());
     // An earlier excerpt may have removed some of these items.
-    if let (Some(first), Some(start), Some(end)) = (best.strikes().min(), start, end)
+    if let (Some(start), Some(end)) = (start, end)
         && periods().count() == kept.len()
         && kept.len() < case.plan.items.len()
     {
         case.plan.items.retain(|item| kept.contains(&item.id));
         case.plan.heal.at_ns = case.plan.heal.at_ns.min(end + (end - start) / 2);
-        advance(case, start.as_nanos() - first.as_nanos());
+        advance(case, start.as_nanos().saturating_sub(end.as_nanos() - start.as_nanos()));
     }
 }
 

@@ -38,7 +38,7 @@ pub(super) enum Pass {
     Switches,
     /// Lets a case run in an ordinary build. This comes last: without probes, a thread that spins costs 10 s.
     Probes,
-    /// Keeps only one long fault, or two in a row, and cuts away the time before and after.
+    /// Keeps only one long fault, and cuts away the time before and after.
     Excerpt,
     /// Keeps only the items of one kind.
     OneKind,
@@ -159,6 +159,8 @@ impl Pass {
             Pass::StatedLatencies if is_few => 5,
             Pass::OtherSwitches => 150,
             Pass::Switches => 2,
+            // Without the earlier faults, another node may lead. Other salts can give the struck node its role back.
+            Pass::Excerpt => 2,
             // The retry lets the operations behind the omitted ones start earlier.
             Pass::Operations => 1,
             _ => 0,
@@ -217,13 +219,13 @@ fn switches() -> Vec<Edit> {
     [ALL_SWITCHES].into_iter().chain(buckets).map(Edit::DropSwitches).collect()
 }
 
-/// Returns the excerpts with one moment of strikes, and then those with two: the latest first.
+/// Returns an excerpt for each moment at which outages begin, the latest first. A failure before the heal mostly has a recent cause.
 fn excerpts(best: &Best) -> Vec<Edit> {
     let mut outages: Vec<_> = best.outages().collect();
     outages.sort_unstable_by_key(|(id, period)| (period.start, *id));
-    let rounds: Vec<_> = outages.chunk_by(|(_, one), (_, other)| one.start == other.start).collect();
-    let windows = [1, 2].into_iter().flat_map(|count| rounds.windows(count).rev());
-    windows.map(|window| Edit::Excerpt(window.concat().into_iter().map(|(id, _)| id).collect())).collect()
+    let rounds = outages.chunk_by(|(_, one), (_, other)| one.start == other.start).rev();
+    let rounds = rounds.take(if best.fails_before_heal() == Some(true) { 2 } else { usize::MAX });
+    rounds.map(|round| Edit::Excerpt(round.iter().map(|(id, _)| *id).collect())).collect()
 }
 
 /// Keeps only one kind of items, if there are many: the fewest first.

@@ -43,7 +43,7 @@ impl Round {
             Round::Sketch => {
                 &[Idle, Choices, Calm, OneKind, Latest, Kinds, Items, Earlier, Idle, Clients, First, NoSwitches]
             }
-            Round::LongSketch => &[Excerpt, Idle, Calm, Items, Earlier, Idle, Choices, Clients, First, NoSwitches],
+            Round::LongSketch => &[Excerpt, Idle, Items, Calm, Earlier, Idle, Choices, Clients, First, NoSwitches],
             Round::Thorough => &[
                 Idle,
                 Choices,
@@ -96,6 +96,7 @@ impl Round {
         let by_length = u32::try_from(RETRIED_EVENTS_MAX / outcome.events.max(1)).unwrap_or(u32::MAX).max(1);
         match self {
             _ if pass == Pass::OtherSwitches => by_length,
+            _ if pass == Pass::Excerpt && best.fails_before_heal() == Some(true) => u32::MAX,
             Round::Sketch | Round::LongSketch | Round::Plain => u32::from(pass == Pass::Operations),
             // Salts mostly decide the races between nodes.
             Round::Thorough if size.nodes == 1 && size.faults <= READABLE_FAULTS => SINGLE_NODE_RETRIES_MAX,
