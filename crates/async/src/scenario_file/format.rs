@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use oracle::isolation::Level;
 use serde::Deserialize;
-use sim::{PlanStyle, Plans, Rollback};
+use sim::{Case, PlanStyle, Plans, Rollback};
 
 use super::faults::FaultSettings;
 use super::goals::Goals;
@@ -214,6 +214,17 @@ impl Description {
     pub(super) fn recover_within(&self) -> Duration {
         let timeouts = self.longest_timeout.map_or(Duration::ZERO, |timeout| 2 * timeout.0);
         self.recover_within.map_or(RECOVER_WITHIN + timeouts, |bound| bound.0)
+    }
+
+    /// Returns the further time for the check. It has more to read if long faults have made the run longer than the user expects.
+    pub(super) fn time_for_check(&self) -> fn(&Case) -> Duration {
+        match (&self.check, self.duration) {
+            (Some(_), None) => |case| {
+                let beyond = case.plan.heal.at_ns.as_duration().saturating_sub(*DURATION.end());
+                case.warm_up().map_or(Duration::ZERO, |_| Duration::from_secs(beyond.as_secs()))
+            },
+            _ => |_| Duration::ZERO,
+        }
     }
 
     pub(super) fn plans(&self) -> Plans {

@@ -51,7 +51,7 @@ use std::sync::Arc;
 
 use campaign::Scenario;
 use serde::{Deserialize, Serialize};
-use sim::{AllReturn, DurableMajority, MajorityReturns, NodeId, StaticMajority};
+use sim::{AllReturn, DurableMajority, LivenessProperty, MajorityReturns, NodeId, StaticMajority};
 
 use self::client::Clients;
 use self::command::{Command, Inputs};
@@ -178,6 +178,7 @@ impl ScenarioFile {
             }
         });
         let recovered = Recovered { groups: description.nodes.len(), has_setup: description.setup.is_some() };
+        let recovery = LivenessProperty::new(RECOVERY, description.recover_within(), recovered);
         let mut program = cluster(&source.name, groups).plans(description.plans()).scenario(|mut builder| {
             for (name, values) in &description.knobs {
                 builder = builder.knob(name, values.range());
@@ -201,7 +202,7 @@ impl ScenarioFile {
                 .safety(description.duration())
                 .faults(description.faults.kinds())
                 .checks((properties::of(&description), Warmed::default()))
-                .liveness(RECOVERY, description.recover_within(), recovered)
+                .checks(recovery.extended_by(description.time_for_check()))
         });
         let executables = nodes.iter().flatten().chain(clients.commands()).map(Command::executable).collect();
         let patterns: Vec<_> =

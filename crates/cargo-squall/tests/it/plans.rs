@@ -192,3 +192,14 @@ fn a_server_that_never_syncs_escapes_no_aimed_crash() {
         );
     }
 }
+
+#[test]
+fn a_check_may_take_as_long_to_read_as_a_long_run_took_to_write() {
+    let scenario = "faults = { styles.long = 1, only = ['partition'] }
+        longest_timeout = '20s'
+        nodes.db.command = ['./service']
+        recover_within = '30s'
+        clients.script = ['sh', '-c', 'while sleep 10; do echo >> written; done']
+        check.command = ['sh', '-c', 'while read line; do sleep 10; done < written']";
+    Folder::with(scenario).fuzz(2).shows(0, "check_passed");
+}

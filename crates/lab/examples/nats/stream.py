@@ -11,11 +11,12 @@ from pathlib import Path
 from typing import Any
 
 ACKNOWLEDGED = Path("acknowledged")
+SERVERS = sys.argv[2].split(",")
 
 
 def ask(subject: str, body: str) -> Any:
-    """Sends a request to any server. Returns its answer, or None."""
-    address = random.choice(sys.argv[2].split(","))
+    """Returns the answer to a request, or None. After a failure, the next request goes to any server."""
+    address = SERVERS[0]
     inbox = f"inbox.{random.getrandbits(64)}"
     request = f"PUB {subject} {inbox} {len(body)}\r\n{body}\r\n"
     try:
@@ -28,12 +29,12 @@ def ask(subject: str, body: str) -> Any:
                     return json.loads(lines.readline())
     except (OSError, json.JSONDecodeError):
         pass
+    random.shuffle(SERVERS)
     return None
 
 
 def create() -> None:
-    replicas = len(sys.argv[2].split(","))
-    stream = {"name": "log", "subjects": ["log"], "num_replicas": replicas}
+    stream = {"name": "log", "subjects": ["log"], "num_replicas": len(SERVERS)}
     while "config" not in (ask("$JS.API.STREAM.CREATE.log", json.dumps(stream)) or {}):
         time.sleep(0.5)
 
@@ -42,6 +43,7 @@ def publish() -> None:
     with ACKNOWLEDGED.open("a") as file:
         for number in itertools.count():
             message = f"{socket.gethostname()}-{number}"
+            random.shuffle(SERVERS)
             answer = ask("log", message)
             if answer and "error" not in answer:
                 print(answer["seq"], message, file=file, flush=True)
@@ -57,8 +59,9 @@ def read(position: int) -> str | None:
         error = answer.get("error", {}).get("description")
         if error == "no message found":
             return None
-        if error == "stream not found" and "," not in sys.argv[2]:
+        if error == "stream not found" and len(SERVERS) == 1:
             sys.exit("the stream is gone")
+        random.shuffle(SERVERS)
         time.sleep(0.5)
 
 

@@ -51,8 +51,8 @@ pub(super) fn explain<M: Model, T: Clone>(
 ) -> Option<Contradiction<M, T>> {
     let mut past = Past { starts, steps, last, doubts_rejections: true };
     let mut others = past.smallest();
-    // A long outage leaves dozens of rejections, and each would explain the answer if it had taken effect after all.
-    if others.iter().filter(|at| steps[**at].output == Expected::Nothing).count() > READABLE_MAX {
+    // An outage leaves many rejections. Each could explain the answer if it had taken effect after all, and doubles the search.
+    if others.len() > READABLE_MAX && others.iter().any(|at| steps[*at].output == Expected::Nothing) {
         past.doubts_rejections = false;
         others = past.smallest();
     }

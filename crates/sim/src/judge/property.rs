@@ -213,8 +213,10 @@ impl<P: Protocol, C: Checker<P>> Checks<P> for Property<C> {
 #[derive(Clone, Debug)]
 pub struct LivenessProperty<L> {
     name: &'static str,
+    /// The bound in this run, and its fixed part.
     bound: Duration,
-    /// Computes the bound from the case, if it is not fixed.
+    fixed: Duration,
+    /// Computes the part of the bound that depends on the case.
     bound_of: Option<fn(&Case) -> Duration>,
     liveness: L,
     healed_at: Option<Time>,
@@ -230,12 +232,29 @@ impl<L> LivenessProperty<L> {
     /// Creates the property `name`. It must be met within `bound` after the heal.
     pub fn new(name: &'static str, bound: Duration, liveness: L) -> LivenessProperty<L> {
         let (healed_at, is_met, met_after) = (None, false, None);
-        LivenessProperty { name, bound, bound_of: None, liveness, healed_at, is_met, met_after, evaluated: 0 }
+        LivenessProperty {
+            name,
+            bound,
+            fixed: bound,
+            bound_of: None,
+            liveness,
+            healed_at,
+            is_met,
+            met_after,
+            evaluated: 0,
+        }
     }
 
     /// Creates a property with a bound computed from the case, for example from its knobs.
     pub fn bounded_by(name: &'static str, bound_of: fn(&Case) -> Duration, liveness: L) -> LivenessProperty<L> {
-        LivenessProperty { bound_of: Some(bound_of), ..LivenessProperty::new(name, Duration::MAX, liveness) }
+        LivenessProperty::new(name, Duration::ZERO, liveness).extended_by(bound_of)
+    }
+
+    /// Adds a time that depends on the case to a fixed bound.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn extended_by(self, bound_of: fn(&Case) -> Duration) -> LivenessProperty<L> {
+        LivenessProperty { bound_of: Some(bound_of), ..self }
     }
 
     /// Records whether the property holds at this time after the heal. Until the bound, it also records since when.
@@ -249,8 +268,8 @@ impl<L> LivenessProperty<L> {
 
 impl<P: Protocol, L: Liveness<P>> Checks<P> for LivenessProperty<L> {
     fn begin(&mut self, case: &Case) {
-        self.bound =
-            self.bound_of.map_or(self.bound, |bound_of| bound_of(case)).saturating_add(case.backoff_allowance());
+        let of_case = self.bound_of.map_or(Duration::ZERO, |bound_of| bound_of(case));
+        self.bound = self.fixed.saturating_add(of_case).saturating_add(case.backoff_allowance());
         self.liveness.begin(case);
     }
 
