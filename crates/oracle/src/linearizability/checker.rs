@@ -197,13 +197,21 @@ fn flaw<M: Model>(found: Option<&Contradiction<M, Moment>>, at: Moment) -> Flaw 
         }
         explanation = format!("{}, but only `{}` was possible", Sentence(last), possible.join(" or "));
     }
+    // In a long history, the search for the few operations that matter can run out of its budget.
+    let (earlier, others) = others.split_at(others.len().saturating_sub(CALLS_MAX));
     for (call, link) in others.iter().zip(iter::once(" after ").chain(iter::repeat(", "))) {
         explanation.push_str(&format!("{link}{}", Sentence(call)));
+    }
+    if !earlier.is_empty() {
+        explanation.push_str(&format!(", and {} more before these", earlier.len()));
     }
     let calls = others.iter().chain([last]);
     let moments = calls.flat_map(|call| [call.invoked, call.answered]);
     Flaw { explanation, witnesses: moments.map(|moment| moment.witness).collect() }
 }
+
+/// The most earlier operations in an explanation.
+const CALLS_MAX: usize = 6;
 
 /// The most possible outputs in an explanation.
 const SHOWN_MAX: usize = 3;
@@ -329,6 +337,14 @@ pub(super) mod tests {
         let short = "c2 got `3` for `read` between 0.063s and 0.064s, but only `4` was possible \
                      after c1 got `ok` for `write 4` between 0.001s and 0.002s";
         refuses::<Clients>(Linearizability::default(), &history, short);
+    }
+
+    #[test]
+    fn an_explanation_names_only_the_last_of_many_operations() {
+        let history = "c1 asks write 3\nc1 is rejected\n".repeat(CALLS_MAX + 2) + "c2 asks read\nc2 got 3";
+        let refusal = format!("{:?}", run::<Clients>(&mut Linearizability::default(), &history).err());
+        assert_eq!(refusal.matches("a rejection").count(), CALLS_MAX, "{refusal}");
+        assert!(refusal.contains("and 2 more before these"), "{refusal}");
     }
 
     #[test]
