@@ -25,8 +25,12 @@ use crate::wire::{self, Receivers};
 
 const SIGTERM: i32 = 15;
 
-/// The time in which a program may exit after the kill of its child, as PostgreSQL does without its startup process.
-const GIVING_UP: Duration = Duration::from_secs(2);
+/// The time in which a program may exit after the kill of its child, as PostgreSQL does without its startup process. Its thread can
+/// starve for 2 s meanwhile.
+const GIVING_UP: Duration = Duration::from_secs(5);
+
+/// The exit code by which a shell passes on the `SIGKILL` of its child. It names its cause, so it may come at any later time.
+const CHILD_KILLED: u8 = 128 + 9;
 
 /// A hosted program, on a node or as a client. It runs in an operating system process of its own, from a boot to the next crash.
 ///
@@ -220,7 +224,9 @@ impl Hosted {
         self.printed.last_read.take_if(|_| ending == Ending::Planned);
         self.printed.finish(io);
         match ending {
-            _ if self.may_give_up_until.is_some_and(|until| io.now() <= until) => io.stop_to_restart(exit.reason),
+            _ if self.may_give_up_until.is_some_and(|until| io.now() <= until || exit.code == CHILD_KILLED) => {
+                io.stop_to_restart(exit.reason)
+            }
             Ending::Planned => io.stop_to_restart(exit.reason),
             Ending::Clean => io.stop(exit.reason),
             Ending::Failed => io.stop_with_error(exit.reason),

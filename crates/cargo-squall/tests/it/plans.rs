@@ -203,3 +203,12 @@ fn a_check_may_take_as_long_to_read_as_a_long_run_took_to_write() {
         check.command = ['sh', '-c', 'while read line; do sleep 10; done < written']";
     Folder::with(scenario).fuzz(2).shows(0, "check_passed");
 }
+
+#[test]
+fn a_wrapper_may_be_late_to_pass_on_the_kill_of_its_child() {
+    for (ending, code) in [("sleep 3; exit 1", 0), ("sleep 9; exit 137", 0), ("sleep 9; exit 1", 1)] {
+        let node = shell(&format!("sleep 999; {ending}"));
+        let folder = Folder::with(format!("{CALM}duration = '20s'\nknobs.'sim.os.kill_child_ppm' = 1000000\n{node}"));
+        trace(&folder, 1, "--with 'at 1s stop n1 for 1ms'").shows(code, "loses a child");
+    }
+}
