@@ -61,10 +61,14 @@ fn planned_kinds(spec: &Spec, node_count: usize) -> impl Iterator<Item = FaultKi
 }
 
 /// Returns how often a kind is the long fault of a round, or 0 if it only accompanies one.
+///
+/// Storms have crashes and stops by the dozen, but TCP hides their partitions. So partitions come first here. Among the failures that
+/// they cause, 69 % need a complete one, 29 % a partial one, and 2 % one in a single direction (Alquraan et al., OSDI 2018).
 fn weight(kind: FaultKind) -> u64 {
     match kind {
-        FaultKind::Partition | FaultKind::Crash | FaultKind::Pause => 4,
-        FaultKind::Stop | FaultKind::PartialPartition => 2,
+        FaultKind::Partition => 9,
+        FaultKind::Pause => 4,
+        FaultKind::Crash | FaultKind::PartialPartition => 3,
         _ => kind.is_outage().into(),
     }
 }

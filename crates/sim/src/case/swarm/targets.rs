@@ -53,7 +53,10 @@ pub(super) fn split(stream: &mut Stream, nodes: &[NodeId], clients: &[NodeId]) -
     // A partition in one direction mutes the named side, so either side must get its turn.
     let count = if stream.chance(PPM / 4) { (nodes.len() - count).max(1) } else { count };
     let mut side = members(stream, nodes, count);
-    side.extend(clients.iter().filter(|_| stream.chance(PPM / 2)));
+    // Only clients on both sides can see a split brain.
+    let (all, is_divided) = (clients.len() as u64, clients.len() > 1 && stream.chance(PPM / 4 * 3));
+    let joining = stream.between(&if is_divided { 1..=all - 1 } else { 0..=all });
+    side.extend(members(stream, clients, joining as usize));
     // A single node must lose at least one client.
     side.truncate((nodes.len() + clients.len() - 1).max(1));
     Target::Nodes(sorted(side))
