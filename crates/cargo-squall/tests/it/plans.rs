@@ -212,3 +212,12 @@ fn a_wrapper_may_be_late_to_pass_on_the_kill_of_its_child() {
         trace(&folder, 1, "--with 'at 1s stop n1 for 1ms'").shows(code, "loses a child");
     }
 }
+
+#[test]
+fn the_stored_case_of_a_slow_start_passes_once_the_scenario_allows_more_time() {
+    let slow = format!("{CALM}duration = '1s'\nnodes.db.ready = '^up'\n{}", shell("sleep 9; echo up; exec sleep 999"));
+    let folder = Folder::with(format!("{slow}recover_within = '1s'"));
+    let ended = folder.fuzz(1);
+    folder.write("s.toml", slow);
+    folder.run(ended.shows(2, "sim::not_ready").after("replay:")).shows(0, "all properties hold");
+}

@@ -59,7 +59,7 @@ pub struct Plans {
     weights: [u32; PlanStyle::ALL.len()],
     pub(super) restarts_max: Option<u32>,
     pub(super) longest_timeout: Option<Duration>,
-    pub(super) warm_up: Option<Duration>,
+    pub(crate) warm_up: Option<Duration>,
     pub(super) pauses_clients: bool,
     pub(super) is_open_ended: bool,
 }

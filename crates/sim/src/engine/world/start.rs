@@ -86,7 +86,9 @@ impl State {
 impl dyn Shell {
     /// Looks at a cluster that warms up. `unanswered` is the number of looks that have found it ready.
     pub(super) fn warm_up(&mut self, unanswered: u32) {
-        let bound = self.case.warm_up().expect("the case has a warm-up");
+        // A stored case must pass once its scenario allows more time.
+        let bound =
+            self.case.warm_up().max(self.faults.plans.and_then(|plans| plans.warm_up)).expect("the case has a warm-up");
         match self.readiness() {
             WarmUp::Starting(id, missing) if self.now().as_duration() >= bound => {
                 self.note(0, &Event::Plan(PlanEvent::Demanded));
