@@ -116,6 +116,14 @@ fn some_runs_have_a_fault_before_a_short_script_ends() {
 }
 
 #[test]
+fn the_nodes_take_turns() {
+    let faults = Faults::none().with(FaultKind::DiskStall).with_plans(long().with_open_end(true));
+    for case in cases(&Spec { faults, nodes: 4..=4, ..Spec::new("styles") }) {
+        assert_eq!(case.plan.items.iter().map(|item| &item.target).collect::<BTreeSet<_>>().len(), 4);
+    }
+}
+
+#[test]
 fn no_seed_exceeds_the_limit_of_restarts() {
     let restarts = |item: &Item| match (item.fault, &item.target) {
         (Fault::Crash | Fault::PowerLoss, Target::Nodes(ids)) => ids.len(),

@@ -31,9 +31,13 @@ impl Draw<'_> {
         if kinds.iter().all(|kind| weight(*kind) == 0) {
             kinds = all.collect();
         }
+        // Many failures need a fault of the one node with some role. So the nodes take turns, and none escapes by chance.
+        let mut turns = members(&mut self.stream("long", "turns"), nodes, nodes.len());
         let mut items = Vec::new();
         for (first_id, period_ns) in ids::blocks(ids::SINGLE).zip(timeline.rounds_ns.iter().cloned()) {
+            turns.rotate_left(1);
             let round = Round {
+                turns: &turns,
                 setting: self.setting(nodes, timeline.heal_ns),
                 clients,
                 pauses_clients: self.plans.pauses_clients,
@@ -76,6 +80,8 @@ fn weight(kind: FaultKind) -> u64 {
 /// One long fault, sometimes with a minor one beside it.
 struct Round<'a> {
     setting: Setting<'a>,
+    /// All nodes, from the one whose turn it is.
+    turns: &'a [NodeId],
     clients: &'a [NodeId],
     pauses_clients: bool,
     /// Whether all machines may crash at once.
@@ -128,7 +134,7 @@ impl Round<'_> {
         // With an item for each node, the survival budget and the shrinker can spare some of them.
         let each = |ids: Vec<NodeId>| ids.into_iter().map(Target::Node).collect();
         match kind {
-            FaultKind::Partition | FaultKind::OneWayPartition => vec![split(stream, nodes, clients)],
+            FaultKind::Partition | FaultKind::OneWayPartition => vec![split(stream, self.turns, clients)],
             FaultKind::PartialPartition if nodes.len() > 3 && stream.chance(PPM / 2) => majorities(stream, nodes),
             FaultKind::PartialPartition => vec![bridge(stream, nodes, clients)],
             FaultKind::PowerLoss => vec![rack(stream, nodes)],
@@ -142,10 +148,11 @@ impl Round<'_> {
                 match kind == FaultKind::Crash && count == all && all > 1 {
                     // A budget recognises a blackout only as one item.
                     true if self.has_blackouts => vec![Target::Nodes(nodes.to_vec())],
-                    true => each(members(stream, nodes, all - 1)),
-                    false => each(members(stream, nodes, count)),
+                    true => each(self.turns[..all - 1].to_vec()),
+                    false => each(self.turns[..count].to_vec()),
                 }
             }
+            _ if kind.is_outage() => each(vec![self.turns[0]]),
             _ => each(members(stream, nodes, 1)),
         }
     }

@@ -47,12 +47,12 @@ pub(super) fn between(stream: &mut Stream, nodes: &[NodeId]) -> Target {
     Target::Between { one: one.to_vec(), other: other.to_vec() }
 }
 
-/// Draws a partition that isolates one node, or else divides the nodes into a minority and a majority. Each client is on either side.
+/// Draws a partition that isolates the first node, or else divides the nodes into a minority and a majority. Each client is on either side.
 pub(super) fn split(stream: &mut Stream, nodes: &[NodeId], clients: &[NodeId]) -> Target {
     let count = if stream.chance(PPM / 2) { 1 } else { (nodes.len() / 2).max(1) };
     // A partition in one direction mutes the named side, so either side must get its turn.
-    let count = if stream.chance(PPM / 4) { (nodes.len() - count).max(1) } else { count };
-    let mut side = members(stream, nodes, count);
+    let (few, others) = nodes.split_at(count);
+    let mut side = if stream.chance(PPM / 4) && !others.is_empty() { others } else { few }.to_vec();
     // Only clients on both sides can see a split brain.
     let (all, is_divided) = (clients.len() as u64, clients.len() > 1 && stream.chance(PPM / 4 * 3));
     let joining = stream.between(&if is_divided { 1..=all - 1 } else { 0..=all });
