@@ -129,7 +129,7 @@ mod tests {
         let id = |ordinal| OperationId { client: NodeId::client(1), ordinal };
         met_after(Event::Plan(PlanEvent::Healed { core: vec![NodeId::node(1)] }));
         (0..3).for_each(|ordinal| _ = met_after(Event::Invoked { id: id(ordinal), operation: &Read }));
-        let reply = Some(Output::Done);
+        let reply = Answer::Returned(Output::Done);
         assert!(!met_after(Event::Responded { id: id(1), reply: &reply }));
         assert!(!met_after(Event::Responded { id: id(2), reply: &reply }));
         assert!(met_after(Event::Responded { id: id(0), reply: &reply }));
