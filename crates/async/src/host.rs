@@ -25,9 +25,8 @@ use crate::wire::{self, Receivers};
 
 const SIGTERM: i32 = 15;
 
-/// The time in which a program may exit after the kill of its child, as PostgreSQL does without its startup process. Its thread can
-/// starve for 2 s meanwhile.
-const GIVING_UP: Duration = Duration::from_secs(5);
+/// The time in which a program may exit after the kill of its child, as PostgreSQL does without its startup process.
+const GIVING_UP: Duration = Duration::from_secs(2);
 
 /// The exit code by which a shell passes on the `SIGKILL` of its child. It names its cause, so it may come at any later time.
 const CHILD_KILLED: u8 = 128 + 9;

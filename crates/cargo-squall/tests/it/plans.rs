@@ -206,7 +206,7 @@ fn a_check_may_take_as_long_to_read_as_a_long_run_took_to_write() {
 
 #[test]
 fn a_wrapper_may_be_late_to_pass_on_the_kill_of_its_child() {
-    for (ending, code) in [("sleep 3; exit 1", 0), ("sleep 9; exit 137", 0), ("sleep 9; exit 1", 1)] {
+    for (ending, code) in [("sleep 1; exit 1", 0), ("sleep 9; exit 137", 0), ("sleep 9; exit 1", 1)] {
         let node = shell(&format!("sleep 999; {ending}"));
         let folder = Folder::with(format!("{CALM}duration = '20s'\nknobs.'sim.os.kill_child_ppm' = 1000000\n{node}"));
         trace(&folder, 1, "--with 'at 1s stop n1 for 1ms'").shows(code, "loses a child");
