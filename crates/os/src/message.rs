@@ -33,12 +33,49 @@ pub struct Boot<'a> {
     pub remains: Option<Vec<u8>>,
     /// Whether stdin is a pipe for [`Input::Text`], and not `/dev/null`.
     pub has_input: bool,
+    /// The user of the first process, as `USER[:GROUP]` with names or numbers. None is the default one.
+    pub user: Option<String>,
+    /// The limits that the scenario can set.
+    pub quotas: Quotas,
     /// The files.
     #[serde(borrow)]
     pub disk: Mount<'a>,
     /// Bytes for the program.
     #[serde(with = "serde_bytes")]
     pub argument: Vec<u8>,
+}
+
+/// The limits that a program meets as errors of its calls.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Quotas {
+    /// The soft and the hard `RLIMIT_NOFILE` of the first process.
+    pub open_files: [u32; 2],
+    /// The inotify watches of the node.
+    pub watches: u32,
+}
+
+impl Quotas {
+    /// `nr_open`, the highest limit for open files.
+    pub const OPEN_FILES_MAX: u32 = 1 << 20;
+}
+
+impl Default for Quotas {
+    fn default() -> Quotas {
+        Quotas { open_files: [65_536, 524_288], watches: 65_536 }
+    }
+}
+
+/// A limit that a program has reached, with its value.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub enum Quota {
+    /// One of [`Quotas::open_files`].
+    OpenFiles(u32),
+    /// [`Quotas::watches`].
+    Watches(u32),
+    /// The processes of a node. No scenario can change it.
+    Processes(u32),
+    /// The threads of a process. No scenario can change it.
+    Threads(u32),
 }
 
 /// The clocks of a node.
@@ -191,6 +228,8 @@ pub enum Output {
     Backtrace(String),
     /// The program has probed this feature for the first time, and got the error of a kernel without it.
     Absent(String),
+    /// A call has failed at this limit for the first time.
+    Exhausted(Quota),
     /// The state of the machine that its next process inherits, such as connections that are still closing.
     Remains(Vec<u8>),
 }

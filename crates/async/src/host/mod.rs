@@ -158,6 +158,8 @@ impl Hosted {
             until_heal_ns: until_heal_ns(io),
             remains,
             has_input: hosted.supervision.as_ref().is_some_and(Supervision::gives_input),
+            user: None,
+            quotas: Default::default(),
             disk: Mount::default(),
             argument: encode(&briefing),
         };
@@ -241,6 +243,7 @@ impl Hosted {
         match output {
             Output::Packet(packet) => self.send(packet, io),
             Output::Absent(feature) => io.count(interned(&format!("{ABSENT_PREFIX}{feature}")), 1),
+            Output::Exhausted(_) => {}
             Output::Disk(output) => self.disk.carry_out(output, io.file_system()),
             Output::Print(stream, text) => {
                 self.printed.print(&text, io);
