@@ -48,6 +48,11 @@ impl Nursery {
 pub struct Process(Infallible);
 
 impl Process {
+    /// Limits its memory.
+    pub fn with_memory_limit(self, _: Option<u64>) -> Process {
+        match self.0 {}
+    }
+
     /// Lets the process run.
     ///
     /// # Errors

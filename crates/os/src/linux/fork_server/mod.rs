@@ -5,7 +5,9 @@
 //! | `nursery` | starts and ends the processes of nodes |
 //! | `relaunch` | gives their memory the same addresses in each run |
 //! | `patience` | detects processes that never wait, or wait for the real kernel |
+//! | `resident` | detects nodes that use too much memory |
 
 pub mod nursery;
 pub mod patience;
 pub mod relaunch;
+mod resident;

@@ -19,6 +19,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use super::patience::Patience;
+use super::resident::MemoryLimit;
 use crate::linux::calls;
 use crate::linux::entry::traps;
 use crate::linux::host::memory::{Ended, Memory, PLACES, Place, Turn};
@@ -122,7 +123,7 @@ impl Nursery {
     pub fn boot(&'static self) -> io::Result<Process> {
         let (tenant, pinned) = (Tenant::new(self), Pinned::this_thread());
         self.order(Order::Boot { place: tenant.number, cpu: pinned.cpu() as u16 })?;
-        Ok(Process { tenant, pinned })
+        Ok(Process { tenant, pinned, memory_limit: None })
     }
 
     fn order(&self, order: Order) -> io::Result<()> {
@@ -217,19 +218,28 @@ impl Drop for Tenant {
 pub struct Process {
     tenant: Tenant,
     pinned: Arc<Pinned>,
+    memory_limit: Option<MemoryLimit>,
 }
 
 impl Process {
+    /// Limits the resident memory of the process and its children together. An [exchange](Self::exchange) fails soon after they exceed it.
+    pub fn with_memory_limit(self, bytes: Option<u64>) -> Process {
+        Process { memory_limit: bytes.map(MemoryLimit::new), ..self }
+    }
+
     /// Lets the process run with this input until it waits, and receives its output.
     ///
     /// # Errors
     /// Returns [`Ended`] if the process ends first.
     pub fn exchange(&mut self, input: &[u8], output: &mut Vec<u8>) -> Result<(), Ended> {
         let (place, mut patience) = (self.tenant.place, self.tenant.patience());
+        let mut excess = || self.memory_limit.as_mut()?.check(place);
         tuning::apply();
         place.announce();
         place.send(Turn::Engine, input, &mut patience)?;
-        place.receive(Turn::Engine, output, patience)
+        place.receive(Turn::Engine, output, || excess().or_else(&mut patience))?;
+        // A leak over many short steps never lets the engine wait for long.
+        excess().map_or(Ok(()), Err)
     }
 
     /// Copies the process after an [exchange](Self::exchange). Returns none if it has memory that a fork would share or lose.
@@ -255,7 +265,7 @@ impl Snapshot {
     pub fn resume(&self) -> Option<Process> {
         let pinned = Pinned::this_thread();
         let tenant = self.tenant.lock().unwrap_or_else(PoisonError::into_inner).fork(pinned.cpu())?;
-        Some(Process { tenant, pinned })
+        Some(Process { tenant, pinned, memory_limit: None })
     }
 }
 

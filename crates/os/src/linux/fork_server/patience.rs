@@ -7,21 +7,21 @@ use std::fs;
 use std::time::Duration;
 
 use crate::linux::calls::name;
-use crate::linux::host::memory::Ended;
+use crate::linux::host::memory::{Ended, POLL_MS};
 
 /// The processor time that a program may use between two waits.
 const BUSY_MAX: Duration = Duration::from_secs(10);
 
-/// The number of seconds after which a sleeping process counts as blocked.
-const SLEEPS_MAX: u32 = 5;
+/// The number of observations after which a sleeping process counts as blocked: those of 5 s.
+const SLEEPS_MAX: u64 = 5_000 / POLL_MS;
 
-/// The observations of a process that does not answer, one a second.
+/// The observations of a process that does not answer, one every [`POLL_MS`].
 #[derive(Default)]
 pub struct Patience {
     pid: u32,
     busy_at_first: Option<Duration>,
     last_busy: Duration,
-    sleeps: u32,
+    sleeps: u64,
 }
 
 impl Patience {
@@ -84,7 +84,7 @@ mod tests {
         let mut shell = Command::new("sh").args(["-c", script]).stdout(Stdio::piped()).spawn().unwrap();
         BufReader::new(shell.stdout.take().unwrap()).read_line(&mut String::new()).unwrap();
         let mut patience = Patience::default();
-        let ended = (0..100 * SLEEPS_MAX).find_map(|_| patience.lose(shell.id()));
+        let ended = (0..25 * SLEEPS_MAX).find_map(|_| patience.lose(shell.id()));
         shell.kill().and_then(|()| shell.wait()).unwrap();
         assert_eq!(ended, None);
     }

@@ -13,6 +13,9 @@ use super::real::{self, Scope, wait_on, wake};
 /// The number of places, each for one process.
 pub const PLACES: usize = 1 << 10;
 
+/// The real time after which a waiting engine looks at the process.
+pub const POLL_MS: u64 = 250;
+
 /// The bytes that can be handed over at once. Longer messages take several turns.
 const BUFFER_LEN: usize = 64 * 1024 - size_of::<Head>();
 
@@ -140,6 +143,8 @@ pub enum Ended {
     Busy(Duration),
     /// It waits in a call to the real kernel.
     Blocked(String),
+    /// It and its children have more resident memory than this limit, in bytes.
+    Memory(u64),
     /// The copy of this program has ended without running the hosted program.
     Lost,
 }
@@ -151,6 +156,10 @@ impl Ended {
             Ended::Blocked(call) => Some((
                 format!("waits in {call} of the real kernel, which is not simulated"),
                 "the simulated kernel needs the allocator, so look for a call that the allocator makes with its lock held",
+            )),
+            Ended::Memory(limit) => Some((
+                format!("uses more memory than its limit of {}", size(*limit)),
+                "look for a leak, or raise `limits.memory` (in Rust, `Setup::memory_limit_bytes`)",
             )),
             Ended::Lost => Some((
                 format!("cannot start, because {}", self.reason()),
@@ -167,9 +176,17 @@ impl Ended {
             Ended::Status(status) => format!("the process ended with exit code {}", libc::WEXITSTATUS(*status)),
             Ended::Busy(time) => format!("the program ran for {} s without waiting for anything", time.as_secs()),
             Ended::Blocked(call) => format!("the program waits in {call}, which is not simulated"),
+            Ended::Memory(limit) => format!("the program uses more than {} of memory", size(*limit)),
             Ended::Lost => "the test did not reach this program when it ran a second time".into(),
         }
     }
+}
+
+/// Formats bytes in the largest unit that is exact, so that users recognise their setting.
+fn size(bytes: u64) -> String {
+    let units = [(1 << 30, "GiB"), (1_000_000_000, "GB"), (1 << 20, "MiB"), (1_000_000, "MB")];
+    let (unit, name) = units.into_iter().find(|(unit, _)| bytes.is_multiple_of(*unit)).unwrap_or((1, "bytes"));
+    format!("{} {name}", bytes / unit)
 }
 
 impl Place {
@@ -215,7 +232,7 @@ impl Place {
         self.head.turn.store(Turn::Nobody as u32, Ordering::Release);
     }
 
-    /// Sends a message. The engine calls `give_up` about once a second while it waits.
+    /// Sends a message. The engine calls `give_up` every [`POLL_MS`] while it waits.
     pub fn send(&self, own: Turn, mut message: &[u8], mut give_up: impl FnMut() -> Option<Ended>) -> Result<(), Ended> {
         let other = if own == Turn::Engine { Turn::Node } else { Turn::Engine };
         loop {
@@ -306,7 +323,7 @@ impl Place {
             }
             self.head.sleepers.fetch_add(1, Ordering::SeqCst);
             // A node never gives up, and a timer makes each wait slower.
-            wait_on(&self.head.turn, turn, (own == Turn::Engine).then_some(1_000), Scope::Machine);
+            wait_on(&self.head.turn, turn, (own == Turn::Engine).then_some(POLL_MS), Scope::Machine);
             self.head.sleepers.fetch_sub(1, Ordering::Relaxed);
             if self.head.turn.load(Ordering::Acquire) == turn
                 && let Some(ended) = give_up()

@@ -1,0 +1,85 @@
+//! The limit on the resident memory of a node.
+//!
+//! The engine polls it. A cgroup needs privileges, and a resource limit would count reservations and show the host to the program.
+
+use std::fs;
+use std::sync::atomic::Ordering;
+
+use crate::linux::host::memory::{Ended, Place};
+use crate::linux::host::real::Original;
+
+/// The real time between two measurements. A program fills about 2 MiB in a millisecond.
+const INTERVAL_MIN_MS: u64 = 100;
+const INTERVAL_MAX_MS: u64 = 1_000;
+
+/// Watches the real process of a node and its stubs.
+pub struct MemoryLimit {
+    bytes: u64,
+    due_ms: u64,
+}
+
+impl MemoryLimit {
+    pub fn new(bytes: u64) -> MemoryLimit {
+        MemoryLimit { bytes, due_ms: now_ms() + INTERVAL_MIN_MS }
+    }
+
+    /// Returns the end of the node, if a measurement is due and finds too much.
+    pub fn check(&mut self, place: &Place) -> Option<Ended> {
+        let start_ms = now_ms();
+        if start_ms < self.due_ms {
+            return None;
+        }
+        let is_exceeded = exceeds(place.own_pid().load(Ordering::Acquire), self.bytes);
+        // Many processes with a large shared map need the slow measurement each time, and it must not dominate their run.
+        let end_ms = now_ms();
+        self.due_ms = end_ms + (10 * (end_ms - start_ms)).clamp(INTERVAL_MIN_MS, INTERVAL_MAX_MS);
+        is_exceeded.then_some(Ended::Memory(self.bytes))
+    }
+}
+
+/// The pages of real files do not count, because the host can drop them. Page tables do: mere reads of a reservation fill them.
+fn exceeds(node: u32, limit: u64) -> bool {
+    let pids = with_children(node);
+    let whole = |pid: &u32| bytes(*pid, "status", &["RssAnon:", "RssShmem:", "VmSwap:", "VmPTE:"]);
+    // Forks share pages. Only a walk over the page tables tells the share of each, and only since Linux 5.3.
+    let share = |pid: &u32| {
+        let pages = bytes(*pid, "smaps_rollup", &["Pss_Anon:", "Pss_Shmem:", "SwapPss:"])?;
+        Some(pages + bytes(*pid, "status", &["VmPTE:"])?)
+    };
+    pids.iter().filter_map(whole).sum::<u64>() > limit
+        && pids.iter().filter_map(|pid| share(pid).or_else(|| whole(pid))).sum::<u64>() > limit
+}
+
+/// Each stub is a direct child of the node.
+fn with_children(node: u32) -> Vec<u32> {
+    let threads = fs::read_dir(format!("/proc/{node}/task")).into_iter().flatten().flatten();
+    let children: String =
+        threads.filter_map(|thread| fs::read_to_string(thread.path().join("children")).ok()).collect();
+    children.split_whitespace().filter_map(|child| child.parse().ok()).chain([node]).collect()
+}
+
+/// Adds up fields of a file in `/proc`. None if one is missing, as after the end of the process.
+fn bytes(pid: u32, file: &str, fields: &[&str]) -> Option<u64> {
+    let content = fs::read(format!("/proc/{pid}/{file}")).ok()?;
+    // The name of a process can end within a character.
+    let text = String::from_utf8_lossy(&content);
+    let field = |name: &&str| {
+        let kibibytes = text.lines().find_map(|line| line.strip_prefix(name)?.strip_suffix("kB"))?;
+        Some(1_024 * kibibytes.trim().parse::<u64>().ok()?)
+    };
+    fields.iter().map(field).sum()
+}
+
+/// Each exchange reads the clock. A system call would cost it 5 %, and our own `clock_gettime` would undo the
+/// [tuning](crate::linux::host::tuning) of this thread. The coarse clock of the vDSO needs neither a call nor `rdtsc`.
+fn now_ms() -> u64 {
+    static CLOCK_GETTIME: Original = Original::new(c"clock_gettime");
+    let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
+    // SAFETY: the function has this type, and the time lives during the call.
+    unsafe {
+        let read: unsafe extern "C" fn(libc::clockid_t, *mut libc::timespec) -> libc::c_int =
+            std::mem::transmute(CLOCK_GETTIME.address());
+        read(libc::CLOCK_MONOTONIC_COARSE, &mut time);
+    }
+    time.tv_sec as u64 * 1_000 + time.tv_nsec as u64 / 1_000_000
+}
