@@ -1,13 +1,14 @@
-//! What the simulated operating system did: the choices that struck, and the calls that it lacks.
+//! What the simulated operating system did: the choices that struck, the calls that it lacks, and the limits that it enforced.
 
-use sim::{ABSENT_PREFIX, CHOICE_PREFIX};
+use sim::{ABSENT_PREFIX, CHOICE_PREFIX, LIMIT_PREFIX};
 
 use super::Report;
 use crate::quantity::Quantity;
 
-/// The headings of both lines.
+/// The headings of the lines.
 pub(crate) const CHOICES: &str = "choices";
 pub(crate) const ABSENT_CALLS: &str = "absent calls";
+pub(crate) const REACHED_LIMITS: &str = "reached limits";
 
 impl Report {
     /// Returns the name of each [choice](CHOICE_PREFIX) that struck, and how often it did.
@@ -21,10 +22,17 @@ impl Report {
         self.counts.keys().filter_map(|label| label.strip_prefix(ABSENT_PREFIX))
     }
 
-    /// Returns one line for the choices, and one for the absent calls. Empty ones are left out.
+    /// Describes each limit at which a call has failed.
+    pub(crate) fn reached_limits(&self) -> impl Iterator<Item = &'static str> {
+        self.counts.keys().filter_map(|label| label.strip_prefix(LIMIT_PREFIX))
+    }
+
+    /// Returns one line each for the choices, the absent calls and the reached limits. Empty ones are left out.
     pub(crate) fn system_lines(&self) -> Vec<String> {
         let absent = self.absent_calls().collect::<Vec<_>>().join(", ");
-        let lines = [(CHOICES, list_choices(self.choices())), (ABSENT_CALLS, absent)].into_iter();
+        let limits = self.reached_limits().collect::<Vec<_>>().join(", ");
+        let lines =
+            [(CHOICES, list_choices(self.choices())), (ABSENT_CALLS, absent), (REACHED_LIMITS, limits)].into_iter();
         lines.filter(|(_, list)| !list.is_empty()).map(|(heading, list)| format!("{heading}: {list}")).collect()
     }
 }

@@ -244,7 +244,7 @@ impl Report {
         self.digest = Digest::from_u64(self.digest.as_u64().wrapping_add(mix(outcome.digest.as_u64(), index)));
         // A fact and a label can have the same name, and the seed must count once.
         let facts = outcome.counts.keys().filter(|name| !outcome.reached.contains_key(**name));
-        for label in facts.chain(outcome.reached.keys().filter(|label| !labels::is_time(label))) {
+        for label in facts.chain(outcome.reached.keys().filter(|label| labels::is_summed(label))) {
             let times = [&outcome.counts, &outcome.reached].into_iter().filter_map(|seen| seen.get(label)).sum();
             self.counts.entry(label).or_default().add(times);
         }

@@ -19,6 +19,8 @@ pub(crate) struct Block<'a> {
     pub(crate) failure: &'a Failure,
     /// The last lines of the process that has failed.
     pub(crate) output: &'a [String],
+    /// The lines about absent calls and reached limits.
+    pub(crate) obstacles: Vec<String>,
     /// The origin, such as "seed 17 of base 0x…".
     pub(crate) found: Option<String>,
     /// Whether it happens on ext4.
@@ -44,6 +46,7 @@ impl fmt::Display for Block<'_> {
         if !self.output.is_empty() {
             writeln!(f, "  output: {}", self.output.join("\n").replace('\n', "\n          "))?;
         }
+        self.obstacles.iter().try_for_each(|line| writeln!(f, "  {line}"))?;
         if let Some(found) = &self.found {
             writeln!(f, "  found:  {found}")?;
         }

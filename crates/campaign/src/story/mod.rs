@@ -2,6 +2,7 @@
 
 mod block;
 mod crash;
+mod obstacles;
 mod output;
 mod restarts;
 mod threads;
@@ -9,7 +10,7 @@ mod threads;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use sim::{Class, Event, Item, PlanEvent, Record, RunOptions, Story, StoryTeller, Target, Time};
+use sim::{Class, Event, Item, Outcome, PlanEvent, Record, RunOptions, Story, StoryTeller, Target, Time};
 
 use self::block::Block;
 use self::output::LastLines;
@@ -51,7 +52,10 @@ impl FailureReport {
     ) -> FailureReport {
         let mut strikes = Strikes::of(&failure.stored.case.plan.items);
         let (mut restarts, mut threads, mut backtrace) = (Restarts::default(), Threads::default(), None);
-        let (story, output) = story(runs, failure, &mut strikes, &mut restarts, &mut threads, &mut backtrace).unzip();
+        let outcome = runs.run(&failure.stored.case).ok();
+        let tell = |outcome| story(runs, failure, outcome, &mut strikes, &mut restarts, &mut threads, &mut backtrace);
+        let (story, output) = outcome.as_ref().and_then(tell).unzip();
+        let obstacles = outcome.map(|outcome| obstacles::lines(&failure.stored.case, &outcome)).unwrap_or_default();
         let output = &output.unwrap_or_default();
         let model = story.as_ref().and_then(|_| crash::model_line(runs, failure, tried));
         let has_files = restarts.follow_a_crash_with_files();
@@ -59,6 +63,7 @@ impl FailureReport {
         let block = Block {
             failure,
             output,
+            obstacles,
             found,
             model,
             schedule,
@@ -94,16 +99,16 @@ impl fmt::Display for FailureReport {
 fn story(
     runs: &Runs<'_>,
     failure: &Failure,
+    outcome: &Outcome,
     strikes: &mut Strikes<'_>,
     restarts: &mut Restarts,
     threads: &mut Threads,
     backtrace: &mut Option<String>,
 ) -> Option<(Story, Vec<String>)> {
-    let outcome = runs.run(&failure.stored.case).ok()?;
     let violation = outcome.violation().filter(|violation| violation.signature == failure.signature)?;
     let mut teller = StoryTeller::about(violation);
     let mut output = LastLines::before(violation);
-    threads.count(&outcome);
+    threads.count(outcome);
     strikes.origin = outcome.plan_origin();
     let mut observe = |record: &Record| {
         threads.observe(record);

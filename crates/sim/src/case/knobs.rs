@@ -22,6 +22,12 @@ pub const CHOICE_PREFIX: &str = "sim.os.";
 /// Begins the [counted](crate::Io::count) label of a system call that a program tried, and that the simulated kernel lacks.
 pub const ABSENT_PREFIX: &str = "sim.absent.";
 
+/// Begins the counted label of a limit at which a call of a program has failed. The rest describes the limit.
+pub const LIMIT_PREFIX: &str = "sim.limit.";
+
+/// Begins a counted label that tells which process has counted another one, such as `sim.on.n1.sim.absent.ptrace`.
+pub const PROCESS_PREFIX: &str = "sim.on.";
+
 /// The choice with the chance that a stop of a running process begins with [`Signal::Terminate`](crate::Signal::Terminate).
 pub const SIGTERM_PPM: &str = "sim.os.sigterm_ppm";
 

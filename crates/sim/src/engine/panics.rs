@@ -24,7 +24,10 @@ pub const NOT_SIMULATED: &str = "sim::not_simulated";
 /// The signature of a run that [`fail_by_deadlock`] has ended.
 pub const DEADLOCK: &str = "sim::deadlock";
 
-/// The payload of [`not_simulated`] and [`fail_by_deadlock`].
+/// The signature of a run that [`fail_by_sanitizer`] has ended.
+pub const SANITIZER: &str = "sim::sanitizer";
+
+/// The payload of [`not_simulated`], [`fail_by_deadlock`] and [`fail_by_sanitizer`].
 struct Verdict {
     signature: &'static str,
     identity: String,
@@ -127,6 +130,16 @@ pub fn fail_by_deadlock(threads: &str, identity: String) -> ! {
         signature: DEADLOCK,
         identity,
         message: format!("has a deadlock: {threads}"),
+    }))
+}
+
+/// Fails the run, because a sanitizer has found a bug in this process. Its `report` becomes the last note of the process.
+pub fn fail_by_sanitizer(summary: &str, identity: String, report: &str) -> ! {
+    super::notes::note(report);
+    panic::resume_unwind(Box::new(Verdict {
+        signature: SANITIZER,
+        identity,
+        message: format!("has a report of {summary}"),
     }))
 }
 

@@ -83,6 +83,8 @@ struct ScenarioDocument<'a> {
     choices: BTreeMap<&'static str, u64>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     absent_calls: Vec<&'static str>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    reached_limits: Vec<&'static str>,
     faults: Object<FaultDocument>,
     recovery: Object<RecoveryDocument>,
     reach: Object<GoalDocument>,
@@ -373,6 +375,7 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         counts: Object::of(counts.collect()),
         choices: map_of(report.choices()),
         absent_calls: report.absent_calls().collect(),
+        reached_limits: report.reached_limits().collect(),
         faults: Object::of(faults.collect()),
         recovery: Object::of(recovery.collect()),
         reach: Object::of(reach.collect()),

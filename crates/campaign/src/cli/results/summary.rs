@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 use super::super::Exit;
 use super::{Failure, Results, Scenario};
 use crate::quantity::{Quantity, Span};
-use crate::report::choices::{ABSENT_CALLS, CHOICES, list_choices};
+use crate::report::choices::{ABSENT_CALLS, CHOICES, REACHED_LIMITS, list_choices};
 
 /// The limit for the summary together with the lines about known failures. It leaves two of 40 lines to `cargo squall`.
 const LINES_MAX: usize = 38;
@@ -29,7 +29,7 @@ struct Row {
     wall_ns: u64,
 }
 
-/// The warnings of one kind, the fixed failures, the choices, or the absent calls.
+/// The warnings of one kind, the fixed failures, the choices, the absent calls, or the reached limits.
 struct Group<'a> {
     /// For example `warning: unjudged`.
     heading: String,
@@ -80,9 +80,11 @@ impl Results {
         for Scenario { name, rest, .. } in &self.scenarios {
             let choices = rest.get("choices").and_then(Value::as_object).into_iter().flatten();
             let choices = list_choices(choices.map(|(name, total)| (name.as_str(), number(Some(total)))));
-            let absent = rest.get("absent_calls").and_then(Value::as_array).into_iter().flatten();
-            let absent = absent.filter_map(Value::as_str).collect::<Vec<_>>().join(", ");
-            for (heading, list) in [(CHOICES, choices), (ABSENT_CALLS, absent)] {
+            let [absent, limits] = ["absent_calls", "reached_limits"].map(|key| {
+                let entries = rest.get(key).and_then(Value::as_array).into_iter().flatten();
+                entries.filter_map(Value::as_str).collect::<Vec<_>>().join(", ")
+            });
+            for (heading, list) in [(CHOICES, choices), (ABSENT_CALLS, absent), (REACHED_LIMITS, limits)] {
                 if !list.is_empty() {
                     add(heading.to_owned(), "", (name.as_str(), list.into()));
                 }

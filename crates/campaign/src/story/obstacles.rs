@@ -1,0 +1,39 @@
+//! The absent calls and the limits that the processes of a failure have met. They may be its cause, but most are harmless.
+
+use sim::{ABSENT_PREFIX, Case, LIMIT_PREFIX, NodeId, Outcome, PROCESS_PREFIX, Violation};
+
+/// Returns the lines for the block of a failed run.
+pub(super) fn lines(case: &Case, outcome: &Outcome) -> Vec<String> {
+    let processes = match outcome.violation().and_then(only_node) {
+        Some(node) => vec![node],
+        None => case.nodes.iter().copied().chain(case.workload.clients.iter().map(|load| load.id)).collect(),
+    };
+    let absent = list(outcome, &processes, ABSENT_PREFIX, "tried")
+        .map(|list| format!("absent: {list} (a possible limit of the harness, but most programs do without)"));
+    let limits = list(outcome, &processes, LIMIT_PREFIX, "reached").map(|list| format!("limits: {list}"));
+    absent.into_iter().chain(limits).collect()
+}
+
+/// Returns the node that has failed by itself. A client often fails because of a server.
+fn only_node(violation: &Violation) -> Option<NodeId> {
+    violation.node.filter(|node| !node.is_client()).filter(|node| match &violation.witnesses[..] {
+        [] => violation.signature.starts_with("sim::"),
+        witnesses => witnesses.iter().all(|witness| witness.node == *node),
+    })
+}
+
+/// For example `n1, n2 tried bpf, ptrace · c1 tried bpf`.
+fn list(outcome: &Outcome, processes: &[NodeId], kind: &str, verb: &str) -> Option<String> {
+    let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
+    for process in processes {
+        let prefix = format!("{PROCESS_PREFIX}{process}.{kind}");
+        let met: Vec<&str> = outcome.reached.keys().filter_map(|label| label.strip_prefix(&prefix)).collect();
+        match groups.iter_mut().find(|(_, known)| *known == met) {
+            Some((names, _)) => *names += &format!(", {process}"),
+            None if met.is_empty() => {}
+            None => groups.push((process.to_string(), met)),
+        }
+    }
+    let parts: Vec<String> = groups.iter().map(|(names, met)| format!("{names} {verb} {}", met.join(", "))).collect();
+    (!parts.is_empty()).then(|| parts.join(" · "))
+}
