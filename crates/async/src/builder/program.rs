@@ -279,6 +279,8 @@ where
     pub fn build(self) -> Scenario {
         let Program { builder, layout, setups, mains, plans } = self;
         let has_executables = setups.supervised.is_some() || mains.executables().next().is_some();
+        let is_executable = |main: &Main| matches!(main, Main::Executable(_));
+        let are_executables = mains.nodes.iter().map(|versions| versions.iter().map(is_executable).collect()).collect();
         // With this knob, the report of a failure tells whether it also happens on ext4.
         let builder = builder.default_knob(CRASH_MODEL, 0..=0).plans(plans);
         let supervised = setups.supervised.iter().flat_map(|supervised| &supervised.executables);
@@ -300,7 +302,7 @@ where
             mains.serve();
         }
         let knobs = spec.knobs.iter().map(|knob| knob.name.clone()).filter(|knob| !knob.starts_with("sim.")).collect();
-        Blueprint { layout, setups, knobs, has_executables, route: Route::here(name) }.attach(scenario)
+        Blueprint { layout, setups, knobs, has_executables, are_executables, route: Route::here(name) }.attach(scenario)
     }
 
     /// Builds the scenario and [checks](Scenario::check) it. On other platforms than Linux on x86-64, it only prints a line.

@@ -3,9 +3,13 @@
 //! | module | holds |
 //! |---|---|
 //! | `output` | the text that a program prints |
+//! | `sanitizer` | the reports of sanitizers in this text |
+//! | `streams` | splits stdout and stderr into lines |
 //! | `ending` | the reason of its end, and its backtrace |
 //! | `lines` | the lines of source at its addresses |
 
 pub(crate) mod ending;
 pub(crate) mod lines;
 pub(crate) mod output;
+pub(crate) mod sanitizer;
+pub(crate) mod streams;

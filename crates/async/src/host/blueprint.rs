@@ -13,6 +13,7 @@ use sim::{Io, NodeId, OperationId, RunContext};
 use super::contacts::Contacts;
 use super::disk;
 use super::supervisor::{Supervised, Supervisor};
+use crate::launch::container::Container;
 use crate::launch::layout::Layout;
 use crate::launch::nurseries::Route;
 use crate::launch::runner::Runner;
@@ -49,6 +50,8 @@ pub(crate) struct Blueprint {
     /// The names of the scenario's own knobs.
     pub(crate) knobs: Vec<String>,
     pub(crate) has_executables: bool,
+    /// For each version of each group, whether it is an executable.
+    pub(crate) are_executables: Vec<Vec<bool>>,
     pub(crate) route: Route,
 }
 
@@ -68,6 +71,8 @@ pub(crate) struct Prepared {
     /// Each name with each of its addresses. The first one is the name of this host.
     pub(crate) hosts: Vec<(String, Ipv4Addr)>,
     pub(crate) briefing: Briefing,
+    pub(crate) container: Container,
+    pub(crate) is_executable: bool,
     pub(crate) supervisor: Option<Box<dyn Supervisor>>,
     pub(crate) contacts: Option<Contacts>,
 }
@@ -91,8 +96,9 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
         Some(supervised) => (supervised.start)(&place, io),
         None => (blueprint.setup(io.id(), &place, io.context()), None),
     };
-    let setup = setup.split(program, &place.host().name);
-    let (launch, files) =
+    let is_executable = setup.executable.is_some() || blueprint.is_executable(&place);
+    let setup = setup.split(program, &place.host().name, is_executable);
+    let (launch, files, container) =
         setup.unwrap_or_else(|mistake| sim::not_simulated(&format!("has a set-up with {mistake}"), ""));
     if io.has_new_disk() {
         disk::install(&files, io);
@@ -101,9 +107,11 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
     let hosts = place.names().map(|(name, host)| (name.to_owned(), host.address)).chain(ids).collect();
     let counts_contacts = blueprint.has_executables && supervisor.as_ref().is_none_or(|it| it.counts_contacts());
     Prepared {
-        process: Runner::new(blueprint.route.nursery()),
+        process: Runner::new(blueprint.route.nursery(), container.memory_limit(is_executable)),
         hosts,
         briefing: Briefing { place, launch },
+        container,
+        is_executable,
         supervisor,
         contacts: counts_contacts.then(Contacts::default),
     }
@@ -120,6 +128,10 @@ impl Blueprint {
 
     fn of(io: &Io<'_, Vocabulary>) -> Option<Arc<Blueprint>> {
         io.context().get().or_else(|| FIRST.lock().unwrap_or_else(PoisonError::into_inner).get(io.scenario()).cloned())
+    }
+
+    fn is_executable(&self, place: &Place) -> bool {
+        !place.is_client && self.are_executables[place.group.unwrap_or(0)][place.version_position()]
     }
 
     /// Describes the cluster to a program. A client gets all its operations.

@@ -11,12 +11,14 @@
 //! | `choices` | the choices of the simulated Linux, as knobs |
 //! | `threads` | the schedule of a program's threads |
 //! | `contacts` | counts whether clients reach the nodes |
+//! | `obstacles` | counts the absent calls and the limits that a program meets |
 
 pub(crate) mod blueprint;
 pub(crate) mod choices;
 mod contacts;
 mod disk;
 pub(crate) mod exit;
+mod obstacles;
 pub(crate) mod supervisor;
 mod threads;
 mod transport;
@@ -24,9 +26,7 @@ mod transport;
 use os::Ended;
 use os::disk::Mount;
 use os::message::{Boot, Exit, Input, Output, Panic, Pause, killed_by};
-use sim::{
-    ABSENT_PREFIX, Io, NodeId, OperationId, Process, Refusal, Request, SWITCHES, Signal, Stop, THREAD_NOTE, Time,
-};
+use sim::{Io, NodeId, OperationId, Process, Refusal, Request, SWITCHES, Signal, Stop, THREAD_NOTE, Time};
 
 use self::blueprint::{Prepared, prepare};
 use self::contacts::Contacts;
@@ -37,6 +37,7 @@ use self::transport::{Transport, encode, until_heal_ns};
 use crate::checks::assertions;
 use crate::diagnostics::ending::{frames_of_program, give_up, shortened};
 use crate::diagnostics::output::Printed;
+use crate::diagnostics::sanitizer::{Report, Scanner};
 use crate::record::{Stated, Told, interned};
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::packet::Packet;
@@ -51,6 +52,8 @@ pub struct Hosted {
     exit_policy: ExitPolicy,
     disk: Disk,
     printed: Printed,
+    /// Only an executable has one.
+    scanner: Option<Scanner>,
     assertions: assertions::Reader,
     /// It ends with the program.
     supervision: Option<Supervision>,
@@ -90,6 +93,7 @@ impl Process for Hosted {
     }
 
     fn on_deadline(&mut self, io: &mut Io<'_, Vocabulary>) {
+        self.fail_by_due_report(io);
         // The deadline may be that of the supervisor alone.
         if self.supervision.is_none() || self.transport.is_due(io) {
             self.run(None, io);
@@ -114,6 +118,7 @@ impl Process for Hosted {
     }
 
     fn on_stop(&mut self, stop: Stop, io: &mut Io<'_, Vocabulary>) -> bool {
+        self.fail_by_any_report(io);
         self.supervision = None;
         // After a cut, TCP could repeat an answer whose write never reached the disk.
         self.run(Some(Input::Kill { resets: stop.is_cut_short }), io);
@@ -122,7 +127,8 @@ impl Process for Hosted {
 
     fn next_deadline(&self) -> Option<Time> {
         let supervision = self.supervision.as_ref().filter(|_| !self.transport.was_suspended);
-        self.transport.wakes_at.into_iter().chain(supervision.and_then(Supervision::deadline)).min()
+        let report = self.report().map(|report| report.due);
+        self.transport.wakes_at.into_iter().chain(supervision.and_then(Supervision::deadline)).chain(report).min()
     }
 
     fn threads(hosted: &mut Hosted) -> Vec<String> {
@@ -135,7 +141,7 @@ impl Process for Hosted {
 
 impl Hosted {
     fn start(started_ns: u64, remains: Option<Vec<u8>>, io: &mut Io<'_, Vocabulary>) -> Hosted {
-        let Prepared { process, hosts, briefing, supervisor, contacts } = prepare(io);
+        let Prepared { process, hosts, briefing, container, is_executable, supervisor, contacts } = prepare(io);
         choices::decide_failed_pages(io);
         io.set_finished(false);
         let mut hosted = Hosted {
@@ -144,6 +150,7 @@ impl Hosted {
             exit_policy: ExitPolicy::default(),
             disk: Disk::default(),
             printed: Printed::default(),
+            scanner: is_executable.then(Scanner::default),
             assertions: assertions::Reader::default(),
             supervision: supervisor.map(Supervision::new),
             contacts,
@@ -158,8 +165,8 @@ impl Hosted {
             until_heal_ns: until_heal_ns(io),
             remains,
             has_input: hosted.supervision.as_ref().is_some_and(Supervision::gives_input),
-            user: None,
-            quotas: Default::default(),
+            quotas: container.quotas(),
+            user: container.user,
             disk: Mount::default(),
             argument: encode(&briefing),
         };
@@ -184,6 +191,7 @@ impl Hosted {
         match self.supervision.as_mut().and_then(|supervision| supervision.act(io)) {
             Some(Order::Write(text)) => self.run(Some(Input::Text(text)), io),
             Some(Order::Restart(reason)) => {
+                self.fail_by_any_report(io);
                 self.supervision = None;
                 self.printed.finish(io);
                 io.stop_to_restart(reason);
@@ -202,6 +210,7 @@ impl Hosted {
     /// Carries out the actions of one step.
     fn on_answer(&mut self, answer: Result<Pause, Ended>, io: &mut Io<'_, Vocabulary>) {
         let pause = answer.unwrap_or_else(|ended| {
+            self.fail_by_any_report(io);
             self.printed.rescue(io);
             match ended.limit() {
                 Some((limit, way_out)) => give_up(&limit, way_out, ""),
@@ -222,6 +231,7 @@ impl Hosted {
             }
             output.into_iter().for_each(|output| self.carry_out(output, io));
         }
+        self.fail_by_due_report(io);
         self.printed.end_call();
         self.contacts.iter_mut().for_each(|contacts| contacts.end_step(io));
     }
@@ -239,15 +249,43 @@ impl Hosted {
         sim::panic_from(&file, line, message, &self.backtrace())
     }
 
+    fn report(&self) -> Option<&Report> {
+        self.scanner.as_ref()?.report()
+    }
+
+    fn fail_by_due_report(&mut self, io: &mut Io<'_, Vocabulary>) {
+        if self.report().is_some_and(|report| report.due <= io.now()) {
+            self.fail_by_any_report(io);
+        }
+    }
+
+    /// Even the beginning of a sanitizer's report explains more than the end of the program, and nothing excuses it.
+    fn fail_by_any_report(&mut self, io: &mut Io<'_, Vocabulary>) {
+        if let Some(report) = self.scanner.as_ref().and_then(Scanner::report) {
+            self.printed.rescue(io);
+            report.fail();
+        }
+    }
+
     fn carry_out(&mut self, output: Output, io: &mut Io<'_, Vocabulary>) {
+        if matches!(
+            output,
+            Output::Exited(_) | Output::Killed { .. } | Output::Unsupported { .. } | Output::Deadlocked { .. }
+        ) {
+            self.fail_by_any_report(io);
+        }
         match output {
             Output::Packet(packet) => self.send(packet, io),
-            Output::Absent(feature) => io.count(interned(&format!("{ABSENT_PREFIX}{feature}")), 1),
-            Output::Exhausted(_) => {}
+            Output::Absent(feature) => obstacles::count_absent(&feature, io),
+            Output::Exhausted(quota) => obstacles::count_limit(quota, io),
             Output::Disk(output) => self.disk.carry_out(output, io.file_system()),
             Output::Print(stream, text) => {
                 self.printed.print(&text, io);
-                self.supervision.iter_mut().for_each(|supervision| supervision.hear(stream, &text, io));
+                self.scanner.iter_mut().for_each(|scanner| scanner.hear(stream, &text, io.now()));
+                // A supervisor could take a line of the report for a bad answer, and end the run first.
+                if self.report().is_none() {
+                    self.supervision.iter_mut().for_each(|supervision| supervision.hear(stream, &text, io));
+                }
             }
             Output::Asserted(text) => self.assertions.hear(&text, io),
             Output::Tell(message) => self.listen(&message, io),

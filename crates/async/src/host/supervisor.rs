@@ -9,13 +9,11 @@ use os::message::{Exit, Stream};
 use sim::{Io, Time};
 
 use super::exit::Ending;
+use crate::diagnostics::streams::Streams;
 use crate::launch::fingerprints::Copies;
 use crate::launch::setup::Setup;
 use crate::place::Place;
 use crate::vocabulary::Vocabulary;
-
-/// A longer line counts as several.
-const LINE_BYTES_MAX: usize = 1 << 20;
 
 /// The processes of a scenario with supervisors.
 pub(crate) struct Supervised {
@@ -68,7 +66,7 @@ pub(crate) enum Order {
 /// A supervisor with the lines that its program has begun.
 pub(crate) struct Supervision {
     supervisor: Box<dyn Supervisor>,
-    begun: [Vec<u8>; 2],
+    begun: Streams,
 }
 
 impl Supervision {
@@ -81,21 +79,7 @@ impl Supervision {
     }
 
     pub(crate) fn hear(&mut self, stream: Stream, text: &[u8], io: &mut Io<'_, Vocabulary>) {
-        for part in text.split_inclusive(|byte| *byte == b'\n') {
-            let line = &mut self.begun[stream as usize];
-            line.extend_from_slice(part);
-            if line.ends_with(b"\n") || line.len() >= LINE_BYTES_MAX {
-                self.end_line(stream, io);
-            }
-        }
-    }
-
-    fn end_line(&mut self, stream: Stream, io: &mut Io<'_, Vocabulary>) {
-        let line = &mut self.begun[stream as usize];
-        if !line.is_empty() {
-            self.supervisor.on_line(stream, String::from_utf8_lossy(line).trim_end_matches(['\r', '\n']), io);
-            line.clear();
-        }
+        self.begun.split(stream, text, |line| self.supervisor.on_line(stream, line, io));
     }
 
     pub(crate) fn on_data(&mut self, io: &Io<'_, Vocabulary>) {
@@ -103,8 +87,7 @@ impl Supervision {
     }
 
     pub(crate) fn end(mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
-        self.end_line(Stream::Stdout, io);
-        self.end_line(Stream::Stderr, io);
+        self.begun.flush(|stream, line| self.supervisor.on_line(stream, line, io));
         self.supervisor.on_exit(exit, io)
     }
 

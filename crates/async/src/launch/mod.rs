@@ -6,8 +6,10 @@
 //! | `fingerprints` | the hashes of executables and libraries, as knobs |
 //! | `nurseries` | the copies of this program in which the nodes run |
 //! | `setup` | arguments, variables, the working folder and initial files |
+//! | `container` | the user and the limits |
 //! | `layout` | the group and the name of each node |
 
+pub(crate) mod container;
 pub(crate) mod fingerprints;
 pub(crate) mod layout;
 pub(crate) mod nurseries;

@@ -24,6 +24,7 @@ const BYTES_MAX: usize = 256 << 20;
 /// Passes the messages of one boot to its process.
 pub(crate) struct Runner {
     nursery: &'static Nursery,
+    memory_limit: Option<u64>,
     /// It has had all messages so far.
     process: Option<Process>,
     /// None outside of a search, and once the tree is full.
@@ -31,9 +32,10 @@ pub(crate) struct Runner {
 }
 
 impl Runner {
-    pub(crate) fn new(nursery: &'static Nursery) -> Runner {
+    pub(crate) fn new(nursery: &'static Nursery, memory_limit: Option<u64>) -> Runner {
         let position = Memo::current::<Newest>().map(|newest| newest.root());
-        Runner { nursery, process: position.is_none().then(|| boot(nursery)), position }
+        let process = position.is_none().then(|| boot(nursery).with_memory_limit(memory_limit));
+        Runner { nursery, memory_limit, process, position }
     }
 
     /// Returns the answer to a message in a buffer.
@@ -47,7 +49,7 @@ impl Runner {
             if position.follow(message, answer) {
                 return Ok(());
             }
-            self.process = Some(position.catch_up(self.nursery, answer)?);
+            self.process = Some(position.catch_up(self.nursery, answer)?.with_memory_limit(self.memory_limit));
         }
         self.process.as_mut().expect("only a recorded path needs no process").exchange(message, answer)?;
         self.position.take_if(|position| !position.record(message, answer));

@@ -6,6 +6,7 @@ use std::path::{Component, Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use super::container::Container;
 use crate::checks::assertions::{DEVICE, VARIABLE};
 
 /// The largest file of a simulated disk.
@@ -20,7 +21,10 @@ const FOLDERS_OF_KERNEL: [&str; 3] = ["/dev", "/proc", "/sys"];
 /// The default folders of a node's executables.
 pub(crate) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-/// What a program finds at its start: arguments, variables, a working folder and files.
+/// A further default of an executable. LeakSanitizer needs `ptrace`, and would fail each exit of a program with AddressSanitizer.
+const NO_LEAK_CHECK: (&str, &str) = ("LSAN_OPTIONS", "detect_leaks=0");
+
+/// What a program finds at its start: arguments, variables, a working folder, files, a user and limits.
 ///
 /// ```
 /// # use squall_async::{ProgramContext, Setup};
@@ -44,6 +48,7 @@ pub struct Setup {
     files: Vec<(PathBuf, Option<Vec<u8>>)>,
     /// What the process runs in place of its program.
     pub(crate) executable: Option<PathBuf>,
+    pub(crate) container: Container,
 }
 
 impl Setup {
@@ -66,7 +71,7 @@ impl Setup {
     /// Sets a variable, in place of any other with this name.
     ///
     /// A program also sees `HOME`, `HOSTNAME`, `PATH`, `TZ` and `ANTITHESIS_SDK_LOCAL_OUTPUT` with invented values, and the variables that the test has set. Of the
-    /// host's variables it sees only `RUST_*` and `CARGO_*`.
+    /// host's variables it sees only `RUST_*` and `CARGO_*`. An executable also gets `LSAN_OPTIONS=detect_leaks=0`.
     ///
     /// ```standalone_crate
     /// # use std::env;
@@ -120,9 +125,46 @@ impl Setup {
         self
     }
 
-    /// Checks the set-up, and splits it into the parts for the process and for the disk. An error is the end of a sentence.
-    pub(crate) fn split(self, program: &str, host: &str) -> Result<(Launch, Files), String> {
-        let Setup { arguments, variables, current_dir, files, executable } = self;
+    /// Sets the user that starts the program, as Docker's `USER[:GROUP]` with names or numbers: `"root"`, or `"999:999"`.
+    pub fn user(mut self, user: impl Into<String>) -> Setup {
+        self.container.user = Some(user.into());
+        self
+    }
+
+    /// Limits the resident memory of all processes and files of the node together, to between 16 MiB and 16 TiB. By default an
+    /// executable has 4 GiB, and a linked program no limit. Messages call it `limits.memory`.
+    ///
+    /// The use of memory depends on the host, so no allocation fails. Instead the run ends at a limit of the harness. A short peak can
+    /// go unnoticed.
+    pub fn memory_limit_bytes(mut self, bytes: u64) -> Setup {
+        self.container.memory_bytes = Some(bytes);
+        self
+    }
+
+    /// Sets the soft and the hard `RLIMIT_NOFILE`, to between 16 and 1,048,576. By default they are 65,536 and 524,288. Messages call it
+    /// `limits.open_files`.
+    pub fn open_file_limit(mut self, count: u64) -> Setup {
+        self.container.open_files = Some(count);
+        self
+    }
+
+    /// Limits the inotify watches of the node, to between 1 and 1,048,576. The default is 65,536. Messages call it `limits.watches`.
+    pub fn watch_limit(mut self, count: u64) -> Setup {
+        self.container.watches = Some(count);
+        self
+    }
+
+    /// Checks the set-up, and splits it into the parts for the process, the disk and the kernel. An error is the end of a sentence.
+    pub(crate) fn split(
+        self,
+        program: &str,
+        host: &str,
+        is_executable: bool,
+    ) -> Result<(Launch, Files, Container), String> {
+        let Setup { arguments, variables, current_dir, files, executable, container } = self;
+        if let Some(refusal) = container.refusal() {
+            return Err(format!("a bad value of {refusal}"));
+        }
         if arguments.len() > os::ARGUMENTS_MAX {
             return Err(format!("{} arguments: expected at most {}", arguments.len(), os::ARGUMENTS_MAX));
         }
@@ -130,13 +172,17 @@ impl Setup {
         let defaults = [("HOME", "/"), ("HOSTNAME", host), ("PATH", PATH), ("TZ", "UTC"), (VARIABLE, DEVICE)];
         let launch = Launch {
             arguments: arguments.map(|argument| text("argument", &argument)).collect::<Result<_, _>>()?,
-            defaults: defaults.iter().map(variable).collect::<Result<_, _>>()?,
+            defaults: defaults
+                .iter()
+                .chain(is_executable.then_some(&NO_LEAK_CHECK))
+                .map(variable)
+                .collect::<Result<_, _>>()?,
             variables: variables.iter().map(variable).collect::<Result<_, _>>()?,
             current_dir: current_dir.map(|path| working_folder(&path)).transpose()?,
             executable: executable.map(PathBuf::into_os_string),
         };
         let files = named(files, launch.current_dir.as_deref())?;
-        Ok((launch, files))
+        Ok((launch, files, container))
     }
 }
 

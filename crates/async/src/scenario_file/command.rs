@@ -124,7 +124,7 @@ pub(super) struct Command {
 impl Command {
     /// Checks a program, and reads its files.
     pub(super) fn new(program: Program, description: &Description, inputs: &mut Inputs) -> Result<Command, String> {
-        let Program { command, env, files, folders } = &program;
+        let Program { command, env, files, folders, .. } = &program;
         let groups: Vec<&str> = description.nodes.keys().map(String::as_str).collect();
         let knobs: Vec<&str> =
             description.knobs.keys().map(String::as_str).filter(|it| !it.starts_with("sim.")).collect();
@@ -162,10 +162,11 @@ impl Command {
         files.iter().fold(setup, |setup, (name, content)| setup.file(name, content.fill(place)))
     }
 
-    /// Adds the executable, its arguments and its variables.
+    /// Adds the executable, its arguments, variables, user and limits.
     pub(super) fn launch(&self, mut setup: Setup, place: &Place) -> Setup {
-        let Program { command, env, .. } = &self.program;
+        let Program { command, env, container, .. } = &self.program;
         setup.executable = Some(self.path.clone());
+        setup.container = container.clone();
         let variables = env.iter().map(|(name, value)| (name, value.fill(place)));
         setup.args(command.arguments.iter().map(|word| word.fill(place))).envs(variables)
     }

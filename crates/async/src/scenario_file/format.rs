@@ -10,6 +10,7 @@ use sim::{Case, PlanStyle, Plans, Rollback};
 
 use super::faults::FaultSettings;
 use super::goals::Goals;
+use super::limits::{Limits, User};
 use super::load::OPERATIONS_MAX;
 use super::template::Template;
 use super::values::{Between, Pattern, Span, Words, one, seconds};
@@ -17,6 +18,7 @@ use super::workload::{Model, SCRIPT_STARTED, goal_of};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS};
 use crate::builder::version;
 use crate::host::choices;
+use crate::launch::container::Container;
 
 /// The limit for the nodes of a group, and that for the clients. Each one is a process.
 const COUNT_MAX: u16 = 100;
@@ -64,6 +66,9 @@ pub(super) struct Nodes {
     files: Texts,
     #[serde(default)]
     folders: Vec<Template>,
+    user: Option<User>,
+    #[serde(default)]
+    limits: Limits,
     pub(super) ready: Option<Pattern>,
     pub(super) fail_on: Option<Pattern>,
     #[serde(default)]
@@ -106,6 +111,9 @@ pub(super) struct ClientSettings {
     env: Texts,
     #[serde(default)]
     files: Texts,
+    user: Option<User>,
+    #[serde(default)]
+    limits: Limits,
     pub(super) model: Option<Model>,
     pub(super) isolation: Option<Isolation>,
     #[serde(default)]
@@ -159,6 +167,7 @@ pub(super) struct Program {
     pub(super) env: Texts,
     pub(super) files: Texts,
     pub(super) folders: Vec<Template>,
+    pub(super) container: Container,
 }
 
 impl Description {
@@ -253,7 +262,8 @@ impl Description {
     /// Returns a command on the machine of a client.
     pub(super) fn of_client(&self, command: &Words) -> Program {
         let (env, files) = self.clients.as_ref().map(|it| (it.env.clone(), it.files.clone())).unwrap_or_default();
-        Program { command: command.clone(), env, files, folders: Vec::new() }
+        let container = self.clients.as_ref().map(ClientSettings::container).unwrap_or_default();
+        Program { command: command.clone(), env, files, folders: Vec::new(), container }
     }
 }
 
@@ -280,8 +290,18 @@ impl Nodes {
             release.command.clone().unwrap_or(Words { executable, arguments: command.arguments.clone() })
         };
         let commands = versions.iter().map(of_version).chain(versions.is_empty().then(|| command.clone()));
-        let program = |command| Program { command, env: env.clone(), files: files.clone(), folders: folders.clone() };
+        let program = |command| Program {
+            command,
+            env: env.clone(),
+            files: files.clone(),
+            folders: folders.clone(),
+            container: self.container(),
+        };
         commands.map(program).collect()
+    }
+
+    fn container(&self) -> Container {
+        self.limits.container(self.user.as_ref())
     }
 
     pub(super) fn version_names(&self) -> Vec<String> {
@@ -304,7 +324,7 @@ impl Nodes {
         {
             Some(format!("version {name:?}: expected an `executable` or a `command`, but not both"))
         } else {
-            version::refusal(&self.version_names())
+            version::refusal(&self.version_names()).or_else(|| self.container().refusal())
         }
     }
 }
@@ -312,6 +332,10 @@ impl Nodes {
 impl ClientSettings {
     pub(super) fn words(&self) -> Option<&Words> {
         self.command.as_ref().or(self.script.as_ref())
+    }
+
+    fn container(&self) -> Container {
+        self.limits.container(self.user.as_ref())
     }
 
     /// The coverage goals that show work before the heal.
@@ -328,6 +352,9 @@ impl ClientSettings {
     fn refusal(&self) -> Option<String> {
         if self.command.is_some() != self.model.is_some() || self.command.is_some() == self.script.is_some() {
             return Some("clients: expected a `command` with a `model`, or else a `script`".into());
+        }
+        if let Some(refusal) = self.container().refusal() {
+            return Some(format!("clients: {refusal}"));
         }
         let Some(model) = self.model else {
             let is_set = self.isolation.is_some() || self.interval.is_some() || self.timeout.is_some();

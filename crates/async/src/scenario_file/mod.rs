@@ -26,7 +26,7 @@
 //! | `workload` | the operations of each model, as lines |
 //! | `key_sets` | the keys of transactions over time |
 //! | `command` | an executable with its arguments and files |
-//! | `format`, `faults`, `values` | the keys of the file |
+//! | `format`, `faults`, `limits`, `values` | the keys of the file |
 //! | `template` | texts with placeholders |
 
 mod agenda;
@@ -37,6 +37,7 @@ mod faults;
 mod format;
 mod goals;
 mod key_sets;
+mod limits;
 mod load;
 mod node;
 mod progress;

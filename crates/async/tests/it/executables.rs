@@ -124,6 +124,7 @@ fn a_script_in_the_path_runs_its_interpreter_without_the_variables_of_the_shell(
     let run = calmly(executable("script", "script").nodes(1..=1).setup(setup));
     run.assert_passed();
     assert_eq!(run.lines[0], format!("n1 {}", fs::canonicalize(path).expect("it exists").display()));
+    assert!(run.lines.contains(&"n1 LSAN_OPTIONS=detect_leaks=0".into()), "{:?}", run.lines);
     assert!(
         run.lines.contains(&"n1 RUST_LOG=info".into()) && !run.lines.iter().any(|line| line.contains(" CARGO_")),
         "{:?}",
@@ -174,8 +175,9 @@ fn an_exit_and_a_fatal_signal_fail_the_run() {
 
 #[test]
 fn memory_ends_at_its_limit() {
-    let run = run_probe("allocates");
-    assert_eq!((run.outcome.end, run.lines), (End::Passed, vec!["n1 4 GiB".to_owned(), "n1 done".to_owned()]));
+    let setup = |_: &_| Setup::new().arg("allocates").memory_limit_bytes(32 << 20);
+    let run = calmly(executable("allocates", guest("probe", &["-pthread"])).nodes(1..=1).setup(setup));
+    assert!(refusal(&run).starts_with("n1 uses more memory than its limit of 32 MiB"), "{}", refusal(&run));
 }
 
 #[test]

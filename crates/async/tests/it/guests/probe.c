@@ -198,10 +198,10 @@ static void ticks(void) {
     for (int count = 1; !sleep(1); count++) tick(count);
 }
 
+// It never waits, so all this is one step.
 static void allocates(void) {
-    long count = 0;
-    for (char *volatile block; (block = malloc(1 << 26));) count++;
-    printf("%ld GiB\n", (count + 8) >> 4);
+    char *volatile block = malloc(1 << 26);
+    for (;;) memset(block, 1, 1 << 26);
 }
 
 static pthread_mutex_t held = PTHREAD_MUTEX_INITIALIZER;

@@ -1,0 +1,27 @@
+//! Counts the absent calls and the limits that a program meets. A count is no event, so digests do not depend on it.
+
+use os::message::Quota;
+use sim::{ABSENT_PREFIX, Io, LIMIT_PREFIX, PROCESS_PREFIX};
+
+use crate::record::interned;
+use crate::vocabulary::Vocabulary;
+
+pub(super) fn count_absent(call: &str, io: &mut Io<'_, Vocabulary>) {
+    count(&format!("{ABSENT_PREFIX}{call}"), io);
+}
+
+pub(super) fn count_limit(quota: Quota, io: &mut Io<'_, Vocabulary>) {
+    let (value, what) = match quota {
+        Quota::OpenFiles(value) => (value, "open files (limits.open_files)"),
+        Quota::Watches(value) => (value, "inotify watches (limits.watches)"),
+        Quota::Processes(value) => (value, "processes (fixed by the harness)"),
+        Quota::Threads(value) => (value, "threads (fixed by the harness)"),
+    };
+    count(&format!("{LIMIT_PREFIX}{value} {what}"), io);
+}
+
+/// An outcome has only the sum over all processes, and a failure names each one.
+fn count(label: &str, io: &mut Io<'_, Vocabulary>) {
+    io.count(interned(label), 1);
+    io.count(interned(&format!("{PROCESS_PREFIX}{}.{label}", io.id())), 1);
+}

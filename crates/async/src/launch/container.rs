@@ -1,0 +1,70 @@
+//! The user and the limits of a program, as a container runtime would set them.
+
+use std::ops::RangeInclusive;
+
+use os::message::Quotas;
+
+/// The default for an executable.
+const MEMORY_DEFAULT_BYTES: u64 = 4 << 30;
+
+/// The simulated kernel needs a few MiB itself.
+const MEMORY_BYTES: RangeInclusive<u64> = 16 << 20..=16 << 40;
+
+/// A shell moves its script to a descriptor from 10 on.
+const OPEN_FILES: RangeInclusive<u64> = 16..=Quotas::OPEN_FILES_MAX as u64;
+
+/// Linux chooses no higher default on any machine.
+const WATCHES: RangeInclusive<u64> = 1..=1 << 20;
+
+/// As in `useradd`.
+const NAME_BYTES_MAX: usize = 32;
+
+/// Each missing setting has its default.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Container {
+    pub(crate) user: Option<String>,
+    pub(crate) memory_bytes: Option<u64>,
+    pub(crate) open_files: Option<u64>,
+    pub(crate) watches: Option<u64>,
+}
+
+impl Container {
+    /// Returns the first mistake, after its key in a scenario file.
+    pub(crate) fn refusal(&self) -> Option<String> {
+        if let Some(user) = self.user.as_ref().filter(|user| !user.splitn(2, ':').all(is_name_or_id)) {
+            return Some(format!("user: expected USER or USER:GROUP, each a name or a 32-bit id; received {user:?}"));
+        }
+        if let Some(bytes) = self.memory_bytes.filter(|bytes| !MEMORY_BYTES.contains(bytes)) {
+            let (lowest, highest) = (MEMORY_BYTES.start() >> 20, MEMORY_BYTES.end() >> 40);
+            return Some(format!("limits.memory: expected {lowest} MiB to {highest} TiB; received {bytes} bytes"));
+        }
+        let counts = [("open_files", self.open_files, OPEN_FILES), ("watches", self.watches, WATCHES)];
+        counts.into_iter().find_map(|(key, count, valid)| {
+            let count = count.filter(|count| !valid.contains(count))?;
+            Some(format!("limits.{key}: expected {} to {}; received {count}", valid.start(), valid.end()))
+        })
+    }
+
+    pub(crate) fn memory_limit(&self, is_executable: bool) -> Option<u64> {
+        self.memory_bytes.or(is_executable.then_some(MEMORY_DEFAULT_BYTES))
+    }
+
+    /// The limits that the kernel enforces, for a container without a [mistake](Self::refusal).
+    pub(crate) fn quotas(&self) -> Quotas {
+        let default = Quotas::default();
+        Quotas {
+            open_files: self.open_files.map_or(default.open_files, |count| [count as u32; 2]),
+            watches: self.watches.map_or(default.watches, |count| count as u32),
+        }
+    }
+}
+
+/// Only the node can tell whether a name exists, because it may have its own `/etc/passwd`.
+fn is_name_or_id(text: &str) -> bool {
+    if text.bytes().all(|byte| byte.is_ascii_digit()) {
+        // To Linux, the highest id means "unchanged".
+        return text.parse().is_ok_and(|id: u32| id < u32::MAX);
+    }
+    let is_plain = |letter: char| letter.is_alphanumeric() || "_-.@$".contains(letter);
+    text.len() <= NAME_BYTES_MAX && !text.starts_with('-') && text.chars().all(is_plain)
+}
