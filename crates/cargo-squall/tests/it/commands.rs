@@ -44,8 +44,7 @@ fn a_run_does_not_depend_on_the_folder_of_its_scenario() {
 #[test]
 fn two_processes_agree_under_the_filter_of_docker() {
     let folder = Folder::with(service("map", "sound"));
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/guests/confined.c");
-    assert!(folder.command("cc").arg(source).args(["-o", "confined"]).status().expect("a C compiler").success());
+    folder.compile("confined", &[]);
     folder.run("./confined \"$(command -v setarch)\" -R true").shows(1, "not permitted");
     folder.run("./confined \"$0\" twin s.toml --seeds 5 --base 1").shows(0, "");
 

@@ -45,6 +45,20 @@ impl Folder {
         fs::write(self.0.join(name), content).expect("the folder is writable");
     }
 
+    /// Compiles a guest in C into this folder.
+    pub fn compile(&self, name: &str, flags: &[&str]) {
+        let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/it/guests/{name}.c"));
+        assert!(
+            self.command("cc").args(flags).arg(source).args(["-o", name]).status().expect("a C compiler").success()
+        );
+    }
+
+    /// Replays one seed of a short scenario without faults.
+    pub fn calmly(&self, scenario: &str) -> Ended {
+        self.write("s.toml", format!("duration = '1s'\nfaults.only = []\n{scenario}"));
+        self.run("squall replay s.toml --scenario s --seed 1")
+    }
+
     pub fn command(&self, program: impl AsRef<Path>) -> Command {
         let mut command = Command::new(program.as_ref());
         command.current_dir(&self.0).env_clear().env("PATH", "/usr/bin:/bin");

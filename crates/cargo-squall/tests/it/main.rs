@@ -3,10 +3,12 @@
 
 mod commands;
 mod folder;
+mod limits;
 mod mistakes;
 mod pauses;
 mod plans;
 mod promises;
 mod released;
+mod sanitizers;
 mod scenarios;
 mod writeback;

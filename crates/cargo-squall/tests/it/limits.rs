@@ -1,0 +1,47 @@
+//! The user and the limits of a node, and what reports say about limits and absent calls.
+
+use crate::folder::Folder;
+
+fn careless() -> Folder {
+    let folder = Folder::with("");
+    folder.compile("careless", &[]);
+    folder
+}
+
+#[test]
+fn nodes_and_checks_start_as_their_users() {
+    let scenario = r#"nodes.db = { command = ["sh", "-c", "id -u; exec sleep 99"], user = "root", ready = "^0$" }
+        clients = { script = ["true"], user = "12:34" }
+        check.command = ["sh", "-c", "echo $(id -u) $(id -g) > ids; cat ids; exit 1"]"#;
+    Folder::with("").calmly(scenario).shows(1, "after the line \"12 34\"");
+}
+
+#[test]
+fn a_slow_leak_in_a_child_ends_at_the_limit_of_the_node() {
+    let ended = careless().calmly("nodes.db = { command = ['./careless', 'child', 'leak'], limits.memory = '32m' }");
+    ended.shows(70, "n1 uses more memory than its limit of 32 MiB").shows(70, "`limits.memory`");
+}
+
+#[test]
+fn a_failure_names_the_limit_of_open_files() {
+    let ended = careless().calmly("nodes.db = { command = ['./careless', 'open'], limits.open_files = 20 }");
+    assert_eq!(ended.after("limits:"), "n1 reached 20 open files (limits.open_files)");
+}
+
+#[test]
+fn a_passing_campaign_names_the_limit_of_watches() {
+    let folder = careless();
+    folder.calmly("nodes.db = { command = ['./careless', 'watch', 'wait'], limits.watches = 3 }").shows(0, "");
+    let ended = folder.run("squall fuzz s.toml --base 1 --seeds 1");
+    assert_eq!(ended.after("reached limits in s:"), "3 inotify watches (limits.watches)");
+}
+
+#[test]
+fn a_failure_names_the_absent_calls_of_the_nodes_that_it_concerns() {
+    let folder = careless();
+    let beside =
+        |rest| folder.calmly(&format!("nodes.a = {{ count = 2, command = ['./careless', 'probe', 'wait'] }}\n{rest}"));
+    beside("check.command = ['false']")
+        .shows(1, "absent: n1, n2 tried io_uring_setup (a possible limit of the harness");
+    beside("nodes.b.command = ['./careless', 'nap', 'probe']").shows(1, "absent: n3 tried io_uring_setup (");
+}
