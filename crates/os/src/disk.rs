@@ -42,6 +42,15 @@ pub struct File<'a> {
 /// Seconds since 1970, and nanoseconds.
 pub type Timestamp = (i64, u32);
 
+/// The owner of a file. The default is root.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Owner {
+    /// The id of the user.
+    pub user: u32,
+    /// The id of the group.
+    pub group: u32,
+}
+
 /// What an inode holds besides the content.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Attributes {
@@ -49,6 +58,8 @@ pub struct Attributes {
     pub inode: u64,
     /// The kind and the permissions. 0 is a whiteout: its name hides a real file that the program has removed.
     pub mode: u32,
+    /// None for an initial file. The node decides about its owner, as it does for a real file.
+    pub owner: Option<Owner>,
     /// The time of the last read.
     pub accessed: Timestamp,
     /// The time of the last change of the content.
@@ -76,7 +87,18 @@ impl Attributes {
     pub fn new(inode: u64, mode: u32, wall_ns: u64) -> Attributes {
         let now = timestamp(wall_ns);
         let (accessed, modified, changed, born) = (now, now, now, now);
-        Attributes { inode, mode, accessed, modified, changed, born, reserved: Vec::new(), target: None, real: None }
+        Attributes {
+            inode,
+            mode,
+            owner: None,
+            accessed,
+            modified,
+            changed,
+            born,
+            reserved: Vec::new(),
+            target: None,
+            real: None,
+        }
     }
 
     /// Describes the root of a new disk. It has the number that ext4 gives it.

@@ -1,4 +1,4 @@
-//! The permissions, owners and times of files. The process has no privileges, and owns all files of the disk.
+//! The permissions, owners and times of files.
 
 use std::ffi::c_int;
 
@@ -7,11 +7,12 @@ use libc::{AT_EMPTY_PATH, AT_SYMLINK_NOFOLLOW, UTIME_NOW, UTIME_OMIT};
 use super::descriptors::{check, check_flags};
 use super::memory::Pointer;
 use super::status;
-use crate::disk::{Timestamp, timestamp};
+use crate::disk::{Owner, Timestamp, timestamp};
+use crate::linux::kernel::base::events::when;
+use crate::linux::kernel::credentials::{Capability, Credentials, WRITE};
 use crate::linux::kernel::device::Device;
-use crate::linux::kernel::error::{EACCES, EINVAL, EOPNOTSUPP, EPERM, Error};
+use crate::linux::kernel::error::{EINVAL, EOPNOTSUPP, EPERM, Error};
 use crate::linux::kernel::files::inode::Inode;
-use crate::linux::kernel::identity::USER_ID;
 use crate::linux::kernel::vfs::{Entry, Found, Path};
 use crate::linux::node::with;
 
@@ -39,35 +40,54 @@ impl Target {
         }
     }
 
-    /// Changes the file, if `allows` has no objection.
+    /// Changes the file, if `allows` has no objection. `event` is that for inotify.
     fn change(
         self,
-        allows: impl FnOnce(&Inode) -> Result<(), Error>,
-        change: impl FnOnce(&mut Inode),
+        event: u32,
+        allows: impl FnOnce(&Inode, &Credentials) -> Result<(), Error>,
+        change: impl FnOnce(&mut Inode, &Credentials),
     ) -> Result<(), Error> {
-        with(|kernel| match self.0.find(kernel, self.1)? {
+        with(|kernel| match self.0.find_named(kernel, self.1)? {
             // Servers restrict a socket before they bind it. That has no effect on anything that they can see here.
-            Found::Open(_) => Ok(()),
+            (Found::Open(_), _) => Ok(()),
             // The SDK for C++ expects a file of its own.
-            Found::Pseudo(_, Entry::Device(Device::Assertions)) => Ok(()),
-            found => {
+            (Found::Pseudo(_, Entry::Device(Device::Assertions)), _) => Ok(()),
+            (found, name) => {
                 let file = found.own(EPERM)?;
-                allows(kernel.machine.files.inode(file))?;
-                kernel.machine.files.change(file, &mut kernel.machine.base, change)
+                let who = &kernel.process.credentials;
+                allows(kernel.machine.files.inode(file), who)?;
+                kernel.machine.files.change(file, &mut kernel.machine.base, |inode| change(inode, who))?;
+                kernel.machine.files.notify(file, name, event, &mut kernel.machine.base);
+                Ok(())
             }
         })
     }
 }
 
 pub fn change_mode(target: Target, mode: u32) -> Result<(), Error> {
-    let allows = |inode: &Inode| if inode.kind() == libc::S_IFLNK { Err(EOPNOTSUPP) } else { Ok(()) };
-    target.change(allows, |inode| inode.attributes.mode = inode.kind() | mode & 0o7777)
+    let allows = |inode: &Inode, who: &Credentials| match inode.kind() {
+        libc::S_IFLNK => Err(EOPNOTSUPP),
+        _ => who.owns(inode.owner()).then_some(()).ok_or(EPERM),
+    };
+    target.change(libc::IN_ATTRIB, allows, |inode, who| {
+        let withheld = if who.is_in(inode.owner().group) || who.can(Capability::Fsetid) { 0 } else { libc::S_ISGID };
+        inode.attributes.mode = inode.kind() | mode & 0o7777 & !withheld;
+    })
 }
 
-/// Succeeds only if the user and the group stay as they are.
-pub fn change_owner(target: Target, user: c_int, group: c_int) -> Result<(), Error> {
-    let stays = [user, group].iter().all(|id| [-1, USER_ID as c_int].contains(id));
-    target.change(|_| if stays { Ok(()) } else { Err(EPERM) }, Inode::drop_privileges)
+/// None leaves an id as it is.
+pub fn change_owner(target: Target, user: Option<u32>, group: Option<u32>) -> Result<(), Error> {
+    let allows = |inode: &Inode, who: &Credentials| {
+        let (old, is_owner) = (inode.owner(), who.user.files == inode.owner().user);
+        let is_own_affair = user.is_none_or(|user| is_owner && user == old.user)
+            && group.is_none_or(|group| is_owner && (group == old.group || who.is_in(group)));
+        if is_own_affair { Ok(()) } else { who.require(Capability::Chown) }
+    };
+    target.change(when(user.or(group).is_some(), libc::IN_ATTRIB), allows, |inode, _| {
+        let old = inode.owner();
+        inode.attributes.owner = Some(Owner { user: user.unwrap_or(old.user), group: group.unwrap_or(old.group) });
+        inode.drop_privileges();
+    })
 }
 
 /// Sets the times of the last access and modification. Each has seconds, and nanoseconds or one of the two special values.
@@ -86,9 +106,20 @@ pub fn change_times(target: Result<Target, Error>, times: Option<[[i64; 2]; 2]>)
         }
         _ => *time = (seconds, fraction as u32),
     };
+    let event = match times {
+        [_, [_, UTIME_OMIT]] => libc::IN_ACCESS,
+        [[_, UTIME_OMIT], _] => libc::IN_MODIFY,
+        _ => libc::IN_ATTRIB,
+    };
     target?.change(
-        |_| if is_valid { Ok(()) } else { Err(EINVAL) },
-        |inode| {
+        event,
+        |inode, who| match times {
+            _ if !is_valid => Err(EINVAL),
+            _ if who.owns(inode.owner()) => Ok(()),
+            [[_, UTIME_NOW], [_, UTIME_NOW]] => inode.permit(who, WRITE),
+            _ => Err(EPERM),
+        },
+        |inode, _| {
             set(&mut inode.attributes.accessed, times[0]);
             set(&mut inode.attributes.modified, times[1]);
         },
@@ -110,6 +141,14 @@ pub fn seconds(times: Pointer) -> Result<Option<[[i64; 2]; 2]>, Error> {
 
 pub fn access(path: Result<Path, Error>, wanted: c_int, flags: c_int) -> Result<(), Error> {
     check_flags(wanted, 0o7).and(check_flags(flags, libc::AT_EACCESS | AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH))?;
-    let mode = with(|kernel| path?.find(kernel, flags).and_then(|found| status::of(kernel, &found)))?.st_mode;
-    if wanted as u32 & !(mode >> 6) == 0 { Ok(()) } else { Err(EACCES) }
+    with(|kernel| {
+        let own = kernel.process.credentials.clone();
+        // The real user must also be able to search each folder on the way.
+        if flags & libc::AT_EACCESS == 0 {
+            kernel.process.credentials = own.as_real();
+        }
+        let status = path.and_then(|path| path.find(kernel, flags)).and_then(|found| status::of(kernel, &found));
+        let (who, status) = (std::mem::replace(&mut kernel.process.credentials, own), status?);
+        who.permit(status.st_mode, Owner { user: status.st_uid, group: status.st_gid }, wanted as u32)
+    })
 }

@@ -5,15 +5,14 @@ use std::ffi::c_int;
 use libc::{O_CLOEXEC, O_NONBLOCK};
 
 use super::files::regular;
-use super::locks;
 use super::memory::{Argument, Pointer};
 use super::waiting::object;
+use super::{interfaces, locks, notices};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::Id;
 use crate::linux::kernel::counters::EventCounter;
-use crate::linux::kernel::error::{EBADF, EINVAL, ENODEV, ENOTTY, Error};
+use crate::linux::kernel::error::{EBADF, EINVAL, ENOTTY, EPERM, Error};
 use crate::linux::kernel::machine::Kind;
-use crate::linux::kernel::net::netlink::INTERFACES;
 use crate::linux::kernel::process::Descriptor;
 use crate::linux::kernel::process::threads::{Awaited, Breaks, Ending, Wait};
 use crate::linux::kernel::unsupported::Limit;
@@ -22,6 +21,11 @@ use crate::linux::node::{wait, with};
 
 /// The flags that `F_SETFL` changes.
 const CHANGEABLE: c_int = libc::O_APPEND | O_NONBLOCK | libc::O_NOATIME | libc::O_DIRECT;
+const FIOSETOWN: libc::Ioctl = 0x8901;
+const SIOCSPGRP: libc::Ioctl = 0x8902;
+const FIOGETOWN: libc::Ioctl = 0x8903;
+const SIOCGPGRP: libc::Ioctl = 0x8904;
+const SIOCATMARK: libc::Ioctl = 0x8905;
 
 /// Fails unless the flags are among the known ones.
 pub fn check_flags(flags: c_int, known: c_int) -> Result<c_int, Error> {
@@ -134,31 +138,34 @@ pub fn fcntl(descriptor: c_int, command: c_int, argument: Argument) -> Result<c_
             libc::F_SETFD | libc::F_GETFL => kernel.adopted_object(descriptor),
             _ => object(kernel, descriptor),
         }?;
-        let is_regular = regular(kernel, id).is_some();
+        let file = regular(kernel, id);
         let entry = kernel.process.descriptor(descriptor)?;
         let object = kernel.machine.object_mut(id);
         match command {
             libc::F_GETFD => return Ok(entry.closes_on_exec.into()),
             libc::F_SETFD => entry.closes_on_exec = argument.int() & libc::FD_CLOEXEC != 0,
             libc::F_GETFL => return Ok(object.flags),
-            libc::F_SETFL => match (argument.int() & (libc::O_ASYNC | libc::O_DIRECT), &object.kind) {
-                (special, _) if special == 0 || (special == libc::O_DIRECT && is_regular) => {
-                    object.flags = object.flags & !CHANGEABLE | argument.int() & CHANGEABLE
-                }
-                (libc::O_DIRECT, Kind::Pipe(_)) => return Err(Limit::PacketPipe.into()),
-                (libc::O_DIRECT, _) => return Err(EINVAL),
-                _ => return Err(Limit::SignalDrivenIo.into()),
-            },
+            libc::F_SETFL => {
+                object.flags = match (argument.int() & libc::O_DIRECT, &object.kind) {
+                    (libc::O_DIRECT, Kind::Pipe(..)) => return Err(Limit::PacketPipe.into()),
+                    (libc::O_DIRECT, _) if file.is_none() => return Err(EINVAL),
+                    _ => object.flags & !CHANGEABLE | argument.int() & CHANGEABLE,
+                };
+                // Unlike `FIOASYNC`, this command ignores the flag where it has no meaning.
+                _ = kernel.machine.set_asynchronous(id, descriptor, argument.int() & libc::O_ASYNC != 0);
+            }
+            libc::F_GET_SEALS => return file.and_then(|file| kernel.machine.files.inode(file).seals).ok_or(EINVAL),
+            libc::F_ADD_SEALS => {
+                object.check_writable().or(Err(EPERM))?;
+                kernel.machine.files.seal(file.ok_or(EINVAL)?, argument.int())?;
+            }
             libc::F_GETPIPE_SZ => return Ok(kernel.machine.pipe(id).ok_or(EBADF)?.0.capacity() as c_int),
             libc::F_SETPIPE_SZ => {
                 let (pipe, base) = kernel.machine.pipe(id).ok_or(EBADF)?;
                 return pipe.resize(argument.int() as u32, base).map(|len| len as c_int);
             }
-            libc::F_GETOWN => {}
-            libc::F_SETOWN | 10 | 11 | 15 | 16 | libc::F_SETLEASE | libc::F_GETLEASE | libc::F_NOTIFY => {
-                return Err(Limit::SignalDrivenIo.into());
-            }
-            _ => return Err(EINVAL),
+            libc::F_SETLEASE | libc::F_GETLEASE | libc::F_NOTIFY => return Err(Limit::Lease.into()),
+            _ => return notices::control(kernel, id, command, argument),
         }
         Ok(0)
     })
@@ -183,26 +190,21 @@ pub fn ioctl(descriptor: c_int, request: u32, argument: Pointer) -> Result<(), E
                     .descriptor(descriptor)
                     .map(|entry| entry.closes_on_exec = request == libc::FIOCLEX);
             }
-            libc::FIOASYNC => return Err(Limit::SignalDrivenIo.into()),
+            libc::FIOASYNC => return machine.set_asynchronous(id, descriptor, argument.read::<c_int>()? != 0),
+            FIOSETOWN | SIOCSPGRP if is_socket => return notices::set_owner(kernel, id, argument.read()?),
+            FIOGETOWN | SIOCGPGRP if is_socket => return argument.write(notices::owner(kernel, id)),
+            // No urgent byte ever arrives.
+            SIOCATMARK if is_socket => 0,
             libc::FIONREAD if is_socket => machine.queues(id)?[0]?,
             libc::TIOCOUTQ if is_socket => machine.queues(id)?[1]?,
             libc::FIONREAD if is_folder => return Err(ENOTTY),
             libc::FIONREAD => match machine.parts(id) {
                 (Kind::File(file), files, _) => files.len(file).wrapping_sub(file.position) as usize,
                 (Kind::Epoll(_), ..) => return Err(EINVAL),
+                (Kind::Watcher, files, _) => files.watches.waiting(id),
                 _ => machine.pipe(id).ok_or(ENOTTY)?.0.waiting(),
             },
-            // These two take an `ifreq`: a name of 16 bytes, and a number.
-            libc::SIOCGIFINDEX if is_socket => {
-                let name = argument.text()?;
-                let index = INTERFACES.iter().position(|known| *known == name).ok_or(ENODEV)?;
-                return argument.at(16).write(index as c_int + 1);
-            }
-            libc::SIOCGIFNAME if is_socket => {
-                let index = (argument.at(16).read::<c_int>()? as usize).wrapping_sub(1);
-                return argument.write_bytes(format!("{}\0", INTERFACES.get(index).ok_or(ENODEV)?).as_bytes());
-            }
-            0x8900..=0x89ff if is_socket => return Err(Limit::InterfaceRequest.into()),
+            request @ 0x8900..=0x89ff if is_socket => return interfaces::answer(machine.hosts[0].1, request, argument),
             _ if matches!(machine.object(id).kind, Kind::Epoll(_)) => return Err(EINVAL),
             // Nothing here is a terminal, or a file system with extensions.
             _ => return Err(ENOTTY),

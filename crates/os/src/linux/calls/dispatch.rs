@@ -4,14 +4,14 @@ use std::ffi::c_long;
 use std::fmt;
 
 use super::memory::{self, Argument, raw};
-use super::opening;
 use super::row::{Loader, Support};
 use super::table::find;
+use super::{opening, signals};
 use crate::linux::host::real;
-use crate::linux::kernel::error::{EFAULT, EINTR, ENOSYS, EPERM, Error};
+use crate::linux::kernel::error::{EFAULT, EFBIG, EINTR, ENOSYS, Error};
 use crate::linux::kernel::identity::UPTIME_NS;
-use crate::linux::kernel::unsupported::LIMITS;
-use crate::linux::node::{Prelude, begin_call, give_up, handle_signals, refuse, with};
+use crate::linux::kernel::unsupported::{Answer, LIMITS, Limit};
+use crate::linux::node::{Prelude, begin_call, give_up, handle_signals, is_executable, lack, refuse};
 use crate::linux::platform::{platform, probes, stubs};
 
 /// Simulates a system call of a linked program, or one that the loader makes for its guest.
@@ -80,12 +80,12 @@ impl Call {
             Support::Immediate(handler) => self.attempt(handler),
             // SAFETY: the program has offered the arguments.
             Support::Passed => unsafe { stubs::call(self.number, raw(self.arguments)) },
-            Support::Denied => self.simulate(Prelude::All, |_| Err(EPERM)),
+
             Support::Declined => Err(ENOSYS),
             Support::Absent(error) => self.simulate(Prelude::All, |_| {
                 let name =
                     find(self.number).map_or_else(|| format!("syscall_{}", self.number), |(name, _)| name.into());
-                Err(with(|kernel| kernel.machine.base.lack(&name, error)))
+                Err(lack(&name, error))
             }),
             Support::Refused(advice) => self.simulate(Prelude::All, |_| refuse(&self.to_string(), advice)),
             Support::Loaded(_) | Support::ByArguments(_) => {
@@ -102,28 +102,48 @@ impl Call {
         begin_call(self.number, prelude);
         loop {
             match (self.attempt(&handler), handle_signals()) {
-                (Err(Error::Restart), true) if !platform().has_due_handlers() => {}
+                (Err(Error::Restart), true) | (Err(Error::Resume), _) => {
+                    if platform().has_due_handlers() {
+                        return Err(Error::Restart);
+                    }
+                }
                 (Err(Error::Restart), false) => return Err(EINTR),
                 (result, _) => return result,
             }
         }
     }
 
-    /// Runs a handler, and again for each inherited descriptor that it meets. A refusal ends the run.
+    /// Runs a handler, and again for each inherited descriptor that it meets.
     fn attempt(&self, handler: impl Fn([Argument; 6]) -> Result<usize, Error>) -> Result<usize, Error> {
         let mut result = handler(self.arguments);
         while let Err(Error::Inherited(descriptor)) = result {
             result = opening::adopt(descriptor).and_then(|()| handler(self.arguments));
         }
-        if let Err(Error::Refused(limit)) = result {
-            let (limit, advice) = LIMITS[limit as usize];
-            give_up(format!("called {self} with {limit}, which is not simulated"), advice);
+        result.map_err(|error| match error {
+            Error::Refused(limit) => self.answer(limit),
+            Error::FileSize => {
+                signals::raise(libc::SIGXFSZ);
+                EFBIG
+            }
+            error => error,
+        })
+    }
+
+    /// Returns the error for a use that the model lacks, or ends the run.
+    fn answer(&self, limit: Limit) -> Error {
+        let (limit, advice, answer) = LIMITS[limit as usize];
+        match answer {
+            Answer::Named(feature, error) if is_executable() => lack(feature, Error::Errno(error)),
+            Answer::Numbered(positions, error) if is_executable() => {
+                let append = |name, position: &usize| format!("{name}_{}", self.arguments[*position].int() as u32);
+                lack(&positions.iter().fold(name(self.number), append), Error::Errno(error))
+            }
+            _ => give_up(format!("called {self} with {limit}, which is not simulated"), advice),
         }
-        result
     }
 }
 
-/// Writes the call with its arguments, such as `memfd_create("cache", 0x1)`.
+/// Writes the call with its arguments, such as `mknod("queue", 0x1000, 0x0)`.
 impl fmt::Display for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let parameters = find(self.number).map_or("", |(_, row)| row.parameters);

@@ -1,6 +1,7 @@
 //! The content of open files: transfers, lengths and syncs.
 
 use std::ffi::c_int;
+use std::ops::Range;
 
 use libc::{FALLOC_FL_KEEP_SIZE, FALLOC_FL_PUNCH_HOLE, FALLOC_FL_ZERO_RANGE};
 
@@ -9,10 +10,12 @@ use super::waiting::{holding, object};
 use crate::disk::{FileId, ROOT, Scope};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::{Buffer, Id};
+use crate::linux::kernel::credentials::WRITE;
 use crate::linux::kernel::device::Device;
 use crate::linux::kernel::error::{EINVAL, EISDIR, ENODEV, EOPNOTSUPP, ESPIPE, Error};
 use crate::linux::kernel::files::Need;
-use crate::linux::kernel::files::inode::WRITE;
+use crate::linux::kernel::files::data::Write;
+use crate::linux::kernel::files::openings::Opening;
 use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::process::threads::{Awaited, Breaks, Wait};
 use crate::linux::kernel::vfs::Path;
@@ -52,8 +55,13 @@ pub fn write(object: Id, flags: c_int, at: Option<u64>, from: &mut Buffers) -> R
         let (Kind::File(open), files, base) = kernel.machine.parts(object) else {
             unreachable!("the caller has looked")
         };
-        files.write(open, flags, at, from, alignment, base)
+        files.write(open, Write { writer: kernel.process.writer(), flags, at, alignment }, from, base)
     })?;
+    finish_write(object, flags, written)
+}
+
+/// Carries out `O_DIRECT` and `O_DSYNC` for the bytes of a write. Returns their number.
+pub fn finish_write(object: Id, flags: c_int, written: Range<u64>) -> Result<usize, Error> {
     if flags & libc::O_DIRECT != 0 {
         hand_to_drive(object);
     }
@@ -127,7 +135,7 @@ pub fn write_back(descriptor: c_int, at: i64, len: i64, flags: u32) -> Result<()
 /// Checks the hint of `fadvise`.
 pub fn advise(descriptor: c_int, at: i64, len: i64, advice: c_int) -> Result<(), Error> {
     with(|kernel| match object(kernel, descriptor).map(|object| &kernel.machine.object(object).kind)? {
-        Kind::Pipe(_) | Kind::Output(_) => Err(ESPIPE),
+        Kind::Pipe(..) | Kind::Output(_) => Err(ESPIPE),
         _ if at < 0 || len < 0 || !(libc::POSIX_FADV_NORMAL..=libc::POSIX_FADV_NOREUSE).contains(&advice) => {
             Err(EINVAL)
         }
@@ -148,7 +156,7 @@ pub fn seek(descriptor: c_int, offset: i64, whence: c_int) -> Result<u64, Error>
     with(|kernel| match object(kernel, descriptor).map(|object| kernel.machine.parts(object))? {
         _ if !(libc::SEEK_SET..=libc::SEEK_HOLE).contains(&whence) => Err(EINVAL),
         (Kind::File(file), files, _) => files.seek(file, offset, whence),
-        (Kind::Socket(_) | Kind::Pipe(_) | Kind::Output(_), ..) => Err(ESPIPE),
+        (Kind::Socket(_) | Kind::Pipe(..) | Kind::Process(..) | Kind::Output(_), ..) => Err(ESPIPE),
         _ => Ok(0),
     })
 }
@@ -162,19 +170,27 @@ pub fn truncate_open(descriptor: c_int, len: i64) -> Result<(), Error> {
             return Ok(());
         }
         let file = regular(kernel, object).filter(|_| kernel.machine.object(object).check_writable().is_ok());
-        kernel.machine.files.truncate(file.ok_or(EINVAL)?, len, &mut kernel.machine.base)
+        let name =
+            kernel.machine.object(object).open_file().and_then(|open| kernel.machine.files.opening(open)).cloned();
+        resize(kernel, file.ok_or(EINVAL)?, name, len)
     })
 }
 
 pub fn truncate(path: Result<Path, Error>, len: i64) -> Result<(), Error> {
     let len = u64::try_from(len).or(Err(EINVAL))?;
     with(|kernel| {
-        let found = path?.find(kernel, 0)?;
+        let (found, name) = path?.find_named(kernel, 0)?;
         let file = if found.folder(kernel).is_ok() { Err(EISDIR) } else { found.own(EINVAL) }?;
         let inode = kernel.machine.files.inode(file);
-        if inode.attributes.is_regular() { inode.permit(WRITE) } else { Err(EINVAL) }?;
-        kernel.machine.files.truncate(file, len, &mut kernel.machine.base)
+        if inode.attributes.is_regular() { inode.permit(&kernel.process.credentials, WRITE) } else { Err(EINVAL) }?;
+        kernel.check_idle(file)?;
+        resize(kernel, file, name, len)
     })
+}
+
+fn resize(kernel: &mut Kernel, file: FileId, name: Option<Opening>, len: u64) -> Result<(), Error> {
+    let (files, base) = (&mut kernel.machine.files, &mut kernel.machine.base);
+    files.truncate(file, len, kernel.process.writer(), base).map(|()| files.notify(file, name, libc::IN_MODIFY, base))
 }
 
 pub fn allocate(descriptor: c_int, mode: c_int, at: i64, len: i64) -> Result<(), Error> {
@@ -186,8 +202,16 @@ pub fn allocate(descriptor: c_int, mode: c_int, at: i64, len: i64) -> Result<(),
             0 | FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE => kernel.machine.object(object).check_writable(),
             _ => Err(kernel.machine.base.lack("FALLOC_FL_COLLAPSE_RANGE", EOPNOTSUPP)),
         }?;
-        let is_pipe = matches!(kernel.machine.object(object).kind, Kind::Pipe(_) | Kind::Output(_));
+        let is_pipe = matches!(kernel.machine.object(object).kind, Kind::Pipe(..) | Kind::Output(_));
         let file = regular(kernel, object).ok_or(if is_pipe { ESPIPE } else { ENODEV })?;
-        kernel.machine.files.allocate(file, mode, at as u64..at as u64 + len as u64, &mut kernel.machine.base)
+        kernel.machine.files.allocate(
+            file,
+            mode,
+            at as u64..at as u64 + len as u64,
+            kernel.process.writer(),
+            &mut kernel.machine.base,
+        )?;
+        kernel.machine.notify(object, libc::IN_MODIFY);
+        Ok(())
     })
 }

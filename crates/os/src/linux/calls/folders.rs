@@ -12,23 +12,29 @@ use super::waiting::object;
 use crate::choice::Choice;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::{Buffer, Id};
+use crate::linux::kernel::credentials::{Capability, SEARCH, WRITE};
 use crate::linux::kernel::error::{
     EADDRINUSE, EBADF, EBUSY, ECONNREFUSED, EEXIST, EINVAL, EISDIR, ENOENT, ENOTDIR, ENOTEMPTY, EPERM, ERANGE, EXDEV,
     Error,
 };
-use crate::linux::kernel::files::inode::{SEARCH, WRITE};
+use crate::linux::kernel::files::encoding::{path_bytes, path_text};
 use crate::linux::kernel::files::{Folder, OpenFile};
 use crate::linux::kernel::machine::Kind;
-use crate::linux::kernel::unsupported::Limit;
-use crate::linux::kernel::vfs::{Found, Path, Spot, opened, pseudo_names};
-use crate::linux::node::with;
+use crate::linux::kernel::vfs::{Found, Path, Spot, below, opened, pseudo_names};
+use crate::linux::node::{lack, with};
 
 pub fn current(out: Pointer, room: usize) -> Result<usize, Error> {
     let name = with(|kernel| match &kernel.process.folder {
         Folder::Own(folder) if kernel.machine.files.inode(*folder).links == 0 => Err(ENOENT),
-        folder => Ok(format!("{}\0", kernel.machine.files.folder_path(folder))),
+        folder => {
+            let files = &kernel.machine.files;
+            let (path, root) = (files.folder_path(folder), files.path(kernel.process.root));
+            let inner = below(&path, root.trim_end_matches('/'));
+            Ok(inner.map_or_else(|| format!("(unreachable){path}\0"), |inner| format!("/{inner}\0")))
+        }
     })?;
-    if name.len() > room { Err(ERANGE) } else { out.write_bytes(name.as_bytes()).and(Ok(name.len())) }
+    let name = path_bytes(&name);
+    if name.len() > room { Err(ERANGE) } else { out.write_bytes(&name).and(Ok(name.len())) }
 }
 
 /// Changes the working folder. `flags` are those of [`Path::find`].
@@ -36,7 +42,7 @@ pub fn enter(path: Path, flags: c_int) -> Result<(), Error> {
     with(|kernel| {
         let folder = path.find(kernel, flags)?.folder(kernel)?;
         if let Folder::Own(folder) = folder {
-            kernel.machine.files.inode(folder).permit(SEARCH)?;
+            kernel.machine.files.inode(folder).permit(&kernel.process.credentials, SEARCH)?;
         }
         kernel.enter(folder);
         Ok(())
@@ -47,12 +53,26 @@ pub fn enter_open(descriptor: c_int) -> Result<(), Error> {
     if descriptor < 0 { Err(EBADF) } else { enter(Path(descriptor, String::new()), libc::AT_EMPTY_PATH) }
 }
 
+/// Carries out `chroot`.
+pub fn change_root(path: Path) -> Result<(), Error> {
+    with(|kernel| {
+        let Folder::Own(root) = path.find(kernel, 0)?.folder(kernel)? else {
+            return Err(kernel.machine.base.lack("chroot", EPERM));
+        };
+        let (files, who) = (&mut kernel.machine.files, &kernel.process.credentials);
+        files.inode(root).permit(who, SEARCH).and(who.require(Capability::SysChroot))?;
+        files.hold(root);
+        files.release(std::mem::replace(&mut kernel.process.root, root), &mut kernel.machine.base);
+        Ok(())
+    })
+}
+
 /// Creates a file of any kind. Returns the number of its inode.
 fn create(kernel: &mut Kernel, path: &Path, mode: u32, target: Option<String>) -> Result<u64, Error> {
     let spot = path.spot(kernel)?;
     let at = spot.free(kernel, mode & libc::S_IFMT == libc::S_IFDIR)?;
     let mode = if target.is_some() { mode } else { mode & !kernel.process.umask };
-    kernel.machine.files.create(at, mode, target, &mut kernel.machine.base)
+    kernel.machine.files.create(at, mode, target, &kernel.process.credentials, &mut kernel.machine.base)
 }
 
 pub fn create_folder(path: Path, mode: u32) -> Result<(), Error> {
@@ -68,9 +88,9 @@ pub fn create_link(Path(_, target): Path, path: Result<Path, Error>) -> Result<(
 pub fn create_node(path: Result<Path, Error>, mode: u32) -> Result<(), Error> {
     let kind = match mode & libc::S_IFMT {
         0 | libc::S_IFREG => libc::S_IFREG,
-        libc::S_IFSOCK => libc::S_IFSOCK,
-        libc::S_IFIFO => return Err(Limit::NamedPipe.into()),
-        libc::S_IFDIR | libc::S_IFCHR | libc::S_IFBLK => return Err(EPERM),
+        kind @ (libc::S_IFSOCK | libc::S_IFIFO) => kind,
+        libc::S_IFDIR => return Err(EPERM),
+        libc::S_IFCHR | libc::S_IFBLK => return Err(lack("mknod", EPERM)),
         _ => return Err(EINVAL),
     };
     with(|kernel| create(kernel, &path?, kind | mode & 0o7777, None)).map(drop)
@@ -79,15 +99,19 @@ pub fn create_node(path: Result<Path, Error>, mode: u32) -> Result<(), Error> {
 /// Returns the file of a Unix socket.
 pub fn find_socket(path: &[u8]) -> Result<u64, Error> {
     with(|kernel| {
-        let file = socket_path(path)?.find(kernel, 0)?.own(ECONNREFUSED)?;
+        let file = socket_path(path).find(kernel, 0)?.own(ECONNREFUSED)?;
         let inode = kernel.machine.files.inode(file);
-        inode.permit(WRITE).and(if inode.kind() == libc::S_IFSOCK { Ok(file) } else { Err(ECONNREFUSED) })
+        inode.permit(&kernel.process.credentials, WRITE).and(if inode.kind() == libc::S_IFSOCK {
+            Ok(file)
+        } else {
+            Err(ECONNREFUSED)
+        })
     })
 }
 
 /// Creates the file of a Unix socket. Linux notices only afterwards that a socket has a name already.
 pub fn create_socket(path: &[u8], is_bound: bool) -> Result<u64, Error> {
-    let path = socket_path(path)?;
+    let path = socket_path(path);
     let created = with(|kernel| match is_bound {
         true => path.spot(kernel)?.free(kernel, false).and(Err(EINVAL)),
         false => create(kernel, &path, libc::S_IFSOCK | 0o777, None),
@@ -95,8 +119,8 @@ pub fn create_socket(path: &[u8], is_bound: bool) -> Result<u64, Error> {
     created.map_err(|error| if error == EEXIST { EADDRINUSE } else { error })
 }
 
-fn socket_path(path: &[u8]) -> Result<Path, Error> {
-    Ok(Path(libc::AT_FDCWD, str::from_utf8(path).or(Err(Limit::PathEncoding))?.to_owned()))
+fn socket_path(path: &[u8]) -> Path {
+    Path(libc::AT_FDCWD, path_text(path))
 }
 
 /// Makes a hard link. `flags` are those of `linkat`.
@@ -106,7 +130,7 @@ pub fn link(from: Result<Path, Error>, to: Result<Path, Error>, flags: c_int) ->
         let found = from?.find(kernel, flags | if follows { 0 } else { libc::AT_SYMLINK_NOFOLLOW })?;
         let spot = to?.spot(kernel)?;
         let at = spot.free(kernel, false)?;
-        kernel.machine.files.link(at, found.own(EXDEV)?, &mut kernel.machine.base)
+        kernel.machine.files.link(at, found.own(EXDEV)?, &kernel.process.credentials, &mut kernel.machine.base)
     })
 }
 
@@ -123,7 +147,12 @@ pub fn remove(path: Result<Path, Error>, flags: c_int) -> Result<(), Error> {
             (false, _) if spot.wants_folder || !spot.is_plain() => found.folder(kernel).and(Err(EISDIR)),
             _ if !found.exists() => Err(ENOENT),
             _ if as_folder && has_pseudo(kernel, &found) => Err(EBUSY),
-            _ => kernel.machine.files.remove(spot.own(kernel)?, as_folder, &mut kernel.machine.base),
+            _ => kernel.machine.files.remove(
+                spot.own(kernel)?,
+                as_folder,
+                &kernel.process.credentials,
+                &mut kernel.machine.base,
+            ),
         }
     })
 }
@@ -160,7 +189,7 @@ pub fn rename(from: Result<Path, Error>, to: Result<Path, Error>, flags: u32) ->
             return Err(EBUSY);
         }
         let (from, to) = (from.own(kernel)?, to.own(kernel)?);
-        kernel.machine.files.rename(from, to, flags, &mut kernel.machine.base)
+        kernel.machine.files.rename(from, to, flags, &kernel.process.credentials, &mut kernel.machine.base)
     })
 }
 
@@ -185,8 +214,8 @@ fn open_file(kernel: &mut Kernel, object: Id) -> &mut OpenFile {
 /// The length of an entry before its name: two numbers of eight bytes, the length, and the type.
 const HEAD_LEN: usize = 19;
 
-/// Writes the next entries of an open folder. Returns the number of bytes.
-pub fn list(descriptor: c_int, mut into: Buffers) -> Result<usize, Error> {
+/// Writes the next entries of an open folder. Returns the number of bytes. The old form of an entry has its type at the end.
+pub fn list(descriptor: c_int, mut into: Buffers, is_old: bool) -> Result<usize, Error> {
     with(|kernel| {
         let object = object(kernel, descriptor)?;
         let (folder, room) = (opened(kernel, object).folder(kernel)?, into.left());
@@ -196,21 +225,24 @@ pub fn list(descriptor: c_int, mut into: Buffers) -> Result<usize, Error> {
         if let OpenFile { position: 0, .. } = open_file(kernel, object) {
             open_file(kernel, object).listing = names(kernel, &folder);
         }
+        kernel.machine.notify(object, libc::IN_ACCESS);
         loop {
             let open = open_file(kernel, object);
             let Some(name) = open.listing.get(open.position as usize).cloned() else { return Ok(room - into.left()) };
             let (spot, next) = (Spot { folder: folder.clone(), name, wants_folder: false }, open.position + 1);
             // A name can be gone since the listing began.
             if let Ok(status) = spot.find(kernel).and_then(|found| status::of(kernel, &found)) {
-                let len = (HEAD_LEN + spot.name.len() + 1).next_multiple_of(8);
+                let name = path_bytes(&spot.name);
+                let len = (HEAD_LEN + name.len() + 1).next_multiple_of(8);
                 if len > into.left() {
                     return Some(room - into.left()).filter(|len| *len > 0).ok_or(EINVAL);
                 }
                 let (inode, kind) = (status.st_ino.to_ne_bytes(), (status.st_mode >> 12) as u8);
-                let mut entry =
-                    [&inode[..], &next.to_ne_bytes(), &(len as u16).to_ne_bytes(), &[kind], spot.name.as_bytes()]
-                        .concat();
+                let mut entry = [&inode[..], &next.to_ne_bytes(), &(len as u16).to_ne_bytes(), &[kind], &name].concat();
                 entry.resize(len, 0);
+                if is_old {
+                    entry[HEAD_LEN - 1..].rotate_left(1);
+                }
                 into.put(&entry)?;
             }
             open_file(kernel, object).position = next;

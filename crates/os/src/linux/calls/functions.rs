@@ -225,7 +225,7 @@ unsafe extern "C" fn pthread_create(
         let is_first = startup::is_main_of_copy() && FIRST.set(function).is_ok();
         return create(if is_first { begin_first } else { function }, argument);
     }
-    let number = with(|kernel| kernel.add_thread());
+    let Ok(number) = with(|kernel| kernel.check_tasks().map(|()| kernel.add_thread())) else { return libc::EAGAIN };
     with(|_| turns::add(number));
     let start = Box::into_raw(Box::new(Start { function, argument }));
     let result = turns::creating(number, || create(begin_thread, start.cast()));

@@ -2,6 +2,7 @@
 
 use super::row::{Area, Row, Support};
 use super::table::AREAS;
+use crate::linux::kernel::error::EPERM;
 use crate::linux::kernel::options;
 use crate::linux::kernel::unsupported::LIMITS;
 
@@ -24,7 +25,7 @@ pub fn manual() -> Manual {
     let absent = options::ABSENT.map(|(_, option)| option).into_iter().chain(ABSENT_FLAGS);
     Manual {
         calls: AREAS.iter().flat_map(lines).collect(),
-        refused_uses: LIMITS.iter().map(|(limit, _)| (*limit).to_owned()).collect(),
+        refused_uses: LIMITS.iter().map(|(limit, ..)| (*limit).to_owned()).collect(),
         absent_options: absent.map(str::to_owned).collect(),
     }
 }
@@ -55,7 +56,7 @@ fn word(support: Support) -> &'static str {
         | Support::Passed
         | Support::Loaded(_)
         | Support::ByArguments(_) => "works",
-        Support::Denied => "denied",
+        Support::Absent(EPERM) => "denied",
         Support::Declined | Support::Absent(_) => "absent",
         Support::Refused(_) => "refused",
     }

@@ -103,9 +103,14 @@ impl Call {
         let (start, flags) = if is_placed || is_real {
             (start, flags)
         } else {
-            (active().maps().reserve(len)?, flags | MAP_FIXED_NOREPLACE)
+            (active().place_file(len)?, flags | MAP_FIXED_NOREPLACE)
         };
         let map = Map { start, len, file, object, at: at as u64, access, is_shared, is_writable };
+        if kernel.machine.files.inode(file).seals.is_some() {
+            let start = self.real(libc::SYS_mmap, [start, len, access as usize, flags as usize, backing, at])?;
+            active().maps().forget(&pages(start, len), kernel);
+            return Ok(start);
+        }
         if !ADDRESSES.contains(&start) && is_shared && is_writable {
             return Err(Limit::FixedMap.into());
         }
@@ -168,7 +173,13 @@ impl Call {
                     let (mode, bytes) =
                         (libc::FALLOC_FL_PUNCH_HOLE | libc::FALLOC_FL_KEEP_SIZE, at..LEN_MAX.min(at + len as u64));
                     if is_shared && is_writable { Ok(()) } else { Err(EACCES) }?;
-                    kernel.machine.files.allocate(file, mode, bytes, &mut kernel.machine.base)?;
+                    kernel.machine.files.allocate(
+                        file,
+                        mode,
+                        bytes,
+                        kernel.process.writer(),
+                        &mut kernel.machine.base,
+                    )?;
                 }
                 Ok(0)
             }
@@ -190,7 +201,7 @@ impl Call {
                 return Err(EFAULT);
             }
             0 if len > old.len() => return Err(ENOMEM),
-            MREMAP_MAYMOVE if len > old.len() => (flags | MREMAP_FIXED, active().maps().reserve(len)?),
+            MREMAP_MAYMOVE if len > old.len() => (flags | MREMAP_FIXED, active().place_file(len)?),
             _ if flags & MREMAP_FIXED != 0 && !ADDRESSES.contains(&target) => return Err(Limit::FixedMap.into()),
             _ => (flags, target),
         };

@@ -8,15 +8,15 @@ use std::mem::MaybeUninit;
 
 use crate::linux::kernel::base::{Buffer, SECOND_NS};
 use crate::linux::kernel::error::{EFAULT, EINVAL, ENAMETOOLONG, Error};
+use crate::linux::kernel::files::encoding::path_text;
 use crate::linux::kernel::mm;
-use crate::linux::kernel::unsupported::Limit;
 use crate::linux::kernel::vfs::Path;
 use crate::linux::platform::{mappings, platform, stubs};
 
 /// `PATH_MAX`, `UIO_MAXIOV`, and the most bytes that one call moves.
 const PATH_MAX: usize = 4_096;
 pub const VECTORS_MAX: usize = 1_024;
-const TRANSFER_MAX: usize = 0x7fff_f000;
+pub const TRANSFER_MAX: usize = 0x7fff_f000;
 
 /// A type for which each pattern of bits is a value.
 ///
@@ -77,6 +77,11 @@ impl Argument {
         self.0 as c_int
     }
 
+    /// The id of a user or group, or none for -1.
+    pub fn id(self) -> Option<u32> {
+        Some(self.0 as u32).filter(|id| *id != u32::MAX)
+    }
+
     pub fn is_null(self) -> bool {
         self.0 == 0
     }
@@ -110,6 +115,16 @@ impl Argument {
         if self.is_null() { Ok(()) } else { self.write(value) }
     }
 
+    pub fn read_all<T: Plain>(self, count: usize) -> Result<Vec<T>, Error> {
+        let mut values = vec![T::zero(); count];
+        // SAFETY: the values have this size, and stay valid with any bits.
+        unsafe { self.copy_to(values.as_mut_ptr() as usize, size_of_val(&values[..])) }.and(Ok(values))
+    }
+
+    pub fn write_all<T: Plain>(self, values: &[T]) -> Result<(), Error> {
+        self.copy_from(values.as_ptr() as usize, size_of_val(values))
+    }
+
     pub fn bytes(self, len: usize) -> Result<Vec<u8>, Error> {
         let mut bytes = vec![0; len];
         self.read_into(&mut bytes).and(Ok(bytes))
@@ -126,7 +141,7 @@ impl Argument {
 
     /// Reads a path that starts at a descriptor, unless it is absolute.
     pub fn path_at(self, start: c_int) -> Result<Path, Error> {
-        Ok(Path(start, String::from_utf8(self.raw_text()?).or(Err(Limit::PathEncoding))?))
+        Ok(Path(start, path_text(&self.raw_text()?)))
     }
 
     pub fn path(self) -> Result<Path, Error> {
@@ -135,7 +150,7 @@ impl Argument {
 
     /// The memory of the kernel does not exist for an executable.
     fn is_reachable(self, len: usize) -> bool {
-        self.0.saturating_add(len) <= platform().memory_end() || len == 0
+        platform().owns(self.0, len) || len == 0
     }
 
     /// # Safety

@@ -5,18 +5,18 @@ use std::ffi::c_int;
 use libc::MSG_DONTWAIT;
 
 use super::memory::{Buffers, Pointer, VECTORS_MAX, duration};
-use super::signals;
 use super::sockets::{find, read_address, write_address};
 use super::waiting::{Patience, holding};
+use super::{ancillary, signals};
 use crate::linux::kernel::base::{Buffer, Id};
 use crate::linux::kernel::error::{
     EAGAIN, ECONNRESET, EINVAL, EIO, EMSGSIZE, ENOBUFS, EOPNOTSUPP, EPIPE, ETIMEDOUT, Error,
 };
 use crate::linux::kernel::machine::Family;
-use crate::linux::kernel::options::{LOW_WATER, number_at};
+use crate::linux::kernel::options::LOW_WATER;
 use crate::linux::kernel::socket::{Control, Incoming, Outgoing, Received};
 use crate::linux::kernel::unsupported::Limit;
-use crate::linux::node::{spin, with};
+use crate::linux::node::{lack, spin, with};
 
 /// The positions of the fields in a `msghdr`, and of the length behind it in an `mmsghdr`.
 const NAME: usize = 0;
@@ -29,8 +29,7 @@ const FLAGS: usize = 48;
 const TRANSFERRED: usize = 56;
 const ENTRY_LEN: usize = 64;
 
-/// The length of a `cmsghdr`, and `optmem_max`.
-const CONTROL_HEAD_LEN: usize = 16;
+/// `optmem_max`.
 const CONTROL_LEN_MAX: usize = 128 << 10;
 
 /// Sends bytes. On a blocking stream, the call goes on until all of them are accepted.
@@ -52,13 +51,11 @@ pub fn send_to(
         return Err(Limit::DatagramInParts.into());
     }
     if flags & libc::MSG_FASTOPEN != 0 && family == Family::Tcp {
-        return Err(with(|kernel| kernel.machine.base.lack("TCP_FASTOPEN", EOPNOTSUPP)));
+        return Err(lack("TCP_FASTOPEN", EOPNOTSUPP));
     }
-    if controls.iter().any(|control| control.level == libc::SOL_SOCKET) {
-        return Err(Limit::PassedDescriptors.into());
-    }
+
     if family == Family::Udp && controls.iter().any(|control| control.level == libc::IPPROTO_UDP) {
-        return Err(with(|kernel| kernel.machine.base.lack("UDP_SEGMENT", EIO)));
+        return Err(lack("UDP_SEGMENT", EIO));
     }
     if family == Family::Netlink {
         let request = bytes.take(bytes.left())?;
@@ -66,36 +63,49 @@ pub fn send_to(
         return if is_answered { Ok(request.len()) } else { Err(Limit::NetlinkRequest.into()) };
     }
     let place = to.filter(|_| family == Family::Unix).map(|to| find(socket, to));
-    let mut done = 0;
-    loop {
+    let mut enclosures = with(|kernel| ancillary::enclose(kernel, family, controls))?;
+    let (mut done, held) = (0, enclosures.objects.clone());
+    let result = loop {
         let result = patience.retry(|kernel| {
             // A datagram is copied before its receiver turns out to be full.
             let mut rest = bytes.clone();
-            let mut message = Outgoing { bytes: &mut rest, to, controls, flags: patience.flags(flags) };
+            let mut message =
+                Outgoing { bytes: &mut rest, to, controls, enclosures: &enclosures, flags: patience.flags(flags) };
             kernel.machine.send(socket, &mut message, place.clone()).inspect(|_| *bytes = rest)
         });
+        // Only the first chunk has them.
+        enclosures.objects.clear();
         match result {
             // A Unix socket takes its bytes in several chunks.
             Ok(len) if bytes.left() > 0 && (patience.waits || family == Family::Unix) => done += len,
-            Ok(len) => return Ok(done + len),
+            Ok(len) => break Ok(done + len),
             Err(error @ (ECONNRESET | ETIMEDOUT)) if done > 0 => {
                 // It belongs to the next call.
-                return with(|kernel| kernel.machine.socket(socket).map(|socket| socket.error = Some(error)))
+                break with(|kernel| kernel.machine.socket(socket).map(|socket| socket.error = Some(error)))
                     .and(Ok(done));
             }
-            Err(_) if done > 0 => return Ok(done),
+            Err(_) if done > 0 => break Ok(done),
             Err(error) => {
                 if error == EPIPE && kind == libc::SOCK_STREAM && flags & libc::MSG_NOSIGNAL == 0 {
-                    signals::break_pipe();
+                    signals::raise(libc::SIGPIPE);
                 }
-                return Err(error);
+                break Err(error);
             }
         }
-    }
+    };
+    held.into_iter().for_each(|object| with(|kernel| kernel.release(object)));
+    result
+}
+
+/// Receives without control messages, and so closes the objects that come with the bytes.
+pub fn receive_from(socket: Id, into: &mut Buffers, flags: c_int) -> Result<Received, Error> {
+    let mut received = receive_with_objects(socket, into, flags)?;
+    received.objects.drain(..).for_each(|object| with(|kernel| kernel.machine.release(object)));
+    Ok(received)
 }
 
 /// Receives a datagram, or as many bytes of a stream as `MSG_WAITALL` and `SO_RCVLOWAT` demand.
-pub fn receive_from(socket: Id, into: &mut Buffers, flags: c_int) -> Result<Received, Error> {
+fn receive_with_objects(socket: Id, into: &mut Buffers, flags: c_int) -> Result<Received, Error> {
     let (is_stream, low_water, patience) = with(|kernel| {
         let options = &kernel.machine.socket(socket)?.options;
         let (is_stream, low_water) = (options.kind == libc::SOCK_STREAM, options.number(LOW_WATER) as usize);
@@ -115,7 +125,7 @@ pub fn receive_from(socket: Id, into: &mut Buffers, flags: c_int) -> Result<Rece
         true => into.left().min(low_water),
         false => 0,
     };
-    let mut message = Incoming { into, flags: patience.flags(flags), done: 0 };
+    let mut message = Incoming { into, flags: patience.flags(flags), done: 0, sender: None };
     let first = patience.retry(|kernel| {
         kernel
             .machine
@@ -123,10 +133,10 @@ pub fn receive_from(socket: Id, into: &mut Buffers, flags: c_int) -> Result<Rece
             .inspect(|received| _ = (received.len > 0).then(|| kernel.progress()))
     });
     let mut received = first.inspect_err(|error| _ = (*error == EAGAIN && !patience.waits).then(spin))?;
-    while (1..wanted).contains(&received.len) {
+    while (1..wanted).contains(&received.len) && received.objects.is_empty() {
         message.done = received.len;
         match patience.retry(|kernel| kernel.machine.receive(socket, &mut message)) {
-            Ok(more) if more.len > 0 => received.len += more.len,
+            Ok(more) if more.len > 0 => (received.len, received.objects) = (received.len + more.len, more.objects),
             _ => break,
         }
     }
@@ -173,30 +183,19 @@ fn send_one(socket: Id, header: Pointer, flags: c_int) -> Result<(usize, bool), 
     let to = (len > 0).then(|| read_address(name, len)).transpose()?;
     let mut buffers = buffers?;
     let len = Some(header.at(CONTROL_LEN).read()?).filter(|len| *len <= CONTROL_LEN_MAX).ok_or(ENOBUFS)?;
-    let bytes = header.at(CONTROL).follow()?.bytes(len)?;
-    let (mut rest, mut controls) = (&bytes[..], Vec::new());
-    while rest.len() >= CONTROL_HEAD_LEN {
-        let (len, level, kind) = (number_at(rest, 0)? as usize, number_at(rest, 8)?, number_at(rest, 12)?);
-        controls.push(Control { level, kind, bytes: rest.get(CONTROL_HEAD_LEN..len).ok_or(EINVAL)?.into() });
-        rest = rest.get(len.next_multiple_of(8)..).unwrap_or_default();
-    }
+    let controls = ancillary::parse(&header.at(CONTROL).follow()?.bytes(len)?)?;
     Ok((send_to(socket, &mut buffers, to.as_deref(), &controls, flags)?, buffers.left() == 0))
 }
 
 fn receive_one(socket: Id, header: Pointer, flags: c_int) -> Result<usize, Error> {
     let (name, _, buffers) = read_header(header)?;
-    let received = receive_from(socket, &mut buffers?, flags)?;
-    let mut found = flags & libc::MSG_CMSG_CLOEXEC | if received.is_truncated { libc::MSG_TRUNC } else { 0 };
     let out = header.at(CONTROL).follow()?;
-    let (room, mut written) = (if out.is_null() { 0 } else { header.at(CONTROL_LEN).read()? }, Vec::new());
-    for Control { level, kind, bytes } in &received.controls {
-        let len = (CONTROL_HEAD_LEN + bytes.len()).min(room - written.len());
-        found |= if len < CONTROL_HEAD_LEN + bytes.len() { libc::MSG_CTRUNC } else { 0 };
-        if len >= CONTROL_HEAD_LEN {
-            written.extend(&[&len.to_ne_bytes()[..], &level.to_ne_bytes(), &kind.to_ne_bytes(), bytes].concat()[..len]);
-            written.resize(written.len().next_multiple_of(8).min(room), 0);
-        }
-    }
+    let room = if out.is_null() { 0 } else { header.at(CONTROL_LEN).read()? };
+    let received = receive_with_objects(socket, &mut buffers?, flags)?;
+    let (written, is_cut) = ancillary::deliver(&received, room, flags);
+    let found = flags & libc::MSG_CMSG_CLOEXEC
+        | if received.is_truncated { libc::MSG_TRUNC } else { 0 }
+        | if is_cut { libc::MSG_CTRUNC } else { 0 };
     out.write_bytes(&written)?;
     if !name.is_null() {
         write_address(&received.from, name, header.at(NAME_LEN))?;

@@ -9,39 +9,49 @@
 //! | `memory`, `waiting` | what many calls need |
 //! | others | the calls by subject |
 
+mod ancillary;
 mod attributes;
 mod children;
+mod controls;
 mod descriptors;
 mod dispatch;
 mod files;
 mod folders;
 mod functions;
+mod interfaces;
 mod locks;
 mod manual;
 mod maps;
 mod memory;
 mod messages;
+mod notices;
 mod opening;
 mod polls;
 mod processes;
 mod programs;
+mod resources;
 mod row;
+mod semaphores;
 mod signals;
 mod sockets;
+mod splices;
 mod status;
 mod table;
 mod threads;
 mod time;
+mod timers;
 mod transfers;
+mod users;
 mod waiting;
+mod watches;
 
 use std::time::Instant;
 
+pub use self::controls::PASSED_CONTROLS;
 pub use self::dispatch::{name, pass, simulate, simulate_loaded};
 pub use self::manual::{Manual, manual};
 pub use self::maps::CHANGES as MAP_CHANGES;
 pub use self::memory::Pointer;
-pub use self::processes::PASSED_CONTROLS;
 pub use self::programs::ProgramFile;
 pub use self::row::{Loader, Support};
 pub use self::table::AREAS;

@@ -6,20 +6,25 @@ use libc::{O_CLOEXEC, O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_PATH, O_TRUNC}
 
 use super::descriptors::duplicate_to;
 use super::files;
+use super::memory::Pointer;
+use super::waiting::Patience;
 use crate::disk::FileId;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::Id;
-use crate::linux::kernel::error::{EACCES, EEXIST, EINVAL, EISDIR, ELOOP, ENOENT, ENXIO, Error};
-use crate::linux::kernel::files::inode::{READ, WRITE};
+use crate::linux::kernel::base::events::when;
+use crate::linux::kernel::credentials::{READ, WRITE};
+use crate::linux::kernel::error::{EACCES, EAGAIN, EEXIST, EINVAL, EISDIR, ELOOP, ENOENT, ENXIO, EPERM, Error};
+use crate::linux::kernel::files::encoding::path_text;
 use crate::linux::kernel::files::openings::Opening;
 use crate::linux::kernel::files::{Folder, Need, OpenFile};
 use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::unsupported::Limit;
 use crate::linux::kernel::vfs::{Entry, Found, Path, Spot};
-use crate::linux::node::with;
+use crate::linux::node::{lack, with};
+use crate::linux::platform::mappings::mirror;
 
 /// The flags of `open` that an open file does not keep.
-const OPENING: c_int = O_CREAT | O_EXCL | libc::O_NOCTTY | O_TRUNC;
+const OPENING: c_int = O_CREAT | O_EXCL | libc::O_NOCTTY | O_TRUNC | O_CLOEXEC;
 
 /// `O_LARGEFILE`, which the kernel always sets.
 const LARGE: c_int = 0o100_000;
@@ -45,44 +50,70 @@ fn effective(flags: c_int) -> Result<c_int, Error> {
 
 pub fn open(path: Result<Path, Error>, flags: c_int, mode: u32) -> Result<c_int, Error> {
     let (flags, path) = (effective(flags)?, path?);
-    let has = |flag| flags & flag == flag;
+    let (object, waits) = with(|kernel| {
+        kernel.free_descriptor(0)?;
+        let object = open_object(kernel, &path, flags, mode)?;
+        Ok::<_, Error>((object, flags & libc::O_NONBLOCK == 0 && is_lonely(kernel, object)))
+    })?;
+    if waits {
+        await_partner(object)?;
+    }
+    with(|kernel| kernel.describe(object, flags, 0))
+}
+
+fn is_lonely(kernel: &mut Kernel, end: Id) -> bool {
+    kernel.machine.pipe(end).is_some_and(|(pipe, _)| pipe.is_lonely(end))
+}
+
+/// Waits until the other side of a named pipe is open. Meanwhile the reference belongs to the thread, so that a kill closes the end.
+fn await_partner(end: Id) -> Result<(), Error> {
+    with(|kernel| kernel.process.threads.own().held.push(end));
+    let result = Patience::new(end, true).retry(|kernel| if is_lonely(kernel, end) { Err(EAGAIN) } else { Ok(()) });
     with(|kernel| {
-        kernel.process.free_descriptor(0)?;
-        let mode = libc::S_IFREG | mode & 0o7777 & !kernel.process.umask;
-        let (spot, found) = path.walk(kernel, !has(O_NOFOLLOW) && !has(O_CREAT | O_EXCL), has(O_CREAT))?;
-        let kind = match found {
-            Found::Nothing if has(O_CREAT) => {
-                let at = spot.own(kernel)?;
-                let file = kernel.machine.files.create(at, mode, None, &mut kernel.machine.base)?;
-                let opening = spot.opening(kernel);
-                Kind::File(kernel.machine.files.open(file, opening)?)
-            }
-            _ if has(TEMPORARY) => {
-                let Folder::Own(folder) = found.folder(kernel)? else { return Err(EACCES) };
-                let file = kernel.machine.files.create_unnamed(folder, mode, !has(O_EXCL), &mut kernel.machine.base)?;
-                let entry = kernel.machine.files.inode(file).name.clone();
-                Kind::File(kernel.machine.files.open(file, Some(Opening { entry, is_removed: true }))?)
-            }
-            _ if has(O_CREAT | O_EXCL) => return Err(EEXIST),
-            // As in `cat /dev/stdin` and `<(command)`.
-            Found::Open(end) if is_same_end(kernel, end, flags) => {
-                kernel.machine.hold(end);
-                return kernel.describe(end, flags, 0);
-            }
-            found => existing(kernel, &spot, found, flags)?,
-        };
-        kernel.open(kind, flags & !OPENING)
+        // The partner may have come together with the signal, and relies on this end.
+        let result = if is_lonely(kernel, end) { result } else { Ok(()) }.inspect(|()| kernel.machine.hold(end));
+        kernel.release(end);
+        result
     })
 }
 
-/// Whether an object is an end of a pipe that already has these flags.
-fn is_same_end(kernel: &Kernel, object: Id, flags: c_int) -> bool {
-    let object = kernel.machine.object(object);
-    let differing = (object.flags ^ flags) & (libc::O_ACCMODE | libc::O_NONBLOCK | O_DIRECTORY | O_PATH);
-    matches!(object.kind, Kind::Pipe(_)) && differing == 0
+fn open_object(kernel: &mut Kernel, path: &Path, flags: c_int, mode: u32) -> Result<Id, Error> {
+    let has = |flag| flags & flag == flag;
+    let mode = libc::S_IFREG | mode & 0o7777 & !kernel.process.umask;
+    let (spot, found) = path.walk(kernel, !has(O_NOFOLLOW) && !has(O_CREAT | O_EXCL), has(O_CREAT))?;
+    let kind = match found {
+        Found::Nothing if has(O_CREAT) => {
+            let at = spot.own(kernel)?;
+            let file =
+                kernel.machine.files.create(at, mode, None, &kernel.process.credentials, &mut kernel.machine.base)?;
+            let opening = spot.opening(kernel);
+            Kind::File(kernel.machine.files.open(file, opening)?)
+        }
+        _ if has(TEMPORARY) => {
+            let Folder::Own(folder) = found.folder(kernel)? else { return Err(EACCES) };
+            let file = kernel.machine.files.create_unnamed(
+                folder,
+                mode,
+                !has(O_EXCL),
+                &kernel.process.credentials,
+                &mut kernel.machine.base,
+            )?;
+            let entry = kernel.machine.files.inode(file).name.clone();
+            Kind::File(kernel.machine.files.open(file, Some(Opening { entry, is_removed: true }))?)
+        }
+        _ if has(O_CREAT | O_EXCL) => return Err(EEXIST),
+        found => return existing(kernel, &spot, found, flags),
+    };
+    Ok(announced(kernel, kind, flags))
 }
 
-fn existing(kernel: &mut Kernel, spot: &Spot, found: Found, flags: c_int) -> Result<Kind, Error> {
+fn announced(kernel: &mut Kernel, kind: Kind, flags: c_int) -> Id {
+    let object = kernel.machine.open(kind, flags & !OPENING);
+    kernel.machine.notify(object, when(flags & O_PATH == 0, libc::IN_OPEN));
+    object
+}
+
+fn existing(kernel: &mut Kernel, spot: &Spot, found: Found, flags: c_int) -> Result<Id, Error> {
     let has = |flag| flags & flag != 0;
     let writes = has(libc::O_ACCMODE | O_TRUNC);
     match found.folder(kernel) {
@@ -90,49 +121,93 @@ fn existing(kernel: &mut Kernel, spot: &Spot, found: Found, flags: c_int) -> Res
         Err(error) if has(O_DIRECTORY) => return Err(error),
         _ => {}
     }
-    Ok(match found {
+    let kind = match found {
         Found::Nothing => return Err(ENOENT),
-        Found::Own(file) => {
-            if !has(O_PATH) {
-                prepare(kernel, file, flags)?;
-            }
-            let opening = spot.opening(kernel);
-            Kind::File(kernel.machine.files.open(file, opening)?)
-        }
+        Found::Own(file) => return open_own(kernel, spot, file, flags),
         Found::Pseudo(_, Entry::Device(device)) => Kind::Device(device),
-        Found::Pseudo(_, Entry::File(_)) if writes => return Err(EACCES),
+        Found::Pseudo(_, Entry::File(_)) if writes => {
+            return Err(kernel.machine.base.lack(&format!("write_{}", spot.name), EACCES));
+        }
         Found::Pseudo(_, Entry::Link(_)) if !has(O_PATH) => return Err(ELOOP),
         Found::Pseudo(path, Entry::File(text)) => Kind::File(OpenFile::pseudo(path, Some(text))),
         Found::Pseudo(path, _) => Kind::File(OpenFile::pseudo(path, None)),
         // A link of `/proc/self/fd`, such as `/dev/stderr`.
         Found::Open(object) => match kernel.machine.object(object).kind {
             Kind::Output(stream) => Kind::Output(stream),
-            Kind::Pipe(_) => return Err(Limit::ReopenedPipe.into()),
+            Kind::Pipe(pipe, _) => return Ok(kernel.machine.open_end(pipe, flags & !OPENING, None)),
             _ => return Err(ENXIO),
         },
-    })
+    };
+    Ok(announced(kernel, kind, flags))
+}
+
+fn open_own(kernel: &mut Kernel, spot: &Spot, file: FileId, flags: c_int) -> Result<Id, Error> {
+    let opening = spot.opening(kernel);
+    if flags & O_PATH == 0 {
+        prepare(kernel, file, flags)?;
+        if kernel.machine.files.inode(file).kind() == libc::S_IFIFO {
+            let end = kernel.machine.open_named_pipe(file, flags & !OPENING, opening);
+            return end.inspect(|end| kernel.machine.notify(*end, libc::IN_OPEN));
+        }
+    }
+    let open = kernel.machine.files.open(file, opening)?;
+    let object = announced(kernel, Kind::File(open), flags);
+    kernel.machine.notify(object, when(flags & O_TRUNC != 0, libc::IN_MODIFY));
+    Ok(object)
 }
 
 /// Checks that a file may be opened, and carries out `O_TRUNC`.
 fn prepare(kernel: &mut Kernel, file: FileId, flags: c_int) -> Result<(), Error> {
+    let is_idle = kernel.check_idle(file);
     let (files, base) = (&mut kernel.machine.files, &mut kernel.machine.base);
     let writes = flags & (libc::O_ACCMODE | O_TRUNC) != 0;
     let needed = if writes { WRITE } else { 0 } | if flags & libc::O_ACCMODE == libc::O_WRONLY { 0 } else { READ };
     let inode = files.inode(file);
     match inode.kind() {
         libc::S_IFLNK => Err(ELOOP),
-        libc::S_IFSOCK => inode.permit(needed).and(Err(ENXIO)),
-        libc::S_IFDIR if flags & libc::O_DIRECT != 0 => inode.permit(needed).and(Err(EINVAL)),
-        _ => inode.permit(needed),
+        libc::S_IFSOCK => inode.permit(&kernel.process.credentials, needed).and(Err(ENXIO)),
+        libc::S_IFDIR if flags & libc::O_DIRECT != 0 => {
+            inode.permit(&kernel.process.credentials, needed).and(Err(EINVAL))
+        }
+        _ => inode.permit(&kernel.process.credentials, needed),
     }?;
+    if flags & libc::O_NOATIME != 0 && !kernel.process.credentials.owns(inode.owner()) {
+        return Err(EPERM);
+    }
+    if inode.kind() == libc::S_IFIFO {
+        return Ok(());
+    }
     files.attempt(file, Need::Device, base)?;
     if writes {
+        is_idle?;
         files.expect_change(file);
     }
     if flags & O_TRUNC != 0 {
-        files.truncate(file, 0, base)?;
+        files.truncate(file, 0, kernel.process.writer(), base)?;
     }
     Ok(())
+}
+
+/// Carries out `memfd_create`.
+pub fn open_memory(name: Pointer, flags: c_int) -> Result<c_int, Error> {
+    const EXECUTION: u32 = libc::MFD_EXEC | libc::MFD_NOEXEC_SEAL;
+    const NAME_LEN_END: usize = 250;
+    let flags = match flags as u32 {
+        flags if flags & libc::MFD_HUGETLB != 0 => return Err(lack("MFD_HUGETLB", EINVAL)),
+        flags
+            if flags & !(libc::MFD_CLOEXEC | libc::MFD_ALLOW_SEALING | EXECUTION) != 0
+                || flags & EXECUTION == EXECUTION =>
+        {
+            return Err(EINVAL);
+        }
+        flags => flags,
+    };
+    let name = path_text(&name.text_below(NAME_LEN_END)?.ok_or(EINVAL)?);
+    with(|kernel| {
+        let owner = kernel.process.credentials.for_files();
+        let open = kernel.machine.files.open_memory(&name, flags, mirror()?, owner, &kernel.machine.base)?;
+        kernel.open(Kind::File(open), libc::O_RDWR | LARGE | if flags & libc::MFD_CLOEXEC == 0 { 0 } else { O_CLOEXEC })
+    })
 }
 
 /// Replaces a descriptor that the test has opened before the node started: the program gets the file as if it had opened it itself.

@@ -71,7 +71,7 @@ fn watch(
         Ok::<_, Error>(polled)
     })?;
     let result = waiting::poll(Awaited::Objects, timeout_ns, Breaks::ForHandlers, look);
-    with(|kernel| polled.into_iter().for_each(|object| kernel.release(object)));
+    with(|kernel| polled.into_iter().rev().for_each(|object| kernel.release(object)));
     result
 }
 

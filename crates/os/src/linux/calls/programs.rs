@@ -2,12 +2,14 @@
 
 use std::ffi::c_int;
 
-use super::opening;
-use crate::linux::kernel::base::Buffer;
-use crate::linux::kernel::error::{EACCES, Error};
-use crate::linux::kernel::files::inode::SEARCH;
+use crate::disk::FileId;
+use crate::linux::kernel::base::{Buffer, Collected};
+use crate::linux::kernel::credentials::SEARCH;
+use crate::linux::kernel::error::{EACCES, ELOOP, ETXTBSY, Error};
+use crate::linux::kernel::files::Need;
 use crate::linux::kernel::machine::Kind;
-use crate::linux::kernel::vfs::{Found, Path};
+use crate::linux::kernel::process::Descriptor;
+use crate::linux::kernel::vfs::Path;
 use crate::linux::node::with;
 
 /// A regular file, open for reading. `mmap` needs a descriptor, so it has one.
@@ -15,26 +17,34 @@ pub struct ProgramFile {
     pub descriptor: c_int,
     /// Its path without links.
     pub path: String,
-    pub may_run: bool,
+    pub file: FileId,
     pub len: usize,
 }
 
 impl ProgramFile {
-    pub fn open(path: &str) -> Result<ProgramFile, Error> {
-        let path = Path(libc::AT_FDCWD, path.to_owned());
-        let (may_run, len) = with(|kernel| {
-            let Found::Own(file) = path.find(kernel, 0)? else { return Err(EACCES) };
-            let inode = kernel.machine.files.inode(file);
-            (inode.kind() == libc::S_IFREG).then(|| (inode.permit(SEARCH).is_ok(), inode.len())).ok_or(EACCES)
-        })?;
-        let descriptor = opening::open(Ok(path), libc::O_RDONLY, 0)?;
+    /// `flags` are those of [`Path::find`]. Only if `needs_right`, the mode of the file must let it run. It need not be readable.
+    pub fn open(path: &Path, flags: c_int, needs_right: bool) -> Result<ProgramFile, Error> {
         with(|kernel| {
-            let object = kernel.object(descriptor)?;
-            let (Kind::File(open), Some(file)) = (&kernel.machine.object(object).kind, kernel.machine.file(object))
-            else {
-                unreachable!("the path has just named a regular file")
-            };
-            Ok(ProgramFile { descriptor, path: kernel.machine.files.path_of(file, open), may_run, len: len as usize })
+            let (found, name) = path.find_named(kernel, flags)?;
+            let (file, machine) = (found.own(EACCES)?, &mut kernel.machine);
+            match machine.files.inode(file).kind() {
+                libc::S_IFREG if needs_right => machine.files.inode(file).permit(&kernel.process.credentials, SEARCH),
+                libc::S_IFREG => Ok(()),
+                libc::S_IFLNK => Err(ELOOP),
+                _ => Err(EACCES),
+            }?;
+            if machine.files.inode(file).may_change && machine.is_written(file) {
+                return Err(ETXTBSY);
+            }
+            machine.files.attempt(file, Need::Device, &mut machine.base)?;
+            let open = machine.files.open(file, name)?;
+            let (path, len) = (machine.files.path_of(file, &open), machine.files.len(&open) as usize);
+            let object = machine.open(Kind::File(open), libc::O_RDONLY);
+            machine.notify(object, libc::IN_OPEN);
+            // Linux needs no descriptor, so the limit does not count.
+            let descriptor = kernel.process.descriptors().last().map_or(0, |(last, _)| last + 1);
+            kernel.process.replace(descriptor, Some(Descriptor { object, closes_on_exec: false }));
+            Ok(ProgramFile { descriptor, path, file, len })
         })
     }
 
@@ -54,29 +64,5 @@ impl ProgramFile {
 impl Drop for ProgramFile {
     fn drop(&mut self) {
         _ = with(|kernel| kernel.close(self.descriptor));
-    }
-}
-
-struct Collected {
-    bytes: Vec<u8>,
-    len: usize,
-}
-
-impl Buffer for Collected {
-    fn left(&self) -> usize {
-        self.len - self.bytes.len()
-    }
-
-    fn take(&mut self, _: usize) -> Result<Vec<u8>, Error> {
-        unreachable!("a read takes no bytes")
-    }
-
-    fn put(&mut self, bytes: &[u8]) -> Result<(), Error> {
-        self.bytes.extend_from_slice(bytes);
-        Ok(())
-    }
-
-    fn skip(&mut self, len: usize) {
-        self.bytes.resize(self.bytes.len() + len, 0);
     }
 }

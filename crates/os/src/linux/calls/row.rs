@@ -37,13 +37,12 @@ pub enum Support {
     Loaded(fn(&dyn Loader, [Argument; 6]) -> Result<usize, Error>),
     /// Its operations differ in their support.
     ByArguments(fn([Argument; 6]) -> Support),
-    /// It needs privileges, and fails with `EPERM`.
-    Denied,
+
     /// Each thread of glibc tries it, and does without it. It fails with `ENOSYS` at once, and no report lists it.
     Declined,
-    /// Programs only probe it. It gets the error of a kernel or a file system without it, and the report lists it.
+    /// It gets the error of a kernel without it, or `EPERM` as in a container without the right, and the report lists it.
     Absent(Error),
-    /// It ends the run, with this advice.
+    /// It ends the run of a linked program, with this advice.
     Refused(&'static str),
 }
 
@@ -59,7 +58,7 @@ pub trait Loader {
     fn share(&self, number: c_long, arguments: [usize; 6]) -> Result<usize, Error>;
     /// `clone`, for a thread or a process.
     fn spawn(&self, arguments: [usize; 6]) -> Result<usize, Error>;
-    /// `execve`. The new program finds the result in a register that it does not use.
+    /// `execveat`. The new program finds the result in a register that it does not use.
     fn exec(&self, arguments: [usize; 6]) -> Result<usize, Error>;
     /// `exit`. It never returns.
     fn end_thread(&self, code: c_int);
@@ -82,6 +81,7 @@ pub const fn index(mut areas: &'static [Area]) -> Index {
         let mut rows = area.rows;
         while let [row, later @ ..] = rows {
             let mut calls = row.calls;
+            assert!(!matches!(row.loaded, Support::Refused(_)), "no call ends the run of an executable");
             while let [(number, name), later @ ..] = calls {
                 assert!(index[*number as usize].replace((name, row)).is_none(), "a call has one row");
                 calls = later;

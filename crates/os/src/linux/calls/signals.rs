@@ -2,26 +2,24 @@
 
 use std::ffi::c_int;
 
-use super::children::Selection;
+use super::children::{Selection, process_behind};
 use super::descriptors::check_flags;
 use super::memory::Pointer;
 use super::waiting::{self, masked, object, read_mask, set_mask};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::Buffer;
-use crate::linux::kernel::error::{EAGAIN, EINVAL, ESRCH, Error};
-use crate::linux::kernel::identity::{PROCESS_ID, USER_ID};
+use crate::linux::kernel::error::{EAGAIN, EINVAL, EPERM, ESRCH, Error};
+use crate::linux::kernel::identity::PROCESS_ID;
 use crate::linux::kernel::machine::Kind;
-use crate::linux::kernel::process::signals::{Action, BY_KILL, BY_TGKILL, FIXED, SIGNAL_MAX, Signal, bit};
+use crate::linux::kernel::process::ProcessId;
+use crate::linux::kernel::process::signals::{
+    Action, BY_KERNEL, BY_KILL, BY_TGKILL, BY_TIMER, FIXED, SIGNAL_MAX, Signal, bit,
+};
 use crate::linux::kernel::process::threads::{Awaited, Breaks, ThreadId};
-use crate::linux::kernel::process::{Process, ProcessId};
-use crate::linux::kernel::unsupported::Limit;
 use crate::linux::node::with;
 
 /// The flags of an action that Linux keeps.
 const KNOWN_FLAGS: usize = 0xdc00_0807;
-
-/// The signals that stop a process by default.
-const STOPPING: u64 = bit(libc::SIGSTOP) | bit(libc::SIGTSTP) | bit(libc::SIGTTIN) | bit(libc::SIGTTOU);
 
 pub fn change_action(signal: c_int, action: Pointer, before: Pointer, mask_len: usize) -> Result<(), Error> {
     if mask_len != size_of::<u64>() {
@@ -68,51 +66,74 @@ pub fn pending(out: Pointer, len: usize) -> Result<(), Error> {
     out.write_bytes(set.to_ne_bytes().get(..len).ok_or(EINVAL)?)
 }
 
-/// Sends a signal to a process, or to one of its threads. The number 0 only asks whether the receiver exists.
-fn send(kernel: &mut Kernel, number: c_int, receiver: ProcessId, thread: Option<ThreadId>) -> Result<(), Error> {
-    let is_default = |process: &mut Process| process.signals.action(number).handler == libc::SIG_DFL;
-    match number {
-        0 => {}
-        ..0 | 65.. => return Err(EINVAL),
-        _ if STOPPING & bit(number) != 0 && kernel.find_process(receiver).is_some_and(is_default) => {
-            return Err(Limit::StoppingItself.into());
-        }
-        _ => {
-            let signal = Signal::new(number, thread.map_or(BY_KILL, |_| BY_TGKILL), kernel.process.ties.id);
-            kernel.signal(receiver, Signal { thread, ..signal });
-        }
+/// Returns a signal of the running process, with the details of a `siginfo_t` if there is one.
+fn compose(
+    kernel: &Kernel,
+    number: c_int,
+    receiver: ProcessId,
+    thread: Option<ThreadId>,
+    info: Option<[u32; 12]>,
+) -> Result<Signal, Error> {
+    let plain = Signal { thread, ..kernel.process.signal(number, thread.map_or(BY_KILL, |_| BY_TGKILL)) };
+    let Some([_, _, code, _, sender, user, low, high, ..]) = info else { return Ok(plain) };
+    match code as c_int {
+        // Only its own signals may look like those of `kill` or of the kernel.
+        0.. | BY_TGKILL if thread.unwrap_or(receiver) != kernel.process.threads.running() => Err(EPERM),
+        code => Ok(Signal { code, sender, user, value: u64::from(high) << 32 | u64::from(low), ..plain }),
     }
-    Ok(())
+}
+
+/// Carries out `rt_sigqueueinfo`.
+pub fn queue(process: c_int, number: c_int, info: [u32; 12]) -> Result<(), Error> {
+    with(|kernel| kernel.send_signal(process as u32, compose(kernel, number, process as u32, None, Some(info))?))
+}
+
+/// Carries out `pidfd_send_signal`.
+pub fn kill_open(descriptor: c_int, number: c_int, info: Pointer, flags: c_int) -> Result<(), Error> {
+    check_flags(flags, 0)?;
+    with(|kernel| {
+        let (receiver, info) = (process_behind(kernel, descriptor)?, info.read_optional::<[u32; 12]>()?);
+        if info.is_some_and(|info| info[0] != number as u32) {
+            return Err(EINVAL);
+        }
+        kernel.send_signal(receiver, compose(kernel, number, receiver, None, info)?)
+    })
 }
 
 pub fn kill(process: c_int, signal: c_int) -> Result<(), Error> {
     with(|kernel| {
         let caller = kernel.process.ties;
         let is_spared = |id| process == -1 && (id == PROCESS_ID || id == caller.id);
-        let meant = kernel.relatives().filter(|it| Selection::of(process).contains(*it, caller) && !is_spared(it.id));
+        let selection =
+            if process > 0 { Selection::One(kernel.relative(process)?.ties.id) } else { Selection::of(process) };
+        let meant =
+            kernel.relatives().map(|it| it.ties).filter(|it| selection.contains(*it, caller) && !is_spared(it.id));
         let meant: Vec<ProcessId> = meant.map(|ties| ties.id).collect();
-        meant.first().ok_or(ESRCH)?;
-        meant.into_iter().try_for_each(|receiver| send(kernel, signal, receiver, None))
+        let signal = kernel.process.signal(signal, BY_KILL);
+        // One receiver is enough, but a refusal must not get lost.
+        let merge =
+            |one, other| if let (Err(Error::Refused(_)), _) | (_, Err(EPERM)) = (one, other) { one } else { other };
+        meant.into_iter().map(|receiver| kernel.send_signal(receiver, signal)).reduce(merge).unwrap_or(Err(ESRCH))
     })
 }
 
-/// Carries out `tgkill`, or `tkill` without a process.
-pub fn kill_thread(process: Option<c_int>, thread: c_int, signal: c_int) -> Result<(), Error> {
+/// Carries out `tgkill`, `tkill` without a process, or `rt_tgsigqueueinfo` with details.
+pub fn kill_thread(process: Option<c_int>, thread: c_int, signal: c_int, info: Option<[u32; 12]>) -> Result<(), Error> {
     if thread <= 0 || process.is_some_and(|process| process <= 0) {
         return Err(EINVAL);
     }
     with(|kernel| {
         let owner = kernel.processes().find(|it| it.threads.alive.contains_key(&(thread as u32))).map(|it| it.ties.id);
         let owner = owner.filter(|owner| process.is_none_or(|process| process as u32 == *owner)).ok_or(ESRCH)?;
-        send(kernel, signal, owner, Some(thread as ThreadId))
+        kernel.send_signal(owner, compose(kernel, signal, owner, Some(thread as ThreadId), info)?)
     })
 }
 
-/// Sends `SIGPIPE` to the running thread.
-pub fn break_pipe() {
+/// Sends the signal for a failed call to the running thread.
+pub fn raise(number: c_int) {
     with(|kernel| {
         let (own, thread) = (kernel.process.ties.id, Some(kernel.process.threads.running()));
-        kernel.signal(own, Signal { thread, ..Signal::new(libc::SIGPIPE, BY_KILL, own) });
+        kernel.signal(own, Signal { thread, ..kernel.process.signal(number, BY_KILL) });
     });
 }
 
@@ -155,17 +176,32 @@ pub fn open(descriptor: c_int, set: Pointer, len: usize, flags: c_int) -> Result
 
 /// Reads from a `signalfd`.
 pub fn read(kernel: &mut Kernel, set: u64, into: &mut dyn Buffer) -> Result<usize, Error> {
-    let (room, mut record) = (into.left(), [0; 32]);
-    if room < size_of_val(&record) {
+    let room = into.left();
+    if room < size_of::<Record>() {
         return Err(EINVAL);
     }
-    while into.left() >= size_of_val(&record)
+    while into.left() >= size_of::<Record>()
         && let Some(signal) = kernel.process.signals.take(set, kernel.process.threads.running())
     {
-        let user = if signal.sender == 0 { 0 } else { USER_ID };
-        record[..5].copy_from_slice(&[signal.number as u32, 0, signal.code as u32, signal.sender, user]);
-        record[10] = signal.status as u32;
-        into.put(record.map(u32::to_ne_bytes).as_flattened())?;
+        into.put(record(signal).map(u32::to_ne_bytes).as_flattened())?;
     }
     Some(room - into.left()).filter(|len| *len > 0).ok_or(EAGAIN)
+}
+
+/// A `signalfd_siginfo`.
+type Record = [u32; 32];
+
+fn record(Signal { number, code, sender, user, value, .. }: Signal) -> Record {
+    let (mut record, low, high) = ([0; 32], value as u32, (value >> 32) as u32);
+    (record[0], record[2]) = (number as u32, code as u32);
+    match code {
+        BY_TIMER => (record[6], record[8]) = (sender, user),
+        1..BY_KERNEL if number == libc::SIGCHLD => (record[3], record[4], record[10]) = (sender, user, low),
+        1..BY_KERNEL => (record[5], record[7]) = (low, sender),
+        _ => (record[3], record[4]) = (sender, user),
+    }
+    if code < 0 {
+        record[11..14].copy_from_slice(&[low, low, high]);
+    }
+    record
 }

@@ -16,10 +16,11 @@ use crate::linux::kernel::error::{
 use crate::linux::kernel::machine::Family;
 use crate::linux::kernel::net::address::family;
 use crate::linux::kernel::net::tcp::Told;
+use crate::linux::kernel::options::number_at;
 use crate::linux::kernel::socket::Shut;
 use crate::linux::kernel::unix::{self, Address, Place};
 use crate::linux::kernel::unsupported::Limit;
-use crate::linux::node::with;
+use crate::linux::node::{lack, with};
 
 /// The size of `sockaddr_storage`.
 const ADDRESS_LEN_MAX: usize = 128;
@@ -40,6 +41,7 @@ pub fn write_address(address: &[u8], out: Pointer, len: Pointer) -> Result<(), E
 /// Checks the arguments of `socket`. Returns the kind, and the flags that were part of it.
 fn check_kind(domain: c_int, kind: c_int, protocol: c_int) -> Result<(c_int, c_int), Error> {
     let (flags, kind) = (check_flags(kind & !0xf, O_CLOEXEC | O_NONBLOCK)?, kind & 0xf);
+    let lacks = |error| Err(lack(&format!("socket_{domain}_{kind}_{protocol}"), error));
     let kind = match (domain, kind, protocol) {
         (..=-1 | 46.., ..) => return Err(EAFNOSUPPORT),
         (_, 11.., _) | (AF_INET | AF_INET6, _, ..=-1 | 263..) => return Err(EINVAL),
@@ -48,12 +50,13 @@ fn check_kind(domain: c_int, kind: c_int, protocol: c_int) -> Result<(c_int, c_i
         (AF_UNIX, _, 0 | AF_UNIX) => return Err(ESOCKTNOSUPPORT),
         (AF_INET | AF_INET6, SOCK_STREAM, 0 | libc::IPPROTO_TCP)
         | (AF_INET | AF_INET6, SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => kind,
-        (AF_INET | AF_INET6, libc::SOCK_RAW, _) | (libc::AF_PACKET, ..) => return Err(EPERM),
-        (AF_INET | AF_INET6, SOCK_STREAM | SOCK_DGRAM, _) | (AF_UNIX, ..) => return Err(EPROTONOSUPPORT),
-        (AF_INET | AF_INET6, ..) => return Err(ESOCKTNOSUPPORT),
+        (AF_INET | AF_INET6, libc::SOCK_RAW, _) | (libc::AF_PACKET, ..) => return Err(lack("SOCK_RAW", EPERM)),
+        (AF_UNIX, ..) => return Err(EPROTONOSUPPORT),
+        (AF_INET | AF_INET6, SOCK_STREAM | SOCK_DGRAM, _) => return lacks(EPROTONOSUPPORT),
+        (AF_INET | AF_INET6, ..) => return lacks(ESOCKTNOSUPPORT),
         (libc::AF_NETLINK, libc::SOCK_RAW | SOCK_DGRAM, libc::NETLINK_ROUTE) => kind,
-        (libc::AF_NETLINK, ..) => return Err(EPROTONOSUPPORT),
-        _ => return Err(EAFNOSUPPORT),
+        (libc::AF_NETLINK, ..) => return lacks(EPROTONOSUPPORT),
+        _ => return lacks(EAFNOSUPPORT),
     };
     Ok((kind, flags))
 }
@@ -69,15 +72,15 @@ pub fn open(domain: c_int, kind: c_int, protocol: c_int) -> Result<c_int, Error>
 pub fn open_pair(domain: c_int, kind: c_int, protocol: c_int, out: Pointer) -> Result<(), Error> {
     check_flags(kind & !0xf, O_CLOEXEC | O_NONBLOCK)?;
     // Linux reserves the descriptors first.
-    let first = with(|kernel| kernel.process.free_descriptor(0))?;
-    out.write([first, with(|kernel| kernel.process.free_descriptor(first + 1))?])?;
+    let first = with(|kernel| kernel.free_descriptor(0))?;
+    out.write([first, with(|kernel| kernel.free_descriptor(first + 1))?])?;
     let (kind, flags) = check_kind(domain, kind, protocol)?;
     if domain != AF_UNIX {
         return Err(EOPNOTSUPP);
     }
     with(|kernel| {
         let pair = [(); 2].map(|()| kernel.machine.open_socket(domain, kind, flags & O_NONBLOCK));
-        kernel.machine.unix.pair(pair[0], pair[1]);
+        kernel.machine.unix.pair((pair[0], kernel.process.identity()), (pair[1], kernel.process.identity()));
         describe_pair(kernel, pair, flags, out)
     })
 }
@@ -92,12 +95,12 @@ pub fn find(socket: Id, address: &[u8]) -> Result<Place, Error> {
     })
 }
 
-/// Only the port 0 is simulated: any port for `bind`, and the kernel as a peer. No group ever has news, because no interface changes.
-fn check_netlink(address: &[u8]) -> Result<(), Error> {
+/// The port 0 is any port for `bind`, and the kernel as a peer. No group ever has news, because no interface changes.
+fn netlink_port(address: &[u8]) -> Result<u32, Error> {
     if address.len() < 12 || family(address)? != libc::AF_NETLINK {
         return Err(EINVAL);
     }
-    if address[4..8] == [0; 4] { Ok(()) } else { Err(Limit::NetlinkRequest.into()) }
+    Ok(number_at(address, 4)? as u32)
 }
 
 pub fn bind(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Error> {
@@ -107,7 +110,9 @@ pub fn bind(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Error
         match family {
             Family::Tcp => with(|kernel| kernel.machine.tcp.bind(socket, &given)),
             Family::Udp => with(|kernel| kernel.machine.udp.bind(socket, &given)),
-            Family::Netlink => check_netlink(&given),
+            Family::Netlink => {
+                netlink_port(&given).map(|port| with(|kernel| kernel.machine.bind_netlink(socket, port)))
+            }
             Family::Unix if given == unix::FAMILY => with(|kernel| kernel.machine.unix.bind_anywhere(socket)),
             Family::Unix => {
                 let address = Address::read(&given)?;
@@ -123,7 +128,9 @@ pub fn bind(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Error
 }
 
 pub fn listen(descriptor: c_int, backlog: c_int) -> Result<(), Error> {
-    with(|kernel| object(kernel, descriptor).and_then(|socket| kernel.machine.listen(socket, backlog)))
+    with(|kernel| {
+        object(kernel, descriptor).and_then(|socket| kernel.machine.listen(socket, backlog, kernel.process.identity()))
+    })
 }
 
 pub fn connect(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Error> {
@@ -132,12 +139,20 @@ pub fn connect(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Er
         let patience = with(|kernel| Patience::of(kernel, socket, 0, true));
         match with(|kernel| kernel.machine.family(socket))? {
             Family::Udp => with(|kernel| kernel.machine.udp.connect(socket, &given)),
-            Family::Netlink => check_netlink(&given),
+            Family::Netlink if netlink_port(&given)? == 0 => Ok(()),
+            Family::Netlink => Err(Limit::NetlinkRequest.into()),
             Family::Unix => {
                 let kind = with(|kernel| kernel.machine.unix.get(socket).socket.options.kind);
                 let disconnects = kind == SOCK_DGRAM && family(&given)? == libc::AF_UNSPEC;
                 let place = (!disconnects).then(|| find(socket, &given)).transpose()?;
-                patience.retry(|kernel| kernel.machine.unix.connect(socket, place.as_ref(), &mut kernel.machine.base))
+                patience.retry(|kernel| {
+                    kernel.machine.unix.connect(
+                        socket,
+                        place.as_ref(),
+                        kernel.process.identity(),
+                        &mut kernel.machine.base,
+                    )
+                })
             }
             Family::Tcp => {
                 let mut first = None;
@@ -149,6 +164,7 @@ pub fn connect(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Er
                     match kernel.machine.tcp.connect(socket, &given, &mut kernel.machine.base) {
                         Err(error @ (EINPROGRESS | EALREADY)) => {
                             first.get_or_insert(error);
+                            kernel.machine.await_room(socket);
                             // Over loopback the answer arrives before the thread waits.
                             kernel.settle();
                             let has_answer =
@@ -173,7 +189,7 @@ pub fn accept(descriptor: c_int, address: Pointer, len: Pointer, flags: c_int) -
         let patience = with(|kernel| Patience::of(kernel, listener, 0, false));
         patience.retry(|kernel| {
             // Without a free descriptor, the connection stays in the queue.
-            kernel.process.free_descriptor(0)?;
+            kernel.free_descriptor(0)?;
             let (accepted, peer) = kernel.machine.accept(listener, flags & O_NONBLOCK, patience.waits)?;
             if !address.is_null() {
                 write_address(&peer, address, len).inspect_err(|_| kernel.machine.release(accepted))?;

@@ -7,14 +7,15 @@ use libc::{AT_EMPTY_PATH, AT_SYMLINK_NOFOLLOW, S_IFCHR, S_IFDIR, S_IFIFO, S_IFLN
 use super::descriptors::check_flags;
 use super::files::SECTOR_LEN;
 use super::memory::{Plain, Pointer};
+use crate::disk::Owner;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::device::Device;
 use crate::linux::kernel::error::{EBADF, EINVAL, ENOENT, Error};
 use crate::linux::kernel::files::DISK_PAGES;
+use crate::linux::kernel::files::encoding::path_bytes;
 use crate::linux::kernel::files::pages::PAGE_LEN;
-use crate::linux::kernel::identity::USER_ID;
 use crate::linux::kernel::machine::Kind;
-use crate::linux::kernel::vfs::{Entry, Found, Path};
+use crate::linux::kernel::vfs::{Entry, Found, Path, process_of};
 use crate::linux::node::with;
 
 /// The numbers of the disk, and of the file system of all objects without a file.
@@ -26,7 +27,7 @@ const FLAGS: c_int = AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH | libc::AT_NO_AUTOMOUNT
 fn plain(inode: u64, mode: u32) -> stat64 {
     let mut status = stat64::zero();
     (status.st_dev, status.st_ino, status.st_mode, status.st_nlink) = (NO_DISK, inode, mode, 1);
-    (status.st_uid, status.st_gid, status.st_blksize) = (USER_ID, USER_ID, PAGE_LEN as i64);
+    status.st_blksize = PAGE_LEN as i64;
     status
 }
 
@@ -58,7 +59,7 @@ fn of_pseudo(path: &str, entry: &Entry) -> stat64 {
 }
 
 pub fn of(kernel: &Kernel, found: &Found) -> Result<stat64, Error> {
-    Ok(match *found {
+    let mut status = match *found {
         Found::Own(file) => {
             let (files, nanoseconds) = (&kernel.machine.files, |(seconds, fraction)| (seconds, i64::from(fraction)));
             let (inode, attributes) = (files.inode(file), &files.inode(file).attributes);
@@ -73,12 +74,20 @@ pub fn of(kernel: &Kernel, found: &Found) -> Result<stat64, Error> {
         Found::Pseudo(ref path, ref entry) => of_pseudo(path, entry),
         Found::Open(id) => match kernel.machine.object(id).kind {
             Kind::Socket(_) => plain(id, S_IFSOCK | 0o777),
-            Kind::Pipe(pipe) => plain(pipe, S_IFIFO | 0o600),
+            Kind::Pipe(pipe, _) => plain(pipe, S_IFIFO | 0o600),
             Kind::Output(_) => plain(id, S_IFIFO | 0o600),
             _ => plain(id, 0o600),
         },
         Found::Nothing => return Err(ENOENT),
-    })
+    };
+    Owner { user: status.st_uid, group: status.st_gid } = match found {
+        Found::Own(file) => kernel.machine.files.inode(*file).owner(),
+        Found::Pseudo(path, _) => {
+            process_of(kernel, path).map_or(kernel.machine.files.first_user, |(it, _)| it.credentials.effective())
+        }
+        _ => kernel.process.credentials.for_files(),
+    };
+    Ok(status)
 }
 
 /// Returns a file and its status. An empty or null path can name the descriptor itself.
@@ -159,6 +168,7 @@ pub fn read_link(path: Result<Path, Error>, out: Pointer, room: c_int) -> Result
         };
         target.ok_or(if path.1.is_empty() { ENOENT } else { EINVAL })
     })?;
+    let target = path_bytes(&target);
     let len = target.len().min(room);
-    out.write_bytes(&target.as_bytes()[..len]).and(Ok(len))
+    out.write_bytes(&target[..len]).and(Ok(len))
 }

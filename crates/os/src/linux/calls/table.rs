@@ -12,21 +12,20 @@ use libc::{
 
 use super::attributes::{self, Target};
 use super::memory::{Argument, Buffers, raw};
-use super::processes::{self, credentials};
 use super::row::{Area, Index, Row, Support, Value, index, table};
+use super::users::Subject::{Group, User};
 use super::waiting::masked;
 use super::{
-    children, descriptors, files, folders, locks, maps, messages, opening, polls, signals, sockets, status, threads,
-    time, transfers,
+    children, controls, descriptors, files, folders, locks, maps, messages, opening, polls, processes, resources,
+    semaphores, signals, sockets, splices, status, threads, time, timers, transfers, users, watches,
 };
 use crate::disk::{ROOT, Scope};
-use crate::linux::kernel::error::{EINVAL, ENOSYS, EOPNOTSUPP};
-use crate::linux::node::{self, Prelude, with};
+use crate::linux::kernel::error::{EINVAL, ENOSYS, EOPNOTSUPP, EPERM};
+use crate::linux::node::{self, Prelude, lack, with};
 
 /// The advice for refused calls, each as part of a sentence.
 pub const NO_PROCESSES: &str =
     "a linked program is one process, so use a thread or another node, or run it by `executable`";
-const POLL: &str = "let the program poll its files instead";
 const AVOID: &str =
     "avoid the call in this test, for example by an option or a cargo feature of the code in the backtrace";
 
@@ -45,8 +44,11 @@ pub static AREAS: &[Area] = table! {
     SYS_pwritev: "ixll" => Simulated(transfers::write(a.int(), Some(transfers::position(d)?), Buffers::many(b, c.number()), true)?),
     SYS_preadv2: "ixillx" => Simulated(transfers::read_with(a.int(), d, Buffers::many(b, c.number()), f.int())?),
     SYS_pwritev2: "ixillx" => Simulated(transfers::write_with(a.int(), d, Buffers::many(b, c.number()), f.int())?),
-    SYS_copy_file_range | SYS_sendfile | SYS_splice: "xxxxxx" => Absent(ENOSYS),
-    SYS_tee | SYS_vmsplice: "xxxxxx" => Refused(AVOID),
+    SYS_sendfile: "iixl" => Simulated(splices::send_file(a.int(), b.int(), c, d.number())?),
+    SYS_splice: "ixixlx" => Simulated(splices::splice((a.int(), b), (c.int(), d), e.number(), f.int())?),
+    SYS_tee: "iilx" => Simulated(splices::tee(a.int(), b.int(), c.number(), d.int())?),
+    SYS_vmsplice: "ixlx" => Simulated(splices::splice_memory(a.int(), Buffers::many(b, c.number()), d.int())?),
+    SYS_copy_file_range: "ixixlx" => Simulated(splices::copy_range((a.int(), b), (c.int(), d), e.number(), f.int())?),
 
     "descriptors"
     SYS_close: "i" => Simulated(descriptors::close(a.int())?),
@@ -95,11 +97,13 @@ pub static AREAS: &[Area] = table! {
     SYS_rename: "ss" => Simulated(folders::rename(a.path(), b.path(), 0)?),
     SYS_renameat: "dsds" => Simulated(folders::rename(b.path_at(a.int()), d.path_at(c.int()), 0)?),
     SYS_renameat2: "dsdsx" => Simulated(folders::rename(b.path_at(a.int()), d.path_at(c.int()), e.int() as u32)?),
-    SYS_getdents64: "ixl" => Simulated(folders::list(a.int(), Buffers::one(b, c))?),
+    SYS_getdents64: "ixl" => Simulated(folders::list(a.int(), Buffers::one(b, c), false)?),
+    SYS_getdents: "ixl" => Simulated(folders::list(a.int(), Buffers::one(b, c), true)?),
     SYS_getcwd: "xl" => Simulated(folders::current(a, b.number())?),
     SYS_chdir: "s" => Simulated(folders::enter(a.path()?, 0)?),
     SYS_fchdir: "i" => Simulated(folders::enter_open(a.int())?),
-    SYS_getdents | SYS_name_to_handle_at | SYS_open_by_handle_at: "xxxxxx" => Refused(AVOID),
+    SYS_chroot: "s" => Simulated(folders::change_root(a.path()?)?),
+    SYS_name_to_handle_at | SYS_open_by_handle_at: "xxxxxx" => Refused(AVOID) | Absent(EPERM),
 
     "attributes"
     SYS_umask: "i" => Simulated(with(|kernel| std::mem::replace(&mut kernel.process.umask, a.int() as u32 & 0o777))),
@@ -110,10 +114,10 @@ pub static AREAS: &[Area] = table! {
     SYS_fchmod: "ii" => Simulated(attributes::change_mode(Target::open(a.int())?, b.int() as u32)?),
     SYS_fchmodat: "dsi" => Simulated(attributes::change_mode(Target::at(a.int(), b, 0)?, c.int() as u32)?),
     SYS_fchmodat2: "dsii" => Simulated(attributes::change_mode(Target::at(a.int(), b, d.int())?, c.int() as u32)?),
-    SYS_chown: "sii" => Simulated(attributes::change_owner(Target::at(AT_FDCWD, a, 0)?, b.int(), c.int())?),
-    SYS_lchown: "sii" => Simulated(attributes::change_owner(Target::at(AT_FDCWD, a, AT_SYMLINK_NOFOLLOW)?, b.int(), c.int())?),
-    SYS_fchown: "iii" => Simulated(attributes::change_owner(Target::open(a.int())?, b.int(), c.int())?),
-    SYS_fchownat: "dsiii" => Simulated(attributes::change_owner(Target::at(a.int(), b, e.int())?, c.int(), d.int())?),
+    SYS_chown: "sii" => Simulated(attributes::change_owner(Target::at(AT_FDCWD, a, 0)?, b.id(), c.id())?),
+    SYS_lchown: "sii" => Simulated(attributes::change_owner(Target::at(AT_FDCWD, a, AT_SYMLINK_NOFOLLOW)?, b.id(), c.id())?),
+    SYS_fchown: "iii" => Simulated(attributes::change_owner(Target::open(a.int())?, b.id(), c.id())?),
+    SYS_fchownat: "dsiii" => Simulated(attributes::change_owner(Target::at(a.int(), b, e.int())?, c.id(), d.id())?),
     SYS_utime: "sx" => Simulated(attributes::change_times(Target::at(AT_FDCWD, a, 0), attributes::seconds(b)?)?),
     SYS_utimes: "sx" => Simulated(attributes::change_times(Target::at(AT_FDCWD, a, 0), attributes::microseconds(b)?)?),
     SYS_futimesat: "dsx" => Simulated(attributes::change_times(Target::optional(a.int(), b, 0), attributes::microseconds(c)?)?),
@@ -173,12 +177,16 @@ pub static AREAS: &[Area] = table! {
     SYS_timerfd_create: "ii" => Simulated(time::open_timer(a.int(), b.int())?),
     SYS_timerfd_settime: "ixxx" => Simulated(time::set_timer(a.int(), b.int(), c, d)?),
     SYS_timerfd_gettime: "ix" => Simulated(time::read_timer(a.int(), b)?),
-    SYS_alarm: "i" => Simulated(time::alarm(a.int() as u32)),
-    SYS_setitimer: "ixx" => Simulated(time::change_alarm(a.int(), Some(b), c)?),
-    SYS_getitimer: "ix" => Simulated(time::change_alarm(a.int(), None, b)?),
-    SYS_timer_create: "xxxxxx" => Absent(ENOSYS),
-    SYS_adjtimex | SYS_clock_adjtime | SYS_timer_delete | SYS_timer_getoverrun | SYS_timer_gettime
-    | SYS_timer_settime: "xxxxxx" => Refused(AVOID),
+    SYS_alarm: "i" => Simulated(timers::alarm(a.int() as u32)?),
+    SYS_setitimer: "ixx" => Simulated(timers::change_interval(a.int(), Some(b), c)?),
+    SYS_getitimer: "ix" => Simulated(timers::change_interval(a.int(), None, b)?),
+    SYS_timer_create: "ixx" => Simulated(timers::create(a.int(), b, c)?),
+    SYS_timer_settime: "ixxx" => Simulated(timers::set(a.int() as u32, b.int(), c, d)?),
+    SYS_timer_gettime: "ix" => Simulated(timers::read(a.int() as u32, b)?),
+    SYS_timer_getoverrun: "i" => Simulated(timers::overruns(a.int() as u32)?),
+    SYS_timer_delete: "i" => Simulated(timers::delete(a.int() as u32)?),
+    SYS_adjtimex: "x" => Simulated(time::describe_discipline(libc::CLOCK_REALTIME, a)?),
+    SYS_clock_adjtime: "ix" => Simulated(time::describe_discipline(a.int(), b)?),
 
     "signals"
     SYS_rt_sigaction: "ixxl" => Simulated(signals::change_action(a.int(), b, c, d.number())?),
@@ -190,24 +198,29 @@ pub static AREAS: &[Area] = table! {
     SYS_signalfd: "ixl" => Simulated(signals::open(a.int(), b, c.number(), 0)?),
     SYS_signalfd4: "ixli" => Simulated(signals::open(a.int(), b, c.number(), d.int())?),
     SYS_kill: "ii" => Simulated(signals::kill(a.int(), b.int())?),
-    SYS_tkill: "ii" => Simulated(signals::kill_thread(None, a.int(), b.int())?),
-    SYS_tgkill: "iii" => Simulated(signals::kill_thread(Some(a.int()), b.int(), c.int())?),
+    SYS_tkill: "ii" => Simulated(signals::kill_thread(None, a.int(), b.int(), None)?),
+    SYS_tgkill: "iii" => Simulated(signals::kill_thread(Some(a.int()), b.int(), c.int(), None)?),
+    SYS_rt_sigqueueinfo: "iix" => Simulated(signals::queue(a.int(), b.int(), c.read()?)?),
+    SYS_rt_tgsigqueueinfo: "iiix" => Simulated(signals::kill_thread(Some(a.int()), b.int(), c.int(), Some(d.read()?))?),
+    SYS_pidfd_send_signal: "iixx" => Simulated(signals::kill_open(a.int(), b.int(), c, d.int())?),
     SYS_sigaltstack: "xx" => Passed | Loaded(loader.change_signal_stack(a.number(), b.number())?),
     SYS_rt_sigreturn: "" => Passed | Loaded(loader.end_handler()),
-    SYS_restart_syscall | SYS_rt_sigqueueinfo | SYS_rt_tgsigqueueinfo: "xxxxxx" => Refused(AVOID),
+    SYS_restart_syscall: "xxxxxx" => Refused(AVOID) | Absent(ENOSYS),
 
     "threads"
     SYS_futex: "xiixxx" => Simulated(threads::futex(a, b.int(), c.int() as u32, d, e, f.int() as u32)?),
     SYS_sched_yield: "" => Simulated(node::give_way()),
     SYS_sched_getaffinity: "iix" => Simulated(processes::affinity(a.int(), b.int() as u32 as usize, c)?),
     SYS_sched_setaffinity: "iix" => Simulated(processes::set_affinity(a.int(), b.int() as u32 as usize, c)?),
-    SYS_sched_getscheduler: "i" => Simulated(processes::check_thread(a.int())?),
-    SYS_sched_setscheduler: "iix" => Simulated(processes::set_policy(a.int(), b.int())?),
-    SYS_sched_getparam: "ix" => Simulated(processes::check_thread(a.int()).and_then(|()| b.write(0))?),
-    SYS_sched_get_priority_min: "i" => Simulated(processes::priority_range(a.int())?[0]),
-    SYS_sched_get_priority_max: "i" => Simulated(processes::priority_range(a.int())?[1]),
-    SYS_getpriority: "ii" => Simulated(processes::priority()),
-    SYS_setpriority: "iii" => Simulated(processes::set_priority(c.int())?),
+    SYS_sched_getscheduler: "i" => Simulated(resources::policy(a.int())?),
+    SYS_sched_setscheduler: "iix" => Simulated(resources::set_policy(a.int(), Some(b.int()), c)?),
+    SYS_sched_getparam: "ix" => Simulated(resources::policy(a.int()).and_then(|_| b.write(0))?),
+    SYS_sched_setparam: "ix" => Simulated(resources::set_policy(a.int(), None, b)?),
+    SYS_sched_rr_get_interval: "ix" => Simulated(resources::policy(a.int()).and_then(|_| b.write([0u64; 2]))?),
+    SYS_getpriority: "ii" => Simulated(resources::priority(a.int() as u32, b.int())?),
+    SYS_setpriority: "iii" => Simulated(resources::set_priority(a.int() as u32, b.int(), c.int())?),
+    SYS_sched_get_priority_min: "i" => Simulated(resources::priority_range(a.int())?[0]),
+    SYS_sched_get_priority_max: "i" => Simulated(resources::priority_range(a.int())?[1]),
     SYS_getcpu: "xx" => Simulated(a.write_optional(0).and(b.write_optional(0))?),
     // The disk has no queue.
     SYS_ioprio_get | SYS_ioprio_set: "iii" => Simulated(()),
@@ -216,13 +229,15 @@ pub static AREAS: &[Area] = table! {
     SYS_exit: "i" => Refused(AVOID) | Loaded(loader.end_thread(a.int())),
     SYS_set_tid_address: "x" => Refused(AVOID) | Loaded(loader.clear_at_end(a.number())),
     SYS_arch_prctl: "xx" => Passed | Loaded(loader.control_thread(a.number(), b.number())?),
-    SYS_set_robust_list | SYS_membarrier: "xx" => Passed | Declined,
+    SYS_set_robust_list: "xl" => Passed | Immediate(threads::set_robust_list(a.number(), b.number())?),
+    SYS_get_robust_list: "ixx" => Refused(AVOID) | Simulated(threads::robust_list(a.int(), b, c)?),
+    SYS_membarrier: "xx" => Passed | Immediate(Err::<(), _>(lack("membarrier", ENOSYS))?),
     SYS_clone3: "xl" => Declined,
     // All threads would share one area. The glibc of a linked program does not ask, because its call has failed after the relaunch.
     SYS_rseq: "xixx" => Absent(ENOSYS) | Declined,
     SYS_futex_waitv: "xxxxxx" => Absent(ENOSYS),
-    SYS_get_robust_list | SYS_get_thread_area | SYS_modify_ldt | SYS_sched_getattr
-    | SYS_sched_rr_get_interval | SYS_sched_setattr | SYS_sched_setparam | SYS_set_thread_area: "xxxxxx" => Refused(AVOID),
+    SYS_get_thread_area | SYS_modify_ldt | SYS_sched_getattr | SYS_sched_setattr
+        | SYS_set_thread_area: "xxxxxx" => Refused(AVOID) | Absent(ENOSYS),
 
     "processes"
     SYS_getpid: "" => Simulated(children::own().id),
@@ -234,11 +249,13 @@ pub static AREAS: &[Area] = table! {
     SYS_setsid: "" => Simulated(children::start_session()?),
     SYS_wait4: "ixix" => Simulated(children::wait_for_status(a.int(), b, c.int(), d)?),
     SYS_waitid: "iixix" => Simulated(children::wait_for_info(a.int() as u32, b.int(), c, d.int(), e)?),
+    SYS_pidfd_open: "ix" => Simulated(children::open(a.int(), b.int())?),
     SYS_gettid: "" => Simulated(processes::thread_id()),
-    SYS_getrlimit: "ix" => Simulated(processes::change_limit(0, a.int() as u32, Argument::NULL, b)?),
-    SYS_setrlimit: "ix" => Simulated(b.read::<u64>().and_then(|_| processes::change_limit(0, a.int() as u32, b, Argument::NULL))?),
-    SYS_prlimit64: "iixx" => Simulated(processes::change_limit(a.int(), b.int() as u32, c, d)?),
-    SYS_prctl: "ixx" => ByArguments(processes::control_support(a.int())),
+    SYS_getrlimit: "ix" => Simulated(resources::change_limit(0, a.int() as u32, Argument::NULL, b)?),
+    SYS_setrlimit: "ix" => Simulated(b.read::<u64>().and_then(|_| resources::change_limit(0, a.int() as u32, b, Argument::NULL))?),
+    SYS_prlimit64: "iixx" => Simulated(resources::change_limit(a.int(), b.int() as u32, c, d)?),
+    SYS_prctl: "ixx" => ByArguments(controls::control_support(a.int())),
+    SYS_personality: "x" => Simulated(controls::change_personality(a.int())?),
     SYS_getrusage: "ix" => Simulated(processes::usage(a.int(), b)?),
     SYS_times: "x" => Simulated(processes::times(a)?),
     SYS_sysinfo: "x" => Simulated(processes::describe_machine(a)?),
@@ -247,29 +264,36 @@ pub static AREAS: &[Area] = table! {
     SYS_exit_group: "i" => Simulated(node::end(a.int())),
     SYS_fork: "" => Refused(NO_PROCESSES) | Loaded(loader.spawn([SIGCHLD as usize, 0, 0, 0, 0, 0])?),
     SYS_vfork: "" => Refused(NO_PROCESSES) | Loaded(loader.spawn([(CLONE_VM | CLONE_VFORK | SIGCHLD) as usize, 0, 0, 0, 0, 0])?),
-    SYS_execve: "sxx" => Refused(NO_PROCESSES) | Loaded(loader.exec(raw(all))?),
-    SYS_perf_event_open | SYS_pidfd_open: "xxxxxx" => Absent(ENOSYS),
-    SYS_execveat | SYS_kcmp | SYS_pidfd_getfd | SYS_pidfd_send_signal | SYS_process_madvise
-    | SYS_process_mrelease | SYS_process_vm_readv | SYS_process_vm_writev | SYS_ptrace | SYS_setns
-    | SYS_unshare: "xxxxxx" => Refused(AVOID),
+    SYS_execve: "sxx" =>
+        Refused(NO_PROCESSES) | Loaded(loader.exec([AT_FDCWD as usize, a.number(), b.number(), c.number(), 0, 0])?),
+    SYS_execveat: "dsxxx" => Refused(NO_PROCESSES) | Loaded(loader.exec(raw(all))?),
+    SYS_perf_event_open: "xxxxxx" => Absent(ENOSYS),
+    SYS_process_mrelease: "xxxxxx" => Refused(AVOID) | Absent(ENOSYS),
+    SYS_kcmp | SYS_pidfd_getfd | SYS_process_madvise | SYS_process_vm_readv | SYS_process_vm_writev | SYS_ptrace
+        | SYS_setns | SYS_unshare: "xxxxxx" => Refused(AVOID) | Absent(EPERM),
 
     "users and sandboxes"
-    SYS_getgroups: "ix" => Simulated(()),
-    SYS_getuid | SYS_geteuid: "" => Simulated(credentials().user),
-    SYS_getgid | SYS_getegid: "" => Simulated(credentials().group),
-    SYS_getresuid: "xxx" => Simulated(processes::write_ids(credentials().user, [a, b, c])?),
-    SYS_getresgid: "xxx" => Simulated(processes::write_ids(credentials().group, [a, b, c])?),
-    // `posix_spawn` and shells drop privileges that they do not have.
-    SYS_setuid: "x" => Simulated(processes::keep_ids(credentials().user, &[a])?),
-    SYS_setgid: "x" => Simulated(processes::keep_ids(credentials().group, &[a])?),
-    SYS_setreuid: "xx" => Simulated(processes::keep_ids(credentials().user, &[a, b])?),
-    SYS_setregid: "xx" => Simulated(processes::keep_ids(credentials().group, &[a, b])?),
-    SYS_setresuid: "xxx" => Simulated(processes::keep_ids(credentials().user, &[a, b, c])?),
-    SYS_setresgid: "xxx" => Simulated(processes::keep_ids(credentials().group, &[a, b, c])?),
+    SYS_getuid: "" => Simulated(User.ids().real),
+    SYS_geteuid: "" => Simulated(User.ids().effective),
+    SYS_getresuid: "xxx" => Simulated(User.write([a, b, c])?),
+    SYS_setuid: "i" => Simulated(User.set(a.id())?),
+    SYS_setreuid: "ii" => Simulated(User.set_two(a.id(), b.id())?),
+    SYS_setresuid: "iii" => Simulated(User.set_three([a.id(), b.id(), c.id()])?),
+    SYS_setfsuid: "i" => Simulated(User.set_for_files(a.id())),
+    SYS_getgid: "" => Simulated(Group.ids().real),
+    SYS_getegid: "" => Simulated(Group.ids().effective),
+    SYS_getresgid: "xxx" => Simulated(Group.write([a, b, c])?),
+    SYS_setgid: "i" => Simulated(Group.set(a.id())?),
+    SYS_setregid: "ii" => Simulated(Group.set_two(a.id(), b.id())?),
+    SYS_setresgid: "iii" => Simulated(Group.set_three([a.id(), b.id(), c.id()])?),
+    SYS_setfsgid: "i" => Simulated(Group.set_for_files(a.id())),
+    SYS_getgroups: "ix" => Simulated(users::groups(a.int(), b)?),
+    SYS_setgroups: "ix" => Simulated(users::set_groups(a.int() as u32, b)?),
+    SYS_capget: "xx" => Simulated(users::capabilities(a, b)?),
+    SYS_capset: "xx" => Simulated(users::set_capabilities(a, b)?),
     SYS_landlock_create_ruleset: "xxxxxx" => Absent(ENOSYS),
-    SYS_add_key | SYS_bpf | SYS_capget | SYS_capset | SYS_keyctl | SYS_landlock_add_rule
-    | SYS_landlock_restrict_self | SYS_personality | SYS_request_key | SYS_seccomp | SYS_setfsgid
-    | SYS_setfsuid | SYS_setgroups: "xxxxxx" => Refused(AVOID),
+    SYS_landlock_add_rule | SYS_landlock_restrict_self | SYS_seccomp: "xxxxxx" => Refused(AVOID) | Absent(ENOSYS),
+    SYS_add_key | SYS_bpf | SYS_keyctl | SYS_request_key: "xxxxxx" => Refused(AVOID) | Absent(EPERM),
 
     "memory"
     SYS_mmap: "xlxxil" => Simulated(Time; maps::Call::new(all).map()?) | Loaded(loader.map(raw(all))?),
@@ -280,39 +304,46 @@ pub static AREAS: &[Area] = table! {
     SYS_mremap: "xllxx" => Immediate(maps::Call::new(all).change(SYS_mremap)?) | Loaded(loader.change_map(SYS_mremap, raw(all))?),
     SYS_msync: "xlx" => Simulated(maps::sync(a.number(), b.number(), c.int())?),
     SYS_brk: "x" => Passed | Loaded(loader.move_break(a.number())),
-    // The machine has no swap.
-    SYS_mlock | SYS_mlock2 | SYS_mlockall | SYS_munlock | SYS_munlockall: "xxx" => Simulated(()),
+    SYS_mlock | SYS_mlock2 | SYS_mlockall: "xxx" => Simulated(resources::lock_memory()?),
+    SYS_munlock | SYS_munlockall: "xxx" => Simulated(()),
     SYS_get_mempolicy | SYS_mbind | SYS_memfd_secret | SYS_mincore | SYS_pkey_alloc | SYS_set_mempolicy
     | SYS_userfaultfd: "xxxxxx" => Absent(ENOSYS),
-    SYS_memfd_create: "sx" => Refused(AVOID),
+    SYS_memfd_create: "sx" => Simulated(opening::open_memory(a, b.int())?),
     SYS_migrate_pages | SYS_move_pages | SYS_mseal | SYS_pkey_free | SYS_pkey_mprotect
-    | SYS_remap_file_pages | SYS_set_mempolicy_home_node: "xxxxxx" => Refused(AVOID),
+    | SYS_remap_file_pages | SYS_set_mempolicy_home_node: "xxxxxx" => Refused(AVOID) | Absent(ENOSYS),
 
     "System V and POSIX IPC"
     SYS_shmget: "xlx" => Refused(AVOID) | Loaded(loader.share(SYS_shmget, raw(all))?),
     SYS_shmat: "ixx" => Refused(AVOID) | Loaded(loader.share(SYS_shmat, raw(all))?),
     SYS_shmdt: "x" => Refused(AVOID) | Loaded(loader.share(SYS_shmdt, raw(all))?),
     SYS_shmctl: "iix" => Refused(AVOID) | Loaded(loader.share(SYS_shmctl, raw(all))?),
-    SYS_mq_getsetattr | SYS_mq_notify | SYS_mq_open | SYS_mq_timedreceive | SYS_mq_timedsend
-    | SYS_mq_unlink | SYS_msgctl | SYS_msgget | SYS_msgrcv | SYS_msgsnd | SYS_semctl | SYS_semget
-    | SYS_semop | SYS_semtimedop: "xxxxxx" => Refused(AVOID),
+    SYS_semget: "xix" => Simulated(semaphores::get(a.int(), b.int(), c.int())?),
+    SYS_semop: "ixi" => Simulated(semaphores::operate(a.int(), b, c.int() as u32, Argument::NULL)?),
+    SYS_semtimedop: "ixix" => Simulated(semaphores::operate(a.int(), b, c.int() as u32, d)?),
+    SYS_semctl: "iiix" => Simulated(semaphores::control(a.int(), b.int(), c.int(), d)?),
+    SYS_mq_getsetattr | SYS_mq_notify | SYS_mq_open | SYS_mq_timedreceive | SYS_mq_timedsend | SYS_mq_unlink
+        | SYS_msgctl | SYS_msgget | SYS_msgrcv | SYS_msgsnd: "xxxxxx" => Refused(AVOID) | Absent(ENOSYS),
 
     "watching files"
-    SYS_inotify_init: "" => Refused(POLL),
-    SYS_inotify_init1: "x" => Refused(POLL),
-    SYS_fanotify_init | SYS_fanotify_mark | SYS_inotify_add_watch | SYS_inotify_rm_watch: "xxxxxx" => Refused(AVOID),
+    SYS_inotify_init: "" => Simulated(watches::open(0)?),
+    SYS_inotify_init1: "x" => Simulated(watches::open(a.int())?),
+    SYS_inotify_add_watch: "isx" => Simulated(watches::add(a.int(), b.path(), c.int() as u32)?),
+    SYS_inotify_rm_watch: "ii" => Simulated(watches::remove(a.int(), b.int())?),
+    SYS_fanotify_init | SYS_fanotify_mark: "xxxxxx" => Refused(AVOID) | Absent(EPERM),
 
     "asynchronous I/O"
     SYS_io_setup | SYS_io_uring_setup: "xxxxxx" => Absent(ENOSYS),
     SYS_io_cancel | SYS_io_destroy | SYS_io_getevents | SYS_io_submit | SYS_io_uring_enter
-    | SYS_io_uring_register: "xxxxxx" => Refused(AVOID),
+    | SYS_io_uring_register: "xxxxxx" => Refused(AVOID) | Absent(ENOSYS),
 
     "administration"
-    SYS_acct | SYS_chroot | SYS_clock_settime | SYS_delete_module | SYS_finit_module | SYS_init_module | SYS_ioperm | SYS_iopl
-    | SYS_kexec_file_load | SYS_kexec_load | SYS_mount | SYS_pivot_root | SYS_reboot | SYS_setdomainname | SYS_sethostname
-    | SYS_settimeofday | SYS_swapoff | SYS_swapon | SYS_syslog | SYS_umount2 | SYS_vhangup: "xxxxxx" => Denied,
-    SYS_fsconfig | SYS_fsmount | SYS_fsopen | SYS_fspick | SYS_lookup_dcookie | SYS_mount_setattr
-    | SYS_move_mount | SYS_open_tree | SYS_quotactl | SYS_quotactl_fd | SYS_sysfs | SYS_ustat: "xxxxxx" => Refused(AVOID),
+    SYS_acct | SYS_clock_settime | SYS_delete_module | SYS_finit_module | SYS_init_module | SYS_ioperm | SYS_iopl
+        | SYS_kexec_file_load | SYS_kexec_load | SYS_mount | SYS_pivot_root | SYS_reboot | SYS_setdomainname
+        | SYS_sethostname | SYS_settimeofday | SYS_swapoff | SYS_swapon | SYS_syslog | SYS_umount2
+        | SYS_vhangup: "xxxxxx" => Absent(EPERM),
+    SYS_fsconfig | SYS_fsmount | SYS_fsopen | SYS_fspick | SYS_lookup_dcookie | SYS_mount_setattr | SYS_move_mount
+        | SYS_open_tree | SYS_quotactl | SYS_quotactl_fd | SYS_sysfs
+        | SYS_ustat: "xxxxxx" => Refused(AVOID) | Absent(EPERM),
 };
 
 /// Returns the name and the row of a call, if it has one.

@@ -2,14 +2,15 @@
 
 use std::ffi::c_int;
 
-use libc::{FUTEX_WAIT, FUTEX_WAIT_BITSET, FUTEX_WAKE, FUTEX_WAKE_BITSET};
+use libc::{FUTEX_TID_MASK, FUTEX_WAIT, FUTEX_WAIT_BITSET, FUTEX_WAKE, FUTEX_WAKE_BITSET};
 
 use super::memory::{Argument, Pointer};
-use super::time::Clock;
+use super::processes::{check_thread, thread_id};
 use crate::choice::Choice;
-use crate::linux::kernel::error::{EAGAIN, EINTR, EINVAL, ENOSYS, ETIMEDOUT, Error};
-use crate::linux::kernel::mm::PAGE_LEN;
+use crate::linux::kernel::base::Deadline;
+use crate::linux::kernel::error::{EAGAIN, EDEADLK, EINTR, EINVAL, ENOSYS, EPERM, ESRCH, ETIMEDOUT, Error};
 use crate::linux::kernel::process::threads::{Awaited, Breaks, CONTENDED, Ending, Wait};
+use crate::linux::kernel::process::timers::Clock;
 use crate::linux::kernel::unsupported::Limit;
 use crate::linux::node::{spin, wait, with};
 
@@ -34,12 +35,7 @@ pub fn futex(
     let wake = |count: usize| {
         with(|kernel| {
             kernel.process.threads.note_wake(word.number(), word.read().ok());
-            // Another process can have the page at another address. If it is another page, the wake-up is spurious, as Linux allows.
-            let is_alike = |at: usize| at % PAGE_LEN == word.number() % PAGE_LEN;
-            for other in kernel.others.iter_mut().filter(|_| operation & libc::FUTEX_PRIVATE_FLAG == 0) {
-                other.threads.end_waits(Ending::Woken, |_, it| matches!(it.on, Awaited::Futex(at, _) if is_alike(at)));
-            }
-            kernel.process.threads.wake_futex(word.number(), bits, count, &mut kernel.machine.base)
+            kernel.wake_futex(word.number(), bits, count, operation & libc::FUTEX_PRIVATE_FLAG == 0)
         })
     };
     match command {
@@ -76,9 +72,55 @@ pub fn futex(
             }
             Ok(wake(woken) + with(|kernel| kernel.process.threads.requeue(word.number(), other.number(), moved)))
         }
-        libc::FUTEX_WAKE_OP..=libc::FUTEX_LOCK_PI2 => Err(Limit::FutexOperation.into()),
+        libc::FUTEX_LOCK_PI | libc::FUTEX_LOCK_PI2 => {
+            let clock = if command == libc::FUTEX_LOCK_PI { Clock::Wall } else { clock };
+            lock(word, true, extra.timeout_ns()?.map(|time_ns| clock.deadline(time_ns, true)))
+        }
+        libc::FUTEX_TRYLOCK_PI => lock(word, false, None),
+        libc::FUTEX_UNLOCK_PI if word.read::<u32>()? & FUTEX_TID_MASK != thread_id() => Err(EPERM),
+        libc::FUTEX_UNLOCK_PI => word.write(0u32).inspect(|()| _ = wake(usize::MAX)).and(Ok(0)),
+        libc::FUTEX_WAKE_OP | libc::FUTEX_WAIT_REQUEUE_PI | libc::FUTEX_CMP_REQUEUE_PI => {
+            Err(Limit::FutexOperation.into())
+        }
         _ => Err(ENOSYS),
     }
+}
+
+/// Takes a futex with priority inheritance. All waiters wake at an unlock, and the seed decides who gets it.
+fn lock(word: Pointer, waits: bool, until: Option<Deadline>) -> Result<usize, Error> {
+    loop {
+        let value: u32 = word.read()?;
+        match value & FUTEX_TID_MASK {
+            0 => return word.write(value | thread_id()).and(Ok(0)),
+            owner if owner == thread_id() => return Err(EDEADLK),
+            owner => check_thread(owner as c_int).and(if waits {
+                word.write(value | libc::FUTEX_WAITERS)
+            } else {
+                Err(EAGAIN)
+            })?,
+        }
+        with(|kernel| kernel.process.threads.own().expected = CONTENDED);
+        match wait(Wait { on: Awaited::Futex(word.number(), u32::MAX), until, breaks: Breaks::ForHandlers }) {
+            Ending::Woken => {}
+            Ending::TimedOut => return Err(ETIMEDOUT),
+            // glibc would take `EINTR` for a success.
+            Ending::Interrupted => return Err(Error::Resume),
+        }
+    }
+}
+
+/// The length of a `robust_list_head`.
+const ROBUST_HEAD_LEN: usize = 24;
+
+pub fn set_robust_list(head: usize, len: usize) -> Result<(), Error> {
+    (len == ROBUST_HEAD_LEN).then(|| with(|kernel| kernel.process.threads.own().robust_list = head)).ok_or(EINVAL)
+}
+
+/// Carries out `get_robust_list`. musl asks it whether there are robust mutexes.
+pub fn robust_list(thread: c_int, head: Pointer, len: Pointer) -> Result<(), Error> {
+    let id = if thread == 0 { thread_id() } else { thread as u32 };
+    let list = with(|kernel| kernel.relative(thread)?.threads.alive.get(&id).map(|it| it.robust_list).ok_or(ESRCH))?;
+    len.write(ROBUST_HEAD_LEN).and(head.write(list))
 }
 
 /// Notes the name that the real kernel has just accepted for the running thread.

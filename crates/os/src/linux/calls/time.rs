@@ -1,4 +1,4 @@
-//! Clocks, sleep and timers.
+//! Clocks, sleep and `timerfd`.
 
 use std::ffi::c_int;
 
@@ -11,32 +11,25 @@ use crate::linux::kernel::counters::Timer;
 use crate::linux::kernel::error::{EINTR, EINVAL, EOPNOTSUPP, EPERM, Error};
 use crate::linux::kernel::identity::UPTIME_NS;
 use crate::linux::kernel::machine::Kind;
-use crate::linux::kernel::process::ProcessId;
+use crate::linux::kernel::process::Process;
 use crate::linux::kernel::process::threads::{Awaited, Breaks, Ending, Wait};
+use crate::linux::kernel::process::timers::Clock;
 use crate::linux::kernel::unsupported::Limit;
-use crate::linux::node::{wait, with};
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Clock {
-    Monotonic,
-    Wall,
-    /// The processor time of the process, and that of a thread; 0 is the running one.
-    Process,
-    Thread(u32),
-}
+use crate::linux::node::{lack, wait, with};
 
 impl Clock {
-    fn of(id: c_int, own: ProcessId) -> Result<Clock, Error> {
+    pub fn of(id: c_int, process: &Process) -> Result<Clock, Error> {
+        let (own, running) = (process.ties.id, process.threads.running());
         Ok(match id {
             libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI => Clock::Wall,
             libc::CLOCK_MONOTONIC | libc::CLOCK_MONOTONIC_RAW | libc::CLOCK_MONOTONIC_COARSE | libc::CLOCK_BOOTTIME => {
                 Clock::Monotonic
             }
             libc::CLOCK_PROCESS_CPUTIME_ID => Clock::Process,
-            libc::CLOCK_THREAD_CPUTIME_ID => Clock::Thread(0),
+            libc::CLOCK_THREAD_CPUTIME_ID => Clock::Thread(running),
             // The ids of `clock_getcpuclockid` and `pthread_getcpuclockid` contain the owner and the kind.
             ..0 if id & 7 < 3 && [0, own].contains(&(!(id >> 3) as u32)) => Clock::Process,
-            ..0 if (4..7).contains(&(id & 7)) => Clock::Thread(!(id >> 3) as u32),
+            ..0 if (4..7).contains(&(id & 7)) => Clock::Thread(if id >> 3 == -1 { running } else { !(id >> 3) as u32 }),
             _ => return Err(EINVAL),
         })
     }
@@ -47,7 +40,7 @@ impl Clock {
             Clock::Monotonic => UPTIME_NS + now.monotonic_ns,
             Clock::Wall => now.wall_ns,
             Clock::Process => kernel.process.busy_ns,
-            Clock::Thread(0) => kernel.process.threads.own().busy_ns,
+
             Clock::Thread(thread) => kernel.process.threads.alive.get(&thread).ok_or(EINVAL)?.busy_ns,
         })
     }
@@ -55,21 +48,24 @@ impl Clock {
     /// The deadline for a time on this clock, or for a duration. A jump of the wall clock does not change a duration.
     pub fn deadline(self, time_ns: u64, is_absolute: bool) -> Deadline {
         match self {
-            _ if !is_absolute => with(|kernel| kernel.machine.base.after(time_ns)),
+            _ if !is_absolute => {
+                let now = with(|kernel| kernel.process.time_on(self, kernel.machine.base.time));
+                Deadline::Monotonic(now.monotonic_ns.saturating_add(time_ns))
+            }
+            Clock::Process | Clock::Thread(_) => Deadline::Monotonic(time_ns),
             Clock::Wall => Deadline::Wall(time_ns),
-            _ => Deadline::Monotonic(time_ns.saturating_sub(UPTIME_NS)),
+            Clock::Monotonic => Deadline::Monotonic(time_ns.saturating_sub(UPTIME_NS)),
         }
     }
 }
 
 pub fn read_clock(clock: c_int, out: Pointer) -> Result<(), Error> {
-    out.write(duration(with(|kernel| Clock::of(clock, kernel.process.ties.id)?.read(kernel))?, 1))
+    out.write(duration(with(|kernel| Clock::of(clock, &kernel.process)?.read(kernel))?, 1))
 }
 
 /// Even the coarse clocks are exact here.
 pub fn resolution(clock: c_int, out: Pointer) -> Result<(), Error> {
-    with(|kernel| Clock::of(clock, kernel.process.ties.id)?.read(kernel))
-        .and_then(|_| out.write_optional(duration(1, 1)))
+    with(|kernel| Clock::of(clock, &kernel.process)?.read(kernel)).and_then(|_| out.write_optional(duration(1, 1)))
 }
 
 pub fn read_time_of_day(out: Pointer, zone: Pointer) -> Result<(), Error> {
@@ -81,13 +77,23 @@ pub fn read_seconds(out: Pointer) -> Result<usize, Error> {
     out.write_optional(seconds).and(Ok(seconds))
 }
 
+/// Carries out `adjtimex`, which may only ask. The clock claims to be synchronised, as a real one does when it goes wrong.
+pub fn describe_discipline(clock: c_int, settings: Pointer) -> Result<(), Error> {
+    if settings.read::<u32>()? != 0 || clock != libc::CLOCK_REALTIME {
+        return Err(lack("adjtimex", EPERM));
+    }
+    let ([seconds, micros], mut timex) = (duration(with(Kernel::now).wall_ns, 1_000), [0u64; 26]);
+    // The status, the time constant, the precision, a tolerance of 500 ppm, the time, and the length of a tick.
+    timex[5..12].copy_from_slice(&[libc::STA_PLL as u64, 2, 1, 500 << 16, seconds, micros, 10_000]);
+    settings.write(timex)
+}
+
 /// Waits for a duration, or until a time. `flags` are those of `clock_nanosleep`.
 pub fn sleep(id: c_int, flags: c_int, request: Pointer, rest: Pointer) -> Result<(), Error> {
-    let (clock, is_absolute) =
-        (Clock::of(id, with(|kernel| kernel.process.ties.id))?, flags & libc::TIMER_ABSTIME != 0);
+    let (clock, is_absolute) = (with(|kernel| Clock::of(id, &kernel.process))?, flags & libc::TIMER_ABSTIME != 0);
     match id {
         libc::CLOCK_REALTIME | libc::CLOCK_MONOTONIC | libc::CLOCK_BOOTTIME | libc::CLOCK_TAI => {}
-        libc::CLOCK_PROCESS_CPUTIME_ID | ..0 => return request.duration_ns(1).and(Err(Limit::ProcessorTimer.into())),
+        libc::CLOCK_PROCESS_CPUTIME_ID | ..0 => return request.duration_ns(1).and(Err(Limit::ProcessorSleep.into())),
         _ => return Err(EOPNOTSUPP),
     }
     let until = clock.deadline(request.duration_ns(1)?, is_absolute);
@@ -118,7 +124,7 @@ fn swap_timer(descriptor: c_int, new: Option<Timer>) -> Result<([u64; 2], bool),
         // Otherwise `setting` could count an expiration, and nobody would wake the reader.
         kernel.machine.expire();
         let (Kind::Timer(timer, is_wall), _, base) = kernel.machine.parts(id) else { return Err(EINVAL) };
-        let before = (timer.setting(base), *is_wall);
+        let before = (timer.setting(base.time), *is_wall);
         new.into_iter().for_each(|new| *timer = new);
         Ok(before)
     })
@@ -139,39 +145,4 @@ pub fn set_timer(descriptor: c_int, flags: c_int, setting: Pointer, before: Poin
     let next = (time_ns > 0).then(|| clock.deadline(time_ns, flags & libc::TFD_TIMER_ABSTIME != 0));
     let (old, _) = swap_timer(descriptor, Some(Timer { next, interval_ns, count: 0 }))?;
     before.write_optional(old.map(|ns| duration(ns, 1)))
-}
-
-/// Returns the setting of the timer for `SIGALRM`. Then it takes the new one, if there is any.
-fn swap_alarm(new: Option<[u64; 2]>) -> [u64; 2] {
-    with(|kernel| {
-        let (alarm, base) = (&mut kernel.process.alarm, &kernel.machine.base);
-        let before = [alarm.interval_ns, alarm.next.map_or(0, |next| base.until(next))];
-        match new {
-            Some([_, 0]) => *alarm = Timer::default(),
-            Some([interval_ns, time_ns]) => *alarm = Timer { next: Some(base.after(time_ns)), interval_ns, count: 0 },
-            None => {}
-        }
-        before
-    })
-}
-
-/// Returns the seconds that were left, rounded, and at least 1.
-pub fn alarm(seconds: u32) -> usize {
-    let [_, left_ns] = swap_alarm(Some([0, u64::from(seconds) * SECOND_NS]));
-    ((left_ns + SECOND_NS / 2) / SECOND_NS).max((left_ns > 0).into()) as usize
-}
-
-/// Carries out `setitimer`, or `getitimer` without a setting.
-pub fn change_alarm(which: c_int, setting: Option<Pointer>, before: Pointer) -> Result<(), Error> {
-    let read = |setting: Pointer| match setting.is_null() {
-        true => Ok::<_, Error>([0; 2]),
-        false => Ok([setting.duration_ns(1_000)?, setting.at(16).duration_ns(1_000)?]),
-    };
-    let old = match (which, setting.map(read).transpose()?) {
-        (libc::ITIMER_REAL, new) => swap_alarm(new),
-        (libc::ITIMER_VIRTUAL | libc::ITIMER_PROF, None | Some([_, 0])) => [0; 2],
-        (libc::ITIMER_VIRTUAL | libc::ITIMER_PROF, _) => return Err(Limit::ProcessorTimer.into()),
-        _ => return Err(EINVAL),
-    };
-    before.write_optional(old.map(|ns| duration(ns, 1_000)))
 }

@@ -48,7 +48,7 @@ fn read_as(
             check_position(kernel, object, at).and(kernel.machine.object(object).check_readable())?;
             let signals = match kernel.machine.object(object).kind {
                 Kind::Signals(mask) => Some(mask),
-                Kind::Epoll(_) => return Err(EINVAL),
+                Kind::Epoll(_) | Kind::Process(..) => return Err(EINVAL),
                 _ => None,
             };
             Ok((Patience::of(kernel, object, 0, false), kernel.machine.family(object).is_ok(), signals))
@@ -145,7 +145,7 @@ fn write_as(
                 Kind::Output(stream) => Way::Output(stream),
                 Kind::Socket(_) => Way::Socket,
                 Kind::File(_) => Way::File,
-                Kind::Epoll(_) | Kind::Timer(..) | Kind::Signals(_) => return Err(EINVAL),
+                Kind::Epoll(_) | Kind::Timer(..) | Kind::Signals(_) | Kind::Process(..) => return Err(EINVAL),
                 Kind::Event(_) if is_vectored => Way::InParts(Patience::of(kernel, object, 0, true)),
                 _ => Way::Other(Patience::of(kernel, object, 0, true)),
             };
@@ -185,7 +185,7 @@ fn write_all(object: Id, mut from: Buffers, patience: Patience) -> Result<usize,
             })
         });
         if result == Err(EPIPE) {
-            signals::break_pipe();
+            signals::raise(libc::SIGPIPE);
         }
         match result {
             Ok(len) if from.left() > 0 && patience.waits => done += len,

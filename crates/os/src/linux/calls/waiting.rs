@@ -53,17 +53,21 @@ impl Patience {
 
     /// Repeats an attempt until it no longer fails with `EAGAIN`.
     pub fn retry<T>(&self, mut attempt: impl FnMut(&mut Kernel) -> Result<T, Error>) -> Result<T, Error> {
-        let breaks = if self.until.is_some() { Breaks::ForStops } else { Breaks::ForHandlers };
         loop {
             match with(&mut attempt) {
-                Err(EAGAIN) if self.waits => {}
+                Err(EAGAIN) => self.wait()?,
                 result => return result,
             }
-            match wait(Wait { on: Awaited::Object(self.object), until: self.until, breaks }) {
-                Ending::Woken => {}
-                Ending::TimedOut => return Err(EAGAIN),
-                Ending::Interrupted => return Err(if self.until.is_some() { EINTR } else { Error::Restart }),
-            }
+        }
+    }
+
+    /// Waits for a change of the object, or returns the error of the call.
+    pub fn wait(&self) -> Result<(), Error> {
+        let breaks = if self.until.is_some() { Breaks::ForStops } else { Breaks::ForHandlers };
+        match self.waits.then(|| wait(Wait { on: Awaited::Object(self.object), until: self.until, breaks })) {
+            Some(Ending::Woken) => Ok(()),
+            Some(Ending::TimedOut) | None => Err(EAGAIN),
+            Some(Ending::Interrupted) => Err(if self.until.is_some() { EINTR } else { Error::Restart }),
         }
     }
 }

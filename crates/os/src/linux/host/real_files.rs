@@ -10,6 +10,7 @@ use libc::{S_IFDIR, S_IFLNK, S_IFMT, S_IFREG, stat64};
 
 use super::real;
 use crate::linux::kernel::error::{ENOENT, Error};
+use crate::linux::kernel::files::encoding::{path_bytes, path_text};
 use crate::linux::kernel::files::host::{RealFile, RealFiles};
 
 /// The file systems whose files describe the real machine. A link can lead there from anywhere.
@@ -70,7 +71,7 @@ pub fn heritage() -> &'static Heritage {
 /// # Safety
 /// The other arguments must be valid for this call.
 unsafe fn call_at(number: libc::c_long, path: &str, second: usize, third: usize) -> Result<usize, Error> {
-    let path = CString::new(path).or(Err(ENOENT))?;
+    let path = CString::new(path_bytes(path)).or(Err(ENOENT))?;
     // SAFETY: the path lives during the call, and the caller vouches for the rest.
     real::result(unsafe { real::call(number, [path.as_ptr() as usize, second, third, 0, 0, 0]) })
 }
@@ -85,7 +86,7 @@ impl RealFiles for Host {
         unsafe {
             let (mut status, mut system): (stat64, libc::statfs64) = (std::mem::zeroed(), std::mem::zeroed());
             if path == "/dev" || path.starts_with("/dev/") {
-                status.st_mode = S_IFDIR | 0o755;
+                status.st_mode = S_IFDIR | if path == "/dev" { 0o755 } else { 0o1777 };
                 return matches!(path, "/dev" | "/dev/shm").then_some(status);
             }
             call_at(libc::SYS_lstat, path, &raw mut status as usize, 0).ok()?;
@@ -100,7 +101,7 @@ impl RealFiles for Host {
         let mut target = vec![0; libc::PATH_MAX as usize];
         // SAFETY: the buffer has this length.
         let len = unsafe { call_at(libc::SYS_readlink, path, target.as_mut_ptr() as usize, target.len()) }?;
-        Ok(String::from_utf8_lossy(&target[..len]).into_owned())
+        Ok(path_text(&target[..len]))
     }
 
     fn open(&self, path: &str) -> Result<Box<dyn RealFile>, Error> {
@@ -117,7 +118,7 @@ impl RealFiles for Host {
                 rest.get(16..18).map(|len| rest.split_at(u16::from_ne_bytes([len[0], len[1]]).into()))
             {
                 let name = entry[19..].split(|byte| *byte == 0).next().unwrap_or_default();
-                names.extend((name != b"." && name != b"..").then(|| String::from_utf8_lossy(name).into_owned()));
+                names.extend((name != b"." && name != b"..").then(|| path_text(name)));
                 rest = later;
             }
         }

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use super::error::Error;
 use crate::choice::Choice;
-use crate::message::{Boot, Output, Time};
+use crate::message::{Boot, Output, Quota, Time};
 use crate::packet::Packet;
 
 /// The number of an open object, such as a socket. No two objects of a machine have the same.
@@ -12,6 +12,8 @@ pub type Id = u64;
 
 pub const SECOND_NS: u64 = 1_000_000_000;
 pub const MILLISECOND_NS: u64 = 1_000_000;
+/// A program that tries each number of a call would flood the report.
+const ABSENT_MAX: usize = 256;
 
 /// The possible operations on an object, as flags of `poll` and `epoll`.
 pub mod events {
@@ -42,11 +44,65 @@ pub trait Buffer {
     fn skip(&mut self, len: usize);
 }
 
+/// Bytes of the kernel for a write.
+impl Buffer for &[u8] {
+    fn left(&self) -> usize {
+        self.len()
+    }
+
+    fn take(&mut self, len: usize) -> Result<Vec<u8>, Error> {
+        Ok(self.split_off(..len).expect("the kernel asks for the length first").into())
+    }
+
+    fn put(&mut self, _: &[u8]) -> Result<(), Error> {
+        unreachable!("a write puts no bytes")
+    }
+
+    fn skip(&mut self, len: usize) {
+        *self = &self[len..];
+    }
+}
+
+/// Memory of the kernel for a read of up to `len` bytes.
+pub struct Collected {
+    pub bytes: Vec<u8>,
+    pub len: usize,
+}
+
+impl Buffer for Collected {
+    fn left(&self) -> usize {
+        self.len - self.bytes.len()
+    }
+
+    fn take(&mut self, _: usize) -> Result<Vec<u8>, Error> {
+        unreachable!("a read takes no bytes")
+    }
+
+    fn put(&mut self, bytes: &[u8]) -> Result<(), Error> {
+        self.bytes.extend_from_slice(bytes);
+        Ok(())
+    }
+
+    fn skip(&mut self, len: usize) {
+        self.bytes.resize(self.bytes.len() + len, 0);
+    }
+}
+
 /// A time on one of the two clocks. The wall clock can jump while a thread waits.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Deadline {
     Monotonic(u64),
     Wall(u64),
+}
+
+impl Deadline {
+    #[inline]
+    pub fn left_at(self, now: Time) -> u64 {
+        match self {
+            Deadline::Monotonic(at) => at.saturating_sub(now.monotonic_ns),
+            Deadline::Wall(at) => at.saturating_sub(now.wall_ns),
+        }
+    }
 }
 
 /// A sequence of random numbers (SplitMix64).
@@ -117,6 +173,7 @@ pub struct Base {
     pub woken: VecDeque<(Id, u32)>,
     pub last_id: Id,
     absent: BTreeSet<String>,
+    exhausted: BTreeSet<Quota>,
 }
 
 impl Base {
@@ -132,6 +189,7 @@ impl Base {
             woken: VecDeque::new(),
             last_id: 0,
             absent: BTreeSet::new(),
+            exhausted: BTreeSet::new(),
         }
     }
 
@@ -148,10 +206,7 @@ impl Base {
     /// The time until a deadline, unless a clock jumps.
     #[inline]
     pub fn until(&self, deadline: Deadline) -> u64 {
-        match deadline {
-            Deadline::Monotonic(at) => at.saturating_sub(self.time.monotonic_ns),
-            Deadline::Wall(at) => at.saturating_sub(self.time.wall_ns),
-        }
+        deadline.left_at(self.time)
     }
 
     /// The monotonic time at which to look at a deadline again. Nobody tells a node of a jump of its wall clock.
@@ -174,8 +229,16 @@ impl Base {
 
     /// Notes that the program has probed a feature which this kernel lacks. Returns the error.
     pub fn lack(&mut self, feature: &str, error: Error) -> Error {
-        if self.absent.insert(feature.to_owned()) {
+        if self.absent.len() < ABSENT_MAX && self.absent.insert(feature.to_owned()) {
             self.outputs.push(Output::Absent(feature.to_owned()));
+        }
+        error
+    }
+
+    /// Notes that a call fails at a limit. Returns the error.
+    pub fn exhaust(&mut self, quota: Quota, error: Error) -> Error {
+        if self.exhausted.insert(quota) {
+            self.outputs.push(Output::Exhausted(quota));
         }
         error
     }

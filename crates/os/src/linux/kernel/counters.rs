@@ -3,6 +3,7 @@
 use super::base::events::when;
 use super::base::{Base, Buffer, Deadline, Id};
 use super::error::{EAGAIN, EINVAL, Error};
+use crate::message::Time;
 
 /// These objects do not report the events of normal data.
 pub const READABLE: u32 = libc::EPOLLIN as u32;
@@ -48,7 +49,7 @@ fn check_read(into: &dyn Buffer, count: u64) -> Result<(), Error> {
     }
 }
 
-/// A timer of `timerfd` or `setitimer`.
+/// A timer of `timerfd`, `setitimer` or `timer_create`.
 #[derive(Default)]
 pub struct Timer {
     pub next: Option<Deadline>,
@@ -60,11 +61,11 @@ pub struct Timer {
 
 impl Timer {
     /// Counts the expirations so far. Returns whether there are new ones.
-    pub fn advance(&mut self, base: &Base) -> bool {
-        let Some(next) = self.next.filter(|next| base.until(*next) == 0) else { return false };
+    pub fn advance(&mut self, time: Time) -> bool {
+        let Some(next) = self.next.filter(|next| next.left_at(time) == 0) else { return false };
         let (at, now, on_clock): (_, _, fn(u64) -> Deadline) = match next {
-            Deadline::Monotonic(at) => (at, base.time.monotonic_ns, Deadline::Monotonic),
-            Deadline::Wall(at) => (at, base.time.wall_ns, Deadline::Wall),
+            Deadline::Monotonic(at) => (at, time.monotonic_ns, Deadline::Monotonic),
+            Deadline::Wall(at) => (at, time.wall_ns, Deadline::Wall),
         };
         let expirations = (now - at).checked_div(self.interval_ns).unwrap_or(0) + 1;
         self.count += expirations;
@@ -79,13 +80,13 @@ impl Timer {
     }
 
     /// The interval, and the time until the next expiration.
-    pub fn setting(&mut self, base: &Base) -> [u64; 2] {
-        self.advance(base);
-        [self.interval_ns, self.next.map_or(0, |next| base.until(next))]
+    pub fn setting(&mut self, time: Time) -> [u64; 2] {
+        self.advance(time);
+        [self.interval_ns, self.next.map_or(0, |next| next.left_at(time))]
     }
 
     pub fn read(&mut self, into: &mut dyn Buffer, base: &Base) -> Result<usize, Error> {
-        self.advance(base);
+        self.advance(base.time);
         check_read(into, self.count)?;
         into.put(&std::mem::take(&mut self.count).to_ne_bytes()).and(Ok(8))
     }

@@ -14,9 +14,13 @@ pub enum Error {
     Errno(c_int),
     /// The call begins again, unless a handler without `SA_RESTART` has run.
     Restart,
+    /// The call begins again after any handler.
+    Resume,
     /// The call has met this descriptor, which was open before the node started.
     Inherited(c_int),
-    /// The run ends at a limit of the harness.
+    /// A file would grow beyond `RLIMIT_FSIZE`. The thread gets `SIGXFSZ` and `EFBIG`.
+    FileSize,
+    /// The model lacks this use of the call.
     Refused(Limit),
 }
 
@@ -46,7 +50,8 @@ impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
             Error::Errno(number) => io::Error::from_raw_os_error(number).fmt(f),
-            Error::Restart => f.write_str("a signal has interrupted the call"),
+            Error::FileSize => EFBIG.fmt(f),
+            Error::Restart | Error::Resume => f.write_str("a signal has interrupted the call"),
             Error::Inherited(descriptor) => write!(f, "descriptor {descriptor} belongs to the test"),
             Error::Refused(limit) => write!(f, "{} is not simulated", LIMITS[limit as usize].0),
         }
@@ -61,8 +66,8 @@ macro_rules! errors {
 
 errors! {
     E2BIG EACCES EADDRINUSE EADDRNOTAVAIL EAFNOSUPPORT EAGAIN EALREADY EBADF EBUSY ECHILD ECONNABORTED ECONNREFUSED
-    ECONNRESET EDESTADDRREQ EDOM EEXIST EFAULT EFBIG EINPROGRESS EINTR EINVAL EIO EISCONN EISDIR ELOOP EMFILE EMSGSIZE
-    ENAMETOOLONG ENETUNREACH ENOBUFS ENODEV ENOENT ENOEXEC ENOMEM ENOPROTOOPT ENOSPC ENOSYS ENOTCONN ENOTDIR ENOTEMPTY
-    ENOTSOCK ENOTTY ENXIO EOPNOTSUPP EOVERFLOW EPERM EPIPE EPROTO EPROTONOSUPPORT EPROTOTYPE ERANGE ESOCKTNOSUPPORT
-    ESPIPE ESRCH ETIMEDOUT EXDEV
+    ECONNRESET EDEADLK EDESTADDRREQ EDOM EEXIST EFAULT EFBIG EIDRM EINPROGRESS EINTR EINVAL EIO EISCONN EISDIR ELIBBAD
+    ELOOP EMFILE EMSGSIZE ENAMETOOLONG ENETUNREACH ENOBUFS ENODEV ENOENT ENOEXEC ENOMEM ENOPROTOOPT ENOSPC ENOSYS
+    ENOTCONN ENOTDIR ENOTEMPTY ENOTSOCK ENOTTY ENXIO EOPNOTSUPP EOVERFLOW EPERM EPIPE EPROTO EPROTONOSUPPORT EPROTOTYPE
+    ERANGE ESOCKTNOSUPPORT ESPIPE ESRCH ETIMEDOUT ETOOMANYREFS ETXTBSY EXDEV
 }

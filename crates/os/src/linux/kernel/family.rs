@@ -6,19 +6,25 @@ use std::ffi::c_int;
 use std::rc::Rc;
 
 use super::Kernel;
-use super::error::{EAGAIN, Error};
-use super::files::Folder;
+use super::base::events::{CLOSED, READABLE, when};
+use super::credentials::Capability;
+use super::error::{EAGAIN, ESRCH, ETXTBSY, Error};
 use super::identity::PROCESS_ID;
-use super::mm::Space;
-use super::process::signals::{BY_KERNEL, BY_KILL, Signal};
-use super::process::threads::{Awaited, Thread, ThreadId};
-use super::process::{Command, Process, ProcessId, Ties};
+use super::mm::{PAGE_LEN, Space};
+use super::process::signals::{BY_KERNEL, BY_KILL, SIGNAL_MAX, Signal};
+use super::process::threads::{Awaited, Ending, Thread, ThreadId};
+use super::process::timers::TimerId;
+use super::process::{Command, Process, ProcessId};
+use crate::disk::FileId;
+use crate::message::Quota;
 
 /// Beyond so many living processes, `fork` fails as at the limit of a control group.
 pub const PROCESSES_MAX: usize = 128;
 
 /// The same for those that nobody has waited for.
 const ZOMBIES_MAX: usize = 4_096;
+/// The same for the threads of a process.
+const THREADS_MAX: usize = 4_096;
 
 #[derive(Clone, Copy)]
 pub enum Death {
@@ -27,9 +33,10 @@ pub enum Death {
 }
 
 /// A process that has ended, until its parent waits for it.
-#[derive(Clone, Copy)]
 pub struct Zombie {
-    pub ties: Ties,
+    /// Its [shell](Process::shell).
+    pub process: Process,
+    pub name: [u8; 16],
     pub death: Death,
 }
 
@@ -47,7 +54,7 @@ impl Zombie {
             Death::Exited(code) => (libc::CLD_EXITED, code.into()),
             Death::Killed(signal) => (libc::CLD_KILLED, signal),
         };
-        Signal { status, ..Signal::new(libc::SIGCHLD, code, self.ties.id) }
+        Signal { value: status as u64, ..self.process.signal(libc::SIGCHLD, code) }
     }
 }
 
@@ -61,9 +68,21 @@ impl Kernel {
         std::iter::once(&mut self.process).chain(&mut self.others).find(|it| it.ties.id == id && it.is_alive())
     }
 
-    /// The ties of all processes, also of the zombies.
-    pub fn relatives(&self) -> impl Iterator<Item = Ties> {
-        self.processes().map(|process| process.ties).chain(self.zombies.iter().map(|zombie| zombie.ties))
+    /// All processes, also the zombies.
+    pub fn relatives(&self) -> impl Iterator<Item = &Process> {
+        self.processes().chain(self.zombies.iter().map(|zombie| &zombie.process))
+    }
+
+    /// The one of them with this id, or with this thread. 0 is the running one.
+    pub fn relative(&mut self, id: c_int) -> Result<&mut Process, Error> {
+        let living = std::iter::once(&mut self.process).chain(&mut self.others);
+        let mut all = living.chain(self.zombies.iter_mut().map(|zombie| &mut zombie.process));
+        all.find(|it| id == 0 || it.ties.id == id as u32 || it.threads.alive.contains_key(&(id as u32))).ok_or(ESRCH)
+    }
+
+    /// Fails for a file that some process runs.
+    pub fn check_idle(&self, file: FileId) -> Result<(), Error> {
+        if self.processes().any(|process| process.executable() == Some(file)) { Err(ETXTBSY) } else { Ok(()) }
     }
 
     /// Adds a thread that cannot run yet to the running process. It blocks the same signals as the running one.
@@ -75,54 +94,91 @@ impl Kernel {
     }
 
     /// Returns the id of the next process, if there is room for it.
-    pub fn next_process(&self) -> Result<ProcessId, Error> {
-        let has_room = self.processes().count() < PROCESSES_MAX && self.zombies.len() < ZOMBIES_MAX;
-        has_room.then_some(self.last_thread + 1).ok_or(EAGAIN)
+    pub fn next_process(&mut self) -> Result<ProcessId, Error> {
+        self.check_tasks()?;
+        for (count, most) in [(self.processes().count(), PROCESSES_MAX), (self.zombies.len(), ZOMBIES_MAX)] {
+            if count >= most {
+                return Err(self.machine.base.exhaust(Quota::Processes(most as u32), EAGAIN));
+            }
+        }
+        Ok(self.last_thread + 1)
+    }
+
+    /// Fails unless the running process of an executable has room for another thread.
+    pub fn check_threads(&mut self) -> Result<(), Error> {
+        if self.process.threads.alive.len() >= THREADS_MAX {
+            return Err(self.machine.base.exhaust(Quota::Threads(THREADS_MAX as u32), EAGAIN));
+        }
+        self.check_tasks()
+    }
+
+    /// Fails at `RLIMIT_NPROC`, which counts the threads and zombies of the real user.
+    pub fn check_tasks(&self) -> Result<(), Error> {
+        let own = &self.process.credentials;
+        let of_user = self.relatives().filter(|process| process.credentials.user.real == own.user.real);
+        let count: usize = of_user.map(|process| process.threads.alive.len().max(1)).sum();
+        let is_exempt = own.user.real == 0 || own.can(Capability::SysResource);
+        if is_exempt || (count as u64) < self.process.limit(libc::RLIMIT_NPROC) { Ok(()) } else { Err(EAGAIN) }
     }
 
     /// Adds a copy of the running process, with one thread that can run.
-    pub fn fork(&mut self, space: Rc<Space>) {
+    pub fn fork(&mut self, space: Rc<Space>, exit_signal: c_int) {
         self.last_thread += 1;
-        let child = self.process.fork(self.last_thread, space, self.machine.base.now());
+        let mut child = self.process.fork(self.last_thread, space, self.machine.base.now());
+        child.exit_signal = exit_signal;
         child.descriptors().for_each(|(_, descriptor)| self.machine.hold(descriptor.object));
-        if let Folder::Own(folder) = child.folder {
-            self.machine.files.hold(folder);
-        }
+        child.files().for_each(|file| self.machine.files.hold(file));
         self.others.push(child);
     }
 
     /// Prepares the running process for another program. Its only thread then has the id of the process.
-    pub fn exec(&mut self, command: Command) {
-        let thread = self.process.threads.own().child();
+    pub fn exec(&mut self, command: Command, name: &[u8]) {
+        let mut thread = Thread { inherited_name: [0; 16], ..self.process.threads.own().child() };
+        thread.inherited_name[..15].iter_mut().zip(name).for_each(|(into, byte)| *into = *byte);
         self.end_threads();
         let process = &mut self.process;
         process.threads.add(process.ties.id, thread);
         process.threads.make_runnable(process.ties.id);
         process.threads.next(0);
         process.signals.forget_handlers();
-        process.command = Some(command);
+        process.timers.retain(|timer| matches!(timer.id, TimerId::Interval(_)));
+        (process.has_executed, process.exit_signal) = (true, libc::SIGCHLD);
+        process.settings.remove(&libc::PR_SET_DUMPABLE);
+        let (files, file) = (&mut self.machine.files, command.file.expect("an executable has a file"));
+        let (inode, may_gain) = (files.inode(file), !process.settings.contains_key(&libc::PR_SET_NO_NEW_PRIVS));
+        process.change_credentials(|own| own.exec(inode.attributes.mode, inode.owner(), may_gain));
+        files.hold(file);
+        if let Some(before) = process.command.replace(command).and_then(|before| before.file) {
+            files.release(before, &mut self.machine.base);
+        }
         self.close_descriptors(true);
     }
 
     /// Ends the running process, which is not the first one.
     pub fn exit(&mut self, death: Death) {
+        let (ties, name) =
+            (self.process.ties, self.process.threads.alive.values().next().map(Thread::comm).unwrap_or_default());
         self.end_threads();
         self.close_descriptors(false);
-        self.enter(Folder::Pseudo("/proc".into()));
-        let ties = self.process.ties;
+        self.process.files().for_each(|file| self.machine.files.release(file, &mut self.machine.base));
+        self.process.timers.clear();
+        self.semaphores.undo(ties.id, self.machine.base.time);
+        self.wake_for_semaphores();
         let reaper = self.reaper(ties.parent);
         let mut farewells = Vec::new();
         for orphan in self.others.iter_mut().filter(|other| other.ties.parent == ties.id) {
-            orphan.ties.parent = reaper;
+            (orphan.ties.parent, orphan.exit_signal) = (reaper, libc::SIGCHLD);
             let wanted = orphan.settings.get(&libc::PR_SET_PDEATHSIG).filter(|signal| (1..=64).contains(*signal));
-            farewells.extend(wanted.map(|signal| (orphan.ties.id, Signal::new(*signal, BY_KILL, ties.id))));
+            farewells.extend(wanted.map(|signal| (orphan.ties.id, self.process.signal(*signal, BY_KILL))));
         }
         farewells.into_iter().for_each(|(orphan, signal)| self.signal(orphan, signal));
-        let unburied: Vec<Zombie> = self.zombies.extract_if(.., |zombie| zombie.ties.parent == ties.id).collect();
-        for Zombie { ties, death } in unburied {
-            self.report(Zombie { ties: Ties { parent: reaper, ..ties }, death });
+        let unburied: Vec<Zombie> =
+            self.zombies.extract_if(.., |zombie| zombie.process.ties.parent == ties.id).collect();
+        for mut zombie in unburied {
+            (zombie.process.ties.parent, zombie.process.exit_signal) = (reaper, libc::SIGCHLD);
+            self.report(zombie);
         }
-        self.report(Zombie { ties, death });
+        self.report(Zombie { process: self.process.shell(), name, death });
     }
 
     /// Kills a process other than the first one, as Linux does without memory.
@@ -130,7 +186,7 @@ impl Kernel {
         let mut children: Vec<_> = self.processes().map(|it| it.ties.id).filter(|id| *id != PROCESS_ID).collect();
         children.sort_unstable();
         if let Some(index) = random.checked_rem(children.len() as u64) {
-            self.signal(children[index as usize], Signal::new(libc::SIGKILL, BY_KERNEL, 0));
+            self.signal(children[index as usize], Signal::new(libc::SIGKILL, BY_KERNEL));
         }
     }
 
@@ -143,14 +199,40 @@ impl Kernel {
     }
 
     fn report(&mut self, zombie: Zombie) {
-        let Some(parent) = self.find_process(zombie.ties.parent) else { return };
+        let (ties, signal) = (zombie.process.ties, Signal { number: zombie.process.exit_signal, ..zombie.signal() });
+        let Some(parent) = self.find_process(ties.parent) else { return };
         let action = parent.signals.action(libc::SIGCHLD);
         // First, or the signal would interrupt the wait for this very child.
         parent.threads.wake(Awaited::Child);
-        if action.handler != libc::SIG_IGN && !action.has(libc::SA_NOCLDWAIT) {
-            self.zombies.push(zombie);
+        let stays =
+            signal.number != libc::SIGCHLD || (action.handler != libc::SIG_IGN && !action.has(libc::SA_NOCLDWAIT));
+        self.zombies.extend(stays.then_some(zombie));
+        self.machine.announce_end(ties.id, READABLE | when(!stays, CLOSED));
+        if (1..=SIGNAL_MAX).contains(&signal.number) {
+            self.signal(ties.parent, signal);
         }
-        self.signal(zombie.ties.parent, zombie.signal());
+    }
+
+    /// Removes a zombie for which the running process has waited.
+    pub fn bury(&mut self, index: usize) {
+        let child = self.zombies.remove(index).process;
+        self.process.children_ns += child.busy_ns + child.children_ns;
+        self.machine.announce_end(child.ties.id, READABLE | CLOSED);
+    }
+
+    /// Wakes the threads whose operations on semaphores have ended.
+    pub fn wake_for_semaphores(&mut self) {
+        self.semaphores.served().into_iter().for_each(|thread| self.wake(Awaited::Semaphores(thread)));
+    }
+
+    /// Ends up to `count` waits of the running process for a futex, and returns their number.
+    pub fn wake_futex(&mut self, address: usize, bits: u32, count: usize, is_shared: bool) -> usize {
+        // Another process can have the page at another address. If it is another page, the wake-up is spurious, as Linux allows.
+        let is_alike = |at: usize| at % PAGE_LEN == address % PAGE_LEN;
+        for other in self.others.iter_mut().filter(|_| is_shared) {
+            other.threads.end_waits(Ending::Woken, |_, it| matches!(it.on, Awaited::Futex(at, _) if is_alike(at)));
+        }
+        self.process.threads.wake_futex(address, bits, count, &mut self.machine.base)
     }
 
     /// Ends all threads of the running process, in the middle of their calls. A parent that has lent it its memory goes on.
@@ -158,6 +240,7 @@ impl Kernel {
         let threads = std::mem::take(&mut self.process.threads);
         threads.alive.into_values().flat_map(|thread| thread.held).for_each(|object| self.machine.release(object));
         let id = self.process.ties.id;
+        self.semaphores.forget_waiters(id);
         self.others.iter_mut().for_each(|other| other.threads.wake(Awaited::Memory(id)));
     }
 

@@ -2,7 +2,7 @@
 
 /// The id of the first process of a node.
 pub const PROCESS_ID: u32 = 1;
-/// The user of the first process, and the owner of all files. Also the id of their group.
+/// The default user of the first process. Also the id of their group.
 pub const USER_ID: u32 = 1000;
 pub const MEMORY_BYTES: u64 = 16 << 30;
 pub const FREE_BYTES: u64 = 8 << 30;
@@ -11,10 +11,3 @@ pub const RELEASE: &str = "6.12.0";
 pub const VERSION: &str = "#1 SMP";
 /// The monotonic clock at the boot. Programs subtract durations from an `Instant`, which must not become negative.
 pub const UPTIME_NS: u64 = 1_000_000 * 1_000_000_000;
-
-/// The user and the group for which a process acts.
-#[derive(Clone, Copy)]
-pub struct Credentials {
-    pub user: u32,
-    pub group: u32,
-}

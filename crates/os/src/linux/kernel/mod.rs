@@ -9,33 +9,43 @@
 //! | `suspension` | a kernel whose processes are paused |
 //! | `scheduler`, `waits` | the choice of the next thread; deadlocks |
 //! | `family` | the births and deaths of processes |
+//! | `signalling`, `descriptors` | the way of a signal to a process; the descriptors of the running one |
 //! | `process` | descriptors, threads, signals and limits |
 //! | `mm` | address spaces and shared segments |
+//! | `semaphores`, `ipc` | the semaphores of System V; the permissions of its objects |
 //! | `machine` | open objects and epoll, with all that follows |
 //! | `net`, `unix` | TCP and UDP; Unix sockets |
 //! | `socket`, `options` | what all sockets have in common |
 //! | `pipe`, `counters` | pipes; `eventfd` and timers |
+//! | `accounts` | the names of users and groups |
 //! | `files`, `device` | the files of the disk, as an overlay on the real ones; devices |
+//! | `credentials` | the users, groups and capabilities of a process |
 //! | `identity` | the user, the memory and the version of each node |
 //! | `base` | events, the clock and chance |
 //! | `error`, `unsupported` | the errors of calls; the uses that are refused |
 
 #![forbid(unsafe_code)]
 
+pub mod accounts;
 pub mod base;
 pub mod counters;
+pub mod credentials;
+mod descriptors;
 pub mod device;
 pub mod error;
 pub mod family;
 pub mod files;
 pub mod identity;
+pub mod ipc;
 pub mod machine;
 pub mod mm;
 pub mod net;
 pub mod options;
-mod pipe;
+pub mod pipe;
 pub mod process;
 pub mod scheduler;
+pub mod semaphores;
+mod signalling;
 pub mod socket;
 mod suspension;
 pub mod unix;
@@ -43,26 +53,24 @@ pub mod unsupported;
 pub mod vfs;
 mod waits;
 
-use std::ffi::c_int;
 use std::iter::once;
+use std::ops::Range;
 
 use self::base::{Deadline, Id, MILLISECOND_NS, Random};
+use self::credentials::Credentials;
 use self::device::Device;
-use self::error::Error;
 use self::family::Zombie;
-use self::files::Folder;
 use self::files::host::RealFiles;
-use self::files::locks::{Owner, WHOLE};
 use self::identity::PROCESS_ID;
 use self::machine::{Kind, Machine};
-use self::mm::Segments;
-use self::process::signals::{BY_KERNEL, BY_KILL, Signal};
+use self::mm::{Segments, Space};
+use self::process::signals::{BY_KILL, Signal};
 use self::process::threads::{Awaited, Breaks, Ending, ThreadId, Wait};
-use self::process::{Command, Descriptor, Process, ProcessId};
+use self::process::{Command, Process};
 use self::scheduler::Scheduler;
+use self::semaphores::Semaphores;
 use crate::choice::Choice;
-use crate::disk::ROOT;
-use crate::message::{Boot, Input, Output, Patient, Pause, Step, Stream, Time};
+use crate::message::{Boot, Input, Output, Patient, Pause, Quotas, Step, Stream, Time};
 
 /// The operating system of one node.
 pub struct Kernel {
@@ -72,8 +80,11 @@ pub struct Kernel {
     pub others: Vec<Process>,
     pub zombies: Vec<Zombie>,
     pub segments: Segments,
-    /// Describes a linked program, which gets its arguments only after the boot.
-    linked_command: fn() -> Command,
+    pub semaphores: Semaphores,
+    pub quotas: Quotas,
+    /// Whether the first process has got `SIGTERM` from outside.
+    is_terminating: bool,
+    hooks: Hooks,
     /// The newest id of a thread or process.
     last_thread: ThreadId,
     /// A thread, and a copy of the text that it prints.
@@ -100,8 +111,16 @@ pub struct Kernel {
     pub is_suspended: bool,
 }
 
+/// What `/proc` needs from the real process.
+pub struct Hooks {
+    /// Describes a linked program, which gets its arguments only after the boot.
+    pub linked_command: fn() -> Command,
+    /// Reads the memory of any process.
+    pub peek: fn(&Space, Range<usize>) -> Vec<u8>,
+}
+
 /// The time of a call. It varies, so that nodes which seed their generators from a clock differ.
-const CALL_NS: std::ops::Range<u64> = 50..250;
+const CALL_NS: Range<u64> = 50..250;
 
 /// The time for which a node may run before the engine catches up, and lets packets and the disk in.
 const AHEAD_MAX_NS: u64 = MILLISECOND_NS;
@@ -134,7 +153,7 @@ pub enum Spin {
 
 impl Kernel {
     /// Starts a process with one thread and the three standard descriptors.
-    pub fn boot(boot: &mut Boot<'static>, real: &'static dyn RealFiles, linked_command: fn() -> Command) -> Kernel {
+    pub fn boot(boot: &mut Boot<'static>, real: &'static dyn RealFiles, hooks: Hooks) -> Kernel {
         let mut order = Random(boot.seed.rotate_left(32));
         let mut kernel = Kernel {
             machine: Machine::boot(boot, real, &mut order),
@@ -142,7 +161,10 @@ impl Kernel {
             others: Vec::new(),
             zombies: Vec::new(),
             segments: Segments::default(),
-            linked_command,
+            semaphores: Semaphores::default(),
+            quotas: boot.quotas,
+            is_terminating: false,
+            hooks,
             last_thread: 0,
             copied: None,
             input: None,
@@ -158,7 +180,8 @@ impl Kernel {
             is_suspended: false,
         };
         kernel.expect_heal(boot.until_heal_ns);
-        kernel.machine.files.hold(ROOT);
+        kernel.process.limits[libc::RLIMIT_NOFILE as usize] = boot.quotas.open_files.map(u64::from);
+        kernel.process.files().for_each(|file| kernel.machine.files.hold(file));
         if boot.remains.is_none() {
             kernel.machine.files.forget_shared_memory(&mut kernel.machine.base);
         }
@@ -181,77 +204,13 @@ impl Kernel {
         kernel
     }
 
-    /// The object of a descriptor.
-    pub fn object(&mut self, descriptor: c_int) -> Result<Id, Error> {
-        Ok(self.process.descriptor(descriptor)?.object)
-    }
-
-    /// The same, for a call that uses the object. The dispatch must first replace one that the test has opened.
-    pub fn adopted_object(&mut self, descriptor: c_int) -> Result<Id, Error> {
-        Some(self.object(descriptor)?).filter(|it| !self.machine.is_inherited(*it)).ok_or(Error::Inherited(descriptor))
-    }
-
-    /// Opens an object with a descriptor. `flags` are its status flags, and `O_CLOEXEC`.
-    pub fn open(&mut self, kind: Kind, flags: c_int) -> Result<c_int, Error> {
-        let object = self.machine.open(kind, flags & !libc::O_CLOEXEC);
-        self.describe(object, flags, 0)
-    }
-
-    /// Moves a reference to the lowest free descriptor from a number on, or releases it.
-    pub fn describe(&mut self, object: Id, flags: c_int, from: c_int) -> Result<c_int, Error> {
-        let number = self.process.free_descriptor(from).inspect_err(|_| self.machine.release(object))?;
-        self.process.replace(number, Some(Descriptor { object, closes_on_exec: flags & libc::O_CLOEXEC != 0 }));
-        Ok(number)
-    }
-
-    pub fn close(&mut self, descriptor: c_int) -> Result<(), Error> {
-        let object = self.object(descriptor)?;
-        self.process.replace(descriptor, None);
-        self.drop_descriptor(object);
-        Ok(())
-    }
-
-    /// Handles the end of a descriptor. The process loses its `F_SETLK` locks on the file, whichever descriptor has taken them.
-    pub fn drop_descriptor(&mut self, object: Id) {
-        if let Some(file) = self.machine.file(object).filter(|_| !self.machine.object(object).is_path()) {
-            let owner = Owner::Process(self.process.ties.id);
-            self.machine.files.locks.release(file, owner, &WHOLE, &mut self.machine.base);
-        }
-        self.machine.release(object);
-    }
-
-    /// Keeps an object open for the call of the running thread.
-    pub fn hold(&mut self, object: Id) {
-        self.machine.hold(object);
-        self.process.threads.own().held.push(object);
-    }
-
-    /// Undoes [`hold`](Self::hold).
-    pub fn release(&mut self, object: Id) {
-        let held = &mut self.process.threads.own().held;
-        held.swap_remove(held.iter().rposition(|held| *held == object).expect("the call holds it"));
-        self.machine.release(object);
-    }
-
-    /// Changes the working folder.
-    pub fn enter(&mut self, folder: Folder) {
-        if let Folder::Own(folder) = folder {
-            self.machine.files.hold(folder);
-        }
-        if let Folder::Own(before) = std::mem::replace(&mut self.process.folder, folder) {
-            self.machine.files.release(before, &mut self.machine.base);
-        }
-    }
-
-    /// Sends a signal to a process, unless it has ended.
-    pub fn signal(&mut self, receiver: ProcessId, signal: Signal) {
-        if let Some(process) = self.find_process(receiver) {
-            process.signals.send(signal, &mut process.threads);
-            // Nothing else ends the wait of `vfork`.
-            let is_kill = signal.number == libc::SIGKILL;
-            process.threads.end_waits(Ending::Interrupted, |_, wait| is_kill && matches!(wait.on, Awaited::Memory(_)));
-            self.machine.announce_signal();
-        }
+    /// Gives the first process its user, and the files their owners. Returns false if the user does not exist.
+    pub fn log_in(&mut self, name: Option<&str>) -> bool {
+        let default = self.process.credentials.effective();
+        let user = name.map_or(Some(default), |name| accounts::find(name, &self.machine.files));
+        self.process.credentials = Credentials::of(user.unwrap_or(default));
+        self.machine.files.assign_to(user.unwrap_or(default));
+        user.is_some()
     }
 
     /// Carries out what follows from the last changes: packets to this host arrive, and waiters wake up.
@@ -267,14 +226,19 @@ impl Kernel {
     }
 
     fn settle_changes(&mut self) {
+        while let Some(object) = self.machine.unix.dropped.pop() {
+            self.machine.release(object);
+        }
         while let Some(packet) = self.machine.base.looped.pop_front() {
             self.machine.take_packet(packet);
         }
-        self.machine.pending_signals = self.process.signals.pending(self.process.threads.running());
+
         while let Some((object, events)) = self.machine.base.woken.pop_front() {
             self.machine.notify_watchers(object, events);
+            self.signal_owner(object, events);
             once(&mut self.process).chain(&mut self.others).for_each(|process| process.threads.wake_for(object));
         }
+        self.machine.pending_signals = self.process.signals.pending(self.process.threads.running());
     }
 
     /// Lets the time of a call pass. Returns whether the engine must catch up. If `defers`, that and the timers wait for a later call.
@@ -302,9 +266,7 @@ impl Kernel {
     fn expire(&mut self) {
         self.machine.expire();
         for process in once(&mut self.process).chain(&mut self.others) {
-            if process.alarm.advance(&self.machine.base) {
-                process.alarm.count = 0;
-                process.signals.send(Signal::new(libc::SIGALRM, BY_KERNEL, 0), &mut process.threads);
+            if process.expire_timers(self.machine.base.time) {
                 self.machine.announce_signal();
             }
             process.threads.wake_by_time(&self.machine.base);
@@ -417,7 +379,7 @@ impl Kernel {
             Some(end) => machine.base.outputs.push(end),
             None => machine.tcp.acknowledge(&mut machine.base),
         }
-        let alarm = self.processes().filter_map(|it| Some(self.machine.base.look_at(it.alarm.next?))).min();
+        let alarm = self.processes().flat_map(Process::alarms).map(|next| self.machine.base.look_at(next)).min();
         let deadlines = [self.machine.deadline(), self.deadline(), alarm, is_busy.then(|| self.machine.base.now())];
         let deadline_ns =
             if self.is_suspended { self.machine.deadline() } else { deadlines.into_iter().flatten().min() };
@@ -479,7 +441,7 @@ impl Kernel {
     }
 
     fn take_input(&mut self, input: Input) {
-        let from_outside = |number| Signal::new(number, BY_KILL, 0);
+        let from_outside = |number| Signal::new(number, BY_KILL);
         let ends_at_once = |first: &mut Process| first.signals.ends_process(libc::SIGTERM, &first.threads);
         match input {
             Input::Packet(packet) => self.machine.take_packet(packet),
@@ -489,14 +451,17 @@ impl Kernel {
             }
             Input::Text(text) => {
                 if let Some((pipe, base)) = self.input.and_then(|writer| self.machine.pipe(writer)) {
-                    pipe.offer(text.as_bytes(), base);
+                    pipe.offer(text.as_bytes().chunks(pipe::PAGE_LEN), base);
                 }
             }
             Input::Terminate if self.find_process(PROCESS_ID).is_some_and(ends_at_once) => {
                 self.output(Output::Killed { signal: libc::SIGTERM });
                 self.end_process();
             }
-            Input::Terminate => self.signal(PROCESS_ID, from_outside(libc::SIGTERM)),
+            Input::Terminate => {
+                self.is_terminating = true;
+                self.signal(PROCESS_ID, from_outside(libc::SIGTERM));
+            }
             Input::Continue => {
                 for process in once(&mut self.process).chain(&mut self.others) {
                     process.threads.end_waits(Ending::Interrupted, |_, wait| wait.breaks == Breaks::ForStops);

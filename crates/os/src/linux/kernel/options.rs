@@ -54,6 +54,7 @@ numbers! {
     TIMESTAMP_NS = SOL_SOCKET, SO_TIMESTAMPNS, 0, Flag;
     /// No urgent byte ever arrives, because `MSG_OOB` is refused.
     URGENT_INLINE = SOL_SOCKET, SO_OOBINLINE, 0, Flag;
+    PASS_CREDENTIALS = SOL_SOCKET, SO_PASSCRED, 0, Flag;
     MARK = SOL_SOCKET, SO_MARK, 0, Privileged;
     SEND_BUFFER_FORCED = SOL_SOCKET, SO_SNDBUFFORCE, 0, Privileged;
     RECEIVE_BUFFER_FORCED = SOL_SOCKET, SO_RCVBUFFORCE, 0, Privileged;

@@ -1,28 +1,76 @@
 //! A pipe. Linux keeps its bytes in pages, and these decide when it is full.
 
 use std::collections::VecDeque;
+use std::ffi::c_int;
 
 use super::base::events::{ANY, BROKEN, CLOSED, READABLE, WRITABLE, when};
 use super::base::{Base, Buffer, Id};
 use super::error::{EAGAIN, EBUSY, EINVAL, EPERM, EPIPE, Error};
+use crate::disk::FileId;
 
-const PAGE_LEN: usize = 4_096;
+pub const PAGE_LEN: usize = 4_096;
 
 /// `pipe-max-size`.
 const LEN_MAX: usize = 1 << 20;
 
 pub struct Pipe {
-    /// The objects of its ends, unless they are closed.
-    reader: Option<Id>,
-    writer: Option<Id>,
-    /// Each page with the number of its bytes that were read.
-    pages: VecDeque<(Vec<u8>, usize)>,
+    readers: Side,
+    writers: Side,
+    pages: VecDeque<Page>,
     pages_max: usize,
+    /// The file of a named pipe.
+    pub file: Option<FileId>,
+}
+
+/// The open ends for one direction. An end with `O_RDWR` is on both sides.
+#[derive(Default)]
+struct Side {
+    ends: Vec<Id>,
+    /// Those that have never had a partner on the other side.
+    lonely: Vec<Id>,
+}
+
+struct Page {
+    bytes: Vec<u8>,
+    read: usize,
+    /// Whether a write may add to it. One that `splice` has brought belongs to somebody else.
+    is_open: bool,
+}
+
+impl Side {
+    fn wake(&self, events: u32, base: &mut Base) {
+        self.ends.iter().for_each(|end| base.wake(*end, events));
+    }
+
+    fn join(&mut self, end: Id, other: &mut Side, is_named: bool, base: &mut Base) {
+        self.ends.push(end);
+        self.lonely.extend((is_named && other.ends.is_empty()).then_some(end));
+        other.lonely.drain(..).for_each(|partner| base.wake(partner, 0));
+    }
 }
 
 impl Pipe {
-    pub fn new(reader: Id, writer: Id) -> Pipe {
-        Pipe { reader: Some(reader), writer: Some(writer), pages: VecDeque::new(), pages_max: 16 }
+    pub fn new(file: Option<FileId>) -> Pipe {
+        Pipe { readers: Side::default(), writers: Side::default(), pages: VecDeque::new(), pages_max: 16, file }
+    }
+
+    /// Adds an end with the access mode of these flags.
+    pub fn open(&mut self, end: Id, flags: c_int, base: &mut Base) {
+        if flags & libc::O_ACCMODE != libc::O_WRONLY {
+            self.readers.join(end, &mut self.writers, self.file.is_some(), base);
+        }
+        if flags & libc::O_ACCMODE != libc::O_RDONLY {
+            self.writers.join(end, &mut self.readers, self.file.is_some(), base);
+        }
+    }
+
+    /// Whether an end of a named pipe still waits for its first partner.
+    pub fn is_lonely(&self, end: Id) -> bool {
+        self.readers.lonely.contains(&end) || self.writers.lonely.contains(&end)
+    }
+
+    pub fn has_readers(&self) -> bool {
+        !self.readers.ends.is_empty()
     }
 
     fn is_full(&self) -> bool {
@@ -30,23 +78,29 @@ impl Pipe {
     }
 
     pub fn waiting(&self) -> usize {
-        self.pages.iter().map(|(page, read)| page.len() - read).sum()
+        self.pages.iter().map(|page| page.bytes.len() - page.read).sum()
     }
 
     pub fn readiness(&self, end: Id) -> u32 {
-        if self.reader == Some(end) {
-            when(!self.pages.is_empty(), READABLE) | when(self.writer.is_none(), CLOSED)
-        } else {
-            when(!self.is_full(), WRITABLE) | when(self.reader.is_none(), BROKEN)
-        }
+        let of_reader =
+            when(!self.pages.is_empty(), READABLE) | when(self.writers.ends.is_empty() && !self.is_lonely(end), CLOSED);
+        let of_writer = when(!self.is_full(), WRITABLE) | when(!self.has_readers(), BROKEN);
+        when(self.readers.ends.contains(&end), of_reader) | when(self.writers.ends.contains(&end), of_writer)
     }
 
-    /// Closes an end. Returns whether the other one is closed too.
+    /// Closes an end. Returns whether it was the last one.
     pub fn close(&mut self, end: Id, base: &mut Base) -> bool {
-        let (own, other) =
-            if self.reader == Some(end) { (&mut self.reader, self.writer) } else { (&mut self.writer, self.reader) };
-        *own = None;
-        other.inspect(|other| base.wake(*other, ANY)).is_none()
+        for Side { ends, lonely } in [&mut self.readers, &mut self.writers] {
+            ends.retain(|known| *known != end);
+            lonely.retain(|known| *known != end);
+        }
+        match (self.readers.ends.is_empty(), self.writers.ends.is_empty()) {
+            (true, true) => return true,
+            (true, false) => self.writers.wake(ANY, base),
+            (false, true) => self.readers.wake(ANY, base),
+            (false, false) => {}
+        }
+        false
     }
 
     pub fn capacity(&self) -> usize {
@@ -64,33 +118,55 @@ impl Pipe {
             return Err(EBUSY);
         }
         self.pages_max = pages;
-        self.writer.into_iter().for_each(|writer| base.wake(writer, ANY));
+        self.writers.wake(ANY, base);
         Ok(self.capacity())
     }
 
-    pub fn read(&mut self, into: &mut dyn Buffer, base: &mut Base) -> Result<usize, Error> {
-        let (room, was_full) = (into.left(), self.is_full());
-        if room > 0 && self.pages.is_empty() && self.writer.is_some() {
+    /// The bytes of each page. Fails if there are none, and a writer could add some.
+    pub fn peek(&self) -> Result<impl Iterator<Item = &[u8]>, Error> {
+        if self.pages.is_empty() && !self.writers.ends.is_empty() {
             return Err(EAGAIN);
         }
-        while let Some((page, read)) = self.pages.front_mut().filter(|_| into.left() > 0) {
-            let len = (page.len() - *read).min(into.left());
-            into.put(&page[*read..][..len])?;
-            *read += len;
-            self.pages.pop_front_if(|(page, read)| *read == page.len());
-        }
-        if was_full && !self.is_full() {
-            self.writer.into_iter().for_each(|writer| base.wake(writer, WRITABLE));
+        Ok(self.pages.iter().map(|page| &page.bytes[page.read..]))
+    }
+
+    pub fn read(&mut self, into: &mut dyn Buffer, base: &mut Base) -> Result<usize, Error> {
+        let room = into.left();
+        if room > 0 {
+            self.peek()?.try_for_each(|page| into.put(&page[..page.len().min(into.left())]))?;
+            self.consume(room - into.left(), base);
         }
         Ok(room - into.left())
     }
 
-    /// Writes bytes from outside of the node, as far as they fit.
-    pub fn offer(&mut self, bytes: &[u8], base: &mut Base) {
-        let Some(reader) = self.reader else { return };
-        let room = self.pages_max.saturating_sub(self.pages.len());
-        self.pages.extend(bytes.chunks(PAGE_LEN).take(room).map(|page| (page.to_vec(), 0)));
-        base.wake(reader, READABLE);
+    /// Removes the first bytes.
+    pub fn consume(&mut self, mut len: usize, base: &mut Base) {
+        let was_full = self.is_full();
+        while let Some(page) = self.pages.front_mut().filter(|_| len > 0) {
+            let taken = len.min(page.bytes.len() - page.read);
+            (page.read, len) = (page.read + taken, len - taken);
+            self.pages.pop_front_if(|page| page.read == page.bytes.len());
+        }
+        if was_full && !self.is_full() {
+            self.writers.wake(WRITABLE, base);
+        }
+    }
+
+    /// The number of free pages. Fails if there is none, or no reader.
+    pub fn room(&self) -> Result<usize, Error> {
+        match self.pages_max - self.pages.len() {
+            _ if !self.has_readers() => Err(EPIPE),
+            0 => Err(EAGAIN),
+            pages => Ok(pages),
+        }
+    }
+
+    /// Adds pages that no write has made, as far as they fit. Returns the number of their bytes.
+    pub fn offer<'a>(&mut self, pages: impl Iterator<Item = &'a [u8]>, base: &mut Base) -> usize {
+        let (before, pages) = (self.waiting(), pages.filter(|page| !page.is_empty()).take(self.room().unwrap_or(0)));
+        self.pages.extend(pages.map(|bytes| Page { bytes: bytes.into(), read: 0, is_open: false }));
+        self.readers.wake(READABLE, base);
+        self.waiting() - before
     }
 
     pub fn write(&mut self, from: &mut dyn Buffer, base: &mut Base) -> Result<usize, Error> {
@@ -98,16 +174,20 @@ impl Pipe {
         if len == 0 {
             return Ok(0);
         }
-        let reader = self.reader.ok_or(EPIPE)?;
+        if !self.has_readers() {
+            return Err(EPIPE);
+        }
         // Only the part beyond whole pages joins the last one. So a write of up to a page is atomic.
-        if let Some((page, _)) = self.pages.back_mut().filter(|(page, _)| page.len() + len % PAGE_LEN <= PAGE_LEN) {
-            page.extend(from.take(len % PAGE_LEN)?);
+        if let Some(page) =
+            self.pages.back_mut().filter(|page| page.is_open && page.bytes.len() + len % PAGE_LEN <= PAGE_LEN)
+        {
+            page.bytes.extend(from.take(len % PAGE_LEN)?);
         }
         while from.left() > 0 && !self.is_full() {
-            self.pages.push_back((from.take(from.left().min(PAGE_LEN))?, 0));
+            self.pages.push_back(Page { bytes: from.take(from.left().min(PAGE_LEN))?, read: 0, is_open: true });
         }
         // Also after a write without room, as on Linux.
-        base.wake(reader, READABLE);
+        self.readers.wake(READABLE, base);
         if from.left() == len { Err(EAGAIN) } else { Ok(len - from.left()) }
     }
 }

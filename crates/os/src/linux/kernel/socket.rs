@@ -4,8 +4,8 @@ use std::ffi::c_int;
 
 use serde::{Deserialize, Serialize};
 
-use super::base::Buffer;
 use super::base::events::{BROKEN, CLOSED, FINISHED, READABLE, when};
+use super::base::{Buffer, Id};
 use super::error::Error;
 use super::options::Options;
 
@@ -68,12 +68,26 @@ pub struct Control {
     pub bytes: Vec<u8>,
 }
 
+/// A `ucred`: the ids of a process, of its user and of its group.
+pub type Identity = [u32; 3];
+
+/// What travels with the bytes on a Unix socket.
+#[derive(Default)]
+pub struct Enclosures {
+    /// Those of `SCM_RIGHTS`.
+    pub objects: Vec<Id>,
+    pub sender: Identity,
+    /// Whether `SCM_CREDENTIALS` has named the sender. Otherwise a message has one only with `SO_PASSCRED`.
+    pub is_signed: bool,
+}
+
 /// One attempt to send.
 pub struct Outgoing<'a> {
     pub bytes: &'a mut dyn Buffer,
     /// The address as the program has written it.
     pub to: Option<&'a [u8]>,
     pub controls: &'a [Control],
+    pub enclosures: &'a Enclosures,
     /// `MSG_DONTWAIT` is set unless the caller will wait.
     pub flags: c_int,
 }
@@ -85,6 +99,8 @@ pub struct Incoming<'a> {
     pub flags: c_int,
     /// The bytes of a stream that earlier attempts of this call have received.
     pub done: usize,
+    /// The credentials of these bytes. With `SO_PASSCRED`, no call joins those of two senders.
+    pub sender: Option<Identity>,
 }
 
 impl Incoming<'_> {
@@ -114,4 +130,6 @@ pub struct Received {
     /// The address of the sender, as the program reads it.
     pub from: Vec<u8>,
     pub controls: Vec<Control>,
+    /// Those of `SCM_RIGHTS`. The receiver has a reference to each.
+    pub objects: Vec<Id>,
 }

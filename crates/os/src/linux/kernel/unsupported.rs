@@ -1,38 +1,71 @@
-//! The uses of simulated calls that are refused.
+//! The uses of simulated calls that the model lacks.
+//!
+//! They end the run of a linked program, whose author can change it. An executable gets an error, because most servers have a fallback.
 
+use std::ffi::c_int;
+
+use libc::{EINVAL, ENOPROTOOPT, ENOSYS, EOPNOTSUPP, EPERM};
 use serde::{Deserialize, Serialize};
 
-/// Defines the uses of simulated calls that are refused, each with its name and its way out.
+use self::Answer::{Fatal, Named, Numbered};
+
+/// What an executable gets.
+#[derive(Clone, Copy)]
+pub enum Answer {
+    /// This error. The report lists the name.
+    Named(&'static str, c_int),
+    /// This error. The report lists the call with the arguments at these positions.
+    Numbered(&'static [usize], c_int),
+    /// No kernel would fail here, so the run ends.
+    Fatal,
+}
+
 macro_rules! limits {
-    ($($limit:ident: $name:literal, $way_out:literal;)*) => {
+    ($($limit:ident: $name:literal, $way_out:literal, $answer:expr;)*) => {
         /// A use of a simulated call that is refused.
         #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-        pub enum Limit { $($limit),* }
+        pub enum Limit {
+            $($limit),*
+        }
 
-        /// The name and the way out of each one, in their order.
-        pub const LIMITS: &[(&str, &str)] = &[$(($name, $way_out)),*];
+        /// The description, the way out and the answer of each one, in their order.
+        pub const LIMITS: &[(&str, &str, Answer)] = &[$(($name, $way_out, $answer)),*];
     };
 }
 
 limits! {
-    CancelOnSet: "`TFD_TIMER_CANCEL_ON_SET`", "compare the wall clock with the monotonic one instead";
-    DatagramInParts: "`MSG_MORE` for UDP", "send the parts with one `sendmsg`";
-    FixedMap: "a shared map at a fixed address, of a file that is open for writing", "let the kernel choose the address";
-    FutexOperation: "a futex with priority inheritance or `FUTEX_WAKE_OP`", "use a lock that only waits and wakes, such as those of `std`";
-    HugeFile: "more than 1 GiB of data in one file", "configure smaller files";
-    InheritedDescriptor: "a socket, pipe or removed file that the test has opened", "open it within the program";
-    InterfaceRequest: "an `ioctl` for the settings of a network interface", "ask `getifaddrs` instead";
-    NamedPipe: "a named pipe", "use a Unix socket";
-    NetlinkRequest: "a netlink request other than for all interfaces, addresses or routes", "ask `getifaddrs` or `ProgramContext::host` instead";
-    PacketPipe: "`O_DIRECT` for a pipe", "use a pair of `SOCK_SEQPACKET` sockets";
-    PassedDescriptors: "a control message of `SOL_SOCKET`, such as `SCM_RIGHTS`", "share the descriptor between threads directly";
-    PathEncoding: "a path that is not UTF-8", "choose another name in this test";
-    ProcessControl: "a rare operation of `prctl`", "turn off the sandbox or the hardening of the program in this test";
-    ProcessorTimer: "a timer for processor time", "turn off the profiler in this test";
-    ReopenedPipe: "a pipe in `/proc/self/fd`, in another mode", "duplicate its descriptor";
-    LowerResource: "a lower limit for memory, processor time, file size or threads", "leave this limit as it is in this test";
-    SignalDrivenIo: "signal-driven I/O, a lease or `F_NOTIFY`", "wait with `poll` or `epoll` instead";
-    SocketOption: "a rare socket option", "leave this option at its default in this test";
-    StoppingItself: "a signal that stops a process", "use the fault `pause`";
-    UrgentData: "`MSG_OOB`", "send the byte in the stream, or over a second connection";
+    CancelOnSet: "`TFD_TIMER_CANCEL_ON_SET`",
+        "compare the wall clock with the monotonic one instead", Named("TFD_TIMER_CANCEL_ON_SET", EINVAL);
+    DatagramInParts: "`MSG_MORE` for UDP",
+        "send the parts with one `sendmsg`", Named("MSG_MORE", EOPNOTSUPP);
+    FixedMap: "a shared map at a fixed address, of a file that is open for writing",
+        "let the kernel choose the address", Named("MAP_FIXED", EINVAL);
+    FutexOperation: "`FUTEX_WAKE_OP`, or a requeue with priority inheritance",
+        "use a lock that only waits and wakes, such as those of `std`", Numbered(&[1], ENOSYS);
+    HugeFile: "more than 1 GiB of data in one file",
+        "configure smaller files", Fatal;
+    InheritedDescriptor: "a socket, pipe or removed file that the test has opened",
+        "open it within the program", Fatal;
+    InterfaceRequest: "a rare `ioctl` for the network, or one that changes it",
+        "ask `getifaddrs` instead", Numbered(&[1], EOPNOTSUPP);
+    NetlinkRequest: "a netlink request other than for all interfaces, addresses or routes",
+        "ask `getifaddrs` or `ProgramContext::host` instead", Named("rtnetlink", EOPNOTSUPP);
+    PacketPipe: "`O_DIRECT` for a pipe",
+        "use a pair of `SOCK_SEQPACKET` sockets", Named("pipe_O_DIRECT", EINVAL);
+    SocketControl: "a control message of `SOL_SOCKET` for TCP or UDP",
+        "set the option for the whole socket", Named("cmsg_SOL_SOCKET", EINVAL);
+    ProcessControl: "a rare operation of `prctl`",
+        "turn off the sandbox or the hardening of the program in this test", Numbered(&[0], EINVAL);
+    ProcessorSleep: "a sleep for processor time",
+        "turn off the profiler in this test", Numbered(&[0], EOPNOTSUPP);
+    LowerMemory: "a lower limit for the memory of a linked program",
+        "leave this limit as it is in this test", Fatal;
+    Lease: "a lease or `F_NOTIFY`",
+        "use a lock or inotify instead", Numbered(&[1], EINVAL);
+    SocketOption: "a rare socket option",
+        "leave this option at its default in this test", Numbered(&[1, 2], ENOPROTOOPT);
+    StoppingItself: "a signal that stops a process",
+        "use the fault `pause`", Named("SIGSTOP", EPERM);
+    UrgentData: "`MSG_OOB`",
+        "send the byte in the stream, or over a second connection", Named("MSG_OOB", EOPNOTSUPP);
 }

@@ -22,8 +22,11 @@ impl Kernel {
         let can_end = |wait: &Wait| {
             wait.until.is_some() || !matches!(wait.on, Awaited::Futex(..) | Awaited::Thread(_) | Awaited::Time)
         };
-        let Process { threads, alarm, .. } = &self.process;
-        let goes_on = threads.any_waits(can_end) || alarm.next.is_some() || self.runnable() > 0;
+        let threads = &self.process.threads;
+        let goes_on = threads.any_waits(can_end)
+            || self.process.alarms().next().is_some()
+            || !self.machine.notices.is_empty()
+            || self.runnable() > 0;
         if goes_on || self.scheduler.is_none() || !self.others.is_empty() {
             return None;
         }
@@ -74,7 +77,7 @@ impl Kernel {
             Awaited::Object(object) => {
                 let kind = match self.machine.object(object).kind {
                     Kind::Socket(_) => "a socket",
-                    Kind::Pipe(_) => "a pipe",
+                    Kind::Pipe(..) => "a pipe",
                     Kind::Epoll(_) => "epoll",
                     _ => "a file",
                 };
@@ -85,6 +88,7 @@ impl Kernel {
             Awaited::Sync(_) => "waits for a sync of the disk".into(),
             Awaited::Thread(other) => format!("waits for the end of thread {other}"),
             Awaited::Child | Awaited::Memory(_) => "waits for a child".into(),
+            Awaited::Semaphores(_) => "waits for a semaphore".into(),
             Awaited::Signal => "waits for a signal".into(),
             Awaited::Input | Awaited::Turn => "waits for its turn".into(),
             Awaited::Time => "sleeps".into(),

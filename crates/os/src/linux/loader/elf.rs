@@ -2,6 +2,7 @@
 
 use super::space::{END, PAGE_LEN};
 use crate::linux::kernel::error::{ENOEXEC, Error};
+use crate::linux::kernel::files::encoding::path_text;
 
 const HEADER_LEN: usize = 64;
 const SEGMENT_LEN: usize = 56;
@@ -80,7 +81,7 @@ impl Elf {
         }
         if let Some(segment) = elf.segments.iter().find(|segment| segment.kind == libc::PT_INTERP) {
             let path = read(segment.at, segment.file_len.min(libc::PATH_MAX as usize), "the path of a dynamic linker")?;
-            elf.linker = Some(String::from_utf8_lossy(&path).trim_end_matches('\0').into());
+            elf.linker = Some(path_text(&path).trim_end_matches('\0').into());
         }
         Ok(elf)
     }

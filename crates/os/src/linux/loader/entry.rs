@@ -12,19 +12,15 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use libc::{REG_EFL, REG_RAX, REG_RIP, siginfo_t, ucontext_t};
 
 use super::handlers::Handlers;
-use super::space::END;
+use super::space::{self, END};
 use super::{frames, rewriting, vdso};
 use crate::linux::calls::simulate_loaded;
 use crate::linux::entry::traps;
-use crate::linux::host::real;
 use crate::linux::kernel::error::Error;
 use crate::linux::kernel::identity::PROCESS_ID;
 use crate::linux::node::{handle_signals, kill, watched, with};
 use crate::linux::platform::coroutines::{self, Delivery, Guest, VECTORS_LEN};
 use crate::linux::platform::{signal_stack, stubs};
-
-/// The most private writable memory of a guest and its kernel together. Beyond it, `mmap` and `brk` fail.
-const MEMORY_MAX: u64 = 4 << 30;
 
 /// The length of the instruction `syscall`.
 const CALL_LEN: usize = 2;
@@ -50,10 +46,7 @@ thread_local! {
 pub fn begin(guest: Guest) -> Result<(), Error> {
     coroutines::start(PROCESS_ID, guest, leave)?;
     STACK.store(signal_stack::top(), Ordering::Relaxed);
-    // SAFETY: the limit lives during the call.
-    unsafe {
-        real::call(libc::SYS_setrlimit, [libc::RLIMIT_DATA as usize, [MEMORY_MAX; 2].as_ptr() as usize, 0, 0, 0, 0])
-    };
+
     traps::divert(END, on_trap)
 }
 
@@ -180,6 +173,9 @@ extern "C" fn on_call() -> ! {
 extern "C" fn on_fault() -> ! {
     let info = FAULT.get();
     let signal = info[0] as c_int;
+    if signal == libc::SIGSEGV && space::grow_stack(info[2] as usize) {
+        leave();
+    }
     let (mask, action) = with(|kernel| {
         (kernel.process.threads.own().mask, kernel.process.signals.force(signal, &mut kernel.process.threads))
     });

@@ -36,7 +36,9 @@ use std::path::{Path, PathBuf};
 use self::elf::Refusal;
 use self::processes::Program;
 use crate::linux::kernel::error::ENOENT;
+use crate::linux::kernel::files::encoding::path_text;
 use crate::linux::kernel::process::signals::{Action, SIGNAL_MAX};
+use crate::linux::kernel::vfs;
 use crate::linux::node::{give_up, has_disk_error, startup, with};
 use crate::linux::platform::coroutines;
 use crate::message::Exit;
@@ -66,10 +68,8 @@ pub fn exec(program: &Path) -> Exit {
 
 fn load(program: &Path) -> Result<(), Refusal> {
     let (mut arguments, variables) = (startup::arguments(), startup::own_variables());
-    let path = find(program, &variables)?.to_string_lossy().into_owned();
-    arguments[0] = path.clone().into_bytes();
-    // The initial files of a set-up have no modes.
-    let program = Program::find(path, arguments, variables, false)?;
+    arguments[0] = find(program, &variables)?.into_os_string().into_encoded_bytes();
+    let program = Program::find(&vfs::Path(libc::AT_FDCWD, path_text(&arguments[0])), None, arguments, variables)?;
     with(|kernel| {
         assert_eq!(kernel.process.threads.alive.len(), 1, "a program starts no thread before its executable");
         (1..=SIGNAL_MAX).for_each(|signal| kernel.process.signals.set_action(signal, Action::default()));

@@ -12,6 +12,7 @@
 use libc::{MAP_ANONYMOUS, MAP_FIXED_NOREPLACE, MAP_PRIVATE, PROT_EXEC, PROT_READ};
 
 use super::space::{PAGE_LEN, TRAMPOLINES, WRITABLE, pointer};
+use crate::linux::kernel::mm::{Backing, Region};
 use crate::linux::platform::mappings::active;
 use crate::linux::platform::stubs;
 
@@ -43,8 +44,9 @@ fn rewrite(number: usize, behind: usize, kernel: usize) -> Option<()> {
     let (original, end) = (last_move(&site, number)?, behind - SYSCALL.len());
     let start = end - PATCH_LEN;
     let area = TRAMPOLINES.iter().position(|page| page.abs_diff(end) < i32::MAX as usize - PAGE_LEN)?;
-    // Writable code belongs to a compiler in the guest, which may move it.
-    if start / PAGE_LEN != end / PAGE_LEN || pointer(start).write(MOVE).is_ok() {
+    // Writable or shared code belongs to a compiler in the guest, which may move it.
+    let is_shared = active().regions().within(start..end).any(|(_, region)| region.is_shared);
+    if is_shared || start / PAGE_LEN != end / PAGE_LEN || pointer(start).write(MOVE).is_ok() {
         return None;
     }
     // `movabs rcx, behind`, `movabs r11, kernel`, `jmp r11`. A system call destroys both registers too.
@@ -75,6 +77,8 @@ fn reserve(area: usize) -> Option<usize> {
         let flags = (MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE) as usize;
         // SAFETY: the call replaces no memory.
         unsafe { stubs::call(libc::SYS_mmap, [page, PAGE_LEN, 0, flags, usize::MAX, 0]) }.ok()?;
+        let region = Region { access: PROT_READ | PROT_EXEC, is_shared: false, backing: Backing::Anonymous };
+        active().regions().insert(page..page + PAGE_LEN, region);
     }
     (used < PAGE_LEN).then(|| {
         active().usage().trampolines[area] += TRAMPOLINE_LEN;

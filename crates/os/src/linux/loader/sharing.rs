@@ -5,9 +5,10 @@ use std::ffi::{c_int, c_long};
 use libc::{SHM_RDONLY, SHM_RND};
 
 use super::space::{self, END, PAGE_LEN, pointer};
+use crate::linux::kernel::credentials::{READ, WRITE};
 use crate::linux::kernel::error::{EINVAL, Error};
-use crate::linux::kernel::mm::ADDRESSES;
-use crate::linux::node::{Prelude, begin_call, refuse, with};
+use crate::linux::kernel::mm::{ADDRESSES, Backing, Region};
+use crate::linux::node::{Prelude, begin_call, lack, with};
 use crate::linux::platform::mappings::{active, mirror};
 use crate::linux::platform::stubs;
 
@@ -18,7 +19,7 @@ pub fn call(number: c_long, [first, second, third, ..]: [usize; 6]) -> Result<us
         (libc::SYS_shmget, _) => with(|kernel| {
             kernel.segments.get(
                 (id, second, third as c_int),
-                (kernel.process.ties.id, kernel.process.credentials),
+                (kernel.process.ties.id, &kernel.process.credentials),
                 mirror,
             )
         })
@@ -28,18 +29,27 @@ pub fn call(number: c_long, [first, second, third, ..]: [usize; 6]) -> Result<us
             let len = active().attached().get(&first).ok_or(EINVAL)?.mapped_len();
             space::change(libc::SYS_munmap, [first, len, 0, 0, 0, 0])
         }
-        (_, libc::IPC_RMID) => with(|kernel| kernel.segments.remove(id)).and(Ok(0)),
-        (_, libc::IPC_STAT) => pointer(third).write(with(|kernel| kernel.segments.describe(id))?).and(Ok(0)),
-        (_, command) => refuse(&format!("shmctl({id}, {command})"), "use only `IPC_STAT` and `IPC_RMID` in this test"),
+        (_, libc::IPC_RMID) => with(|kernel| kernel.segments.remove(id, &kernel.process.credentials)).and(Ok(0)),
+        (_, libc::IPC_STAT) => {
+            pointer(third).write(with(|kernel| kernel.segments.describe(id, &kernel.process.credentials))?).and(Ok(0))
+        }
+        (_, libc::IPC_SET) => with(|kernel| {
+            let (words, permissions) = (pointer(third).read()?, &kernel.segments.find(id)?.permissions);
+            permissions.set(permissions.get().changed(&kernel.process.credentials, words)?);
+            Ok(0)
+        }),
+        (_, command) => Err(lack(&format!("shmctl_{command}"), EINVAL)),
     }
 }
 
 fn attach(id: c_int, wanted: usize, flags: c_int) -> Result<usize, Error> {
     if flags & !(SHM_RDONLY | SHM_RND) != 0 {
-        refuse(&format!("shmat({id}, {wanted:#x}, {flags:#o})"), "use only `SHM_RDONLY` and `SHM_RND` in this test");
+        return Err(lack(&format!("shmat_{flags}"), EINVAL));
     }
     let (segment, only_reads) = (with(|kernel| kernel.segments.find(id))?, flags & SHM_RDONLY != 0);
-    segment.permit(if only_reads { 0o444 } else { 0o666 })?;
+    with(|kernel| {
+        segment.permissions.get().permit(&kernel.process.credentials, if only_reads { READ } else { READ | WRITE })
+    })?;
     let len = segment.mapped_len();
     let start = match wanted {
         0 => space::reserve(len, PAGE_LEN)?,
@@ -53,6 +63,8 @@ fn attach(id: c_int, wanted: usize, flags: c_int) -> Result<usize, Error> {
     let (sharing, memory) = ((libc::MAP_SHARED | libc::MAP_FIXED_NOREPLACE) as usize, segment.descriptor() as usize);
     // SAFETY: the addresses belong to the guest, and the call replaces no map.
     unsafe { stubs::call(libc::SYS_mmap, [start, len, access, sharing, memory, 0]) }.or(Err(EINVAL))?;
+    let backing = Backing::File { path: "/SYSV (deleted)".into(), inode: id as u64, origin: start };
+    active().regions().insert(start..start + len, Region { access: access as c_int, is_shared: true, backing });
     active().attached().insert(start, segment);
     Ok(start)
 }

@@ -2,139 +2,251 @@
 //!
 //! | addresses | content |
 //! |---|---|
-//! | below [`BREAK`] | an executable with fixed addresses, the maps that a guest places itself, and at last the vDSO |
+//! | below [`VDSO`] | an executable with fixed addresses, and the maps that a guest places itself, such as the shadow of a sanitizer |
 //! | from [`BREAK`] | the heap of `brk` |
 //! | [`TRAMPOLINES`] | one page in each of these two ranges |
-//! | [`MAPS`] | all other memory; no address is used twice |
+//! | [`MAPS`] | all other memory; no address is used twice until all were used |
 //! | [`ADDRESSES`] | the files of the node |
-//! | below [`END`] | the first stack |
+//! | [`SPARE`] | huge reservations |
+//! | below [`STACK_END`] | the first stack |
+//! | up to [`END`], and [`GUEST_ANNEX`] | the heap of a sanitizer |
 
-use std::ffi::c_long;
+use std::ffi::{c_int, c_long};
 use std::ops::Range;
 
-use libc::{MAP_ANONYMOUS, MAP_FIXED, MAP_FIXED_NOREPLACE, MAP_PRIVATE, MREMAP_FIXED, MREMAP_MAYMOVE};
+use libc::{
+    MAP_ANONYMOUS, MAP_FIXED, MAP_FIXED_NOREPLACE, MAP_NORESERVE, MAP_PRIVATE, MREMAP_DONTUNMAP, MREMAP_FIXED,
+    MREMAP_MAYMOVE,
+};
 
 use crate::linux::calls::{Pointer, simulate};
-use crate::linux::kernel::error::{EINVAL, ENOMEM, Error};
-use crate::linux::kernel::mm::ADDRESSES;
+use crate::linux::kernel::Kernel;
+use crate::linux::kernel::error::{EEXIST, EFAULT, EINVAL, ENOMEM, Error};
 pub use crate::linux::kernel::mm::PAGE_LEN;
+use crate::linux::kernel::mm::{ADDRESSES, Backing, Region};
+use crate::linux::node::{lack, with};
 pub use crate::linux::platform::mappings::GUEST_END as END;
-use crate::linux::platform::mappings::{CLOCKS, active};
+use crate::linux::platform::mappings::{CLOCKS, GUEST_ANNEX, active, is_of_guest};
+use crate::linux::platform::stubs;
 
 pub const BREAK: usize = CLOCKS + PAGE_LEN;
-const MAPS: Range<usize> = 0x1000_0000_0000..ADDRESSES.start;
+const MAPS: Range<usize> = 0x1200_0000_0000..ADDRESSES.start;
 /// The two pages of the vDSO.
 pub const VDSO: usize = CLOCKS - PAGE_LEN;
 /// The pages for rewritten calls. A jump reaches them from an executable with fixed addresses, and from the first maps.
 pub const TRAMPOLINES: [usize; 2] = [1 << 20, MAPS.start - PAGE_LEN];
+pub const STACK_END: usize = 0x5000_0000_0000;
+/// The length of the first stack without a limit.
+const STACK_LEN_MAX: usize = 1 << 30;
+/// A few maps of this length would use up [`MAPS`].
+const HUGE_LEN: usize = 1 << 40;
+const SPARE: [Range<usize>; 2] = [ADDRESSES.end..STACK_END - 2 * STACK_LEN_MAX, HUGE_LEN..VDSO];
 /// `MAP_32BIT` uses the second GiB.
 const LOW: Range<usize> = 1 << 30..2 << 30;
-
-pub const WRITABLE: i32 = libc::PROT_READ | libc::PROT_WRITE;
+/// `mmap_min_addr`.
+const HINT_MIN: usize = 64 << 10;
+pub const WRITABLE: c_int = libc::PROT_READ | libc::PROT_WRITE;
+const ACCESS: c_int = WRITABLE | libc::PROT_EXEC;
 
 /// Makes a call for addresses of the guest.
 fn call(number: c_long, arguments: [usize; 6]) -> Result<usize, Error> {
-    // SAFETY: each caller has checked that the call replaces no memory beyond `END`, where all of this program lies.
+    // SAFETY: each caller has checked that the call replaces no memory of this program.
     unsafe { simulate(number, arguments) }
 }
 
-fn check(start: usize, len: usize, error: Error) -> Result<(), Error> {
-    start.checked_add(len).filter(|end| *end <= END).map(drop).ok_or(error)
+/// Returns the pages with these bytes, if they belong to the guest.
+fn pages(start: usize, len: usize, error: Error) -> Result<Range<usize>, Error> {
+    is_of_guest(start, len).then(|| start..(start + len).next_multiple_of(PAGE_LEN)).ok_or(error)
 }
 
-/// Returns addresses that were never used. `alignment` is a power of two.
+/// Returns free addresses. `alignment` is a power of two, and at least a page.
 pub fn reserve(len: usize, alignment: usize) -> Result<usize, Error> {
-    take(&mut active().usage().maps, MAPS, len, alignment)
+    let fresh = (len < HUGE_LEN).then(|| take(&mut active().usage().maps, MAPS, len, alignment)).flatten();
+    fresh
+        .or_else(|| SPARE.into_iter().chain([MAPS]).find_map(|area| active().regions().gap(area, len, alignment)))
+        .ok_or(ENOMEM)
 }
 
-fn take(used: &mut usize, region: Range<usize>, len: usize, alignment: usize) -> Result<usize, Error> {
-    let start = (region.start + *used).next_multiple_of(alignment.max(PAGE_LEN));
-    *used = start.checked_add(len).filter(|end| *end <= region.end).ok_or(ENOMEM)? - region.start;
-    Ok(start)
+/// Returns the next free addresses of an area. At its end, the search begins anew.
+fn take(used: &mut usize, area: Range<usize>, len: usize, alignment: usize) -> Option<usize> {
+    let start =
+        [*used, 0].into_iter().find_map(|used| active().regions().gap(area.start + used..area.end, len, alignment))?;
+    *used = start + len - area.start;
+    Some(start)
+}
+
+/// Fails if a region of this length would exceed `RLIMIT_AS` or `RLIMIT_DATA`, in place of what is at some addresses.
+fn check_limits(len: usize, new: &Region, replaced: Range<usize>) -> Result<(), Error> {
+    let exceeds = |resource: u32, counts: fn(&Region) -> bool| {
+        let limit = with(|kernel| kernel.process.limit(resource)) as usize;
+        let sum = |area| {
+            active().regions().within(area).filter(|(_, it)| counts(it)).map(|(own, _)| own.len()).sum::<usize>()
+        };
+        limit != usize::MAX && counts(new) && {
+            let added = len.saturating_sub(sum(replaced.clone()));
+            added > 0 && added > limit.saturating_sub(sum(0..usize::MAX))
+        }
+    };
+    if exceeds(libc::RLIMIT_AS, |_| true) || exceeds(libc::RLIMIT_DATA, Region::is_data) { Err(ENOMEM) } else { Ok(()) }
 }
 
 /// Removes all but the vDSO.
 pub fn unmap_all() -> Result<(), Error> {
-    [0..VDSO, BREAK..END]
-        .iter()
-        .try_for_each(|all| call(libc::SYS_munmap, [all.start, all.len(), 0, 0, 0, 0]).map(drop))
+    let annex = (!active().regions().is_free(GUEST_ANNEX)).then_some(GUEST_ANNEX);
+    [0..VDSO, BREAK..END].into_iter().chain(annex).try_for_each(unmap)
+}
+
+fn unmap(addresses @ Range { start, end }: Range<usize>) -> Result<(), Error> {
+    if GUEST_ANNEX.contains(&start) {
+        // The real kernel would put the next map of this program into the hole.
+        let flags = (MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED | MAP_NORESERVE) as usize;
+        // SAFETY: the addresses belong to the guest.
+        unsafe { stubs::call(libc::SYS_mmap, [start, end - start, 0, flags, usize::MAX, 0]) }?;
+    } else {
+        call(libc::SYS_munmap, [start, end - start, 0, 0, 0, 0])?;
+    }
+    active().regions().remove(&addresses);
+    active().attached().retain(|at, segment| *at < start || at + segment.mapped_len() > end);
+    Ok(())
 }
 
 /// Maps zeros.
-pub fn clear(addresses: Range<usize>, access: i32) -> Result<(), Error> {
+pub fn clear(addresses: Range<usize>, access: c_int, backing: Backing) -> Result<(), Error> {
     let flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED;
     let arguments = [addresses.start, addresses.len(), access as usize, flags as usize, usize::MAX, 0];
-    if addresses.is_empty() { Ok(()) } else { map(arguments).map(drop) }
+    if addresses.is_empty() { Ok(()) } else { map_as(arguments, backing).map(drop) }
+}
+
+/// The addresses that the first stack may have, by `RLIMIT_STACK`.
+pub fn stack() -> Range<usize> {
+    let len = with(|kernel| kernel.process.limit(libc::RLIMIT_STACK)) as usize;
+    STACK_END - len.min(STACK_LEN_MAX).next_multiple_of(PAGE_LEN)..STACK_END
+}
+
+/// Extends the first stack after a fault, if its limit allows that. Returns whether it has.
+pub fn grow_stack(address: usize) -> bool {
+    let (allowed, next) =
+        (stack(), active().regions().from(address).next().map(|(own, region)| (own.start, region.clone())));
+    let Some((end, Region { access, backing: Backing::Stack, .. })) = next else { return false };
+    // A call that writes to an untouched part of a large frame causes no fault, so the stack doubles.
+    let added = allowed.start.max((2 * (address - address % PAGE_LEN)).saturating_sub(STACK_END))..end;
+    added.contains(&address)
+        && active().regions().is_free(added.clone())
+        && clear(added, access, Backing::Stack).is_ok()
 }
 
 /// Carries out `mmap`.
-pub fn map(mut arguments: [usize; 6]) -> Result<usize, Error> {
-    let [hint, len, _, flags, ..] = arguments;
-    if flags as i32 & (MAP_FIXED | MAP_FIXED_NOREPLACE) != 0 {
-        return check(hint, len, ENOMEM).and_then(|()| call(libc::SYS_mmap, arguments));
-    }
-    // Whether there are huge pages depends on the real machine.
-    if flags as i32 & libc::MAP_HUGETLB != 0 {
+pub fn map(arguments @ [.., flags, descriptor, at]: [usize; 6]) -> Result<usize, Error> {
+    let describe = |kernel: &mut Kernel| {
+        let (files, open) =
+            (&kernel.machine.files, kernel.machine.object(kernel.process.object(descriptor as c_int)?).open_file()?);
+        let (path, inode) = (files.path_of(open.id()?, open).into(), files.inode(open.id()?).attributes.inode);
+        Some(Backing::File { path, inode, origin: at.wrapping_neg() })
+    };
+    map_as(
+        arguments,
+        (flags as c_int & MAP_ANONYMOUS == 0).then(|| with(describe)).flatten().unwrap_or(Backing::Anonymous),
+    )
+}
+
+/// `backing` is that for a map at the address 0.
+fn map_as([hint, len, access, flags, descriptor, at]: [usize; 6], backing: Backing) -> Result<usize, Error> {
+    // Otherwise the memory of the real machine would decide how much a guest can reserve.
+    let (has, mut flags) = (|flag: c_int| flags as c_int & flag != 0, flags as c_int | MAP_NORESERVE);
+    let is_free = |addresses: &Range<usize>| active().regions().is_free(addresses.clone());
+    let start = if has(libc::MAP_HUGETLB) {
+        // Whether there are huge pages depends on the real machine.
         return Err(ENOMEM);
-    }
-    if flags as i32 & libc::MAP_32BIT != 0 {
-        // The real kernel would choose a random address.
-        (arguments[0], arguments[3]) =
-            (take(&mut active().usage().low_maps, LOW, len, PAGE_LEN)?, flags | MAP_FIXED_NOREPLACE as usize);
-        return call(libc::SYS_mmap, arguments).or(Err(ENOMEM));
-    }
-    for is_hinted in [true, false] {
-        arguments[0] = match is_hinted {
-            true if hint == 0 || hint.saturating_add(len) > BREAK => continue,
-            true => hint,
-            false => reserve(len, PAGE_LEN)?,
-        };
-        // The real kernel follows a hint if the addresses are free, and otherwise takes some of this program.
-        match call(libc::SYS_mmap, arguments)? {
-            start @ ..END => return Ok(start),
-            start => _ = call(libc::SYS_munmap, [start, len, 0, 0, 0, 0]),
+    } else if has(MAP_FIXED | MAP_FIXED_NOREPLACE) {
+        let wanted = pages(hint, len, ENOMEM).map_err(|error| lack("MAP_FIXED", error))?;
+        if has(MAP_FIXED_NOREPLACE) && !is_free(&wanted) {
+            return Err(EEXIST);
         }
+        flags = flags & !MAP_FIXED_NOREPLACE | MAP_FIXED;
+        hint
+    } else if has(libc::MAP_32BIT) {
+        // The real kernel would choose a random address.
+        flags |= MAP_FIXED;
+        take(&mut active().usage().low_maps, LOW, len, PAGE_LEN).ok_or(ENOMEM)?
+    } else {
+        let hinted =
+            pages(hint - hint % PAGE_LEN, len, ENOMEM).ok().filter(|it| it.start >= HINT_MIN && it.end <= VDSO);
+        hinted.filter(is_free).map_or_else(|| reserve(len, PAGE_LEN), |addresses| Ok(addresses.start))?
+    };
+    let region = Region { access: access as c_int & ACCESS, is_shared: has(libc::MAP_SHARED), backing };
+    check_limits(len, &region, pages(start, len, ENOMEM)?)?;
+    let start = call(libc::SYS_mmap, [start, len, access, flags as usize, descriptor, at])?;
+    active().regions().insert(pages(start, len, ENOMEM)?, moved(region, start));
+    Ok(start)
+}
+
+fn moved(mut region: Region, distance: usize) -> Region {
+    if let Backing::File { origin, .. } = &mut region.backing {
+        *origin = origin.wrapping_add(distance);
     }
-    Err(ENOMEM)
+    region
 }
 
 /// Carries out `munmap`, `mprotect`, `madvise` or `mremap`.
-pub fn change(number: c_long, mut arguments: [usize; 6]) -> Result<usize, Error> {
-    let [start, len, third, flags, target, _] = arguments;
-    check(start, len, if number == libc::SYS_munmap { EINVAL } else { ENOMEM })?;
-    match number {
+pub fn change(number: c_long, [start, len, third, flags, target, _]: [usize; 6]) -> Result<usize, Error> {
+    if !start.is_multiple_of(PAGE_LEN) {
+        return Err(EINVAL);
+    }
+    let addresses = pages(start, len, if number == libc::SYS_munmap { EINVAL } else { ENOMEM })?;
+    match (number, third as c_int) {
+        (libc::SYS_munmap, _) => unmap(addresses).and(Ok(0)),
+        (libc::SYS_mprotect, access) => protect(addresses, access),
+        (libc::SYS_mremap, _) => remap(addresses, third, flags as c_int, target),
         // Such pages would keep their content until the real machine needs memory.
-        libc::SYS_madvise if third as i32 == libc::MADV_FREE => arguments[2] = libc::MADV_DONTNEED as usize,
-        libc::SYS_mremap if flags as i32 & MREMAP_FIXED != 0 => check(target, third, EINVAL)?,
+        (_, libc::MADV_FREE) => call(number, [start, len, libc::MADV_DONTNEED as usize, 0, 0, 0]),
+        _ => call(number, [start, len, third, 0, 0, 0]),
+    }
+}
+
+fn protect(mut addresses: Range<usize>, mut access: c_int) -> Result<usize, Error> {
+    // The dynamic linker makes the stack executable like this, for a library that asks for it.
+    if let Some((own, Region { backing: Backing::Stack, .. })) = active().regions().from(addresses.start).next()
+        && access & libc::PROT_GROWSDOWN != 0
+    {
+        (addresses.start, access) = (own.start, access & !libc::PROT_GROWSDOWN);
+    }
+    let change = |(own, region): (Range<usize>, &Region)| (own, Region { access: access & ACCESS, ..region.clone() });
+    let parts: Vec<_> = active().regions().within(addresses.clone()).map(change).collect();
+    parts.iter().try_for_each(|(own, region)| check_limits(own.len(), region, own.clone()))?;
+    call(libc::SYS_mprotect, [addresses.start, addresses.len(), access as usize, 0, 0, 0])?;
+    parts.into_iter().for_each(|(own, region)| active().regions().insert(own, region));
+    Ok(0)
+}
+
+fn remap(old: Range<usize>, len: usize, mut flags: c_int, mut target: usize) -> Result<usize, Error> {
+    let region = active().regions().within(old.start..old.start + 1).next().ok_or(EFAULT)?.1.clone();
+    if GUEST_ANNEX.contains(&old.start) {
+        return Err(lack("mremap", ENOMEM));
+    }
+    check_limits(len, &region, old.clone())?;
+    if flags & MREMAP_FIXED != 0 {
+        pages(target, len, EINVAL)?;
+    } else if active().maps().page(old.start).is_none() && (len > old.len() || flags & MREMAP_DONTUNMAP != 0) {
         // The addresses behind a map may belong to a later one.
-        libc::SYS_mremap
-            if !ADDRESSES.contains(&start) && (third > len || flags as i32 & libc::MREMAP_DONTUNMAP != 0) =>
-        {
-            let flags = Some(flags as i32).filter(|flags| flags & MREMAP_MAYMOVE != 0).ok_or(ENOMEM)?;
-            (arguments[3], arguments[4]) = ((flags | MREMAP_FIXED) as usize, reserve(third, PAGE_LEN)?);
-        }
-        _ => {}
+        target = if flags & MREMAP_MAYMOVE == 0 { Err(ENOMEM) } else { reserve(len, PAGE_LEN) }?;
+        flags |= MREMAP_FIXED;
     }
-    let result = call(number, arguments)?;
-    if number == libc::SYS_munmap {
-        let end = (start + len).next_multiple_of(PAGE_LEN);
-        active().attached().retain(|at, segment| *at < start || at + segment.mapped_len() > end);
+    let start = call(libc::SYS_mremap, [old.start, old.len(), len, flags as usize, target, 0])?;
+    if flags & MREMAP_DONTUNMAP == 0 {
+        active().regions().remove(&old);
     }
-    Ok(result)
+    active().regions().insert(pages(start, len, ENOMEM)?, moved(region, start.wrapping_sub(old.start)));
+    Ok(start)
 }
 
 /// Carries out `brk`. A failure leaves the end as it was.
 pub fn move_break(end: usize) -> usize {
     let before = BREAK + active().usage().heap;
-    if !(BREAK..MAPS.start).contains(&end) {
+    if !(BREAK..TRAMPOLINES[1]).contains(&end) {
         return before;
     }
     let [old, new] = [before, end].map(|end| end.next_multiple_of(PAGE_LEN));
-    let moved = if new < old {
-        change(libc::SYS_munmap, [new, old - new, 0, 0, 0, 0]).map(drop)
-    } else {
-        clear(old..new, WRITABLE)
-    };
+    let moved = if new < old { unmap(new..old) } else { clear(old..new, WRITABLE, Backing::Heap) };
     let end = moved.map_or(before, |()| end);
     active().usage().heap = end - BREAK;
     end

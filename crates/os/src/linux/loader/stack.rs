@@ -1,5 +1,7 @@
 //! The first stack of a program: its arguments, its variables and the auxiliary vector.
 
+use crate::linux::kernel::mm::FirstStack;
+
 /// The room for arguments and variables grows in such steps, so that the length of a path does not shift the stack.
 const TEXTS_ROOM: usize = 64 << 10;
 
@@ -7,6 +9,7 @@ pub struct Stack {
     pub pointer: usize,
     /// Those from the pointer on.
     pub bytes: Vec<u8>,
+    pub layout: FirstStack,
 }
 
 impl Stack {
@@ -32,12 +35,18 @@ impl Stack {
         let [random, platform, lists @ .., name] = &addresses[..] else { unreachable!("three texts are always there") };
         let (arguments, variables) = lists.split_at(arguments.len());
         let mut words = [&[arguments.len()], arguments, &[0], variables, &[0]].concat();
+        let facts_at = size_of_val(&words[..]);
         let own = Stack::OWN_FACTS.into_iter().zip([*random, *platform, *name, 0]);
         words.extend(facts.iter().copied().chain(own).flat_map(|(name, value)| [name as usize, value]));
         let pointer = (start - size_of_val(&words[..])) & !15;
+        let layout = FirstStack {
+            pointer,
+            facts: [pointer + facts_at, pointer + size_of_val(&words[..])],
+            texts: [addresses[2], addresses[2 + arguments.len()], *name],
+        };
         let mut bytes: Vec<u8> = words.into_iter().flat_map(usize::to_ne_bytes).collect();
         bytes.resize(start - pointer, 0);
         bytes.extend(texts.iter().flat_map(|text| text.iter().copied().chain([0])));
-        Stack { pointer, bytes }
+        Stack { pointer, bytes, layout }
     }
 }

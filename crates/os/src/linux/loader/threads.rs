@@ -2,22 +2,21 @@
 
 use libc::{CLONE_CHILD_CLEARTID, CLONE_CHILD_SETTID, CLONE_PARENT_SETTID, CLONE_SETTLS, REG_RAX, REG_RSP};
 
-use super::space::{END, pointer};
-use crate::linux::kernel::error::{EAGAIN, EINVAL, EPERM, Error};
+use super::space::pointer;
+use crate::linux::kernel::error::{EINVAL, EPERM, Error};
 use crate::linux::node::{self, next_thread, with};
 use crate::linux::platform::coroutines::{self, Entry, GET_FS, Guest, SET_FS};
+use crate::linux::platform::mappings::is_of_guest;
+use crate::linux::platform::robust;
 
 /// The flags of `clone` that make a thread.
 pub const SHARES_ALL: i32 =
     libc::CLONE_VM | libc::CLONE_FS | libc::CLONE_FILES | libc::CLONE_SIGHAND | libc::CLONE_THREAD;
 
-/// Beyond so many threads, `clone` fails as at `RLIMIT_NPROC`.
-const THREADS_MAX: usize = 4_096;
-
 /// Returns the running thread as it begins in a new thread or process, by the arguments of `clone`.
 pub fn successor([flags, stack, _, child_id, fs, _]: [usize; 6]) -> Result<Guest, Error> {
     let has = |flag: i32| flags as i32 & flag != 0;
-    if has(CLONE_SETTLS) && fs >= END {
+    if has(CLONE_SETTLS) && !is_of_guest(fs, 1) {
         return Err(EPERM);
     }
     let mut guest = coroutines::own(|parent| Guest {
@@ -37,8 +36,8 @@ pub fn successor([flags, stack, _, child_id, fs, _]: [usize; 6]) -> Result<Guest
 pub fn start(arguments @ [flags, _, parent_id, child_id, ..]: [usize; 6], entry: Entry) -> Result<usize, Error> {
     let (has, guest) = (|flag: i32| flags as i32 & flag != 0, successor(arguments)?);
     let thread = with(|kernel| {
-        let has_room = kernel.process.threads.alive.len() < THREADS_MAX;
-        let (thread, threads) = (has_room.then(|| kernel.add_thread()).ok_or(EAGAIN)?, &mut kernel.process.threads);
+        kernel.check_threads()?;
+        let (thread, threads) = (kernel.add_thread(), &mut kernel.process.threads);
         coroutines::add(thread, guest, entry).inspect_err(|_| _ = threads.alive.remove(&thread))?;
         threads.make_runnable(thread);
         Ok::<_, Error>(thread)
@@ -60,6 +59,8 @@ pub fn end(code: i32) -> ! {
     let word = coroutines::own(|guest| guest.cleared_at_end);
     _ = pointer(word).write_optional(0_u32);
     with(|kernel| {
+        let list = kernel.process.threads.own().robust_list;
+        robust::abandon(kernel, kernel.process.threads.running(), list);
         kernel.process.threads.wake_futex(word, u32::MAX, 1, &mut kernel.machine.base);
         kernel.process.threads.end();
         kernel.process.signals.interrupt_receivers(&mut kernel.process.threads);
@@ -76,7 +77,7 @@ pub fn clear_at_end(word: usize) -> usize {
 /// Carries out `arch_prctl`.
 pub fn control(operation: usize, address: usize) -> Result<usize, Error> {
     coroutines::own(|guest| match operation {
-        SET_FS if address >= END => Err(EPERM),
+        SET_FS if !is_of_guest(address, 1) => Err(EPERM),
         SET_FS => {
             guest.fs = address;
             Ok(0)

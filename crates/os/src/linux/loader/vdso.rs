@@ -10,6 +10,7 @@ use super::space::{self, PAGE_LEN, WRITABLE, pointer};
 use crate::linux::kernel::base::SECOND_NS;
 use crate::linux::kernel::error::Error;
 use crate::linux::kernel::identity::UPTIME_NS;
+use crate::linux::kernel::mm::Backing;
 use crate::linux::node::with;
 use crate::linux::platform::mappings::CLOCKS;
 
@@ -67,7 +68,7 @@ unsafe extern "C" {
 pub fn map() -> Result<(), Error> {
     let shared = libc::MAP_SHARED | libc::MAP_ANONYMOUS | libc::MAP_FIXED;
     space::map([CLOCKS, PAGE_LEN, WRITABLE as usize, shared as usize, usize::MAX, 0])?;
-    space::clear(START..CLOCKS, WRITABLE)?;
+    space::clear(START..CLOCKS, WRITABLE, Backing::Vdso)?;
     pointer(START).write_bytes(&library())?;
     space::change(libc::SYS_mprotect, [START, PAGE_LEN, (libc::PROT_READ | libc::PROT_EXEC) as usize, 0, 0, 0])
         .map(drop)

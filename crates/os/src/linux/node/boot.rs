@@ -12,14 +12,14 @@ use super::state::{Role, install, move_to, set_role, with};
 use crate::linux::host::memory::{Place, Turn};
 use crate::linux::host::real::{self, Scope};
 use crate::linux::host::real_files;
-use crate::linux::kernel::Kernel;
 use crate::linux::kernel::error::Error;
 use crate::linux::kernel::files::Folder;
 use crate::linux::kernel::identity::PROCESS_ID;
 use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::process::Command;
 use crate::linux::kernel::process::signals::Action;
-use crate::linux::platform::{mappings, probes, signal_stack, turns};
+use crate::linux::kernel::{Hooks, Kernel};
+use crate::linux::platform::{mappings, probes, signal_stack, spaces, turns};
 use crate::message::{Boot, Exit};
 
 /// Runs a program in this process, which the nursery has just forked. `trap` begins to catch its system calls.
@@ -36,7 +36,8 @@ pub fn run(
     let argument = std::mem::take(&mut boot.argument);
     let heritage = real_files::heritage();
     // SAFETY: no other thread exists.
-    unsafe { install(Kernel::boot(&mut boot, &real_files::Host, linked_command)) };
+    unsafe { install(Kernel::boot(&mut boot, &real_files::Host, Hooks { linked_command, peek: spaces::peek })) };
+    let has_user = with(|kernel| kernel.log_in(boot.user.as_deref()));
     with(|kernel| {
         mappings::set_active(Rc::clone(&kernel.process.space));
         // If an earlier process has removed the folder of the test, this one starts in the root.
@@ -69,6 +70,11 @@ pub fn run(
                 let limit = format!("needs seccomp, which this machine refuses with error {}", error.number());
                 give_up(limit, "use a kernel and a container that allow filters of seccomp");
             }
+            if !has_user {
+                let limit =
+                    format!("cannot start as the user {:?}, which does not exist", boot.user.unwrap_or_default());
+                give_up(limit, "choose `root`, a system account of this machine, or a number");
+            }
             exit(Exit::failed(main(argument)));
         });
         program.expect("a process can have a second thread");
@@ -83,5 +89,5 @@ pub fn run(
 
 fn linked_command() -> Command {
     let executable = real_files::heritage().executable.clone();
-    Command { executable, arguments: startup::arguments(), variables: startup::variables() }
+    Command { executable, file: None, arguments: startup::arguments(), variables: startup::variables() }
 }

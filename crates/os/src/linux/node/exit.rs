@@ -8,7 +8,7 @@ use super::scheduling::next_thread;
 use super::state::{output, with};
 use crate::linux::kernel::family::Death;
 use crate::linux::kernel::identity::PROCESS_ID;
-use crate::linux::platform::{coroutines, spaces};
+use crate::linux::platform::{coroutines, robust, spaces};
 use crate::message::{Exit, Output};
 
 /// Ends the program for the engine.
@@ -34,6 +34,7 @@ pub fn kill(signal: c_int) -> ! {
 fn end_child(death: Death) {
     let is_child = with(|kernel| {
         let id = kernel.process.ties.id;
+        robust::abandon_all(kernel);
         if id != PROCESS_ID {
             coroutines::outlive(kernel.process.threads.alive.keys().copied(), id);
             spaces::leave(kernel);

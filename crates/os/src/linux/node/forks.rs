@@ -19,7 +19,7 @@ const MIRROR: &str = "/memfd:mirror";
 
 /// Forks on request, until the engine sends a message. Returns the place of the process that gets it.
 pub fn serve(mut place: &'static Place, kernel: &Kernel) -> &'static Place {
-    let is_exact = !kernel.segments.were_used() && !kernel.machine.files.may_have_stores_beyond_end;
+    let is_exact = !kernel.segments.were_used() && !kernel.machine.files.needs_mirrors;
     while let Some((other, cpu)) = place.next_fork() {
         // The nursery ends and reaps all processes of nodes.
         if is_exact && real::fork(libc::CLONE_PARENT, other.own_pid()) == 0 {

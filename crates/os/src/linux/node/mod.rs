@@ -32,5 +32,7 @@ pub use self::failure::{end_with_backtrace, give_up, refuse};
 pub use self::handover::watched;
 pub use self::scheduling::{Prelude, begin_call, give_way, next_thread, spin, wait};
 pub use self::signals::{Handler, handle_signals, handle_signals_and_block};
-pub use self::state::{Role, abort, has_disk_error, is_in_kernel, is_inside, printed_by, role, tell, uptime, with};
+pub use self::state::{
+    Role, abort, has_disk_error, is_executable, is_in_kernel, is_inside, lack, printed_by, role, tell, uptime, with,
+};
 pub use self::threads::{Function, Start, begin_thread};

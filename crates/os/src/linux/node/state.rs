@@ -7,6 +7,7 @@ use std::time::Duration;
 use crate::linux::host::memory::Place;
 use crate::linux::host::real;
 use crate::linux::kernel::Kernel;
+use crate::linux::kernel::error::Error;
 use crate::linux::platform::{mappings, platform};
 use crate::message::Output;
 
@@ -134,4 +135,14 @@ pub fn printed_by<T>(function: impl FnOnce() -> T) -> (T, String) {
     let result = function();
     let (_, text) = with(|kernel| kernel.copied.take()).unwrap_or_default();
     (result, String::from_utf8_lossy(&text).into_owned())
+}
+
+/// Whether an executable has replaced the linked program.
+pub fn is_executable() -> bool {
+    with(|kernel| kernel.process.command.is_some())
+}
+
+/// Lists a feature that the model lacks in the report. Returns the error.
+pub fn lack(feature: &str, error: Error) -> Error {
+    with(|kernel| kernel.machine.base.lack(feature, error))
 }

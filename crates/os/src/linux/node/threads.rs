@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 
 use super::scheduling::next_thread;
 use super::state::{Role, set_role, with};
-use crate::linux::platform::{signal_stack, turns};
+use crate::linux::platform::{robust, signal_stack, turns};
 
 /// The function that a new thread runs.
 pub type Function = extern "C" fn(*mut c_void) -> *mut c_void;
@@ -57,9 +57,7 @@ unsafe extern "C" fn end_of_round(round: *mut c_void) {
     set_role(Role::Former);
     signal_stack::close();
     with(|kernel| {
-        for word in turns::abandon_mutexes(kernel.process.threads.running()) {
-            kernel.process.threads.wake_futex(word, u32::MAX, 1, &mut kernel.machine.base);
-        }
+        robust::abandon(kernel, kernel.process.threads.running(), turns::robust_list());
         kernel.process.threads.end();
         kernel.process.signals.interrupt_receivers(&mut kernel.process.threads);
     });

@@ -14,8 +14,8 @@ impl Platform for Linked {
         true
     }
 
-    fn memory_end(&self) -> usize {
-        usize::MAX
+    fn owns(&self, _: usize, _: usize) -> bool {
+        true
     }
 
     fn switch_to(&self, thread: ThreadId) {

@@ -12,8 +12,8 @@ impl Platform for Loaded {
         false
     }
 
-    fn memory_end(&self) -> usize {
-        mappings::GUEST_END
+    fn owns(&self, start: usize, len: usize) -> bool {
+        mappings::is_of_guest(start, len)
     }
 
     fn switch_to(&self, thread: ThreadId) {

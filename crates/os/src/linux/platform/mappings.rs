@@ -19,11 +19,13 @@ use crate::linux::kernel::error::{ENOMEM, Error};
 use crate::linux::kernel::files::host::{Mirror, RealFile};
 use crate::linux::kernel::mm::{Map, PAGE_LEN, Space};
 
-/// An executable has the addresses below this one, and this program the others.
-pub const GUEST_END: usize = 0x5000_0000_0000;
+/// An executable has the addresses below this one, and this program most others.
+pub const GUEST_END: usize = 0x5480_0000_0000;
+/// An executable may place data here too. Older versions of AddressSanitizer and of Go's race detector insist on it.
+pub const GUEST_ANNEX: Range<usize> = 0x6000_0000_0000..0x6800_0000_0000;
 
 /// The page from which all processes of an executable read their clocks. Its content matters only while one of them runs.
-pub const CLOCKS: usize = 0x0f00_0000_0000 - PAGE_LEN;
+pub const CLOCKS: usize = 0x1100_0000_0000 - PAGE_LEN;
 
 /// The space to which all copies and maps go. It is outside of the kernel, because a copy of the kernel to the program can be the first
 /// store to a page.
@@ -36,6 +38,13 @@ unsafe impl Sync for Active {}
 
 /// Each call asks.
 static IS_DIRTY: AtomicBool = AtomicBool::new(false);
+
+/// Whether an executable may use these addresses.
+#[inline]
+pub fn is_of_guest(start: usize, len: usize) -> bool {
+    let end = start.saturating_add(len);
+    end <= GUEST_END || (GUEST_ANNEX.start <= start && end <= GUEST_ANNEX.end)
+}
 
 /// Usually it is the space of the running process.
 pub fn active() -> Rc<Space> {
@@ -128,7 +137,12 @@ pub fn mirror() -> Result<Box<dyn Mirror>, Error> {
 impl Memory {
     fn new() -> Result<Memory, Error> {
         // SAFETY: the name ends with a zero.
-        let descriptor = unsafe { real::call(libc::SYS_memfd_create, [c"mirror".as_ptr() as usize, 0, 0, 0, 0, 0]) };
+        let descriptor = unsafe {
+            real::call(
+                libc::SYS_memfd_create,
+                [c"mirror".as_ptr() as usize, libc::MFD_ALLOW_SEALING as usize, 0, 0, 0, 0],
+            )
+        };
         Ok(Memory(real::result(descriptor).or(Err(ENOMEM))? as c_int))
     }
 
@@ -160,6 +174,12 @@ impl Mirror for Memory {
     fn write_at(&self, at: u64, bytes: &[u8]) {
         // SAFETY: the buffer has this length.
         unsafe { self.call(libc::SYS_pwrite64, [bytes.as_ptr() as usize, bytes.len(), at as usize]) };
+    }
+
+    fn seal(&self, seals: c_int) -> Result<(), Error> {
+        let arguments = [self.0 as usize, libc::F_ADD_SEALS as usize, seals as usize, 0, 0, 0];
+        // SAFETY: the arguments are numbers.
+        real::result(unsafe { real::call(libc::SYS_fcntl, arguments) }).map(drop)
     }
 
     fn resize(&self, len: u64) {

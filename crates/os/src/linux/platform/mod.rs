@@ -6,6 +6,7 @@
 //! | `linked`, `loaded` | a program that is linked into the test; an executable |
 //! | `turns` | the threads of a linked program, on one real thread |
 //! | `coroutines` | the threads of an executable, likewise |
+//! | `robust` | the mutexes that a thread holds at its end |
 //! | `spaces` | the real memory behind the address spaces of its processes |
 //! | `mappings` | the memory that shows files, and the stores to it |
 //! | `stubs` | the real processes that hold the memory of child processes |
@@ -17,6 +18,7 @@ mod linked;
 mod loaded;
 pub mod mappings;
 pub mod probes;
+pub mod robust;
 pub mod signal_stack;
 pub mod spaces;
 pub mod stubs;
@@ -34,8 +36,8 @@ pub trait Platform {
     /// capture their backtraces.
     fn shares_runtime(&self) -> bool;
 
-    /// The end of the addresses that the program may pass to a call.
-    fn memory_end(&self) -> usize;
+    /// Whether the program may pass these addresses to a call.
+    fn owns(&self, start: usize, len: usize) -> bool;
 
     /// Lets another thread run. Returns at the next turn of this one.
     fn switch_to(&self, thread: ThreadId);

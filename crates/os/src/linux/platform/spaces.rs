@@ -1,5 +1,6 @@
 //! The real memory behind address spaces. That of the first process is in this real process, and each other one in a stub.
 
+use std::ops::Range;
 use std::rc::Rc;
 
 use super::mappings::{active, set_active, take_stores};
@@ -18,9 +19,23 @@ impl RealMemory for Stub {
 pub fn activate(space: Rc<Space>, kernel: &mut Kernel) {
     if !Rc::ptr_eq(&space, &active()) {
         take_stores(kernel);
-        space.memory.as_deref().map_or_else(|| stubs::select(None), RealMemory::select);
+        select(&space);
         set_active(space);
     }
+}
+
+fn select(space: &Space) {
+    space.memory.as_deref().map_or_else(|| stubs::select(None), RealMemory::select);
+}
+
+/// Reads from any space. Returns no bytes if some are not readable.
+pub fn peek(space: &Space, addresses: Range<usize>) -> Vec<u8> {
+    let mut bytes = vec![0; addresses.len()];
+    select(space);
+    // SAFETY: the buffer has this length.
+    let is_read = unsafe { stubs::read(bytes.as_mut_ptr() as usize, addresses.start, bytes.len()) };
+    select(&active());
+    if is_read { bytes } else { Vec::new() }
 }
 
 /// Returns a copy of the active space.

@@ -138,21 +138,9 @@ pub fn begin() {
     ROBUST_LIST.set(head);
 }
 
-/// Marks the robust mutexes of the calling thread as abandoned, and returns their words.
-pub fn abandon_mutexes(thread: ThreadId) -> Vec<usize> {
-    let (head, mut words) = (ROBUST_LIST.get(), Vec::new());
-    // SAFETY: libc has registered the list, whose head has the first entry and the distance from an entry to its word.
-    unsafe {
-        let next = |entry: usize| Some(*(entry as *const usize) & !1).filter(|next| *next != head);
-        for entry in std::iter::successors((head != 0).then(|| next(head)).flatten(), |entry| next(*entry)) {
-            let word = entry.wrapping_add(*(head as *const usize).add(1)) as *mut u32;
-            if *word & libc::FUTEX_TID_MASK == thread {
-                *word = *word & libc::FUTEX_WAITERS | libc::FUTEX_OWNER_DIED;
-                words.push(word as usize);
-            }
-        }
-    }
-    words
+/// The address of the running thread's list of robust mutexes, or 0.
+pub fn robust_list() -> usize {
+    ROBUST_LIST.get()
 }
 
 /// Returns the thread with this id of libc, unless it has ended.

@@ -9,13 +9,34 @@ use super::pages::{PAGE_LEN, Pages, pages_of, pages_within, subtract, unite};
 use super::{Content, DATA_MAX, Files, LEN_MAX, Need, OpenFile, disk};
 use crate::choice::Choice;
 use crate::disk::{DiskError, DiskOutput, FileId};
+use crate::linux::kernel::base::events::when;
 use crate::linux::kernel::base::{Base, Buffer};
-use crate::linux::kernel::error::{EBADF, EFBIG, EINVAL, EISDIR, ENOSPC, ENXIO, Error};
+use crate::linux::kernel::credentials::Credentials;
+use crate::linux::kernel::error::{EBADF, EFBIG, EINVAL, EISDIR, ENOSPC, ENXIO, EOPNOTSUPP, Error};
 use crate::linux::kernel::unsupported::Limit;
 
 /// Fails if a transfer would end beyond the largest offset.
 pub fn check_end(at: u64, len: usize) -> Result<(), Error> {
     if at + len as u64 > i64::MAX as u64 { Err(EINVAL) } else { Ok(()) }
+}
+
+/// The process that changes the content of a file.
+#[derive(Clone, Copy)]
+pub struct Writer<'a> {
+    pub credentials: &'a Credentials,
+    /// `RLIMIT_FSIZE`.
+    pub len_max: u64,
+}
+
+/// One write.
+pub struct Write<'a> {
+    pub writer: Writer<'a>,
+    /// Those of the open file.
+    pub flags: c_int,
+    /// None is the position of the open file.
+    pub at: Option<u64>,
+    /// The objection of `O_DIRECT`. Like the other late errors, it comes after the file has got its new time.
+    pub alignment: Result<(), Error>,
 }
 
 impl Files {
@@ -44,6 +65,7 @@ impl Files {
             }
         };
         open.position += if at.is_none() { len as u64 } else { 0 };
+        self.notify_open(open, when(len > 0, libc::IN_ACCESS), base);
         Ok(len)
     }
 
@@ -59,8 +81,8 @@ impl Files {
             inode if inode.is_folder() => Err(EISDIR),
             // These two do not count as an access.
             _ if into.left() == 0 || (at >= LEN_MAX && flags & libc::O_DIRECT == 0) => Ok(0),
-            Inode { real: Some(real), pages, .. } => {
-                let mut bytes = vec![0; pages.len().saturating_sub(at).min(into.left() as u64) as usize];
+            inode if let Some(real) = inode.real_content() => {
+                let mut bytes = vec![0; inode.len().saturating_sub(at).min(into.left() as u64) as usize];
                 let len = real.read_at(at, &mut bytes)?;
                 into.put(&bytes[..len]).and(Ok(len))
             }
@@ -77,41 +99,44 @@ impl Files {
         }
     }
 
-    /// Writes at a position, or at that of the open file. `flags` are those of the open file. Returns the place of the bytes.
-    ///
-    /// `alignment` is the objection of `O_DIRECT`. Like the other late errors, it comes after the file has got its new time.
+    /// Returns the place of the bytes.
     pub fn write(
         &mut self,
         open: &mut OpenFile,
-        flags: c_int,
-        at: Option<u64>,
+        write: Write<'_>,
         from: &mut dyn Buffer,
-        alignment: Result<(), Error>,
         base: &mut Base,
     ) -> Result<Range<u64>, Error> {
+        let Write { writer, flags, at, alignment } = write;
         let (file, asked) = (open.id().ok_or(EBADF)?, at.unwrap_or(open.position));
         check_end(asked, from.left())?;
         let start = if flags & libc::O_APPEND != 0 { self.inode(file).len() } else { asked };
         match from.left() as u64 {
             0 => return Ok(start..start),
+            _ if start >= writer.len_max => return Err(Error::FileSize),
             _ if start >= LEN_MAX => return Err(EFBIG),
             len if self.inode(file).pages.count() * PAGE_LEN + len > DATA_MAX => return Err(Limit::HugeFile.into()),
             _ => self.store(file, base)?,
         }
-        self.note_modification(file, base);
-        alignment?;
-        let end = self.admit(file, start..LEN_MAX.min(start + from.left() as u64), base)?;
+        self.note_write(file, writer.credentials, base);
+        alignment.and(self.inode(file).check_seals(self.inode(file).len().max(start + from.left() as u64), true))?;
+        let end = self.admit(file, start..LEN_MAX.min(writer.len_max).min(start + from.left() as u64), base)?;
         let bytes = from.take((end - start) as usize)?;
         self.inode(file).mirror.iter().for_each(|mirror| mirror.write_at(start, &bytes));
         self.put(file, start, bytes, base);
         if at.is_none() {
             open.position = end;
         }
+        self.notify_open(open, libc::IN_MODIFY, base);
         Ok(start..end)
     }
 
     fn put(&mut self, file: FileId, at: u64, bytes: Vec<u8>, base: &mut Base) {
-        self.inode_mut(file).pages.write(at, &bytes);
+        let inode = self.inode_mut(file);
+        if inode.seals.is_some() {
+            return inode.pages.resize(inode.len().max(at + bytes.len() as u64));
+        }
+        inode.pages.write(at, &bytes);
         disk(base, DiskOutput::Write(file, at, bytes.into()));
     }
 
@@ -128,7 +153,7 @@ impl Files {
 
     /// Returns the end of the bytes that a write gets into the page cache. A disk in trouble takes only some, or none.
     fn admit(&mut self, file: FileId, bytes: Range<u64>, base: &mut Base) -> Result<u64, Error> {
-        let first = match self.trouble {
+        let first = match self.trouble.filter(|_| self.inode(file).is_stored) {
             None => None,
             Some(DiskError::Io) => Some(bytes.start),
             Some(DiskError::NoSpace) => self.first_new(file, &bytes),
@@ -147,7 +172,7 @@ impl Files {
 
     /// Takes the changes that the program has made to a page through a map.
     pub fn take_stores(&mut self, file: FileId, page: u64, base: &mut Base) {
-        self.may_have_stores_beyond_end |= self.inode(file).len() < (page + 1) * PAGE_LEN;
+        self.needs_mirrors |= self.inode(file).len() < (page + 1) * PAGE_LEN;
         let (inode, start) = (self.inode(file), page * PAGE_LEN);
         let mut bytes = vec![0; inode.len().saturating_sub(start).min(PAGE_LEN) as usize];
         let mirror = inode.mirror.as_ref().expect("a map holds its file");
@@ -185,10 +210,14 @@ impl Files {
         }
     }
 
-    pub fn truncate(&mut self, file: FileId, len: u64, base: &mut Base) -> Result<(), Error> {
+    pub fn truncate(&mut self, file: FileId, len: u64, writer: Writer<'_>, base: &mut Base) -> Result<(), Error> {
+        if len > writer.len_max.max(self.inode(file).len()) {
+            return Err(Error::FileSize);
+        }
         if len > LEN_MAX {
             return Err(EFBIG);
         }
+        self.inode(file).check_seals(len, false)?;
         self.store(file, base)?;
         self.attempt(file, Need::Device, base)?;
         let inode = self.inode_mut(file);
@@ -196,7 +225,7 @@ impl Files {
             subtract(&mut inode.attributes.reserved, &(len.div_ceil(PAGE_LEN)..u64::MAX));
         }
         self.resize(file, len, base);
-        self.note_modification(file, base);
+        self.note_write(file, writer.credentials, base);
         Ok(())
     }
 
@@ -204,18 +233,33 @@ impl Files {
         let inode = self.inode_mut(file);
         inode.pages.resize(len);
         inode.mirror.iter().for_each(|mirror| mirror.resize(len));
-        disk(base, DiskOutput::Resize(file, len));
+        if inode.is_stored {
+            disk(base, DiskOutput::Resize(file, len));
+        }
     }
 
     /// Reserves room, or makes a hole, or both. `mode` is that of `fallocate`.
-    pub fn allocate(&mut self, file: FileId, mode: c_int, bytes: Range<u64>, base: &mut Base) -> Result<(), Error> {
+    pub fn allocate(
+        &mut self,
+        file: FileId,
+        mode: c_int,
+        bytes: Range<u64>,
+        writer: Writer<'_>,
+        base: &mut Base,
+    ) -> Result<(), Error> {
         self.store(file, base)?;
         let (has, len) = (|flag| mode & flag != 0, self.inode(file).len());
+        if has(libc::FALLOC_FL_ZERO_RANGE) && self.inode(file).seals.is_some() {
+            return Err(EOPNOTSUPP);
+        }
+        let punches = has(libc::FALLOC_FL_PUNCH_HOLE);
+        self.inode(file).check_seals(if punches { len } else { len.max(bytes.end) }, punches)?;
         // A hole that reaches the end of the file ends with the last page, even if more is reserved.
         let hole = (bytes.start < len)
             .then(|| bytes.start..if bytes.end >= len { len.next_multiple_of(PAGE_LEN) } else { bytes.end });
-        match has(libc::FALLOC_FL_PUNCH_HOLE) {
+        match punches {
             _ if bytes.end > LEN_MAX => return Err(EFBIG),
+            _ if !has(libc::FALLOC_FL_KEEP_SIZE) && bytes.end > writer.len_max.max(len) => return Err(Error::FileSize),
             true => {
                 self.attempt(file, Need::Device, base)?;
                 let reserved = &mut self.inode_mut(file).attributes.reserved;
@@ -234,12 +278,14 @@ impl Files {
             let inode = self.inode_mut(file);
             inode.pages.punch(hole.clone());
             inode.mirror.iter().for_each(|mirror| mirror.punch(hole.clone()));
-            disk(base, DiskOutput::Punch(file, hole));
+            if inode.is_stored {
+                disk(base, DiskOutput::Punch(file, hole));
+            }
         }
         if !has(libc::FALLOC_FL_KEEP_SIZE) && bytes.end > len {
             self.resize(file, bytes.end, base);
         }
-        self.note_modification(file, base);
+        self.note_write(file, writer.credentials, base);
         Ok(())
     }
 

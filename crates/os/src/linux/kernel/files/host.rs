@@ -28,4 +28,7 @@ pub trait Mirror: RealFile {
     fn write_at(&self, at: u64, bytes: &[u8]);
     fn resize(&self, len: u64);
     fn punch(&self, bytes: Range<u64>);
+
+    /// Adds seals against writes. It fails while a map could write.
+    fn seal(&self, seals: c_int) -> Result<(), Error>;
 }

@@ -2,16 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use super::encoding::path_bytes;
 use super::host::{Mirror, RealFile};
 use super::openings::Opening;
 use super::pages::{PAGE_LEN, Pages};
-use crate::disk::{Attributes, DiskError, Entry, FileId};
-use crate::linux::kernel::error::{EACCES, Error};
-
-/// The permissions that a call needs. The process owns all files.
-pub const READ: u32 = libc::S_IRUSR;
-pub const WRITE: u32 = libc::S_IWUSR;
-pub const SEARCH: u32 = libc::S_IXUSR;
+use crate::disk::{Attributes, DiskError, Entry, FileId, Owner};
+use crate::linux::kernel::credentials::Credentials;
+use crate::linux::kernel::error::Error;
 
 pub struct Inode {
     pub attributes: Attributes,
@@ -43,6 +40,8 @@ pub struct Inode {
     pub mirror: Option<Box<dyn Mirror>>,
     /// Whether the page cache has accepted bytes for which the disk has no room.
     pub is_starved: bool,
+    /// Only a `memfd` has them.
+    pub seals: Option<i32>,
     /// The number of its failed syncs, and the error of the last one. Each open file reports it once.
     pub failure: Option<(u32, DiskError)>,
 }
@@ -65,6 +64,7 @@ impl Inode {
             real: None,
             mirror: None,
             is_starved: false,
+            seals: None,
             failure: None,
         }
     }
@@ -81,13 +81,17 @@ impl Inode {
         self.attributes.mode == 0
     }
 
-    pub fn permit(&self, needed: u32) -> Result<(), Error> {
-        if self.attributes.mode & needed == needed { Ok(()) } else { Err(EACCES) }
+    pub fn owner(&self) -> Owner {
+        self.attributes.owner.unwrap_or_default()
+    }
+
+    pub fn permit(&self, who: &Credentials, needed: u32) -> Result<(), Error> {
+        who.permit(self.attributes.mode, self.owner(), needed)
     }
 
     pub fn len(&self) -> u64 {
         match &self.attributes.target {
-            Some(target) => target.len() as u64,
+            Some(target) => path_bytes(target).len() as u64,
             None if self.is_folder() && !self.is_emptied => PAGE_LEN,
             None => self.pages.len(),
         }

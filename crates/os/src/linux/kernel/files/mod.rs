@@ -6,19 +6,26 @@
 //! |---|---|
 //! | here | the table of inodes, their attributes, and the errors of the disk |
 //! | `names` | lookups, listings, and changes of folders |
+//! | `overlay` | the files of the real machine |
 //! | `openings` | the names of open files |
 //! | `data` | reads, writes and lengths |
 //! | `syncs`, `locks` | syncs; the three kinds of lock |
+//! | `watches`, `memory` | inotify; the files of `memfd_create` |
+//! | `encoding` | paths that are not UTF-8 |
 //! | `inode`, `pages`, `host` | one file; its bytes; the real machine |
 
 pub mod data;
+pub mod encoding;
 pub mod host;
 pub mod inode;
 pub mod locks;
+mod memory;
 mod names;
 pub mod openings;
+mod overlay;
 pub mod pages;
 mod syncs;
+pub mod watches;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,12 +33,14 @@ use self::host::RealFiles;
 use self::inode::Inode;
 use self::locks::Locks;
 use self::openings::Opening;
+pub use self::overlay::SYSTEM_IDS;
 use self::pages::Pages;
+use self::watches::Watches;
 use super::base::{Base, Id};
+use super::credentials::{Capability, Credentials};
 use super::error::{EIO, ENOSPC, Error};
-use super::unsupported::Limit;
 use crate::choice::Choice;
-use crate::disk::{Attributes, DiskError, DiskOutput, File, FileId, Mount, ROOT, Timestamp, timestamp};
+use crate::disk::{Attributes, DiskError, DiskOutput, File, FileId, Mount, Owner, ROOT, Timestamp, timestamp};
 use crate::message::Output;
 
 /// The longest file of ext4.
@@ -97,8 +106,8 @@ pub struct Files {
     pub trouble: Option<DiskError>,
     /// Whether that has failed or shortened a call. The crash test excuses errors of an engine only then.
     pub has_failed: bool,
-    /// Whether a mirror may hold bytes behind the end of its file, which the pages lack.
-    pub may_have_stores_beyond_end: bool,
+    /// Whether a mirror may hold bytes that the pages lack: those of a `memfd`, or stores behind the end of a file.
+    pub needs_mirrors: bool,
     is_ext4: bool,
     /// The results of syncs that their threads have not seen yet.
     synced: BTreeMap<u64, Option<DiskError>>,
@@ -106,6 +115,9 @@ pub struct Files {
     /// The file of the last read.
     read: Option<FileId>,
     pub locks: Locks,
+    pub watches: Watches,
+    /// The user with which the node has started.
+    pub first_user: Owner,
 }
 
 /// What a call needs from the disk.
@@ -149,12 +161,14 @@ impl Files {
             touched: BTreeSet::new(),
             trouble,
             has_failed: false,
-            may_have_stores_beyond_end: false,
+            needs_mirrors: false,
             is_ext4,
             synced: BTreeMap::new(),
             tickets: 0,
             read: None,
             locks: Locks::default(),
+            watches: Watches::default(),
+            first_user: Owner::default(),
         }
     }
 
@@ -172,66 +186,26 @@ impl Files {
         self.last_id
     }
 
-    /// Creates a file without a name.
-    fn add_new(&mut self, mode: u32, target: Option<String>, base: &mut Base) -> FileId {
+    /// Creates a file for a folder, still without a name.
+    fn add_new(
+        &mut self,
+        folder: FileId,
+        mut mode: u32,
+        target: Option<String>,
+        who: &Credentials,
+        base: &mut Base,
+    ) -> FileId {
+        let (folder, mut owner) = (self.inode(folder), who.for_files());
+        if folder.attributes.mode & libc::S_ISGID != 0 {
+            owner.group = folder.owner().group;
+            mode |= if mode & libc::S_IFMT == libc::S_IFDIR { libc::S_ISGID } else { 0 };
+        }
         self.last_inode += 1;
-        let attributes = Attributes { target, ..Attributes::new(self.last_inode, mode, base.time.wall_ns) };
+        let attributes =
+            Attributes { target, owner: Some(owner), ..Attributes::new(self.last_inode, mode, base.time.wall_ns) };
         let file = self.add(Inode::new(attributes.clone(), true));
         disk(base, DiskOutput::Create(file, attributes.into()));
         file
-    }
-
-    /// Returns a file of the real machine.
-    fn real_inode(&self, path: String) -> Option<Inode> {
-        let status = self.real.status(&path)?;
-        // The real number differs between machines with the same files.
-        let hash = path.bytes().fold(0u64, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3));
-        let mut attributes = Attributes::new(REAL_INODES | hash >> 2, status.st_mode, 0);
-        if attributes.is_folder() {
-            // A program may create `/data` on each machine. The time of a folder changes with the work of other processes.
-            attributes.mode |= libc::S_IRWXU;
-        } else {
-            let time = (status.st_mtime, status.st_mtime_nsec as u32);
-            (attributes.accessed, attributes.modified, attributes.changed, attributes.born) = (time, time, time, time);
-        }
-        if status.st_mode & libc::S_IFMT == libc::S_IFLNK {
-            attributes.target = Some(self.real.read_link(&path).ok()?);
-        }
-        let len = if attributes.is_regular() { status.st_size as u64 } else { 0 };
-        attributes.real = Some(path);
-        Some(Inode { pages: Pages::new(len, [].into_iter()), ..Inode::new(attributes, false) })
-    }
-
-    /// Copies a real file and its folders to the simulated disk, unless they are there.
-    pub fn store(&mut self, file: FileId, base: &mut Base) -> Result<(), Error> {
-        let Inode { is_stored: false, name, links, attributes, pages, .. } = self.inode(file) else { return Ok(()) };
-        let (name, has_name, mut bytes) = (name.clone(), *links > 0, Vec::new());
-        if let Some(path) = attributes.real.as_ref().filter(|_| attributes.is_regular()) {
-            bytes.resize(Some(pages.len()).filter(|len| *len <= DATA_MAX).ok_or(Limit::HugeFile)? as usize, 0);
-            let len = self.real.open(path)?.read_at(0, &mut bytes)?;
-            bytes.truncate(len);
-        }
-        if has_name {
-            self.store(name.0, base)?;
-        }
-        let inode = self.inode_mut(file);
-        (inode.is_stored, inode.real, inode.pages) = (true, None, Pages::default());
-        inode.pages.write(0, &bytes);
-        if !inode.is_folder() {
-            inode.attributes.real = None;
-        }
-        let attributes = inode.attributes.clone().into();
-        if has_name {
-            disk(base, DiskOutput::Install(file, attributes, name, bytes.into()));
-        } else {
-            disk(base, DiskOutput::Create(file, attributes));
-        }
-        Ok(())
-    }
-
-    /// Notes that a file is open for writing. A real one is copied only when it changes, or gets a map, which would not show a later write.
-    pub fn expect_change(&mut self, file: FileId) {
-        self.inode_mut(file).may_change = true;
     }
 
     /// Returns an open file. The caller has checked the permissions.
@@ -280,6 +254,7 @@ impl Files {
     /// Forgets a file that nobody can reach. A removed folder has held its parent, for `..`.
     fn evict(&mut self, file: FileId, base: &mut Base) {
         let Inode { links: 0, holders: 0, .. } = self.inode(file) else { return };
+        self.notify_inode((file, ""), libc::IN_DELETE_SELF, base);
         let inode = self.inodes.remove(&file).expect("it was there a moment ago");
         self.touched.remove(&file);
         if inode.is_stored {
@@ -307,8 +282,16 @@ impl Files {
     fn note_modification(&mut self, file: FileId, base: &Base) {
         let inode = self.inode_mut(file);
         inode.attributes.modified = timestamp(base.time.wall_ns);
-        inode.drop_privileges();
+
         self.note_change(file, base);
+    }
+
+    /// Notes that a process changes the content of a file.
+    fn note_write(&mut self, file: FileId, who: &Credentials, base: &Base) {
+        if !who.can(Capability::Fsetid) {
+            self.inode_mut(file).drop_privileges();
+        }
+        self.note_modification(file, base);
     }
 
     /// Notes a read by the rule of `relatime`. A real file keeps its time.

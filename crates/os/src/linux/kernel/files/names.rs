@@ -2,11 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use super::inode::{Inode, SEARCH, WRITE};
+use super::encoding::path_bytes;
+use super::inode::Inode;
 use super::{Files, Folder, Need, disk};
 use crate::disk::{Attributes, DiskOutput, Entry, FileId, ROOT};
 use crate::linux::kernel::base::Base;
-use crate::linux::kernel::error::{EEXIST, EINVAL, EISDIR, ENAMETOOLONG, ENOENT, ENOTDIR, ENOTEMPTY, EPERM, Error};
+use crate::linux::kernel::base::events::when;
+use crate::linux::kernel::credentials::{Credentials, SEARCH, WRITE};
+use crate::linux::kernel::error::{
+    EEXIST, EINVAL, EISDIR, ENAMETOOLONG, ENOENT, ENOTDIR, ENOTEMPTY, EPERM, EXDEV, Error,
+};
 
 const NAME_MAX: usize = 255;
 
@@ -38,7 +43,7 @@ impl Files {
     pub fn lookup(&mut self, at @ (folder, name): At<'_>) -> Result<Option<FileId>, Error> {
         match self.inode(folder).entries.get(name).copied() {
             _ if self.inode(folder).links == 0 => Ok(None),
-            _ if name.len() > NAME_MAX => Err(ENAMETOOLONG),
+            _ if path_bytes(name).len() > NAME_MAX => Err(ENAMETOOLONG),
             Some(file) => Ok(Some(file).filter(|file| !self.inode(*file).is_whiteout())),
             None => {
                 let Some(inode) = self.visible_path(at).and_then(|path| self.real_inode(path)) else { return Ok(None) };
@@ -122,15 +127,17 @@ impl Files {
     }
 
     /// Fails unless the names in a folder may change.
-    fn may_change(&self, folder: FileId) -> Result<(), Error> {
+    fn may_change(&self, folder: FileId, who: &Credentials) -> Result<(), Error> {
         let inode = self.inode(folder);
-        if inode.links == 0 { Err(ENOENT) } else { inode.permit(WRITE | SEARCH) }
+        if inode.links == 0 { Err(ENOENT) } else { inode.permit(who, WRITE | SEARCH) }
     }
 
     /// Fails unless a file may lose its name to the removal of a folder, or to that of another file.
-    fn may_remove(&self, folder: FileId, file: FileId, as_folder: bool) -> Result<(), Error> {
-        self.may_change(folder)?;
+    fn may_remove(&self, folder: FileId, file: FileId, as_folder: bool, who: &Credentials) -> Result<(), Error> {
+        self.may_change(folder, who)?;
+        let is_guarded = self.inode(folder).attributes.mode & libc::S_ISVTX != 0;
         match (as_folder, self.inode(file).is_folder()) {
+            _ if is_guarded && ![folder, file].iter().any(|it| who.owns(self.inode(*it).owner())) => Err(EPERM),
             (true, false) => Err(ENOTDIR),
             (false, true) => Err(EISDIR),
             _ => Ok(()),
@@ -152,6 +159,7 @@ impl Files {
     fn give_name(&mut self, at @ (folder, name): At<'_>, file: FileId, base: &mut Base) {
         disk(base, DiskOutput::Link(file, (folder, name.to_owned())));
         self.enter(at, file);
+        self.notify_inode(at, libc::IN_CREATE | self.flag_of(file), base);
     }
 
     /// Hides the real file of a name that `file` is about to leave. If that is a copy, the disk has it, and the real one is hidden for good.
@@ -173,16 +181,15 @@ impl Files {
     pub fn create(
         &mut self,
         at: At<'_>,
-        mut mode: u32,
+        mode: u32,
         target: Option<String>,
+        who: &Credentials,
         base: &mut Base,
     ) -> Result<FileId, Error> {
-        self.may_change(at.0)?;
+        self.may_change(at.0, who)?;
         self.begin_change(at.0, Need::Room, base)?;
-        if mode & libc::S_IFMT == libc::S_IFDIR {
-            mode |= self.inode(at.0).attributes.mode & libc::S_ISGID;
-        }
-        let file = self.add_new(mode, target, base);
+
+        let file = self.add_new(at.0, mode, target, who, base);
         self.give_name(at, file, base);
         Ok(file)
     }
@@ -193,38 +200,47 @@ impl Files {
         folder: FileId,
         mode: u32,
         is_linkable: bool,
+        who: &Credentials,
         base: &mut Base,
     ) -> Result<FileId, Error> {
-        self.inode(folder).permit(WRITE | SEARCH)?;
+        self.inode(folder).permit(who, WRITE | SEARCH)?;
         if self.inode(folder).links == 0 {
             return Err(EPERM);
         }
         self.store(folder, base)?;
         self.attempt(folder, Need::Room, base)?;
-        let file = self.add_new(mode, None, base);
+        let file = self.add_new(folder, mode, None, who, base);
         let inode = self.inode_mut(file);
         (inode.name, inode.is_linkable) = ((folder, format!("#{}", inode.attributes.inode)), is_linkable);
         Ok(file)
     }
 
     /// Gives a file one more name, which must be free.
-    pub fn link(&mut self, at: At<'_>, file: FileId, base: &mut Base) -> Result<(), Error> {
-        self.may_change(at.0)?;
+    pub fn link(&mut self, at: At<'_>, file: FileId, who: &Credentials, base: &mut Base) -> Result<(), Error> {
+        self.may_change(at.0, who)?;
         match self.inode(file) {
             inode if inode.is_folder() => return Err(EPERM),
+            inode if inode.seals.is_some() => return Err(EXDEV),
             inode if inode.links == 0 && !inode.is_linkable => return Err(ENOENT),
             _ => self.store(file, base)?,
         }
         self.begin_change(at.0, Need::Room, base)?;
+        self.notify_inode((file, ""), libc::IN_ATTRIB, base);
         self.give_name(at, file, base);
         self.note_change(file, base);
         Ok(())
     }
 
     /// Removes the name of a file, or that of an empty folder.
-    pub fn remove(&mut self, at @ (folder, name): At<'_>, as_folder: bool, base: &mut Base) -> Result<(), Error> {
+    pub fn remove(
+        &mut self,
+        at @ (folder, name): At<'_>,
+        as_folder: bool,
+        who: &Credentials,
+        base: &mut Base,
+    ) -> Result<(), Error> {
         let file = self.lookup(at)?.ok_or(ENOENT)?;
-        self.may_remove(folder, file, as_folder)?;
+        self.may_remove(folder, file, as_folder, who)?;
         self.check_empty(file)?;
         self.begin_change(folder, Need::Device, base)?;
         self.inode_mut(file).is_emptied = as_folder;
@@ -234,7 +250,9 @@ impl Files {
         if self.inode(file).is_stored {
             disk(base, DiskOutput::Remove((folder, name.to_owned())));
         }
+        self.notify_inode((file, ""), when(!as_folder, libc::IN_ATTRIB), base);
         self.unname(file, base);
+        self.notify_inode(at, libc::IN_DELETE | when(as_folder, libc::IN_ISDIR), base);
         Ok(())
     }
 
@@ -268,7 +286,14 @@ impl Files {
     }
 
     /// Moves a file to another name, or swaps two files. `flags` are those of `renameat2`.
-    pub fn rename(&mut self, from: At<'_>, to: At<'_>, flags: u32, base: &mut Base) -> Result<(), Error> {
+    pub fn rename(
+        &mut self,
+        from: At<'_>,
+        to: At<'_>,
+        flags: u32,
+        who: &Credentials,
+        base: &mut Base,
+    ) -> Result<(), Error> {
         let (file, other) = (self.lookup(from)?.ok_or(ENOENT)?, self.lookup(to)?);
         let swaps = flags & libc::RENAME_EXCHANGE != 0;
         match other {
@@ -277,15 +302,17 @@ impl Files {
             Some(other) if other == file => return Ok(()),
             _ => self.check_nesting(from, to, flags)?,
         }
-        self.may_change(from.0).and(self.may_change(to.0))?;
+        self.may_remove(from.0, file, self.inode(file).is_folder(), who).and(self.may_change(to.0, who))?;
         let (swapped, replaced) = (other.filter(|_| swaps), other.filter(|_| !swaps));
-        replaced.map_or(Ok(()), |replaced| self.may_remove(to.0, replaced, self.inode(file).is_folder()))?;
+        other.map_or(Ok(()), |other| {
+            self.may_remove(to.0, other, self.inode(swapped.unwrap_or(file)).is_folder(), who)
+        })?;
         let moved = || [file].into_iter().chain(swapped);
         // The entry `..` of a folder changes.
         moved()
             .map(|it| self.inode(it))
             .filter(|it| it.is_folder() && from.0 != to.0)
-            .try_for_each(|it| it.permit(WRITE))?;
+            .try_for_each(|it| it.permit(who, WRITE))?;
         replaced.map_or(Ok(()), |replaced| self.check_empty(replaced))?;
         [file].into_iter().chain(other).try_for_each(|file| self.store(file, base))?;
         self.begin_change(to.0, if other.is_some() { Need::Device } else { Need::Room }, base)?;
@@ -298,6 +325,12 @@ impl Files {
         self.move_openings(file, from, Some(to), base);
         other.into_iter().for_each(|other| self.move_openings(other, to, swapped.and(Some(from)), base));
         self.inode_mut(from.0).entries.remove(from.1);
+        for (moved, [from, to]) in moved().zip([[from, to], [to, from]]) {
+            self.notify_inode(from, libc::IN_MOVED_FROM | self.flag_of(moved), base);
+            self.notify_inode(to, libc::IN_MOVED_TO | self.flag_of(moved), base);
+            replaced.into_iter().for_each(|it| self.notify_inode((it, ""), libc::IN_ATTRIB | self.flag_of(it), base));
+            self.notify_inode((moved, ""), libc::IN_MOVE_SELF, base);
+        }
         let before = self.enter(to, file);
         match swapped {
             Some(swapped) => _ = self.enter(from, swapped),

@@ -103,7 +103,7 @@ impl Machine {
     fn forget_interest(&mut self, id: Id, key: Key) {
         let epoll = self.epoll(id).expect("only an instance has interests");
         if epoll.interests.remove(&key).is_some_and(|interest| interest.is_queued) {
-            epoll.ready.retain(|ready| *ready != key);
+            epoll.ready.remove(epoll.ready.iter().position(|ready| *ready == key).expect("it is queued"));
         }
         self.object_mut(key.1).watchers.retain(|watcher| *watcher != (id, key));
     }

@@ -1,6 +1,8 @@
 //! The state that belongs to a machine, and not to one of its processes: open objects, the network and the files.
 
 pub mod epoll;
+pub mod notices;
+mod pipes;
 mod sockets;
 
 use std::collections::BTreeMap;
@@ -10,8 +12,9 @@ use std::net::Ipv4Addr;
 use serde::{Deserialize, Serialize};
 
 use self::epoll::{Epoll, Key};
+use self::notices::Notice;
 pub use self::sockets::Family;
-use super::base::events::{READABLE, WRITABLE, when};
+use super::base::events::{ANY, READABLE, WRITABLE, when};
 use super::base::{Base, Buffer, Id, Random};
 use super::counters::{self, EventCounter, Timer};
 use super::device::Device;
@@ -37,13 +40,15 @@ pub struct Machine {
     pub udp: Datagrams,
     pub unix: UnixSockets,
     netlink: BTreeMap<Id, Netlink>,
-    /// The pipes, by the object of their reading end.
+    /// The pipes, by the object of their first end.
     pipes: BTreeMap<Id, Pipe>,
     objects: BTreeMap<Id, Object>,
     /// The objects that are timers.
     timers: Vec<Id>,
     /// The signals that wait for the running thread, for the readiness of a `signalfd`.
     pub pending_signals: u64,
+    /// Few objects have one.
+    pub notices: BTreeMap<Id, Notice>,
 }
 
 /// What the next process of a machine inherits.
@@ -68,14 +73,18 @@ pub struct Object {
 pub enum Kind {
     /// Its state has the same number in the table of its family.
     Socket(Family),
-    /// An end of the pipe with this number.
-    Pipe(Id),
+    /// An end of the pipe with this number, and the open file if the pipe has a name.
+    Pipe(Id, Option<OpenFile>),
     Event(EventCounter),
     /// A `timerfd`, and whether it runs on the wall clock.
     Timer(Timer, bool),
     /// A `signalfd` for this set of signals.
     Signals(u64),
     Epoll(Epoll),
+    /// An instance of inotify. Its state has the same number among the watches of the files.
+    Watcher,
+    /// A `pidfd` for this process, with its events.
+    Process(u32, u32),
     File(OpenFile),
     Device(Device),
     Output(Stream),
@@ -87,6 +96,11 @@ pub enum Kind {
 }
 
 impl Object {
+    /// The file by which it was opened.
+    pub fn open_file(&self) -> Option<&OpenFile> {
+        if let Kind::File(open) | Kind::Pipe(_, Some(open)) = &self.kind { Some(open) } else { None }
+    }
+
     pub fn is_blocking(&self) -> bool {
         self.flags & libc::O_NONBLOCK == 0
     }
@@ -129,6 +143,7 @@ impl Machine {
             objects: BTreeMap::new(),
             timers: Vec::new(),
             pending_signals: 0,
+            notices: BTreeMap::new(),
         }
     }
 
@@ -150,15 +165,6 @@ impl Machine {
         self.objects.insert(id, Object { kind, flags, references: 1, watchers: Vec::new() });
     }
 
-    /// Returns the reading and the writing end of a new pipe.
-    pub fn open_pipe(&mut self, flags: c_int) -> [Id; 2] {
-        let [reader, writer] = [self.base.new_id(), self.base.new_id()];
-        self.pipes.insert(reader, Pipe::new(reader, writer));
-        self.add(reader, Kind::Pipe(reader), flags | libc::O_RDONLY);
-        self.add(writer, Kind::Pipe(reader), flags | libc::O_WRONLY);
-        [reader, writer]
-    }
-
     pub fn object(&self, id: Id) -> &Object {
         self.objects.get(&id).expect("a reference keeps its object")
     }
@@ -177,10 +183,11 @@ impl Machine {
         if let Kind::File(open) = &self.object(id).kind { open.id() } else { None }
     }
 
-    /// The pipe of which an object is an end.
-    pub fn pipe(&mut self, id: Id) -> Option<(&mut Pipe, &mut Base)> {
-        let Kind::Pipe(pipe) = self.object(id).kind else { return None };
-        Some((self.pipes.get_mut(&pipe).expect("an end keeps its pipe"), &mut self.base))
+    /// Tells inotify of a use of an object.
+    pub fn notify(&mut self, id: Id, events: u32) {
+        if let Some(open) = self.objects[&id].open_file() {
+            self.files.notify_open(open, events, &mut self.base);
+        }
     }
 
     pub fn is_inherited(&self, id: Id) -> bool {
@@ -205,22 +212,30 @@ impl Machine {
         while let Some(id) = self.objects.keys().next().copied() {
             self.close(id);
         }
+        self.unix.dropped.clear();
     }
 
     fn close(&mut self, id: Id) {
         self.forget_interests(id);
-        match self.objects.remove(&id).expect("an object is closed once").kind {
+        self.notices.remove(&id);
+        let object = self.objects.remove(&id).expect("an object is closed once");
+        if let Some(open) = object.open_file() {
+            let event = if object.check_writable().is_ok() { libc::IN_CLOSE_WRITE } else { libc::IN_CLOSE_NOWRITE };
+            self.files.notify_open(open, when(!object.is_path(), event), &mut self.base);
+            self.files.close(id, open, &mut self.base);
+        }
+        match object.kind {
             Kind::Socket(Family::Tcp) => self.tcp.close(id, &mut self.base),
             Kind::Socket(Family::Udp) => self.udp.close(id),
             Kind::Socket(Family::Netlink) => _ = self.netlink.remove(&id),
             Kind::Socket(Family::Unix) => self.unix.close(id, &mut self.base),
-            Kind::Pipe(pipe) => {
+            Kind::Pipe(pipe, _) => {
                 self.pipes.extract_if(pipe..=pipe, |_, pipe| pipe.close(id, &mut self.base)).for_each(drop)
             }
             Kind::Timer(..) => self.timers.retain(|timer| *timer != id),
-            Kind::File(file) => self.files.close(id, &file, &mut self.base),
-            Kind::Event(_) | Kind::Signals(_) | Kind::Epoll(_) | Kind::Device(_) => {}
-            Kind::Output(_) | Kind::Inherited { .. } => {}
+            Kind::Watcher => self.files.watches.close(id),
+            Kind::File(_) | Kind::Event(_) | Kind::Signals(_) | Kind::Epoll(_) | Kind::Device(_) => {}
+            Kind::Output(_) | Kind::Process(..) | Kind::Inherited { .. } => {}
         }
     }
 
@@ -231,26 +246,29 @@ impl Machine {
             Kind::Socket(Family::Udp) => self.udp.get(id).readiness(self.object(id).is_blocking()),
             Kind::Socket(Family::Unix) => self.unix.readiness(id),
             Kind::Socket(Family::Netlink) => self.netlink[&id].readiness(),
-            Kind::Pipe(pipe) => self.pipes[pipe].readiness(id),
+            Kind::Pipe(pipe, _) => self.pipes[pipe].readiness(id),
             Kind::Event(counter) => counter.readiness(),
             Kind::Timer(timer, _) => when(timer.count > 0, counters::READABLE),
             Kind::Signals(mask) => when(mask & self.pending_signals != 0, counters::READABLE),
             Kind::Epoll(_) => when(self.has_events(id), READABLE),
             Kind::File(_) | Kind::Device(_) | Kind::Inherited { .. } => READABLE | WRITABLE,
             Kind::Output(_) => WRITABLE,
+            Kind::Watcher => when(self.files.watches.has_events(id), READABLE),
+            Kind::Process(_, events) => *events,
         }
     }
 
     /// Reads from an object that is neither a socket nor a `signalfd`. Only a file uses the position.
     pub fn read(&mut self, id: Id, at: Option<u64>, into: &mut dyn Buffer) -> Result<usize, Error> {
         if let Some((pipe, base)) = self.pipe(id) {
-            return pipe.read(into, base);
+            return pipe.read(into, base).inspect(|len| self.notify(id, when(*len > 0, libc::IN_ACCESS)));
         }
         let (flags, len) = (self.object(id).flags, into.left());
         match self.parts(id) {
             (Kind::File(file), files, base) => files.read(file, flags, at, into, base),
             (Kind::Event(counter), _, base) => counter.read(id, into, base),
             (Kind::Timer(timer, _), _, base) => timer.read(into, base),
+            (Kind::Watcher, files, _) => files.watches.read(id, into),
             (Kind::Device(Device::Null | Device::Assertions), ..) => Ok(0),
             (Kind::Device(Device::Zero | Device::Full), ..) => into.put(&vec![0; len]).and(Ok(len)),
             (Kind::Device(Device::Random), _, base) => into.put(&base.entropy.bytes(len)).and(Ok(len)),
@@ -261,7 +279,7 @@ impl Machine {
     /// Writes to an object that is no socket, no file, and not the output.
     pub fn write(&mut self, id: Id, from: &mut dyn Buffer) -> Result<usize, Error> {
         if let Some((pipe, base)) = self.pipe(id) {
-            return pipe.write(from, base);
+            return pipe.write(from, base).inspect(|len| self.notify(id, when(*len > 0, libc::IN_MODIFY)));
         }
         let len = from.left();
         match self.parts(id) {
@@ -284,6 +302,23 @@ impl Machine {
         readers.for_each(|(id, _)| self.base.wake(*id, u32::MAX));
     }
 
+    /// Tells each `pidfd` of a process of its end, or that its parent has waited for it.
+    pub fn announce_end(&mut self, process: u32, new: u32) {
+        for (id, object) in &mut self.objects {
+            if let Kind::Process(known, events) = &mut object.kind
+                && *known == process
+            {
+                *events = new;
+                self.base.wake(*id, ANY);
+            }
+        }
+    }
+
+    /// Whether a file is open for writing.
+    pub fn is_written(&self, file: FileId) -> bool {
+        self.objects.iter().any(|(id, object)| object.check_writable().is_ok() && self.file(*id) == Some(file))
+    }
+
     pub fn take_packet(&mut self, packet: Packet) {
         match packet {
             Packet::Datagram(datagram) => self.udp.take(datagram, &mut self.base),
@@ -304,7 +339,7 @@ impl Machine {
         for id in &self.timers {
             if let Some(Object { kind: Kind::Timer(timer, _), .. }) = self.objects.get_mut(id)
                 && timer.count == 0
-                && timer.advance(&self.base)
+                && timer.advance(self.base.time)
             {
                 self.base.wake(*id, counters::READABLE);
             }

@@ -9,15 +9,14 @@ use super::{Kind, Machine};
 use crate::linux::kernel::base::Id;
 use crate::linux::kernel::base::events::{ANY, READABLE};
 use crate::linux::kernel::error::{
-    EADDRNOTAVAIL, EINVAL, ENODEV, ENOPROTOOPT, ENOTCONN, ENOTSOCK, ENOTTY, EOPNOTSUPP, EPROTO, Error,
+    EADDRNOTAVAIL, EAGAIN, EINVAL, ENODEV, ENOPROTOOPT, ENOTCONN, ENOTSOCK, ENOTTY, EOPNOTSUPP, EPROTO, Error,
 };
-use crate::linux::kernel::identity::{PROCESS_ID, USER_ID};
 use crate::linux::kernel::net::address::{self, Host};
 use crate::linux::kernel::net::endpoint::Endpoint;
 use crate::linux::kernel::net::netlink::Netlink;
 use crate::linux::kernel::net::tcp::{State, Tcp};
 use crate::linux::kernel::options::{ABSENT, LOW_WATER, Name, TIMESTAMP, TIMESTAMP_NS, V6_ONLY, number_at};
-use crate::linux::kernel::socket::{Incoming, Outgoing, Received, Shut, Socket};
+use crate::linux::kernel::socket::{Identity, Incoming, Outgoing, Received, Shut, Socket};
 use crate::linux::kernel::unix::Place;
 
 /// The options from this number on exist at no level.
@@ -70,6 +69,12 @@ impl Machine {
         self.netlink.get_mut(&id).expect("an open socket is known")
     }
 
+    pub fn bind_netlink(&mut self, id: Id, port: u32) {
+        if port != 0 {
+            self.netlink(id).port = port;
+        }
+    }
+
     /// Answers a request to a netlink socket. Returns false for one that is not simulated.
     pub fn ask_netlink(&mut self, id: Id, request: &[u8]) -> bool {
         self.base.wake(id, READABLE);
@@ -86,11 +91,11 @@ impl Machine {
         })
     }
 
-    pub fn listen(&mut self, id: Id, backlog: c_int) -> Result<(), Error> {
+    pub fn listen(&mut self, id: Id, backlog: c_int, caller: Identity) -> Result<(), Error> {
         match self.family(id)? {
             Family::Tcp => self.tcp.listen(id, backlog),
             Family::Udp | Family::Netlink => Err(EOPNOTSUPP),
-            Family::Unix => self.unix.listen(id, backlog),
+            Family::Unix => self.unix.listen(id, backlog, caller),
         }
     }
 
@@ -117,12 +122,24 @@ impl Machine {
         message: &mut Outgoing<'_>,
         place: Option<Result<Place, Error>>,
     ) -> Result<usize, Error> {
-        match self.family(id)? {
+        let result = match self.family(id)? {
             Family::Tcp => self.tcp.change(id, &mut self.base, |tcp, base| tcp.send(message, base)),
             Family::Udp => self.udp.send(id, message, &mut self.base),
             Family::Netlink => unreachable!("a request goes to `ask_netlink`"),
-            Family::Unix => self.unix.send(id, message, place, &mut self.base),
+            Family::Unix => {
+                // A stream sends nothing without a byte.
+                let before = self.unix.in_flight;
+                let len = self.unix.send(id, message, place, &mut self.base);
+                if self.unix.in_flight > before {
+                    message.enclosures.objects.iter().for_each(|object| self.hold(*object));
+                }
+                len
+            }
+        };
+        if result == Err(EAGAIN) || (result.is_ok() && message.bytes.left() > 0) {
+            self.await_room(id);
         }
+        result
     }
 
     /// Makes one attempt to receive.
@@ -133,7 +150,10 @@ impl Machine {
             }
             Family::Udp => self.udp.get_mut(id).receive(message),
             Family::Netlink => self.netlink(id).receive(message),
-            Family::Unix => self.unix.receive(id, message, &mut self.base),
+            Family::Unix => self
+                .unix
+                .receive(id, message, &mut self.base)
+                .inspect(|received| received.objects.iter().for_each(|object| self.hold(*object))),
         }
     }
 
@@ -214,9 +234,8 @@ impl Machine {
             ((SOL_SOCKET, libc::SO_ACCEPTCONN), Family::Udp | Family::Netlink) => 0,
             ((SOL_SOCKET, libc::SO_ACCEPTCONN), Family::Unix) => self.unix.get(id).listens().into(),
             ((SOL_SOCKET, libc::SO_PEERCRED), _) => {
-                let is_known =
-                    family == Family::Unix && (self.unix.get(id).listens() || self.unix.peer_address(id).is_ok());
-                let ids = if is_known { [PROCESS_ID, USER_ID, USER_ID] } else { [0, u32::MAX, u32::MAX] };
+                let known = (family == Family::Unix).then(|| self.unix.get(id).peer_identity).flatten();
+                let ids = known.unwrap_or([0, u32::MAX, u32::MAX]);
                 return Ok(Some(ids.map(u32::to_ne_bytes).concat()));
             }
             ((libc::IPPROTO_TCP, libc::TCP_INFO), _) => return Ok(Some(tcp_info(self.tcp.get(id)))),

@@ -1,6 +1,7 @@
 //! The address spaces of processes. The real kernel has their pages, and the model knows what they show.
 
 mod maps;
+mod regions;
 mod segments;
 
 use std::cell::{RefCell, RefMut};
@@ -8,8 +9,10 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 pub use self::maps::{ADDRESSES, Map, Maps, PAGE_LEN};
+pub use self::regions::{Backing, Region, Regions};
 pub use self::segments::{Segment, Segments};
 use super::Kernel;
+use super::error::{ENOMEM, Error};
 
 /// An address space. After `vfork`, two processes have the same.
 #[derive(Default)]
@@ -18,6 +21,8 @@ pub struct Space {
     pub memory: Option<Box<dyn RealMemory>>,
     usage: RefCell<Usage>,
     maps: RefCell<Maps>,
+    /// Empty for a linked program.
+    regions: RefCell<Regions>,
     attached: RefCell<Attached>,
 }
 
@@ -35,6 +40,17 @@ pub struct Usage {
     pub heap: usize,
     pub trampolines: [usize; 2],
     pub traps: usize,
+    pub first_stack: FirstStack,
+}
+
+/// The addresses of what `execve` has put on the stack.
+#[derive(Clone, Copy, Default)]
+pub struct FirstStack {
+    pub pointer: usize,
+    /// The start and the end of the auxiliary vector.
+    pub facts: [usize; 2],
+    /// The start of the arguments, that of the variables, and their end.
+    pub texts: [usize; 3],
 }
 
 /// The shared segments in a space, by their addresses.
@@ -49,6 +65,15 @@ impl Space {
         self.maps.borrow_mut()
     }
 
+    pub fn regions(&self) -> RefMut<'_, Regions> {
+        self.regions.borrow_mut()
+    }
+
+    /// Returns the address for a new map of a file. The race detector of Go puts its shadow memory among these addresses.
+    pub fn place_file(&self, len: usize) -> Result<usize, Error> {
+        self.regions().gap(self.maps().reserve(len)?..ADDRESSES.end, len, PAGE_LEN).ok_or(ENOMEM)
+    }
+
     pub fn attached(&self) -> RefMut<'_, Attached> {
         self.attached.borrow_mut()
     }
@@ -56,7 +81,13 @@ impl Space {
     /// Returns the space of a child, for a copy of the pages. No page may be dirty.
     pub fn fork(&self, memory: Box<dyn RealMemory>, kernel: &mut Kernel) -> Space {
         let maps = self.maps().inherit(kernel).into();
-        Space { memory: Some(memory), usage: self.usage.clone(), maps, attached: self.attached.clone() }
+        Space {
+            memory: Some(memory),
+            usage: self.usage.clone(),
+            maps,
+            regions: self.regions.clone(),
+            attached: self.attached.clone(),
+        }
     }
 
     /// Forgets all regions. No page may be dirty.

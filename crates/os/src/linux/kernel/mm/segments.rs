@@ -2,6 +2,7 @@
 //!
 //! Segments end with the node, as those of a container do. So the disk never sees them.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::ffi::c_int;
 use std::rc::{Rc, Weak};
@@ -9,9 +10,11 @@ use std::rc::{Rc, Weak};
 use libc::{IPC_CREAT, IPC_EXCL, IPC_PRIVATE};
 
 use super::maps::PAGE_LEN;
-use crate::linux::kernel::error::{EACCES, EEXIST, EINVAL, ENOENT, ENOMEM, ENOSPC, Error};
+use crate::linux::kernel::credentials::{Credentials, READ};
+use crate::linux::kernel::error::{EEXIST, EINVAL, ENOENT, ENOMEM, ENOSPC, Error};
 use crate::linux::kernel::files::host::Mirror;
-use crate::linux::kernel::identity::{Credentials, MEMORY_BYTES};
+use crate::linux::kernel::identity::MEMORY_BYTES;
+use crate::linux::kernel::ipc::Permissions;
 
 /// `SHMMNI`.
 const SEGMENTS_MAX: usize = 4_096;
@@ -23,9 +26,8 @@ const SHM_DEST: u32 = 0o1000;
 pub struct Segment {
     memory: Box<dyn Mirror>,
     len: usize,
-    mode: u32,
     creator: u32,
-    owner: Credentials,
+    pub permissions: Cell<Permissions>,
 }
 
 impl Segment {
@@ -35,11 +37,6 @@ impl Segment {
 
     pub fn mapped_len(&self) -> usize {
         self.len.next_multiple_of(PAGE_LEN)
-    }
-
-    /// Checks the rights of the owner. `wanted` has those of any class, as in a mode.
-    pub fn permit(&self, wanted: u32) -> Result<(), Error> {
-        if (wanted >> 6 | wanted >> 3 | wanted) & !(self.mode >> 6) & 0o7 == 0 { Ok(()) } else { Err(EACCES) }
     }
 }
 
@@ -65,7 +62,7 @@ impl Segments {
     pub fn get(
         &mut self,
         (key, len, flags): (c_int, usize, c_int),
-        (creator, owner): (u32, Credentials),
+        (creator, who): (u32, &Credentials),
         memory: fn() -> Result<Box<dyn Mirror>, Error>,
     ) -> Result<c_int, Error> {
         let (has, mode) = (|flag: c_int| flags & flag == flag, flags as u32 & 0o777);
@@ -77,14 +74,17 @@ impl Segments {
         match known {
             Some(_) if has(IPC_CREAT | IPC_EXCL) => return Err(EEXIST),
             Some((_, segment)) if len > segment.len => return Err(EINVAL),
-            Some((id, segment)) => return segment.permit(mode).and(Ok(id)),
+            Some((id, segment)) => return segment.permissions.get().permit(who, mode).and(Ok(id)),
             None if key != IPC_PRIVATE && !has(IPC_CREAT) => return Err(ENOENT),
             None if len == 0 => return Err(EINVAL),
             None if len as u64 > MEMORY_BYTES || has(libc::SHM_HUGETLB) => return Err(ENOMEM),
             None if self.slots.len() == SEGMENTS_MAX => return Err(ENOSPC),
             None => {}
         }
-        let (id, segment) = (self.next_id, Segment { memory: memory()?, len, mode, creator, owner });
+        let (id, segment) = (
+            self.next_id,
+            Segment { memory: memory()?, len, creator, permissions: Permissions::new(who, flags).into() },
+        );
         segment.memory.resize(segment.mapped_len() as u64);
         self.slots.insert(id, Slot::Listed(key, Rc::new(segment)));
         self.next_id += 1;
@@ -99,20 +99,21 @@ impl Segments {
     }
 
     /// Frees the key of a segment. Its memory stays until its last attachment ends.
-    pub fn remove(&mut self, id: c_int) -> Result<(), Error> {
+    pub fn remove(&mut self, id: c_int, who: &Credentials) -> Result<(), Error> {
+        self.find(id)?.permissions.get().check_owner(who)?;
         self.slots.insert(id, Slot::Removed(Rc::downgrade(&self.find(id)?)));
         Ok(())
     }
 
     /// Returns the `shmid_ds` of a segment, without its times and its last user.
-    pub fn describe(&self, id: c_int) -> Result<[u32; 28], Error> {
+    pub fn describe(&self, id: c_int, who: &Credentials) -> Result<[u32; 28], Error> {
         let segment = self.find(id)?;
-        segment.permit(libc::S_IRUSR)?;
+        segment.permissions.get().permit(who, READ)?;
         let key = if let Slot::Listed(key, _) = self.slots[&id] { Some(key) } else { None };
         let attachments = Rc::strong_count(&segment) - 1 - usize::from(key.is_some());
-        let (mut status, mode) = ([0; 28], segment.mode | if key.is_some() { 0 } else { SHM_DEST });
-        let Credentials { user, group } = segment.owner;
-        status[..6].copy_from_slice(&[key.unwrap_or(IPC_PRIVATE) as u32, user, group, user, group, mode]);
+        let mut status = [0; 28];
+        status[..12].copy_from_slice(&segment.permissions.get().words(key.unwrap_or(IPC_PRIVATE)));
+        status[5] |= if key.is_some() { 0 } else { SHM_DEST };
         (status[12], status[13]) = (segment.len as u32, (segment.len >> 32) as u32);
         (status[20], status[22]) = (segment.creator, attachments as u32);
         Ok(status)

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `address` | addresses as programs write them, and routes |
 //! | `endpoint` | the addresses of a socket, and the rules for sharing a port |
+//! | `interface` | the two interfaces of a host |
 //! | `netlink` | the lists of interfaces, addresses and routes |
 //! | `udp` | all UDP sockets |
 //! | `transport` | one side of a TCP connection on the wire |
@@ -13,6 +14,7 @@
 pub mod address;
 pub mod connections;
 pub mod endpoint;
+pub mod interface;
 pub mod netlink;
 pub mod tcp;
 mod transport;

@@ -6,21 +6,19 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 use libc::{AF_INET, AF_INET6, AF_NETLINK};
 
 use super::address::Host;
+use super::interface::{INTERFACES, Interface};
 use crate::linux::kernel::base::Id;
 use crate::linux::kernel::base::events::{BAND, READABLE, WRITABLE, when};
 use crate::linux::kernel::error::{EAGAIN, Error};
 use crate::linux::kernel::socket::{Incoming, Received, Socket};
 use crate::packet::{BROADCAST, v6_of};
 
-/// The names of the interfaces. Their numbers begin at 1.
-pub const INTERFACES: [&str; 2] = ["lo", "eth0"];
-
 const HEAD_LEN: usize = 16;
 
 pub struct Netlink {
     pub socket: Socket,
     /// Its port; 0 is that of the kernel.
-    port: u32,
+    pub port: u32,
     answers: VecDeque<Vec<u8>>,
 }
 
@@ -99,17 +97,12 @@ fn name(interface: u32) -> Vec<u8> {
 }
 
 fn links(host: Ipv4Addr) -> Vec<Vec<u8>> {
-    let link = |index: u32, kind: u16, flags: i32, mtu: u32, mac: &[u8]| {
-        let flags = flags | libc::IFF_UP | libc::IFF_RUNNING | libc::IFF_LOWER_UP;
+    let link = |Interface { index, kind, flags, mtu, mac, .. }| {
         let attributes =
-            [(libc::IFLA_IFNAME, &name(index)[..]), (libc::IFLA_MTU, &mtu.to_ne_bytes()), (libc::IFLA_ADDRESS, mac)];
+            [(libc::IFLA_IFNAME, &name(index)[..]), (libc::IFLA_MTU, &mtu.to_ne_bytes()), (libc::IFLA_ADDRESS, &mac)];
         body(&[&[0; 2], &kind.to_ne_bytes(), &index.to_ne_bytes(), &flags.to_ne_bytes(), &[0; 4]], &attributes)
     };
-    let mac = [&[2, 0][..], &host.octets()].concat();
-    vec![
-        link(1, libc::ARPHRD_LOOPBACK, libc::IFF_LOOPBACK, 65_536, &[0; 6]),
-        link(2, libc::ARPHRD_ETHER, libc::IFF_BROADCAST | libc::IFF_MULTICAST, 1_500, &mac),
-    ]
+    Interface::all(host).map(link).into()
 }
 
 fn addresses(host: Ipv4Addr) -> Vec<Vec<u8>> {

@@ -2,30 +2,35 @@
 
 pub mod signals;
 pub mod threads;
+pub mod timers;
 
 use std::collections::BTreeMap;
 use std::ffi::c_int;
 use std::rc::Rc;
 
-use self::signals::Signals;
+use self::signals::{Signal, Signals};
 use self::threads::Threads;
+use self::timers::SignalTimer;
 use super::base::Id;
-use super::counters::Timer;
+use super::credentials::Credentials;
 use super::error::{EBADF, EMFILE, Error};
 use super::files::Folder;
-use super::identity::{Credentials, PROCESS_ID, USER_ID};
+use super::files::data::Writer;
+use super::identity::{PROCESS_ID, USER_ID};
+use super::machine::notices::Receiver;
 use super::mm::Space;
-use crate::disk::ROOT;
+use super::socket::{Enclosures, Identity};
+use crate::disk::{FileId, Owner, ROOT};
 
 const UNLIMITED: [u64; 2] = [u64::MAX; 2];
 
-/// The soft and the hard limits of a service under systemd with a raised `LimitNOFILE`, by the number of the resource.
+/// The soft and the hard limits of a service under systemd , by the number of the resource. The boot sets those for open files.
 const LIMITS: [[u64; 2]; 16] = {
     let mut limits = [UNLIMITED; 16];
     limits[libc::RLIMIT_STACK as usize][0] = 8 << 20;
     limits[libc::RLIMIT_CORE as usize][0] = 0;
     limits[libc::RLIMIT_NPROC as usize] = [65_536; 2];
-    limits[libc::RLIMIT_NOFILE as usize] = [65_536, 524_288];
+
     limits[libc::RLIMIT_MEMLOCK as usize] = [8 << 20; 2];
     limits[libc::RLIMIT_SIGPENDING as usize] = [65_536; 2];
     limits[libc::RLIMIT_MSGQUEUE as usize] = [819_200; 2];
@@ -50,6 +55,8 @@ pub struct Ties {
 #[derive(Clone)]
 pub struct Command {
     pub executable: String,
+    /// The process holds it. None for a linked program.
+    pub file: Option<FileId>,
     pub arguments: Vec<Vec<u8>>,
     pub variables: Vec<Vec<u8>>,
 }
@@ -65,18 +72,27 @@ pub struct Process {
     lowest_free: usize,
     pub threads: Threads,
     pub signals: Signals,
-    /// The timer of `alarm` and `setitimer`.
-    pub alarm: Timer,
+    pub timers: Vec<SignalTimer>,
+    /// The id of the next POSIX timer.
+    pub next_timer: u32,
     pub limits: [[u64; 2]; 16],
     /// The working directory.
     pub folder: Folder,
+    /// The folder of `chroot`.
+    pub root: FileId,
     pub umask: u32,
-    pub nice: i32,
+    pub personality: c_int,
+    /// The signal that its parent gets at its end, or 0.
+    pub exit_signal: c_int,
+    /// Whether it has called `execve` since its fork.
+    pub has_executed: bool,
     /// What `prctl` has set, by its operation.
     pub settings: BTreeMap<c_int, c_int>,
     /// The monotonic time of its start, and its processor time.
     pub started_ns: u64,
     pub busy_ns: u64,
+    /// The processor time of the children that it has waited for.
+    pub children_ns: u64,
 }
 
 #[derive(Clone, Copy)]
@@ -92,37 +108,56 @@ impl Process {
             ties: Ties { id: PROCESS_ID, parent: 0, group: PROCESS_ID, session: PROCESS_ID },
             command: None,
             space: Rc::default(),
-            credentials: Credentials { user: USER_ID, group: USER_ID },
+            credentials: Credentials::of(Owner { user: USER_ID, group: USER_ID }),
             descriptors: Vec::new(),
             lowest_free: 0,
             threads: Threads::default(),
             signals: Signals::new(),
-            alarm: Timer::default(),
+            timers: Vec::new(),
+            next_timer: 0,
             limits: LIMITS,
             folder: Folder::Own(ROOT),
             umask: 0o022,
-            nice: 0,
+            root: ROOT,
+            personality: 0,
+            exit_signal: libc::SIGCHLD,
             settings: BTreeMap::new(),
             started_ns,
             busy_ns: 0,
+            children_ns: 0,
+            has_executed: false,
         }
     }
 
-    /// Returns a child with one thread that can run. The caller holds its objects and its folder.
+    /// Returns a process without threads, descriptors, timers and a program, and otherwise like this one.
+    pub fn shell(&self) -> Process {
+        Process {
+            command: None,
+            space: Rc::default(),
+            credentials: self.credentials.clone(),
+            descriptors: Vec::new(),
+            threads: Threads::default(),
+            signals: self.signals.inherit(),
+            timers: Vec::new(),
+            folder: self.folder.clone(),
+            settings: self.settings.clone(),
+            ..*self
+        }
+    }
+
+    /// Returns a child with one thread that can run. The caller holds its objects and its [files](Self::files).
     pub fn fork(&mut self, id: ProcessId, space: Rc<Space>, started_ns: u64) -> Process {
         let mut child = Process {
             ties: Ties { id, parent: self.ties.id, ..self.ties },
             command: self.command.clone(),
             space,
             descriptors: self.descriptors.clone(),
-            signals: self.signals.inherit(),
-            folder: self.folder.clone(),
-            settings: self.settings.clone(),
-            threads: Threads::default(),
-            alarm: Timer::default(),
+            next_timer: 0,
+            has_executed: false,
             started_ns,
             busy_ns: 0,
-            ..*self
+            children_ns: 0,
+            ..self.shell()
         };
         child.settings.retain(|name, _| ![libc::PR_SET_PDEATHSIG, libc::PR_SET_CHILD_SUBREAPER].contains(name));
         child.threads.add(id, self.threads.own().child());
@@ -130,13 +165,67 @@ impl Process {
         child
     }
 
+    /// The files that it holds without a descriptor.
+    pub fn files(&self) -> impl Iterator<Item = FileId> {
+        let folder = if let Folder::Own(folder) = self.folder { Some(folder) } else { None };
+        [folder, Some(self.root), self.executable()].into_iter().flatten()
+    }
+
+    pub fn executable(&self) -> Option<FileId> {
+        self.command.as_ref()?.file
+    }
+
+    /// The soft limit of a resource.
+    pub fn limit(&self, resource: u32) -> u64 {
+        self.limits[resource as usize][0]
+    }
+
+    pub fn writer(&self) -> Writer<'_> {
+        Writer { credentials: &self.credentials, len_max: self.limit(libc::RLIMIT_FSIZE) }
+    }
+
+    /// Returns a signal that this process sends.
+    pub fn signal(&self, number: c_int, code: c_int) -> Signal {
+        Signal { sender: self.ties.id, user: self.credentials.user.real, ..Signal::new(number, code) }
+    }
+
+    /// What the peer of its Unix socket learns at a connection.
+    pub fn identity(&self) -> Identity {
+        [self.ties.id, self.credentials.user.effective, self.credentials.group.effective]
+    }
+
+    /// What goes with its messages by default.
+    pub fn enclosures(&self) -> Enclosures {
+        Enclosures {
+            sender: [self.ties.id, self.credentials.user.real, self.credentials.group.real],
+            ..Enclosures::default()
+        }
+    }
+
+    /// A process that acts for somebody else afterwards gets no signal at the death of its parent, and dumps no core.
+    pub fn change_credentials(&mut self, change: impl FnOnce(&mut Credentials)) {
+        let before = (self.credentials.effective(), self.credentials.for_files());
+        change(&mut self.credentials);
+        if before != (self.credentials.effective(), self.credentials.for_files()) {
+            self.settings.extend([(libc::PR_SET_PDEATHSIG, 0), (libc::PR_SET_DUMPABLE, 0)]);
+        }
+    }
+
     pub fn is_alive(&self) -> bool {
         !self.threads.alive.is_empty()
     }
 
+    pub fn is(&self, receiver: Receiver) -> bool {
+        match receiver {
+            Receiver::Thread(id) => self.threads.alive.contains_key(&id),
+            Receiver::Process(id) => self.ties.id == id,
+            Receiver::Group(id) => self.ties.group == id,
+        }
+    }
+
     /// The number after the highest descriptor that the process may open.
     pub fn descriptors_end(&self) -> usize {
-        self.limits[libc::RLIMIT_NOFILE as usize][0] as usize
+        self.limit(libc::RLIMIT_NOFILE) as usize
     }
 
     pub fn descriptor(&mut self, number: c_int) -> Result<&mut Descriptor, Error> {
@@ -145,7 +234,11 @@ impl Process {
 
     /// The object of a descriptor.
     pub fn object(&self, number: c_int) -> Option<Id> {
-        Some(self.descriptors.get(number as usize)?.as_ref()?.object)
+        Some(self.find_descriptor(number)?.object)
+    }
+
+    pub fn find_descriptor(&self, number: c_int) -> Option<Descriptor> {
+        *self.descriptors.get(number as usize)?
     }
 
     pub fn descriptors(&self) -> impl Iterator<Item = (c_int, Descriptor)> {

@@ -5,15 +5,15 @@ use std::ffi::c_int;
 use libc::{SIG_DFL, SIG_IGN};
 
 use super::threads::{Awaited, Breaks, Ending, ThreadId, Threads};
-use crate::linux::kernel::identity::USER_ID;
 
 pub const SIGNAL_MAX: c_int = 64;
 
 /// Signals from this number on are queued, and do not merge.
-const FIRST_REALTIME: c_int = 32;
+pub const FIRST_REALTIME: c_int = 32;
 
 /// The codes that tell a handler how its signal was sent.
 pub const BY_KILL: c_int = 0;
+pub const BY_TIMER: c_int = -2;
 pub const BY_TGKILL: c_int = -6;
 pub const BY_KERNEL: c_int = 0x80;
 
@@ -42,7 +42,7 @@ impl Action {
     }
 }
 
-/// A signal on its way.
+/// A signal on its way. As in `siginfo_t`, a timer has its id in `sender` and its overruns in `user`, and I/O its events in `sender`.
 #[derive(Clone, Copy)]
 pub struct Signal {
     pub number: c_int,
@@ -51,25 +51,28 @@ pub struct Signal {
     pub sender: u32,
     /// None if any thread may take it.
     pub thread: Option<ThreadId>,
-    /// The exit code of a child, or the signal that has ended it.
-    pub status: c_int,
+    /// The real user of the sender.
+    pub user: u32,
+    /// The status of a child, a descriptor, or the value of `sigqueue` or of a timer.
+    pub value: u64,
+    /// Whether it has no default action, as one that another process sends to process 1.
+    pub needs_handler: bool,
 }
 
 impl Signal {
-    /// Returns a signal for any thread.
-    pub fn new(number: c_int, code: c_int, sender: u32) -> Signal {
-        Signal { number, code, sender, thread: None, status: 0 }
+    /// Returns a signal of the kernel or from outside, for any thread.
+    pub fn new(number: c_int, code: c_int) -> Signal {
+        Signal { number, code, sender: 0, thread: None, user: 0, value: 0, needs_handler: false }
     }
 
     /// Returns its `siginfo_t`.
     pub fn info(&self) -> [u64; 16] {
-        let user = if self.sender == 0 { 0 } else { USER_ID };
         let mut info = [0; 16];
         info[..4].copy_from_slice(&[
             self.number as u64,
             u64::from(self.code as u32),
-            u64::from(user) << 32 | u64::from(self.sender),
-            u64::from(self.status as u32),
+            u64::from(self.user) << 32 | u64::from(self.sender),
+            self.value,
         ]);
         info
     }
@@ -96,6 +99,7 @@ impl Signals {
             *action =
                 Action { handler: if action.handler == SIG_IGN { SIG_IGN } else { SIG_DFL }, ..Action::default() };
         }
+        self.pending.retain(|signal| signal.code != BY_TIMER);
         self.pending.iter_mut().for_each(|signal| signal.thread = None);
     }
 
@@ -113,6 +117,19 @@ impl Signals {
     fn is_ignored(&self, signal: c_int) -> bool {
         let handler = self.action(signal).handler;
         handler == SIG_IGN || (handler == SIG_DFL && IGNORED_BY_DEFAULT & bit(signal) != 0)
+    }
+
+    fn ignores(&self, signal: &Signal) -> bool {
+        self.is_ignored(signal.number) || (signal.needs_handler && self.action(signal.number).handler == SIG_DFL)
+    }
+
+    pub fn queued(&self) -> &[Signal] {
+        &self.pending
+    }
+
+    /// The signal of a POSIX timer, while no thread has taken it.
+    pub fn of_timer(&mut self, id: u32) -> Option<&mut Signal> {
+        self.pending.iter_mut().find(|signal| (signal.code, signal.sender) == (BY_TIMER, id))
     }
 
     /// Whether a signal that ends a process by default would do so at once, even while all threads wait for the disk.
@@ -137,8 +154,8 @@ impl Signals {
         let meant = threads.alive.iter().find(|(id, _)| signal.thread.is_none_or(|meant| meant == **id));
         let is_blocked = meant.is_some_and(|(_, thread)| thread.mask & bit(signal.number) != 0);
         let merges = |pending: &Signal| (pending.number, pending.thread) == (signal.number, signal.thread);
-        if (is_blocked || !self.is_ignored(signal.number))
-            && (signal.number >= FIRST_REALTIME || !self.pending.iter().any(merges))
+        if (is_blocked || !self.ignores(&signal))
+            && (signal.number >= FIRST_REALTIME || signal.code == BY_TIMER || !self.pending.iter().any(merges))
         {
             self.pending.push(signal);
             threads.wake(Awaited::Signal);
@@ -163,10 +180,9 @@ impl Signals {
 
     /// The set of the signals that the running thread must handle. One that ends the process concerns each thread.
     pub fn due(&self, threads: &Threads) -> u64 {
-        let is_fatal = |signal: c_int| self.action(signal).handler == SIG_DFL && !self.is_ignored(signal);
+        let is_fatal = |signal: &Signal| self.action(signal.number).handler == SIG_DFL && !self.ignores(signal);
         let own = self.pending.iter().filter(|signal| {
-            Signals::receiver(signal, threads)
-                .is_some_and(|thread| thread == threads.running() || is_fatal(signal.number))
+            Signals::receiver(signal, threads).is_some_and(|thread| thread == threads.running() || is_fatal(signal))
         });
         own.fold(0, |set, signal| set | bit(signal.number))
     }
@@ -174,7 +190,7 @@ impl Signals {
     /// Drops the signals that were blocked until now, and that the running thread ignores.
     pub fn drop_ignored(&mut self, threads: &Threads) {
         let ignored =
-            (1..=SIGNAL_MAX).filter(|signal| self.is_ignored(*signal)).fold(0, |set, signal| set | bit(signal));
+            self.pending.iter().filter(|signal| self.ignores(signal)).fold(0, |set, signal| set | bit(signal.number));
         while self.take(ignored & self.due(threads), threads.running()).is_some() {}
     }
 
@@ -193,7 +209,7 @@ impl Signals {
             let due = self.due(threads);
             let of_another = self.pending.iter().find(|signal| due & bit(signal.number) != 0).copied();
             let signal = self.take(due, threads.running()).or(of_another)?;
-            if self.is_ignored(signal.number) {
+            if self.ignores(&signal) {
                 continue;
             }
             return Some((signal, self.begin_handler(signal.number, threads)));

@@ -33,8 +33,8 @@ pub const CONTENDED: u32 = 2;
 pub struct Thread {
     /// What `PR_SET_NAME` has set.
     pub name: [u8; 16],
-    /// The name of its creator, which Linux shows until then.
-    inherited_name: [u8; 16],
+    /// The name of its creator or of its program, which Linux shows until then.
+    pub inherited_name: [u8; 16],
     /// The number of points at which it could have given way.
     pub points: u64,
     /// When it last got the lowest priority, in a count of such changes.
@@ -53,6 +53,11 @@ pub struct Thread {
     pub polled: Vec<Id>,
     /// The objects that its call keeps open. Another thread can end it in the middle of the call.
     pub held: Vec<Id>,
+    pub nice: i32,
+    /// That of `sched_setscheduler`.
+    pub policy: i32,
+    /// The address of its list of robust mutexes, or 0.
+    pub robust_list: usize,
 }
 
 #[derive(Clone, Copy)]
@@ -78,6 +83,8 @@ pub enum Awaited {
     Child,
     /// The return of the memory that `vfork` has lent to this child.
     Memory(ThreadId),
+    /// The end of its operations on a set of semaphores.
+    Semaphores(ThreadId),
     /// A signal, which may be blocked.
     Signal,
     /// Any event from outside, for a thread that spins.
@@ -114,7 +121,13 @@ impl Thread {
 
     /// Returns a new thread, with all that it inherits from this one.
     pub fn child(&self) -> Thread {
-        Thread { mask: self.mask, inherited_name: self.comm(), ..Thread::default() }
+        Thread {
+            mask: self.mask,
+            inherited_name: self.comm(),
+            nice: self.nice,
+            policy: self.policy & !libc::SCHED_RESET_ON_FORK,
+            ..Thread::default()
+        }
     }
 }
 

@@ -12,5 +12,6 @@ mod mounts;
 mod pseudo;
 mod walk;
 
-pub use self::pseudo::Entry;
+pub use self::mounts::below;
+pub use self::pseudo::{Entry, owner as process_of};
 pub use self::walk::{Found, Path, Spot, opened, pseudo_names};

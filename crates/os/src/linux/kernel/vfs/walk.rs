@@ -9,8 +9,8 @@ use super::pseudo::{self, Entry, View};
 use crate::disk::{FileId, ROOT};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::Id;
+use crate::linux::kernel::credentials::SEARCH;
 use crate::linux::kernel::error::{EACCES, EEXIST, EISDIR, ELOOP, ENOENT, ENOTDIR, Error};
-use crate::linux::kernel::files::inode::SEARCH;
 use crate::linux::kernel::files::openings::Opening;
 use crate::linux::kernel::files::{Content, Folder, OpenFile};
 use crate::linux::kernel::machine::Kind;
@@ -93,8 +93,7 @@ impl Spot {
             return Some(Opening { entry: (folder, self.name.clone()), is_removed: false });
         }
         let (_, object) = self.descriptor(kernel)?;
-        let Kind::File(open) = &kernel.machine.object(object).kind else { return None };
-        kernel.machine.files.opening(open).cloned()
+        kernel.machine.files.opening(kernel.machine.object(object).open_file()?).cloned()
     }
 
     /// The process in whose folder of `/proc` this is, and the path from there to the folder of the name.
@@ -138,6 +137,17 @@ impl Path {
         }
         Some(self.walk(kernel, flags & libc::AT_SYMLINK_NOFOLLOW == 0, false)?.1).filter(Found::exists).ok_or(ENOENT)
     }
+
+    /// The same, with the name by which the file was found. inotify tells the folder of that name.
+    pub fn find_named(&self, kernel: &mut Kernel, flags: c_int) -> Result<(Found, Option<Opening>), Error> {
+        if self.1.is_empty() {
+            let (found, machine) = (self.find(kernel, flags)?, &kernel.machine);
+            let open = kernel.process.object(self.0).and_then(|object| machine.object(object).open_file());
+            return Ok((found, open.and_then(|open| machine.files.opening(open)).cloned()));
+        }
+        let (spot, found) = self.walk(kernel, flags & libc::AT_SYMLINK_NOFOLLOW == 0, false)?;
+        Ok((Some(found).filter(Found::exists).ok_or(ENOENT)?, spot.opening(kernel)))
+    }
 }
 
 /// Returns what an object has opened.
@@ -170,7 +180,7 @@ impl Walk<'_> {
 
     fn begin(&mut self, Path(start, path): &Path) -> Result<Spot, Error> {
         let folder = match path.bytes().next().ok_or(ENOENT)? {
-            b'/' => Folder::Own(ROOT),
+            b'/' => Folder::Own(self.kernel.process.root),
             _ => self.start(*start)?.folder(self.kernel)?,
         };
         self.last_name(folder, path)
@@ -185,7 +195,8 @@ impl Walk<'_> {
 
     fn opened(&mut self, object: Id) -> Found {
         match &self.kernel.machine.object(object).kind {
-            Kind::File(OpenFile { content: Content::Own(file), .. }) => Found::Own(*file),
+            Kind::File(OpenFile { content: Content::Own(file), .. })
+            | Kind::Pipe(_, Some(OpenFile { content: Content::Own(file), .. })) => Found::Own(*file),
             Kind::File(OpenFile { content: Content::Pseudo(path, text), .. }) => {
                 self.held(path.clone(), text.is_none())
             }
@@ -202,6 +213,9 @@ impl Walk<'_> {
     }
 
     fn pseudo(&mut self, path: String) -> Found {
+        if let Some(feature) = pseudo::lacking(&path) {
+            self.kernel.machine.base.lack(feature, ENOENT);
+        }
         pseudo::find(&path, self.view()).map_or(Found::Nothing, |entry| Found::Pseudo(path, entry))
     }
 
@@ -223,18 +237,23 @@ impl Walk<'_> {
             let is_inherited = self.kernel.machine.is_inherited(object);
             return if is_inherited { Err(Error::Inherited(descriptor)) } else { Ok(Some(self.opened(object))) };
         }
-        let folder = link.owner(self.kernel).filter(|_| link.name == "cwd").map(|(process, _)| process.folder.clone());
-        Ok(folder.map(|folder| self.found(folder)))
+        let Some((process, _)) = link.owner(self.kernel) else { return Ok(None) };
+        Ok(match &*link.name {
+            "cwd" => Some(self.found(process.folder.clone())),
+            "exe" => process.executable().map(Found::Own),
+            "root" => Some(Found::Own(process.root)),
+            _ => None,
+        })
     }
 
     fn last_name(&mut self, mut folder: Folder, path: &str) -> Result<Spot, Error> {
         if path.starts_with('/') {
-            folder = Folder::Own(ROOT);
+            folder = Folder::Own(self.kernel.process.root);
         }
         let mut names = path.split('/').filter(|name| !name.is_empty()).peekable();
         while let Some(name) = names.next() {
             if let Folder::Own(folder) = folder {
-                self.kernel.machine.files.inode(folder).permit(SEARCH)?;
+                self.kernel.machine.files.inode(folder).permit(&self.kernel.process.credentials, SEARCH)?;
             }
             let is_last = names.peek().is_none();
             let spot = Spot { folder, name: name.to_owned(), wants_folder: is_last && path.ends_with('/') };
@@ -282,6 +301,7 @@ impl Walk<'_> {
     fn child(&mut self, spot: &Spot) -> Result<Found, Error> {
         Ok(match (&spot.folder, &*spot.name) {
             (folder, "" | ".") => self.found(folder.clone()),
+            (Folder::Own(folder), "..") if *folder == self.kernel.process.root => Found::Own(*folder),
             (Folder::Own(folder), "..") => Found::Own(self.kernel.machine.files.parent(*folder)),
             (Folder::Pseudo(path), "..") => match path.rsplit_once('/') {
                 Some(("", _)) | None => Found::Own(ROOT),

@@ -1,9 +1,9 @@
 //! The files of `/etc` that describe the host. The C library resolves names and users through these alone.
 
 use super::{Entry, View};
-use crate::linux::kernel::identity::USER_ID;
+use crate::linux::kernel::accounts;
 
-pub const NAMES: [&str; 12] = [
+pub const NAMES: [&str; 13] = [
     "gai.conf",
     "group",
     "host.conf",
@@ -15,13 +15,14 @@ pub const NAMES: [&str; 12] = [
     "nsswitch.conf",
     "passwd",
     "resolv.conf",
+    "shadow",
     "timezone",
 ];
 
 pub fn find(name: &str, view: View<'_>) -> Option<Entry> {
     Some(match name {
         "gai.conf" => Entry::file(""),
-        "group" => Entry::file(format!("root:x:0:\nuser:x:{USER_ID}:\nnogroup:x:65534:\n")),
+        "group" => Entry::file(accounts::groups(&view.kernel.machine.files)),
         "host.conf" => Entry::file("multi on\n"),
         "hostname" => Entry::file(hostname(view)),
         "hosts" => Entry::file(hosts(view)),
@@ -33,12 +34,10 @@ pub fn find(name: &str, view: View<'_>) -> Option<Entry> {
             let databases = ["passwd", "group", "shadow", "hosts", "networks", "protocols", "services"];
             Entry::file(databases.map(|database| format!("{database}: files\n")).concat())
         }
-        "passwd" => Entry::file(format!(
-            "root:x:0:0:root:/root:/bin/sh\nuser:x:{USER_ID}:{USER_ID}:user:/:/bin/sh\n\
-             nobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n"
-        )),
+        "passwd" => Entry::file(accounts::users(&view.kernel.machine.files)),
         // The default of the C library. Some resolvers refuse a file without a server.
         "resolv.conf" => Entry::file("nameserver 127.0.0.1\n"),
+        "shadow" => Entry::file(accounts::shadow(&view.kernel.machine.files)),
         "timezone" => Entry::file("Etc/UTC\n"),
         _ => return None,
     })

@@ -1,7 +1,7 @@
 //! The files about the processor and the memory.
 
 use super::{TICK_NS, View};
-use crate::linux::kernel::identity::{FREE_BYTES, MEMORY_BYTES, PROCESS_ID, RESIDENT_BYTES};
+use crate::linux::kernel::identity::{FREE_BYTES, MEMORY_BYTES, RESIDENT_BYTES};
 
 /// The flags are those that each x86-64 processor has.
 pub const CPUINFO: &str = "\
@@ -29,19 +29,24 @@ pub fn meminfo(_: View<'_>) -> String {
         ("VmallocTotal", (32 << 40) - 1),
         ("VmallocUsed VmallocChunk AnonHugePages", 0),
     ];
-    let sizes = sizes.into_iter().flat_map(|(names, bytes)| names.split(' ').map(move |name| (name, bytes >> 10)));
-    let sizes: String = sizes.map(|(name, size)| format!("{:<16}{size:>8} kB\n", format!("{name}:"))).collect();
+    let sizes = self::sizes(&sizes);
     let huge = ["Total:", "Free:", "Rsvd:", "Surp:"].map(|name| format!("HugePages_{name:<13}0\n")).concat();
     format!("{sizes}{huge}Hugepagesize:       2048 kB\nHugetlb:               0 kB\n")
 }
 
+/// Returns a line for each name. The names with the same number of bytes stand together.
+pub fn sizes(sizes: &[(&str, u64)]) -> String {
+    let sizes = sizes.iter().flat_map(|(names, bytes)| names.split(' ').map(move |name| (name, bytes >> 10)));
+    sizes.map(|(name, size)| format!("{:<16}{size:>8} kB\n", format!("{name}:"))).collect()
+}
+
 pub fn stat(view: View<'_>) -> String {
-    let times = format!("{} 0 0 {} 0 0 0 0 0 0", view.kernel.process.busy_ns / TICK_NS, idle_ns(view) / TICK_NS);
+    let times = format!("{} 0 0 {} 0 0 0 0 0 0", view.busy_ns() / TICK_NS, idle_ns(view) / TICK_NS);
     let boot = view.kernel.machine.base.time.wall_ns.saturating_sub(view.uptime_ns()) / 1_000_000_000;
     format!(
         "cpu  {times}\ncpu0 {times}\nintr 0\nctxt 0\nbtime {boot}\nprocesses {}\nprocs_running 1\nprocs_blocked 0\n\
          softirq 0 0 0 0 0 0 0 0 0 0 0\n",
-        newest_thread(view)
+        view.kernel.last_thread
     )
 }
 
@@ -51,7 +56,7 @@ pub fn uptime(view: View<'_>) -> String {
 }
 
 pub fn loadavg(view: View<'_>) -> String {
-    format!("0.00 0.00 0.00 1/{} {}\n", view.kernel.process.threads.alive.len(), newest_thread(view))
+    format!("0.00 0.00 0.00 1/{} {}\n", view.threads(), view.kernel.last_thread)
 }
 
 /// Hierarchy 0 tells that a controller belongs to version 2.
@@ -61,7 +66,7 @@ pub fn cgroups(_: View<'_>) -> String {
 }
 
 pub fn cgroup_cpu(view: View<'_>) -> String {
-    let busy = view.kernel.process.busy_ns / 1000;
+    let busy = view.busy_ns() / 1000;
     format!("usage_usec {busy}\nuser_usec {busy}\nsystem_usec 0\nnr_periods 0\nnr_throttled 0\nthrottled_usec 0\n")
 }
 
@@ -72,11 +77,7 @@ pub fn uuid(bits: u128) -> String {
 }
 
 fn idle_ns(view: View<'_>) -> u64 {
-    view.uptime_ns().saturating_sub(view.kernel.process.busy_ns)
-}
-
-fn newest_thread(view: View<'_>) -> u32 {
-    view.kernel.process.threads.alive.keys().copied().max().unwrap_or(PROCESS_ID)
+    view.uptime_ns().saturating_sub(view.busy_ns())
 }
 
 #[cfg(test)]

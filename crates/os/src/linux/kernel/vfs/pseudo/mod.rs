@@ -4,7 +4,9 @@
 
 mod etc;
 mod machine;
+mod maps;
 mod network;
+mod status;
 mod table;
 mod task;
 
@@ -32,6 +34,15 @@ pub struct View<'a> {
 impl View<'_> {
     fn own_host(&self) -> &(String, Ipv4Addr) {
         self.kernel.machine.hosts.first().expect("a host knows itself")
+    }
+
+    /// The processor time of all processes, as far as the living ones know it.
+    fn busy_ns(&self) -> u64 {
+        self.kernel.relatives().map(|process| process.busy_ns + process.children_ns).sum()
+    }
+
+    fn threads(&self) -> usize {
+        self.kernel.processes().map(|process| process.threads.alive.len()).sum()
     }
 
     fn uptime_ns(&self) -> u64 {
@@ -69,7 +80,18 @@ pub fn owns(path: &str) -> bool {
 /// Returns the process whose folder in `/proc` has a path, and the rest of the path.
 pub fn owner<'a, 'b>(kernel: &'a Kernel, path: &'b str) -> Option<(&'a Process, &'b str)> {
     let path = below(path, "/proc")?;
-    kernel.processes().find_map(|process| Some((process, below(path, &process.ties.id.to_string())?)))
+    kernel.relatives().find_map(|process| Some((process, below(path, &process.ties.id.to_string())?)))
+}
+
+/// The feature for the report, if Linux has this file and programs cannot do without it.
+pub fn lacking(path: &str) -> Option<&'static str> {
+    match path.rsplit_once('/')? {
+        ("/dev", "ptmx") => Some("ptmx"),
+        (folder, "tcp" | "tcp6" | "udp" | "udp6" | "unix") if folder.ends_with("/net") && !folder.contains("/sys/") => {
+            Some("proc_net_sockets")
+        }
+        _ => None,
+    }
 }
 
 /// Whether a folder can have generated names. The path of the root is empty.
@@ -99,7 +121,7 @@ pub fn find(path: &str, view: View<'_>) -> Option<Entry> {
         return task::find(rest, process, view);
     }
     let Some((source, rest)) = TABLE.iter().find_map(|(start, source)| Some((source, below(path, start)?))) else {
-        let processes = view.kernel.processes().filter(|_| path == "/proc").map(|it| it.ties.id.to_string());
+        let processes = view.kernel.relatives().filter(|_| path == "/proc").map(|it| it.ties.id.to_string());
         let names: Vec<String> = names_in_table(path).map(String::from).chain(processes).collect();
         return (!names.is_empty()).then(|| Entry::directory(names));
     };

@@ -4,6 +4,7 @@ use Source::{EmptyFolder, Line, Link, Special, Text, Tree};
 
 use super::{Entry, View, etc, machine, network, task};
 use crate::linux::kernel::device::Device;
+use crate::linux::kernel::files::watches::EVENTS_MAX;
 use crate::linux::kernel::identity::{RELEASE, RESIDENT_BYTES, VERSION};
 
 pub enum Source {
@@ -44,6 +45,9 @@ pub const TABLE: &[(&str, Source)] = &[
     ("/proc/swaps", Line("Filename\t\t\t\tType\t\tSize\t\tUsed\t\tPriority")),
     ("/proc/sys/fs/file-max", Line("9223372036854775807")),
     ("/proc/sys/fs/file-nr", Text(|view| format!("{}\t0\t{}\n", view.kernel.process.descriptors().count(), i64::MAX))),
+    ("/proc/sys/fs/inotify/max_queued_events", Text(|_| format!("{EVENTS_MAX}\n"))),
+    ("/proc/sys/fs/inotify/max_user_instances", Line("2147483647")),
+    ("/proc/sys/fs/inotify/max_user_watches", Text(|view| format!("{}\n", view.kernel.quotas.watches))),
     ("/proc/sys/fs/nr_open", Line("1048576")),
     ("/proc/sys/fs/pipe-max-size", Line("1048576")),
     ("/proc/sys/kernel/cap_last_cap", Line("40")),
@@ -57,6 +61,7 @@ pub const TABLE: &[(&str, Source)] = &[
     ("/proc/sys/kernel/random/entropy_avail", Line("256")),
     ("/proc/sys/kernel/random/poolsize", Line("256")),
     ("/proc/sys/kernel/random/uuid", Text(|view| machine::uuid(view.random))),
+    ("/proc/sys/kernel/sem", Line("32000\t1024000000\t500\t32000")),
     ("/proc/sys/kernel/threads-max", Line("131072")),
     ("/proc/sys/kernel/version", Line(VERSION)),
     ("/proc/sys/net/core/rmem_default", Line("212992")),
@@ -100,7 +105,10 @@ pub const TABLE: &[(&str, Source)] = &[
     ("/sys/devices/system/cpu/possible", Line("0")),
     ("/sys/devices/system/cpu/present", Line("0")),
     ("/sys/fs/cgroup/cgroup.controllers", Line("cpuset cpu io memory pids")),
-    ("/sys/fs/cgroup/cgroup.procs", Line("1")),
+    (
+        "/sys/fs/cgroup/cgroup.procs",
+        Text(|view| view.kernel.processes().map(|it| format!("{}\n", it.ties.id)).collect()),
+    ),
     ("/sys/fs/cgroup/cpu.max", Line("max 100000")),
     ("/sys/fs/cgroup/cpu.stat", Text(machine::cgroup_cpu)),
     ("/sys/fs/cgroup/cpu.weight", Line("100")),
@@ -112,7 +120,7 @@ pub const TABLE: &[(&str, Source)] = &[
     ("/sys/fs/cgroup/memory.stat", Text(|_| format!("anon {RESIDENT_BYTES}\nfile 0\nshmem 0\ninactive_file 0\n"))),
     ("/sys/fs/cgroup/memory.swap.current", Line("0")),
     ("/sys/fs/cgroup/memory.swap.max", Line("max")),
-    ("/sys/fs/cgroup/pids.current", Text(|view| format!("{}\n", view.kernel.process.threads.alive.len()))),
+    ("/sys/fs/cgroup/pids.current", Text(|view| format!("{}\n", view.threads()))),
     ("/sys/fs/cgroup/pids.max", Line("max")),
     ("/sys/kernel/mm/hugepages", EmptyFolder),
     ("/sys/kernel/mm/transparent_hugepage/enabled", Line("always madvise [never]")),

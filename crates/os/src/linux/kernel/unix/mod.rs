@@ -1,27 +1,23 @@
-//! The Unix sockets of a machine.
+//! The Unix sockets of a machine: their names and connections.
+
+mod messages;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ffi::c_int;
 
-use libc::{SOCK_DGRAM, SOCK_STREAM};
+use libc::SOCK_DGRAM;
 
 use super::base::events::{ANY, BAND, BROKEN, CLOSED, READABLE, WRITABLE, when};
 use super::base::{Base, Id};
 use super::error::{
-    EADDRINUSE, EAGAIN, ECONNREFUSED, ECONNRESET, EINVAL, EISCONN, EMSGSIZE, ENOSPC, ENOTCONN, EOPNOTSUPP, EPERM,
-    EPIPE, EPROTOTYPE, Error,
+    EADDRINUSE, EAGAIN, ECONNREFUSED, ECONNRESET, EINVAL, EISCONN, ENOSPC, ENOTCONN, EOPNOTSUPP, EPERM, EPROTOTYPE,
+    Error,
 };
-use super::options::SEND_BUFFER;
-use super::socket::{Incoming, Outgoing, Received, Shut, Socket, queue_max};
-
-/// The memory that Linux charges for a message beside its bytes.
-const OVERHEAD: usize = 768;
+use super::options::{PASS_CREDENTIALS, SEND_BUFFER};
+use super::socket::{Identity, Shut, Socket, queue_max};
 
 /// The most datagrams in a queue: `max_dgram_qlen`, and one more.
 const QUEUE_MAX: usize = 513;
-
-/// The most bytes of a stream in one message.
-const CHUNK_MAX: usize = 36_544;
 
 const ADDRESS_LEN_MAX: usize = 110;
 
@@ -67,6 +63,9 @@ struct Message {
     bytes: Vec<u8>,
     /// The bytes of a stream that were read already.
     read: usize,
+    identity: Identity,
+    /// It has a reference to each.
+    objects: Vec<Id>,
 }
 
 pub struct Unix {
@@ -76,6 +75,10 @@ pub struct Unix {
     /// The other end stays known after it is closed.
     peer: Option<Id>,
     peer_name: Vec<u8>,
+    /// For `SO_PEERCRED`. A listener has that of the caller of `listen`.
+    pub peer_identity: Option<Identity>,
+    /// Whether it waits for `accept`. Its future owner may want credentials.
+    is_unaccepted: bool,
     queue: VecDeque<Message>,
     /// The memory of the sent messages that nobody has read.
     charged: usize,
@@ -94,6 +97,10 @@ impl Unix {
 
     fn is_writable(&self) -> bool {
         self.backlog.is_none() && self.charged * 4 <= self.send_buffer()
+    }
+
+    fn passes_credentials(&self) -> bool {
+        self.socket.options.is_on(PASS_CREDENTIALS)
     }
 
     pub fn listens(&self) -> bool {
@@ -129,6 +136,10 @@ pub struct UnixSockets {
     places: BTreeMap<Place, Id>,
     /// The sockets that wait for room in the queue of another one.
     crowded: Vec<(Id, Id)>,
+    /// The number of objects in all messages.
+    pub in_flight: usize,
+    /// The references of messages that are gone. The machine releases them.
+    pub dropped: Vec<Id>,
 }
 
 impl UnixSockets {
@@ -138,6 +149,8 @@ impl UnixSockets {
             name: Vec::new(),
             peer: None,
             peer_name: Vec::new(),
+            peer_identity: None,
+            is_unaccepted: false,
             queue: VecDeque::new(),
             charged: 0,
             backlog: None,
@@ -145,10 +158,12 @@ impl UnixSockets {
         self.sockets.insert(id, unix);
     }
 
-    /// Connects two new sockets.
-    pub fn pair(&mut self, one: Id, other: Id) {
-        self.get_mut(one).peer = Some(other);
-        self.get_mut(other).peer = Some(one);
+    /// Connects two new sockets, each of a process with this identity.
+    pub fn pair(&mut self, one: (Id, Identity), other: (Id, Identity)) {
+        for ((id, _), (peer, identity)) in [(one, other), (other, one)] {
+            let unix = self.get_mut(id);
+            (unix.peer, unix.peer_identity) = (Some(peer), Some(identity));
+        }
     }
 
     pub fn get(&self, id: Id) -> &Unix {
@@ -204,12 +219,17 @@ impl UnixSockets {
         if self.get(id).is_bound() { Ok(()) } else { self.bind(id, place(&name), &Address::Abstract(&name)) }
     }
 
+    /// A socket with `SO_PASSCRED` gets a name before it connects or sends a datagram.
+    fn name_for_credentials(&mut self, id: Id) -> Result<(), Error> {
+        if self.get(id).passes_credentials() { self.bind_anywhere(id) } else { Ok(()) }
+    }
+
     fn find(&self, id: Id, place: &Place) -> Result<Id, Error> {
         let found = *self.places.get(place).ok_or(ECONNREFUSED)?;
         if self.get(found).kind() == self.get(id).kind() { Ok(found) } else { Err(EPROTOTYPE) }
     }
 
-    pub fn listen(&mut self, id: Id, backlog: c_int) -> Result<(), Error> {
+    pub fn listen(&mut self, id: Id, backlog: c_int, caller: Identity) -> Result<(), Error> {
         let unix = self.get_mut(id);
         if unix.kind() == SOCK_DGRAM {
             return Err(EOPNOTSUPP);
@@ -218,6 +238,7 @@ impl UnixSockets {
             return Err(EINVAL);
         }
         unix.backlog.get_or_insert_default().1 = queue_max(backlog);
+        unix.peer_identity = Some(caller);
         Ok(())
     }
 
@@ -226,6 +247,9 @@ impl UnixSockets {
         let (kind, has_ended) = (unix.kind(), unix.socket.shut.reads && waits);
         let (queue, _) = unix.backlog.as_mut().ok_or(if kind == SOCK_DGRAM { EOPNOTSUPP } else { EINVAL })?;
         let accepted = queue.pop_front().ok_or(if has_ended { EINVAL } else { EAGAIN })?;
+        let passes = unix.socket.options.number(PASS_CREDENTIALS);
+        self.get_mut(accepted).socket.options.put(PASS_CREDENTIALS, passes);
+        self.get_mut(accepted).is_unaccepted = false;
         self.make_room(id, base);
         Ok(accepted)
     }
@@ -242,7 +266,10 @@ impl UnixSockets {
     }
 
     /// Connects a socket. None disconnects one for datagrams.
-    pub fn connect(&mut self, id: Id, place: Option<&Place>, base: &mut Base) -> Result<(), Error> {
+    pub fn connect(&mut self, id: Id, place: Option<&Place>, caller: Identity, base: &mut Base) -> Result<(), Error> {
+        if place.is_some() {
+            self.name_for_credentials(id)?;
+        }
         let other = place.map(|place| self.find(id, place)).transpose()?;
         let Some(listener) = other.filter(|_| self.get(id).kind() != SOCK_DGRAM) else {
             if other.is_some_and(|other| self.get(other).peer.is_some_and(|peer| peer != id)) {
@@ -268,7 +295,8 @@ impl UnixSockets {
         let (accepted, name) = (base.new_id(), name.clone());
         self.open(accepted, self.get(id).kind());
         self.get_mut(accepted).name = name;
-        self.pair(id, accepted);
+        self.get_mut(accepted).is_unaccepted = true;
+        self.pair((id, caller), (accepted, self.get(listener).peer_identity.expect("`listen` has set it")));
         self.get_mut(listener).backlog.iter_mut().for_each(|(queue, _)| queue.push_back(accepted));
         base.wake(listener, READABLE);
         Ok(())
@@ -286,24 +314,6 @@ impl UnixSockets {
         }
     }
 
-    /// Returns whether there was any.
-    fn discard_input(&mut self, id: Id, base: &mut Base) -> bool {
-        let queue = std::mem::take(&mut self.get_mut(id).queue);
-        queue.iter().for_each(|message| self.free(message, base));
-        self.make_room(id, base);
-        !queue.is_empty()
-    }
-
-    /// Returns the memory of a message to its sender.
-    fn free(&mut self, message: &Message, base: &mut Base) {
-        if let Some(sender) = self.sockets.get_mut(&message.sender) {
-            sender.charged -= OVERHEAD + message.bytes.len();
-            if sender.is_writable() {
-                base.wake(message.sender, WRITABLE | BAND);
-            }
-        }
-    }
-
     pub fn shut_down(&mut self, id: Id, how: Shut, base: &mut Base) {
         let unix = self.get_mut(id);
         unix.socket.shut.add(how);
@@ -316,18 +326,19 @@ impl UnixSockets {
     }
 
     pub fn close(&mut self, id: Id, base: &mut Base) {
-        self.remove(id, false, base);
-    }
-
-    fn remove(&mut self, id: Id, is_unaccepted: bool, base: &mut Base) {
         // One empty message is no loss.
         let queue = &self.get(id).queue;
-        let resets = is_unaccepted || queue.len() > 1 || queue.iter().any(|message| !message.bytes.is_empty());
+        let resets =
+            self.get(id).is_unaccepted || queue.len() > 1 || queue.iter().any(|message| !message.bytes.is_empty());
         self.discard_input(id, base);
         let unix = self.sockets.remove(&id).expect("a socket is closed once");
-        self.places.retain(|_, known| *known != id);
+        if unix.is_bound() {
+            self.places.retain(|_, known| *known != id);
+        }
         self.crowded.retain(|(_, waiter)| *waiter != id);
-        for (peer, other) in self.sockets.iter_mut().filter(|(_, other)| other.peer == Some(id)) {
+        // Many sockets can send their datagrams to this one, but a connection has one peer.
+        let peers = if unix.kind() == SOCK_DGRAM { 0..Id::MAX } else { unix.peer.map_or(0..0, |peer| peer..peer + 1) };
+        for (peer, other) in self.sockets.range_mut(peers).filter(|(_, other)| other.peer == Some(id)) {
             other.peer_name.clone_from(&unix.name);
             if unix.kind() != SOCK_DGRAM {
                 other.socket.shut = Shut::BOTH;
@@ -335,140 +346,6 @@ impl UnixSockets {
                 base.wake(*peer, ANY);
             }
         }
-        unix.backlog.into_iter().flat_map(|(queue, _)| queue).for_each(|waiting| self.remove(waiting, true, base));
-    }
-
-    /// Sends a datagram, or a part of a stream. `to` is the place of the address in the message, or the error of its search.
-    pub fn send(
-        &mut self,
-        id: Id,
-        message: &mut Outgoing<'_>,
-        to: Option<Result<Place, Error>>,
-        base: &mut Base,
-    ) -> Result<usize, Error> {
-        let unix = self.get_mut(id);
-        let (kind, peer, mut len) = (unix.kind(), unix.peer, message.bytes.left());
-        match kind {
-            SOCK_STREAM if to.is_some() => return Err(if peer.is_some() { EISCONN } else { EOPNOTSUPP }),
-            SOCK_DGRAM if to.is_some() => _ = Address::read(message.to.unwrap_or_default())?,
-            SOCK_DGRAM => {}
-            SOCK_STREAM => _ = peer.ok_or(ENOTCONN)?,
-            _ => _ = unix.socket.take_error().and(peer.ok_or(ENOTCONN))?,
-        }
-        if kind == SOCK_STREAM {
-            if unix.socket.shut.writes {
-                return Err(EPIPE);
-            }
-            if len == 0 {
-                return Ok(0);
-            }
-            len = len.min(unix.send_buffer() / 2 - 64).min(CHUNK_MAX);
-        } else if len > unix.send_buffer() - 32 {
-            return Err(EMSGSIZE);
-        }
-        unix.socket.take_error()?;
-        if unix.socket.shut.writes {
-            return Err(EPIPE);
-        }
-        if unix.charged >= unix.send_buffer() {
-            return Err(EAGAIN);
-        }
-        // A message that fails from here on frees its memory, which is an edge for epoll.
-        let is_writable = unix.is_writable();
-        self.enqueue(id, len, message, to, base).inspect_err(|error| {
-            if is_writable && *error != EAGAIN {
-                base.wake(id, WRITABLE | BAND);
-            }
-        })
-    }
-
-    fn enqueue(
-        &mut self,
-        id: Id,
-        len: usize,
-        message: &mut Outgoing<'_>,
-        to: Option<Result<Place, Error>>,
-        base: &mut Base,
-    ) -> Result<usize, Error> {
-        let unix = self.get(id);
-        let (kind, peer) = (unix.kind(), unix.peer);
-        let (from, bytes) = (unix.name.clone(), message.bytes.take(len)?);
-        let receiver = match to.filter(|_| kind == SOCK_DGRAM) {
-            Some(place) => self.find(id, &place?)?,
-            None => peer.ok_or(ENOTCONN)?,
-        };
-        match self.sockets.get(&receiver) {
-            None if kind == SOCK_DGRAM => {
-                self.change_peer(id, None, base);
-                return Err(ECONNREFUSED);
-            }
-            Some(other) if other.peer.is_some_and(|peer| peer != id) => return Err(EPERM),
-            Some(other) if !other.socket.shut.reads => {}
-            _ => return Err(EPIPE),
-        }
-        if receiver != id && self.is_full_for(receiver, id) {
-            return Err(self.wait_for_room(receiver, id));
-        }
-        self.get_mut(id).charged += OVERHEAD + len;
-        self.get_mut(receiver).queue.push_back(Message { sender: id, from, bytes, read: 0 });
-        if self.is_full_for(receiver, id) {
-            self.wait_for_room(receiver, id);
-        }
-        base.wake(receiver, READABLE);
-        Ok(len)
-    }
-
-    pub fn receive(&mut self, id: Id, message: &mut Incoming<'_>, base: &mut Base) -> Result<Received, Error> {
-        let unix = self.get_mut(id);
-        match unix.kind() {
-            SOCK_STREAM if unix.peer.is_none() => return Err(EINVAL),
-            SOCK_STREAM => return self.receive_stream(id, message, base),
-            libc::SOCK_SEQPACKET if unix.peer.is_none() => return Err(ENOTCONN),
-            _ => unix.socket.take_error()?,
-        }
-        let Some(first) = unix.queue.front() else {
-            let has_ended = unix.socket.shut.reads && (unix.kind() != SOCK_DGRAM || !message.has(libc::MSG_DONTWAIT));
-            return if has_ended { Ok(Received::default()) } else { Err(EAGAIN) };
-        };
-        let received =
-            message.put_datagram(&first.bytes).map(|received| Received { from: first.from.clone(), ..received });
-        if let Some(first) = unix.queue.pop_front_if(|_| !message.has(libc::MSG_PEEK)) {
-            self.free(&first, base);
-            self.make_room(id, base);
-        }
-        received
-    }
-
-    fn receive_stream(&mut self, id: Id, message: &mut Incoming<'_>, base: &mut Base) -> Result<Received, Error> {
-        let unix = self.get_mut(id);
-        let (is_peek, mut skipped) = (message.has(libc::MSG_PEEK), message.peeks_at().unwrap_or(0));
-        let mut received: Option<Received> = None;
-        for chunk in &mut unix.queue {
-            let rest = &chunk.bytes[chunk.read..];
-            let Some(rest) = rest.get(skipped..).filter(|rest| !rest.is_empty()) else {
-                skipped -= rest.len();
-                continue;
-            };
-            let len = rest.len().min(message.into.left());
-            message.into.put(&rest[..len])?;
-            received.get_or_insert_with(|| Received { from: chunk.from.clone(), ..Received::default() }).len += len;
-            chunk.read += if is_peek { 0 } else { len };
-            skipped = 0;
-            if message.into.left() == 0 {
-                break;
-            }
-        }
-        let Some(received) = received else {
-            unix.socket.take_error()?;
-            return if unix.socket.shut.reads { Ok(Received::default()) } else { Err(EAGAIN) };
-        };
-        // A call that still wants bytes takes the error, and returns only its bytes.
-        if message.has(libc::MSG_WAITALL) && !is_peek && message.into.left() > 0 {
-            unix.socket.error = None;
-        }
-        while let Some(chunk) = self.get_mut(id).queue.pop_front_if(|chunk| chunk.read == chunk.bytes.len()) {
-            self.free(&chunk, base);
-        }
-        Ok(received)
+        unix.backlog.into_iter().flat_map(|(queue, _)| queue).for_each(|waiting| self.close(waiting, base));
     }
 }

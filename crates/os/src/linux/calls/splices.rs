@@ -1,0 +1,338 @@
+//! The calls that move bytes from one object to another: `sendfile`, `splice`, `tee`, `vmsplice` and `copy_file_range`.
+//!
+//! Linux passes references to pages. Here the bytes are copied at the call, so a later change of the source never shows.
+
+use std::ffi::c_int;
+
+use super::descriptors::check_flags;
+use super::files::{self, regular};
+use super::memory::{Buffers, Pointer, TRANSFER_MAX};
+use super::signals;
+use super::waiting::{Patience, holding};
+use crate::disk::FileId;
+use crate::linux::kernel::Kernel;
+use crate::linux::kernel::base::{Buffer, Collected, Id};
+use crate::linux::kernel::error::{
+    EAGAIN, EBADF, ECONNRESET, EINVAL, EISDIR, EOVERFLOW, EPIPE, ESPIPE, ETIMEDOUT, EXDEV, Error,
+};
+use crate::linux::kernel::files::data::Write;
+use crate::linux::kernel::files::{Content, OpenFile};
+use crate::linux::kernel::machine::{Family, Kind, Object};
+use crate::linux::kernel::pipe::PAGE_LEN;
+use crate::linux::kernel::socket::{Incoming, Outgoing};
+use crate::linux::node::with;
+use crate::message::Stream;
+
+/// The most bytes of one attempt.
+const CHUNK_LEN: usize = 64 << 10;
+/// All flags `SPLICE_F_…`. Only `SPLICE_F_NONBLOCK` is more than a hint.
+const FLAGS: c_int = 0xf;
+
+/// The source or the destination of a call.
+#[derive(Clone, Copy)]
+struct End {
+    object: Id,
+    flags: c_int,
+    sort: Sort,
+    /// Where the program keeps the position; null for that of the open file.
+    offset: Pointer,
+    at: i64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Sort {
+    Pipe(Id),
+    /// Stdout and stderr look like pipes, and are never full.
+    Output(Stream),
+    Socket,
+    Regular(FileId),
+    Folder,
+    Device,
+    Other,
+}
+
+impl End {
+    fn new(kernel: &Kernel, object: Id, offset: Pointer) -> Result<End, Error> {
+        let Object { kind, flags, .. } = kernel.machine.object(object);
+        let (sort, position) = match kind {
+            Kind::Pipe(pipe, _) => (Sort::Pipe(*pipe), 0),
+            Kind::Output(stream) => (Sort::Output(*stream), 0),
+            Kind::Socket(Family::Tcp | Family::Udp | Family::Unix) => (Sort::Socket, 0),
+            // A generated file has no length, so `copy_file_range` would copy nothing.
+            Kind::File(OpenFile { content: Content::Pseudo(_, Some(_)), position, .. }) => (Sort::Device, *position),
+            Kind::File(open) => (regular(kernel, object).map_or(Sort::Folder, Sort::Regular), open.position),
+            Kind::Device(_) => (Sort::Device, 0),
+            _ => (Sort::Other, 0),
+        };
+        Ok(End { object, flags: *flags, sort, offset, at: offset.read_optional()?.unwrap_or(position as i64) })
+    }
+
+    fn is_pipe(&self) -> bool {
+        matches!(self.sort, Sort::Pipe(_) | Sort::Output(_))
+    }
+
+    fn has(&self, flag: c_int) -> bool {
+        self.flags & flag != 0
+    }
+
+    fn check_range(&self, len: usize) -> Result<(), Error> {
+        let len = i64::try_from(len).or(Err(EINVAL))?;
+        if self.at < 0 || self.at.checked_add(len).is_none() { Err(EINVAL) } else { Ok(()) }
+    }
+
+    fn advance(&mut self, kernel: &mut Kernel, len: usize) -> Result<(), Error> {
+        self.at += len as i64;
+        if let (Kind::File(open), ..) = kernel.machine.parts(self.object)
+            && self.offset.is_null()
+        {
+            open.position = self.at as u64;
+        }
+        self.offset.write_optional(self.at)
+    }
+
+    /// Returns the next bytes as the pages of a pipe. Only a socket loses them by that.
+    fn fetch(&self, kernel: &mut Kernel, mut len: usize) -> Result<Vec<Vec<u8>>, Error> {
+        if let Some((pipe, _)) = kernel.machine.pipe(self.object) {
+            let cut = |page: &[u8]| {
+                let piece = &page[..page.len().min(len)];
+                len -= piece.len();
+                (!piece.is_empty()).then(|| piece.to_vec())
+            };
+            return Ok(pipe.peek()?.map_while(cut).collect());
+        }
+        let mut into = Collected { bytes: Vec::new(), len };
+        match self.sort {
+            Sort::Socket => {
+                let mut message = Incoming { into: &mut into, flags: libc::MSG_DONTWAIT, done: 0, sender: None };
+                let received = kernel.machine.receive(self.object, &mut message)?;
+                received.objects.into_iter().for_each(|object| kernel.machine.release(object));
+            }
+            Sort::Regular(_) | Sort::Device => _ = kernel.machine.read(self.object, Some(self.at as u64), &mut into)?,
+            _ => return Err(EINVAL),
+        }
+        let (first, rest) = into.bytes.split_at(into.bytes.len().min(PAGE_LEN - self.at as usize % PAGE_LEN));
+        Ok(first.chunks(PAGE_LEN).chain(rest.chunks(PAGE_LEN)).map(<[u8]>::to_vec).collect())
+    }
+
+    /// Returns how many of the bytes it takes without a wait.
+    fn accept(&self, kernel: &mut Kernel, pages: &[Vec<u8>]) -> Result<usize, Error> {
+        if let Some((pipe, base)) = kernel.machine.pipe(self.object) {
+            return Ok(pipe.offer(pages.iter().map(Vec::as_slice), base));
+        }
+        let mut bytes = &pages.concat()[..];
+        match (self.sort, kernel.machine.parts(self.object)) {
+            (Sort::Output(stream), _) => {
+                kernel.print(stream, bytes.into());
+                Ok(bytes.len())
+            }
+            (Sort::Socket, _) => {
+                let (enclosures, flags) =
+                    (&kernel.process.enclosures(), Patience::of(kernel, self.object, 0, true).flags(0));
+                kernel.machine.send(
+                    self.object,
+                    &mut Outgoing { bytes: &mut bytes, to: None, controls: &[], enclosures, flags },
+                    None,
+                )
+            }
+            (_, (Kind::File(open), files, base)) => {
+                let write = Write {
+                    writer: kernel.process.writer(),
+                    flags: self.flags,
+                    at: Some(self.at as u64),
+                    alignment: Ok(()),
+                };
+                files.write(open, write, &mut bytes, base).map(|written| (written.end - written.start) as usize)
+            }
+            _ => kernel.machine.write(self.object, &mut bytes),
+        }
+    }
+}
+
+struct Transfer {
+    from: End,
+    to: End,
+    /// Whether the call may wait for a pipe.
+    waits: bool,
+    /// False for `tee`.
+    consumes: bool,
+}
+
+impl Transfer {
+    /// Runs a call that holds both objects.
+    fn between(
+        (from, from_offset): (c_int, Pointer),
+        (to, to_offset): (c_int, Pointer),
+        flags: c_int,
+        call: impl FnOnce(Transfer) -> Result<usize, Error>,
+    ) -> Result<usize, Error> {
+        holding(from, |from| {
+            holding(to, |to| {
+                let (from, to) = (
+                    with(|kernel| End::new(kernel, from, from_offset))?,
+                    with(|kernel| End::new(kernel, to, to_offset))?,
+                );
+                let waits = flags as u32 & libc::SPLICE_F_NONBLOCK == 0
+                    && ![from, to].iter().any(|end| end.is_pipe() && end.has(libc::O_NONBLOCK));
+                call(Transfer { from, to, waits, consumes: true })
+            })
+        })
+    }
+
+    fn check_modes(&self) -> Result<(), Error> {
+        with(|kernel| {
+            kernel
+                .machine
+                .object(self.from.object)
+                .check_readable()
+                .and(kernel.machine.object(self.to.object).check_writable())
+        })
+    }
+
+    /// Moves bytes without a wait, so no other thread can take them from the source meanwhile. An error comes with its end.
+    fn attempt(&mut self, kernel: &mut Kernel, len: usize) -> Result<usize, (Error, End)> {
+        let (from, to) = (self.from, self.to);
+        // Linux waits for the pipe that it reads first.
+        kernel
+            .machine
+            .pipe(from.object)
+            .map_or(Ok(()), |(pipe, _)| pipe.peek().map(drop))
+            .map_err(|error| (error, from))?;
+        let room =
+            kernel.machine.pipe(to.object).map(|(pipe, _)| pipe.room()).transpose().map_err(|error| (error, to))?;
+        let pages = from
+            .fetch(kernel, len.min(room.map_or(CHUNK_LEN, |pages| pages * PAGE_LEN)))
+            .map_err(|error| (error, from))?;
+        if pages.is_empty() {
+            return Ok(0);
+        }
+        let len = to.accept(kernel, &pages).map_err(|error| (error, to))?;
+        if let Some((pipe, base)) = kernel.machine.pipe(from.object).filter(|_| self.consumes) {
+            pipe.consume(len, base);
+        }
+        kernel.progress();
+        self.from.advance(kernel, len).and(self.to.advance(kernel, len)).map_err(|error| (error, to)).and(Ok(len))
+    }
+
+    /// Once some bytes have moved, it waits only for a socket that takes them.
+    fn run(mut self, len: usize) -> Result<usize, Error> {
+        self.from.check_range(len).and(self.to.check_range(len))?;
+        if self.to.sort == Sort::Other || (self.to.has(libc::O_APPEND) && !self.to.is_pipe()) {
+            return Err(EINVAL);
+        }
+        let (start, len, mut done) = (self.to.at as u64, len.min(TRANSFER_MAX), 0);
+        while done < len && (done == 0 || !self.to.is_pipe()) {
+            let result = with(|kernel| self.attempt(kernel, len - done));
+            let error = match result {
+                Ok(0) => break,
+                Ok(moved) => {
+                    done += moved;
+                    continue;
+                }
+                Err((EAGAIN, end)) if !end.is_pipe() || (self.waits && done == 0) => {
+                    let patience = with(|kernel| Patience::of(kernel, end.object, 0, end.object == self.to.object));
+                    let Err(error) = patience.wait() else { continue };
+                    error
+                }
+                Err((error, _)) => error,
+            };
+            match error {
+                EPIPE => signals::raise(libc::SIGPIPE),
+                // It belongs to the next call.
+                ECONNRESET | ETIMEDOUT if done > 0 => {
+                    with(|kernel| kernel.machine.socket(self.to.object).map(|it| it.error = Some(error)))?
+                }
+                _ => {}
+            }
+            if done == 0 {
+                return Err(error);
+            }
+            break;
+        }
+        match self.to.sort {
+            Sort::Regular(_) => files::finish_write(self.to.object, self.to.flags, start..self.to.at as u64),
+            _ => Ok(done),
+        }
+    }
+}
+
+pub fn send_file(to: c_int, from: c_int, offset: Pointer, len: usize) -> Result<usize, Error> {
+    Transfer::between((from, offset), (to, Pointer::NULL), 0, |transfer| {
+        transfer.check_modes()?;
+        match transfer.from.sort {
+            Sort::Pipe(_) | Sort::Socket | Sort::Other if !offset.is_null() => Err(ESPIPE),
+            Sort::Regular(_) | Sort::Device | Sort::Folder => transfer.run(len),
+            Sort::Socket if transfer.to.is_pipe() => transfer.run(len),
+            _ => Err(EINVAL),
+        }
+    })
+}
+
+pub fn splice(from: (c_int, Pointer), to: (c_int, Pointer), len: usize, flags: c_int) -> Result<usize, Error> {
+    if len == 0 {
+        return Ok(0);
+    }
+    Transfer::between(from, to, check_flags(flags, FLAGS)?, |transfer @ Transfer { from, to, .. }| {
+        let placed = || [from, to].into_iter().filter(|end| !end.offset.is_null());
+        if placed().any(|end| end.is_pipe()) {
+            return Err(ESPIPE);
+        }
+        transfer.check_modes()?;
+        let has_pipe = (from.is_pipe() || to.is_pipe()) && from.sort != to.sort;
+        if has_pipe && placed().all(|end| end.sort != Sort::Socket) {
+            transfer.run(len.min(TRANSFER_MAX))
+        } else {
+            Err(EINVAL)
+        }
+    })
+}
+
+pub fn tee(from: c_int, to: c_int, len: usize, flags: c_int) -> Result<usize, Error> {
+    check_flags(flags, FLAGS)?;
+    if len == 0 {
+        return Ok(0);
+    }
+    Transfer::between((from, Pointer::NULL), (to, Pointer::NULL), flags, |transfer @ Transfer { from, to, .. }| {
+        transfer.check_modes()?;
+        if !from.is_pipe() || !to.is_pipe() || from.sort == to.sort {
+            return Err(EINVAL);
+        }
+        Transfer { consumes: false, ..transfer }.run(len.min(TRANSFER_MAX))
+    })
+}
+
+/// Carries out `copy_file_range`.
+pub fn copy_range(from: (c_int, Pointer), to: (c_int, Pointer), len: usize, flags: c_int) -> Result<usize, Error> {
+    Transfer::between(from, to, 0, |transfer @ Transfer { from, to, .. }| {
+        let (source, target) = match (check_flags(flags, 0)?, from.sort, to.sort) {
+            (_, Sort::Folder, _) | (_, _, Sort::Folder) => return Err(EISDIR),
+            (_, Sort::Regular(source), Sort::Regular(target)) => (source, target),
+            _ => return Err(EINVAL),
+        };
+        transfer.check_modes().and(if to.has(libc::O_APPEND) { Err(EBADF) } else { Ok(()) })?;
+        let source_len = with(|kernel| {
+            let [source, target] = [source, target].map(|file| kernel.machine.files.inode(file));
+            if source.seals.is_some() == target.seals.is_some() { Ok(source.len()) } else { Err(EXDEV) }
+        })?;
+        [from, to].iter().try_for_each(|end| (end.at as usize).checked_add(len).map(drop)).ok_or(EOVERFLOW)?;
+        let len = source_len.saturating_sub(from.at as u64).min(len as u64);
+        if source == target && from.at.abs_diff(to.at) < len { Err(EINVAL) } else { transfer.run(len as usize) }
+    })
+}
+
+/// Carries out `vmsplice`. Unlike `writev`, it returns once the pipe is full.
+pub fn splice_memory(descriptor: c_int, buffers: Result<Buffers, Error>, flags: c_int) -> Result<usize, Error> {
+    let waits = check_flags(flags, FLAGS)? as u32 & libc::SPLICE_F_NONBLOCK == 0;
+    holding(descriptor, |object| {
+        let (mut buffers, end) = (buffers?, with(|kernel| End::new(kernel, object, Pointer::NULL))?);
+        let result = Patience::new(object, waits).retry(|kernel| match kernel.machine.pipe(object) {
+            _ if buffers.left() == 0 => Ok(0),
+            Some((pipe, base)) if !end.has(libc::O_ACCMODE) => pipe.read(&mut buffers, base),
+            Some((pipe, base)) => {
+                Ok(pipe.offer(buffers.take(buffers.left().min(pipe.room()? * PAGE_LEN))?.chunks(PAGE_LEN), base))
+            }
+            None if end.is_pipe() => end.accept(kernel, &[buffers.take(buffers.left())?]),
+            None => Err(EBADF),
+        });
+        result.inspect_err(|error| _ = (*error == EPIPE).then(|| signals::raise(libc::SIGPIPE)))
+    })
+}

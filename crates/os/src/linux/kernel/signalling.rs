@@ -1,0 +1,101 @@
+//! The way of a signal to a process: from another process, or from an open file with `O_ASYNC`.
+
+use std::ffi::c_int;
+
+use libc::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
+
+use super::Kernel;
+use super::base::Id;
+use super::base::events::{BAND, BROKEN, CLOSED, READABLE, WRITABLE};
+use super::error::{EAGAIN, EINVAL, EPERM, ESRCH, Error};
+use super::identity::PROCESS_ID;
+use super::machine::notices::{Notice, Receiver};
+use super::process::ProcessId;
+use super::process::signals::{BY_KERNEL, BY_KILL, FIRST_REALTIME, Signal, bit};
+use super::process::threads::{Awaited, Ending};
+use super::unsupported::Limit;
+
+/// The signals by which a program reports its own crash.
+const CRASHES: u64 = bit(SIGABRT) | bit(SIGBUS) | bit(SIGFPE) | bit(SIGILL) | bit(SIGSEGV) | bit(SIGSYS) | bit(SIGTRAP);
+/// The signals that stop a process by default.
+const STOPPING: u64 = bit(libc::SIGSTOP) | bit(libc::SIGTSTP) | bit(libc::SIGTTIN) | bit(libc::SIGTTOU);
+/// The codes of `SIGIO`, each with its events (`band_table` in Linux).
+const POLL_IN: (c_int, u32) = (1, READABLE);
+const POLL_OUT: (c_int, u32) = (2, WRITABLE | BAND);
+const POLL_HUP: (c_int, u32) = (6, CLOSED | BROKEN);
+
+impl Kernel {
+    /// Sends a signal to a process, unless it has ended.
+    pub fn signal(&mut self, receiver: ProcessId, signal: Signal) {
+        if let Some(process) = self.find_process(receiver) {
+            process.signals.send(signal, &mut process.threads);
+            // Nothing else ends the wait of `vfork`.
+            let is_kill = signal.number == libc::SIGKILL && !signal.needs_handler;
+            process.threads.end_waits(Ending::Interrupted, |_, wait| is_kill && matches!(wait.on, Awaited::Memory(_)));
+            self.machine.announce_signal();
+        }
+    }
+
+    /// Sends a signal of the running process. The number 0 only asks whether it may.
+    pub fn send_signal(&mut self, receiver: ProcessId, mut signal: Signal) -> Result<(), Error> {
+        let (own, other) = (&self.process, self.relatives().find(|it| it.ties.id == receiver).ok_or(ESRCH)?);
+        let continues = signal.number == libc::SIGCONT && own.ties.session == other.ties.session;
+        match signal.number {
+            ..0 | 65.. => return Err(EINVAL),
+            _ if !own.credentials.may_signal(&other.credentials) && !continues => return Err(EPERM),
+            0 => return Ok(()),
+            FIRST_REALTIME.. if other.signals.queued().len() as u64 >= other.limit(libc::RLIMIT_SIGPENDING) => {
+                // `kill` cannot fail for this, so its signal merges with a pending one.
+                match other.signals.queued().iter().any(|pending| pending.number == signal.number) {
+                    _ if signal.code != BY_KILL => return Err(EAGAIN),
+                    true => return Ok(()),
+                    false => {}
+                }
+            }
+            _ => {}
+        }
+        signal.needs_handler = receiver == PROCESS_ID && self.spares_first(signal.number);
+        let acts_by_default = other.is_alive() && other.signals.action(signal.number).handler == libc::SIG_DFL;
+        if STOPPING & bit(signal.number) != 0 && acts_by_default && !signal.needs_handler {
+            return Err(Limit::StoppingItself.into());
+        }
+        self.signal(receiver, signal);
+        Ok(())
+    }
+
+    /// Whether a signal from within the node lacks its default action for process 1, as in pid_namespaces(7).
+    ///
+    /// Linux makes no exception. But `abort` would then end in a misleading `SIGSEGV`, and a server that raises `SIGTERM` again
+    /// after its shutdown would run on.
+    fn spares_first(&self, number: c_int) -> bool {
+        let ends_itself = CRASHES & bit(number) != 0 || (number == libc::SIGTERM && self.is_terminating);
+        self.process.command.is_some() && !(self.process.ties.id == PROCESS_ID && ends_itself)
+    }
+
+    /// Signals the owner of an object that has changed.
+    pub(super) fn signal_owner(&mut self, object: Id, events: u32) {
+        let Some(notice) = self.machine.notices.get(&object).copied() else { return };
+        if self.machine.object(object).flags & libc::O_ASYNC == 0 {
+            return;
+        }
+        let (ready, is_socket) = (self.machine.readiness(object) & events, self.machine.family(object).is_ok());
+        let (code, band) = match ready {
+            _ if ready & CLOSED != 0 && is_socket => POLL_HUP,
+            _ if ready & (READABLE | CLOSED) != 0 => POLL_IN,
+            _ if ready & WRITABLE != 0 && (notice.awaits_room || !is_socket) => {
+                self.machine.notices.insert(object, Notice { awaits_room: false, ..notice });
+                POLL_OUT
+            }
+            _ => return,
+        };
+        let signal = match notice.signal {
+            0 => Signal::new(libc::SIGIO, BY_KERNEL),
+            number => Signal { sender: band, value: notice.descriptor as u64, ..Signal::new(number, code) },
+        };
+        let thread = if let Receiver::Thread(id) = notice.receiver { Some(id) } else { None };
+        let receivers = self.processes().filter(|process| process.is(notice.receiver)).map(|it| it.ties.id);
+        for receiver in receivers.collect::<Vec<_>>() {
+            self.signal(receiver, Signal { thread, ..signal });
+        }
+    }
+}
