@@ -13,6 +13,7 @@ mod disks;
 mod endings;
 mod executables;
 mod export;
+mod kernel;
 mod logs;
 mod losses;
 mod network;

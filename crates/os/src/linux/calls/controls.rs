@@ -53,7 +53,7 @@ fn control(operation: c_int, argument: Argument, detail: Argument) -> Result<c_i
         // `PR_GET_AUXV`, whose callers then read `/proc/self/auxv` or ask libc.
         0x4155_5856 => Err(lack("PR_GET_AUXV", EINVAL)),
         _ => with(|kernel| {
-            users::control(&mut kernel.process.credentials, operation, argument.number(), detail.number())
+            kernel.process.change_credentials(|own| users::control(own, operation, argument.number(), detail.number()))
         }),
     }
 }

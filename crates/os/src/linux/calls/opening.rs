@@ -19,7 +19,7 @@ use crate::linux::kernel::files::openings::Opening;
 use crate::linux::kernel::files::{Folder, Need, OpenFile};
 use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::unsupported::Limit;
-use crate::linux::kernel::vfs::{Entry, Found, Path, Spot};
+use crate::linux::kernel::vfs::{Entry, Found, Path, Spot, setting};
 use crate::linux::node::{lack, with};
 use crate::linux::platform::mappings::mirror;
 
@@ -125,7 +125,7 @@ fn existing(kernel: &mut Kernel, spot: &Spot, found: Found, flags: c_int) -> Res
         Found::Nothing => return Err(ENOENT),
         Found::Own(file) => return open_own(kernel, spot, file, flags),
         Found::Pseudo(_, Entry::Device(device)) => Kind::Device(device),
-        Found::Pseudo(_, Entry::File(_)) if writes => {
+        Found::Pseudo(path, Entry::File(_)) if writes && setting(kernel, &path).is_none() => {
             return Err(kernel.machine.base.lack(&format!("write_{}", spot.name), EACCES));
         }
         Found::Pseudo(_, Entry::Link(_)) if !has(O_PATH) => return Err(ELOOP),

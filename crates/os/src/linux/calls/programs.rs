@@ -33,7 +33,7 @@ impl ProgramFile {
                 libc::S_IFLNK => Err(ELOOP),
                 _ => Err(EACCES),
             }?;
-            if machine.files.inode(file).may_change && machine.is_written(file) {
+            if machine.files.inode(file).seals.is_none() && machine.is_written(file) {
                 return Err(ETXTBSY);
             }
             machine.files.attempt(file, Need::Device, &mut machine.base)?;

@@ -9,7 +9,7 @@ use super::processes::{check_thread, thread_id};
 use crate::choice::Choice;
 use crate::linux::kernel::base::Deadline;
 use crate::linux::kernel::error::{EAGAIN, EDEADLK, EINTR, EINVAL, ENOSYS, EPERM, ESRCH, ETIMEDOUT, Error};
-use crate::linux::kernel::process::threads::{Awaited, Breaks, CONTENDED, Ending, Wait};
+use crate::linux::kernel::process::threads::{Awaited, Breaks, CONTENDED, Ending, Wait, thread_name};
 use crate::linux::kernel::process::timers::Clock;
 use crate::linux::kernel::unsupported::Limit;
 use crate::linux::node::{spin, wait, with};
@@ -125,8 +125,6 @@ pub fn robust_list(thread: c_int, head: Pointer, len: Pointer) -> Result<(), Err
 
 /// Notes the name that the real kernel has just accepted for the running thread.
 pub fn note_name(text: Pointer) {
-    let mut name = [0; 16];
-    let bytes = (0..name.len() - 1).map_while(|at| text.at(at).read::<u8>().ok().filter(|byte| *byte != 0));
-    name.iter_mut().zip(bytes).for_each(|(into, byte)| *into = byte);
+    let name = thread_name((0..).map_while(|at| text.at(at).read().ok()));
     with(|kernel| kernel.name_thread(name));
 }

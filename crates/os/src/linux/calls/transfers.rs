@@ -7,10 +7,11 @@ use super::waiting::{Patience, holding};
 use super::{files, messages, signals};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::{Buffer, Id};
-use crate::linux::kernel::error::{EAGAIN, EINVAL, EOPNOTSUPP, EPIPE, ESPIPE, Error};
+use crate::linux::kernel::error::{EAGAIN, EINVAL, EOPNOTSUPP, EPIPE, ESPIPE, ESRCH, Error};
 use crate::linux::kernel::files::data::check_end;
+use crate::linux::kernel::files::{Content, OpenFile};
 use crate::linux::kernel::machine::Kind;
-use crate::linux::kernel::vfs::opened;
+use crate::linux::kernel::vfs::{opened, setting};
 use crate::linux::node::with;
 use crate::message::Stream;
 
@@ -134,6 +135,8 @@ fn write_as(
         Output(Stream),
         Socket,
         File,
+        /// A file of `/proc`, by its path.
+        Setting(String),
         /// An `eventfd` takes each buffer as a write of its own.
         InParts(Patience),
         Other(Patience),
@@ -144,6 +147,7 @@ fn write_as(
             let way = match kernel.machine.object(object).kind {
                 Kind::Output(stream) => Way::Output(stream),
                 Kind::Socket(_) => Way::Socket,
+                Kind::File(OpenFile { content: Content::Pseudo(ref path, _), .. }) => Way::Setting(path.clone()),
                 Kind::File(_) => Way::File,
                 Kind::Epoll(_) | Kind::Timer(..) | Kind::Signals(_) | Kind::Process(..) => return Err(EINVAL),
                 Kind::Event(_) if is_vectored => Way::InParts(Patience::of(kernel, object, 0, true)),
@@ -161,6 +165,10 @@ fn write_as(
             Way::Output(stream) => from.take(len).map(|text| with(|kernel| kernel.print(stream, text))).and(Ok(len)),
             Way::Socket => messages::send_to(object, &mut from, None, &[], 0),
             Way::File => files::write(object, granted(flags, wishes), at, &mut from),
+            Way::Setting(path) => with(|kernel| {
+                let (set, thread) = setting(kernel, &path).ok_or(ESRCH)?;
+                set(kernel, thread, &from.take(len)?).and(Ok(len))
+            }),
             Way::InParts(patience) => {
                 let mut results = from.parts().map(|part| write_all(object, part, patience));
                 let first = results.next().expect("there are bytes")?;

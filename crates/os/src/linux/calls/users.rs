@@ -106,7 +106,8 @@ pub fn set_groups(count: u32, list: Pointer) -> Result<(), Error> {
         kernel.process.credentials.require(Capability::Setgid)?;
         let mut groups = list.read_all(Some(count as usize).filter(|count| *count <= GROUPS_MAX).ok_or(EINVAL)?)?;
         groups.sort_unstable();
-        kernel.process.credentials.groups = Some(groups).filter(|it| !it.contains(&u32::MAX)).ok_or(EINVAL)?;
+        let groups = Some(groups).filter(|it| !it.contains(&u32::MAX)).ok_or(EINVAL)?;
+        kernel.process.change_credentials(|own| own.groups = groups);
         Ok(())
     })
 }
@@ -141,7 +142,8 @@ pub fn set_capabilities(header: Pointer, sets: Pointer) -> Result<(), Error> {
         }
         let words: Vec<[u32; 3]> = sets.read_all(words)?;
         let join = |set: usize| words.iter().rev().fold(0, |high, word| high << 32 | u64::from(word[set]));
-        kernel.process.credentials.set_capabilities([0, 1, 2].map(|set| join(set) & ((2 << CAPABILITY_MAX) - 1)))
+        let sets = [0, 1, 2].map(|set| join(set) & ((2 << CAPABILITY_MAX) - 1));
+        kernel.process.change_credentials(|own| own.set_capabilities(sets))
     })
 }
 

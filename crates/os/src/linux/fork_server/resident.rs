@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 
 use crate::linux::host::memory::{Ended, Place};
 use crate::linux::host::real::Original;
+use crate::linux::node::forks::mirrored_bytes;
 
 /// The real time between two measurements. A program fills about 2 MiB in a millisecond.
 const INTERVAL_MIN_MS: u64 = 100;
@@ -39,15 +40,15 @@ impl MemoryLimit {
 
 /// The pages of real files do not count, because the host can drop them. Page tables do: mere reads of a reservation fill them.
 fn exceeds(node: u32, limit: u64) -> bool {
-    let pids = with_children(node);
-    let whole = |pid: &u32| bytes(*pid, "status", &["RssAnon:", "RssShmem:", "VmSwap:", "VmPTE:"]);
-    // Forks share pages. Only a walk over the page tables tells the share of each, and only since Linux 5.3.
-    let share = |pid: &u32| {
-        let pages = bytes(*pid, "smaps_rollup", &["Pss_Anon:", "Pss_Shmem:", "SwapPss:"])?;
-        Some(pages + bytes(*pid, "status", &["VmPTE:"])?)
-    };
-    pids.iter().filter_map(whole).sum::<u64>() > limit
-        && pids.iter().filter_map(|pid| share(pid).or_else(|| whole(pid))).sum::<u64>() > limit
+    let (pids, mirrored) = (with_children(node), mirrored_bytes(node).unwrap_or(0));
+    let sum = |file: &str, fields: &[&str]| pids.iter().filter_map(|pid| bytes(*pid, file, fields)).sum::<u64>();
+    // A `memfd` or a segment has its pages even if no process maps them. Forks share pages, and only a slow walk over the page
+    // tables tells the share of each.
+    sum("status", &["RssAnon:", "RssShmem:", "VmSwap:", "VmPTE:"]) + mirrored > limit
+        && sum("status", &["VmPTE:"])
+            + sum("smaps_rollup", &["Pss_Anon:", "SwapPss:"])
+            + sum("smaps_rollup", &["Pss_Shmem:"]).max(mirrored)
+            > limit
 }
 
 /// Each stub is a direct child of the node.

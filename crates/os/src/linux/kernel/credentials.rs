@@ -1,6 +1,4 @@
-//! The users, groups and capabilities of a process, as in credentials(7) and capabilities(7).
-//!
-//! Linux keeps them for each thread, and libc repeats each change in all threads. Here all threads of a process share them.
+//! The users, groups and capabilities of a thread, as in credentials(7) and capabilities(7).
 
 use std::ffi::c_int;
 

@@ -12,7 +12,7 @@ use super::error::{EAGAIN, ESRCH, ETXTBSY, Error};
 use super::identity::PROCESS_ID;
 use super::mm::{PAGE_LEN, Space};
 use super::process::signals::{BY_KERNEL, BY_KILL, SIGNAL_MAX, Signal};
-use super::process::threads::{Awaited, Ending, Thread, ThreadId};
+use super::process::threads::{Awaited, Ending, Thread, ThreadId, thread_name};
 use super::process::timers::TimerId;
 use super::process::{Command, Process, ProcessId};
 use crate::disk::FileId;
@@ -133,8 +133,7 @@ impl Kernel {
 
     /// Prepares the running process for another program. Its only thread then has the id of the process.
     pub fn exec(&mut self, command: Command, name: &[u8]) {
-        let mut thread = Thread { inherited_name: [0; 16], ..self.process.threads.own().child() };
-        thread.inherited_name[..15].iter_mut().zip(name).for_each(|(into, byte)| *into = *byte);
+        let thread = Thread { inherited_name: thread_name(name.iter().copied()), ..self.process.threads.own().child() };
         self.end_threads();
         let process = &mut self.process;
         process.threads.add(process.ties.id, thread);

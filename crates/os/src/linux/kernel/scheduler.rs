@@ -208,7 +208,7 @@ impl Kernel {
             index = rest;
         }
         self.others.retain(Process::is_alive);
-        Some(self.process.threads.next(index))
+        Some(self.process.run(index))
     }
 
     /// Decides whether the running thread goes on at a point. It `may_wait` unless an allocator can be in the middle of its work.

@@ -38,11 +38,16 @@ pub fn serve(mut place: &'static Place, kernel: &Kernel) -> &'static Place {
 pub fn size(pid: u32) -> Option<u64> {
     let maps = fs::read_to_string(format!("/proc/{pid}/smaps")).ok().filter(|maps| are_all_copied(maps))?;
     let kibibytes = |line: &str| line.strip_prefix("Anonymous:")?.strip_suffix("kB")?.trim().parse::<u64>().ok();
+    Some(1_024 * maps.lines().filter_map(kibibytes).sum::<u64>() + mirrored_bytes(pid)?)
+}
+
+/// The bytes in the mirrors of a process, mapped or not.
+pub fn mirrored_bytes(pid: u32) -> Option<u64> {
     let descriptors = fs::read_dir(format!("/proc/{pid}/fd")).ok()?.flatten().map(|entry| entry.path());
     let mirrors =
         descriptors.filter(|path| fs::read_link(path).is_ok_and(|name| name.to_string_lossy().starts_with(MIRROR)));
     let blocks: u64 = mirrors.filter_map(|path| Some(fs::metadata(path).ok()?.blocks())).sum();
-    Some(1_024 * maps.lines().filter_map(kibibytes).sum::<u64>() + 512 * blocks)
+    Some(512 * blocks)
 }
 
 /// Each map begins with its line of `/proc/PID/maps`, and ends with its flags.

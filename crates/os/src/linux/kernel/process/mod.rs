@@ -9,7 +9,7 @@ use std::ffi::c_int;
 use std::rc::Rc;
 
 use self::signals::{Signal, Signals};
-use self::threads::Threads;
+use self::threads::{ThreadId, Threads};
 use self::timers::SignalTimer;
 use super::base::Id;
 use super::credentials::Credentials;
@@ -66,6 +66,7 @@ pub struct Process {
     /// None for a linked program.
     pub command: Option<Command>,
     pub space: Rc<Space>,
+    /// Those of the thread that ran last.
     pub credentials: Credentials,
     descriptors: Vec<Option<Descriptor>>,
     /// All descriptors below this one are open.
@@ -82,6 +83,8 @@ pub struct Process {
     pub root: FileId,
     pub umask: u32,
     pub personality: c_int,
+    /// `oom_score_adj`. It can be read back.
+    pub oom_adjustment: i32,
     /// The signal that its parent gets at its end, or 0.
     pub exit_signal: c_int,
     /// Whether it has called `execve` since its fork.
@@ -120,6 +123,7 @@ impl Process {
             umask: 0o022,
             root: ROOT,
             personality: 0,
+            oom_adjustment: 0,
             exit_signal: libc::SIGCHLD,
             settings: BTreeMap::new(),
             started_ns,
@@ -202,13 +206,24 @@ impl Process {
         }
     }
 
-    /// A process that acts for somebody else afterwards gets no signal at the death of its parent, and dumps no core.
-    pub fn change_credentials(&mut self, change: impl FnOnce(&mut Credentials)) {
-        let before = (self.credentials.effective(), self.credentials.for_files());
-        change(&mut self.credentials);
-        if before != (self.credentials.effective(), self.credentials.for_files()) {
+    /// Changes those of the running thread. If it then acts for somebody else, it loses `PR_SET_PDEATHSIG` and `PR_SET_DUMPABLE`.
+    pub fn change_credentials<T>(&mut self, change: impl FnOnce(&mut Credentials) -> T) -> T {
+        let (old, result) = (Rc::new(self.credentials.clone()), change(&mut self.credentials));
+        if (old.effective(), old.for_files()) != (self.credentials.effective(), self.credentials.for_files()) {
             self.settings.extend([(libc::PR_SET_PDEATHSIG, 0), (libc::PR_SET_DUMPABLE, 0)]);
         }
+        self.threads.alive.values_mut().for_each(|thread| _ = thread.credentials.get_or_insert(Rc::clone(&old)));
+        self.threads.own().credentials = (self.threads.alive.len() > 1).then(|| Rc::new(self.credentials.clone()));
+        result
+    }
+
+    /// Lets one of the runnable threads be the running one.
+    pub fn run(&mut self, index: u64) -> ThreadId {
+        let thread = self.threads.next(index);
+        if let Some(own) = &self.threads.own().credentials {
+            self.credentials.clone_from(own);
+        }
+        thread
     }
 
     pub fn is_alive(&self) -> bool {

@@ -4,9 +4,11 @@
 //! engine. So the interleaving depends on the seed, and not on the real scheduler.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use crate::choice::Choice;
 use crate::linux::kernel::base::{Base, Deadline, Id};
+use crate::linux::kernel::credentials::Credentials;
 use crate::message::Time;
 
 /// The id of a thread, as `gettid` returns it. The main thread has that of the process.
@@ -53,6 +55,8 @@ pub struct Thread {
     pub polled: Vec<Id>,
     /// The objects that its call keeps open. Another thread can end it in the middle of the call.
     pub held: Vec<Id>,
+    /// None while all threads of the process have the same.
+    pub credentials: Option<Rc<Credentials>>,
     pub nice: i32,
     /// That of `sched_setscheduler`.
     pub policy: i32,
@@ -113,6 +117,13 @@ pub enum Ending {
     Interrupted,
 }
 
+/// Returns as much of a text as the name of a thread holds.
+pub fn thread_name(text: impl Iterator<Item = u8>) -> [u8; 16] {
+    let mut name = [0; 16];
+    name[..15].iter_mut().zip(text.take_while(|byte| *byte != 0)).for_each(|(into, byte)| *into = byte);
+    name
+}
+
 impl Thread {
     /// The answer to `PR_GET_NAME`.
     pub fn comm(&self) -> [u8; 16] {
@@ -124,6 +135,7 @@ impl Thread {
         Thread {
             mask: self.mask,
             inherited_name: self.comm(),
+            credentials: self.credentials.clone(),
             nice: self.nice,
             policy: self.policy & !libc::SCHED_RESET_ON_FORK,
             ..Thread::default()

@@ -13,5 +13,6 @@ mod pseudo;
 mod walk;
 
 pub use self::mounts::below;
+pub use self::pseudo::settings::setting;
 pub use self::pseudo::{Entry, owner as process_of};
 pub use self::walk::{Found, Path, Spot, opened, pseudo_names};

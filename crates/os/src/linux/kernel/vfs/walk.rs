@@ -308,6 +308,7 @@ impl Walk<'_> {
                 Some((parent, _)) => self.pseudo(parent.to_owned()),
             },
             _ => match spot.pseudo_path(self.kernel) {
+                Some(path) if pseudo::is_private(self.kernel, &path) => return Err(EACCES),
                 // The lookup itself fails there, so no call gets as far as a new file.
                 Some(path) if mounts::of(&path).kind == "proc" => {
                     Some(self.pseudo(path)).filter(Found::exists).ok_or(ENOENT)?

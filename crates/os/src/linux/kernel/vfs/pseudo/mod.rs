@@ -6,6 +6,7 @@ mod etc;
 mod machine;
 mod maps;
 mod network;
+pub mod settings;
 mod status;
 mod table;
 mod task;
@@ -16,6 +17,7 @@ use std::net::Ipv4Addr;
 use self::table::{Source, TABLE};
 use super::mounts::{self, below};
 use crate::linux::kernel::Kernel;
+use crate::linux::kernel::credentials::READ;
 use crate::linux::kernel::device::Device;
 use crate::linux::kernel::identity::UPTIME_NS;
 use crate::linux::kernel::process::Process;
@@ -81,6 +83,13 @@ pub fn owns(path: &str) -> bool {
 pub fn owner<'a, 'b>(kernel: &'a Kernel, path: &'b str) -> Option<(&'a Process, &'b str)> {
     let path = below(path, "/proc")?;
     kernel.relatives().find_map(|process| Some((process, below(path, &process.ties.id.to_string())?)))
+}
+
+/// Whether a path shows the memory or the descriptors of another user's process.
+pub fn is_private(kernel: &Kernel, path: &str) -> bool {
+    let Some((other, "auxv" | "environ" | "fd" | "fdinfo" | "maps")) = owner(kernel, path) else { return false };
+    let own = &kernel.process;
+    other.ties.id != own.ties.id && own.credentials.permit(0o400, other.credentials.effective(), READ).is_err()
 }
 
 /// The feature for the report, if Linux has this file and programs cannot do without it.

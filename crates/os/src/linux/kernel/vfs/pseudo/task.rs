@@ -42,7 +42,7 @@ const FILES: &[(&str, Source)] = &[
     ("mounts", Text(|_| mounts::list())),
     ("net", Tree(|path, task| network::find(path, task.view))),
     ("oom_score", Text(|_| "0\n".into())),
-    ("oom_score_adj", Text(|_| "0\n".into())),
+    ("oom_score_adj", Text(|task| format!("{}\n", task.process.oom_adjustment))),
     ("root", Living(|task| Entry::Link(task.view.kernel.machine.files.path(task.process.root)))),
     ("smaps_rollup", Loaded(|task| maps::rollup(&task.process.space))),
     ("stat", Text(status::stat)),
@@ -106,8 +106,9 @@ fn arguments(task: &Task<'_>) -> Entry {
 
 fn executable(task: &Task<'_>) -> Entry {
     let files = &task.view.kernel.machine.files;
-    let removed = task.process.executable().filter(|file| files.inode(*file).links == 0);
-    Entry::Link(removed.map_or_else(|| task.command().executable.clone(), |file| files.path(file)))
+    // The only name of a file follows its renames.
+    let file = task.process.executable().filter(|file| files.inode(*file).links <= 1);
+    Entry::Link(file.map_or_else(|| task.command().executable.clone(), |file| files.path(file)))
 }
 
 /// All children count as those of the first thread.
