@@ -99,6 +99,8 @@ impl Call {
         kernel.machine.files.note_access(file, &kernel.machine.base);
         // The real kernel would refuse the flag that places the map.
         let flags = if is_shared { flags & !libc::MAP_PRIVATE } else { flags };
+        // The loader has found these addresses free. The real kernel could decline them as a hint, to make room for huge pages.
+        let flags = if is_real && kernel.process.command.is_some() { flags | MAP_FIXED } else { flags };
         let is_placed = flags & (MAP_FIXED | MAP_FIXED_NOREPLACE) != 0;
         let (start, flags) = if is_placed || is_real {
             (start, flags)

@@ -7,9 +7,9 @@ use libc::{SCHED_BATCH, SCHED_FIFO, SCHED_IDLE, SCHED_OTHER, SCHED_RR};
 use super::memory::Pointer;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::credentials::{Capability, Credentials, Ids};
-use crate::linux::kernel::error::{EACCES, EINVAL, EPERM, ESRCH, Error};
+use crate::linux::kernel::error::{EACCES, EINVAL, ENOMEM, EPERM, ESRCH, Error};
 use crate::linux::kernel::process::threads::{Thread, ThreadId};
-use crate::linux::kernel::process::{Process, ProcessId};
+use crate::linux::kernel::process::{LOCKED_MAX, Process, ProcessId};
 use crate::linux::kernel::unsupported::Limit;
 use crate::linux::node::{lack, with};
 use crate::message::Quotas;
@@ -41,10 +41,13 @@ pub fn change_limit(id: c_int, resource: u32, limit: Pointer, before: Pointer) -
     })
 }
 
-/// Carries out `mlock` and its relatives. The machine has no swap, so all pages stay in memory anyway.
-pub fn lock_memory() -> Result<(), Error> {
+/// Carries out `mlock` and its relatives. The machine has no swap, so all pages stay in memory anyway. A scenario cannot raise the
+/// limit, so only one that the program has lowered counts.
+pub fn lock_memory(len: usize) -> Result<(), Error> {
     with(|kernel| match kernel.process.limit(libc::RLIMIT_MEMLOCK) {
-        0 => kernel.process.credentials.require(Capability::IpcLock),
+        _ if kernel.process.credentials.can(Capability::IpcLock) => Ok(()),
+        0 => Err(EPERM),
+        limit if limit < LOCKED_MAX && len as u64 > limit => Err(ENOMEM),
         _ => Ok(()),
     })
 }

@@ -304,7 +304,8 @@ pub static AREAS: &[Area] = table! {
     SYS_mremap: "xllxx" => Immediate(maps::Call::new(all).change(SYS_mremap)?) | Loaded(loader.change_map(SYS_mremap, raw(all))?),
     SYS_msync: "xlx" => Simulated(maps::sync(a.number(), b.number(), c.int())?),
     SYS_brk: "x" => Passed | Loaded(loader.move_break(a.number())),
-    SYS_mlock | SYS_mlock2 | SYS_mlockall: "xxx" => Simulated(resources::lock_memory()?),
+    SYS_mlock | SYS_mlock2: "xlx" => Simulated(resources::lock_memory(b.number())?),
+    SYS_mlockall: "x" => Simulated(resources::lock_memory(usize::MAX)?),
     SYS_munlock | SYS_munlockall: "xxx" => Simulated(()),
     SYS_get_mempolicy | SYS_mbind | SYS_memfd_secret | SYS_mincore | SYS_pkey_alloc | SYS_set_mempolicy
     | SYS_userfaultfd: "xxxxxx" => Absent(ENOSYS),

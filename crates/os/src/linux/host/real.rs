@@ -6,7 +6,8 @@ use std::fs::File;
 use std::io::Read;
 use std::sync::atomic::{AtomicPtr, AtomicU32, Ordering};
 
-use crate::linux::kernel::error::Error;
+use crate::linux::kernel::error::{EMFILE, ENFILE, Error};
+use crate::linux::kernel::unsupported::Limit;
 
 // The only place from which this crate calls the kernel, so that a filter can recognise its calls.
 //
@@ -64,6 +65,25 @@ pub fn call_address() -> usize {
 pub unsafe fn call(number: c_long, [a, b, c, d, e, f]: [usize; 6]) -> isize {
     // SAFETY: the caller vouches for the arguments.
     unsafe { squall_call(a, b, c, d, e, f, number) }
+}
+
+/// Makes a call that returns a descriptor. The program must not see the limit of the host, whose soft value is often 1024.
+///
+/// # Safety
+/// The arguments must be valid for this call.
+pub unsafe fn open(number: c_long, arguments: [usize; 6]) -> Result<c_int, Error> {
+    let mut limit = [0u64; 2];
+    // SAFETY: the caller vouches for the arguments, and the limit lives during the calls.
+    unsafe {
+        match result(call(number, arguments)) {
+            Err(EMFILE | ENFILE) => {}
+            other => return other.map(|descriptor| descriptor as c_int),
+        }
+        call(libc::SYS_getrlimit, [libc::RLIMIT_NOFILE as usize, limit.as_mut_ptr() as usize, 0, 0, 0, 0]);
+        limit[0] = limit[1];
+        call(libc::SYS_setrlimit, [libc::RLIMIT_NOFILE as usize, limit.as_ptr() as usize, 0, 0, 0, 0]);
+        Ok(result(call(number, arguments)).or(Err(Limit::HostDescriptors))? as c_int)
+    }
 }
 
 /// Copies bytes, and returns false if an address does not allow it. Only the process of a node survives that.

@@ -131,12 +131,16 @@ struct Opened(c_int);
 
 impl Opened {
     fn new(path: &str, flags: c_int) -> Result<Opened, Error> {
-        // SAFETY: the flags are a number.
+        let path = CString::new(path_bytes(path)).or(Err(ENOENT))?;
+        // SAFETY: the path lives during the call.
         let open = |more: c_int| unsafe {
-            call_at(libc::SYS_open, path, (libc::O_RDONLY | libc::O_NONBLOCK | flags | more) as usize, 0)
+            real::open(
+                libc::SYS_open,
+                [path.as_ptr() as usize, (libc::O_RDONLY | libc::O_NONBLOCK | flags | more) as usize, 0, 0, 0, 0],
+            )
         };
         // Only the owner may keep the time of the last access.
-        open(libc::O_NOATIME).or_else(|_| open(0)).map(|descriptor| Opened(descriptor as c_int))
+        open(libc::O_NOATIME).or_else(|_| open(0)).map(Opened)
     }
 
     /// Makes a call that fills a buffer.

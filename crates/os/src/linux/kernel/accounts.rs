@@ -2,6 +2,8 @@
 //!
 //! A package creates its account, such as `postgres`, and its configuration names it. The people who use the host stay hidden.
 
+use std::collections::BTreeSet;
+
 use super::files::{Files, SYSTEM_IDS};
 use super::identity::USER_ID;
 use crate::disk::Owner;
@@ -45,6 +47,13 @@ pub fn find(name: &str, files: &Files) -> Option<Owner> {
     let users = users(files);
     let group = group.map_or_else(|| field(&users, user, 3), |group| field(&groups(files), group, 2))?;
     Some(Owner { user: field(&users, user, 2)?, group })
+}
+
+/// The groups that list a user as their member, sorted.
+pub fn groups_of(user: &str, files: &Files) -> Vec<u32> {
+    let groups = groups(files);
+    let own = rows(&groups).filter(|row| row[3].split(',').any(|member| member == user));
+    own.filter_map(|row| row[2].parse().ok()).collect::<BTreeSet<u32>>().into_iter().collect()
 }
 
 /// Each row has a name, a password, an id and at least one more field.

@@ -8,6 +8,7 @@
 //! | `vfs` | paths, mounts, and the files of `/proc`, `/sys` and `/dev` |
 //! | `suspension` | a kernel whose processes are paused |
 //! | `scheduler`, `waits` | the choice of the next thread; deadlocks |
+//! | `robust` | the mutexes that a thread holds at its end |
 //! | `family` | the births and deaths of processes |
 //! | `signalling`, `descriptors` | the way of a signal to a process; the descriptors of the running one |
 //! | `process` | descriptors, threads, signals and limits |
@@ -43,6 +44,7 @@ pub mod net;
 pub mod options;
 pub mod pipe;
 pub mod process;
+pub mod robust;
 pub mod scheduler;
 pub mod semaphores;
 mod signalling;
@@ -185,6 +187,7 @@ impl Kernel {
         if boot.remains.is_none() {
             kernel.machine.files.forget_shared_memory(&mut kernel.machine.base);
         }
+        kernel.mark_abandoned();
         let main = kernel.add_thread();
         kernel.process.threads.make_runnable(main);
         kernel.next_thread();
@@ -209,6 +212,8 @@ impl Kernel {
         let default = self.process.credentials.effective();
         let user = name.map_or(Some(default), |name| accounts::find(name, &self.machine.files));
         self.process.credentials = Credentials::of(user.unwrap_or(default));
+        self.process.credentials.groups =
+            name.map(|name| accounts::groups_of(name, &self.machine.files)).unwrap_or_default();
         self.machine.files.assign_to(user.unwrap_or(default));
         user.is_some()
     }
@@ -484,6 +489,7 @@ impl Kernel {
 
     /// Lets no thread run again.
     pub fn end_process(&mut self) {
+        self.note_abandoned();
         self.process = Process::new(self.process.started_ns);
         // Their real memory ends with the node, all at once. Here each would cost a kill and a wait.
         self.others.drain(..).for_each(|other| std::mem::forget(other.space));

@@ -14,6 +14,7 @@ use super::process::ProcessId;
 use super::process::signals::{BY_KERNEL, BY_KILL, FIRST_REALTIME, Signal, bit};
 use super::process::threads::{Awaited, Ending};
 use super::unsupported::Limit;
+use crate::message::Stream;
 
 /// The signals by which a program reports its own crash.
 const CRASHES: u64 = bit(SIGABRT) | bit(SIGBUS) | bit(SIGFPE) | bit(SIGILL) | bit(SIGSEGV) | bit(SIGSYS) | bit(SIGTRAP);
@@ -59,6 +60,10 @@ impl Kernel {
         if STOPPING & bit(signal.number) != 0 && acts_by_default && !signal.needs_handler {
             return Err(Limit::StoppingItself.into());
         }
+        if signal.needs_handler && matches!(signal.number, libc::SIGKILL | libc::SIGTERM) && acts_by_default {
+            let line = format!("sim: signal {} does not end process 1, as in a container\n", signal.number);
+            self.print(Stream::Stderr, line.into_bytes());
+        }
         self.signal(receiver, signal);
         Ok(())
     }
@@ -93,8 +98,11 @@ impl Kernel {
             number => Signal { sender: band, value: notice.descriptor as u64, ..Signal::new(number, code) },
         };
         let thread = if let Receiver::Thread(id) = notice.receiver { Some(id) } else { None };
-        let receivers = self.processes().filter(|process| process.is(notice.receiver)).map(|it| it.ties.id);
-        for receiver in receivers.collect::<Vec<_>>() {
+        let receivers = self.processes().filter(|process| process.is(notice.receiver)).map(|process| {
+            let is_full = process.signals.queued().len() as u64 >= process.limit(libc::RLIMIT_SIGPENDING);
+            (process.ties.id, if is_full { Signal::new(libc::SIGIO, BY_KERNEL) } else { signal })
+        });
+        for (receiver, signal) in receivers.collect::<Vec<_>>() {
             self.signal(receiver, Signal { thread, ..signal });
         }
     }

@@ -42,6 +42,8 @@ limits! {
         "let the kernel choose the address", Named("MAP_FIXED", EINVAL);
     FutexOperation: "`FUTEX_WAKE_OP`, or a requeue with priority inheritance",
         "use a lock that only waits and wakes, such as those of `std`", Numbered(&[1], ENOSYS);
+    HostDescriptors: "more real files, mapped files and `memfd`s than the host lets one process open",
+        "raise the hard limit of `ulimit -n`", Fatal;
     HugeFile: "more than 1 GiB of data in one file",
         "configure smaller files", Fatal;
     InheritedDescriptor: "a socket, pipe or removed file that the test has opened",

@@ -21,7 +21,7 @@ use libc::{
 
 use crate::linux::calls::{Pointer, simulate};
 use crate::linux::kernel::Kernel;
-use crate::linux::kernel::error::{EEXIST, EFAULT, EINVAL, ENOMEM, Error};
+use crate::linux::kernel::error::{EACCES, EEXIST, EFAULT, EINVAL, ENOMEM, Error};
 pub use crate::linux::kernel::mm::PAGE_LEN;
 use crate::linux::kernel::mm::{ADDRESSES, Backing, Region};
 use crate::linux::node::{lack, with};
@@ -77,6 +77,10 @@ fn take(used: &mut usize, area: Range<usize>, len: usize, alignment: usize) -> O
 
 /// Fails if a region of this length would exceed `RLIMIT_AS` or `RLIMIT_DATA`, in place of what is at some addresses.
 fn check_limits(len: usize, new: &Region, replaced: Range<usize>) -> Result<(), Error> {
+    // The filter would take the calls of such code for those of this program.
+    if replaced.start >= END && new.access & libc::PROT_EXEC != 0 {
+        return Err(lack("PROT_EXEC", EACCES));
+    }
     let exceeds = |resource: u32, counts: fn(&Region) -> bool| {
         let limit = with(|kernel| kernel.process.limit(resource)) as usize;
         let sum = |area| {
@@ -169,6 +173,7 @@ fn map_as([hint, len, access, flags, descriptor, at]: [usize; 6], backing: Backi
         flags |= MAP_FIXED;
         take(&mut active().usage().low_maps, LOW, len, PAGE_LEN).ok_or(ENOMEM)?
     } else {
+        flags |= if backing == Backing::Anonymous { MAP_FIXED } else { 0 };
         let hinted =
             pages(hint - hint % PAGE_LEN, len, ENOMEM).ok().filter(|it| it.start >= HINT_MIN && it.end <= VDSO);
         hinted.filter(is_free).map_or_else(|| reserve(len, PAGE_LEN), |addresses| Ok(addresses.start))?
@@ -212,6 +217,9 @@ fn protect(mut addresses: Range<usize>, mut access: c_int) -> Result<usize, Erro
     }
     let change = |(own, region): (Range<usize>, &Region)| (own, Region { access: access & ACCESS, ..region.clone() });
     let parts: Vec<_> = active().regions().within(addresses.clone()).map(change).collect();
+    if parts.iter().map(|(own, _)| own.len()).sum::<usize>() < addresses.len() && addresses.start >= END {
+        return Err(ENOMEM);
+    }
     parts.iter().try_for_each(|(own, region)| check_limits(own.len(), region, own.clone()))?;
     call(libc::SYS_mprotect, [addresses.start, addresses.len(), access as usize, 0, 0, 0])?;
     parts.into_iter().for_each(|(own, region)| active().regions().insert(own, region));
@@ -220,7 +228,7 @@ fn protect(mut addresses: Range<usize>, mut access: c_int) -> Result<usize, Erro
 
 fn remap(old: Range<usize>, len: usize, mut flags: c_int, mut target: usize) -> Result<usize, Error> {
     let region = active().regions().within(old.start..old.start + 1).next().ok_or(EFAULT)?.1.clone();
-    if GUEST_ANNEX.contains(&old.start) {
+    if old.start >= END || (flags & MREMAP_FIXED != 0 && target >= END) {
         return Err(lack("mremap", ENOMEM));
     }
     check_limits(len, &region, old.clone())?;

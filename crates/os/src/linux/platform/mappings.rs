@@ -15,7 +15,7 @@ use libc::PROT_WRITE;
 use super::stubs;
 use crate::linux::host::real;
 use crate::linux::kernel::Kernel;
-use crate::linux::kernel::error::{ENOMEM, Error};
+use crate::linux::kernel::error::Error;
 use crate::linux::kernel::files::host::{Mirror, RealFile};
 use crate::linux::kernel::mm::{Map, PAGE_LEN, Space};
 
@@ -123,14 +123,6 @@ fn share(start: usize, len: usize, access: c_int, flags: c_int, descriptor: c_in
 struct Memory(c_int);
 
 pub fn mirror() -> Result<Box<dyn Mirror>, Error> {
-    let mut limit = [0u64; 2];
-    // SAFETY: the limit lives during the calls.
-    unsafe {
-        // Search engines map thousands of files, and the soft limit of the test is 1024 on most machines.
-        real::call(libc::SYS_getrlimit, [libc::RLIMIT_NOFILE as usize, limit.as_mut_ptr() as usize, 0, 0, 0, 0]);
-        limit[0] = limit[1];
-        real::call(libc::SYS_setrlimit, [libc::RLIMIT_NOFILE as usize, limit.as_ptr() as usize, 0, 0, 0, 0]);
-    }
     Ok(Box::new(Memory::new()?))
 }
 
@@ -138,12 +130,12 @@ impl Memory {
     fn new() -> Result<Memory, Error> {
         // SAFETY: the name ends with a zero.
         let descriptor = unsafe {
-            real::call(
+            real::open(
                 libc::SYS_memfd_create,
                 [c"mirror".as_ptr() as usize, libc::MFD_ALLOW_SEALING as usize, 0, 0, 0, 0],
             )
         };
-        Ok(Memory(real::result(descriptor).or(Err(ENOMEM))? as c_int))
+        Ok(Memory(descriptor?))
     }
 
     /// # Safety

@@ -10,7 +10,7 @@ use super::{Content, DATA_MAX, Files, LEN_MAX, Need, OpenFile, disk};
 use crate::choice::Choice;
 use crate::disk::{DiskError, DiskOutput, FileId};
 use crate::linux::kernel::base::events::when;
-use crate::linux::kernel::base::{Base, Buffer};
+use crate::linux::kernel::base::{Base, Buffer, Collected};
 use crate::linux::kernel::credentials::Credentials;
 use crate::linux::kernel::error::{EBADF, EFBIG, EINVAL, EISDIR, ENOSPC, ENXIO, EOPNOTSUPP, Error};
 use crate::linux::kernel::unsupported::Limit;
@@ -187,6 +187,17 @@ impl Files {
         self.inode_mut(file).is_starved |= is_starved;
         self.note_modification(file, base);
         self.put(file, place.start, bytes[changed].to_vec(), base);
+    }
+
+    /// Changes four bytes of a file without a map, by the number of its inode.
+    pub fn change_word(&mut self, number: u64, at: u64, change: impl Fn(&[u8]) -> Option<[u8; 4]>, base: &mut Base) {
+        let Some((file, inode)) = self.inodes.iter().find(|(_, inode)| inode.attributes.inode == number) else {
+            return;
+        };
+        let mut word = Collected { bytes: Vec::new(), len: 4 };
+        if let Some(new) = inode.pages.read(at, &mut word).ok().and_then(|_| change(&word.bytes)) {
+            self.put(*file, at, new.into(), base);
+        }
     }
 
     /// Gives each mirror new memory with the same content.

@@ -84,6 +84,11 @@ impl Files {
         self.path_at(&self.inode(file).name, self.inode(file).links == 0)
     }
 
+    pub fn has_no_other_name(&self, file: FileId) -> bool {
+        let Inode { name: (folder, name), links, .. } = self.inode(file);
+        *links == u32::from(self.inodes.get(folder).and_then(|folder| folder.entries.get(name)) == Some(&file))
+    }
+
     pub(super) fn path_at(&self, entry: &Entry, is_removed: bool) -> String {
         // The last name of a file can be in a folder that is gone.
         let above = |(folder, _): &&Entry| self.inodes.get(folder).map(|inode| &inode.name).filter(|_| *folder != ROOT);

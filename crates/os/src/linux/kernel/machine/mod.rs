@@ -47,6 +47,7 @@ pub struct Machine {
     timers: Vec<Id>,
     /// The signals that wait for the running thread, for the readiness of a `signalfd`.
     pub pending_signals: u64,
+    pub abandoned: Vec<Abandoned>,
     /// Few objects have one.
     pub notices: BTreeMap<Id, Notice>,
 }
@@ -57,6 +58,15 @@ struct Remains<T> {
     tcp: T,
     last_id: Id,
     boot_id: u128,
+    abandoned: Vec<Abandoned>,
+}
+
+/// A robust mutex in a file, whose thread has ended with the node.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Abandoned {
+    pub inode: u64,
+    pub at: u64,
+    pub thread: u32,
 }
 
 /// An open file description: all descriptors that were duplicated from one share it.
@@ -123,9 +133,9 @@ impl Machine {
     pub fn boot(boot: &mut Boot<'static>, real: &'static dyn RealFiles, random: &mut Random) -> Machine {
         let host = Host(boot.hosts.first().expect("the first host is the node itself").1);
         let boot_id = u128::from(random.draw()) << 64 | u128::from(random.draw());
-        let Remains { mut tcp, last_id, boot_id } = match &boot.remains {
+        let Remains { mut tcp, last_id, boot_id, abandoned } = match &boot.remains {
             Some(remains) => postcard::from_bytes(remains).expect("the last process has written them"),
-            None => Remains { tcp: Connections::new(host), last_id: 0, boot_id },
+            None => Remains { tcp: Connections::new(host), last_id: 0, boot_id, abandoned: Vec::new() },
         };
         tcp.start(boot.number, random);
         let mut base = Base::new(boot);
@@ -143,13 +153,19 @@ impl Machine {
             objects: BTreeMap::new(),
             timers: Vec::new(),
             pending_signals: 0,
+            abandoned,
             notices: BTreeMap::new(),
         }
     }
 
     /// Returns what the next process inherits.
     pub fn remains(&self) -> Vec<u8> {
-        let remains = Remains { tcp: &self.tcp, last_id: self.base.last_id, boot_id: self.boot_id };
+        let remains = Remains {
+            tcp: &self.tcp,
+            last_id: self.base.last_id,
+            boot_id: self.boot_id,
+            abandoned: self.abandoned.clone(),
+        };
         postcard::to_allocvec(&remains).expect("connections are plain data")
     }
 

@@ -22,6 +22,8 @@ use super::mm::Space;
 use super::socket::{Enclosures, Identity};
 use crate::disk::{FileId, Owner, ROOT};
 
+/// The default of `RLIMIT_MEMLOCK`.
+pub const LOCKED_MAX: u64 = 8 << 20;
 const UNLIMITED: [u64; 2] = [u64::MAX; 2];
 
 /// The soft and the hard limits of a service under systemd , by the number of the resource. The boot sets those for open files.
@@ -31,7 +33,7 @@ const LIMITS: [[u64; 2]; 16] = {
     limits[libc::RLIMIT_CORE as usize][0] = 0;
     limits[libc::RLIMIT_NPROC as usize] = [65_536; 2];
 
-    limits[libc::RLIMIT_MEMLOCK as usize] = [8 << 20; 2];
+    limits[libc::RLIMIT_MEMLOCK as usize] = [LOCKED_MAX; 2];
     limits[libc::RLIMIT_SIGPENDING as usize] = [65_536; 2];
     limits[libc::RLIMIT_MSGQUEUE as usize] = [819_200; 2];
     limits[libc::RLIMIT_NICE as usize] = [0; 2];

@@ -3,7 +3,7 @@
 use std::ffi::c_int;
 
 use super::Process;
-use super::signals::{BY_KERNEL, Signal};
+use super::signals::{BY_KERNEL, BY_TIMER, Signal};
 use super::threads::ThreadId;
 use crate::linux::kernel::base::{Deadline, SECOND_NS};
 use crate::linux::kernel::counters::Timer;
@@ -48,7 +48,12 @@ impl Process {
 
     /// The times at which a timer sends a signal, even if all threads wait.
     pub fn alarms(&self) -> impl Iterator<Item = Deadline> {
-        let rings = |it: &&SignalTimer| it.signal.is_some() && matches!(it.clock, Clock::Monotonic | Clock::Wall);
+        // While its signal is pending, a timer only counts overruns, and can do that later.
+        let is_pending =
+            |id| self.signals.queued().iter().any(|it| it.code == BY_TIMER && TimerId::Posix(it.sender) == id);
+        let rings = move |it: &&SignalTimer| {
+            it.signal.is_some() && !is_pending(it.id) && matches!(it.clock, Clock::Monotonic | Clock::Wall)
+        };
         self.timers.iter().filter(rings).filter_map(|it| it.timer.next)
     }
 

@@ -107,7 +107,7 @@ fn arguments(task: &Task<'_>) -> Entry {
 fn executable(task: &Task<'_>) -> Entry {
     let files = &task.view.kernel.machine.files;
     // The only name of a file follows its renames.
-    let file = task.process.executable().filter(|file| files.inode(*file).links <= 1);
+    let file = task.process.executable().filter(|file| files.has_no_other_name(*file));
     Entry::Link(file.map_or_else(|| task.command().executable.clone(), |file| files.path(file)))
 }
 
