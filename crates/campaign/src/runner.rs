@@ -234,7 +234,8 @@ impl Campaign {
         let stored = case.into();
         let failure = Failure::of(runs.scenario, &stored, &outcome);
         // Most variants of a failed run would show the same failure.
-        let explored = (self.guided && failure.is_none()).then(|| Explored::new(stored.case, &outcome));
+        let explored =
+            (self.guided && failure.is_none()).then(|| Explored::new(stored.case.with_learned(&outcome), &outcome));
         Ok(Run { index, seed, is_fresh, kinds, outcome, failure, explored })
     }
 }

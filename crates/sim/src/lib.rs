@@ -133,7 +133,7 @@ pub use case::knobs::{
     SIGSTOP_PPM, SIGTERM_PPM,
 };
 #[doc(hidden)]
-pub use case::knobs::{ASSERTION_PREFIX, FREE_KNOBS, LIMIT_PREFIX, PROCESS_PREFIX, free_knobs};
+pub use case::knobs::{ASSERTION_PREFIX, FREE_KNOBS, LEARNED_PREFIX, LIMIT_PREFIX, PROCESS_PREFIX, free_knobs};
 pub use case::moment::{ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE};
 pub use case::plan::{Heal, Item, ItemOutcome, Plan, Point, Target, When};
 #[doc(hidden)]
@@ -147,6 +147,8 @@ pub use case::upgrades::{VERSION_PREFIX, Versions};
 pub use case::{Case, CaseError, ClientLoad, Disks, Network, Workload};
 pub use engine::disk::File;
 pub use engine::features::Feature;
+#[doc(hidden)]
+pub use engine::learning::repeat_with_knob;
 pub use engine::notes::{note, takes_notes};
 pub use engine::outcome::{Activity, End, Fates, FaultCount, Outcome};
 pub use engine::panics::{DEADLOCK, NOT_SIMULATED, fail_by_deadlock, keeps_backtrace, not_simulated, panic_from};

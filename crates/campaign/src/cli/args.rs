@@ -355,6 +355,9 @@ pub(super) struct WhichSeeds {
 #[derive(Args, Debug)]
 pub(super) struct TwinSeeds {
     pub(super) scenario: String,
+    /// Take the knobs that the other process has learned
+    #[arg(long)]
+    pub(super) follows: bool,
     #[command(flatten)]
     pub(super) which: WhichSeeds,
 }

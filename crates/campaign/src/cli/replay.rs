@@ -26,8 +26,8 @@ impl Context<'_> {
         let refuse = |error: ExportError| format!("--export-disk {error}");
         let export = arguments.export_disk.as_ref().map(|folder| Export::to(self.program.path(folder)));
         let export = export.transpose().map_err(refuse)?;
-        let (stored, scenario) = self.case("replay", &arguments.which)?;
-        let exit = self.replay_case(&arguments, &stored, scenario)?;
+        let (mut stored, scenario) = self.case("replay", &arguments.which)?;
+        let exit = self.replay_case(&arguments, &mut stored, scenario)?;
         if let Some(export) = export.filter(|_| exit != Exit::Bug) {
             let lines = export.write(&Runs { scenario, watchdog: &self.watchdog }, &stored.case).map_err(refuse)?;
             eprintln!("\n{}", lines.join("\n"));
@@ -35,7 +35,7 @@ impl Context<'_> {
         Ok(exit)
     }
 
-    fn replay_case(&self, arguments: &Replay, stored: &StoredCase, scenario: &Scenario) -> CommandResult {
+    fn replay_case(&self, arguments: &Replay, stored: &mut StoredCase, scenario: &Scenario) -> CommandResult {
         let Replay { which, .. } = arguments;
         let case = &stored.case;
         let line = self.replay_command(which, case);
@@ -53,6 +53,7 @@ impl Context<'_> {
                 return Ok(Exit::Bug);
             }
         };
+        stored.case.knobs.extend(outcome.learned_knobs());
         if let Some(path) = &arguments.save {
             save(&self.program.path(path), scenario, stored, &outcome)?;
         }

@@ -87,14 +87,13 @@ struct SideProcess {
 
 impl Pair {
     fn start(program: Program<'_>, scenario: &str, base: Base, which: WhichSeeds) -> io::Result<Pair> {
-        let start = || -> io::Result<SideProcess> {
-            let mut command = match which.seed {
-                Some(seed) => program.again(&["twin-side", scenario, "--seed", &seed.to_string()])?,
-                None => {
-                    let seeds = which.seeds.to_string();
-                    program.again(&["twin-side", scenario, "--base", &base.to_string(), "--seeds", &seeds])?
-                }
+        let start = |role: Option<&str>| -> io::Result<SideProcess> {
+            let seeds = match which.seed {
+                Some(seed) => format!("--seed {seed}"),
+                None => format!("--base {base} --seeds {}", which.seeds),
             };
+            let words: Vec<&str> = ["twin-side", scenario].into_iter().chain(seeds.split(' ')).chain(role).collect();
+            let mut command = program.again(&words)?;
             let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
             let (to, from) = (child.stdin.take(), child.stdout.take());
             let (to, mut from) = (to.expect("it was piped"), BufReader::new(from.expect("it was piped")));
@@ -103,7 +102,7 @@ impl Pair {
             }
             Ok(SideProcess { child, to, from })
         };
-        Ok(Pair([start()?, start()?]))
+        Ok(Pair([start(None)?, start(Some("--follows"))?]))
     }
 
     fn compare(&mut self) -> io::Result<Result<Identical, Difference>> {
@@ -115,6 +114,7 @@ impl Pair {
             match (first == second, kind) {
                 (true, "over") => return Ok(Ok(identical)),
                 (true, "seed") => seed = rest.parse().map(Hex).unwrap_or_default(),
+                (true, "learned") => self.pass_on()?,
                 (true, "ended") => {
                     identical.seeds += 1;
                     identical.events += rest.split(' ').next().and_then(|events| events.parse().ok()).unwrap_or(0);
@@ -134,6 +134,13 @@ impl Pair {
             line.truncate(line.trim_end().len());
         }
         Ok(lines)
+    }
+
+    /// Passes a line of the first process to the second.
+    fn pass_on(&mut self) -> io::Result<()> {
+        let mut line = String::new();
+        self.0[0].from.read_line(&mut line)?;
+        writeln!(self.0[1].to, "{}", line.trim_end())
     }
 
     fn send(&mut self, word: &str) -> io::Result<()> {

@@ -18,10 +18,9 @@ impl Context<'_> {
         let (stored, scenario) = self.case("why", &arguments.which)?;
         let (name, case) = (arguments.which.name(), &stored.case);
         let runs = Runs { scenario, watchdog: &self.watchdog };
-        let mut records = Vec::new();
-        let traced = runs.run_traced(case, &mut |record| records.push(record.clone()));
-        let outcome = traced.map_err(|error| format!("{name}: {error}"))?;
+        let (outcome, records) = runs.run_recorded(case).map_err(|error| format!("{name}: {error}"))?;
         let Some(violation) = outcome.violation() else { return Err(format!("{name}: this run does not fail").into()) };
+        let case = &case.clone().with_learned(&outcome);
         let search = Search { branches: arguments.branches.get(), jobs: jobs(arguments.jobs) };
         let branches = Branches { runs, case, violation, outcome: &outcome, search };
         let times = records.iter().map(|record| record.time);

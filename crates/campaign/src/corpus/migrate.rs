@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::{Expansion, Outcome, free_knobs};
+use sim::{Expansion, LEARNED_PREFIX, Outcome, free_knobs};
 
 use super::status::{lost, status_of};
 use super::{CaseStatus, RUSTC, commit};
@@ -41,6 +41,7 @@ pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase) -> Migration {
         CaseStatus::Failed(failure) if is_original_failure(&updated, &failure, &outcome) => {}
         status => return Migration::Unchanged(status),
     }
+    updated.case.knobs.extend(outcome.learned_knobs());
     updated.fired = fired(&updated.case, &outcome);
     updated.reached = reached_labels(&outcome);
     let fails = failure.is_some();
@@ -52,7 +53,8 @@ pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase) -> Migration {
 fn adopt_knobs(knobs: &mut BTreeMap<String, u64>, today: &BTreeMap<String, u64>) -> Vec<String> {
     let mut changes = Vec::new();
     knobs.retain(|name, value| {
-        let stays = today.contains_key(name) || free_knobs().any(|free| free == name);
+        let stays =
+            today.contains_key(name) || free_knobs().any(|free| free == name) || name.starts_with(LEARNED_PREFIX);
         if !stays {
             changes.push(format!("removed knob `{name}` (was {value})"));
         }

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::{env, fs};
 
-use sim::{FINGERPRINT_PREFIX, Spec};
+use sim::Spec;
 
 use super::shell_quoted;
 
@@ -15,7 +15,7 @@ pub(crate) fn is_attached() -> bool {
 
 /// Returns a command that runs this program again in a debugger, up to the breakpoint.
 pub(crate) fn command(spec: &Spec) -> String {
-    let debugger = if spec.knobs.iter().any(|knob| knob.name.starts_with(FINGERPRINT_PREFIX)) {
+    let debugger = if spec.has_executables() {
         // A program that runs executables contains a script, which follows the event into its node.
         r#"gdb -ex 'set language c' -ex 'python exec(gdb.parse_and_eval("(char *) &squall_gdb").string())' --args"#
     } else if cfg!(target_os = "linux") {

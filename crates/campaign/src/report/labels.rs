@@ -1,10 +1,13 @@
 //! The kinds of reserved label that a report treats differently.
 
-use sim::{ABSENT_PREFIX, CHOICE_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LIMIT_PREFIX, PROCESS_PREFIX, RESTARTS};
+use sim::{
+    ABSENT_PREFIX, CHOICE_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LEARNED_PREFIX, LIMIT_PREFIX, PROCESS_PREFIX,
+    RESTARTS,
+};
 
 /// Whether a report adds up the values of a label.
 pub(super) fn is_summed(label: &str) -> bool {
-    !is_time(label) && !label.starts_with(PROCESS_PREFIX)
+    !is_time(label) && ![PROCESS_PREFIX, LEARNED_PREFIX].iter().any(|prefix| label.starts_with(prefix))
 }
 
 /// Whether the value of a label is a time of one run. A choice such as `sim.os.timer_slack_ns` is a count with the name of its knob.

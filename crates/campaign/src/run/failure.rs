@@ -129,11 +129,12 @@ impl fmt::Display for Failure {
     }
 }
 
-/// Returns the case with the results of its run: the healed core, the fired items and the reached labels.
+/// Returns the case with the results of its run: the learned knobs, the healed core, the fired items and the reached labels.
 pub(crate) fn with_results(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> StoredCase {
     let mut with_results = stored.clone();
     with_results.expect = expected(scenario, stored, outcome);
     with_results.case.plan.heal.core = with_results.case.plan.heal.core.or_else(|| outcome.core.clone());
+    with_results.case.knobs.extend(outcome.learned_knobs());
     with_results.fired = fired(&stored.case, outcome);
     with_results.reached = reached_labels(outcome);
     with_results

@@ -64,6 +64,12 @@ impl Runs<'_> {
         self.run_with(case, RunOptions { trace: Some(trace), ..RunOptions::default() })
     }
 
+    /// Runs a case, and also returns its trace.
+    pub(crate) fn run_recorded(&self, case: &Case) -> Result<(Outcome, Vec<Record>), RunError> {
+        let mut records = Vec::new();
+        Ok((self.run_traced(case, &mut |record| records.push(record.clone()))?, records))
+    }
+
     /// Runs a stored case and returns its current failure.
     pub(crate) fn today(&self, stored: &StoredCase) -> Option<Failure> {
         let outcome = self.run(&stored.case).ok()?;
@@ -96,6 +102,7 @@ impl Runs<'_> {
         };
         let Some(limit) = limit_of(&outcome) else { return Ok(outcome) };
         // Only a run that keeps a backtrace shows who has made the call.
+        let case = &case.clone().with_learned(&outcome);
         let again = self.run_variant(case, RunOptions { backtrace: Some(&mut None), ..RunOptions::default() })?;
         Err(RunError::Bug(format!("{LIMIT}\n  {}", limit_of(&again).unwrap_or(limit))))
     }

@@ -41,8 +41,8 @@ pub(crate) fn page(
     replay: &str,
     why: Option<Search>,
 ) -> Result<(String, Outcome), RunError> {
-    let case = &stored.case;
-    let outcome = runs.run(case)?;
+    let outcome = runs.run(&stored.case)?;
+    let case = &stored.case.clone().with_learned(&outcome);
     let (mut recording, mut times) = (Recording::new(case, outcome.events), Vec::new());
     runs.run_traced(case, &mut |record| {
         recording.add(record);

@@ -3,7 +3,7 @@
 //! A missing one has the value that turns its fault or choice off. So a new knob leaves each stored case as it was.
 
 use std::collections::BTreeMap;
-use std::ops::{Bound, RangeInclusive};
+use std::ops::RangeInclusive;
 
 use crate::case::crash_model::{CRASH_MODEL, CrashModel, WRITEBACK};
 use crate::case::schedule::{DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
@@ -49,6 +49,9 @@ pub const LASTING_STALLS: &str = "sim.lasting_stalls";
 
 /// The prefix of knobs that only record a hash of an input, such as an executable. A case may have any of them, with any value.
 pub const FINGERPRINT_PREFIX: &str = "sim.fingerprint.";
+
+/// The prefix of knobs that a run has [learned](crate::repeat_with_knob). A case may have any of them, with any value.
+pub const LEARNED_PREFIX: &str = "sim.learned.";
 
 /// Begins the name of an assertion of a program. It is a property or a coverage goal that only a run declares.
 pub const ASSERTION_PREFIX: &str = "assert.";
@@ -100,8 +103,26 @@ pub(crate) fn is_choice(name: &str) -> bool {
 }
 
 /// Whether a knob is a [fingerprint](FINGERPRINT_PREFIX).
-pub(crate) fn is_fingerprint(name: &str) -> bool {
+fn is_fingerprint(name: &str) -> bool {
     name.starts_with(FINGERPRINT_PREFIX)
+}
+
+/// Whether a run has [learned](LEARNED_PREFIX) a knob.
+pub(crate) fn is_learned(name: &str) -> bool {
+    name.starts_with(LEARNED_PREFIX)
+}
+
+/// Whether a knob has its value from a file or from a run, and not from the seed.
+pub(crate) fn is_recorded(name: &str) -> bool {
+    is_fingerprint(name) || is_learned(name)
+}
+
+impl Spec {
+    /// Whether the scenario runs executables.
+    #[doc(hidden)]
+    pub fn has_executables(&self) -> bool {
+        self.knobs.iter().any(|knob| is_fingerprint(&knob.name))
+    }
 }
 
 /// Returns the values that a case may give to a knob. The range of a choice limits only fresh seeds: a scenario that turns one off
@@ -137,7 +158,7 @@ impl<'a> Knobs<'a> {
         let mut absent = self.absent(values).peekable();
         // The search is slow, and shrinking validates thousands of short runs.
         let is_suspect = absent.peek().is_some() || values.len() > self.0.len();
-        let is_free = |name: &str| free_knobs().any(|free| free == name) || is_fingerprint(name);
+        let is_free = |name: &str| free_knobs().any(|free| free == name) || is_recorded(name);
         let unknown =
             values.keys().find(|name| is_suspect && !is_free(name) && self.0.iter().all(|knob| knob.name != *name));
         let outside = |knob @ Declared { name, values: range, .. }: &Declared<'_>| {
@@ -157,10 +178,9 @@ impl<'a> Knobs<'a> {
 
     /// Adds the missing knobs to values that fit.
     pub(crate) fn complete(&self, values: &mut BTreeMap<String, u64>) {
-        let from_fingerprints = values.range::<str, _>((Bound::Included(FINGERPRINT_PREFIX), Bound::Unbounded));
-        let fingerprints = from_fingerprints.take_while(|(name, _)| is_fingerprint(name)).count();
+        let recorded = values.keys().filter(|name| is_recorded(name)).count();
         let free = free_knobs().filter(|name| values.contains_key(*name)).count();
-        if values.len() < self.0.len() + free + fingerprints {
+        if values.len() < self.0.len() + free + recorded {
             for knob in &self.0 {
                 knob.off.into_iter().for_each(|off| _ = values.entry(knob.name.to_owned()).or_insert(off));
             }

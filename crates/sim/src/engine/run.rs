@@ -3,13 +3,15 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::case::fault::FaultKind;
-use crate::case::knobs::ASSERTION_PREFIX;
+use crate::case::knobs::{ASSERTION_PREFIX, is_learned};
+use crate::case::spec::Spec;
 use crate::case::{Case, CaseError};
+use crate::engine::learning::settle;
 use crate::engine::outcome::{Activity, End, Outcome};
 use crate::engine::panics;
 use crate::engine::process::file_system::ShowDisk;
 use crate::engine::system::{System, Types};
-use crate::engine::world::{Phase, Shell, State, Stuck, World};
+use crate::engine::world::{FoundDisks, Phase, Shell, State, Stuck, World};
 use crate::event::Record;
 use crate::judge::context::RunContext;
 use crate::judge::property::{Checks, Evaluated, Recovery};
@@ -77,21 +79,74 @@ impl<T: Types> System<T> {
         options: &mut RunOptions<'_>,
         show: Option<&mut ShowDisk<'_>>,
     ) -> Result<Outcome, CaseError> {
+        let mut disks = show.is_some().then(Vec::new);
+        let mut attempt = |case: &Case, options: &mut RunOptions<'_>| self.attempt(context, case, options, &mut disks);
+        let outcome = last_attempt(&self.spec, case, options, &mut attempt)?;
+        if let Some(show) = show {
+            show_disks(&disks, show);
+        }
+        Ok(outcome)
+    }
+
+    fn attempt(
+        &self,
+        context: &RunContext,
+        case: &Case,
+        options: &mut RunOptions<'_>,
+        disks: &mut FoundDisks,
+    ) -> Result<Outcome, CaseError> {
         panics::watch(options.backtrace.is_some());
         let mut world = World::with_context(self, case, context.clone())?;
         prepare(world.state_mut(), options);
-        world.state_mut().found_disks = show.is_some().then(Vec::new);
+        world.state_mut().found_disks = disks.is_some().then(Vec::new);
         drive(&mut world, options, None);
         // While the clients finish, the system is busy again, and a property such as "at rest" no longer holds.
         let recoveries = recoveries(&world);
         if let Some(until) = world.state().finish_by().filter(|_| !options.until_heal) {
             drive(&mut world, options, Some(until));
         }
-        if let Some(show) = show {
-            show_disks(world.state(), show);
-        }
+        *disks = world.state_mut().found_disks.take();
         Ok(finish(&mut world, recoveries, options))
     }
+}
+
+type Attempt<'a> = dyn FnMut(&Case, &mut RunOptions<'_>) -> Result<Outcome, CaseError> + 'a;
+
+/// Runs a case until it [learns](crate::repeat_with_knob) nothing more. A trace and a debugger see only that attempt.
+fn last_attempt(
+    spec: &Spec,
+    case: &Case,
+    options: &mut RunOptions<'_>,
+    attempt: &mut Attempt<'_>,
+) -> Result<Outcome, CaseError> {
+    if options.trace.is_none() && options.break_at.is_none() || !spec.has_executables() {
+        return settle(case, &mut |case| attempt(case, options));
+    }
+    let RunOptions { pulse, fates, features, until_heal, .. } = *options;
+    if options.break_at.is_some() {
+        let mut plain = RunOptions { pulse, until_heal, ..RunOptions::default() };
+        let first = settle(case, &mut |case| attempt(case, &mut plain))?;
+        let mut outcome = attempt(&case.clone().with_learned(&first), options)?;
+        outcome.reached.extend(first.reached.into_iter().filter(|(name, _)| is_learned(name)));
+        return Ok(outcome);
+    }
+    let mut records = Vec::new();
+    let outcome = settle(case, &mut |case| {
+        records.clear();
+        let (mut keep, backtrace) = (|record: &Record| records.push(record.clone()), options.backtrace.as_deref_mut());
+        attempt(
+            case,
+            &mut RunOptions { trace: Some(&mut keep), pulse, fates, features, until_heal, backtrace, break_at: None },
+        )
+    })?;
+    if let Some(trace) = &mut options.trace {
+        for record in &records {
+            // A slow reader of the trace must not look like a call that hangs.
+            pulse.inspect(|pulse| pulse.store(record.event, Ordering::Relaxed));
+            trace(record);
+        }
+    }
+    Ok(outcome)
 }
 
 fn prepare(state: &mut State, options: &RunOptions<'_>) {
@@ -140,8 +195,8 @@ fn recoveries(world: &(dyn Shell + 'static)) -> Vec<Recovery> {
     recoveries
 }
 
-fn show_disks(state: &State, show: &mut ShowDisk<'_>) {
-    for (node, incarnation, disk) in state.found_disks.iter().flatten() {
+fn show_disks(disks: &FoundDisks, show: &mut ShowDisk<'_>) {
+    for (node, incarnation, disk) in disks.iter().flatten() {
         show(*node, *incarnation, &disk.surviving());
     }
 }

@@ -51,6 +51,7 @@ mod heal;
 mod ignored;
 mod independence;
 mod installed;
+mod learning;
 mod limits;
 mod lively;
 mod machine;

@@ -3,6 +3,7 @@
 //! | output | answer |
 //! |---|---|
 //! | `seed N`: a seed begins | |
+//! | `learned`, with executables; the first process adds a line with its learned knobs | to the second process: that line |
 //! | `block COUNT HASH` | `go`, or `show` |
 //! | after `show`: a line for each record, then `shown` | |
 //! | `ended EVENTS DIGEST …`: the result of the run | |
@@ -40,21 +41,36 @@ impl Context<'_> {
     pub(in crate::cli) fn twin_side(&self, arguments: &TwinSeeds) -> CommandResult {
         let scenario = self.scenario(&arguments.scenario)?;
         let runs = Runs { scenario, watchdog: &self.watchdog };
-        for seed in seeds(&arguments.which)? {
-            let case = scenario.spec().expand(seed, &Expansion::default());
+        let learns = scenario.spec().has_executables();
+        let cases =
+            seeds(&arguments.which)?.into_iter().map(|seed| scenario.spec().expand(seed, &Expansion::default()));
+        let mut cases =
+            cases.map(|case| ((learns && !arguments.follows).then(|| runs.run_recorded(&case)), case)).peekable();
+        while let Some((recorded, mut case)) = cases.next() {
+            let seed = case.seed;
             println!("seed {}", seed.0);
             let mut block = Vec::with_capacity(BLOCK);
-            let outcome = runs.run_traced(&case, &mut |record| {
+            let mut add = |record: &Record| {
                 block.push(record.clone());
                 if block.len() == BLOCK {
                     compare(&mut block);
                 }
-            });
+            };
+            let outcome = if let Some(recorded) = recorded {
+                recorded.map(|(outcome, records)| {
+                    send_learned(&outcome);
+                    // Runs the next seed while the other process runs this one.
+                    cases.peek();
+                    records.iter().for_each(add);
+                    outcome
+                })
+            } else {
+                case.knobs.extend(learns.then(receive_learned).unwrap_or_default());
+                runs.run_traced(&case, &mut add)
+            };
+            let outcome = outcome.map_err(|error| format!("{}  seed {seed}: {error}", scenario.name()))?;
             compare(&mut block);
-            match outcome {
-                Ok(outcome) => println!("{}", ended(&outcome)),
-                Err(error) => return Err(format!("{}  seed {seed}: {error}", scenario.name()).into()),
-            }
+            println!("{}", ended(&outcome));
         }
         println!("over");
         Ok(Exit::Clean)
@@ -67,6 +83,16 @@ fn seeds(which: &WhichSeeds) -> Result<Vec<Seed>, String> {
         (None, Some(base)) => Ok((0..which.seeds.get()).map(|index| base.seed(index)).collect()),
         (None, None) => Err("twin-side: expected --seed or --base".into()),
     }
+}
+
+fn send_learned(outcome: &Outcome) {
+    println!("learned\n{}", serde_json::json!(Vec::from_iter(outcome.learned_knobs())));
+}
+
+fn receive_learned() -> Vec<(String, u64)> {
+    println!("learned");
+    let line = io::stdin().lines().next().and_then(Result::ok);
+    line.and_then(|line| serde_json::from_str(&line).ok()).unwrap_or_default()
 }
 
 fn ended(outcome: &Outcome) -> String {

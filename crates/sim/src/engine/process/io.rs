@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::effects::{Effect, Effects, Rare};
 use super::host::{Cluster, HostState};
+use crate::case::knobs::is_learned;
 use crate::engine::clock::Clock;
 use crate::engine::flight::Flights;
 use crate::judge::context::RunContext;
@@ -121,6 +122,13 @@ impl<P: Protocol> Io<'_, P> {
     /// The value of a knob, or none if the scenario does not declare it.
     pub fn find_knob(&self, name: &str) -> Option<u64> {
         self.cluster.knobs.get(name).copied()
+    }
+
+    /// The [learned](crate::repeat_with_knob) knobs of the case, sorted by their names. These include the prefix.
+    #[doc(hidden)]
+    pub fn learned_knobs(&self) -> impl Iterator<Item = (&str, u64)> {
+        let knobs = self.cluster.knobs.entries().iter();
+        knobs.filter(|(name, _)| is_learned(name)).map(|(name, value)| (name.as_str(), *value))
     }
 
     /// A knob in milliseconds, as a duration.

@@ -122,7 +122,7 @@ pub(crate) struct State {
     /// The event that a debugger waits for; the highest number without one.
     pub(crate) break_at: u64,
     /// The disk that each restart has found, with its process and incarnation, if the run keeps them.
-    pub(crate) found_disks: Option<Vec<(NodeId, u32, Disk<Ticket>)>>,
+    pub(crate) found_disks: FoundDisks,
 }
 
 type MessageOf<S> = <<S as Types>::Protocol as Protocol>::Message;
@@ -138,6 +138,8 @@ impl Payload for NoMessage {}
 
 /// The result of a call: the process's next deadline, its refusal to serve, or its panic.
 type Called = Result<Result<Time, Refusal>, Box<Panicked>>;
+
+pub(crate) type FoundDisks = Option<Vec<(NodeId, u32, Disk<Ticket>)>>;
 
 /// The phase of a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -261,7 +261,7 @@ impl Search {
                     // Later candidates assumed that this one passes.
                     self.pending.clear();
                     self.walk = walk;
-                    Some((Arc::unwrap_or_clone(case), *outcome))
+                    Some((Arc::unwrap_or_clone(case).with_learned(&outcome), *outcome))
                 }
             };
             match (mem::replace(&mut self.state, State::Searching), failed) {
@@ -286,7 +286,7 @@ impl Search {
                 if lacks_progress(&outcome) {
                     self.state = State::Asking(Question::OriginalWithoutFaults);
                 }
-                self.best.outcome = Some(outcome);
+                self.best = Best { case, outcome: Some(outcome) };
                 self.from = self.best.size();
             }
             (Question::Original, _) => self.state = State::NotReproduced,
