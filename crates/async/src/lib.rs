@@ -75,6 +75,7 @@
 //! | `builder` | programs, groups and versions, and the scenario that they make |
 //! | `host` | the engine's side of a program |
 //! | `launch` | the real process of a boot, and its inputs |
+//! | `inspector` | answers the questions of nodes about their machine code |
 //! | `checks` | judges operations and assertions |
 //! | `vocabulary` | the types in events, and the packets of the simulated network |
 //! | `place` | what a program knows about the cluster |
@@ -86,6 +87,7 @@ mod builder;
 mod checks;
 mod diagnostics;
 mod host;
+mod inspector;
 mod launch;
 mod place;
 mod record;

@@ -12,6 +12,11 @@ use crate::message::Exit;
 pub struct Ended(Infallible);
 
 impl Ended {
+    /// The loop in which a thread spins.
+    pub fn suspect(&self) -> Option<crate::code::Suspect> {
+        match self.0 {}
+    }
+
     /// The reason, as part of a sentence.
     pub fn reason(&self) -> String {
         match self.0 {}
@@ -31,7 +36,7 @@ impl Nursery {
     ///
     /// # Errors
     /// Always.
-    pub fn start(_: Command) -> io::Result<&'static Nursery> {
+    pub fn start(_: Command, _: &'static dyn crate::code::Inspector) -> io::Result<&'static Nursery> {
         Err(io::ErrorKind::Unsupported.into())
     }
 
@@ -154,4 +159,9 @@ pub fn uptime() -> std::time::Duration {
 /// Whether a fault of the disk has failed or shortened a call of this process.
 pub fn has_disk_error() -> bool {
     false
+}
+
+/// Is never called, because no node runs.
+pub fn host_level() -> u8 {
+    unreachable!("no node runs on this platform")
 }

@@ -17,10 +17,12 @@
 //! | [`packet`] | the packets between two hosts |
 //! | [`choice`] | the behaviours among which Linux may choose |
 //! | [`schedule`] | the part of the messages that concerns the order of threads |
+//! | [`code`] | the part that concerns the machine code of executables |
 //! | `linux` | the implementation for Linux on x86-64 with glibc |
 //! | `elsewhere` | the same interface for other platforms, where no process can be started |
 
 pub mod choice;
+pub mod code;
 pub mod disk;
 pub mod message;
 pub mod packet;
@@ -38,7 +40,9 @@ use linux as platform;
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 pub use linux::{Manual, manual};
-pub use platform::{Ended, Nursery, Process, Snapshot, exit, is_inside, printed_by, serve, tell, uptime, watch_panics};
+pub use platform::{
+    Ended, Nursery, Process, Snapshot, exit, host_level, is_inside, printed_by, serve, tell, uptime, watch_panics,
+};
 pub use platform::{
     arguments, call_name, copy_of_program, exec, has_disk_error, is_instrumented, start_with, variables,
 };

@@ -8,6 +8,7 @@ use std::net::Ipv4Addr;
 use serde::{Deserialize, Serialize};
 
 use crate::choice::Choice;
+use crate::code::Breakpoints;
 use crate::disk::{DiskError, DiskOutput, Mount};
 use crate::packet::{Connection, Content, Packet, Segment};
 use crate::schedule::{Schedule, Switch, Waiter};
@@ -27,8 +28,12 @@ pub struct Boot<'a> {
     pub choices: [u64; Choice::ALL.len()],
     /// Without one, a thread gives way at one of eight calls, and a deadlock is no failure. Older cases need that.
     pub schedule: Option<Schedule>,
+    /// Those of an executable.
+    pub breakpoints: Breakpoints,
     /// The time until the faults end.
     pub until_heal_ns: u64,
+    /// Whether they have ended. That time is also 0 before they begin.
+    pub is_healed: bool,
     /// The [`Output::Remains`] of the last process, if the machine has kept running.
     pub remains: Option<Vec<u8>>,
     /// Whether stdin is a pipe for [`Input::Text`], and not `/dev/null`.
@@ -96,6 +101,8 @@ pub struct Step {
     pub trouble: Option<DiskError>,
     /// The time until the faults end.
     pub until_heal_ns: u64,
+    /// Whether they have ended. That time is also 0 before they begin.
+    pub is_healed: bool,
     /// Whether no thread may run, as after `SIGSTOP`.
     pub is_suspended: bool,
     /// The packets that [could wait](Patient::can_wait) for this step, each with the monotonic time of its arrival.
@@ -162,6 +169,8 @@ pub struct Pause {
     pub switches: Vec<Switch>,
     /// Whether it has more than one process.
     pub has_children: bool,
+    /// The place of a loop in which a thread spins.
+    pub spins_in: Option<String>,
     /// The connections whose acknowledgements can wait for the next step.
     pub patient: Patient,
     /// The name and the length of the file that the program read last, if the outputs end the program.

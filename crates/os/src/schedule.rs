@@ -57,6 +57,8 @@ pub enum Point {
     Block,
     /// In a loop without calls.
     Loop,
+    /// At a breakpoint in an executable.
+    Site(crate::code::Location),
 }
 
 /// The innermost return addresses of a thread, as in the file of its program, up to the first zero.

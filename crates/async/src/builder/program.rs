@@ -286,7 +286,7 @@ where
         let supervised = setups.supervised.iter().flat_map(|supervised| &supervised.executables);
         let copies = setups.supervised.as_ref().map(|supervised| supervised.copies.clone()).unwrap_or_default();
         let fingerprints = Fingerprints::of(mains.executables().chain(supervised), &copies);
-        let builder = fingerprints.declare(choices::declare(builder, plans));
+        let builder = fingerprints.declare(choices::declare(builder, plans, has_executables));
         let scenario = builder.checks((Unanswered::default(), fingerprints, Assertions)).build();
         let (name, spec) = (scenario.name(), scenario.spec());
         if let Some(refusal) = choices::refusal(&spec.knobs) {

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use campaign::Builder;
 use os::choice::Choice;
 use sim::{
-    CHOICE_PREFIX, Checks, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, Plans, Process, Protocol, SIGCONT_PPM, SIGSTOP_PPM,
+    CHOICE_PREFIX, Checks, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL, Plans, Process, Protocol, SIGCONT_PPM, SIGSTOP_PPM,
     SIGTERM_PPM, Survival, THREAD_SCHEDULE, ThreadSchedule, WRITEBACK,
 };
 
@@ -14,12 +14,18 @@ const ALWAYS: u64 = 1_000_000;
 /// The chance that a process finds the pages in the cache that its predecessor could not write back. Otherwise Linux has evicted them.
 pub(crate) const FAILED_PAGES_PPM: &str = "sim.os.failed_pages_ppm";
 
+/// The chance that a thread of an executable is preempted at an armed site.
+pub(crate) const PREEMPTION_PPM: &str = "sim.os.preemption_ppm";
+
+/// x86-64-v3, which has AVX2.
+const DEFAULT_LEVEL: u64 = 3;
+
 /// The schedules of fresh seeds.
 pub(crate) const SCHEDULES: RangeInclusive<u64> =
     ThreadSchedule::RandomWalk.to_knob()..=ThreadSchedule::Starvation.to_knob();
 
 /// The knobs that are off in [classic](Plans::classic) seeds. Each new one belongs here.
-const NOT_CLASSIC: [&str; 2] = [WRITEBACK, SIGSTOP_PPM];
+const NOT_CLASSIC: [&str; 4] = [WRITEBACK, SIGSTOP_PPM, PREEMPTION_PPM, PROCESSOR_LEVEL];
 
 /// Returns the name of the knob, and the largest value of a fresh seed.
 fn knob(choice: Choice) -> (&'static str, u64) {
@@ -39,7 +45,7 @@ fn knob(choice: Choice) -> (&'static str, u64) {
 /// Returns all knobs, with those that the engine's process carries out.
 pub(crate) fn knobs() -> impl Iterator<Item = (&'static str, u64)> {
     let others = [SIGTERM_PPM, SIGSTOP_PPM, SIGCONT_PPM, FAILED_PAGES_PPM, KILL_CHILD_PPM].map(|name| (name, ALWAYS));
-    Choice::ALL.map(knob).into_iter().chain(others)
+    Choice::ALL.map(knob).into_iter().chain(others).chain([(PREEMPTION_PPM, ALWAYS / 2)])
 }
 
 /// Returns one line if a knob has the name of a choice that does not exist.
@@ -51,16 +57,19 @@ pub(crate) fn refusal(declared: &[Knob]) -> Option<String> {
 }
 
 /// Adds the knobs that a scenario lacks.
-pub(crate) fn declare<N, C, K, V>(builder: Builder<N, C, K, V>, plans: Plans) -> Builder<N, C, K, V>
+pub(crate) fn declare<N, C, K, V>(builder: Builder<N, C, K, V>, plans: Plans, has_executables: bool) -> Builder<N, C, K, V>
 where
     N: Process,
     C: Process<Protocol = N::Protocol>,
     K: Checks<N::Protocol>,
     V: Survival<N::Protocol>,
 {
-    let absent = NOT_CLASSIC.into_iter().filter(|_| plans.is_classic());
+    let has_breakpoints = has_executables && cfg!(feature = "breakpoints");
+let applies = |name: &str| has_breakpoints || ![PREEMPTION_PPM, PROCESSOR_LEVEL].contains(&name);
+let absent = NOT_CLASSIC.into_iter().filter(|name| plans.is_classic() && applies(name));
     let builder = absent.fold(builder, |builder, name| builder.default_knob(name, 0..=0));
-    let builder = knobs().fold(builder, |builder, (name, most)| builder.default_knob(name, 0..=most));
+    let ranges = knobs().map(|(name, most)| (name, 0..=most)).chain([(PROCESSOR_LEVEL, DEFAULT_LEVEL..=DEFAULT_LEVEL)]);
+let builder = ranges.filter(|(name, _)| applies(name)).fold(builder, |builder, (name, all)| builder.default_knob(name, all));
     let builder = builder.default_knob(THREAD_SCHEDULE, SCHEDULES).default_knob(WRITEBACK, 1..=1);
     if os::is_instrumented() { builder.default_knob(INSTRUMENTED, 1..=1) } else { builder }
 }

@@ -8,12 +8,14 @@
 //! | `exit` | which ends of a program are failures |
 //! | `transport` | the messages to and from its process |
 //! | `disk` | the files of a program on the disk of the engine |
+//! | `breakpoints` | the breakpoints of an executable, and the spin loops that a case learns |
 //! | `choices` | the choices of the simulated Linux, as knobs |
 //! | `threads` | the schedule of a program's threads |
 //! | `contacts` | counts whether clients reach the nodes |
 //! | `obstacles` | counts the absent calls and the limits that a program meets |
 
 pub(crate) mod blueprint;
+mod breakpoints;
 pub(crate) mod choices;
 mod contacts;
 mod disk;
@@ -33,7 +35,7 @@ use self::contacts::Contacts;
 use self::disk::Disk;
 use self::exit::{Ending, ExitPolicy};
 use self::supervisor::{Order, Supervision};
-use self::transport::{Transport, encode, until_heal_ns};
+use self::transport::{Transport, encode, is_healed, until_heal_ns};
 use crate::checks::assertions;
 use crate::diagnostics::ending::{frames_of_program, give_up, shortened};
 use crate::diagnostics::output::Printed;
@@ -155,14 +157,13 @@ impl Hosted {
             supervision: supervisor.map(Supervision::new),
             contacts,
         };
-        let boot = Boot {
-            seed: io.draw("process"),
+        let seed = io.draw("process"); let boot = Boot { seed, breakpoints: if is_executable { breakpoints::of_case(seed, io) } else { Default::default() },
             number: io.incarnation(),
             time: hosted.transport.clocks_at_boot(io),
             hosts,
             choices: choices::values(io),
             schedule: threads::schedule(io),
-            until_heal_ns: until_heal_ns(io),
+            until_heal_ns: until_heal_ns(io), is_healed: is_healed(io),
             remains,
             has_input: hosted.supervision.as_ref().is_some_and(Supervision::gives_input),
             quotas: container.quotas(),
@@ -214,10 +215,10 @@ impl Hosted {
             self.printed.rescue(io);
             match ended.limit() {
                 Some((limit, way_out)) => give_up(&limit, way_out, ""),
-                None => sim::panic_from("", 0, ended.reason(), ""),
+                None => sim::panic_from("", 0, ended.suspect().map_or(ended.reason(), |it| breakpoints::learn(it, io)), ""),
             }
         });
-        io.set_has_children(pause.has_children);
+        io.set_has_children(pause.has_children); if let Some(supervision) = &mut self.supervision { supervision.on_spin(pause.spins_in, io); }
         if let Some(struck) = pause.struck {
             choices::count(struck, io);
         }

@@ -44,7 +44,10 @@ pub(crate) trait Supervisor: Send + Sync {
     /// Learns that a node has sent data to the program, or that the program has sent a datagram, which may need no answer.
     fn on_data(&mut self, _: &Io<'_, Vocabulary>) {}
 
-    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending;
+    /// Learns that a thread has begun to spin in this place, or that none spins any more.
+fn on_spin(&mut self, _: Option<String>, _: &Io<'_, Vocabulary>) {}
+
+fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending;
 
     /// Runs whenever the program waits, and at the deadline.
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order>;
@@ -66,12 +69,12 @@ pub(crate) enum Order {
 /// A supervisor with the lines that its program has begun.
 pub(crate) struct Supervision {
     supervisor: Box<dyn Supervisor>,
-    begun: Streams,
+    begun: Streams, spins: bool,
 }
 
 impl Supervision {
     pub(crate) fn new(supervisor: Box<dyn Supervisor>) -> Supervision {
-        Supervision { supervisor, begun: Default::default() }
+        Supervision { supervisor, begun: Default::default(), spins: false }
     }
 
     pub(crate) fn gives_input(&self) -> bool {
@@ -86,7 +89,9 @@ impl Supervision {
         self.supervisor.on_data(io);
     }
 
-    pub(crate) fn end(mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+    pub(crate) fn on_spin(&mut self, place: Option<String>, io: &Io<'_, Vocabulary>) { if std::mem::replace(&mut self.spins, place.is_some()) != place.is_some() { self.supervisor.on_spin(place, io); } }
+
+pub(crate) fn end(mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
         self.begun.flush(|stream, line| self.supervisor.on_line(stream, line, io));
         self.supervisor.on_exit(exit, io)
     }

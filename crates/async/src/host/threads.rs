@@ -7,6 +7,7 @@ use sim::{DROPPED_SWITCHES, INSTRUMENTED, Io, Protocol, SWITCH_NOTE, THREAD_SCHE
 
 use crate::diagnostics::ending::innermost_function;
 use crate::diagnostics::lines::line_of;
+use crate::inspector;
 
 /// Returns the schedule of this process in this case.
 pub(crate) fn schedule<P: Protocol>(io: &Io<'_, P>) -> Option<Schedule> {
@@ -25,7 +26,8 @@ pub(crate) fn schedule<P: Protocol>(io: &Io<'_, P>) -> Option<Schedule> {
 pub(crate) fn note(Switch { from, to, point, frames, .. }: &Switch) -> String {
     let place = match (point, frames.as_ref().and_then(line_of)) {
         (Point::Call(number), _) => format!("before {}()", os::call_name(*number)),
-        (Point::Loop, Some(line)) => format!("in a loop at {line}"),
+        (Point::Site(site), _) => format!("in {}", inspector::place(*site)),
+(Point::Loop, Some(line)) => format!("in a loop at {line}"),
         (Point::Loop, None) => "in a loop".to_owned(),
         (_, Some(line)) => format!("at {line}"),
         (Point::Atomic, None) => "before an atomic operation".to_owned(),

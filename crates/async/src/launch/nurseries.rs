@@ -8,6 +8,7 @@ use std::{env, thread};
 use os::Nursery;
 
 use crate::diagnostics::ending::give_up;
+use crate::inspector::Library;
 
 /// The variable with the name of the program that a copy shall run.
 const PROGRAM: &str = "SQUALL_PROGRAM";
@@ -62,7 +63,7 @@ impl Route {
     fn start(&self) -> &'static Nursery {
         let nursery = os::copy_of_program(&self.arguments).and_then(|mut copy| {
             copy.env(PROGRAM, &self.program);
-            Nursery::start(copy)
+            Nursery::start(copy, &Library)
         });
         nursery.unwrap_or_else(|error| {
             let limit = format!("cannot start a copy of this program: {error}");

@@ -170,14 +170,19 @@ impl Setup {
         }
         let arguments = [OsString::from(program)].into_iter().chain(arguments);
         let defaults = [("HOME", "/"), ("HOSTNAME", host), ("PATH", PATH), ("TZ", "UTC"), (VARIABLE, DEVICE)];
-        let launch = Launch {
+        // Own options, such as a file of suppressions, come after the default and can override it.
+let variables = variables.into_iter().map(|(name, value)| match is_executable && name == NO_LEAK_CHECK.0 {
+true => (name, [OsStr::new(NO_LEAK_CHECK.1), &value].join(OsStr::new(":"))),
+false => (name, value),
+});
+let launch = Launch {
             arguments: arguments.map(|argument| text("argument", &argument)).collect::<Result<_, _>>()?,
             defaults: defaults
                 .iter()
                 .chain(is_executable.then_some(&NO_LEAK_CHECK))
                 .map(variable)
                 .collect::<Result<_, _>>()?,
-            variables: variables.iter().map(variable).collect::<Result<_, _>>()?,
+            variables: variables.map(|pair| variable(&pair)).collect::<Result<_, _>>()?,
             current_dir: current_dir.map(|path| working_folder(&path)).transpose()?,
             executable: executable.map(PathBuf::into_os_string),
         };

@@ -5,7 +5,7 @@ use sim::Io;
 
 use super::format::Nodes;
 use super::goals::Goals;
-use super::progress::{READY, is_in_service, state};
+use super::progress::{READY, is_in_service, state, with};
 use super::properties::OUTPUT;
 use super::values::Pattern;
 use crate::diagnostics::ending::shortened;
@@ -68,7 +68,9 @@ impl Supervisor for Watch {
         }
     }
 
-    fn on_exit(&mut self, exit: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
+    fn on_spin(&mut self, place: Option<String>, io: &Io<'_, Vocabulary>) { with(io, |progress| match place { Some(place) => progress.spinning.insert(io.id(), place), None => progress.spinning.remove(&io.id()) }); }
+
+fn on_exit(&mut self, exit: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
         if self.patterns.restart_codes.contains(&exit.code) {
             Ending::Planned
         } else if exit.code == self.patterns.sigterm_code {

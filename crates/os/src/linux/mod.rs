@@ -23,7 +23,7 @@ mod platform;
 pub use calls::{Manual, manual, name as call_name};
 pub use fork_server::nursery::{Nursery, Process, Snapshot, serve};
 pub use host::memory::Ended;
-pub use loader::exec;
+pub use loader::{exec, host_level};
 pub use node::panics::watch_panics;
 pub use node::startup::{arguments, copy_of_program, start_with, variables};
 pub use node::{exit, has_disk_error, is_inside, printed_by, tell, uptime};

@@ -40,6 +40,9 @@ pub const SIGCONT_PPM: &str = "sim.os.sigcont_ppm";
 /// The choice with the chance that a stop is only a [`Signal::KillChild`](crate::Signal::KillChild), if the process has children.
 pub const KILL_CHILD_PPM: &str = "sim.os.kill_child_ppm";
 
+/// The knob with the virtual processor of executables: 3 is x86-64-v3. Without it, or at 0, they see the real one.
+pub const PROCESSOR_LEVEL: &str = "sim.processor_level";
+
 /// The knob with the time from SIGTERM to the kill, in nanoseconds. Without it, or at 0, the time is 2 s.
 pub const GRACE_NS: &str = "sim.grace_ns";
 
@@ -131,7 +134,7 @@ fn allowed(knob: &Knob) -> RangeInclusive<u64> {
     match knob.name.as_str() {
         FINISH_NS => 0..=u64::MAX,
         CRASH_MODEL => CRASH_MODELS.values,
-        WRITEBACK => 0..=1,
+        WRITEBACK => 0..=1, PROCESSOR_LEVEL => 0..=4,
         THREAD_SCHEDULE => 0..=ThreadSchedule::Starvation.to_knob(),
         name if is_choice(name) && name.ends_with("_ppm") => 0..=u64::from(PPM),
         name if is_choice(name) => 0..=u64::MAX,

@@ -68,7 +68,7 @@ pub fn install() -> Result<(), Error> {
 /// Catches all calls from the addresses below `end` too, and gives each trap and fault to another handler.
 pub fn divert(end: usize, handler: Handler) -> Result<(), Error> {
     // The stacks of Go have no room for the frame of a signal.
-    let flags = (libc::SA_SIGINFO | libc::SA_NODEFER | libc::SA_ONSTACK) as usize;
+    let flags = (libc::SA_SIGINFO | libc::SA_NODEFER | libc::SA_ONSTACK | libc::SA_RESTART) as usize;
     for signal in FAULTS.into_iter().chain([libc::SIGSYS]) {
         let mut action = [0usize; 4];
         // SAFETY: the array has the size of an action. The functions of libc would make simulated calls.

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `nursery` | starts and ends the processes of nodes |
 //! | `relaunch` | gives their memory the same addresses in each run |
+//! | `watchdog` | the search for spin loops |
 //! | `patience` | detects processes that never wait, or wait for the real kernel |
 //! | `resident` | detects nodes that use too much memory |
 
@@ -11,3 +12,4 @@ pub mod nursery;
 pub mod patience;
 pub mod relaunch;
 mod resident;
+mod watchdog;

@@ -20,12 +20,15 @@ use std::time::Duration;
 
 use super::patience::Patience;
 use super::resident::MemoryLimit;
+use super::watchdog::Watchdog;
+use crate::code::{Inspector, Question};
 use crate::linux::calls;
 use crate::linux::entry::traps;
 use crate::linux::host::memory::{Ended, Memory, PLACES, Place, Turn};
 use crate::linux::host::pinning::{Pinned, stay_on};
 use crate::linux::host::{heap, real, real_files, tuning};
 use crate::linux::node::{self, forks, startup};
+use crate::message::encode;
 
 /// The time for a nursery to end its processes.
 const END_MAX_MS: u32 = 1_000;
@@ -41,6 +44,7 @@ pub struct Nursery {
     memory: Memory,
     orders: Mutex<UnixStream>,
     copy: Mutex<Child>,
+    inspector: &'static dyn Inspector,
 }
 
 /// A request to the nursery.
@@ -88,7 +92,7 @@ impl Nursery {
     ///
     /// # Errors
     /// Returns the error of the operating system.
-    pub fn start(mut copy: Command) -> io::Result<&'static Nursery> {
+    pub fn start(mut copy: Command, inspector: &'static dyn Inspector) -> io::Result<&'static Nursery> {
         let memory = Memory::new()?;
         let (orders, other) = UnixStream::pair()?;
         // In a group of its own it does not receive Ctrl-C, which the engine handles.
@@ -106,7 +110,8 @@ impl Nursery {
             });
         }
         let copy = Mutex::new(copy.spawn()?);
-        let nursery: &'static Nursery = Box::leak(Box::new(Nursery { memory, orders: Mutex::new(orders), copy }));
+        let nursery: &'static Nursery =
+            Box::leak(Box::new(Nursery { memory, orders: Mutex::new(orders), copy, inspector }));
         let mut nurseries = NURSERIES.lock().unwrap_or_else(PoisonError::into_inner);
         if nurseries.is_empty() {
             // SAFETY: the function does not unwind.
@@ -199,6 +204,22 @@ impl Tenant {
         }
     }
 
+    /// Replaces a question of the node by its answer.
+    fn answer(&self, message: &mut Vec<u8>, watchdog: &mut Watchdog) -> Result<(), Ended> {
+        let question = postcard::from_bytes(message).expect("the node has marked it as a question");
+        message.clear();
+        match question {
+            Question::Sites(path, descriptor, wanted) => {
+                let file = File::open(format!("/proc/{}/fd/{descriptor}", self.place.pid()))
+                    .map_err(|error| Ended::Unreadable(format!("{path}: {error}")))?;
+                encode(&self.nursery.inspector.sites(&path, file, &wanted), message);
+            }
+            Question::Entered(blocks) => self.nursery.inspector.entered(blocks),
+            Question::Suspect(suspect) => watchdog.judge(suspect)?,
+        }
+        Ok(())
+    }
+
     fn fork(&mut self, cpu: usize) -> Option<Tenant> {
         let fork = Tenant::new(self.nursery);
         let asked = self.place.ask_for_fork(fork.place, cpu, self.patience());
@@ -237,7 +258,22 @@ impl Process {
         tuning::apply();
         place.announce();
         place.send(Turn::Engine, input, &mut patience)?;
-        place.receive(Turn::Engine, output, || excess().or_else(&mut patience))?;
+        let mut watchdog = Watchdog::default();
+        loop {
+            let received = place.receive(Turn::Engine, output, || {
+                let ended = excess().or_else(&mut patience);
+                if ended.is_none() && place.is_watched() {
+                    watchdog.poll(place.pid());
+                }
+                ended
+            });
+            received.map_err(|ended| watchdog.explain(ended))?;
+            if !place.is_question() {
+                break;
+            }
+            self.tenant.answer(output, &mut watchdog)?;
+            place.send(Turn::Engine, output, &mut patience)?;
+        }
         // A leak over many short steps never lets the engine wait for long.
         excess().map_or(Ok(()), Err)
     }

@@ -4,11 +4,12 @@ use std::fs::File;
 use std::io;
 use std::mem::MaybeUninit;
 use std::os::fd::{AsRawFd, FromRawFd};
-use std::sync::atomic::{AtomicIsize, AtomicU32, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicIsize, AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use super::debugger;
 use super::real::{self, Scope, wait_on, wake};
+use crate::code::Suspect;
 
 /// The number of places, each for one process.
 pub const PLACES: usize = 1 << 10;
@@ -56,6 +57,10 @@ struct Head {
     len: AtomicU32,
     /// The length of the rest of the message. Unless it is 0, the other side hands back the turn at once.
     rest: AtomicUsize,
+    /// Whether the message of the node is a question, and not the end of its step.
+    is_question: AtomicBool,
+    /// Whether the node handles the signal of the watchdog.
+    is_watched: AtomicBool,
     /// Unless it is 0, the engine sends no message, but asks for a fork at the place that is so far from this one.
     fork_distance: AtomicIsize,
     /// The processor for that fork.
@@ -141,10 +146,14 @@ pub enum Ended {
     Status(i32),
     /// It did not wait for too long.
     Busy(Duration),
+    /// A thread of an executable does not leave this loop.
+    Spins(Suspect),
     /// It waits in a call to the real kernel.
     Blocked(String),
     /// It and its children have more resident memory than this limit, in bytes.
     Memory(u64),
+    /// The engine cannot read a file whose code it runs.
+    Unreadable(String),
     /// The copy of this program has ended without running the hosted program.
     Lost,
 }
@@ -161,12 +170,21 @@ impl Ended {
                 format!("uses more memory than its limit of {}", size(*limit)),
                 "look for a leak, or raise `limits.memory` (in Rust, `Setup::memory_limit_bytes`)",
             )),
+            Ended::Unreadable(file) => Some((
+                format!("runs code that the engine cannot read: {file}"),
+                "mount `/proc`, and allow more open files",
+            )),
             Ended::Lost => Some((
                 format!("cannot start, because {}", self.reason()),
                 "let the code before `check()` be quick, and do the same each time",
             )),
-            Ended::Status(_) | Ended::Busy(_) => None,
+            Ended::Status(_) | Ended::Busy(_) | Ended::Spins(_) => None,
         }
+    }
+
+    /// The loop in which a thread spins.
+    pub fn suspect(&self) -> Option<Suspect> {
+        if let Ended::Spins(suspect) = self { Some(*suspect) } else { None }
     }
 
     /// Returns the reason as a sentence about the process.
@@ -174,6 +192,8 @@ impl Ended {
         match self {
             Ended::Status(status) if libc::WIFSIGNALED(*status) => crate::message::killed_by(libc::WTERMSIG(*status)),
             Ended::Status(status) => format!("the process ended with exit code {}", libc::WEXITSTATUS(*status)),
+            Ended::Spins(_) => "the program runs a loop without waiting for anything".into(),
+            Ended::Unreadable(file) => format!("the engine cannot read {file}"),
             Ended::Busy(time) => format!("the program ran for {} s without waiting for anything", time.as_secs()),
             Ended::Blocked(call) => format!("the program waits in {call}, which is not simulated"),
             Ended::Memory(limit) => format!("the program uses more than {} of memory", size(*limit)),
@@ -207,6 +227,22 @@ impl Place {
         debugger::hand_over(&self.head.pid);
     }
 
+    pub fn set_question(&self, is_question: bool) {
+        self.head.is_question.store(is_question, Ordering::Relaxed);
+    }
+
+    pub fn is_question(&self) -> bool {
+        self.head.is_question.load(Ordering::Relaxed)
+    }
+
+    pub fn set_watched(&self, is_watched: bool) {
+        self.head.is_watched.store(is_watched, Ordering::Relaxed);
+    }
+
+    pub fn is_watched(&self) -> bool {
+        self.head.is_watched.load(Ordering::Relaxed)
+    }
+
     pub fn delegate(&self, stub: u32) {
         self.head.stub.store(stub, Ordering::Relaxed);
     }
@@ -226,6 +262,8 @@ impl Place {
     /// Frees the place for the next process.
     pub fn free(&self) {
         self.delegate(0);
+        self.set_question(false);
+        self.set_watched(false);
         self.head.sleepers.store(0, Ordering::Relaxed);
         self.head.fork_distance.store(0, Ordering::Relaxed);
         self.head.pid.store(0, Ordering::Release);
@@ -285,6 +323,7 @@ impl Place {
         let distance = std::ptr::from_ref(other).addr().wrapping_sub(std::ptr::from_ref(self).addr());
         self.head.fork_distance.store(distance as isize, Ordering::Relaxed);
         self.head.fork_cpu.store(cpu, Ordering::Relaxed);
+        other.set_watched(self.is_watched());
         self.pass(Turn::Engine, Turn::Node);
         self.wait(Turn::Engine, &mut give_up)
     }

@@ -8,6 +8,7 @@
 //! | `vfs` | paths, mounts, and the files of `/proc`, `/sys` and `/dev` |
 //! | `suspension` | a kernel whose processes are paused |
 //! | `scheduler`, `waits` | the choice of the next thread; deadlocks |
+//! | `spins` | the threads that wait in a loop without calls |
 //! | `robust` | the mutexes that a thread holds at its end |
 //! | `family` | the births and deaths of processes |
 //! | `signalling`, `descriptors` | the way of a signal to a process; the descriptors of the running one |
@@ -21,6 +22,7 @@
 //! | `accounts` | the names of users and groups |
 //! | `files`, `device` | the files of the disk, as an overlay on the real ones; devices |
 //! | `credentials` | the users, groups and capabilities of a process |
+//! | `processor` | the answers of `cpuid` |
 //! | `identity` | the user, the memory and the version of each node |
 //! | `base` | events, the clock and chance |
 //! | `error`, `unsupported` | the errors of calls; the uses that are refused |
@@ -44,11 +46,13 @@ pub mod net;
 pub mod options;
 pub mod pipe;
 pub mod process;
+pub mod processor;
 pub mod robust;
 pub mod scheduler;
 pub mod semaphores;
 mod signalling;
 pub mod socket;
+mod spins;
 mod suspension;
 pub mod unix;
 pub mod unsupported;
@@ -72,6 +76,7 @@ use self::process::{Command, Process};
 use self::scheduler::Scheduler;
 use self::semaphores::Semaphores;
 use crate::choice::Choice;
+use crate::code::Breakpoints;
 use crate::message::{Boot, Input, Output, Patient, Pause, Quotas, Step, Stream, Time};
 
 /// The operating system of one node.
@@ -87,6 +92,10 @@ pub struct Kernel {
     /// Whether the first process has got `SIGTERM` from outside.
     is_terminating: bool,
     hooks: Hooks,
+    pub breakpoints: Breakpoints,
+    /// Whether faults can strike now, and whether they have ended.
+    has_faults: bool,
+    is_healed: bool,
     /// The newest id of a thread or process.
     last_thread: ThreadId,
     /// A thread, and a copy of the text that it prints.
@@ -167,6 +176,9 @@ impl Kernel {
             quotas: boot.quotas,
             is_terminating: false,
             hooks,
+            breakpoints: std::mem::take(&mut boot.breakpoints),
+            has_faults: false,
+            is_healed: boot.is_healed,
             last_thread: 0,
             copied: None,
             input: None,
@@ -388,7 +400,7 @@ impl Kernel {
         let deadlines = [self.machine.deadline(), self.deadline(), alarm, is_busy.then(|| self.machine.base.now())];
         let deadline_ns =
             if self.is_suspended { self.machine.deadline() } else { deadlines.into_iter().flatten().min() };
-        let patient = self.patient(deadline_ns);
+        let (patient, spins_in) = (self.patient(deadline_ns), self.spins_in());
         let (has_children, machine) = (self.processes().count() > 1, &mut self.machine);
         let (switch_count, switches) = self.scheduler.as_mut().map(Scheduler::take_switches).unwrap_or_default();
         Pause {
@@ -398,6 +410,7 @@ impl Kernel {
             outputs: std::mem::take(&mut machine.base.outputs),
             struck: std::mem::take(&mut machine.base.choices.struck),
             has_children,
+            spins_in,
             patient,
             last_read: has_ended.then(|| machine.files.last_read()).flatten(),
         }
@@ -417,13 +430,13 @@ impl Kernel {
     }
 
     /// Continues at a later time. Returns false once the process has ended.
-    pub fn step(&mut self, Step { time, trouble, until_heal_ns, is_suspended, held, inputs }: Step) -> bool {
+    pub fn step(&mut self, Step { time, trouble, until_heal_ns, is_healed, is_suspended, held, inputs }: Step) -> bool {
         for (arrived_ns, packet) in held {
             let time = &mut self.machine.base.time;
             time.monotonic_ns = time.monotonic_ns.max(arrived_ns);
             self.machine.take_packet(packet);
         }
-        self.machine.files.trouble = trouble;
+        (self.machine.files.trouble, self.is_healed) = (trouble, is_healed);
         // The time of its calls has brought the node ahead of the engine.
         let ahead_ns = self.machine.base.now().saturating_sub(time.monotonic_ns);
         self.machine.base.time = Time { monotonic_ns: time.monotonic_ns + ahead_ns, wall_ns: time.wall_ns + ahead_ns };

@@ -89,6 +89,9 @@ impl Kernel {
             Awaited::Thread(other) => format!("waits for the end of thread {other}"),
             Awaited::Child | Awaited::Memory(_) => "waits for a child".into(),
             Awaited::Semaphores(_) => "waits for a semaphore".into(),
+            Awaited::Slice => {
+                format!("spins in {}", process.threads.alive[&id].spin.as_ref().map_or("a loop", |spin| &spin.place))
+            }
             Awaited::Signal => "waits for a signal".into(),
             Awaited::Input | Awaited::Turn => "waits for its turn".into(),
             Awaited::Time => "sleeps".into(),

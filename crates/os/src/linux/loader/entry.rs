@@ -7,19 +7,20 @@ use std::arch::naked_asm;
 use std::cell::Cell;
 use std::ffi::{c_int, c_void};
 use std::mem::offset_of;
+use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use libc::{REG_EFL, REG_RAX, REG_RIP, siginfo_t, ucontext_t};
 
 use super::handlers::Handlers;
 use super::space::{self, END};
-use super::{frames, rewriting, vdso};
+use super::{breakpoints, counters, frames, rewriting, stepping, vdso};
 use crate::linux::calls::simulate_loaded;
 use crate::linux::entry::traps;
 use crate::linux::kernel::error::Error;
 use crate::linux::kernel::identity::PROCESS_ID;
-use crate::linux::node::{handle_signals, kill, watched, with};
-use crate::linux::platform::coroutines::{self, Delivery, Guest, VECTORS_LEN};
+use crate::linux::node::{handle_signals, kill, questions, watched, with};
+use crate::linux::platform::coroutines::{self, Delivery, Guest, Registers, VECTORS_LEN};
 use crate::linux::platform::{signal_stack, stubs};
 
 /// The length of the instruction `syscall`.
@@ -30,6 +31,8 @@ const RESUMES: usize = 1 << 16;
 
 /// The position in the area of `xsave` at which Linux notes its length.
 const SAVED_LEN: usize = 480;
+/// The positions of the registers of x87 and SSE there.
+const LEGACY_REGISTERS: Range<usize> = 32..416;
 
 /// The `siginfo_t` of a rewritten call. Unlike that of a trap, it has no code.
 const JUMPED: [u64; 16] = [libc::SIGSYS as u64, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
@@ -47,12 +50,23 @@ pub fn begin(guest: Guest) -> Result<(), Error> {
     coroutines::start(PROCESS_ID, guest, leave)?;
     STACK.store(signal_stack::top(), Ordering::Relaxed);
 
-    traps::divert(END, on_trap)
+    traps::divert(END, on_trap)?;
+    if with(|kernel| kernel.breakpoints.level) > 0 {
+        questions::invite_watchdog();
+    }
+    Ok(())
 }
 
 /// Nothing before `interrupt` and after `continue_with` may use a thread-local. A compiler can move such an access within a function,
 /// so the work is in another one.
 extern "C" fn on_trap(signal: c_int, info: *mut siginfo_t, context: *mut c_void) {
+    // SAFETY: the real kernel has passed the pointers.
+    let (registers, code) = unsafe { (traps::registers(context), (*info).si_code) };
+    // The watchdog can strike anywhere in this program, even between two stacks. A single step can follow a rewritten call.
+    if is_watchdog(signal, code) && registers[REG_RIP] >= END {
+        registers[REG_EFL] &= !stepping::SINGLE_STEP;
+        return;
+    }
     let fs = coroutines::interrupt();
     // SAFETY: the real kernel has passed the pointers, and the handler returns right after the last call.
     unsafe {
@@ -70,8 +84,23 @@ extern "C" fn on_trap(signal: c_int, info: *mut siginfo_t, context: *mut c_void)
 #[inline(never)]
 unsafe fn serve_trap(signal: c_int, info: *mut siginfo_t, context: *mut c_void, fs: Option<usize>) {
     // SAFETY: the caller vouches for the pointers.
-    let (registers, details) = unsafe { (traps::registers(context), info.cast::<[u64; 16]>().read()) };
-    let serve = if stubs::is_stub() { |_: &_, at: &mut _| traps::end_failed_copy(at) } else { traps::serve_fault };
+    let (registers, mut details) = unsafe { (traps::registers(context), info.cast::<[u64; 16]>().read()) };
+    if is_watchdog(signal, details[1] as c_int) {
+        // SAFETY: as above.
+        let vectors = unsafe { &vectors(context)[LEGACY_REGISTERS] };
+        let Some((head, is_periodic)) = stepping::step(details[1] as c_int == libc::SI_TKILL, registers, vectors)
+        else {
+            return;
+        };
+        details[1..4].copy_from_slice(&[libc::TRAP_TRACE as u64, head as u64, is_periodic.into()]);
+    }
+    let serve = if stubs::is_stub() {
+        |_: &_, at: &mut _| traps::end_failed_copy(at)
+    } else if fs.is_some() {
+        serve_unnoticed
+    } else {
+        traps::serve_fault
+    };
     if signal != libc::SIGSYS && serve(&details, registers) {
         return;
     }
@@ -79,16 +108,40 @@ unsafe fn serve_trap(signal: c_int, info: *mut siginfo_t, context: *mut c_void, 
         return if signal == libc::SIGSYS { traps::on_call(signal, info, context) } else { traps::die(signal) };
     };
     let registers = *registers;
-    // SAFETY: as above. Linux has noted the length of the area that it saved.
-    let vectors = unsafe {
-        let vectors = (*context.cast::<ucontext_t>()).uc_mcontext.fpregs.cast::<u8>();
-        let len = vectors.add(SAVED_LEN).cast::<u32>().read() as usize;
-        std::slice::from_raw_parts(vectors, len.min(VECTORS_LEN))
-    };
+    // SAFETY: as above.
+    let vectors = unsafe { vectors(context) };
     suspend(details, fs, |guest| {
         guest.registers = registers;
         guest.vectors.0[..vectors.len()].copy_from_slice(vectors);
     })
+}
+
+/// # Safety
+/// The pointer must be that of a signal handler.
+unsafe fn vectors<'a>(context: *mut c_void) -> &'a [u8] {
+    // SAFETY: Linux has noted the length of the area that it saved.
+    unsafe {
+        let vectors = (*context.cast::<ucontext_t>()).uc_mcontext.fpregs.cast::<u8>();
+        std::slice::from_raw_parts(vectors, (vectors.add(SAVED_LEN).cast::<u32>().read() as usize).min(VECTORS_LEN))
+    }
+}
+
+fn is_watchdog(signal: c_int, code: c_int) -> bool {
+    signal == libc::SIGTRAP && matches!(code, libc::SI_TKILL | libc::TRAP_TRACE)
+}
+
+/// Whether the processor has refused an instruction, as it does a breakpoint.
+fn is_refusal(info: &[u64; 16]) -> bool {
+    (info[0] as c_int, info[1] as c_int) == (libc::SIGSEGV, libc::SI_KERNEL)
+}
+
+/// Serves a fault of the guest that does not concern its kernel. Returns false for any other one.
+fn serve_unnoticed(info: &[u64; 16], registers: &mut Registers) -> bool {
+    if is_watchdog(info[0] as c_int, info[1] as c_int) {
+        breakpoints::report_loop(info[2] as usize, info[3] != 0);
+        return true;
+    }
+    (is_refusal(info) && breakpoints::serve(registers)) || traps::serve_fault(info, registers)
 }
 
 /// The target of a [rewritten](rewriting) call. It saves the registers as a trap would show them, and never uses the guest's stack.
@@ -127,7 +180,7 @@ fn suspend(info: [u64; 16], fs: usize, save_registers: impl FnOnce(&mut Guest)) 
     let save = |guest: &mut Guest| {
         save_registers(guest);
         guest.fs = fs;
-        guest.registers[REG_EFL] &= !RESUMES;
+        guest.registers[REG_EFL] &= !(RESUMES | stepping::SINGLE_STEP);
         guest.vectors.repair();
         if info[0] as c_int == libc::SIGSYS {
             // These describe the last real fault, which can be one of the kernel.
@@ -161,6 +214,7 @@ extern "C" fn on_trapped_call() -> ! {
 
 extern "C" fn on_call() -> ! {
     let (number, arguments) = coroutines::own(|guest| guest.registers.call());
+    counters::note_call(number);
     // SAFETY: the guest allows what its call does on Linux. This is no sandbox: it could write anywhere by itself.
     let result = unsafe { simulate_loaded(&Handlers { leave }, number, arguments) };
     coroutines::own(|guest| match result {
@@ -173,9 +227,12 @@ extern "C" fn on_call() -> ! {
 extern "C" fn on_fault() -> ! {
     let info = FAULT.get();
     let signal = info[0] as c_int;
-    if signal == libc::SIGSEGV && space::grow_stack(info[2] as usize) {
+    if (is_refusal(&info) && breakpoints::give_way())
+        || (signal == libc::SIGSEGV && space::grow_stack(info[2] as usize))
+    {
         leave();
     }
+    coroutines::own(|guest| counters::locate_fault(&mut guest.registers));
     let (mask, action) = with(|kernel| {
         (kernel.process.threads.own().mask, kernel.process.signals.force(signal, &mut kernel.process.threads))
     });
@@ -195,10 +252,12 @@ extern "C" fn leave() -> ! {
 
 pub fn resume() -> ! {
     vdso::publish();
+    counters::refill();
+    breakpoints::rearm();
     let Some(stub) = stubs::selected() else { coroutines::resume() };
     loop {
         let info = watched(stub, || coroutines::own(stubs::run));
-        if info[0] as c_int == libc::SIGSYS || !coroutines::own(|it| traps::serve_fault(&info, &mut it.registers)) {
+        if info[0] as c_int == libc::SIGSYS || !coroutines::own(|it| serve_unnoticed(&info, &mut it.registers)) {
             enter(info);
         }
     }

@@ -40,6 +40,7 @@ fn push(guest: &mut Guest, Delivery { info, action, mask }: Delivery) -> Result<
     context[STACK..REGISTERS].copy_from_slice(&describe_signal_stack(guest));
     context[REGISTERS..VECTORS].copy_from_slice(&guest.registers.0);
     (context[VECTORS], context[MASK]) = (vectors, mask as usize);
+    guest.vectors.normalise();
     pointer(vectors).write(guest.vectors.0)?;
     pointer(info_at).write(info)?;
     pointer(start).write(context)?;

@@ -12,13 +12,19 @@
 //! | `processes` | the calls that start processes and programs |
 //! | `threads` | the calls that start and end threads |
 //! | `sharing` | the calls for shared segments |
+//! | `breakpoints` | the sites in the code of a guest, and what a hit does |
+//! | `emulation`, `counters` | the instructions of the virtual processor; the rounds of spin loops |
+//! | `stepping` | the look of the watchdog at a busy thread |
 //! | `frames` | the frames of signal handlers |
 //! | `image`, `stack` | the segments and the first stack of a program |
 //! | `vdso` | the clocks without a trap |
 //! | `elf` | the headers of an executable |
 //! | `space` | the addresses of the guest |
 
+mod breakpoints;
+mod counters;
 pub mod elf;
+mod emulation;
 mod entry;
 mod frames;
 mod handlers;
@@ -28,12 +34,14 @@ mod rewriting;
 mod sharing;
 mod space;
 pub mod stack;
+mod stepping;
 mod threads;
 mod vdso;
 
 use std::path::{Path, PathBuf};
 
 use self::elf::Refusal;
+pub use self::emulation::host_level;
 use self::processes::Program;
 use crate::linux::kernel::error::ENOENT;
 use crate::linux::kernel::files::encoding::path_text;

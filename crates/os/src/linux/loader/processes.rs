@@ -7,6 +7,7 @@ use libc::{
     CLONE_CHILD_CLEARTID, CLONE_CHILD_SETTID, CLONE_PARENT_SETTID, CLONE_PIDFD, CLONE_SETTLS, CLONE_VFORK, CLONE_VM,
 };
 
+use super::breakpoints;
 use super::elf::Refusal;
 use super::image::Image;
 use super::space::{self, pointer};
@@ -20,7 +21,7 @@ use crate::linux::kernel::process::{Command, ProcessId};
 use crate::linux::kernel::vfs::Path;
 use crate::linux::node::{give_up, lack, wait, with};
 use crate::linux::platform::coroutines::{self, Entry, Guest};
-use crate::linux::platform::mappings::active;
+use crate::linux::platform::mappings::{CLOCKS, active};
 use crate::linux::platform::{robust, spaces};
 
 /// The flags of `clone` for a process, with the signal at its end.
@@ -60,6 +61,9 @@ pub fn start(arguments @ [flags, _, parent_id, child_id, ..]: [usize; 6], entry:
     descriptor.map_or(Ok(()), |descriptor| pointer(parent_id).write(descriptor))?;
     let child = with(|kernel| kernel.next_process())?;
     coroutines::add(child, guest, entry)?;
+    if active().regions().from(0).any(|(own, region)| region.is_contested() && own.start != CLOCKS) {
+        breakpoints::allow_preemption();
+    }
     let space = if has(CLONE_VM) { active() } else { with(spaces::copy).unwrap_or_else(|error| lack_process(error)) };
     with(|kernel| {
         kernel.fork(Rc::clone(&space), flags as c_int & libc::CSIGNAL);

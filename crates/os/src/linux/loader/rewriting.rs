@@ -9,12 +9,11 @@
 //! One instruction replaces another of its length, so each jump of the guest keeps its target. The `syscall` stays for them, and for a
 //! call that begins again after a signal. All other forms of a call keep their trap.
 
-use libc::{MAP_ANONYMOUS, MAP_FIXED_NOREPLACE, MAP_PRIVATE, PROT_EXEC, PROT_READ};
+use libc::{PROT_EXEC, PROT_READ};
 
 use super::space::{PAGE_LEN, TRAMPOLINES, WRITABLE, pointer};
-use crate::linux::kernel::mm::{Backing, Region};
 use crate::linux::platform::mappings::active;
-use crate::linux::platform::stubs;
+use crate::linux::platform::{spaces, stubs};
 
 /// One of so many traps is rewritten. This sampling finds the frequent ones, and a prime does not follow the period of a loop.
 const PERIOD: usize = 61;
@@ -74,11 +73,7 @@ fn last_move(site: &Site, number: usize) -> Option<&[u8]> {
 fn reserve(area: usize) -> Option<usize> {
     let (page, used) = (TRAMPOLINES[area], active().usage().trampolines[area]);
     if used == 0 {
-        let flags = (MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE) as usize;
-        // SAFETY: the call replaces no memory.
-        unsafe { stubs::call(libc::SYS_mmap, [page, PAGE_LEN, 0, flags, usize::MAX, 0]) }.ok()?;
-        let region = Region { access: PROT_READ | PROT_EXEC, is_shared: false, backing: Backing::Anonymous };
-        active().regions().insert(page..page + PAGE_LEN, region);
+        spaces::map_code(page).ok()?;
     }
     (used < PAGE_LEN).then(|| {
         active().usage().trampolines[area] += TRAMPOLINE_LEN;

@@ -19,6 +19,7 @@ use libc::{
     MREMAP_MAYMOVE,
 };
 
+use super::breakpoints;
 use crate::linux::calls::{Pointer, simulate};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::error::{EACCES, EEXIST, EFAULT, EINVAL, ENOMEM, Error};
@@ -181,7 +182,17 @@ fn map_as([hint, len, access, flags, descriptor, at]: [usize; 6], backing: Backi
     let region = Region { access: access as c_int & ACCESS, is_shared: has(libc::MAP_SHARED), backing };
     check_limits(len, &region, pages(start, len, ENOMEM)?)?;
     let start = call(libc::SYS_mmap, [start, len, access, flags as usize, descriptor, at])?;
-    active().regions().insert(pages(start, len, ENOMEM)?, moved(region, start));
+    let (addresses, region) = (pages(start, len, ENOMEM)?, moved(region, start));
+    active().regions().insert(addresses.clone(), region.clone());
+    match &region.backing {
+        Backing::File { path, origin, .. } if region.is_code() => {
+            breakpoints::load(path, descriptor as c_int, addresses, *origin)
+        }
+        Backing::File { .. } if region.is_contested() && with(|kernel| !kernel.others.is_empty()) => {
+            breakpoints::allow_preemption()
+        }
+        _ => {}
+    }
     Ok(start)
 }
 

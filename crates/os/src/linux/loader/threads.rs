@@ -2,6 +2,7 @@
 
 use libc::{CLONE_CHILD_CLEARTID, CLONE_CHILD_SETTID, CLONE_PARENT_SETTID, CLONE_SETTLS, REG_RAX, REG_RSP};
 
+use super::breakpoints;
 use super::space::pointer;
 use crate::linux::kernel::error::{EINVAL, EPERM, Error};
 use crate::linux::node::{self, next_thread, with};
@@ -35,6 +36,7 @@ pub fn successor([flags, stack, _, child_id, fs, _]: [usize; 6]) -> Result<Guest
 /// Carries out `clone` for a thread. It begins with `entry`.
 pub fn start(arguments @ [flags, _, parent_id, child_id, ..]: [usize; 6], entry: Entry) -> Result<usize, Error> {
     let (has, guest) = (|flag: i32| flags as i32 & flag != 0, successor(arguments)?);
+    breakpoints::allow_preemption();
     let thread = with(|kernel| {
         kernel.check_threads()?;
         let (thread, threads) = (kernel.add_thread(), &mut kernel.process.threads);

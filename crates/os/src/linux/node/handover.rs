@@ -2,8 +2,8 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use super::forks;
 use super::state::{Role, move_to, place, role, set_role, with};
+use super::{forks, questions};
 use crate::linux::host::memory::Turn;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::process::threads::ThreadId;
@@ -19,6 +19,9 @@ pub fn exchange(is_busy: bool) -> bool {
     let (is_alive, is_asked) = with(|kernel| {
         loop {
             mappings::take_stores(kernel);
+            if kernel.breakpoints.covers {
+                questions::tell_entered();
+            }
             let answer = Answer { pause: kernel.pause(is_busy), monotonic_ns: kernel.machine.base.now() };
             let [sent, step] = &mut *BUFFERS.lock().unwrap_or_else(PoisonError::into_inner);
             encode(&answer, sent);

@@ -11,6 +11,7 @@
 //! | `scheduling` | the points at which another thread can run: calls, probes and waits |
 //! | `failure` | the end of a program by a mistake of its own, or at a limit of the harness |
 //! | `handover` | the exchange with the engine |
+//! | `questions` | the questions about machine code, in the middle of a step |
 //! | `forks` | the copies of the process for snapshots |
 //! | `state` | the kernel, and the role of each thread |
 
@@ -20,6 +21,7 @@ mod failure;
 pub mod forks;
 mod handover;
 pub mod panics;
+pub mod questions;
 mod scheduling;
 mod signals;
 pub mod startup;
@@ -28,9 +30,9 @@ mod threads;
 
 pub use self::boot::run;
 pub use self::exit::{end, exit, kill};
-pub use self::failure::{end_with_backtrace, give_up, refuse};
+pub use self::failure::{end_with_backtrace, fail, give_up, refuse};
 pub use self::handover::watched;
-pub use self::scheduling::{Prelude, begin_call, give_way, next_thread, spin, wait};
+pub use self::scheduling::{Prelude, begin_call, give_way, go_on, next_thread, rest, spin, wait};
 pub use self::signals::{Handler, handle_signals, handle_signals_and_block};
 pub use self::state::{
     Role, abort, has_disk_error, is_executable, is_in_kernel, is_inside, lack, printed_by, role, tell, uptime, with,

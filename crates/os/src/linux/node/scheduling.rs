@@ -79,7 +79,7 @@ pub extern "C" fn on_probe(index: usize) {
 }
 
 /// Lets the engine catch up, and other threads run, as the kernel has decided.
-fn go_on(is_ahead: bool, turn: scheduler::Turn) {
+pub fn go_on(is_ahead: bool, turn: scheduler::Turn) {
     if is_ahead && !exchange(true) {
         pause_for_ever();
     }
@@ -102,10 +102,17 @@ pub fn wait(wait: Wait) -> Ending {
 pub fn spin() -> usize {
     match with(Kernel::spin) {
         Spin::Continues => {}
-        Spin::Rests(rest) => _ = with(|kernel| kernel.wait(rest)).is_none().then(switch),
+        Spin::Rests(wait) => rest(wait),
         Spin::Hangs => fail("the program has polled or yielded a million times without waiting"),
     }
     0
+}
+
+/// Lets a thread wait that has not asked for it.
+pub fn rest(wait: Wait) {
+    if with(|kernel| kernel.wait(wait)).is_none() {
+        switch();
+    }
 }
 
 /// Lets the other threads run before this one continues.

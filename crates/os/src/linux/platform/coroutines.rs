@@ -317,6 +317,21 @@ impl Vectors {
         self.0[HEADER] &= FEATURES as u8;
         self.0[HEADER + 1..][..63].fill(0);
     }
+
+    /// Clears what tells of the real processor or of real context switches, before a guest gets a copy.
+    pub fn normalise(&mut self) {
+        const AVX: u8 = 0x04;
+        const AVX_512: u8 = 0xe0;
+        // The last instruction of x87, the valid bits of `MXCSR`, and the notes of the real kernel.
+        [6..CONTROL, CONTROL + 4..32, 416..HEADER].into_iter().for_each(|part| self.0[part].fill(0));
+        // The processor may skip the registers that are all zero.
+        for (features, part) in [(AVX, 576..832), (AVX_512, 832..VECTORS_LEN)] {
+            if self.0[HEADER] & features == 0 || self.0[part.clone()].iter().all(|byte| *byte == 0) {
+                self.0[HEADER] &= !features;
+                self.0[part].fill(0);
+            }
+        }
+    }
 }
 
 impl Registers {

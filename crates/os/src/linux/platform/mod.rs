@@ -10,6 +10,7 @@
 //! | `spaces` | the real memory behind the address spaces of its processes |
 //! | `mappings` | the memory that shows files, and the stores to it |
 //! | `stubs` | the real processes that hold the memory of child processes |
+//! | `patches` | changes of single bytes in the code of an executable |
 //! | `probes` | the runtime of an instrumented build |
 //! | `signal_stack` | the stack on which a thread handles a fault |
 
@@ -17,6 +18,7 @@ pub mod coroutines;
 mod linked;
 mod loaded;
 pub mod mappings;
+pub mod patches;
 pub mod probes;
 pub mod robust;
 pub mod signal_stack;

@@ -1,5 +1,6 @@
 //! The real memory behind address spaces. That of the first process is in this real process, and each other one in a stub.
 
+use std::ffi::c_int;
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -7,7 +8,7 @@ use super::mappings::{active, set_active, take_stores};
 use super::stubs::{self, Stub};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::error::Error;
-use crate::linux::kernel::mm::{RealMemory, Space};
+use crate::linux::kernel::mm::{Backing, PAGE_LEN, RealMemory, Region, Space};
 
 impl RealMemory for Stub {
     fn select(&self) {
@@ -36,6 +37,20 @@ pub fn peek(space: &Space, addresses: Range<usize>) -> Vec<u8> {
     let is_read = unsafe { stubs::read(bytes.as_mut_ptr() as usize, addresses.start, bytes.len()) };
     select(&active());
     if is_read { bytes } else { Vec::new() }
+}
+
+/// The protection of code.
+pub const CODE: c_int = libc::PROT_READ | libc::PROT_EXEC;
+
+/// Adds a page for code of the loader to the active space, unless its address is taken.
+pub fn map_code(page: usize) -> Result<(), Error> {
+    let flags = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_FIXED_NOREPLACE;
+    // SAFETY: the call replaces no memory.
+    unsafe { stubs::call(libc::SYS_mmap, [page, PAGE_LEN, CODE as usize, flags as usize, usize::MAX, 0]) }?;
+    active()
+        .regions()
+        .insert(page..page + PAGE_LEN, Region { access: CODE, is_shared: false, backing: Backing::Anonymous });
+    Ok(())
 }
 
 /// Returns a copy of the active space.

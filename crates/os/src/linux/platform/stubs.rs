@@ -11,11 +11,13 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicPtr, AtomicU32, Ordering};
 
 use super::coroutines::{self, Guest};
+use super::patches::{self, Patch};
 use crate::linux::host::real::{self, Scope};
 use crate::linux::kernel::error::Error;
 use crate::linux::kernel::family::PROCESSES_MAX;
 
 const BUFFER_LEN: usize = 64 << 10;
+const PATCHES_MAX: usize = 2_048;
 
 /// A stub ends only after its successor has begun.
 const MAILBOXES: usize = PROCESSES_MAX + 2;
@@ -43,6 +45,7 @@ struct Letter {
     /// The `siginfo_t` of its trap.
     info: [u64; 16],
     bytes: [u8; BUFFER_LEN],
+    patches: [Patch; PATCHES_MAX],
 }
 
 #[derive(Clone, Copy)]
@@ -55,6 +58,8 @@ enum Order {
         len: usize,
     },
     Fork(&'static Mailbox),
+    /// The number of patches, and the protection of their memory.
+    Patch(usize, c_int),
     Run,
 }
 
@@ -159,6 +164,21 @@ pub unsafe fn write(to: usize, from: usize, len: usize) -> bool {
     }
 }
 
+/// Changes code in the selected memory, as [`patches::apply`] does.
+///
+/// # Safety
+/// The memory must belong to the guest.
+pub unsafe fn patch(all: &[Patch], access: c_int) -> Result<(), Error> {
+    // SAFETY: the caller vouches for the memory, and it is the kernel's turn.
+    unsafe {
+        let Some(mailbox) = load(&SELECTED) else { return real::result(patches::apply(all, access)).map(drop) };
+        all.chunks(PATCHES_MAX).try_for_each(|some| {
+            (&mut (*mailbox.letter.get()).patches)[..some.len()].copy_from_slice(some);
+            real::result(mailbox.ask(Order::Patch(some.len(), access))).map(drop)
+        })
+    }
+}
+
 fn pieces(len: usize) -> impl Iterator<Item = (usize, usize)> {
     (0..len).step_by(BUFFER_LEN).map(move |at| (at, BUFFER_LEN.min(len - at)))
 }
@@ -217,6 +237,7 @@ fn serve(mailbox: &'static Mailbox) -> ! {
             (*letter).result = match (*letter).order.assume_init() {
                 Order::Call(number, arguments) => real::call(number, arguments),
                 Order::Copy { to, from, len } => real::copy(to, from, len).into(),
+                Order::Patch(count, access) => patches::apply(&(&(*letter).patches)[..count], access),
                 Order::Fork(other) => fork(other, libc::CLONE_PARENT),
                 Order::Run => coroutines::jump_to((*letter).guest.as_mut_ptr()),
             };

@@ -1,5 +1,6 @@
 //! The address spaces of processes. The real kernel has their pages, and the model knows what they show.
 
+mod code;
 mod maps;
 mod regions;
 mod segments;
@@ -8,6 +9,7 @@ use std::cell::{RefCell, RefMut};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+pub use self::code::{Code, Counter, Module};
 pub use self::maps::{ADDRESSES, Map, Maps, PAGE_LEN};
 pub use self::regions::{Backing, Region, Regions};
 pub use self::segments::{Segment, Segments};
@@ -24,6 +26,7 @@ pub struct Space {
     /// Empty for a linked program.
     regions: RefCell<Regions>,
     attached: RefCell<Attached>,
+    code: RefCell<Code>,
 }
 
 /// The pages of a space in another real process. They end with this value.
@@ -74,6 +77,10 @@ impl Space {
         self.regions().gap(self.maps().reserve(len)?..ADDRESSES.end, len, PAGE_LEN).ok_or(ENOMEM)
     }
 
+    pub fn code(&self) -> RefMut<'_, Code> {
+        self.code.borrow_mut()
+    }
+
     pub fn attached(&self) -> RefMut<'_, Attached> {
         self.attached.borrow_mut()
     }
@@ -86,6 +93,7 @@ impl Space {
             usage: self.usage.clone(),
             maps,
             regions: self.regions.clone(),
+            code: self.code.clone(),
             attached: self.attached.clone(),
         }
     }
@@ -94,6 +102,7 @@ impl Space {
     pub fn clear(&self, kernel: &mut Kernel) {
         self.usage.take();
         self.attached.take();
+        self.code.take();
         self.maps.take().forget(&ADDRESSES, kernel);
     }
 }

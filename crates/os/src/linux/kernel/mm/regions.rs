@@ -27,6 +27,16 @@ pub struct Region {
 }
 
 impl Region {
+    /// Whether it can have breakpoints.
+    pub fn is_code(&self) -> bool {
+        self.access & libc::PROT_EXEC != 0 && !self.is_shared
+    }
+
+    /// Whether processes can race for it.
+    pub fn is_contested(&self) -> bool {
+        self.access & libc::PROT_WRITE != 0 && self.is_shared
+    }
+
     /// Whether it counts for `RLIMIT_DATA`.
     pub fn is_data(&self) -> bool {
         self.access & libc::PROT_WRITE != 0 && !self.is_shared && self.backing != Backing::Stack

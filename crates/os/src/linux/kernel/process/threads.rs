@@ -57,6 +57,7 @@ pub struct Thread {
     pub held: Vec<Id>,
     /// None while all threads of the process have the same.
     pub credentials: Option<Rc<Credentials>>,
+    pub spin: Option<Spinning>,
     pub nice: i32,
     /// That of `sched_setscheduler`.
     pub policy: i32,
@@ -93,6 +94,8 @@ pub enum Awaited {
     Signal,
     /// Any event from outside, for a thread that spins.
     Input,
+    /// The next time slice of its spin loop.
+    Slice,
     /// The end of its starvation.
     Turn,
     /// Nothing but the time.
@@ -115,6 +118,18 @@ pub enum Ending {
     Woken,
     TimedOut,
     Interrupted,
+}
+
+/// The rounds of a spin loop since the last call of its thread.
+#[derive(Default)]
+pub struct Spinning {
+    /// The function and the file.
+    pub place: String,
+    pub slept_ns: u64,
+    /// The part of that time without faults.
+    pub calm_ns: u64,
+    /// Its time slices while nothing could end it.
+    pub lonely_slices: u32,
 }
 
 /// Returns as much of a text as the name of a thread holds.

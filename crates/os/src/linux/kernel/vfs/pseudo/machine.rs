@@ -2,15 +2,23 @@
 
 use super::{TICK_NS, View};
 use crate::linux::kernel::identity::{FREE_BYTES, MEMORY_BYTES, RESIDENT_BYTES};
+use crate::linux::kernel::processor;
 
-/// The flags are those that each x86-64 processor has.
-pub const CPUINFO: &str = "\
-processor\t: 0\nvendor_id\t: GenuineIntel\ncpu family\t: 6\nmodel\t\t: 6\nmodel name\t: Simulated processor\n\
-stepping\t: 3\nmicrocode\t: 0x1\ncpu MHz\t\t: 1000.000\ncache size\t: 16384 KB\nphysical id\t: 0\nsiblings\t: 1\n\
-core id\t\t: 0\ncpu cores\t: 1\napicid\t\t: 0\ninitial apicid\t: 0\nfpu\t\t: yes\nfpu_exception\t: yes\n\
-cpuid level\t: 13\nwp\t\t: yes\nflags\t\t: fpu cx8 cmov clflush mmx fxsr sse sse2 syscall nx lm\nbugs\t\t:\n\
-bogomips\t: 2000.00\nclflush size\t: 64\ncache_alignment\t: 64\naddress sizes\t: 46 bits physical, 48 bits virtual\n\
-power management:\n";
+pub fn cpuinfo(view: View<'_>) -> String {
+    let (vendor, [family, model, stepping], flags) = match view.kernel.breakpoints.level {
+        // The program sees the real processor, which has at least these flags.
+        0 => ("GenuineIntel", [6, 6, 3], "fpu cx8 cmov clflush mmx fxsr sse sse2 syscall nx lm".into()),
+        level => (processor::VENDOR, [25, 1, 1], processor::flags(level)),
+    };
+    format!(
+        "processor\t: 0\nvendor_id\t: {vendor}\ncpu family\t: {family}\nmodel\t\t: {model}\n\
+         model name\t: Simulated processor\nstepping\t: {stepping}\nmicrocode\t: 0x1\ncpu MHz\t\t: 1000.000\n\
+         cache size\t: 16384 KB\nphysical id\t: 0\nsiblings\t: 1\ncore id\t\t: 0\ncpu cores\t: 1\napicid\t\t: 0\n\
+         initial apicid\t: 0\nfpu\t\t: yes\nfpu_exception\t: yes\ncpuid level\t: 13\nwp\t\t: yes\nflags\t\t: {flags}\n\
+         bugs\t\t:\nbogomips\t: 2000.00\nclflush size\t: 64\ncache_alignment\t: 64\n\
+         address sizes\t: 46 bits physical, 48 bits virtual\npower management:\n\n"
+    )
+}
 
 pub fn meminfo(_: View<'_>) -> String {
     let used = MEMORY_BYTES - FREE_BYTES;

@@ -71,7 +71,7 @@ impl Task<'_> {
     fn state(&self) -> &'static str {
         match self.process.threads.wait_of(self.thread).map(|wait| wait.on) {
             _ if !self.process.threads.alive.contains_key(&self.thread) => "Z (zombie)",
-            None | Some(Awaited::Turn | Awaited::Input) => "R (running)",
+            None | Some(Awaited::Turn | Awaited::Slice | Awaited::Input) => "R (running)",
             Some(Awaited::Sync(_) | Awaited::Memory(_)) => "D (disk sleep)",
             Some(_) => "S (sleeping)",
         }

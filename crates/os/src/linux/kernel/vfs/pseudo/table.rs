@@ -33,7 +33,7 @@ pub const TABLE: &[(&str, Source)] = &[
     ("/etc", Tree(etc::find)),
     ("/proc/cgroups", Text(machine::cgroups)),
     ("/proc/cmdline", Line("root=/dev/vda rw")),
-    ("/proc/cpuinfo", Line(machine::CPUINFO)),
+    ("/proc/cpuinfo", Text(machine::cpuinfo)),
     ("/proc/diskstats", Line(" 254       0 vda 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0")),
     ("/proc/filesystems", Line("nodev\tsysfs\nnodev\ttmpfs\nnodev\tproc\nnodev\tcgroup2\nnodev\tdevtmpfs\n\text4")),
     ("/proc/loadavg", Text(machine::loadavg)),

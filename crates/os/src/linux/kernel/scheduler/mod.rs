@@ -2,8 +2,11 @@
 //!
 //! Most decisions are a hash of the thread and of its own count of points. So the shrinker can drop a switch, and most others stay.
 
+mod sites;
+
 use std::collections::VecDeque;
 
+use self::sites::Stalls;
 use super::base::{Deadline, Random};
 use super::process::threads::{Awaited, Breaks, Thread, ThreadId, Wait};
 use super::{Kernel, Process};
@@ -49,6 +52,7 @@ enum Stream {
     Change,
     Starvation,
     Bucket,
+    Site,
 }
 
 /// What the running thread does at a point.
@@ -75,6 +79,7 @@ pub struct Scheduler {
     chosen: Option<ThreadId>,
     /// The monotonic times between which a starvation can begin.
     starves: std::ops::Range<u64>,
+    stalls: Stalls,
     count: u64,
     recorded: VecDeque<Switch>,
 }
@@ -105,6 +110,7 @@ impl Scheduler {
             period: Period::default(),
             chosen: None,
             starves: 0..0,
+            stalls: Stalls::default(),
             count: 0,
             // An allocator can be in the middle of its work at a switch.
             recorded: VecDeque::with_capacity(RECORDED_MAX),
@@ -221,6 +227,10 @@ impl Kernel {
             return Turn::Continues;
         }
         let Some(successor) = self.successor(point, may_wait) else { return Turn::Continues };
+        self.switch(point, successor)
+    }
+
+    fn switch(&mut self, point: Point, successor: Successor) -> Turn {
         self.record(point, successor);
         match successor {
             Successor::Thread(next) => self.step_aside(Some(next.id)),
@@ -240,6 +250,7 @@ impl Kernel {
 
     /// Sets the time until the faults end, and with them all starvation.
     pub(super) fn expect_heal(&mut self, after_ns: u64) {
+        self.has_faults = after_ns > 0;
         let Some(scheduler) = self.scheduler.as_mut().filter(|it| it.schedule.policy == Policy::Starvation) else {
             return;
         };

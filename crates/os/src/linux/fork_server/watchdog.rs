@@ -1,0 +1,67 @@
+//! The engine's search for spin loops. It lets a busy executable look where it is, and decides whether that is a spin loop.
+//!
+//! Real time decides when it looks, so a look must not change the run. A verdict abandons the run, and the next attempt counts rounds.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::sync::{Mutex, PoisonError};
+
+use crate::code::{Location, Suspect};
+use crate::linux::host::memory::Ended;
+use crate::linux::host::real;
+
+/// A look takes about 30 ms. The first ones come at each power of two of the polls, and later ones at this distance.
+const POLLS_PER_LOOK: u32 = 8;
+
+/// The loops that have once used up the engine's patience. A loop that counts its rounds looks like a computation until then.
+static ENDLESS: Mutex<BTreeSet<Location>> = Mutex::new(BTreeSet::new());
+
+/// Watches one step.
+#[derive(Default)]
+pub struct Watchdog {
+    polls: u32,
+    /// The results of the last two looks, the newer one first.
+    suspects: [Option<Suspect>; 2],
+}
+
+impl Watchdog {
+    /// Notes that a real process has still not answered.
+    pub fn poll(&mut self, pid: u32) {
+        self.polls += 1;
+        if self.polls.is_power_of_two() || self.polls.is_multiple_of(POLLS_PER_LOOK) {
+            self.suspects = [None, self.suspects[0]];
+            interrupt(pid);
+        }
+    }
+
+    /// Returns the end of the run if a loop should give way.
+    pub fn judge(&mut self, suspect: Suspect) -> Result<(), Ended> {
+        self.suspects[0] = Some(suspect);
+        let Some(head) = suspect.head.filter(|_| !suspect.is_alone) else { return Ok(()) };
+        let is_known =
+            self.suspects[1] == Some(suspect) && ENDLESS.lock().unwrap_or_else(PoisonError::into_inner).contains(&head);
+        if suspect.is_periodic || is_known { Err(Ended::Spins(suspect)) } else { Ok(()) }
+    }
+
+    /// Names the loop of a process that was busy for too long.
+    pub fn explain(&self, ended: Ended) -> Ended {
+        let (Ended::Busy(_), Some(suspect)) = (&ended, self.suspects[0].or(self.suspects[1])) else { return ended };
+        ENDLESS.lock().unwrap_or_else(PoisonError::into_inner).extend(suspect.head);
+        Ended::Spins(suspect)
+    }
+}
+
+/// Sends `SIGTRAP` to the thread that runs the guest. A stub has only one, and the first one of a node sleeps.
+fn interrupt(pid: u32) {
+    // A debugger would stop at the signal.
+    if !fs::read(format!("/proc/{pid}/status"))
+        .is_ok_and(|status| String::from_utf8_lossy(&status).contains("TracerPid:\t0\n"))
+    {
+        return;
+    }
+    let threads = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
+    let thread =
+        threads.filter_map(|it| it.file_name().to_str()?.parse().ok()).find(|thread| *thread != pid).unwrap_or(pid);
+    // SAFETY: the arguments are numbers.
+    unsafe { real::call(libc::SYS_tgkill, [pid as usize, thread as usize, libc::SIGTRAP as usize, 0, 0, 0]) };
+}

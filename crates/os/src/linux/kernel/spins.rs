@@ -1,0 +1,64 @@
+//! The threads that wait in a loop without calls. After each time slice they sleep, because a mere yield would stop the clock.
+
+use super::base::{MILLISECOND_NS, SECOND_NS};
+use super::process::Process;
+use super::process::threads::{Awaited, Breaks, Wait};
+use super::{Kernel, Spin};
+
+/// A sleep takes this part of the time that the thread has spun, so a short wait ends soon and a long one costs little.
+const GROWTH: u64 = 8;
+const SLEEP_MIN_NS: u64 = 16_000;
+/// The longest sleep in the first second, and later.
+const SLEEPS_MAX_NS: [u64; 2] = [MILLISECOND_NS, 10 * MILLISECOND_NS];
+/// A loop is endless after this time without faults. During faults, the holder of a lock can wait for its disk for minutes.
+const CALM_MAX_NS: u64 = 10 * SECOND_NS;
+/// The same if nothing can end it. An interpreter runs its finite loops through the same instructions.
+const LONELY_SLICES_MAX: u32 = 1 << 16;
+
+impl Kernel {
+    /// Whether only the running thread can ever change the memory of the node.
+    pub fn is_alone(&self) -> bool {
+        let can_end = |wait: &Wait| {
+            wait.until.is_some()
+                || !matches!(wait.on, Awaited::Futex(..) | Awaited::Child | Awaited::Memory(_) | Awaited::Time)
+        };
+        let can_act = |process: &Process| {
+            process.threads.any_waits(can_end) || process.timers.iter().any(|it| it.timer.next.is_some())
+        };
+        self.runnable() == 0 && self.machine.notices.is_empty() && !self.processes().any(can_act)
+    }
+
+    /// Ends a time slice of the running thread in a spin loop.
+    pub fn end_slice(&mut self, place: &str) -> Spin {
+        let is_alone = self.is_alone();
+        let spin = self.process.threads.own().spin.get_or_insert_default();
+        place.clone_into(&mut spin.place);
+        if spin.calm_ns >= CALM_MAX_NS || spin.lonely_slices >= LONELY_SLICES_MAX {
+            return Spin::Hangs;
+        }
+        if is_alone {
+            spin.lonely_slices += 1;
+            return Spin::Continues;
+        }
+        let time_ns =
+            (spin.slept_ns / GROWTH).clamp(SLEEP_MIN_NS, SLEEPS_MAX_NS[usize::from(spin.slept_ns >= SECOND_NS)]);
+        spin.slept_ns += time_ns;
+        spin.calm_ns += if self.has_faults { 0 } else { time_ns };
+        // On a real machine it would use the processor meanwhile, and a timer or a limit can depend on that.
+        self.process.busy_ns += time_ns;
+        self.process.threads.own().busy_ns += time_ns;
+        Spin::Rests(Wait {
+            on: Awaited::Slice,
+            until: Some(self.machine.base.after(time_ns)),
+            breaks: Breaks::ForHandlers,
+        })
+    }
+
+    /// The place of a loop in which a thread spins now.
+    pub(super) fn spins_in(&self) -> Option<String> {
+        let processes = self.processes().filter(|_| !self.breakpoints.loops.is_empty());
+        processes
+            .flat_map(|process| process.threads.alive.values())
+            .find_map(|thread| Some(thread.spin.as_ref()?.place.clone()))
+    }
+}

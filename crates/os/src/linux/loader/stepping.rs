@@ -1,0 +1,89 @@
+//! The look of the watchdog at a busy thread. It follows some thousand instructions by single steps, and names the head of their loop.
+//!
+//! The signal comes at any instruction, so the guest must never notice it, and the head must not depend on it.
+
+use std::cell::RefCell;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use libc::{REG_EFL, REG_RIP, REG_RSP};
+
+use crate::linux::host::real;
+use crate::linux::kernel::base::Random;
+use crate::linux::platform::coroutines::Registers;
+
+/// The flag with which the processor traps after each instruction.
+pub const SINGLE_STEP: usize = 1 << 8;
+/// A look ends after so many steps if it has seen a loop, and otherwise after the second number.
+const STEPS: [usize; 2] = [4_096, 32_768];
+/// A loop counts from so many rounds on. An outer loop that turns only now and then would show in some looks, and not in others.
+const ROUNDS_MIN: usize = 4;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Step {
+    address: usize,
+    stack: usize,
+    /// A hash of all registers.
+    state: u64,
+}
+
+thread_local! {
+static TRACE: RefCell<Vec<Step>> = const { RefCell::new(Vec::new()) };
+}
+
+/// Takes the signal of the watchdog or a single step. At the end of a look, returns the head of the loop and whether it is periodic.
+pub fn step(is_first: bool, registers: &mut Registers, vectors: &[u8]) -> Option<(usize, bool)> {
+    let words = vectors.as_chunks().0.iter().map(|word| u64::from_ne_bytes(*word));
+    let words = words.chain(registers.0[..=REG_EFL as usize].iter().map(|word| *word as u64));
+    let step = Step {
+        address: registers[REG_RIP],
+        stack: registers[REG_RSP],
+        state: words.fold(0, |hash, word| Random(hash ^ word).draw()),
+    };
+    TRACE.with_borrow_mut(|trace| {
+        match is_first {
+            // On a busy machine, the last look can still be going on.
+            true if registers[REG_EFL] & SINGLE_STEP != 0 => return None,
+            true => trace.clear(),
+            false => trace.push(step),
+        }
+        let found = STEPS.contains(&trace.len()).then(|| find_loop(trace)).flatten();
+        let found = found.filter(|(_, is_periodic)| *is_periodic || trace.len() == STEPS[1] || stays_in_frame(trace));
+        let goes_on = found.is_none() && trace.len() < STEPS[1] && !shows_flags(step.address);
+        registers[REG_EFL] = registers[REG_EFL] & !SINGLE_STEP | if goes_on { SINGLE_STEP } else { 0 };
+        found
+    })
+}
+
+/// Whether the outermost frame has run often. Otherwise the rounds are long, and the loop so far is only one within them.
+fn stays_in_frame(trace: &[Step]) -> bool {
+    let outermost = trace.iter().map(|step| step.stack).max();
+    heads(trace).any(|(Reverse(stack), _)| Some(stack) == outermost)
+}
+
+/// Whether an instruction is `pushf` or `syscall`, which would give the flag for single steps to the guest.
+fn shows_flags(address: usize) -> bool {
+    let mut bytes = [0u8; 2];
+    // SAFETY: the array has this length.
+    let is_read = unsafe { real::copy(bytes.as_mut_ptr() as usize, address, bytes.len()) };
+    !is_read || matches!(bytes, [0x9c, _] | [0x40..=0x4f | 0x66, 0x9c] | [0x0f, 0x05])
+}
+
+/// The frequent targets of jumps back, each with its stack pointer. The outermost loop comes first: an inner one may hold a lock.
+fn heads(trace: &[Step]) -> impl Iterator<Item = (Reverse<usize>, usize)> {
+    let mut counts = BTreeMap::new();
+    for (from, to) in trace.iter().zip(&trace[1..]) {
+        // Each repetition of `rep movs` is a step too, but changes the registers.
+        if to.stack == from.stack && (to.address < from.address || to == from) {
+            *counts.entry((Reverse(to.stack), to.address)).or_insert(0) += 1;
+        }
+    }
+    counts.into_iter().filter(|(_, count)| *count >= ROUNDS_MIN).map(|(head, _)| head)
+}
+
+fn find_loop(trace: &[Step]) -> Option<(usize, bool)> {
+    let (_, head) = heads(trace).next()?;
+    let visits: Vec<usize> = (0..trace.len()).filter(|index| trace[*index].address == head).take(ROUNDS_MIN).collect();
+    let repeats = |period: usize| 2 * period <= trace.len() && trace[period..] == trace[..trace.len() - period];
+    Some((head, visits[1..].iter().any(|visit| repeats(visit - visits[0]))))
+}
