@@ -25,7 +25,7 @@ enum Outside {
 
 use Outside::{Anything, Only};
 
-const RULES: [Rule; 21] = [
+const RULES: [Rule; 22] = [
     // A core needs no dependency, so it can run anywhere. `serde` is optional.
     Rule { name: "raft", inside: &[], outside: Only(&["serde"]) },
     Rule { name: "paxos", inside: &[], outside: Only(&["serde"]) },
@@ -56,10 +56,16 @@ const RULES: [Rule; 21] = [
     // The simulated operating system knows no engine, so that the engine needs no `unsafe` code. Only its tests use
     // `async`: cargo would refuse the cycle otherwise.
     Rule { name: "os", inside: &["async"], outside: Only(&["libc", "postcard", "serde", "serde_bytes"]) },
+    // It only reads files.
+    Rule {
+        name: "binary",
+        inside: &[],
+        outside: Only(&["cpp_demangle", "gimli", "iced-x86", "object", "rustc-demangle", "twox-hash"]),
+    },
     // Only this crate and the tests of users know a runtime.
     Rule {
         name: "async",
-        inside: &["campaign", "hosting", "oracle", "os", "sim"],
+        inside: &["binary", "campaign", "hosting", "oracle", "os", "sim"],
         outside: Only(&["humantime", "postcard", "regex-lite", "serde", "serde_json", "tokio", "toml"]),
     },
     // Only its tests use the engine, for their random numbers.

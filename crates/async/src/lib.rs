@@ -76,6 +76,7 @@
 //! | `host` | the engine's side of a program |
 //! | `launch` | the real process of a boot, and its inputs |
 //! | `inspector` | answers the questions of nodes about their machine code |
+//! | `code` | the machine code of executables and its coverage, with the feature `breakpoints` |
 //! | `checks` | judges operations and assertions |
 //! | `vocabulary` | the types in events, and the packets of the simulated network |
 //! | `place` | what a program knows about the cluster |
@@ -85,6 +86,8 @@
 // A digest includes the type name of each recorded value. So moving `place`, `record` or `storage::step` would change digests.
 mod builder;
 mod checks;
+#[cfg(feature = "breakpoints")]
+mod code;
 mod diagnostics;
 mod host;
 mod inspector;

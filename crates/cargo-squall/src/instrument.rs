@@ -24,9 +24,10 @@ pub const VARIABLES: [&str; 3] = [RUNTIME, "RUSTC_WRAPPER", "CARGO_BUILD_BUILD_D
 const SOURCE: &str = include_str!("../runtime/runtime.rs");
 
 /// The packages without probes.
-pub const HARNESS: [&str; 8] = [
+pub const HARNESS: [&str; 9] = [
     "squall",
     "squall-async",
+    "squall-binary",
     "squall-campaign",
     "squall-history",
     "squall-hosting",

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rustdoc_types::{Attribute, Crate, Id, Item, ItemEnum, ItemKind};
 
 use crate::promise::EXEMPT;
-use crate::workspace::EXEMPT_LIBRARY;
+use crate::workspace::EXEMPT_LIBRARIES;
 
 /// An item in the JSON of one library.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -88,7 +88,7 @@ impl<'a> Names<'a> {
         }
         // The private modules of a dependency change with its version, so the name leaves them out.
         match self.libraries[key.library].paths.get(&key.id).map(|summary| &summary.path[..]) {
-            Some([library, ..]) if library == EXEMPT_LIBRARY => format!("{EXEMPT}{library}"),
+            Some([library, ..]) if EXEMPT_LIBRARIES.contains(&library.as_str()) => format!("{EXEMPT}{library}"),
             Some([library, module, .., last]) if ["core", "alloc", "std"].contains(&library.as_str()) => {
                 format!("{module}::{last}")
             }

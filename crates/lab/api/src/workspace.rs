@@ -8,8 +8,8 @@ use std::process::{Command, Stdio};
 use rustdoc_types::{Crate, FORMAT_VERSION};
 use serde::Deserialize;
 
-/// The only published library that may change freely.
-pub const EXEMPT_LIBRARY: &str = "os";
+/// The only published libraries that may change freely.
+pub const EXEMPT_LIBRARIES: [&str; 2] = ["binary", "os"];
 
 pub struct Workspace {
     pub packages: Vec<Package>,
@@ -43,7 +43,8 @@ impl Workspace {
         let metadata = run(cargo("metadata", folder).arg("--format-version=1"))?;
         let Metadata { mut packages, workspace_root } =
             serde_json::from_slice(&metadata).map_err(|error| format!("cargo metadata: {error}"))?;
-        packages.retain(|package| package.publish != Some(Vec::new()) && package.library() != Some(EXEMPT_LIBRARY));
+        let is_exempt = |library: &str| EXEMPT_LIBRARIES.contains(&library);
+        packages.retain(|package| package.publish != Some(Vec::new()) && !package.library().is_some_and(is_exempt));
 
         // In a shared folder, `RUSTC_BOOTSTRAP` would make other builds run their build scripts again.
         let target = workspace_root.join("target/interface");

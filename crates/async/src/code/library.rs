@@ -1,0 +1,69 @@
+//! The analysed files. All runs of a process share them, because an analysis may take seconds.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::sync::{Arc, Mutex, OnceLock};
+
+use binary::Binary;
+
+use super::lock;
+
+/// An executable or a shared library.
+pub(crate) struct Known {
+    /// The path by which a guest opened it first. Other runs may know it by other paths.
+    pub name: String,
+    pub binary: Binary,
+    /// For each block, whether a run has entered it. It is empty unless a node has loaded the file for coverage.
+    pub(super) entered: Mutex<Vec<bool>>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Key {
+    Inode { device: u64, inode: u64, size: u64, changed: (i64, i64) },
+    Content(u64),
+}
+
+/// Only the jobs that need the same file wait for its analysis.
+type Slot = Arc<OnceLock<Option<Arc<Known>>>>;
+
+static FILES: Mutex<BTreeMap<Key, Slot>> = Mutex::new(BTreeMap::new());
+
+/// Returns the analysis of a file, unless it is no x86-64 ELF file. `name` is its path as the guest sees it.
+pub(crate) fn open(name: &str, file: File) -> Option<Arc<Known>> {
+    if let Some(key) = inode(&file) {
+        return cached(key, name, || Binary::read(file));
+    }
+    // A file of the simulated disk is a new `memfd` at each boot, and its node may overwrite it.
+    let (bytes, hash) = binary::content_of(file)?;
+    cached(Key::Content(hash), name, || Binary::parse(bytes))
+}
+
+/// Returns a file that [`open`] has analysed.
+pub(crate) fn find(identity: u64) -> Option<Arc<Known>> {
+    all().into_iter().find(|known| known.binary.identity() == identity)
+}
+
+pub(super) fn all() -> Vec<Arc<Known>> {
+    lock(&FILES).values().filter_map(|slot| slot.get()?.clone()).collect()
+}
+
+fn cached(key: Key, name: &str, analyse: impl FnOnce() -> Option<Binary>) -> Option<Arc<Known>> {
+    let slot = Arc::clone(lock(&FILES).entry(key).or_default());
+    let known = |binary| Arc::new(Known { name: name.to_owned(), binary, entered: Mutex::default() });
+    slot.get_or_init(|| analyse().map(known)).clone()
+}
+
+/// Returns the key of a real file. A `memfd` has no link.
+#[cfg(unix)]
+fn inode(file: &File) -> Option<Key> {
+    use std::os::unix::fs::MetadataExt;
+
+    let status = file.metadata().ok().filter(|status| status.nlink() > 0)?;
+    let changed = (status.ctime(), status.ctime_nsec());
+    Some(Key::Inode { device: status.dev(), inode: status.ino(), size: status.size(), changed })
+}
+
+#[cfg(not(unix))]
+fn inode(_: &File) -> Option<Key> {
+    None
+}

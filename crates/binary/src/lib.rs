@@ -1,0 +1,129 @@
+//! Finds the functions, basic blocks and breakpoint sites of an x86-64 ELF file, also of a stripped one.
+//!
+//! This crate is a part of `squall-async`, and its interface may change in any version. All offsets are offsets in the file.
+//!
+//! ```no_run
+//! let file = std::fs::File::open("/usr/bin/etcd").expect("etcd is installed");
+//! let binary = binary::Binary::read(file).expect("an x86-64 ELF file");
+//! for site in binary.emulated() {
+//!     println!("{:?} in {:?}", site.instruction, binary.function_at(site.offset));
+//! }
+//! ```
+//!
+//! # Map
+//!
+//! Each module uses only those below it.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `detour` | a copy of the first instructions of a loop that can run elsewhere |
+//! | `sites` | the places where a breakpoint is useful and safe |
+//! | `instruction` | the kinds of instructions |
+//! | `functions` | the parts of a file that are known to be code |
+//! | `names` | the names of functions |
+//! | `go` | Go's table of functions and lines |
+//! | `elf` | segments, sections and symbols |
+
+mod detour;
+mod elf;
+mod functions;
+mod go;
+mod instruction;
+mod names;
+mod sites;
+
+use std::fs::File;
+use std::sync::OnceLock;
+
+pub use detour::Detour;
+use elf::{Content, Elf};
+pub use instruction::Instruction;
+use names::Names;
+use sites::Sites;
+pub use sites::{Emulated, Site, offset_of};
+
+/// An analysed executable or shared library.
+pub struct Binary {
+    elf: Elf,
+    identity: u64,
+    is_go: bool,
+    sites: Sites,
+    names: OnceLock<Names>,
+}
+
+impl Binary {
+    /// Analyses a file, or returns `None` if it is no x86-64 ELF file. The file stays open, and keeps its position.
+    pub fn read(file: File) -> Option<Self> {
+        Self::analyse(Elf::parse(Content::File(file))?)
+    }
+
+    /// Analyses the content of a file that may change later.
+    pub fn parse(bytes: Vec<u8>) -> Option<Self> {
+        Self::analyse(Elf::parse(Content::Memory(bytes))?)
+    }
+
+    /// A hash of the executable segments. Stored cases depend on it.
+    pub fn identity(&self) -> u64 {
+        self.identity
+    }
+
+    /// Whether the file has Go's runtime.
+    pub fn is_go(&self) -> bool {
+        self.is_go
+    }
+
+    /// The instructions whose results depend on the processor, sorted. None of them is also a switch or a block.
+    pub fn emulated(&self) -> &[Emulated] {
+        &self.sites.emulated
+    }
+
+    /// The return sites and atomic instructions outside of Go's runtime, sorted by offset.
+    pub fn switches(&self) -> &[Site] {
+        &self.sites.switches
+    }
+
+    /// The starts of basic blocks, sorted by offset. A call ends a block, because it may never return.
+    pub fn blocks(&self) -> &[Site] {
+        &self.sites.blocks
+    }
+
+    /// Copies the first movable instructions from `head` on, which must be the offset of an instruction.
+    pub fn detour(&self, head: u32) -> Option<Detour> {
+        detour::at(&self.elf, &self.sites, head)
+    }
+
+    /// The demangled name of the function around an offset, without its parameters.
+    pub fn function_at(&self, offset: u32) -> Option<String> {
+        self.names().at(offset)
+    }
+
+    /// Whether any function has a name.
+    pub fn is_described(&self) -> bool {
+        self.is_go || !self.names().is_empty()
+    }
+
+    fn names(&self) -> &Names {
+        self.names.get_or_init(|| Names::read(&self.elf))
+    }
+
+    fn analyse(elf: Elf) -> Option<Self> {
+        let go = go::Table::find(&elf);
+        let is_go = go.is_some();
+        let functions = functions::find(&elf, go);
+        let (mut identity, mut sites) = (0, Sites::default());
+        for segment in elf.code() {
+            let code = elf.bytes(segment.start.into(), segment.len() as u64)?;
+            identity = twox_hash::XxHash64::oneshot(identity, &code);
+            sites.add_segment(segment.start, &code, &functions);
+        }
+        Some(Self { elf, identity, is_go, sites, names: OnceLock::new() })
+    }
+}
+
+/// Returns the content of a file and its hash. The file keeps its position.
+pub fn content_of(file: File) -> Option<(Vec<u8>, u64)> {
+    let content = Content::File(file);
+    let bytes = content.bytes(0, content.size()?)?;
+    let hash = twox_hash::XxHash64::oneshot(0, &bytes);
+    Some((bytes, hash))
+}
