@@ -11,54 +11,58 @@ pub(crate) struct Library;
 
 #[cfg(feature = "breakpoints")]
 impl Inspector for Library {
-fn sites(&self, path: &str, file: File, wanted: &Breakpoints) -> Option<Sites> {
-let known = library::open(path, file)?;
-let file = known.binary.identity();
-let heads = wanted.loops.iter().filter(|head| head.file == stored_identity(file));
-Some(sites::select(&known, wanted, heads.map(|head| (head.offset, place(Location { file, ..*head })))))
-}
+    fn sites(&self, path: &str, file: File, wanted: &Breakpoints) -> Option<Sites> {
+        let known = library::open(path, file)?;
+        let file = known.binary.identity();
+        let heads = wanted.loops.iter().filter(|head| head.file == stored_identity(file));
+        Some(sites::select(&known, wanted, heads.map(|head| (head.offset, place(Location { file, ..*head })))))
+    }
 
-fn entered(&self, mut blocks: Vec<Location>) {
-blocks.sort_unstable();
-for blocks in blocks.chunk_by(|one, other| one.file == other.file) {
-let offsets: Vec<u32> = blocks.iter().map(|block| block.offset).collect();
-library::find(blocks[0].file).iter().for_each(|known| coverage::entered(known, &offsets));
-}
-}
+    fn entered(&self, mut blocks: Vec<Location>) {
+        blocks.sort_unstable();
+        for blocks in blocks.chunk_by(|one, other| one.file == other.file) {
+            let offsets: Vec<u32> = blocks.iter().map(|block| block.offset).collect();
+            library::find(blocks[0].file).iter().for_each(|known| coverage::entered(known, &offsets));
+        }
+    }
 }
 
 #[cfg(not(feature = "breakpoints"))]
 impl Inspector for Library {
-fn sites(&self, _: &str, _: File, _: &Breakpoints) -> Option<Sites> { None }
+    fn sites(&self, _: &str, _: File, _: &Breakpoints) -> Option<Sites> {
+        None
+    }
 
-fn entered(&self, _: Vec<Location>) {}
+    fn entered(&self, _: Vec<Location>) {}
 }
 
 /// Whether the campaign measures the coverage of executables.
 pub(crate) fn covers() -> bool {
-#[cfg(feature = "breakpoints")]
-return coverage::is_on();
-#[cfg(not(feature = "breakpoints"))]
-false
+    #[cfg(feature = "breakpoints")]
+    return coverage::is_on();
+    #[cfg(not(feature = "breakpoints"))]
+    false
 }
 
 /// The identity of a file as a case has it. JavaScript and `jq` round larger numbers.
-pub(crate) fn stored_identity(identity: u64) -> u64 { identity >> 16 }
+pub(crate) fn stored_identity(identity: u64) -> u64 {
+    identity >> 16
+}
 
 /// Returns a text such as `libc.so.6+0x8f2a0`.
 pub(crate) fn address(location: Location) -> String {
-#[cfg(feature = "breakpoints")]
-if let Some(known) = library::find(location.file) {
-return format!("{}+{:#x}", known.name.rsplit('/').next().unwrap_or_default(), location.offset);
-}
-format!("{:#x}", location.offset)
+    #[cfg(feature = "breakpoints")]
+    if let Some(known) = library::find(location.file) {
+        return format!("{}+{:#x}", known.name.rsplit('/').next().unwrap_or_default(), location.offset);
+    }
+    format!("{:#x}", location.offset)
 }
 
 /// The same with the function, if the file has its name.
 pub(crate) fn place(location: Location) -> String {
-#[cfg(feature = "breakpoints")]
-if let Some(function) = library::find(location.file).and_then(|known| known.binary.function_at(location.offset)) {
-return format!("`{function}` ({})", address(location));
-}
-address(location)
+    #[cfg(feature = "breakpoints")]
+    if let Some(function) = library::find(location.file).and_then(|known| known.binary.function_at(location.offset)) {
+        return format!("`{function}` ({})", address(location));
+    }
+    address(location)
 }

@@ -129,8 +129,8 @@ pub use case::action::{Action as PlanAction, VersionStep};
 pub use case::crash_model::{CRASH_MODEL, CrashModel, WRITEBACK};
 pub use case::fault::{Family, Fate, Fault, FaultKind, FaultKinds};
 pub use case::knobs::{
-    ABSENT_PREFIX, CHOICE_PREFIX, FINGERPRINT_PREFIX, GRACE_NS, KILL_CHILD_PPM, PROCESSOR_LEVEL, LASTING_STALLS, SIGCONT_PPM,
-    SIGSTOP_PPM, SIGTERM_PPM,
+    ABSENT_PREFIX, CHOICE_PREFIX, FINGERPRINT_PREFIX, GRACE_NS, KILL_CHILD_PPM, LASTING_STALLS, PROCESSOR_LEVEL,
+    SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM,
 };
 #[doc(hidden)]
 pub use case::knobs::{ASSERTION_PREFIX, FREE_KNOBS, LEARNED_PREFIX, LIMIT_PREFIX, PROCESS_PREFIX, free_knobs};

@@ -11,41 +11,48 @@ const SHARE_MAX: usize = 16;
 
 /// `heads` are the offsets of the file's spin loops, each with its text for messages.
 pub(crate) fn select(known: &Known, wanted: &Breakpoints, heads: impl Iterator<Item = (u32, String)>) -> Sites {
-let (binary, mut detours) = (&known.binary, Vec::<Detour>::new());
-for (detour, place) in heads.filter_map(|(head, place)| Some((binary.detour(head)?, place))) {
-let binary::Detour { start, original, code, distances, .. } = detour;
-if !(start..start + original.len() as u32).any(|offset| is_moved(offset, &detours)) {
-detours.push(Detour { start, original, code, distances, place });
-}
-}
-let share = (binary.switches().len() / ARMED_SITES + 1).min(SHARE_MAX) as u64;
-let is_armed = |offset: u32| (u64::from(offset) ^ wanted.seed).wrapping_mul(0x9e37_79b9_7f4a_7c15) <= u64::MAX / share;
-let switches = if wanted.preemption_ppm > 0 { binary.switches() } else { &[] };
-let blocks = if wanted.covers { coverage::wanted(known) } else { Vec::new() };
-Sites {
-identity: binary.identity(),
-is_go: binary.is_go(),
-emulated: binary.emulated().iter().filter(|_| wanted.level > 0).map(emulated).collect(),
-switches: list(switches, |offset| is_armed(offset) && !is_moved(offset, &detours)),
-blocks: if detours.is_empty() { SiteList(blocks) } else { list(blocks.as_chunks().0, |it| !is_moved(it, &detours)) },
-detours,
-}
+    let (binary, mut detours) = (&known.binary, Vec::<Detour>::new());
+    for (detour, place) in heads.filter_map(|(head, place)| Some((binary.detour(head)?, place))) {
+        let binary::Detour { start, original, code, distances, .. } = detour;
+        if !(start..start + original.len() as u32).any(|offset| is_moved(offset, &detours)) {
+            detours.push(Detour { start, original, code, distances, place });
+        }
+    }
+    let share = (binary.switches().len() / ARMED_SITES + 1).min(SHARE_MAX) as u64;
+    let is_armed =
+        |offset: u32| (u64::from(offset) ^ wanted.seed).wrapping_mul(0x9e37_79b9_7f4a_7c15) <= u64::MAX / share;
+    let switches = if wanted.preemption_ppm > 0 { binary.switches() } else { &[] };
+    let blocks = if wanted.covers { coverage::wanted(known) } else { Vec::new() };
+    Sites {
+        identity: binary.identity(),
+        is_go: binary.is_go(),
+        emulated: binary.emulated().iter().filter(|_| wanted.level > 0).map(emulated).collect(),
+        switches: list(switches, |offset| is_armed(offset) && !is_moved(offset, &detours)),
+        blocks: if detours.is_empty() {
+            SiteList(blocks)
+        } else {
+            list(blocks.as_chunks().0, |it| !is_moved(it, &detours))
+        },
+        detours,
+    }
 }
 
 fn is_moved(offset: u32, detours: &[Detour]) -> bool {
-detours.iter().any(|detour| (detour.start..detour.start + detour.original.len() as u32).contains(&offset))
+    detours.iter().any(|detour| (detour.start..detour.start + detour.original.len() as u32).contains(&offset))
 }
 
 fn list(sites: &[binary::Site], is_wanted: impl Fn(u32) -> bool) -> SiteList {
-SiteList(sites.iter().copied().filter(|site| is_wanted(SiteList::split(site).0)).collect::<Vec<_>>().into_flattened())
+    SiteList(
+        sites.iter().copied().filter(|site| is_wanted(SiteList::split(site).0)).collect::<Vec<_>>().into_flattened(),
+    )
 }
 
 fn emulated(site: &binary::Emulated) -> Emulated {
-let instruction = match site.instruction {
-binary::Instruction::Cpuid => Instruction::Cpuid,
-binary::Instruction::Xgetbv => Instruction::Xgetbv,
-binary::Instruction::Random { register, bytes } => Instruction::Random(register, bytes),
-binary::Instruction::ProcessorId { register } => Instruction::ProcessorId(register),
-};
-Emulated { offset: site.offset, byte: site.byte, len: site.len, instruction }
+    let instruction = match site.instruction {
+        binary::Instruction::Cpuid => Instruction::Cpuid,
+        binary::Instruction::Xgetbv => Instruction::Xgetbv,
+        binary::Instruction::Random { register, bytes } => Instruction::Random(register, bytes),
+        binary::Instruction::ProcessorId { register } => Instruction::ProcessorId(register),
+    };
+    Emulated { offset: site.offset, byte: site.byte, len: site.len, instruction }
 }

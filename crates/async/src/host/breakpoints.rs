@@ -14,43 +14,45 @@ const SPIN: &str = "spin.";
 const LOOPS_MAX: usize = 16;
 
 pub(super) fn of_case<P: Protocol>(seed: u64, io: &Io<'_, P>) -> Breakpoints {
-let is_node = !io.id().is_client();
-Breakpoints {
-level: runnable_level(io.find_knob(PROCESSOR_LEVEL).unwrap_or(0) as u8),
-preemption_ppm: io.find_knob(PREEMPTION_PPM).unwrap_or(0),
-// A client that stalls would blame the nodes for its timeout.
-may_stall: is_node,
-seed,
-loops: loops(io),
-covers: is_node && inspector::covers(),
-}
+    let is_node = !io.id().is_client();
+    Breakpoints {
+        level: runnable_level(io.find_knob(PROCESSOR_LEVEL).unwrap_or(0) as u8),
+        preemption_ppm: io.find_knob(PREEMPTION_PPM).unwrap_or(0),
+        // A client that stalls would blame the nodes for its timeout.
+        may_stall: is_node,
+        seed,
+        loops: loops(io),
+        covers: is_node && inspector::covers(),
+    }
 }
 
 fn runnable_level(wanted: u8) -> u8 {
-static HOST: LazyLock<u8> = LazyLock::new(os::host_level);
-static WARNING: Once = Once::new();
-if wanted > *HOST {
-WARNING.call_once(|| eprintln!("sim: this machine lacks x86-64-v{wanted}, so executables see v{}, and runs can differ", *HOST));
-}
-wanted.min(*HOST)
+    static HOST: LazyLock<u8> = LazyLock::new(os::host_level);
+    static WARNING: Once = Once::new();
+    if wanted > *HOST {
+        WARNING.call_once(|| {
+            eprintln!("sim: this machine lacks x86-64-v{wanted}, so executables see v{}, and runs can differ", *HOST)
+        });
+    }
+    wanted.min(*HOST)
 }
 
 fn loops<P: Protocol>(io: &Io<'_, P>) -> Vec<Location> {
-let read = |(name, file): (&str, u64)| {
-let (_, offset) = name.strip_prefix(LEARNED_PREFIX)?.strip_prefix(SPIN)?.rsplit_once("+0x")?;
-Some(Location { file, offset: u32::from_str_radix(offset, 16).ok()? })
-};
-io.learned_knobs().filter_map(read).collect()
+    let read = |(name, file): (&str, u64)| {
+        let (_, offset) = name.strip_prefix(LEARNED_PREFIX)?.strip_prefix(SPIN)?.rsplit_once("+0x")?;
+        Some(Location { file, offset: u32::from_str_radix(offset, 16).ok()? })
+    };
+    io.learned_knobs().filter_map(read).collect()
 }
 
 /// Repeats the run so that a loop gives way. If that cannot help, returns the reason of the failure.
 pub(super) fn learn<P: Protocol>(Suspect { head, is_alone, .. }: Suspect, io: &Io<'_, P>) -> String {
-const DOUBT: &str = "; it cannot be preempted, so if it waits for another thread, this is a limit of the harness";
-let (known, doubt) = (loops(io), if is_alone { "" } else { DOUBT });
-let Some(head) = head else { return format!("a thread spins without end in generated code{doubt}") };
-let stored = Location { file: stored_identity(head.file), ..head };
-if !is_alone && !known.contains(&stored) && known.len() < LOOPS_MAX {
-sim::repeat_with_knob(&format!("{LEARNED_PREFIX}{SPIN}{}", inspector::address(head)), stored.file);
-}
-format!("a thread spins without end in {}{doubt}", inspector::place(head))
+    const DOUBT: &str = "; it cannot be preempted, so if it waits for another thread, this is a limit of the harness";
+    let (known, doubt) = (loops(io), if is_alone { "" } else { DOUBT });
+    let Some(head) = head else { return format!("a thread spins without end in generated code{doubt}") };
+    let stored = Location { file: stored_identity(head.file), ..head };
+    if !is_alone && !known.contains(&stored) && known.len() < LOOPS_MAX {
+        sim::repeat_with_knob(&format!("{LEARNED_PREFIX}{SPIN}{}", inspector::address(head)), stored.file);
+    }
+    format!("a thread spins without end in {}{doubt}", inspector::place(head))
 }

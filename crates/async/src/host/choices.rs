@@ -5,8 +5,8 @@ use std::ops::RangeInclusive;
 use campaign::Builder;
 use os::choice::Choice;
 use sim::{
-    CHOICE_PREFIX, Checks, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL, Plans, Process, Protocol, SIGCONT_PPM, SIGSTOP_PPM,
-    SIGTERM_PPM, Survival, THREAD_SCHEDULE, ThreadSchedule, WRITEBACK,
+    CHOICE_PREFIX, Checks, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL, Plans, Process, Protocol,
+    SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, Survival, THREAD_SCHEDULE, ThreadSchedule, WRITEBACK,
 };
 
 const ALWAYS: u64 = 1_000_000;
@@ -57,7 +57,11 @@ pub(crate) fn refusal(declared: &[Knob]) -> Option<String> {
 }
 
 /// Adds the knobs that a scenario lacks.
-pub(crate) fn declare<N, C, K, V>(builder: Builder<N, C, K, V>, plans: Plans, has_executables: bool) -> Builder<N, C, K, V>
+pub(crate) fn declare<N, C, K, V>(
+    builder: Builder<N, C, K, V>,
+    plans: Plans,
+    has_executables: bool,
+) -> Builder<N, C, K, V>
 where
     N: Process,
     C: Process<Protocol = N::Protocol>,
@@ -65,11 +69,12 @@ where
     V: Survival<N::Protocol>,
 {
     let has_breakpoints = has_executables && cfg!(feature = "breakpoints");
-let applies = |name: &str| has_breakpoints || ![PREEMPTION_PPM, PROCESSOR_LEVEL].contains(&name);
-let absent = NOT_CLASSIC.into_iter().filter(|name| plans.is_classic() && applies(name));
+    let applies = |name: &str| has_breakpoints || ![PREEMPTION_PPM, PROCESSOR_LEVEL].contains(&name);
+    let absent = NOT_CLASSIC.into_iter().filter(|name| plans.is_classic() && applies(name));
     let builder = absent.fold(builder, |builder, name| builder.default_knob(name, 0..=0));
     let ranges = knobs().map(|(name, most)| (name, 0..=most)).chain([(PROCESSOR_LEVEL, DEFAULT_LEVEL..=DEFAULT_LEVEL)]);
-let builder = ranges.filter(|(name, _)| applies(name)).fold(builder, |builder, (name, all)| builder.default_knob(name, all));
+    let builder =
+        ranges.filter(|(name, _)| applies(name)).fold(builder, |builder, (name, all)| builder.default_knob(name, all));
     let builder = builder.default_knob(THREAD_SCHEDULE, SCHEDULES).default_knob(WRITEBACK, 1..=1);
     if os::is_instrumented() { builder.default_knob(INSTRUMENTED, 1..=1) } else { builder }
 }

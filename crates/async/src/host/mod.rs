@@ -157,13 +157,17 @@ impl Hosted {
             supervision: supervisor.map(Supervision::new),
             contacts,
         };
-        let seed = io.draw("process"); let boot = Boot { seed, breakpoints: if is_executable { breakpoints::of_case(seed, io) } else { Default::default() },
+        let seed = io.draw("process");
+        let boot = Boot {
+            seed,
+            breakpoints: if is_executable { breakpoints::of_case(seed, io) } else { Default::default() },
             number: io.incarnation(),
             time: hosted.transport.clocks_at_boot(io),
             hosts,
             choices: choices::values(io),
             schedule: threads::schedule(io),
-            until_heal_ns: until_heal_ns(io), is_healed: is_healed(io),
+            until_heal_ns: until_heal_ns(io),
+            is_healed: is_healed(io),
             remains,
             has_input: hosted.supervision.as_ref().is_some_and(Supervision::gives_input),
             quotas: container.quotas(),
@@ -215,10 +219,15 @@ impl Hosted {
             self.printed.rescue(io);
             match ended.limit() {
                 Some((limit, way_out)) => give_up(&limit, way_out, ""),
-                None => sim::panic_from("", 0, ended.suspect().map_or(ended.reason(), |it| breakpoints::learn(it, io)), ""),
+                None => {
+                    sim::panic_from("", 0, ended.suspect().map_or(ended.reason(), |it| breakpoints::learn(it, io)), "")
+                }
             }
         });
-        io.set_has_children(pause.has_children); if let Some(supervision) = &mut self.supervision { supervision.on_spin(pause.spins_in, io); }
+        io.set_has_children(pause.has_children);
+        if let Some(supervision) = &mut self.supervision {
+            supervision.on_spin(pause.spins_in, io);
+        }
         if let Some(struck) = pause.struck {
             choices::count(struck, io);
         }

@@ -45,9 +45,9 @@ pub(crate) trait Supervisor: Send + Sync {
     fn on_data(&mut self, _: &Io<'_, Vocabulary>) {}
 
     /// Learns that a thread has begun to spin in this place, or that none spins any more.
-fn on_spin(&mut self, _: Option<String>, _: &Io<'_, Vocabulary>) {}
+    fn on_spin(&mut self, _: Option<String>, _: &Io<'_, Vocabulary>) {}
 
-fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending;
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending;
 
     /// Runs whenever the program waits, and at the deadline.
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order>;
@@ -69,7 +69,8 @@ pub(crate) enum Order {
 /// A supervisor with the lines that its program has begun.
 pub(crate) struct Supervision {
     supervisor: Box<dyn Supervisor>,
-    begun: Streams, spins: bool,
+    begun: Streams,
+    spins: bool,
 }
 
 impl Supervision {
@@ -89,9 +90,13 @@ impl Supervision {
         self.supervisor.on_data(io);
     }
 
-    pub(crate) fn on_spin(&mut self, place: Option<String>, io: &Io<'_, Vocabulary>) { if std::mem::replace(&mut self.spins, place.is_some()) != place.is_some() { self.supervisor.on_spin(place, io); } }
+    pub(crate) fn on_spin(&mut self, place: Option<String>, io: &Io<'_, Vocabulary>) {
+        if std::mem::replace(&mut self.spins, place.is_some()) != place.is_some() {
+            self.supervisor.on_spin(place, io);
+        }
+    }
 
-pub(crate) fn end(mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+    pub(crate) fn end(mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
         self.begun.flush(|stream, line| self.supervisor.on_line(stream, line, io));
         self.supervisor.on_exit(exit, io)
     }

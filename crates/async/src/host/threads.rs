@@ -27,7 +27,7 @@ pub(crate) fn note(Switch { from, to, point, frames, .. }: &Switch) -> String {
     let place = match (point, frames.as_ref().and_then(line_of)) {
         (Point::Call(number), _) => format!("before {}()", os::call_name(*number)),
         (Point::Site(site), _) => format!("in {}", inspector::place(*site)),
-(Point::Loop, Some(line)) => format!("in a loop at {line}"),
+        (Point::Loop, Some(line)) => format!("in a loop at {line}"),
         (Point::Loop, None) => "in a loop".to_owned(),
         (_, Some(line)) => format!("at {line}"),
         (Point::Atomic, None) => "before an atomic operation".to_owned(),

@@ -65,7 +65,8 @@ impl Transport {
         let step = Step {
             time: self.clocks(io),
             trouble: disk::trouble(io),
-            until_heal_ns: until_heal_ns(io), is_healed: is_healed(io),
+            until_heal_ns: until_heal_ns(io),
+            is_healed: is_healed(io),
             is_suspended: io.is_suspended(),
             held: std::mem::take(&mut self.held),
             inputs: input.into_iter().collect(),
@@ -104,7 +105,9 @@ pub(super) fn until_heal_ns(io: &Io<'_, Vocabulary>) -> u64 {
     if io.is_warming_up() { 0 } else { u64::try_from(io.until_heal().as_nanos()).unwrap_or(u64::MAX) }
 }
 
-pub(super) fn is_healed(io: &Io<'_, Vocabulary>) -> bool { !io.is_warming_up() && io.until_heal().is_zero() }
+pub(super) fn is_healed(io: &Io<'_, Vocabulary>) -> bool {
+    !io.is_warming_up() && io.until_heal().is_zero()
+}
 
 pub(super) fn encode(message: &impl serde::Serialize) -> Vec<u8> {
     // Most steps fit.

@@ -171,11 +171,11 @@ impl Setup {
         let arguments = [OsString::from(program)].into_iter().chain(arguments);
         let defaults = [("HOME", "/"), ("HOSTNAME", host), ("PATH", PATH), ("TZ", "UTC"), (VARIABLE, DEVICE)];
         // Own options, such as a file of suppressions, come after the default and can override it.
-let variables = variables.into_iter().map(|(name, value)| match is_executable && name == NO_LEAK_CHECK.0 {
-true => (name, [OsStr::new(NO_LEAK_CHECK.1), &value].join(OsStr::new(":"))),
-false => (name, value),
-});
-let launch = Launch {
+        let variables = variables.into_iter().map(|(name, value)| match is_executable && name == NO_LEAK_CHECK.0 {
+            true => (name, [OsStr::new(NO_LEAK_CHECK.1), &value].join(OsStr::new(":"))),
+            false => (name, value),
+        });
+        let launch = Launch {
             arguments: arguments.map(|argument| text("argument", &argument)).collect::<Result<_, _>>()?,
             defaults: defaults
                 .iter()

@@ -39,7 +39,8 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(600);
 pub(super) struct Description {
     duration: Option<Between<Span>>,
     longest_timeout: Option<Span>,
-    recover_within: Option<Span>, pub(super) processor: Option<Processor>,
+    recover_within: Option<Span>,
+    pub(super) processor: Option<Processor>,
     pub(super) setup: Option<SetupSettings>,
     pub(super) check: Option<CheckSettings>,
     #[serde(default)]
@@ -85,11 +86,16 @@ pub(super) struct Nodes {
 /// Each has its value of the knob.
 #[derive(Clone, Copy, Deserialize)]
 pub(super) enum Processor {
-#[serde(rename = "host")] Host,
-#[serde(rename = "x86-64-v1", alias = "x86-64")] V1,
-#[serde(rename = "x86-64-v2")] V2,
-#[serde(rename = "x86-64-v3")] V3,
-#[serde(rename = "x86-64-v4")] V4,
+    #[serde(rename = "host")]
+    Host,
+    #[serde(rename = "x86-64-v1", alias = "x86-64")]
+    V1,
+    #[serde(rename = "x86-64-v2")]
+    V2,
+    #[serde(rename = "x86-64-v3")]
+    V3,
+    #[serde(rename = "x86-64-v4")]
+    V4,
 }
 
 /// One version of a group. It differs from the group by its executable, or by its whole command.

@@ -185,8 +185,10 @@ impl ScenarioFile {
             for (name, values) in &description.knobs {
                 builder = builder.knob(name, values.range());
             }
-            if let Some(level) = description.processor { builder = builder.knob(sim::PROCESSOR_LEVEL, level as u64..=level as u64); }
-if let Some(interval_ms) = description.interval_ms() {
+            if let Some(level) = description.processor {
+                builder = builder.knob(sim::PROCESSOR_LEVEL, level as u64..=level as u64);
+            }
+            if let Some(interval_ms) = description.interval_ms() {
                 builder = builder.knob_octaves(INTERVAL_MS, interval_ms);
             }
             if description.clients.as_ref().is_some_and(|clients| clients.isolation.is_some()) {

@@ -68,9 +68,14 @@ impl Supervisor for Watch {
         }
     }
 
-    fn on_spin(&mut self, place: Option<String>, io: &Io<'_, Vocabulary>) { with(io, |progress| match place { Some(place) => progress.spinning.insert(io.id(), place), None => progress.spinning.remove(&io.id()) }); }
+    fn on_spin(&mut self, place: Option<String>, io: &Io<'_, Vocabulary>) {
+        with(io, |progress| match place {
+            Some(place) => progress.spinning.insert(io.id(), place),
+            None => progress.spinning.remove(&io.id()),
+        });
+    }
 
-fn on_exit(&mut self, exit: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
+    fn on_exit(&mut self, exit: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
         if self.patterns.restart_codes.contains(&exit.code) {
             Ending::Planned
         } else if exit.code == self.patterns.sigterm_code {

@@ -29,8 +29,8 @@ pub(super) struct Progress {
     ready: BTreeSet<NodeId>,
     /// The nodes that have not been ready so far.
     starting: BTreeSet<NodeId>,
-/// The nodes with a thread in a spin loop, and its place. The run goes on until the loop has ended, or proves endless.
-pub(super) spinning: BTreeMap<NodeId, String>,
+    /// The nodes with a thread in a spin loop, and its place. The run goes on until the loop has ended, or proves endless.
+    pub(super) spinning: BTreeMap<NodeId, String>,
     /// The healed nodes.
     core: Option<Vec<NodeId>>,
     heal_at: Time,
@@ -222,7 +222,8 @@ impl Liveness<Vocabulary> for Recovered {
                 progress.ready.insert(observed.node);
             }
             Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. }) => {
-                progress.ready.remove(&observed.node); progress.spinning.remove(&observed.node);
+                progress.ready.remove(&observed.node);
+                progress.spinning.remove(&observed.node);
             }
             Event::Plan(PlanEvent::Healed { core }) => progress.core = Some(core.clone()),
             _ => {}
@@ -231,7 +232,9 @@ impl Liveness<Vocabulary> for Recovered {
 
     fn met(&self) -> bool {
         let progress = self.progress.lock();
-        progress.is_at_rest() && progress.spinning.is_empty() && progress.clients.values().all(|it| it.stage == Stage::Done)
+        progress.is_at_rest()
+            && progress.spinning.is_empty()
+            && progress.clients.values().all(|it| it.stage == Stage::Done)
     }
 
     fn missing(&self) -> String {
@@ -242,7 +245,8 @@ impl Liveness<Vocabulary> for Recovered {
         // Those that wait or rest depend on the others.
         let is_busy = |stage| [Stage::SettingUp, Stage::Working, Stage::Checking].contains(&stage);
         let busy = progress.clients.iter().find(|(_, it)| is_busy(it.stage));
-        let spin = progress.spinning.first_key_value().map(|(id, place)| format!("{id} did not leave its loop in {place}"));
-busy.map(|(id, machine)| machine.missing(*id)).or(spin).unwrap_or_else(|| "the clients did not begin".into())
+        let spin =
+            progress.spinning.first_key_value().map(|(id, place)| format!("{id} did not leave its loop in {place}"));
+        busy.map(|(id, machine)| machine.missing(*id)).or(spin).unwrap_or_else(|| "the clients did not begin".into())
     }
 }

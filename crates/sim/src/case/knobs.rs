@@ -134,7 +134,8 @@ fn allowed(knob: &Knob) -> RangeInclusive<u64> {
     match knob.name.as_str() {
         FINISH_NS => 0..=u64::MAX,
         CRASH_MODEL => CRASH_MODELS.values,
-        WRITEBACK => 0..=1, PROCESSOR_LEVEL => 0..=4,
+        WRITEBACK => 0..=1,
+        PROCESSOR_LEVEL => 0..=4,
         THREAD_SCHEDULE => 0..=ThreadSchedule::Starvation.to_knob(),
         name if is_choice(name) && name.ends_with("_ppm") => 0..=u64::from(PPM),
         name if is_choice(name) => 0..=u64::MAX,

@@ -9,7 +9,7 @@ use super::sweep::Sweep;
 use crate::case::action::Cue;
 use crate::case::crash_model::{CRASH_MODEL, WRITEBACK};
 use crate::case::fault::{Fate, Fault, FaultKind};
-use crate::case::knobs::{PROCESSOR_LEVEL, Knobs, UNSYNCED_KEPT_PPM, is_choice, is_recorded};
+use crate::case::knobs::{Knobs, PROCESSOR_LEVEL, UNSYNCED_KEPT_PPM, is_choice, is_recorded};
 use crate::case::moment::Moment;
 use crate::case::plan::{Item, Point, When};
 use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
@@ -401,8 +401,17 @@ fn knobs(case: &Case, spec: &Spec) -> Vec<Edit> {
     let is_fault_free = |(name, value): &(&String, &u64)| *name == UNSYNCED_KEPT_PPM && **value == u64::from(PPM);
     // After the fix of the bug, the case must still wait for the last reads of its clients. A choice is only on or off.
     // No crash model, schedule, version, style or processor is simpler than another. Without its clock, a disk would lose what Linux keeps.
-    let fixed =
-        [FINISH_NS, CRASH_MODEL, WRITEBACK, THREAD_SCHEDULE, DROPPED_SWITCHES, VERSIONS_BEHIND, PLAN_STYLE, WARM_UP_NS, PROCESSOR_LEVEL];
+    let fixed = [
+        FINISH_NS,
+        CRASH_MODEL,
+        WRITEBACK,
+        THREAD_SCHEDULE,
+        DROPPED_SWITCHES,
+        VERSIONS_BEHIND,
+        PLAN_STYLE,
+        WARM_UP_NS,
+        PROCESSOR_LEVEL,
+    ];
     let is_fixed = |name: &str| fixed.contains(&name) || is_choice(name) || is_recorded(name);
     case.knobs.iter().filter(|knob| !is_fault_free(knob) && !is_fixed(knob.0)).flat_map(edits).collect()
 }
