@@ -8,17 +8,17 @@ use super::descriptors::check_flags;
 use super::files::{self, regular};
 use super::memory::{Buffers, Pointer, TRANSFER_MAX};
 use super::signals;
-use super::waiting::{Patience, holding};
+use super::waiting::{Patience, holding, object};
 use crate::disk::FileId;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::{Buffer, Collected, Id};
 use crate::linux::kernel::error::{
-    EAGAIN, EBADF, ECONNRESET, EINVAL, EISDIR, EOVERFLOW, EPIPE, ESPIPE, ETIMEDOUT, EXDEV, Error,
+    EAGAIN, EBADF, ECONNRESET, EFBIG, EINVAL, EISDIR, EOVERFLOW, EPIPE, ESPIPE, ETIMEDOUT, EXDEV, Error,
 };
 use crate::linux::kernel::files::data::Write;
-use crate::linux::kernel::files::{Content, OpenFile};
+use crate::linux::kernel::files::{Content, LEN_MAX, OpenFile};
 use crate::linux::kernel::machine::{Family, Kind, Object};
-use crate::linux::kernel::pipe::PAGE_LEN;
+use crate::linux::kernel::pipe::{PAGE_LEN, Page};
 use crate::linux::kernel::socket::{Incoming, Outgoing};
 use crate::linux::node::with;
 use crate::message::Stream;
@@ -71,6 +71,10 @@ impl End {
         matches!(self.sort, Sort::Pipe(_) | Sort::Output(_))
     }
 
+    fn is_stream(&self, kernel: &mut Kernel) -> bool {
+        kernel.machine.socket(self.object).map_or(true, |socket| socket.options.kind == libc::SOCK_STREAM)
+    }
+
     fn has(&self, flag: c_int) -> bool {
         self.flags & flag != 0
     }
@@ -91,12 +95,16 @@ impl End {
     }
 
     /// Returns the next bytes as the pages of a pipe. Only a socket loses them by that.
-    fn fetch(&self, kernel: &mut Kernel, mut len: usize) -> Result<Vec<Vec<u8>>, Error> {
-        if let Some((pipe, _)) = kernel.machine.pipe(self.object) {
-            let cut = |page: &[u8]| {
-                let piece = &page[..page.len().min(len)];
+    fn fetch(&self, kernel: &mut Kernel, mut len: usize, consumes: bool) -> Result<Vec<Page>, Error> {
+        if len == 0 {
+            return Ok(Vec::new());
+        }
+        if let Some((pipe, _)) = kernel.machine.pipe(self.object).filter(|_| self.is_pipe()) {
+            let cut = |page: &Page| {
+                let is_moved = consumes && page.unread().len() <= len;
+                let piece = &page.unread()[..page.unread().len().min(len)];
                 len -= piece.len();
-                (!piece.is_empty()).then(|| piece.to_vec())
+                (!piece.is_empty()).then(|| if is_moved { page.clone() } else { Page::from(piece) })
             };
             return Ok(pipe.peek()?.map_while(cut).collect());
         }
@@ -111,15 +119,15 @@ impl End {
             _ => return Err(EINVAL),
         }
         let (first, rest) = into.bytes.split_at(into.bytes.len().min(PAGE_LEN - self.at as usize % PAGE_LEN));
-        Ok(first.chunks(PAGE_LEN).chain(rest.chunks(PAGE_LEN)).map(<[u8]>::to_vec).collect())
+        Ok(first.chunks(PAGE_LEN).chain(rest.chunks(PAGE_LEN)).map(Page::from).collect())
     }
 
     /// Returns how many of the bytes it takes without a wait.
-    fn accept(&self, kernel: &mut Kernel, pages: &[Vec<u8>]) -> Result<usize, Error> {
+    fn accept(&self, kernel: &mut Kernel, pages: Vec<Page>) -> Result<usize, Error> {
         if let Some((pipe, base)) = kernel.machine.pipe(self.object) {
-            return Ok(pipe.offer(pages.iter().map(Vec::as_slice), base));
+            return Ok(pipe.offer(pages.into_iter(), base));
         }
-        let mut bytes = &pages.concat()[..];
+        let mut bytes = &Vec::from_iter(pages.iter().map(Page::unread)).concat()[..];
         match (self.sort, kernel.machine.parts(self.object)) {
             (Sort::Output(stream), _) => {
                 kernel.print(stream, bytes.into());
@@ -195,17 +203,18 @@ impl Transfer {
         kernel
             .machine
             .pipe(from.object)
+            .filter(|_| from.is_pipe())
             .map_or(Ok(()), |(pipe, _)| pipe.peek().map(drop))
             .map_err(|error| (error, from))?;
         let room =
             kernel.machine.pipe(to.object).map(|(pipe, _)| pipe.room()).transpose().map_err(|error| (error, to))?;
         let pages = from
-            .fetch(kernel, len.min(room.map_or(CHUNK_LEN, |pages| pages * PAGE_LEN)))
+            .fetch(kernel, len.min(room.map_or(CHUNK_LEN, |pages| pages * PAGE_LEN)), self.consumes)
             .map_err(|error| (error, from))?;
         if pages.is_empty() {
             return Ok(0);
         }
-        let len = to.accept(kernel, &pages).map_err(|error| (error, to))?;
+        let len = to.accept(kernel, pages).map_err(|error| (error, to))?;
         if let Some((pipe, base)) = kernel.machine.pipe(from.object).filter(|_| self.consumes) {
             pipe.consume(len, base);
         }
@@ -220,7 +229,8 @@ impl Transfer {
             return Err(EINVAL);
         }
         let (start, len, mut done) = (self.to.at as u64, len.min(TRANSFER_MAX), 0);
-        while done < len && (done == 0 || !self.to.is_pipe()) {
+        // Even a call for no bytes waits for room in a pipe.
+        while if self.to.is_pipe() { done == 0 } else { done < len } {
             let result = with(|kernel| self.attempt(kernel, len - done));
             let error = match result {
                 Ok(0) => break,
@@ -236,7 +246,8 @@ impl Transfer {
                 Err((error, _)) => error,
             };
             match error {
-                EPIPE => signals::raise(libc::SIGPIPE),
+                EPIPE if with(|kernel| self.to.is_stream(kernel)) => signals::raise(libc::SIGPIPE),
+                Error::FileSize if done > 0 => signals::raise(libc::SIGXFSZ),
                 // It belongs to the next call.
                 ECONNRESET | ETIMEDOUT if done > 0 => {
                     with(|kernel| kernel.machine.socket(self.to.object).map(|it| it.error = Some(error)))?
@@ -256,13 +267,24 @@ impl Transfer {
 }
 
 pub fn send_file(to: c_int, from: c_int, offset: Pointer, len: usize) -> Result<usize, Error> {
-    Transfer::between((from, offset), (to, Pointer::NULL), 0, |transfer| {
-        transfer.check_modes()?;
-        match transfer.from.sort {
+    // Linux checks the source before it looks for the destination.
+    with(|kernel| {
+        let from = object(kernel, from).and_then(|object| End::new(kernel, object, offset))?;
+        kernel.machine.object(from.object).check_readable()?;
+        match from.sort {
             Sort::Pipe(_) | Sort::Socket | Sort::Other if !offset.is_null() => Err(ESPIPE),
+            _ => from.check_range(len),
+        }
+    })?;
+    Transfer::between((from, offset), (to, Pointer::NULL), 0, |transfer @ Transfer { from, to, .. }| {
+        transfer.check_modes()?;
+        match from.sort {
+            _ if from.at as u64 >= LEN_MAX && from.at as u64 + len as u64 > LEN_MAX => Err(EOVERFLOW),
             Sort::Regular(_) | Sort::Device | Sort::Folder => transfer.run(len),
-            Sort::Socket if transfer.to.is_pipe() => transfer.run(len),
-            _ => Err(EINVAL),
+            _ if !to.is_pipe() => Err(EINVAL),
+            Sort::Socket => transfer.run(len),
+            // It cannot read from a pipe, but notices that only once the destination has room.
+            _ => Transfer { from: End { sort: Sort::Other, ..from }, ..transfer }.run(len),
         }
     })
 }
@@ -315,6 +337,11 @@ pub fn copy_range(from: (c_int, Pointer), to: (c_int, Pointer), len: usize, flag
         })?;
         [from, to].iter().try_for_each(|end| (end.at as usize).checked_add(len).map(drop)).ok_or(EOVERFLOW)?;
         let len = source_len.saturating_sub(from.at as u64).min(len as u64);
+        let len = match with(|kernel| kernel.process.writer().len_max).saturating_sub(to.at as u64) {
+            0 if len > 0 && to.at >= 0 => return Err(Error::FileSize),
+            _ if len > 0 && to.at >= LEN_MAX as i64 => return Err(EFBIG),
+            room => len.min(room),
+        };
         if source == target && from.at.abs_diff(to.at) < len { Err(EINVAL) } else { transfer.run(len as usize) }
     })
 }
@@ -328,9 +355,14 @@ pub fn splice_memory(descriptor: c_int, buffers: Result<Buffers, Error>, flags: 
             _ if buffers.left() == 0 => Ok(0),
             Some((pipe, base)) if !end.has(libc::O_ACCMODE) => pipe.read(&mut buffers, base),
             Some((pipe, base)) => {
-                Ok(pipe.offer(buffers.take(buffers.left().min(pipe.room()? * PAGE_LEN))?.chunks(PAGE_LEN), base))
+                let (room, mut pages) = (pipe.room()?, Vec::new());
+                for mut part in buffers.clone().parts() {
+                    let bytes = part.take(part.left().min((room - pages.len()) * PAGE_LEN))?;
+                    pages.extend(bytes.chunks(PAGE_LEN).map(Page::from));
+                }
+                Ok(pipe.offer(pages.into_iter(), base))
             }
-            None if end.is_pipe() => end.accept(kernel, &[buffers.take(buffers.left())?]),
+            None if end.is_pipe() => end.accept(kernel, vec![buffers.take(buffers.left())?[..].into()]),
             None => Err(EBADF),
         });
         result.inspect_err(|error| _ = (*error == EPIPE).then(|| signals::raise(libc::SIGPIPE)))

@@ -30,11 +30,24 @@ struct Side {
     lonely: Vec<Id>,
 }
 
-struct Page {
+#[derive(Clone)]
+pub struct Page {
     bytes: Vec<u8>,
     read: usize,
     /// Whether a write may add to it. One that `splice` has brought belongs to somebody else.
     is_open: bool,
+}
+
+impl From<&[u8]> for Page {
+    fn from(bytes: &[u8]) -> Page {
+        Page { bytes: bytes.into(), read: 0, is_open: false }
+    }
+}
+
+impl Page {
+    pub fn unread(&self) -> &[u8] {
+        &self.bytes[self.read..]
+    }
 }
 
 impl Side {
@@ -122,18 +135,18 @@ impl Pipe {
         Ok(self.capacity())
     }
 
-    /// The bytes of each page. Fails if there are none, and a writer could add some.
-    pub fn peek(&self) -> Result<impl Iterator<Item = &[u8]>, Error> {
+    /// Fails if there is no page, and a writer could add some.
+    pub fn peek(&self) -> Result<impl Iterator<Item = &Page>, Error> {
         if self.pages.is_empty() && !self.writers.ends.is_empty() {
             return Err(EAGAIN);
         }
-        Ok(self.pages.iter().map(|page| &page.bytes[page.read..]))
+        Ok(self.pages.iter())
     }
 
     pub fn read(&mut self, into: &mut dyn Buffer, base: &mut Base) -> Result<usize, Error> {
         let room = into.left();
         if room > 0 {
-            self.peek()?.try_for_each(|page| into.put(&page[..page.len().min(into.left())]))?;
+            self.peek()?.map(Page::unread).try_for_each(|page| into.put(&page[..page.len().min(into.left())]))?;
             self.consume(room - into.left(), base);
         }
         Ok(room - into.left())
@@ -161,10 +174,10 @@ impl Pipe {
         }
     }
 
-    /// Adds pages that no write has made, as far as they fit. Returns the number of their bytes.
-    pub fn offer<'a>(&mut self, pages: impl Iterator<Item = &'a [u8]>, base: &mut Base) -> usize {
-        let (before, pages) = (self.waiting(), pages.filter(|page| !page.is_empty()).take(self.room().unwrap_or(0)));
-        self.pages.extend(pages.map(|bytes| Page { bytes: bytes.into(), read: 0, is_open: false }));
+    /// Adds whole pages, as far as they fit. Returns the number of their bytes.
+    pub fn offer(&mut self, pages: impl Iterator<Item: Into<Page>>, base: &mut Base) -> usize {
+        let (before, pages) = (self.waiting(), pages.take(self.room().unwrap_or(0)));
+        self.pages.extend(pages.map(Into::into));
         self.readers.wake(READABLE, base);
         self.waiting() - before
     }
