@@ -9,6 +9,7 @@ use super::base::Id;
 use super::base::events::{BAND, BROKEN, CLOSED, READABLE, WRITABLE};
 use super::error::{EAGAIN, EINVAL, EPERM, ESRCH, Error};
 use super::identity::PROCESS_ID;
+use super::machine::Family;
 use super::machine::notices::{Notice, Receiver};
 use super::process::ProcessId;
 use super::process::signals::{BY_KERNEL, BY_KILL, FIRST_REALTIME, Signal, bit};
@@ -23,6 +24,7 @@ const STOPPING: u64 = bit(libc::SIGSTOP) | bit(libc::SIGTSTP) | bit(libc::SIGTTI
 /// The codes of `SIGIO`, each with its events (`band_table` in Linux).
 const POLL_IN: (c_int, u32) = (1, READABLE);
 const POLL_OUT: (c_int, u32) = (2, WRITABLE | BAND);
+const POLL_ERR: (c_int, u32) = (4, BROKEN);
 const POLL_HUP: (c_int, u32) = (6, CLOSED | BROKEN);
 
 impl Kernel {
@@ -83,8 +85,12 @@ impl Kernel {
         if self.machine.object(object).flags & libc::O_ASYNC == 0 {
             return;
         }
-        let (ready, is_socket) = (self.machine.readiness(object) & events, self.machine.family(object).is_ok());
+        let (ready, family) = (self.machine.readiness(object) & events, self.machine.family(object));
+        let is_socket = family.is_ok();
         let (code, band) = match ready {
+            // A pipe without a reader reports room, and a Unix socket without its peer a hangup.
+            _ if ready & BROKEN != 0 && !is_socket => POLL_OUT,
+            _ if ready & BROKEN != 0 && (family != Ok(Family::Unix) || ready & CLOSED == 0) => POLL_ERR,
             _ if ready & CLOSED != 0 && is_socket => POLL_HUP,
             _ if ready & (READABLE | CLOSED) != 0 => POLL_IN,
             _ if ready & WRITABLE != 0 && (notice.awaits_room || !is_socket) => {
