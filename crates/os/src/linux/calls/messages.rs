@@ -62,6 +62,10 @@ pub fn send_to(
         let is_answered = with(|kernel| kernel.machine.ask_netlink(socket, &request));
         return if is_answered { Ok(request.len()) } else { Err(Limit::NetlinkRequest.into()) };
     }
+    // Only this kind reports its error before it reads the control messages.
+    if kind == libc::SOCK_SEQPACKET {
+        with(|kernel| kernel.machine.socket(socket)?.take_error())?;
+    }
     let place = to.filter(|_| family == Family::Unix).map(|to| find(socket, to));
     let mut enclosures = with(|kernel| ancillary::enclose(kernel, family, controls))?;
     let (mut done, held) = (0, enclosures.objects.clone());

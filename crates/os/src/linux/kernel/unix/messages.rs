@@ -21,13 +21,19 @@ const NOBODY: Identity = [0, 65_534, 65_534];
 impl Message {
     /// Returns what a receiver learns beside the bytes and the objects.
     fn header(&self, receiver: &Socket) -> Received {
-        let credentials = || Control {
-            level: libc::SOL_SOCKET,
-            kind: libc::SCM_CREDENTIALS,
-            bytes: self.identity.map(u32::to_ne_bytes).concat(),
-        };
-        let controls = Vec::from_iter(receiver.options.is_on(PASS_CREDENTIALS).then(credentials));
-        Received { from: self.from.clone(), controls, ..Received::default() }
+        Received { from: self.from.clone(), ..signed(self.identity, receiver) }
+    }
+}
+
+fn signed(sender: Identity, receiver: &Socket) -> Received {
+    let credentials = || Control {
+        level: libc::SOL_SOCKET,
+        kind: libc::SCM_CREDENTIALS,
+        bytes: sender.map(u32::to_ne_bytes).concat(),
+    };
+    Received {
+        controls: Vec::from_iter(receiver.options.is_on(PASS_CREDENTIALS).then(credentials)),
+        ..Received::default()
     }
 }
 
@@ -49,6 +55,10 @@ impl UnixSockets {
             SOCK_STREAM => _ = peer.ok_or(ENOTCONN)?,
             _ => _ = unix.socket.take_error().and(peer.ok_or(ENOTCONN))?,
         }
+        if kind != SOCK_STREAM {
+            self.name_for_credentials(id)?;
+        }
+        let unix = self.get_mut(id);
         if kind == SOCK_STREAM {
             if unix.socket.shut.writes {
                 return Err(EPIPE);
@@ -84,9 +94,6 @@ impl UnixSockets {
         to: Option<Result<Place, Error>>,
         base: &mut Base,
     ) -> Result<usize, Error> {
-        if self.get(id).kind() != SOCK_STREAM {
-            self.name_for_credentials(id)?;
-        }
         let unix = self.get(id);
         let (kind, peer) = (unix.kind(), unix.peer);
         let (from, bytes) = (unix.name.clone(), message.bytes.take(len)?);
@@ -175,13 +182,15 @@ impl UnixSockets {
             received.objects = if is_peek { chunk.objects.clone() } else { std::mem::take(&mut chunk.objects) };
             chunk.read += if is_peek { 0 } else { len };
             skipped = 0;
-            if message.into.left() == 0 || !received.objects.is_empty() {
+            // A peek goes on to the next objects, even without room for their bytes.
+            if (message.into.left() == 0 && !is_peek) || !received.objects.is_empty() {
                 break;
             }
         }
         let Some(received) = received else {
             unix.socket.take_error()?;
-            return if unix.socket.shut.reads { Ok(Received::default()) } else { Err(EAGAIN) };
+            // Even the end of a stream has credentials, which are all zero.
+            return if unix.socket.shut.reads { Ok(signed([0; 3], &unix.socket)) } else { Err(EAGAIN) };
         };
         // A call that still wants bytes takes the error, and returns only its bytes.
         if message.has(libc::MSG_WAITALL) && !is_peek && message.into.left() > 0 {
