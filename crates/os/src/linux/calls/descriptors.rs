@@ -204,7 +204,9 @@ pub fn ioctl(descriptor: c_int, request: u32, argument: Pointer) -> Result<(), E
                 (Kind::Watcher, files, _) => files.watches.waiting(id),
                 _ => machine.pipe(id).ok_or(ENOTTY)?.0.waiting(),
             },
-            request @ 0x8900..=0x89ff if is_socket => return interfaces::answer(machine.hosts[0].1, request, argument),
+            request @ 0x8900..=0x89ff if is_socket => {
+                return interfaces::answer(machine.hosts[0].1, machine.socket(id)?.options.domain, request, argument);
+            }
             _ if matches!(machine.object(id).kind, Kind::Epoll(_)) => return Err(EINVAL),
             // Nothing here is a terminal, or a file system with extensions.
             _ => return Err(ENOTTY),

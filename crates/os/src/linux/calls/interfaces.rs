@@ -4,7 +4,7 @@ use std::ffi::c_int;
 use std::net::Ipv4Addr;
 
 use super::memory::Pointer;
-use crate::linux::kernel::error::{ENODEV, Error};
+use crate::linux::kernel::error::{EADDRNOTAVAIL, ENODEV, ENOTTY, Error};
 use crate::linux::kernel::net::address;
 use crate::linux::kernel::net::interface::Interface;
 use crate::linux::kernel::unsupported::Limit;
@@ -13,13 +13,15 @@ const NAME_LEN: usize = 16;
 const REQUEST_LEN: usize = 40;
 const SIOCGIFTXQLEN: libc::Ioctl = 0x8942;
 
-pub fn answer(host: Ipv4Addr, request: libc::Ioctl, argument: Pointer) -> Result<(), Error> {
+/// `domain` is that of the socket.
+pub fn answer(host: Ipv4Addr, domain: c_int, request: libc::Ioctl, argument: Pointer) -> Result<(), Error> {
     let all = Interface::all(host);
     let value: fn(&Interface) -> Vec<u8> = match request {
         libc::SIOCGIFCONF => return list(&all, argument),
         libc::SIOCGIFNAME => {
             let index: u32 = argument.at(NAME_LEN).read()?;
-            return argument.write_bytes(&name(all.iter().find(|it| it.index == index).ok_or(ENODEV)?));
+            let found = all.iter().find(|it| it.index == index).ok_or(ENODEV)?;
+            return argument.write_bytes(&name(found)[..=found.name().len()]);
         }
         libc::SIOCGIFINDEX => |it| it.index.to_ne_bytes().into(),
         libc::SIOCGIFFLAGS => |it| (it.flags as u16).to_ne_bytes().into(),
@@ -33,8 +35,16 @@ pub fn answer(host: Ipv4Addr, request: libc::Ioctl, argument: Pointer) -> Result
         SIOCGIFTXQLEN => |_| 1_000u32.to_ne_bytes().into(),
         _ => return Err(Limit::InterfaceRequest.into()),
     };
-    let asked = argument.text_below(NAME_LEN)?.ok_or(ENODEV)?;
-    argument.at(NAME_LEN).write_bytes(&value(all.iter().find(|it| it.name().as_bytes() == asked).ok_or(ENODEV)?))
+    let asked = argument.text_below(NAME_LEN)?.unwrap_or_default();
+    let is_for_address =
+        matches!(request, libc::SIOCGIFADDR | libc::SIOCGIFDSTADDR | libc::SIOCGIFBRDADDR | libc::SIOCGIFNETMASK);
+    // A name such as `lo:1` means a further address of the interface.
+    match all.iter().find(|it| Some(it.name().as_bytes()) == asked.split(|byte| *byte == b':').next()) {
+        _ if is_for_address && domain != libc::AF_INET => Err(ENOTTY),
+        None => Err(ENODEV),
+        Some(_) if is_for_address && asked.contains(&b':') => Err(EADDRNOTAVAIL),
+        Some(found) => argument.at(NAME_LEN).write_bytes(&value(found)),
+    }
 }
 
 /// Fills an `ifconf` with as many interfaces as fit. Without a buffer, it gets the length for all.
