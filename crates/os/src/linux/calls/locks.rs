@@ -17,7 +17,7 @@ use crate::linux::node::with;
 /// Takes a lock, or frees these bytes if `is_exclusive` is none.
 fn set(object: Id, owner: Owner, bytes: Range<u64>, is_exclusive: Option<bool>, waits: bool) -> Result<(), Error> {
     Patience::new(object, waits).retry(|kernel| {
-        let Some(file) = kernel.machine.file(object) else { return Ok(()) };
+        let Some(file) = kernel.machine.object(object).inode() else { return Ok(()) };
         let (locks, base) = (&mut kernel.machine.files.locks, &mut kernel.machine.base);
         let Some(is_exclusive) = is_exclusive else {
             locks.release(file, owner, &bytes, base);
@@ -89,7 +89,7 @@ pub fn range(descriptor: c_int, command: c_int, place: Pointer) -> Result<(), Er
             return set(object, owner, bytes, is_exclusive, matches!(command, F_SETLKW | F_OFD_SETLKW));
         }
         let held = with(|kernel| {
-            let (file, locks) = (kernel.machine.file(object)?, &kernel.machine.files.locks);
+            let (file, locks) = (kernel.machine.object(object).inode()?, &kernel.machine.files.locks);
             match is_exclusive {
                 Some(is_exclusive) => locks.conflict(&Lock { file, owner, bytes, is_exclusive }).cloned(),
                 None => locks.own(file, owner, &bytes).cloned(),

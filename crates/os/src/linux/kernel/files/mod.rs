@@ -279,7 +279,7 @@ impl Files {
         self.touched.insert(file);
     }
 
-    fn note_modification(&mut self, file: FileId, base: &Base) {
+    pub fn note_modification(&mut self, file: FileId, base: &Base) {
         let inode = self.inode_mut(file);
         inode.attributes.modified = timestamp(base.time.wall_ns);
 

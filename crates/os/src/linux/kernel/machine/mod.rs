@@ -111,6 +111,11 @@ impl Object {
         if let Kind::File(open) | Kind::Pipe(_, Some(open)) = &self.kind { Some(open) } else { None }
     }
 
+    /// The file, folder or named pipe of the node by which it was opened.
+    pub fn inode(&self) -> Option<FileId> {
+        self.open_file()?.id()
+    }
+
     pub fn is_blocking(&self) -> bool {
         self.flags & libc::O_NONBLOCK == 0
     }
@@ -277,7 +282,7 @@ impl Machine {
     /// Reads from an object that is neither a socket nor a `signalfd`. Only a file uses the position.
     pub fn read(&mut self, id: Id, at: Option<u64>, into: &mut dyn Buffer) -> Result<usize, Error> {
         if let Some((pipe, base)) = self.pipe(id) {
-            return pipe.read(into, base).inspect(|len| self.notify(id, when(*len > 0, libc::IN_ACCESS)));
+            return pipe.read(into, base).inspect(|len| self.note_traffic(id, *len, libc::IN_ACCESS));
         }
         let (flags, len) = (self.object(id).flags, into.left());
         match self.parts(id) {
@@ -295,7 +300,7 @@ impl Machine {
     /// Writes to an object that is no socket, no file, and not the output.
     pub fn write(&mut self, id: Id, from: &mut dyn Buffer) -> Result<usize, Error> {
         if let Some((pipe, base)) = self.pipe(id) {
-            return pipe.write(from, base).inspect(|len| self.notify(id, when(*len > 0, libc::IN_MODIFY)));
+            return pipe.write(from, base).inspect(|len| self.note_traffic(id, *len, libc::IN_MODIFY));
         }
         let len = from.left();
         match self.parts(id) {

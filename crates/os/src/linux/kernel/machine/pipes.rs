@@ -44,6 +44,16 @@ impl Machine {
         end
     }
 
+    /// Gives a named pipe the time and the event of a read or a write.
+    pub(super) fn note_traffic(&mut self, end: Id, len: usize, event: u32) {
+        let Some(file) = self.object(end).inode().filter(|_| len > 0) else { return };
+        match event {
+            libc::IN_ACCESS => self.files.note_access(file, &self.base),
+            _ => self.files.note_modification(file, &self.base),
+        }
+        self.notify(end, event);
+    }
+
     /// The pipe of which an object is an end.
     pub fn pipe(&mut self, id: Id) -> Option<(&mut Pipe, &mut Base)> {
         let Kind::Pipe(pipe, _) = self.object(id).kind else { return None };
