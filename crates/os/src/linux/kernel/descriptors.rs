@@ -44,7 +44,7 @@ impl Kernel {
 
     /// Handles the end of a descriptor. The process loses its `F_SETLK` locks on the file, whichever descriptor has taken them.
     pub fn drop_descriptor(&mut self, object: Id) {
-        if let Some(file) = self.machine.file(object).filter(|_| !self.machine.object(object).is_path()) {
+        if let Some(file) = self.machine.object(object).inode().filter(|_| !self.machine.object(object).is_path()) {
             let owner = Owner::Process(self.process.ties.id);
             self.machine.files.locks.release(file, owner, &WHOLE, &mut self.machine.base);
         }
