@@ -67,6 +67,7 @@ impl Target {
 pub fn change_mode(target: Target, mode: u32) -> Result<(), Error> {
     let allows = |inode: &Inode, who: &Credentials| match inode.kind() {
         libc::S_IFLNK => Err(EOPNOTSUPP),
+        _ if inode.has_seal(libc::F_SEAL_EXEC) && (inode.attributes.mode ^ mode) & 0o111 != 0 => Err(EPERM),
         _ => who.owns(inode.owner()).then_some(()).ok_or(EPERM),
     };
     target.change(libc::IN_ATTRIB, allows, |inode, who| {

@@ -44,7 +44,9 @@ pub fn check_direct(
     let len = kernel.machine.files.inode(file).len();
     let at = if writes && flags & libc::O_APPEND != 0 { len } else { at.unwrap_or(open.position) };
     let is_direct = flags & libc::O_DIRECT != 0 && buffers.left() > 0 && (writes || at < len);
-    let is_aligned = || at.is_multiple_of(SECTOR_LEN as u64) && buffers.is_aligned(SECTOR_LEN);
+    // `RLIMIT_FSIZE` can cut a write within a sector.
+    let end = || (at + buffers.left() as u64).min(if writes { kernel.process.writer().len_max } else { u64::MAX });
+    let is_aligned = || (at | end()).is_multiple_of(SECTOR_LEN as u64) && buffers.is_aligned(SECTOR_LEN);
     if is_direct && !is_aligned() { Err(EINVAL) } else { Ok(()) }
 }
 

@@ -270,7 +270,10 @@ impl Files {
             .then(|| bytes.start..if bytes.end >= len { len.next_multiple_of(PAGE_LEN) } else { bytes.end });
         match punches {
             _ if bytes.end > LEN_MAX => return Err(EFBIG),
-            _ if !has(libc::FALLOC_FL_KEEP_SIZE) && bytes.end > writer.len_max.max(len) => return Err(Error::FileSize),
+            _ if !has(libc::FALLOC_FL_KEEP_SIZE) && bytes.end > writer.len_max.max(len) => {
+                self.note_write(file, writer.credentials, base);
+                return Err(Error::FileSize);
+            }
             true => {
                 self.attempt(file, Need::Device, base)?;
                 let reserved = &mut self.inode_mut(file).attributes.reserved;

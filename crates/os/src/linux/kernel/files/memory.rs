@@ -63,12 +63,15 @@ impl Files {
 }
 
 impl Inode {
+    pub fn has_seal(&self, any_of: c_int) -> bool {
+        self.seals.is_some_and(|own| own & any_of != 0)
+    }
+
     /// Fails if a seal forbids this new length, or a change of the bytes.
     pub(super) fn check_seals(&self, len: u64, writes: bool) -> Result<(), Error> {
-        let has = |seals: c_int| self.seals.is_some_and(|own| own & seals != 0);
-        let is_sealed = (has(AGAINST_WRITES) && writes)
-            || (has(F_SEAL_GROW) && len > self.len())
-            || (has(F_SEAL_SHRINK) && len < self.len());
+        let is_sealed = (self.has_seal(AGAINST_WRITES) && writes)
+            || (self.has_seal(F_SEAL_GROW) && len > self.len())
+            || (self.has_seal(F_SEAL_SHRINK) && len < self.len());
         if is_sealed { Err(EPERM) } else { Ok(()) }
     }
 
