@@ -123,9 +123,10 @@ pub fn kill_thread(process: Option<c_int>, thread: c_int, signal: c_int, info: O
         return Err(EINVAL);
     }
     with(|kernel| {
+        let signal = compose(kernel, signal, 0, Some(thread as ThreadId), info)?;
         let owner = kernel.processes().find(|it| it.threads.alive.contains_key(&(thread as u32))).map(|it| it.ties.id);
         let owner = owner.filter(|owner| process.is_none_or(|process| process as u32 == *owner)).ok_or(ESRCH)?;
-        kernel.send_signal(owner, compose(kernel, signal, owner, Some(thread as ThreadId), info)?)
+        kernel.send_signal(owner, signal)
     })
 }
 
