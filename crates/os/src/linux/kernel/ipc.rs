@@ -3,7 +3,7 @@
 use std::ffi::c_int;
 
 use super::credentials::{Capability, Credentials, class_of};
-use super::error::{EACCES, EPERM, Error};
+use super::error::{EACCES, EINVAL, EPERM, Error};
 use crate::disk::Owner;
 
 /// An `ipc64_perm`. The status of each kind of object begins with it.
@@ -45,7 +45,11 @@ impl Permissions {
         who: &Credentials,
         [_, user, group, _, _, mode, ..]: PermissionWords,
     ) -> Result<Permissions, Error> {
-        self.check_owner(who).and(Ok(Permissions { owner: Owner { user, group }, mode: mode & 0o777, ..self }))
+        self.check_owner(who)?;
+        if user == u32::MAX || group == u32::MAX {
+            return Err(EINVAL);
+        }
+        Ok(Permissions { owner: Owner { user, group }, mode: mode & 0o777, ..self })
     }
 
     pub fn words(self, key: c_int) -> PermissionWords {
