@@ -56,7 +56,7 @@ fn read_as(
         })?;
         let mut into = into?;
         check_wishes(object, at, into.left(), wishes)?;
-        match signals {
+        let len = match signals {
             _ if into.left() == 0 && (is_vectored || is_socket) => Ok(0),
             _ if is_socket => messages::receive_from(object, &mut into, 0).map(|received| received.len),
             Some(mask) => patience.retry(|kernel| signals::read(kernel, mask, &mut into)),
@@ -64,7 +64,12 @@ fn read_as(
                 files::check_direct(kernel, object, kernel.machine.object(object).flags, at, &into, false)?;
                 kernel.machine.read(object, at, &mut into)
             }),
+        }?;
+        // Unlike `read`, these calls count as an access even without a byte.
+        if len == 0 && is_vectored {
+            with(|kernel| kernel.machine.notify(object, libc::IN_ACCESS));
         }
+        Ok(len)
     })
 }
 
