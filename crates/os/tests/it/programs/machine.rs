@@ -199,8 +199,8 @@ fn socket_that_the_test_has_opened_is_a_limit() {
 
 #[test]
 fn absent_call_fails_and_is_counted() {
-    let probe = || assert_eq!(checked(unsafe { libc::syscall(libc::SYS_pidfd_open, 1, 0) }), Err(libc::ENOSYS));
+    let probe = || assert_eq!(checked(unsafe { libc::syscall(libc::SYS_userfaultfd, 0) }), Err(libc::ENOSYS));
     let run = Run::new("absent", probe);
     run.to_end();
-    assert_eq!(run.outcome().0.reached.get("sim.absent.pidfd_open"), Some(&1));
+    assert_eq!(run.outcome().0.reached.get("sim.absent.userfaultfd"), Some(&1));
 }
