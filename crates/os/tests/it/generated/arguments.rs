@@ -2,10 +2,12 @@
 //!
 //! A word is a number, a slot, `fd+N` for the sequence's descriptor N, constants joined by `|`, or `structure:parameters`.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use super::addresses::Names;
 use super::constants::{self, EPOLLS, ERRORS, FILE_TYPES, MESSAGES, POLLS, SIGNALS};
+use super::records::{self, Describe};
 use super::signals;
 
 /// Fills the memory that a call may write.
@@ -20,13 +22,15 @@ pub struct Words {
     pub base: i32,
     /// A slot keeps its number when the descriptor is closed.
     pub slots: [i32; 8],
+    /// The set of semaphores in `s`, and the POSIX timers in `t` to `v`.
+    pub ids: BTreeMap<String, i64>,
     /// The number of buffers with data so far. It makes their content differ.
     written: usize,
 }
 
 impl Words {
     pub fn new(names: Names, base: i32) -> Words {
-        Words { names, base, slots: [base + 40; 8], written: 0 }
+        Words { names, base, slots: [base + 40; 8], ids: BTreeMap::new(), written: 0 }
     }
 
     pub fn slot(word: &str) -> Option<usize> {
@@ -42,6 +46,11 @@ impl Words {
             "pid" => std::process::id().into(),
             // SAFETY: the call has no arguments.
             "tid" => unsafe { libc::syscall(libc::SYS_gettid) },
+            // SAFETY: the call has no arguments.
+            "user" => unsafe { libc::geteuid() }.into(),
+            // SAFETY: the call has no arguments.
+            "group" => unsafe { libc::getegid() }.into(),
+            "s" | "t" | "u" | "v" => self.ids.get(part).copied().unwrap_or(-1),
             "handler" => signals::handler() as i64,
             _ if part.starts_with("0o") => i64::from_str_radix(&part[2..], 8).expect("the number is octal"),
             _ if part.starts_with("fd+") => i64::from(self.base) + self.number(&part[3..]),
@@ -82,7 +91,8 @@ enum Output {
     Polls(Block),
     Descriptors(Block),
     Mask(Block),
-    Signal(Block),
+    Record(Block, Describe),
+    Id(Block),
     Signals(Block),
     Status(Block),
     Timer(Block),
@@ -100,14 +110,14 @@ pub struct Arguments {
     pub data_len: usize,
     /// Each block is the end of its vector, from this index on.
     memory: Vec<(Vec<u8>, usize)>,
-    /// Whether blocks begin at a sector, as `O_DIRECT` needs it.
-    is_aligned: bool,
+    /// Blocks begin at a multiple of this: `O_DIRECT` needs sectors, and `vmsplice` counts pages.
+    alignment: usize,
     outputs: Vec<Output>,
 }
 
 impl Arguments {
-    pub fn aligned() -> Arguments {
-        Arguments { is_aligned: true, ..Arguments::default() }
+    pub fn aligned(alignment: usize) -> Arguments {
+        Arguments { alignment, ..Arguments::default() }
     }
 
     /// Adds a word. Returns none if the call must be skipped.
@@ -161,7 +171,7 @@ impl Arguments {
                 self.pass_with(block, size(words));
                 self.outputs.push(Output::Signals(block));
             }
-            // `SIZES&DESTINATION` and `SIZES&NAME&CONTROL`. The plural takes several, joined by `+`, and adds their number.
+            // `SIZES&DESTINATION&CONTROLS` and `SIZES&NAME&CONTROL`. The plural takes several, joined by `+`, and adds their number.
             "message" | "messages" | "inbox" | "inboxes" => {
                 let (is_sent, is_one) = (structure.starts_with('m'), !structure.ends_with('s'));
                 let (headers, inboxes) = self.messages(text, is_sent, words)?;
@@ -193,7 +203,10 @@ impl Arguments {
             ("out", "int") => output(4, &Output::Int),
             ("out", "events") => output(12 * 64, &Output::Events),
             ("out", "mask") => output(8, &Output::Mask),
-            ("out", "signal") => output(128, &Output::Signal),
+            ("out", "signal") => output(128, &|block| Output::Record(block, records::signal)),
+            ("out", "owner") => output(8, &|block| Output::Record(block, records::owner)),
+            ("out", "semaphores") => output(104, &|block| Output::Record(block, records::semaphores)),
+            ("id", _) => output(4, &Output::Id),
             ("out", "stat") => output(size_of::<libc::stat>(), &Output::Status),
             ("out", "timer") => output(32, &Output::Timer),
             ("out", "limit") => output(16, &Output::Limit),
@@ -201,6 +214,28 @@ impl Arguments {
             ("pair", _) => output(8, &|block| Output::Pair(block, text.split(',').filter_map(Words::slot).collect())),
             ("ints", _) => self.ints(&words.numbers(text)),
             ("longs", _) => self.longs(&words.numbers(text)),
+            ("shorts", _) => self.block(words.numbers(text).iter().flat_map(|it| (*it as i16).to_ne_bytes()).collect()),
+            ("string", _) => self.block(format!("{text}\0").into_bytes()),
+            // A call reads these three, and can change them.
+            ("fields" | "place" | "interface", _) => {
+                let block = match (structure, text.split_once(',')) {
+                    ("place", _) => self.longs(&words.numbers(text)),
+                    // The name and the index.
+                    ("interface", Some((name, index))) => self.block(
+                        [format!("{name:\0<16.16}").as_bytes(), &[words.number(index) as u8], &[0; 23]].concat(),
+                    ),
+                    _ => self.ints(&words.numbers(text)),
+                };
+                self.outputs.push(Output::Record(block, records::plain));
+                block
+            }
+            ("interfaces", _) => {
+                let list = self.space(words.number(text) as usize);
+                let fields = [words.number(text), self.address(list)];
+                let block = self.longs(&fields);
+                self.outputs.extend([Output::Int(block), Output::Record(list, records::plain)]);
+                block
+            }
             ("mask", _) => self.longs(&[set(1)]),
             ("path", _) => self.block(format!("{}\0", words.names.path(text)).into_bytes()),
             // The events, and a number that identifies them.
@@ -221,11 +256,14 @@ impl Arguments {
         for message in text.split('+') {
             let mut parts = message.split('&');
             let (vector, buffers) = self.vector(parts.next()?, is_sent, words);
-            let name = match parts.next() {
+            let name = match parts.next().filter(|part| !part.is_empty()) {
                 Some(address) if is_sent => self.block(words.names.encode(address, true)?),
                 len => self.space(len.map_or(0, |len| words.number(len) as usize)),
             };
-            let control = self.space(parts.next().map_or(0, |len| words.number(len) as usize));
+            let control = match parts.next() {
+                Some(list) if is_sent => self.enclosures(list, words),
+                len => self.space(len.map_or(0, |len| words.number(len) as usize)),
+            };
             let [name_fields, control_fields] = [name, control].map(|block| match self.bytes(block).len() {
                 0 => [0, 0],
                 len => [self.address(block), len as i64],
@@ -234,6 +272,17 @@ impl Arguments {
             inboxes.push(Inbox { buffers, name, control });
         }
         Some((self.longs(&fields), inboxes))
+    }
+
+    /// Control messages of `SOL_SOCKET`, such as `SCM_RIGHTS=c,d/SCM_CREDENTIALS=pid,user,group`.
+    fn enclosures(&mut self, list: &str, words: &Words) -> Block {
+        let mut fields = Vec::new();
+        for control in list.split('/') {
+            let rest = words.numbers(&control.replace('=', ","));
+            fields.extend([12 + 4 * rest.len() as i64, 0, libc::SOL_SOCKET.into()].into_iter().chain(rest));
+            fields.resize(fields.len().next_multiple_of(2), 0);
+        }
+        self.ints(&fields)
     }
 
     fn vector(&mut self, sizes: &str, has_data: bool, words: &mut Words) -> (Block, Vec<Block>) {
@@ -270,7 +319,7 @@ impl Arguments {
 
     /// Even an empty block has an address, and room for any length that a rule states. The allocator aligns it.
     pub fn block(&mut self, content: Vec<u8>) -> Block {
-        let alignment = if self.is_aligned { SECTOR } else { 1 };
+        let alignment = self.alignment.max(1);
         let mut bytes = vec![0; alignment + content.len() + 128];
         let start = bytes.as_ptr().addr().wrapping_neg() % alignment;
         bytes.truncate(start);
@@ -313,6 +362,20 @@ impl Arguments {
         slots.iter().zip([0, 4]).map(|(slot, at)| (*slot, self.int(*block, at) as i32)).collect()
     }
 
+    /// The id that a call has written.
+    pub fn id(&self) -> Option<i64> {
+        if let Some(Output::Id(block)) = self.outputs.first() { Some(self.int(*block, 0)) } else { None }
+    }
+
+    /// The descriptors that a call has received.
+    pub fn rights(&self) -> Vec<i64> {
+        let Some(Output::Received { headers, inboxes, .. }) = self.outputs.first() else { return Vec::new() };
+        let controls =
+            inboxes.iter().enumerate().flat_map(|(index, inbox)| self.controls(inbox, (*headers, index * HEADER)));
+        let rights = controls.filter(|control| matches!(control, (libc::SOL_SOCKET, libc::SCM_RIGHTS, _)));
+        rights.flat_map(|(.., data)| records::ints(data)).collect()
+    }
+
     /// Describes what a call has written that has succeeded with this result.
     pub fn describe(&self, result: usize, words: &Words) -> String {
         let parts = self.outputs.iter().flat_map(|output| self.output(output, result, words));
@@ -321,9 +384,6 @@ impl Arguments {
 
     fn output(&self, output: &Output, result: usize, words: &Words) -> Vec<String> {
         let members = |block: Block| (0..64).filter(move |bit| self.long(block, 0) >> bit & 1 == 1);
-        let signal = |block, at| {
-            format!("signal {} code {}", constants::name(SIGNALS, self.int(block, at)), self.int(block, at + 8))
-        };
         let one = match *output {
             Output::Bytes(ref blocks) => self.content(blocks, result),
             Output::Name { space, len } => words.names.decode(self.bytes(space), self.int(len, 0) as usize),
@@ -361,8 +421,14 @@ impl Arguments {
                 format!("[{}]", members(block).map(|bit| words.descriptor(bit)).collect::<Vec<_>>().join(" "))
             }
             Output::Mask(block) => return members(block).map(|bit| constants::name(SIGNALS, bit + 1)).collect(),
-            Output::Signal(block) => signal(block, 0),
-            Output::Signals(block) => return (0..result / 128).map(|index| signal(block, 128 * index)).collect(),
+            Output::Record(block, describe) => describe(&records::ints(self.bytes(block)), words),
+            Output::Id(_) => "id".into(),
+            Output::Signals(block) => {
+                return records::ints(&self.bytes(block)[..result])
+                    .chunks(32)
+                    .map(|it| records::read_signal(it, words))
+                    .collect();
+            }
             Output::Status(block) => constants::name(FILE_TYPES, self.int(block, 24) & i64::from(libc::S_IFMT)),
             Output::Timer(block) => {
                 let state = if self.long(block, 16) | self.long(block, 24) == 0 { "stopped" } else { "running" };
@@ -379,16 +445,25 @@ impl Arguments {
             write!(text, " {}", words.names.decode(self.bytes(inbox.name), self.int(headers, at + 8) as usize))
                 .unwrap();
         }
-        let (mut next, end) = (0, self.long(headers, at + 40) as usize);
+        for (level, kind, data) in self.controls(inbox, (headers, at)) {
+            write!(text, " {}", records::control(level, kind, data, words)).unwrap();
+        }
+        let end = self.long(headers, at + 40);
+        format!("{text} control~{end} flags {}]", constants::flags(MESSAGES, self.int(headers, at + 48)))
+    }
+
+    /// The level, the kind and the data of each control message.
+    fn controls(&self, inbox: &Inbox, (headers, at): (Block, usize)) -> Vec<(i32, i32, &[u8])> {
+        let (mut controls, mut next, end) = (Vec::new(), 0, self.long(headers, at + 40) as usize);
         // The padding between control messages is undefined.
         while next + 16 <= end.min(self.bytes(inbox.control).len()) {
             let len = (self.long(inbox.control, next) as usize).max(16);
             let (level, kind) = (self.int(inbox.control, next + 8), self.int(inbox.control, next + 12));
             let data = self.bytes(inbox.control).get(next + 16..next + len).unwrap_or_default();
-            write!(text, " control {level}/{kind} {data:?}").unwrap();
+            controls.push((level as i32, kind as i32, data));
             next += len.next_multiple_of(8);
         }
-        format!("{text} control~{end} flags {}]", constants::flags(MESSAGES, self.int(headers, at + 48)))
+        controls
     }
 
     /// Describes the first bytes of several buffers.

@@ -19,6 +19,8 @@ use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 
+use super::versions::is_recent;
+
 /// Sockets, pipes, polls, signals and clocks.
 pub static DESCRIPTORS: LazyLock<Grammar> = LazyLock::new(|| {
     let subjects = [
@@ -29,16 +31,27 @@ pub static DESCRIPTORS: LazyLock<Grammar> = LazyLock::new(|| {
         include_str!("subjects/sockets.txt"),
         include_str!("subjects/unix.txt"),
     ];
-    Grammar::new(&subjects, 5..=40)
+    // Nobody has looked yet for the corners of these in which older kernels differ.
+    let recent = [
+        include_str!("subjects/enclosures.txt"),
+        include_str!("subjects/notices.txt"),
+        include_str!("subjects/process.txt"),
+        include_str!("subjects/splices.txt"),
+    ];
+    Grammar::new(&[&subjects[..], if is_recent() { &recent } else { &[] }].concat(), 5..=40)
 });
 
 pub static FILES: LazyLock<Grammar> = LazyLock::new(|| {
     let subjects = [
         include_str!("subjects/files/content.txt"),
+        include_str!("subjects/files/copies.txt"),
         include_str!("subjects/files/locks.txt"),
         include_str!("subjects/files/maps.txt"),
+        include_str!("subjects/files/memory.txt"),
         include_str!("subjects/files/names.txt"),
+        include_str!("subjects/files/pipes.txt"),
         include_str!("subjects/files/status.txt"),
+        include_str!("subjects/files/watches.txt"),
     ];
     Grammar::new(&subjects, 20..=60)
 });

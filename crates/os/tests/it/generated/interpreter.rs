@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::c_int;
+use std::path::PathBuf;
 use std::time::Duration;
 use std::{fs, thread};
 
@@ -10,8 +11,8 @@ use super::arguments::{Arguments, Words};
 use super::call::{Line, Outcome, call, describe, errno, limit_descriptors, make_room};
 use super::constants;
 use super::objects::{self, Kind, Object, WRITES, is_closed, port};
-use super::signals;
 use super::versions::Versions;
+use super::{records, signals};
 
 /// What only the real side needs.
 pub trait Machine {
@@ -49,6 +50,12 @@ pub struct Interpreter<'a> {
     /// Whether each TCP socket has first tried to listen, or to connect.
     listens: BTreeMap<usize, bool>,
     paths: Vec<String>,
+    /// The objects that a message may hold, by their names.
+    passed: BTreeMap<PathBuf, Object>,
+    timers: Vec<i64>,
+    semaphores: Vec<i64>,
+    /// The memory to which a pipe can refer after `vmsplice`.
+    lent: Vec<Arguments>,
     versions: Versions,
 }
 
@@ -68,6 +75,10 @@ impl<'a> Interpreter<'a> {
             chosen_client: None,
             listens: BTreeMap::new(),
             paths: Vec::new(),
+            passed: BTreeMap::new(),
+            timers: Vec::new(),
+            semaphores: Vec::new(),
+            lent: Vec::new(),
             versions: Versions::default(),
         }
     }
@@ -82,7 +93,7 @@ impl<'a> Interpreter<'a> {
     }
 
     fn attempt(&mut self, slot: Option<usize>, name: &str, words: &[&str]) -> Outcome {
-        let mut arguments = Arguments::default();
+        let mut arguments = Arguments::aligned(if name == "vmsplice" { 4_096 } else { 1 });
         for word in words {
             arguments.push(word, &mut self.words)?;
         }
@@ -116,19 +127,34 @@ impl<'a> Interpreter<'a> {
         if self.has_edges && (name == "epoll_ctl" || name == "shutdown") {
             self.machine.await_acknowledgements(&self.streams());
         }
-        if name == "timerfd_settime" {
+        if name.ends_with("_settime") {
             // Even a time in the past expires by an interrupt. That of this sleep comes after it.
             thread::sleep(Duration::from_micros(1));
         }
-        Some(result.map(|result| {
-            let value = if slot.is_some() { self.words.descriptor(result) } else { result.to_string() };
+        let outcome = result.map(|result| {
+            let value = match (name, words) {
+                _ if slot.is_some() => self.words.descriptor(result),
+                ("semget", _) => "id".into(),
+                (_, [.., "F_GETOWN" | "GETPID"]) => records::identity(&[result], &self.words),
+                _ => result.to_string(),
+            };
             value + &arguments.describe(result as usize, &self.words)
-        }))
+        });
+        self.lent.extend((name == "vmsplice").then_some(arguments));
+        Some(outcome)
     }
 
     /// Whether a call returns at once, with a result that Linux always gives. The module `generated` has the reasons.
     fn is_comparable(&mut self, name: &str, words: &[&str], arguments: &Arguments, object: Option<Object>) -> bool {
         let network = self.words.names.network;
+        // Without a namespace, another program can get the id of a removed set.
+        let is_shared = match words {
+            ["s", ..] => !self.semaphores.contains(&arguments.registers[0]),
+            _ => name == "ioctl" && words[1].starts_with("SIOCGIF"),
+        };
+        if is_shared && !network.is_private {
+            return false;
+        }
         let Some(Object { kind, id }) = object else { return network.has_ipv6 || words.first() != Some(&"AF_INET6") };
         let (descriptor, writes) = (arguments.registers[0] as c_int, WRITES.contains(&name));
         if (writes || WAITS.contains(&name))
@@ -183,7 +209,26 @@ impl<'a> Interpreter<'a> {
             self.words.slots[slot] = descriptor;
             self.open.insert(descriptor, Object { kind: kind.expect("a new descriptor has a kind"), id });
         }
+        if words.iter().any(|word| word.contains("SCM_RIGHTS")) {
+            self.passed.extend(self.open.iter().map(|(descriptor, object)| (objects::name(*descriptor), *object)));
+        }
+        for (descriptor, slot) in
+            arguments.rights().into_iter().zip(["g", "h"].into_iter().filter_map(Words::slot).cycle())
+        {
+            self.words.slots[slot] = descriptor as c_int;
+            self.open.insert(descriptor as c_int, self.passed[&objects::name(descriptor as c_int)]);
+        }
         match name {
+            "semget" => {
+                self.words.ids.insert("s".into(), result);
+                self.semaphores.push(result);
+            }
+            "semctl" if words[2] == "IPC_RMID" => self.semaphores.retain(|id| *id != registers[0]),
+            "timer_create" => {
+                self.words.ids.extend(arguments.id().map(|id| (words[2].replace("id:", ""), id)));
+                self.timers.extend(arguments.id());
+            }
+            "timer_settime" => drop(self.versions.started.insert(registers[0])),
             "accept" | "accept4" => drop(self.listens.insert(id, false)),
             "close" => drop(self.open.remove(&(registers[0] as c_int))),
             "close_range" if registers[2] == 0 => {
@@ -208,6 +253,8 @@ impl<'a> Interpreter<'a> {
 
 impl Drop for Interpreter<'_> {
     fn drop(&mut self) {
+        self.semaphores.iter().for_each(|id| _ = call(libc::SYS_semctl, &[*id, 0, libc::IPC_RMID.into()]));
+        self.timers.iter().for_each(|id| _ = call(libc::SYS_timer_delete, &[*id]));
         self.streams().into_iter().for_each(|stream| self.machine.discard(stream));
         // Errors here follow from a difference that the sequence has already shown.
         for descriptor in self.open.keys() {

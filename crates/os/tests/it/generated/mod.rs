@@ -1,7 +1,8 @@
 //! Draws sequences of system calls, runs each on the real Linux and in the simulation, and compares all results.
 //!
-//! A sequence is text, with one call on each line. The letters `a` to `h` are slots for descriptors. A line that begins with
-//! `&&` runs only if the call before it has succeeded, and the shrinker keeps both together.
+//! A sequence is text, with one call on each line. The letters `a` to `h` are slots for descriptors, `s` is one for
+//! semaphores, and `t` to `v` are for timers. A line that begins with `&&` runs only if the call before it has succeeded,
+//! and the shrinker keeps both together.
 //!
 //! ```text
 //! a = socket AF_INET SOCK_DGRAM|SOCK_NONBLOCK 0      fd+0
@@ -24,7 +25,7 @@
 //! |---|---|
 //! | `grammar` | draws sequences from the rules in `subjects/` |
 //! | `interpreter` | runs a sequence, and skips the calls that cannot be compared |
-//! | `call`, `arguments`, `addresses`, `constants` | a call and its words |
+//! | `call`, `arguments`, `addresses`, `records`, `constants` | a call and its words |
 //! | `objects` | the kinds of descriptors |
 //! | `versions` | recognises the calls that differ between versions of Linux |
 //! | `signals` | the handlers and their counts |
@@ -57,9 +58,14 @@
 //! | ports below 1024, hard limits | they depend on privileges |
 //! | other hosts, broadcast, multicast | the real side sends only to loopback addresses |
 //! | wild pointers other than null | the two sides have different memory |
-//! | `MSG_OOB`, `MSG_ERRQUEUE`, `MSG_MORE`, passed descriptors and credentials, `O_ASYNC`, `O_DIRECT`, `TFD_TIMER_CANCEL_ON_SET`, other processes | the simulation refuses most of their uses |
+//! | `MSG_OOB`, `MSG_ERRQUEUE`, `MSG_MORE`, `O_DIRECT`, `TFD_TIMER_CANCEL_ON_SET`, other processes | the simulation refuses most of their uses |
+//! | before Linux 7.3: the subjects `enclosures`, `notices`, `process` and `splices` | their corners are known only for that version |
+//! | a socket that is passed into its own queue; the limit on passed descriptors | a collector frees it at some later time; all processes of the user count |
+//! | a source that changes after `splice`, `vmsplice` or `sendfile`; a pipe that a socket has filled | Linux passes references to pages, and the simulation copies |
+//! | `SIGIO` without news: repeats, reads of a pipe that has room, the socket's own `shutdown`, `SHUT_RD` of its peer | a program must bear needless signals, and cannot rely on them |
+//! | a stopped timer with `SIGEV_NONE` | Linux still shows its old time, against POSIX |
 //! | raw, netlink and packet sockets | they depend on privileges and on the interfaces of the machine |
-//! | without a namespace: traffic over `::1` and wildcards, defaults of sysctls | other programs share them |
+//! | without a namespace: traffic over `::1` and wildcards, defaults of sysctls, interfaces, removed semaphores | other programs share them |
 //!
 //! | on files | reason |
 //! |---|---|
@@ -72,7 +78,10 @@
 //! | the order of a listing, positions in a folder, and changes during a listing | a hash with a secret orders it |
 //! | accesses to a map beyond the end of its file; growth of a map in place | they fault; it depends on the neighbours |
 //! | `RWF_NOWAIT`, full disks, locks that wait | they depend on the cache, on the machine, or on a second thread |
-//! | except on ext4 with Linux 7.3 or later: times, holes, `fallocate`, `O_DIRECT`, `O_TMPFILE`, huge files, sizes and links of folders, set-id bits, locks after a map, recent flags, some errors | they depend on the file system, or on the version |
+//! | `sendfile` within one file; copies with `O_DIRECT` | Linux passes references to pages. The simulation copies, and needs no alignment |
+//! | set-id bits under a watch | a change that clears them lacks its `IN_ATTRIB` in the simulation |
+//! | a memfd: holes, huge sizes, maps of a descriptor for reading | the simulation reports no holes, has the limit of ext4, and treats each shared map as one that may become writable |
+//! | except on ext4 with Linux 7.3 or later: times, holes, `fallocate`, `O_DIRECT`, `O_TMPFILE`, huge files, sizes and links of folders, set-id bits, locks after a map, copies, inotify, memfd, `RLIMIT_FSIZE`, recent flags, some errors | they depend on the file system, or on the version |
 //!
 //! These calls differ between versions of Linux. The comparison needs 5.15 or later.
 //!
@@ -92,6 +101,8 @@
 //! | `bind` with `SO_REUSEPORT`, after sockets both with and without it | can overlook the one without | `EADDRINUSE` | 6.12 |
 //! | another `bind` or `listen` of TCP, once a bound socket has set `SO_REUSEADDR` or `SO_REUSEPORT` | may go by the earlier value | may too, in other cases | 6.12 |
 //! | a TCP socket that connects over IPv6 after it has tried IPv4 | can get no answer | works | 6.12 |
+//! | `timer_settime` or `timer_delete` while the signal of the timer is pending | it stays | it is dropped | not run |
+//! | a read or write of a named pipe, for a watch of its folder | an event | none | not run |
 
 mod addresses;
 mod arguments;
@@ -103,6 +114,7 @@ mod grammar;
 mod interpreter;
 mod objects;
 mod real;
+mod records;
 mod search;
 mod signals;
 mod simulated;
@@ -111,7 +123,7 @@ mod versions;
 use self::addresses::Network;
 use self::difference::Comparison;
 use self::grammar::DESCRIPTORS;
-use self::search::{BATCH, Folder, search, variable};
+use self::search::{BATCH, Folder, assert_reached, search, variable};
 use self::simulated::Simulated;
 
 #[test]
@@ -174,6 +186,30 @@ fn sequences_reach_deep_states() {
     }
     let idle = lines.iter().filter(|line| line.ends_with("# EBADF") || line.ends_with("# skipped")).count();
     assert!(idle * 5 < lines.len(), "{idle} of {} calls do nothing", lines.len());
+    let goals = [
+        ("SCM_RIGHTS", "recvmsg", "rights fd+"),
+        ("SO_PASSCRED", "recvmsg", "sender own"),
+        ("memfd_create", "sendfile", "+"),
+        ("memfd_create", "splice a", "+"),
+        ("memfd_create", "splice b", "+"),
+        ("memfd_create", "splice c", "+"),
+        ("tee", "tee", "+"),
+        ("vmsplice", "vmsplice", "+"),
+        ("timer_create", "timer_settime", "handled"),
+        ("timer_create", "", "overruns"),
+        ("rt_sigqueueinfo", "rt_sigqueueinfo", "handled"),
+        ("pidfd_open", "pidfd_send_signal", "handled"),
+        ("pidfd_open", "", "code -1"),
+        ("semget", "semop", "0"),
+        ("semget", "GETVAL", "+"),
+        ("F_SETSIG", "", "band"),
+        ("F_SETSIG", "", "SIGIO"),
+        ("capget", "capget", "[0, 0, 0"),
+        ("SIOCGIF", "interface:lo", if network.is_private { "0 [" } else { "skipped" }),
+    ];
+    if versions::is_recent() {
+        assert_reached(&goals, &sequences, &observed);
+    }
 }
 
 fn network() -> Network {

@@ -1,6 +1,8 @@
 //! What the descriptors of a sequence refer to, and their state in the kernel.
 
 use std::ffi::c_int;
+use std::fs;
+use std::path::PathBuf;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
@@ -14,6 +16,8 @@ pub enum Kind {
     Timer,
     Signals,
     Epoll,
+    Memory,
+    Process,
 }
 
 impl Kind {
@@ -32,6 +36,8 @@ impl Kind {
             "timerfd_create" => Kind::Timer,
             "signalfd4" => Kind::Signals,
             "epoll_create" | "epoll_create1" => Kind::Epoll,
+            "memfd_create" => Kind::Memory,
+            "pidfd_open" => Kind::Process,
             _ => return None,
         })
     }
@@ -55,6 +61,11 @@ pub const WRITES: [&str; 5] = ["write", "writev", "sendto", "sendmsg", "sendmmsg
 pub fn flags(descriptor: c_int) -> c_int {
     // SAFETY: the arguments are numbers.
     unsafe { libc::fcntl(descriptor, libc::F_GETFL) }.max(0)
+}
+
+/// The same for all descriptors of an object, such as `socket:[123]`.
+pub fn name(descriptor: c_int) -> PathBuf {
+    fs::read_link(format!("/proc/self/fd/{descriptor}")).unwrap_or_default()
 }
 
 pub fn has_peer(socket: c_int) -> bool {

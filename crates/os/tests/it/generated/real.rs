@@ -1,7 +1,7 @@
 //! Runs sequences on the real Linux, in a process of their own, and if possible in a network of their own.
 
 use std::ffi::c_int;
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, Ipv6Addr, UdpSocket};
 use std::os::fd::{AsRawFd, FromRawFd, OwnedFd};
@@ -32,6 +32,7 @@ pub fn network(wants_namespace: bool) -> Network {
 pub fn run(sequences: &[String], network: Network, folder: &Path) -> Vec<Option<Vec<String>>> {
     let output = in_child(|| {
         assert!(!network.is_private || enter_namespace(), "no further namespace: {}", io::Error::last_os_error());
+        assert!(drop_capabilities());
         let linux = Linux::new();
         let mut candidates = (10_000..30_000).cycle().skip(process::id() as usize * 997 % 20_000).take(1_000_000);
         let mut output = String::new();
@@ -102,10 +103,17 @@ pub fn in_child(function: impl FnOnce() -> String) -> String {
 }
 
 /// Moves this process into a network that has only the loopback device, and gives up the privileges that come with it.
+///
+/// Its semaphores then end with it, even after a crash.
 fn enter_namespace() -> bool {
     // SAFETY: all structures live during the calls, and all zeros is a valid request.
     unsafe {
-        if libc::unshare(libc::CLONE_NEWUSER | libc::CLONE_NEWNET) != 0 {
+        // `SCM_CREDENTIALS` can name only ids that the namespace knows.
+        let [user, group] = [libc::geteuid(), libc::getegid()].map(|id| format!("1000 {id} 1"));
+        let maps = [("setgroups", "deny"), ("uid_map", &user), ("gid_map", &group)];
+        if libc::unshare(libc::CLONE_NEWUSER | libc::CLONE_NEWNET | libc::CLONE_NEWIPC) != 0
+            || maps.iter().any(|(name, text)| fs::write(format!("/proc/self/{name}"), text).is_err())
+        {
             return false;
         }
         let mut request: libc::ifreq = mem::zeroed();

@@ -63,6 +63,24 @@ pub fn search(grammar: &'static Grammar, real: Side<'_>, other: Side<'_>) {
     println!("{summary}");
 }
 
+/// Each goal has a word that selects sequences, a part of a call, and a part of its result or `+` for a positive number.
+/// A tenth of the selected sequences must have such a call.
+pub fn assert_reached(goals: &[(&str, &str, &str)], sequences: &[String], observed: &[Option<Vec<String>>]) {
+    let mut missed: Vec<&(&str, &str, &str)> = Vec::new();
+    for goal @ &(word, call, result) in goals {
+        let is_goal = |(line, seen): (&str, &String)| {
+            line.contains(call)
+                && if result == "+" { seen.starts_with(|it| matches!(it, '1'..='9')) } else { seen.contains(result) }
+        };
+        let selected = sequences.iter().zip(observed).filter(|(calls, _)| calls.contains(word));
+        let count = selected.clone().count();
+        let reached = selected.filter(|(calls, seen)| calls.lines().zip(seen.iter().flatten()).any(is_goal)).count();
+        println!("{reached:4} of {count:4} sequences with {word}: {call} # {result}");
+        missed.extend((reached * 10 <= count).then_some(goal));
+    }
+    assert!(missed.is_empty(), "too few sequences reach {missed:?}");
+}
+
 pub fn variable<T: FromStr>(name: &str) -> Option<T> {
     let text = env::var(name).ok()?;
     Some(text.parse().unwrap_or_else(|_| panic!("{name}: expected a whole number; received `{text}`")))

@@ -7,7 +7,8 @@ use std::{mem, ptr};
 use super::constants;
 
 /// The signals that sequences send. The last one is a real-time signal, which queues.
-const USED: [c_int; 6] = [libc::SIGUSR1, libc::SIGUSR2, libc::SIGPIPE, libc::SIGURG, libc::SIGWINCH, 40];
+const USED: [c_int; 8] =
+    [libc::SIGUSR1, libc::SIGUSR2, libc::SIGPIPE, libc::SIGURG, libc::SIGWINCH, libc::SIGIO, libc::SIGXFSZ, 40];
 
 static COUNTS: [AtomicU32; 65] = [const { AtomicU32::new(0) }; 65];
 
@@ -27,9 +28,17 @@ pub fn reset() {
     for signal in USED {
         act(signal, libc::SIG_IGN, 0);
         act(signal, handler(), 0);
+        COUNTS[signal as usize].store(0, Ordering::Relaxed);
     }
     // SAFETY: the set lives during the call, and all zeros is an empty one.
     unsafe { libc::sigprocmask(libc::SIG_SETMASK, &mem::zeroed(), ptr::null_mut()) };
+}
+
+pub fn is_any_pending() -> bool {
+    let mut set = 0_u64;
+    // SAFETY: the set lives during the call, and has this length.
+    unsafe { libc::syscall(libc::SYS_rt_sigpending, &raw mut set, 8) };
+    set != 0
 }
 
 /// Calls `sigaction` of libc, because the system call needs code that returns from a handler. Describes the action before.

@@ -2,8 +2,19 @@
 
 use std::collections::BTreeSet;
 use std::ffi::c_int;
+use std::fs;
 
 use super::objects::{self, Kind, Object, WRITES};
+use super::signals;
+
+/// The oldest version that is known to agree in all corners.
+const VERSION_MIN: [u32; 2] = [7, 3];
+
+pub fn is_recent() -> bool {
+    let release = fs::read_to_string("/proc/sys/kernel/osrelease").unwrap_or_default();
+    let version: Vec<u32> = release.split(['.', '-']).take(2).filter_map(|part| part.parse().ok()).collect();
+    version[..] >= VERSION_MIN[..]
+}
 
 /// What a sequence has done so far that a later call would expose.
 #[derive(Default)]
@@ -23,6 +34,8 @@ pub struct Versions {
     ipv4_clients: BTreeSet<usize>,
     /// The Unix sockets that are shut down for sending.
     shut: BTreeSet<usize>,
+    /// The POSIX timers that may have sent a signal.
+    pub started: BTreeSet<i64>,
 }
 
 impl Versions {
@@ -32,6 +45,9 @@ impl Versions {
         match name {
             "setsockopt" if registers[4] < 0 => return kind.is_some_and(Kind::is_socket),
             "epoll_wait" if registers[2] <= 0 => return kind.is_some(),
+            "timer_settime" | "timer_delete" if self.started.contains(&registers[0]) => {
+                return !signals::is_any_pending();
+            }
             "close" | "close_range" | "dup2" | "dup3" => return !self.has_empty_packet,
             _ => {}
         }

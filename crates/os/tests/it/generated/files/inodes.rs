@@ -16,7 +16,7 @@ type Time = (i64, i64);
 const PRESENT: std::ops::Range<i64> = 100_000_000..4_000_000_000;
 
 pub struct Status {
-    inode: u64,
+    pub inode: u64,
     pub mode: u32,
     links: u64,
     owner: [u32; 2],
@@ -133,24 +133,34 @@ impl Inodes {
     }
 
     /// Reads a folder to its end, with a buffer of this size. Describes the entries in the order of their names.
-    pub fn list(&mut self, descriptor: i64, size: usize) -> Result<String, i64> {
+    pub fn list(&mut self, descriptor: i64, size: usize, is_old: bool) -> Result<String, i64> {
+        let (number, start) = if is_old { (libc::SYS_getdents, 18) } else { (libc::SYS_getdents64, 19) };
         let (mut buffer, mut entries) = (vec![0_u8; size], Vec::new());
         loop {
             let address = buffer.as_mut_ptr().expose_provenance() as i64;
-            let mut rest = &buffer[..call(libc::SYS_getdents64, &[descriptor, address, size as i64])? as usize];
+            let mut rest = &buffer[..call(number, &[descriptor, address, size as i64])? as usize];
             if rest.is_empty() {
                 break;
             }
             while !rest.is_empty() {
-                let name = CStr::from_bytes_until_nul(&rest[19..]).expect("a name ends").to_string_lossy().into_owned();
-                entries.push((name, rest[18], u64::from_ne_bytes(rest[..8].try_into().unwrap())));
-                rest = &rest[usize::from(u16::from_ne_bytes([rest[16], rest[17]]))..];
+                let name = CStr::from_bytes_until_nul(&rest[start..])
+                    .expect("a name ends")
+                    .to_bytes()
+                    .escape_ascii()
+                    .to_string();
+                let len = usize::from(u16::from_ne_bytes([rest[16], rest[17]]));
+                entries.push((
+                    name,
+                    rest[if is_old { len - 1 } else { 18 }],
+                    u64::from_ne_bytes(rest[..8].try_into().unwrap()),
+                ));
+                rest = &rest[len..];
             }
         }
         entries.sort();
         let mut text = entries.len().to_string();
         for (name, kind, inode) in entries {
-            write!(text, " {name:.8}").unwrap();
+            write!(text, " {name:.16}").unwrap();
             if self.volume == Volume::Ext4 {
                 write!(text, "={},{}", constants::name(FILE_TYPES, i64::from(kind) << 12), self.symbol(inode)).unwrap();
             }

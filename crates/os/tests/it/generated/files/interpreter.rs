@@ -5,12 +5,12 @@ use std::path::Path;
 use super::super::addresses::{Names, Network};
 use super::super::arguments::{Arguments, SECTOR, Words};
 use super::super::call::{Line, Outcome, call, describe, make_room};
-use super::super::{constants, objects};
+use super::super::{constants, objects, signals};
 use super::inodes::{Inodes, Status};
 use super::maps::{Maps, Place};
 use super::scratch::Scratch;
 use super::structures;
-use super::volume::Volume;
+use super::volume::{Volume, sets_id};
 
 /// The most that one call reserves on the real disk.
 const RESERVED_MAX: i64 = 4 << 20;
@@ -24,12 +24,14 @@ pub struct Interpreter {
     scratch: Scratch,
     has_succeeded: bool,
     has_listed: bool,
+    has_watches: bool,
     /// Whether a file may have blocks that are reserved, and not written.
     has_reserved: bool,
 }
 
 impl Interpreter {
     pub fn new(volume: Volume, folder: &Path, index: u16) -> Interpreter {
+        signals::reset();
         Interpreter {
             volume,
             words: Words::new(Names::new(Network::UNUSED, folder, [0; 3]), make_room()),
@@ -38,6 +40,7 @@ impl Interpreter {
             scratch: Scratch::enter(folder, index),
             has_succeeded: true,
             has_listed: false,
+            has_watches: false,
             has_reserved: false,
         }
     }
@@ -46,12 +49,12 @@ impl Interpreter {
     pub fn call(&mut self, line: &str) -> String {
         let outcome = Line::parse(line, self.has_succeeded).and_then(|line| self.attempt(&line));
         self.has_succeeded = matches!(outcome, Some(Ok(_)));
-        describe(outcome)
+        describe(outcome) + &signals::handled()
     }
 
     fn attempt(&mut self, line: &Line<'_>) -> Outcome {
         let Line { target, name, ref words } = *line;
-        let (mut arguments, mut output) = (Arguments::aligned(), None);
+        let (mut arguments, mut output) = (Arguments::aligned(SECTOR), None);
         for word in words {
             match Place::parse(word) {
                 Some(place) => arguments.registers.push(self.maps.address(place)),
@@ -62,9 +65,11 @@ impl Interpreter {
         if !self.volume.agrees(name, words) || !self.is_comparable(name, words, registers) {
             return None;
         }
-        self.has_listed |= name == "list";
+        self.has_listed |= name.starts_with("list");
         let result = match (target.and_then(Place::parse), Place::parse(words[0])) {
-            _ if name == "list" => return Some(self.inodes.list(registers[0], registers[1] as usize)),
+            _ if name.starts_with("list") => {
+                return Some(self.inodes.list(registers[0], registers[1] as usize, name == "list_old"));
+            }
             (Some(place), _) => self.maps.map(place, registers),
             (None, Some(place)) => self.maps.call(name, place, registers)?,
             (None, None) => call(constants::value(name), registers),
@@ -75,6 +80,7 @@ impl Interpreter {
         self.inodes.has_stray_blocks |= name.contains("write") && result.is_err() && is_direct(registers[0]);
         Some(result.map_err(|error| self.volume.blur(name, error)).map(|result| {
             self.record(name, words);
+            arguments.pair().into_iter().for_each(|(slot, descriptor)| self.words.slots[slot] = descriptor);
             let mut text = match (target.and_then(Words::slot), name) {
                 (Some(slot), _) => {
                     self.words.slots[slot] = result as i32;
@@ -99,6 +105,7 @@ impl Interpreter {
         match name {
             // A map of overlayfs holds the file below, and so keeps no lock.
             _ if locks && self.inodes.has_maps && self.volume == Volume::Other => false,
+            _ if self.has_watches && words.iter().flat_map(|word| word.split('|')).any(sets_id) => false,
             "lseek" if is_folder() => words[1..] == ["0", "SEEK_SET"],
             "fcntl" if locks && is_folder() => !words[2].contains("SEEK_CUR") && !words[2].contains("SEEK_END"),
             // After a listing the position can be the largest, and a read from there overflows.
@@ -106,6 +113,15 @@ impl Interpreter {
             "lseek" if ["SEEK_DATA", "SEEK_HOLE"].contains(&words[2]) => {
                 !(self.has_reserved || self.inodes.has_maps || self.inodes.has_stray_blocks)
             }
+            "sendfile" if self.has_listed && Status::of_descriptor(registers[1]).is_some_and(|it| it.is_folder()) => {
+                false
+            }
+            "sendfile" => {
+                let [to, from] =
+                    [0, 1].map(|index| Status::of_descriptor(registers[index]).map(|it| (it.mode, it.inode)));
+                to != from && !is_direct(registers[0]) && !is_direct(registers[1])
+            }
+            "splice" | "copy_file_range" => !is_direct(registers[0]) && !is_direct(registers[2]),
             "fallocate" => registers[3] <= RESERVED_MAX || words[1].contains("PUNCH_HOLE"),
             "read" | "readv" | "pread64" | "preadv" | "preadv2" if is_direct(registers[0]) => {
                 words[1] != "NULL" && in_sectors(words, registers) == [true; 2]
@@ -124,6 +140,7 @@ impl Interpreter {
         if creates || words.iter().any(|word| word.contains("O_CREAT") || word.contains("O_TMPFILE")) {
             self.inodes.forget();
         }
+        self.has_watches |= name == "inotify_add_watch";
         self.has_reserved |= name == "fallocate" && !words[1].contains("PUNCH_HOLE");
         self.inodes.has_maps |= name == "mmap";
     }
@@ -134,6 +151,9 @@ impl Drop for Interpreter {
         // The probes of the maps come after these.
         let base = i64::from(self.words.base);
         call(libc::SYS_close_range, &[base, base + 99]).expect("the range is valid");
+        let unlimited = [libc::RLIM_INFINITY; 2];
+        // A machine with a hard limit has refused the calls of the sequence too.
+        let _ = call(libc::SYS_setrlimit, &[libc::RLIMIT_FSIZE.into(), unlimited.as_ptr().expose_provenance() as i64]);
     }
 }
 

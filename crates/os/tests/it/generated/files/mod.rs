@@ -33,7 +33,7 @@ use self::volume::Volume;
 use super::call::Line;
 use super::grammar::FILES;
 use super::real;
-use super::search::{BATCH, Folder, search};
+use super::search::{BATCH, Folder, assert_reached, search};
 use super::simulated::Simulated;
 
 #[test]
@@ -77,7 +77,28 @@ fn each_file_call_succeeds_and_fails() {
     for (name, [succeeded, failed, skipped]) in counts {
         let tried = succeeded + failed + if volume == Volume::Ext4 { skipped } else { 0 };
         assert!(succeeded * 8 >= tried, "{name} succeeds in {succeeded} of {tried} calls");
-        assert!(failed > 0 || tried == 0 || ["load", "poll", "store", "umask"].contains(&name), "{name} never fails");
+        assert!(
+            failed > 0 || tried == 0 || ["load", "pipe2", "poll", "setrlimit", "store", "umask"].contains(&name),
+            "{name} never fails"
+        );
+    }
+    let goals = [
+        ("memfd_create", "F_ADD_SEALS", "0"),
+        ("memfd_create", "write", "EPERM"),
+        ("memfd_create", "load", "\""),
+        ("S_IFIFO", "read a", "\".."),
+        ("S_IFIFO", "poll", "POLLHUP"),
+        ("pipe2", "copy_file_range", "+"),
+        ("pipe2", "sendfile", "+"),
+        ("pipe2", "splice", "+"),
+        ("RLIMIT_FSIZE", "write", "EFBIG handled SIGXFSZ"),
+        ("inotify_init1", "changes:", "IN_MODIFY"),
+        ("inotify_init1", "changes:", "same move"),
+        ("\\x", "\\x", "0"),
+        ("list_old", "list_old", "+"),
+    ];
+    if volume == Volume::Ext4 {
+        assert_reached(&goals, &sequences, &observed);
     }
 }
 

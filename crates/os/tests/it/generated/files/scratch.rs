@@ -6,6 +6,7 @@
 //! | `/d/f` | an absolute path in the folder |
 //! | `@a`, `@a/f` | `/proc/self/fd/N`, for the descriptor in a slot |
 //! | `{255}` | a name of this length |
+//! | `\xff` | a byte |
 //!
 //! So each path, and each target of a link, starts in the folder, and only `..` can lead out of it. Before a sequence first
 //! mentions `..`, the parent of its folder becomes a wall: it loses all permissions. A path can then end at the wall, but cannot
@@ -39,7 +40,7 @@ impl Scratch {
         Scratch { wall, folder: folder.to_str().expect("the path is text").to_owned(), is_closed: false }
     }
 
-    pub fn path(&mut self, text: &str, words: &Words) -> String {
+    pub fn path(&mut self, text: &str, words: &Words) -> Vec<u8> {
         if text.contains("..") && !self.is_closed {
             self.is_closed = true;
             self.restore_wall();
@@ -52,7 +53,19 @@ impl Scratch {
             [b'{', .., b'}'] => "n".repeat(words.number(&part[1..part.len() - 1]) as usize),
             _ => part.to_owned(),
         };
-        text.split('/').enumerate().map(part).collect::<Vec<_>>().join("/")
+        let path = text.split('/').enumerate().map(part).collect::<Vec<_>>().join("/");
+        let mut pieces = path.split("\\x");
+        let mut bytes = Vec::from(pieces.next().unwrap_or_default());
+        for piece in pieces {
+            bytes.push(
+                u8::from_str_radix(&piece[..2], 16)
+                    .ok()
+                    .filter(|byte| !byte.is_ascii())
+                    .expect("the byte is no dot or slash"),
+            );
+            bytes.extend(piece[2..].bytes());
+        }
+        bytes
     }
 
     /// Must follow each call that can change a mode.
@@ -66,10 +79,10 @@ impl Scratch {
 
     /// Describes a path that a call has returned.
     pub fn describe(&self, path: &[u8]) -> String {
-        let text = String::from_utf8_lossy(path).replace(&self.folder, "~").replace(&"n".repeat(255), "{255}");
+        let text = path.escape_ascii().to_string().replace(&self.folder, "~").replace(&"n".repeat(255), "{255}");
         // The name of a file from `O_TMPFILE` is the number of its inode.
         let text = text.split_once('#').map_or(text.clone(), |(folder, _)| format!("{folder}#"));
-        format!("{text:?}")
+        format!("\"{text}\"")
     }
 }
 

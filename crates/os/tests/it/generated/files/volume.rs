@@ -8,6 +8,7 @@ use std::{fs, mem};
 
 use super::super::arguments::SECTOR;
 use super::super::search::variable;
+use super::super::versions::is_recent;
 
 /// What holds the real files. The simulated side keeps to it too.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -17,20 +18,26 @@ pub enum Volume {
     Other,
 }
 
-/// The oldest version that is known to agree in all corners.
-const VERSION_MIN: [u32; 2] = [7, 3];
-
 /// The largest size of a file on ext4 with blocks of 4 KiB.
 const LEN_MAX: u64 = (1 << 44) - 4_096;
 
-const CALLS: [&str; 3] = ["fallocate", "fchmodat2", "readahead"];
+const CALLS: [&str; 10] = [
+    "copy_file_range",
+    "fallocate",
+    "fchmodat2",
+    "inotify_add_watch",
+    "inotify_rm_watch",
+    "memfd_create",
+    "readahead",
+    "sendfile",
+    "setrlimit",
+    "splice",
+];
 const CONSTANTS: [&str; 6] = ["O_DIRECT", "O_TMPFILE", "RWF_NOAPPEND", "SEEK_DATA", "SEEK_HOLE", "FIONREAD"];
 
 impl Volume {
     pub fn of(folder: &Path) -> Volume {
-        let release = fs::read_to_string("/proc/sys/kernel/osrelease").unwrap_or_default();
-        let version: Vec<u32> = release.split(['.', '-']).take(2).filter_map(|part| part.parse().ok()).collect();
-        let is_wanted = variable::<u8>("CALLS_EXT4") != Some(0) && version[..] >= VERSION_MIN[..];
+        let is_wanted = variable::<u8>("CALLS_EXT4") != Some(0) && is_recent();
         if is_wanted && is_usual_ext4(folder) { Volume::Ext4 } else { Volume::Other }
     }
 
@@ -39,7 +46,6 @@ impl Volume {
         let parts = || words.iter().flat_map(|word| word.split(['|', ':', ',']));
         let has = |constant| parts().any(|part| part == constant);
         let is_huge = |part: &str| part.parse().is_ok_and(|number: u64| number > 1 << 40);
-        let sets_id = |part: &str| part.starts_with("0o") && part.len() > 5;
         let differs = CALLS.contains(&name)
             || parts().any(|part| CONSTANTS.contains(&part) || sets_id(part))
             || (parts().any(is_huge) && name != "fcntl")
@@ -56,6 +62,11 @@ impl Volume {
         let is_open = self == Volume::Other && name.starts_with("rename") && error == i64::from(libc::ENOTEMPTY);
         if is_open { libc::EEXIST.into() } else { error }
     }
+}
+
+/// Whether a word is a mode with more than the permissions.
+pub fn sets_id(word: &str) -> bool {
+    word.starts_with("0o") && word.len() > 5
 }
 
 fn is_usual_ext4(folder: &Path) -> bool {
