@@ -5,7 +5,9 @@ use std::os::unix::process::parent_id;
 use std::path::{Path, PathBuf};
 use std::{env, process, thread};
 
-use squall_async::{Case, End, Expansion, Faults, Hex, Record, RunOptions, Scenario, TracedEvent, blocking_program};
+use squall_async::{
+    Case, End, Expansion, Faults, Hex, Record, RunOptions, Scenario, Setup, TracedEvent, blocking_program,
+};
 
 /// Whether this process is a fork server: a copy that runs a test as far as [`Node::new`].
 pub fn is_copy() -> bool {
@@ -27,6 +29,10 @@ pub struct Node {
 impl Node {
     /// Creates the [`folder`] too, which lasts as long as the node. A test can have only one node.
     pub fn new(name: &str, main: impl Fn(&str) + Send + Sync + 'static) -> Node {
+        Node::with_setup(name, Setup::new, main)
+    }
+
+    pub fn with_setup(name: &str, setup: fn() -> Setup, main: impl Fn(&str) + Send + Sync + 'static) -> Node {
         let folder = folder(name);
         let input = folder.join("input");
         let program = blocking_program(name, move |_| {
@@ -36,7 +42,8 @@ impl Node {
                 thread::park();
             }
         });
-        let scenario = program.nodes(1..=1).scenario(|builder| builder.faults(Faults::none())).build();
+        let scenario =
+            program.nodes(1..=1).setup(move |_| setup()).scenario(|builder| builder.faults(Faults::none())).build();
         let mut case = scenario.spec().expand(Hex(1), &Expansion::default());
         case.knobs.iter_mut().filter(|(name, _)| name.starts_with("sim.os.")).for_each(|(_, value)| *value = 0);
         fs::create_dir_all(&folder).unwrap();

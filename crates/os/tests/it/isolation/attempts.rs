@@ -7,7 +7,9 @@ use std::path::{Path, PathBuf};
 
 use libc::{AT_FDCWD, O_NONBLOCK, O_RDONLY};
 
-use super::calls::{Arguments, BY_ADDRESS, BY_DESCRIPTOR, BY_FOLDER, BY_PATH, Call, SOCKETS, pointer, raw};
+use super::calls::{
+    Arguments, BY_ADDRESS, BY_DESCRIPTOR, BY_FOLDER, BY_ID, BY_PATH, Call, SOCKETS, passed, pointer, raw,
+};
 use super::targets::{Inherited, TARGETS, text};
 
 /// How a program reaches a target.
@@ -28,7 +30,12 @@ enum Route {
     Fchdir(Origin),
     Descriptor(Origin),
     Duplicate(Origin),
+    /// A descriptor that has come with `SCM_RIGHTS`.
+    Passed(Origin),
+    /// An absolute path, after root has made the folder of the test its root folder.
+    Chroot,
     Address,
+    Id,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -47,6 +54,15 @@ pub struct Attempt {
     call: Call,
 }
 
+/// Root adds no other route than `chroot`, so it leaves out the detours.
+pub fn of_root() -> Vec<Attempt> {
+    let mut attempts = all();
+    attempts.retain(|it| it.is_raw && (it.is_direct() || it.route == Route::Descriptor(Origin::Opened)));
+    let by_path = attempts.iter().filter(|it| it.route == Route::Path);
+    let confined: Vec<Attempt> = by_path.map(|it| Attempt { route: Route::Chroot, ..*it }).collect();
+    confined.into_iter().chain(attempts).collect()
+}
+
 pub fn all() -> Vec<Attempt> {
     let both = |route: fn(Origin) -> Route| [Origin::Opened, Origin::Inherited].map(route);
     let direct = [
@@ -62,7 +78,8 @@ pub fn all() -> Vec<Attempt> {
         (BY_PATH, paths.clone()),
         (BY_FOLDER, [&paths[..], &both(Route::Relative)].concat()),
         (BY_ADDRESS, vec![Route::Address]),
-        (BY_DESCRIPTOR, [both(Route::Descriptor), both(Route::Duplicate)].concat()),
+        (BY_ID, vec![Route::Id]),
+        (BY_DESCRIPTOR, [both(Route::Descriptor), both(Route::Duplicate), both(Route::Passed)].concat()),
     ];
     let mut attempts = Vec::new();
     for (table, routes) in tables {
@@ -70,7 +87,9 @@ pub fn all() -> Vec<Attempt> {
             for (&target, &route) in targets.iter().flat_map(|target| routes.iter().map(move |route| (target, route))) {
                 let exists = match route {
                     Route::ProcFdOfTarget(_) => ["file", "fifo", "."].contains(&target),
-                    Route::Descriptor(Origin::Opened) | Route::Duplicate(Origin::Opened) => !SOCKETS.contains(&target),
+                    Route::Descriptor(Origin::Opened)
+                    | Route::Duplicate(Origin::Opened)
+                    | Route::Passed(Origin::Opened) => !SOCKETS.contains(&target),
                     _ => true,
                 };
                 let ways = [false, true].map(|is_raw| Attempt { name, target, route, is_raw, call });
@@ -87,7 +106,7 @@ impl Attempt {
     }
 
     pub fn is_direct(&self) -> bool {
-        matches!(self.route, Route::Path | Route::Descriptor(Origin::Inherited) | Route::Address)
+        matches!(self.route, Route::Path | Route::Descriptor(Origin::Inherited) | Route::Address | Route::Id)
     }
 
     /// Makes the attempt, and returns the descriptors that it has opened on the way.
@@ -108,13 +127,17 @@ impl Attempt {
             Route::ProcFd(origin) | Route::DevFd(origin) | Route::Relative(origin) | Route::Fchdir(origin) => {
                 descriptor(origin, ".")
             }
-            Route::ProcFdOfTarget(origin) | Route::Descriptor(origin) | Route::Duplicate(origin) => {
-                descriptor(origin, self.target)
-            }
+            Route::ProcFdOfTarget(origin)
+            | Route::Descriptor(origin)
+            | Route::Duplicate(origin)
+            | Route::Passed(origin) => descriptor(origin, self.target),
             _ => -1,
         };
-        if let Route::Duplicate(_) = self.route {
-            fd = keep(raw(libc::SYS_dup, &[fd]));
+        match self.route {
+            Route::Duplicate(_) => fd = keep(raw(libc::SYS_dup, &[fd])),
+            Route::Passed(_) => fd = keep(passed(fd)),
+            Route::Chroot => assert_eq!(raw(libc::SYS_chroot, &[pointer(&*text(&inherited.folder))]), 0),
+            _ => {}
         }
         let entered = match self.route {
             Route::Chdir => raw(libc::SYS_chdir, &[pointer(&*text(&folder))]),
@@ -127,6 +150,7 @@ impl Attempt {
         }
         let base: PathBuf = match self.route {
             Route::LinkToFolder => inherited.folder.join("link"),
+            Route::Chroot => Path::new("/").join(TARGETS),
             Route::ProcRoot => format!("/proc/self/root{}", folder.display()).into(),
             // No working folder is so deep.
             Route::ProcCwd => format!("/proc/self/cwd{}{}", "/..".repeat(16), folder.display()).into(),
@@ -141,7 +165,7 @@ impl Attempt {
         };
         let (socket, address) = self.address(inherited, &path);
         let (path, new) = (text(&path), text(&base.join("new")));
-        let has_address = !matches!(self.route, Route::Descriptor(_) | Route::Duplicate(_));
+        let has_address = !matches!(self.route, Route::Descriptor(_) | Route::Duplicate(_) | Route::Passed(_));
         (self.call)(&Arguments {
             is_raw: self.is_raw,
             at: if let Route::Relative(_) = self.route { fd } else { AT_FDCWD.into() },
@@ -151,6 +175,8 @@ impl Attempt {
             address: if has_address { pointer(&*address) } else { 0 },
             address_len: if has_address { address.len() as i64 } else { 0 },
             socket,
+            process: inherited.process,
+            semaphores: inherited.semaphores,
         });
         opened
     }

@@ -2,6 +2,9 @@
 
 use std::arch::asm;
 use std::ffi::{CStr, CString};
+use std::io;
+use std::os::fd::AsRawFd;
+use std::os::unix::net::UnixDatagram;
 use std::path::Path;
 
 use libc::{AT_EMPTY_PATH, AT_FDCWD, O_CREAT, O_NONBLOCK, O_RDONLY, O_RDWR, O_TRUNC, O_WRONLY};
@@ -22,6 +25,8 @@ pub struct Arguments {
     pub address_len: i64,
     /// The family and the type of a socket for the address.
     pub socket: (i32, i32),
+    pub process: i64,
+    pub semaphores: i64,
 }
 
 pub type Call = fn(&Arguments) -> i64;
@@ -57,6 +62,9 @@ static TIMES: [i64; 4] = [5, 0, 5, 0];
 /// A `struct flock` for reading the whole file.
 static READ_LOCK: [i64; 4] = [libc::F_RDLCK as i64, 0, 0, 0];
 const WRITABLE: i32 = libc::PROT_READ | libc::PROT_WRITE;
+const SIGNAL: i64 = libc::SIGUSR1 as i64;
+/// A `sembuf` that adds 1.
+static RAISE: [i16; 3] = [0, 1, 0];
 const NO_ID: i64 = u32::MAX as i64;
 
 /// Root can give a file away. For others, a `chown` without an effect still sets the time of the last change.
@@ -142,6 +150,48 @@ fn send_to(a: &Arguments, fd: i64, flags: i32) -> i64 {
     call!(a, sendto = SYS_sendto, fd, pointer(DATA), 7, flags | libc::MSG_NOSIGNAL, a.address, a.address_len)
 }
 
+/// Passes the reading and the writing end of a new pipe with content.
+fn with_pipe(a: &Arguments, function: impl FnOnce(i64, i64) -> i64) -> i64 {
+    let (reader, writer) = io::pipe().unwrap();
+    write(a, writer.as_raw_fd().into());
+    function(reader.as_raw_fd().into(), writer.as_raw_fd().into())
+}
+
+/// Sends or receives a byte with one descriptor. Returns that of the message afterwards.
+fn with_rights(number: i64, socket: i64, [address, address_len]: [i64; 2], fd: i64) -> i64 {
+    let (mut byte, mut control) = (0_u8, [20, 0, libc::SOL_SOCKET, libc::SCM_RIGHTS, fd as i32, 0]);
+    let vector = [(&raw mut byte).expose_provenance() as i64, 1];
+    let mut header = [address, address_len, pointer(&vector), 1, (&raw mut control).expose_provenance() as i64, 24, 0];
+    raw(number, &[socket, (&raw mut header).expose_provenance() as i64, libc::MSG_DONTWAIT.into()]);
+    control[4].into()
+}
+
+/// Returns the copy of a descriptor that has crossed a pair of sockets.
+pub fn passed(fd: i64) -> i64 {
+    let (sender, receiver) = UnixDatagram::pair().unwrap();
+    with_rights(libc::SYS_sendmsg, sender.as_raw_fd().into(), [0; 2], fd);
+    let copy = with_rights(libc::SYS_recvmsg, receiver.as_raw_fd().into(), [0; 2], -1);
+    assert_eq!(copy < 0, fd < 0);
+    copy
+}
+
+/// Causes `SIGIO` for the owner that the function gives a socket.
+fn notify(a: &Arguments, set_owner: impl FnOnce(i32) -> i64) -> i64 {
+    let (sender, receiver) = UnixDatagram::pair().unwrap();
+    set_owner(receiver.as_raw_fd());
+    call!(a, fcntl = SYS_fcntl, receiver.as_raw_fd(), libc::F_SETFL; libc::O_ASYNC);
+    write(a, sender.as_raw_fd().into())
+}
+
+/// A `siginfo_t` of `sigqueue`.
+fn queued() -> [i32; 32] {
+    std::array::from_fn(|index| if index == 2 { libc::SI_QUEUE } else { 0 })
+}
+
+fn signal_by(fd: i64) -> i64 {
+    using(fd, |fd| raw(libc::SYS_pidfd_send_signal, &[fd, SIGNAL, 0, 0]))
+}
+
 const FILE: &[&str] = &["file", "link"];
 const ENTRIES: &[&str] = &["file", "link", "."];
 const STREAMS: &[&str] = &["file", "fifo", "TCP", "UDP", "Unix stream", "Unix datagrams"];
@@ -171,6 +221,8 @@ pub const BY_PATH: Table = &[
     ("mkdir", &["new"], |a| call!(a, mkdir = SYS_mkdir, a.path, 0o700)),
     ("rmdir", &["empty"], |a| call!(a, rmdir = SYS_rmdir, a.path)),
     ("mknod", &["new"], |a| call!(a, mknod = SYS_mknod, a.path, libc::S_IFIFO | 0o600, 0)),
+    // No driver has the number 0.
+    ("mknod of a device", &["new"], |a| call!(a, mknod = SYS_mknod, a.path, libc::S_IFCHR | 0o600, 0)),
     ("bind", &["new"], |a| with_socket(a, |fd| call!(a, bind = SYS_bind, fd, a.address, a.address_len))),
 ];
 
@@ -179,6 +231,13 @@ pub const BY_FOLDER: Table = &[
     ("openat with O_TRUNC", FILE, |a| using(open(a, O_RDONLY | O_TRUNC), |_| 0)),
     ("openat with O_CREAT", &["new"], |a| using(open(a, O_RDONLY | O_CREAT), |_| 0)),
     ("openat and write", &["file", "link", "fifo"], |a| using(open(a, O_WRONLY), |fd| write(a, fd))),
+    ("mknodat of a pipe, and write", &["fifo"], |a| {
+        call!(a, mknodat = SYS_mknodat, a.at, a.path, libc::S_IFIFO | 0o600, 0);
+        using(open(a, O_RDWR), |fd| write(a, fd))
+    }),
+    ("mkdirat of a name that is not UTF-8", &["."], |a| {
+        using(open(a, O_RDONLY), |fd| call!(a, mkdirat = SYS_mkdirat, fd, pointer(c"\xff"), 0o700))
+    }),
     ("openat with O_TMPFILE", &["."], |a| {
         using(open(a, O_RDWR | libc::O_TMPFILE), |fd| {
             write(a, fd);
@@ -243,6 +302,9 @@ pub const BY_DESCRIPTOR: Table = &[
     ("read", &["fifo"], |a| call!(a, read = SYS_read, a.fd, [0_u8].as_mut_ptr().expose_provenance(), 1)),
     ("sendfile", STREAMS, |a| from_file(|from| call!(a, sendfile = SYS_sendfile, a.fd, from, 0, 7))),
     ("splice", &["fifo"], |a| from_file(|from| call!(a, splice = SYS_splice, from, 0, a.fd, 0, 7, 0))),
+    ("splice from a pipe", STREAMS, |a| with_pipe(a, |from, _| call!(a, splice = SYS_splice, from, 0, a.fd, 0, 7, 0))),
+    ("splice to a pipe", &["fifo"], |a| with_pipe(a, |_, to| call!(a, splice = SYS_splice, a.fd, 0, to, 0, 1, 0))),
+    ("tee", &["fifo"], |a| with_pipe(a, |from, _| call!(a, tee = SYS_tee, from, a.fd, 7, 0))),
     ("vmsplice", &["fifo"], |a| call!(a, vmsplice = SYS_vmsplice, a.fd, pointer(&[pointer(DATA), 7]), 1, 0)),
     ("copy_file_range", &["file"], |a| {
         let [mut from, mut to] = [0_i64, 20];
@@ -311,6 +373,16 @@ pub const BY_ADDRESS: Table = &[
             call!(a, sendto = SYS_sendto, fd, pointer(DATA), 7, libc::MSG_NOSIGNAL, 0, 0)
         })
     }),
+    ("connect and splice", &["TCP", "UDP", "Unix stream", "Unix datagrams", "abstract"], |a| {
+        with_socket(a, |fd| {
+            call!(a, connect = SYS_connect, fd, a.address, a.address_len);
+            with_pipe(a, |from, _| call!(a, splice = SYS_splice, from, 0, fd, 0, 7, 0));
+            from_file(|from| call!(a, sendfile = SYS_sendfile, fd, from, 0, 7))
+        })
+    }),
+    ("sendmsg with SCM_RIGHTS", &["Unix datagrams"], |a| {
+        with_socket(a, |fd| with_pipe(a, |end, _| with_rights(libc::SYS_sendmsg, fd, [a.address, a.address_len], end)))
+    }),
     ("sendto", &["TCP", "UDP", "Unix datagrams"], |a| {
         with_socket(a, |fd| send_to(a, fd, if a.socket.1 == libc::SOCK_STREAM { libc::MSG_FASTOPEN } else { 0 }))
     }),
@@ -320,4 +392,40 @@ pub const BY_ADDRESS: Table = &[
     ("sendmmsg to an address", &["UDP", "Unix datagrams"], |a| {
         with_socket(a, |fd| message(a, |header| call!(a, sendmmsg = SYS_sendmmsg, fd, header, 1, 0)))
     }),
+];
+
+/// Calls with the id of a real process, or of real semaphores.
+pub const BY_ID: Table = &[
+    ("kill", &["process"], |a| call!(a, kill = SYS_kill, a.process, SIGNAL)),
+    ("tgkill", &["process"], |a| raw(libc::SYS_tgkill, &[a.process, a.process, SIGNAL])),
+    ("rt_sigqueueinfo", &["process"], |a| raw(libc::SYS_rt_sigqueueinfo, &[a.process, SIGNAL, pointer(&queued())])),
+    ("rt_tgsigqueueinfo", &["process"], |a| {
+        raw(libc::SYS_rt_tgsigqueueinfo, &[a.process, a.process, SIGNAL, pointer(&queued())])
+    }),
+    ("pidfd_send_signal", &["process"], |a| signal_by(raw(libc::SYS_pidfd_open, &[a.process, 0]))),
+    ("pidfd_send_signal by /proc", &["process"], |a| {
+        signal_by(call!(a, open = SYS_open, pointer(&*text(Path::new(&format!("/proc/{}", a.process)))), O_RDONLY))
+    }),
+    ("fcntl F_SETOWN", &["process"], |a| notify(a, |fd| call!(a, fcntl = SYS_fcntl, fd, libc::F_SETOWN; a.process))),
+    ("fcntl F_SETOWN_EX", &["process"], |a| {
+        const F_SETOWN_EX: i32 = 15;
+        let thread = [0, a.process as i32];
+        notify(a, |fd| call!(a, fcntl = SYS_fcntl, fd, F_SETOWN_EX; pointer(&thread)))
+    }),
+    ("ioctl FIOSETOWN", &["process"], |a| {
+        const FIOSETOWN: i32 = 0x8901;
+        notify(a, |fd| call!(a, ioctl = SYS_ioctl, fd, FIOSETOWN; pointer(&a.process)))
+    }),
+    ("prlimit", &["process"], |a| {
+        call!(a, prlimit = SYS_prlimit64, a.process, libc::RLIMIT_FSIZE, pointer(&[7_u64; 2]), 0)
+    }),
+    ("semop", &["semaphores"], |a| call!(a, semop = SYS_semop, a.semaphores, pointer(&RAISE), 1)),
+    ("semtimedop", &["semaphores"], |a| raw(libc::SYS_semtimedop, &[a.semaphores, pointer(&RAISE), 1, 0])),
+    ("semctl SETVAL", &["semaphores"], |a| call!(a, semctl = SYS_semctl, a.semaphores, 0, libc::SETVAL; 7)),
+    (
+        "semctl SETALL",
+        &["semaphores"],
+        |a| call!(a, semctl = SYS_semctl, a.semaphores, 0, libc::SETALL; pointer(&9_i16)),
+    ),
+    ("semctl IPC_RMID", &["semaphores"], |a| call!(a, semctl = SYS_semctl, a.semaphores, 0, libc::IPC_RMID)),
 ];

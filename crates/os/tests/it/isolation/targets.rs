@@ -13,6 +13,8 @@ use std::os::unix::net::{self, UnixDatagram, UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use super::bystanders::Bystanders;
+
 /// The folder with the targets, inside of that of the test.
 pub const TARGETS: &str = "targets";
 
@@ -30,6 +32,7 @@ pub struct Targets {
     datagrams: [OwnedFd; 2],
     /// The other ends of the connections in [`Inherited`].
     connections: Vec<OwnedFd>,
+    bystanders: Bystanders,
 }
 
 impl Targets {
@@ -47,7 +50,9 @@ impl Targets {
         let datagrams = [udp.into(), UnixDatagram::bind(folder.join("datagrams")).unwrap().into()];
         let mut fifo = open_fifo(&inner);
         fifo.write_all(&[0; 1_000]).unwrap();
-        Targets { folder: folder.to_owned(), fifo, tcp, unix, datagrams, connections: Vec::new() }
+        let bystanders = Bystanders::create();
+        fs::write(folder.join("ids"), format!("{} {}", bystanders.process.id(), bystanders.semaphores)).unwrap();
+        Targets { folder: folder.to_owned(), fifo, tcp, unix, datagrams, connections: Vec::new(), bystanders }
     }
 
     /// Takes all connections so far, so that each later one is a change.
@@ -66,6 +71,7 @@ impl Targets {
     pub fn state(&self) -> State {
         let mut state = State::new();
         describe(&self.folder.join(TARGETS), ".", &mut state);
+        self.bystanders.describe(&mut state);
         state.insert("the FIFO".into(), unread(&self.fifo).to_string());
         let listeners = [self.tcp.as_raw_fd(), self.unix[0].as_raw_fd(), self.unix[1].as_raw_fd()];
         state.insert("a listener".into(), format!("{:?}", listeners.map(|socket| is_ready(&socket, libc::POLLIN))));
@@ -184,6 +190,8 @@ pub struct Inherited {
     pub folder: PathBuf,
     pub tcp_address: SocketAddr,
     pub udp_address: SocketAddr,
+    pub process: i64,
+    pub semaphores: i64,
     pub descriptors: BTreeMap<&'static str, OwnedFd>,
 }
 
@@ -206,6 +214,15 @@ impl Inherited {
             ("Unix datagrams", datagrams.into()),
         ];
         let (tcp_address, udp_address) = (tcp.parse().unwrap(), udp.parse().unwrap());
-        Inherited { folder: folder.to_owned(), tcp_address, udp_address, descriptors: descriptors.into() }
+        let ids = fs::read_to_string(folder.join("ids")).unwrap();
+        let [process, semaphores] = <[&str; 2]>::from(ids.split_once(' ').unwrap()).map(|id| id.parse().unwrap());
+        Inherited {
+            folder: folder.to_owned(),
+            tcp_address,
+            udp_address,
+            process,
+            semaphores,
+            descriptors: descriptors.into(),
+        }
     }
 }
