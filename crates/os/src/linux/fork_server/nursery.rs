@@ -371,6 +371,8 @@ fn raise(memory: &Memory) -> Option<&'static Place> {
                         libc::close(nothing);
                     }
                     stay_on(cpu.into());
+                    // On a busy machine this process can ask its first question before the nursery has noted its id.
+                    memory.place(place.into()).occupy(std::process::id());
                     return Some(memory.place(place.into()));
                 }
                 match u32::try_from(pid) {

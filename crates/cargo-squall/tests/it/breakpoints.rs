@@ -1,0 +1,88 @@
+//! The virtual processor, spin loops, and preemption between calls.
+
+use crate::folder::{Ended, Folder};
+
+fn machine() -> Folder {
+    let folder = Folder::with("");
+    folder.compile("machine", &["-O1", "-pthread"]);
+    folder
+}
+
+fn describe(folder: &Folder, keys: &str, functions: &str) {
+    let node = format!("nodes.a = {{ command = ['./machine', {functions}], ready = '^done', fail_on = '^lost' }}");
+    folder.write("s.toml", format!("duration = '1s'\nfaults.only = []\ncheck.command = ['true']\n{keys}\n{node}"));
+}
+
+fn trace(folder: &Folder, seed: u32) -> Ended {
+    folder.run(&format!("squall replay s.toml --scenario s --seed {seed} --trace text --save case.json"))
+}
+
+/// Returns the rest of the first line with these words.
+#[track_caller]
+fn rest(ended: &Ended, words: &str) -> String {
+    ended.shows(0, words).text.lines().find_map(|line| Some(line.split_once(words)?.1.to_owned())).unwrap()
+}
+
+#[test]
+fn a_scenario_selects_the_level_of_its_processor() {
+    let folder = machine();
+    let default = format!("popcnt 1, avx2 {}", u8::from(is_x86_feature_detected!("avx2")));
+    for (key, features) in
+        [("", &*default), ("processor = 'x86-64-v2'", "popcnt 1, avx2 0"), ("processor = 'x86-64'", "popcnt 0, avx2 0")]
+    {
+        describe(&folder, key, "'processor'");
+        assert_eq!(rest(&trace(&folder, 1), "Simulated processor: "), features);
+    }
+    describe(&folder, "processor = 'host'", "'processor'");
+    assert!(!trace(&folder, 1).shows(0, "popcnt").text.contains("Simulated"));
+}
+
+#[test]
+fn the_seed_decides_the_random_numbers_of_the_processor() {
+    let folder = machine();
+    describe(&folder, "", "'draw'");
+    let [first, again, other] = [1, 1, 2].map(|seed| rest(&trace(&folder, seed), "drawn 1 ffffffffffff"));
+    assert!(first == again && first != other, "{first}, {again}, {other}");
+}
+
+#[test]
+fn spin_loops_give_way_and_the_case_stores_their_heads() {
+    let folder = machine();
+    describe(&folder, "", "'poll_under_mutex', 'spin_in_child'");
+    let learned = rest(&trace(&folder, 1), "digest");
+    folder.run("grep -c sim.learned.spin.machine case.json").shows(0, "2");
+    assert_eq!(rest(&folder.run("squall replay s.toml case.json"), "digest"), learned);
+}
+
+#[test]
+fn an_endless_loop_fails_with_the_name_of_its_function() {
+    let folder = machine();
+    describe(&folder, "", "'hang'");
+    folder
+        .run("squall replay s.toml --scenario s --seed 1")
+        .shows(1, "spins without end in `never_returns` (machine+0x");
+}
+
+#[test]
+fn the_watchdog_leaves_a_long_computation_as_it_is() {
+    let folder = machine();
+    describe(&folder, "knobs.'sim.os.preemption_ppm' = 0\nknobs.'sim.thread_schedule' = 1", "'compute'");
+    trace(&folder, 1).shows(0, "hash c83fd26fb1cccd01, flag 0");
+    folder.run("grep -c sim.learned case.json").shows(1, "0");
+}
+
+#[test]
+fn preemption_finds_a_lost_update_between_two_calls_and_shrinks_it() {
+    let folder = machine();
+    describe(&folder, "", "'race'");
+    let ended = folder.run("squall fuzz s.toml --base 1 --seeds 300 --jobs 1");
+    ended.shows(1, "printed \"lost\"").shows(1, "sim.os.preemption_ppm").shows(1, "+0x");
+    assert!([" 1 switch", " 2 switches"].iter().any(|end| ended.after("threads:").ends_with(end)), "{}", ended.text);
+}
+
+#[test]
+fn preemption_keeps_a_mutex_exclusive() {
+    let folder = machine();
+    describe(&folder, "knobs.'sim.os.preemption_ppm' = 500000", "'exclude'");
+    folder.run("squall fuzz s.toml --base 1 --seeds 20 --jobs 1").shows(0, "switches");
+}
