@@ -66,7 +66,7 @@ fn an_endless_loop_fails_with_the_name_of_its_function() {
 #[test]
 fn the_watchdog_leaves_a_long_computation_as_it_is() {
     let folder = machine();
-    describe(&folder, "knobs.'sim.os.preemption_ppm' = 0\nknobs.'sim.thread_schedule' = 1", "'compute'");
+    describe(&folder, "knobs.'sim.os.preemption_ppm' = 0\nknobs.'sim.schedule' = 1", "'compute'");
     trace(&folder, 1).shows(0, "hash c83fd26fb1cccd01, flag 0");
     folder.run("grep -c sim.learned case.json").shows(1, "0");
 }
