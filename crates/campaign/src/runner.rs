@@ -168,13 +168,15 @@ impl Campaign {
         let mut report = shared.report;
         // A checker may read a thread-local of its test, or share a static with another run.
         if let Some(witness) = witness.get() {
-            let again = |index| self.run_seed(runs, &archive, index);
+            let again = |index, learned: &[_]| self.run_seed(runs, &archive, index, learned);
             let repeats = |failed: &Failed| {
-                again(failed.index).is_ok_and(|run| run.failure.is_some_and(|it| it.digest == failed.failure.digest))
+                again(failed.index, &failed.failure.learned_knobs())
+                    .is_ok_and(|run| run.failure.is_some_and(|it| it.digest == failed.failure.digest))
             };
             let unrepeated = report.failures.iter().find(|failed| !repeats(failed)).map(|it| self.base.seed(it.index));
             let unrepeated = unrepeated.or(report.error.as_ref().map(|error| error.seed));
-            if unrepeated.is_some() || *witness != Witness::of(witness.index, &again(witness.index)) {
+            let Witness { index, learned, seen } = witness;
+            if unrepeated.is_some() || *seen != Witness::of(*index, &again(*index, learned)).seen {
                 let mut alone = self.run_until(scenario, watchdog, stop, progress, is_enough, None);
                 alone.unrepeated = unrepeated;
                 return alone;
@@ -194,8 +196,8 @@ impl Campaign {
         report.missing_seeds = self.seeds.map_or(0, |seeds| seeds.saturating_sub(report.seeds));
         let mut samples: Vec<&Sample> = parts.iter().flat_map(|part| &part.samples).collect();
         sort_by_key(&mut samples, |sample| sample.index);
-        for Sample { index, digest, failure } in samples {
-            let again = self.run_seed(Runs { scenario, watchdog }, &Archive::default(), *index);
+        for Sample { index, digest, failure, learned } in samples {
+            let again = self.run_seed(Runs { scenario, watchdog }, &Archive::default(), *index, learned);
             let again = again.ok().filter(|again| again.outcome.digest.as_u64() == digest.0).map(|again| again.failure);
             match (failure, again) {
                 (None, Some(None)) => {}
@@ -224,11 +226,19 @@ impl Campaign {
         Case { unbounded: self.unbounded, ignored_properties: self.ignored_properties.clone(), ..case }
     }
 
-    fn run_seed(&self, runs: Runs<'_>, archive: &Archive, index: u64) -> Result<Run, RunError> {
+    /// `learned` has the knobs from an earlier run of this seed.
+    fn run_seed(
+        &self,
+        runs: Runs<'_>,
+        archive: &Archive,
+        index: u64,
+        learned: &[(String, u64)],
+    ) -> Result<Run, RunError> {
         let (spec, seed) = (runs.scenario.spec(), self.base.seed(index));
         let variant = archive.variant(spec, &self.expansion, seed);
         let is_fresh = variant.is_none();
-        let case = self.with_options(variant.unwrap_or_else(|| spec.expand(seed, &self.expansion)));
+        let mut case = self.with_options(variant.unwrap_or_else(|| spec.expand(seed, &self.expansion)));
+        case.knobs.extend(learned.iter().cloned());
         let outcome = runs.run_with(&case, RunOptions { features: self.guided, ..RunOptions::default() })?;
         let kinds = case.fault_kinds();
         let stored = case.into();
@@ -259,15 +269,20 @@ struct Shared<'a> {
 }
 
 /// What a run on an idle core has tested. The thread of the test must see the same.
-#[derive(PartialEq, Eq)]
 struct Witness {
     index: u64,
+    learned: Vec<(String, u64)>,
     seen: Option<(Digest, Vec<Evaluated>)>,
 }
 
 impl Witness {
     fn of(index: u64, run: &Result<Run, RunError>) -> Witness {
-        Witness { index, seen: run.as_ref().ok().map(|run| (run.outcome.digest, run.outcome.properties.clone())) }
+        let learned = run.iter().flat_map(|run| run.outcome.learned_knobs()).collect();
+        Witness {
+            index,
+            learned,
+            seen: run.as_ref().ok().map(|run| (run.outcome.digest, run.outcome.properties.clone())),
+        }
     }
 }
 
@@ -300,7 +315,7 @@ impl<'b> Worker<'_, 'b> {
     /// Returns false if the campaign is over.
     fn run_next(&self, witness: Option<&OnceLock<Witness>>, progress: &(dyn Fn(&Report) + Sync)) -> bool {
         let Some((position, index)) = self.next() else { return false };
-        let run = self.campaign.run_seed(self.runs, self.archive, index);
+        let run = self.campaign.run_seed(self.runs, self.archive, index, &[]);
         if let Some(witness) = witness {
             witness.get_or_init(|| Witness::of(index, &run));
         }

@@ -273,18 +273,19 @@ impl Report {
             End::Unrecoverable(reason) => {
                 self.unrecoverable.get_or_insert(Unrecoverable { runs: 0, seed, index, reason }).runs += 1;
             }
-            End::Undecided(reason) => {
-                self.undecided.get_or_insert(Undecided { runs: 0, seed, index, reason }).runs += 1;
+            End::Undecided(ref reason) => {
+                self.undecided.get_or_insert(Undecided { runs: 0, seed, index, reason: reason.clone() }).runs += 1;
             }
             End::Passed | End::Failed(_) => {}
         }
         match failure {
             Some(failure) => self.take_failure(failure, index, 1),
             None => {
-                _ = self.first_passed.get_or_insert(Sample {
+                _ = self.first_passed.get_or_insert_with(|| Sample {
                     index,
                     digest: Hex(outcome.digest.as_u64()),
                     failure: None,
+                    learned: outcome.learned_knobs().collect(),
                 })
             }
         }

@@ -48,6 +48,9 @@ pub(crate) struct Sample {
     pub(crate) digest: Hex,
     /// The signature of a failure, and the number of seeds with this failure.
     pub(crate) failure: Option<(String, u64)>,
+    /// The knobs that the run has learned.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) learned: Vec<(String, u64)>,
 }
 
 impl Report {
@@ -57,6 +60,7 @@ impl Report {
             index: failed.index,
             digest: Hex(failed.failure.digest.as_u64()),
             failure: Some((failed.failure.signature.clone(), failed.hits)),
+            learned: failed.failure.learned_knobs(),
         });
         let unrecoverable =
             |Unrecoverable { runs, seed, index, reason }| Undecided { runs, seed, index, reason: reason.into() };

@@ -93,6 +93,11 @@ impl Failure {
         self.signature.rsplit("::").next().unwrap_or(&self.signature)
     }
 
+    /// Returns the knobs that its case has from a run, and not from the seed.
+    pub(crate) fn learned_knobs(&self) -> Vec<(String, u64)> {
+        self.stored.case.knobs.clone().into_iter().filter(|(name, _)| name.starts_with(sim::LEARNED_PREFIX)).collect()
+    }
+
     /// Runs the case again. If the second run differs, the difference replaces the failure, because no result is
     /// reliable then.
     pub(crate) fn confirmed(self, runs: &Runs<'_>) -> Failure {
