@@ -196,13 +196,15 @@ impl Campaign {
         report.missing_seeds = self.seeds.map_or(0, |seeds| seeds.saturating_sub(report.seeds));
         let mut samples: Vec<&Sample> = parts.iter().flat_map(|part| &part.samples).collect();
         sort_by_key(&mut samples, |sample| sample.index);
-        for Sample { index, digest, failure, learned } in samples {
+        for sample @ Sample { index, digest, failure, learned } in samples {
             let again = self.run_seed(Runs { scenario, watchdog }, &Archive::default(), *index, learned);
             let again = again.ok().filter(|again| again.outcome.digest.as_u64() == digest.0).map(|again| again.failure);
             match (failure, again) {
                 (None, Some(None)) => {}
                 (Some((_, hits)), Some(Some(failure))) => report.take_failure(failure, *index, *hits),
                 _ => {
+                    // The pipeline looks for the place at which its runs part.
+                    report.first_passed.extend(failure.is_none().then(|| sample.clone()));
                     let ended =
                         failure.as_ref().map_or("passed".into(), |(signature, _)| format!("showed {signature}"));
                     report.divergences.push(format!(

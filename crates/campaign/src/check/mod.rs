@@ -171,7 +171,13 @@ impl Check<'_> {
         report.median_seed().iter().for_each(|median| _ = write!(line, "\n{}: {median}", report.scenario));
         report.system_lines().iter().for_each(|system| _ = write!(line, "\n  {system}"));
         for warning in warnings.iter().filter(|warning| {
-            matches!(warning, Warning::Health(_) | Warning::UnreadWrites { .. } | Warning::Unrepeated(_))
+            matches!(
+                warning,
+                Warning::Health(_)
+                    | Warning::UnreadWrites { .. }
+                    | Warning::Unrepeated(_)
+                    | Warning::Nondeterministic(_)
+            )
         }) {
             let _ = write!(line, "\n  health: {warning}");
         }

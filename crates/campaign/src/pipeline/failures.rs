@@ -159,7 +159,7 @@ impl Pipeline<'_> {
         }
     }
 
-    fn case_of(&self, scenario: &Scenario, seed: Seed) -> Case {
+    pub(super) fn case_of(&self, scenario: &Scenario, seed: Seed) -> Case {
         self.campaign_of(scenario).with_options(scenario.spec().expand(seed, &self.campaign.expansion))
     }
 

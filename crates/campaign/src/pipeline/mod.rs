@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | 1 | `stored` | runs the stored cases |
 //! | 2 | here, `shards` | runs the fresh seeds, or merges the shards that ran them |
-//! | 3 | `warning` | judges whether the seeds tested enough |
+//! | 3 | `warning`, `repeats` | judges whether the seeds tested enough, and runs a few of them twice |
 //! | 4 | `failures`, `history`, `previous` | compares each failure with the last campaign, then shrinks and stores it |
 //!
 //! The pipeline prints nothing. A test and the command line each bring a [`Printer`], and put the findings into words.
@@ -17,6 +17,7 @@ pub(crate) mod failures;
 pub(crate) mod history;
 pub(crate) mod previous;
 mod problem;
+mod repeats;
 pub(crate) mod shards;
 mod stored;
 mod warning;
@@ -152,7 +153,11 @@ impl Pipeline<'_> {
                 Seeds::All | Seeds::Shard if self.is_over(scenario, &findings) => continue,
                 Seeds::All | Seeds::Shard => self.run_seeds(scenario, left, &findings),
             };
-            let warnings = if matches!(seeds, Seeds::Shard) { Vec::new() } else { Warning::all(&report) };
+            let warnings = if matches!(seeds, Seeds::Shard) {
+                Vec::new()
+            } else {
+                self.repeat_seeds(scenario, &report).into_iter().chain(Warning::all(&report)).collect()
+            };
             self.add_problems(scenario, &report, &mut findings);
             let (failures, fixed, unchecked) = (Vec::new(), Vec::new(), Vec::new());
             let mut result = ScenarioResult { scenario, report, warnings, failures, fixed, unchecked };

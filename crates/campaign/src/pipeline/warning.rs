@@ -22,6 +22,8 @@ pub(crate) enum Warning {
     UnreadWrites { runs: u64, seeds: u64 },
     /// This seed failed while idle cores helped, and not alone.
     Unrepeated(Hex),
+    /// Two runs of a passing seed differ, with a sentence about the place.
+    Nondeterministic(String),
     /// The seeds were too few for the health checks.
     FewSeeds,
 }
@@ -72,6 +74,7 @@ impl Warning {
             Warning::Unrecoverable { .. } => "unrecoverable",
             Warning::UnreadWrites { .. } => "unread_writes",
             Warning::Unrepeated(_) => "unrepeated_failure",
+            Warning::Nondeterministic(_) => "nondeterministic",
             Warning::FewSeeds => "few_seeds",
         }
     }
@@ -79,7 +82,9 @@ impl Warning {
     /// Returns the details, if there are any.
     pub(crate) fn seen(&self) -> String {
         match self {
-            Warning::Goal(_, seen) | Warning::Health(Symptom { seen, .. }) => seen.clone(),
+            Warning::Goal(_, seen) | Warning::Nondeterministic(seen) | Warning::Health(Symptom { seen, .. }) => {
+                seen.clone()
+            }
             Warning::NoContact => "no connection or datagram of a client got through to a node".to_owned(),
             Warning::Unrecoverable { runs, seeds } => format!("{runs} of {seeds} seeds"),
             Warning::UnreadWrites { runs, seeds } => {
@@ -104,6 +109,7 @@ impl Warning {
                 "let clients read all data after the heal: see `final_call` or `Io::is_healed`"
             }
             Warning::Unrepeated(_) => "look for a static or a thread-local in a checker, and run `cargo squall twin`",
+            Warning::Nondeterministic(_) => "a failure may not replay; `twin` compares more seeds",
             Warning::FewSeeds => "the health checks need more seeds: raise --time or --seeds",
         }
     }
@@ -114,7 +120,10 @@ impl fmt::Display for Warning {
         match self {
             Warning::Goal(_, sentence) => f.write_str(sentence),
             Warning::Health(symptom) => symptom.fmt(f),
-            Warning::NoContact | Warning::UnreadWrites { .. } | Warning::Unrepeated(_) => {
+            Warning::NoContact
+            | Warning::UnreadWrites { .. }
+            | Warning::Unrepeated(_)
+            | Warning::Nondeterministic(_) => {
                 write!(f, "{}: {}; {}", self.kind(), self.seen(), self.advice())
             }
             Warning::Unrecoverable { .. } | Warning::FewSeeds => write!(f, "{}: {}", self.kind(), self.advice()),

@@ -32,6 +32,9 @@ use crate::run::archive::Explored;
 use crate::run::{Failure, FailureKey};
 use crate::scenario::{HealthCheck, Scenario};
 
+/// The most passing seeds that a campaign runs twice.
+const PASSED_SAMPLES: usize = 3;
+
 /// The results of a campaign for one scenario.
 #[derive(Clone, Debug)]
 pub struct Report {
@@ -73,7 +76,8 @@ pub struct Report {
     pub missing_seeds: u64,
     /// A seed that failed while idle cores helped, and not alone.
     pub(crate) unrepeated: Option<sim::Hex>,
-    first_passed: Option<Sample>,
+    /// The first fresh seeds without a failure. A merge keeps only those that ran differently.
+    pub(crate) first_passed: Vec<Sample>,
     figures: SeedFigures,
     pub(crate) coverage: Coverage,
     pub(crate) health_data: HealthData,
@@ -190,7 +194,7 @@ impl Report {
             divergences: Vec::new(),
             unrepeated: None,
             missing_seeds: 0,
-            first_passed: None,
+            first_passed: Vec::new(),
             figures: SeedFigures::default(),
             coverage: Coverage::new(scenario.spec(), &scenario.expected, expansion),
             health_data: HealthData::new(scenario, expansion, allowed),
@@ -280,14 +284,11 @@ impl Report {
         }
         match failure {
             Some(failure) => self.take_failure(failure, index, 1),
-            None => {
-                _ = self.first_passed.get_or_insert_with(|| Sample {
-                    index,
-                    digest: Hex(outcome.digest.as_u64()),
-                    failure: None,
-                    learned: outcome.learned_knobs().collect(),
-                })
+            None if is_fresh && self.first_passed.len() < PASSED_SAMPLES => {
+                let (digest, learned) = (Hex(outcome.digest.as_u64()), outcome.learned_knobs().collect());
+                self.first_passed.push(Sample { index, digest, failure: None, learned });
             }
+            None => {}
         }
     }
 

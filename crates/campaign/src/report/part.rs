@@ -81,7 +81,7 @@ impl Report {
             signs: self.health_data.signs,
             behaviours: self.behaviours.clone(),
             figures: self.figures.clone(),
-            samples: self.first_passed.iter().cloned().chain(failures).collect(),
+            samples: self.first_passed.iter().take(1).cloned().chain(failures).collect(),
         }
     }
 

@@ -36,8 +36,8 @@ pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult<'
     }
     for ScenarioResult { report, warnings, .. } in results {
         report.median_seed().iter().try_for_each(|median| writeln!(out, "{}: {median}", report.scenario))?;
-        // No table shows this reason for the exit code.
-        if let Some(warning) = warnings.iter().find(|it| matches!(it, Warning::NoContact)) {
+        // No table shows these warnings.
+        for warning in warnings.iter().filter(|it| matches!(it, Warning::NoContact | Warning::Nondeterministic(_))) {
             writeln!(out, "{}: {warning}", report.scenario)?;
         }
     }
