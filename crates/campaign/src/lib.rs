@@ -99,7 +99,7 @@
 //! | `story` | the report of a failure |
 //! | `runner` | many seeds on several threads |
 //! | `report` | the merged results: coverage, health, recovery times, behaviours |
-//! | `run` | one run: its case, its failure, and the shrinker |
+//! | `run` | one run: its case, its inputs, its failure, and the shrinker |
 //! | `scenario` | a system under test with its expectations |
 //! | `environment` | variables, files, wall time |
 //! | `quantity` | readable numbers and times |
@@ -126,6 +126,6 @@ pub use quantity::Span;
 pub use report::{Behaviours, Report, ShardReport, Sought, Symptom, Undecided, Unrecoverable};
 pub use report::{Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries};
 pub use run::{CASE_FORMAT, Expect, Failure, FailureClass, Found, RunError, StoredCase};
-pub use run::{Memo, SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
+pub use run::{Memo, RealInputs, SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
 pub use runner::{Campaign, Shard};
 pub use scenario::{Builder, CoverageGoal, DIVERGENCE, Exemption, Expectations, HealthCheck, Scenario, scenario};

@@ -123,6 +123,11 @@ pub fn call_name(_: i64) -> String {
     unreachable!("no node runs on this platform")
 }
 
+/// Returns nothing, because no node runs.
+pub fn describe_real(_path: &str, _folders: &[String]) -> Option<Vec<u8>> {
+    None
+}
+
 /// Returns false, because no node runs.
 pub fn is_instrumented() -> bool {
     false

@@ -14,6 +14,7 @@
 //! |---|---|
 //! | [`message`] | the messages between the engine and a node |
 //! | [`disk`] | the part of them that concerns files |
+//! | [`inputs`] | the part that concerns real files |
 //! | [`packet`] | the packets between two hosts |
 //! | [`choice`] | the behaviours among which Linux may choose |
 //! | [`schedule`] | the part of the messages that concerns the order of threads |
@@ -24,6 +25,7 @@
 pub mod choice;
 pub mod code;
 pub mod disk;
+pub mod inputs;
 pub mod message;
 pub mod packet;
 pub mod schedule;
@@ -44,7 +46,7 @@ pub use platform::{
     Ended, Nursery, Process, Snapshot, exit, host_level, is_inside, printed_by, serve, tell, uptime, watch_panics,
 };
 pub use platform::{
-    arguments, call_name, copy_of_program, exec, has_disk_error, is_instrumented, start_with, variables,
+    arguments, call_name, copy_of_program, describe_real, exec, has_disk_error, is_instrumented, start_with, variables,
 };
 
 /// The most arguments of a node, without the name of its program.

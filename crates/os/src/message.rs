@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::choice::Choice;
 use crate::code::Breakpoints;
 use crate::disk::{DiskError, DiskOutput, Mount};
+use crate::inputs::{Access, RealSettings};
 use crate::packet::{Connection, Content, Packet, Segment};
 use crate::schedule::{Schedule, Switch, Waiter};
 
@@ -42,6 +43,8 @@ pub struct Boot<'a> {
     pub user: Option<String>,
     /// The limits that the scenario can set.
     pub quotas: Quotas,
+    /// How it treats real files.
+    pub real: RealSettings,
     /// The files.
     #[serde(borrow)]
     pub disk: Mount<'a>,
@@ -167,6 +170,8 @@ pub struct Pause {
     pub switch_count: u64,
     /// The last ones of them.
     pub switches: Vec<Switch>,
+    /// Its uses of real files since the last pause. They are no outputs, because a run must not depend on their report.
+    pub accesses: Vec<Access>,
     /// Whether it has more than one process.
     pub has_children: bool,
     /// The place of a loop in which a thread spins.

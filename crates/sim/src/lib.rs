@@ -133,7 +133,9 @@ pub use case::knobs::{
     SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM,
 };
 #[doc(hidden)]
-pub use case::knobs::{ASSERTION_PREFIX, FREE_KNOBS, LEARNED_PREFIX, LIMIT_PREFIX, PROCESS_PREFIX, free_knobs};
+pub use case::knobs::{
+    ASSERTION_PREFIX, FIXED_FOLDER, FREE_KNOBS, INPUT_PREFIX, LEARNED_PREFIX, LIMIT_PREFIX, PROCESS_PREFIX, free_knobs,
+};
 pub use case::moment::{ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE};
 pub use case::plan::{Heal, Item, ItemOutcome, Plan, Point, Target, When};
 #[doc(hidden)]

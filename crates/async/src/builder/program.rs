@@ -27,6 +27,7 @@ use crate::diagnostics::ending::failure_of;
 use crate::host::Hosted;
 use crate::host::blueprint::{Blueprint, Briefing, SetupOf, Setups};
 use crate::host::choices;
+use crate::host::real_files;
 use crate::launch::fingerprints::Fingerprints;
 use crate::launch::layout::Layout;
 use crate::launch::nurseries::{self, Route};
@@ -287,7 +288,11 @@ where
         let copies = setups.supervised.as_ref().map(|supervised| supervised.copies.clone()).unwrap_or_default();
         let fingerprints = Fingerprints::of(mains.executables().chain(supervised), &copies);
         let builder = fingerprints.declare(choices::declare(builder, plans, has_executables));
+        let folders = setups.supervised.as_ref().map(|supervised| supervised.folders.clone());
+        let builder = if folders.is_some() { builder.default_knob(sim::FIXED_FOLDER, 1..=1) } else { builder };
         let scenario = builder.checks((Unanswered::default(), fingerprints, Assertions)).build();
+        let scenario =
+            if has_executables { real_files::attach(scenario, folders.unwrap_or_default()) } else { scenario };
         let (name, spec) = (scenario.name(), scenario.spec());
         if let Some(refusal) = choices::refusal(&spec.knobs) {
             panic!("scenario `{name}`: {refusal}");

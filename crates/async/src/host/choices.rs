@@ -25,7 +25,7 @@ pub(crate) const SCHEDULES: RangeInclusive<u64> =
     ThreadSchedule::RandomWalk.to_knob()..=ThreadSchedule::Starvation.to_knob();
 
 /// The knobs that are off in [classic](Plans::classic) seeds. Each new one belongs here.
-const NOT_CLASSIC: [&str; 4] = [WRITEBACK, SIGSTOP_PPM, PREEMPTION_PPM, PROCESSOR_LEVEL];
+const NOT_CLASSIC: [&str; 5] = [WRITEBACK, sim::FIXED_FOLDER, SIGSTOP_PPM, PREEMPTION_PPM, PROCESSOR_LEVEL];
 
 /// Returns the name of the knob, and the largest value of a fresh seed.
 fn knob(choice: Choice) -> (&'static str, u64) {

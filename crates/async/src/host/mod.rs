@@ -9,6 +9,7 @@
 //! | `transport` | the messages to and from its process |
 //! | `disk` | the files of a program on the disk of the engine |
 //! | `breakpoints` | the breakpoints of an executable, and the spin loops that a case learns |
+//! | `real_files` | what executables read and write of the real files |
 //! | `choices` | the choices of the simulated Linux, as knobs |
 //! | `threads` | the schedule of a program's threads |
 //! | `contacts` | counts whether clients reach the nodes |
@@ -21,6 +22,7 @@ mod contacts;
 mod disk;
 pub(crate) mod exit;
 mod obstacles;
+pub(crate) mod real_files;
 pub(crate) mod supervisor;
 mod threads;
 mod transport;
@@ -172,6 +174,7 @@ impl Hosted {
             has_input: hosted.supervision.as_ref().is_some_and(Supervision::gives_input),
             quotas: container.quotas(),
             user: container.user,
+            real: real_files::settings(is_executable, io),
             disk: Mount::default(),
             argument: encode(&briefing),
         };
@@ -231,6 +234,7 @@ impl Hosted {
         if let Some(struck) = pause.struck {
             choices::count(struck, io);
         }
+        pause.accesses.into_iter().for_each(|access| real_files::take(access, io));
         // At its first boot, a program can read only what it has just written.
         self.printed.last_read = pause.last_read.filter(|_| io.incarnation() > 1);
         io.count(SWITCHES, pause.switch_count);

@@ -21,6 +21,8 @@ pub(crate) struct Supervised {
     /// All executables that a set-up can name.
     pub(crate) executables: Vec<PathBuf>,
     pub(crate) copies: Copies,
+    /// See [`os::inputs::RealSettings::folders`].
+    pub(crate) folders: Vec<String>,
 }
 
 /// Returns the set-up and the supervisor for the next boot of a process.

@@ -13,7 +13,7 @@ use sim::{Case, Checks, FINGERPRINT_PREFIX, Process, Protocol, Survival, content
 use super::{nurseries, setup};
 
 /// JavaScript and `jq` round larger numbers.
-const BITS: u32 = 48;
+pub(super) const BITS: u32 = 48;
 
 /// The content of files, by their relative paths.
 pub(crate) type Copies = BTreeMap<String, Vec<u8>>;
@@ -101,7 +101,8 @@ pub(crate) fn interpreter(script: &[u8]) -> Option<PathBuf> {
     line.split_whitespace().find(|word| !word.ends_with("/env")).map(PathBuf::from)
 }
 
-fn libraries(executable: &Path) -> Vec<PathBuf> {
+/// Returns the libraries that an executable loads at its start.
+pub(crate) fn libraries(executable: &Path) -> Vec<PathBuf> {
     let listed = Command::new("ldd").env_clear().env("PATH", setup::PATH).arg(executable).output();
     let listed = listed.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
     // A line is `libc.so.6 => /lib/libc.so.6 (0x7f…)`, or begins with the path.

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `runner` | the process, and the beginnings that the runs of a search share |
 //! | `fingerprints` | the hashes of executables and libraries, as knobs |
+//! | `inputs` | the real files that a case records, and their fingerprints |
 //! | `nurseries` | the copies of this program in which the nodes run |
 //! | `setup` | arguments, variables, the working folder and initial files |
 //! | `container` | the user and the limits |
@@ -11,6 +12,7 @@
 
 pub(crate) mod container;
 pub(crate) mod fingerprints;
+pub(crate) mod inputs;
 pub(crate) mod layout;
 pub(crate) mod nurseries;
 pub(crate) mod runner;

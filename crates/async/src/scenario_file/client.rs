@@ -72,7 +72,7 @@ impl Clients {
         };
         // Only the first boot installs files.
         let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, place));
-        let setup = command.into_iter().fold(setup, |setup, command| command.launch(setup, place));
+        let setup = command.into_iter().fold(setup, |setup, command| command.launch(setup, place, io));
         let dialogue = self.rules.clone().filter(|_| stage == Stage::Working).map(Dialogue::new);
         (
             setup,

@@ -6,14 +6,18 @@
 use std::collections::BTreeMap;
 use std::io::Read;
 use std::path::{Component, Path, PathBuf};
-use std::{env, fs};
+use std::{env, fs, io};
 
 use serde::{Deserialize, Serialize};
+use sim::Io;
 
 use super::format::{Description, Program};
+use super::neighbours::Neighbours;
+use crate::host::real_files::has_fixed_folder;
 use crate::launch::fingerprints::{Copies, find, interpreter, start_of};
 use crate::launch::setup::{self, Setup};
 use crate::place::Place;
+use crate::vocabulary::Vocabulary;
 
 const FOLDER: &str = "/sim";
 
@@ -30,11 +34,22 @@ pub(super) struct Inputs {
     pub(super) copies: Copies,
     /// The path of each executable that stays where it is.
     executables: BTreeMap<String, PathBuf>,
+    pub(super) neighbours: Neighbours,
 }
 
 impl Inputs {
     pub(super) fn in_folder(folder: PathBuf) -> Inputs {
-        Inputs { folder: Some(folder), copies: BTreeMap::new(), executables: BTreeMap::new() }
+        Inputs {
+            neighbours: Neighbours::of(&folder),
+            folder: Some(folder),
+            copies: BTreeMap::new(),
+            executables: BTreeMap::new(),
+        }
+    }
+
+    /// Copies the executables beside the scenario into the folder `bin` of a bundle.
+    pub(super) fn copy_to(&self, bin: &Path) -> io::Result<()> {
+        self.neighbours.copy_to(bin, &Vec::from_iter(self.executables.keys()), &Vec::from_iter(self.copies.keys()))
     }
 
     /// Returns the real path of a word that stays within the folder.
@@ -118,6 +133,8 @@ pub(super) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
 pub(super) struct Command {
     program: Program,
     path: PathBuf,
+    /// For an executable beside the scenario: its fixed path in a node, and the real file behind that.
+    neighbour: Option<(PathBuf, PathBuf)>,
     copies: Copies,
 }
 
@@ -144,14 +161,19 @@ impl Command {
         for word in command.arguments.iter().filter_map(|word| word.plain()).chain(script) {
             copies.extend(inputs.text(word)?.map(|content| (word.to_owned(), content)));
         }
+        let neighbour = installed.as_ref().and_then(|_| inputs.neighbours.find(&command.executable));
+        // A case without the fixed folder depends on the original path, so a bundle keeps that where it exists.
+        let installed =
+            installed.map(|path| neighbour.clone().filter(|_| !path.exists()).map_or(path, |(_, real)| real));
         let path = installed.unwrap_or_else(|| Path::new(FOLDER).join(&command.executable).components().collect());
-        Ok(Command { program, path, copies })
+        Ok(Command { program, path, neighbour, copies })
     }
 
     /// The real file that the process runs: for a script that is copied, its interpreter.
     pub(super) fn executable(&self) -> PathBuf {
         let script = self.copies.get(&self.program.command.executable).filter(|_| self.path.starts_with(FOLDER));
-        script.and_then(|content| interpreter(content)).unwrap_or_else(|| self.path.clone())
+        let real = self.neighbour.as_ref().map_or(&self.path, |(_, real)| real);
+        script.and_then(|content| interpreter(content)).unwrap_or_else(|| real.clone())
     }
 
     /// Adds the files that the program needs.
@@ -163,9 +185,10 @@ impl Command {
     }
 
     /// Adds the executable, its arguments, variables, user and limits.
-    pub(super) fn launch(&self, mut setup: Setup, place: &Place) -> Setup {
+    pub(super) fn launch(&self, mut setup: Setup, place: &Place, io: &Io<'_, Vocabulary>) -> Setup {
         let Program { command, env, container, .. } = &self.program;
-        setup.executable = Some(self.path.clone());
+        let neighbour = self.neighbour.as_ref().filter(|_| has_fixed_folder(io));
+        setup.executable = Some(neighbour.map_or(&self.path, |(fixed, _)| fixed).clone());
         setup.container = container.clone();
         let variables = env.iter().map(|(name, value)| (name, value.fill(place)));
         setup.args(command.arguments.iter().map(|word| word.fill(place))).envs(variables)

@@ -26,6 +26,7 @@
 //! | `workload` | the operations of each model, as lines |
 //! | `key_sets` | the keys of transactions over time |
 //! | `command` | an executable with its arguments and files |
+//! | `neighbours` | the executables beside the file, for nodes and for bundles |
 //! | `format`, `faults`, `limits`, `values` | the keys of the file |
 //! | `template` | texts with placeholders |
 
@@ -39,6 +40,7 @@ mod goals;
 mod key_sets;
 mod limits;
 mod load;
+mod neighbours;
 mod node;
 mod progress;
 mod properties;
@@ -144,7 +146,21 @@ impl ScenarioFile {
     /// Opens the result of [`pack`](Self::pack).
     #[doc(hidden)]
     pub fn unpack(packed: &[u8]) -> Result<ScenarioFile, Error> {
-        let source = postcard::from_bytes(packed).or(Err(Error("the packed scenario is damaged".into())))?;
+        ScenarioFile::unpack_in(packed, None)
+    }
+
+    /// Copies the executables that lie beside the file into the folder `bin` of a bundle.
+    #[doc(hidden)]
+    pub fn copy_executables(&self, bin: &Path) -> std::io::Result<()> {
+        self.source.inputs.copy_to(bin)
+    }
+
+    /// Like [`unpack`](Self::unpack), with the folder of the [copied executables](Self::copy_executables).
+    #[doc(hidden)]
+    pub fn unpack_in(packed: &[u8], bin: Option<&Path>) -> Result<ScenarioFile, Error> {
+        let mut source: Source =
+            postcard::from_bytes(packed).or(Err(Error("the packed scenario is damaged".into())))?;
+        bin.into_iter().for_each(|bin| source.inputs.neighbours.prefer(bin));
         ScenarioFile::parse(source).map_err(Error)
     }
 
@@ -217,12 +233,16 @@ impl ScenarioFile {
             Some(group) => {
                 // Only a new disk gets files, so it gets those of all versions.
                 let setup = nodes[group].iter().fold(Setup::new(), |setup, command| command.install(setup, place));
-                (nodes[group][place.version_position()].launch(setup, place), Some(patterns[group].watch(group)))
+                (nodes[group][place.version_position()].launch(setup, place, io), Some(patterns[group].watch(group)))
             }
             None => clients.boot(place, io),
         };
-        program.setups.supervised =
-            Some(Supervised { start: Box::new(start), executables, copies: source.inputs.copies });
+        program.setups.supervised = Some(Supervised {
+            start: Box::new(start),
+            executables,
+            copies: source.inputs.copies,
+            folders: source.inputs.neighbours.folders,
+        });
         program.build()
     }
 }

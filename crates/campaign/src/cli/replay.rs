@@ -41,10 +41,12 @@ impl Context<'_> {
         let line = self.replay_command(which, case);
         let name = which.name();
         let runs = Runs { scenario, watchdog: &self.watchdog };
-        let ran = match arguments.break_at {
+        let run = |case: &Case| match arguments.break_at {
             Some(event) => runs.run_to_break(case, event),
             None => run(&runs, case, arguments.trace),
         };
+        let mut saved = stored.clone();
+        let ran = if arguments.save.is_some() { runs.recording_inputs(&mut saved.case, run) } else { run(case) };
         let outcome = match ran {
             Ok(outcome) => outcome,
             Err(RunError::Case(error)) => return Err(format!("{name}: {error}").into()),
@@ -53,9 +55,10 @@ impl Context<'_> {
                 return Ok(Exit::Bug);
             }
         };
+        runs.warn_of_inputs(stored, &outcome);
         stored.case.knobs.extend(outcome.learned_knobs());
         if let Some(path) = &arguments.save {
-            save(&self.program.path(path), scenario, stored, &outcome)?;
+            save(&self.program.path(path), scenario, &saved, &outcome)?;
         }
         if let Some(failure) = Failure::of(scenario, stored, &outcome) {
             if arguments.break_at.is_some() {

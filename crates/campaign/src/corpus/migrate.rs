@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::{Expansion, LEARNED_PREFIX, Outcome, free_knobs};
+use sim::{Expansion, INPUT_PREFIX, LEARNED_PREFIX, Outcome, free_knobs};
 
 use super::status::{lost, status_of};
 use super::{CaseStatus, RUSTC, commit};
@@ -53,8 +53,8 @@ pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase) -> Migration {
 fn adopt_knobs(knobs: &mut BTreeMap<String, u64>, today: &BTreeMap<String, u64>) -> Vec<String> {
     let mut changes = Vec::new();
     knobs.retain(|name, value| {
-        let stays =
-            today.contains_key(name) || free_knobs().any(|free| free == name) || name.starts_with(LEARNED_PREFIX);
+        let is_recorded = name.starts_with(LEARNED_PREFIX) || name.starts_with(INPUT_PREFIX);
+        let stays = today.contains_key(name) || free_knobs().any(|free| free == name) || is_recorded;
         if !stays {
             changes.push(format!("removed knob `{name}` (was {value})"));
         }

@@ -38,6 +38,7 @@ pub(crate) fn judge(runs: &Runs<'_>, stored: &StoredCase) -> CaseStatus {
         Err(RunError::Bug(message)) => return CaseStatus::Bug(message),
         Err(RunError::Case(error)) => return CaseStatus::Stale(error.to_string()),
     };
+    runs.warn_of_inputs(stored, &outcome);
     status_of(runs.scenario, stored, &outcome)
 }
 

@@ -98,10 +98,11 @@ impl Failure {
         self.stored.case.knobs.clone().into_iter().filter(|(name, _)| name.starts_with(sim::LEARNED_PREFIX)).collect()
     }
 
-    /// Runs the case again. If the second run differs, the difference replaces the failure, because no result is
+    /// Runs the case again, and records its inputs. If the second run differs, the difference replaces the failure, because no result is
     /// reliable then.
-    pub(crate) fn confirmed(self, runs: &Runs<'_>) -> Failure {
-        let Ok(again) = runs.run(&self.stored.case) else { return self.diverged("the second was refused".into()) };
+    pub(crate) fn confirmed(mut self, runs: &Runs<'_>) -> Failure {
+        let again = runs.recording_inputs(&mut self.stored.case, |case| runs.run(case));
+        let Ok(again) = again else { return self.diverged("the second was refused".into()) };
         match again.violation() {
             Some(violation) if violation.signature == self.signature && again.digest == self.digest => self,
             Some(violation) => {

@@ -4,6 +4,7 @@ pub(crate) mod archive;
 pub(crate) mod branches;
 pub(crate) mod ext4;
 pub(crate) mod failure;
+mod inputs;
 mod memo;
 pub(crate) mod shrinking;
 mod stored;
@@ -18,6 +19,7 @@ use sim::file_system::ShowDisk;
 use sim::{Case, CaseError, NOT_SIMULATED, Outcome, Record, RunOptions};
 
 pub use self::failure::{Failure, FailureClass};
+pub use self::inputs::RealInputs;
 pub use self::memo::Memo;
 pub use self::shrinking::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
 pub use self::stored::{CASE_FORMAT, Expect, Found, StoredCase};

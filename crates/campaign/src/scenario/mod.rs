@@ -62,6 +62,11 @@ impl Scenario {
         self
     }
 
+    /// Returns its [constant](Self::with_constant) of this type.
+    pub(crate) fn constant<T: Send + Sync + 'static>(&self) -> Option<Arc<T>> {
+        self.context.get()
+    }
+
     /// Whether its stored cases and seeds [go on](Builder::keep_going) after a failure.
     pub(crate) fn keeps_going(&self) -> bool {
         self.keep_going && self.expected.must_fail.is_none()

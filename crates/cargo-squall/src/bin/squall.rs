@@ -46,14 +46,16 @@ fn run(mut arguments: Vec<OsString>) -> Result<ExitCode, String> {
         return restart(&path, &arguments);
     }
     let (file, path) = scenario_file()?;
-    let packed = (arguments[0] == "campaign").then(|| file.pack());
+    let bundled = (arguments[0] == "campaign").then(scenario_file).transpose()?;
     let program = format!("squall {}", shell_quoted(&path));
     let exit = cli::main(&program, &[file.build()], arguments.iter().cloned());
     // A workflow for GitHub has no bundle.
-    if let Some(packed) = packed.filter(|_| exit == ExitCode::SUCCESS && arguments.iter().all(|word| word != "github"))
+    if let Some((file, _)) =
+        bundled.filter(|_| exit == ExitCode::SUCCESS && arguments.iter().all(|word| word != "github"))
     {
-        let path = bundle(&arguments).join("bin").join(PACKED);
-        fs::write(&path, packed).map_err(|error| format!("{}: {error}", path.display()))?;
+        let bin = bundle(&arguments).join("bin");
+        let written = fs::write(bin.join(PACKED), file.pack()).and_then(|()| file.copy_executables(&bin));
+        written.map_err(|error| format!("{}: {error}", bin.display()))?;
     }
     Ok(exit)
 }
@@ -75,9 +77,10 @@ fn scenario_file() -> Result<(ScenarioFile, PathBuf), String> {
         return Ok((ScenarioFile::read(&path).map_err(|error| error.to_string())?, path.into()));
     }
     let bundled = env::current_exe().ok().filter(|program| program.ends_with("bin/sim"));
-    let packed = bundled.and_then(|program| fs::read(program.with_file_name(PACKED)).ok());
+    let packed = bundled.as_ref().and_then(|program| fs::read(program.with_file_name(PACKED)).ok());
     let packed = packed.ok_or("expected a scenario file, as in `squall fuzz etcd.toml`")?;
-    let file = ScenarioFile::unpack(&packed).map_err(|error| error.to_string())?;
+    let file = ScenarioFile::unpack_in(&packed, bundled.as_deref().and_then(Path::parent))
+        .map_err(|error| error.to_string())?;
     let path = format!("{}.toml", file.name());
     Ok((file, path.into()))
 }

@@ -4,6 +4,7 @@
 mod breakpoints;
 mod commands;
 mod folder;
+mod inputs;
 mod limits;
 mod mistakes;
 mod pauses;

@@ -23,6 +23,7 @@ mod platform;
 pub use calls::{Manual, manual, name as call_name};
 pub use fork_server::nursery::{Nursery, Process, Snapshot, serve};
 pub use host::memory::Ended;
+pub use host::real_files::describe_real;
 pub use loader::{exec, host_level};
 pub use node::panics::watch_panics;
 pub use node::startup::{arguments, copy_of_program, start_with, variables};

@@ -56,6 +56,12 @@ pub const FINGERPRINT_PREFIX: &str = "sim.fingerprint.";
 /// The prefix of knobs that a run has [learned](crate::repeat_with_knob). A case may have any of them, with any value.
 pub const LEARNED_PREFIX: &str = "sim.learned.";
 
+/// The prefix of knobs with the hash of a real file that the run has read, or 0 if it was missing. They do not change a run.
+pub const INPUT_PREFIX: &str = "sim.input.";
+
+/// The knob with which nodes see the folder of their scenario file at a fixed path, if it is 1.
+pub const FIXED_FOLDER: &str = "sim.fixed_folder";
+
 /// Begins the name of an assertion of a program. It is a property or a coverage goal that only a run declares.
 pub const ASSERTION_PREFIX: &str = "assert.";
 
@@ -117,7 +123,7 @@ pub(crate) fn is_learned(name: &str) -> bool {
 
 /// Whether a knob has its value from a file or from a run, and not from the seed.
 pub(crate) fn is_recorded(name: &str) -> bool {
-    is_fingerprint(name) || is_learned(name)
+    is_fingerprint(name) || is_learned(name) || name.starts_with(INPUT_PREFIX)
 }
 
 impl Spec {
@@ -134,7 +140,7 @@ fn allowed(knob: &Knob) -> RangeInclusive<u64> {
     match knob.name.as_str() {
         FINISH_NS => 0..=u64::MAX,
         CRASH_MODEL => CRASH_MODELS.values,
-        WRITEBACK => 0..=1,
+        WRITEBACK | FIXED_FOLDER => 0..=1,
         PROCESSOR_LEVEL => 0..=4,
         THREAD_SCHEDULE => 0..=ThreadSchedule::Starvation.to_knob(),
         name if is_choice(name) && name.ends_with("_ppm") => 0..=u64::from(PPM),

@@ -2,6 +2,7 @@
 //!
 //! No function here can change a file.
 
+use std::collections::BTreeSet;
 use std::ffi::{CString, c_int};
 use std::sync::OnceLock;
 use std::{env, fs};
@@ -9,9 +10,14 @@ use std::{env, fs};
 use libc::{S_IFDIR, S_IFLNK, S_IFMT, S_IFREG, stat64};
 
 use super::real;
+use crate::disk::{Attributes, File, Mount};
+use crate::inputs::RealSettings;
+use crate::linux::kernel::accounts;
 use crate::linux::kernel::error::{ENOENT, Error};
 use crate::linux::kernel::files::encoding::{path_bytes, path_text};
 use crate::linux::kernel::files::host::{RealFile, RealFiles};
+use crate::linux::kernel::files::real_view::RealView;
+use crate::linux::kernel::files::{Files, SYSTEM_IDS};
 
 /// The file systems whose files describe the real machine. A link can lead there from anywhere.
 const OF_KERNEL: [libc::c_long; 8] = [
@@ -64,6 +70,38 @@ pub fn note_heritage(own: c_int) {
 
 pub fn heritage() -> &'static Heritage {
     HERITAGE.get().expect("the nursery notes it before it forks")
+}
+
+/// The length and the time stand for the rest of a file.
+const DESCRIBED_LEN_MAX: usize = 1 << 20;
+
+/// Returns what a node would find at the path of an [`Access::Read`](crate::inputs::Access::Read), or none for a missing file.
+/// A listing is its sorted names, with slashes between them.
+pub fn describe_real(path: &str, folders: &[String]) -> Option<Vec<u8>> {
+    let real = RealView::new(&Host, RealSettings { folders: folders.to_vec(), ..RealSettings::default() });
+    let root = File { attributes: Attributes::root(), entries: Vec::new(), len: 0, pages: Vec::new() };
+    let empty_disk = |real| Files::mount(Mount { files: vec![root], ..Mount::default() }, real);
+    Some(match path {
+        "/etc/passwd" => accounts::users(&empty_disk(real)).into(),
+        "/etc/group" => accounts::groups(&empty_disk(real)).into(),
+        _ if path.ends_with('/') => Vec::from_iter(BTreeSet::from_iter(real.list(path))).join("/").into(),
+        _ => describe_file(path, &real.status(path)?, &real),
+    })
+}
+
+fn describe_file(path: &str, status: &stat64, real: &RealView) -> Vec<u8> {
+    match status.st_mode & S_IFMT {
+        S_IFDIR => b"folder".into(),
+        S_IFLNK => format!("link {}", real.read_link(path).unwrap_or_default()).into(),
+        _ => {
+            let mut start = vec![0; DESCRIBED_LEN_MAX.min(status.st_size as usize)];
+            let len = real.open(path).and_then(|file| file.read_at(0, &mut start)).unwrap_or(0);
+            let [user, group] = [status.st_uid, status.st_gid].map(|id| if SYSTEM_IDS.contains(&id) { id } else { 0 });
+            // Archives and images keep only whole seconds.
+            let head = format!("{} {user} {group} {} {} ", status.st_mode, status.st_size, status.st_mtime);
+            [head.as_bytes(), &start[..len]].concat()
+        }
+    }
 }
 
 /// Makes a call whose first argument is a path.

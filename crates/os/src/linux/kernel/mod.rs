@@ -409,6 +409,7 @@ impl Kernel {
             deadline_ns,
             outputs: std::mem::take(&mut machine.base.outputs),
             struck: std::mem::take(&mut machine.base.choices.struck),
+            accesses: machine.files.real.take_accesses(),
             has_children,
             spins_in,
             patient,

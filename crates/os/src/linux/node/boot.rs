@@ -41,7 +41,10 @@ pub fn run(
     with(|kernel| {
         mappings::set_active(Rc::clone(&kernel.process.space));
         // If an earlier process has removed the folder of the test, this one starts in the root.
-        if let Some(folder) = kernel.machine.files.find_folder(&heritage.folder) {
+        // A scenario file has a working folder of its own, and even a lookup of the real one would change the order of inodes.
+        if boot.real.folders.is_empty()
+            && let Some(folder) = kernel.machine.files.find_folder(&heritage.folder)
+        {
             kernel.enter(Folder::Own(folder));
         }
         actions.iter().for_each(|(signal, action)| kernel.process.signals.set_action(*signal, *action));

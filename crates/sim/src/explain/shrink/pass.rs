@@ -9,7 +9,7 @@ use super::sweep::Sweep;
 use crate::case::action::Cue;
 use crate::case::crash_model::{CRASH_MODEL, WRITEBACK};
 use crate::case::fault::{Fate, Fault, FaultKind};
-use crate::case::knobs::{Knobs, PROCESSOR_LEVEL, UNSYNCED_KEPT_PPM, is_choice, is_recorded};
+use crate::case::knobs::{FIXED_FOLDER, Knobs, PROCESSOR_LEVEL, UNSYNCED_KEPT_PPM, is_choice, is_recorded};
 use crate::case::moment::Moment;
 use crate::case::plan::{Item, Point, When};
 use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
@@ -411,6 +411,7 @@ fn knobs(case: &Case, spec: &Spec) -> Vec<Edit> {
         PLAN_STYLE,
         WARM_UP_NS,
         PROCESSOR_LEVEL,
+        FIXED_FOLDER,
     ];
     let is_fixed = |name: &str| fixed.contains(&name) || is_choice(name) || is_recorded(name);
     case.knobs.iter().filter(|knob| !is_fault_free(knob) && !is_fixed(knob.0)).flat_map(edits).collect()

@@ -6,7 +6,7 @@
 //! |---|---|
 //! | here | the table of inodes, their attributes, and the errors of the disk |
 //! | `names` | lookups, listings, and changes of folders |
-//! | `overlay` | the files of the real machine |
+//! | `overlay`, `real_view` | the files of the real machine; their paths, and which ones the node uses |
 //! | `openings` | the names of open files |
 //! | `data` | reads, writes and lengths |
 //! | `syncs`, `locks` | syncs; the three kinds of lock |
@@ -24,17 +24,18 @@ mod names;
 pub mod openings;
 mod overlay;
 pub mod pages;
+pub mod real_view;
 mod syncs;
 pub mod watches;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use self::host::RealFiles;
 use self::inode::Inode;
 use self::locks::Locks;
 use self::openings::Opening;
 pub use self::overlay::SYSTEM_IDS;
 use self::pages::Pages;
+use self::real_view::RealView;
 use self::watches::Watches;
 use super::base::{Base, Id};
 use super::credentials::{Capability, Credentials};
@@ -99,7 +100,7 @@ pub struct Files {
     inodes: BTreeMap<FileId, Inode>,
     last_id: FileId,
     last_inode: u64,
-    real: &'static dyn RealFiles,
+    pub real: RealView,
     /// The files with times that the engine has not got yet. Each write changes them, so they travel once a step.
     touched: BTreeSet<FileId>,
     /// The error of a disk that is failing or full.
@@ -139,7 +140,7 @@ fn errno(error: DiskError) -> Error {
 }
 
 impl Files {
-    pub fn mount(Mount { files, trouble, is_ext4 }: Mount<'static>, real: &'static dyn RealFiles) -> Files {
+    pub fn mount(Mount { files, trouble, is_ext4 }: Mount<'static>, real: RealView) -> Files {
         let (mut inodes, mut names) = (BTreeMap::new(), vec![((ROOT, String::new()), ROOT)]);
         for (id, File { attributes, entries, len, pages }) in (ROOT..).zip(files) {
             names.extend(entries.iter().map(|(name, file)| ((id, name.clone()), *file)));
@@ -210,13 +211,13 @@ impl Files {
 
     /// Returns an open file. The caller has checked the permissions.
     pub fn open(&mut self, file: FileId, opening: Option<Opening>) -> Result<OpenFile, Error> {
-        let real = self.real;
-        let inode = self.inode_mut(file);
+        let inode = self.inode(file);
         if let Some(path) =
             inode.attributes.real.as_ref().filter(|_| inode.attributes.is_regular() && inode.real.is_none())
         {
-            inode.real = Some(real.open(path)?);
+            self.inode_mut(file).real = Some(self.real.open(path)?);
         }
+        let inode = self.inode_mut(file);
         inode.holders += 1;
         let (failures, number) = (inode.failures(), inode.openings.keys().next_back().map_or(1, |last| last + 1));
         let opening = opening.filter(|_| !inode.is_folder());

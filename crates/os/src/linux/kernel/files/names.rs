@@ -6,6 +6,7 @@ use super::encoding::path_bytes;
 use super::inode::Inode;
 use super::{Files, Folder, Need, disk};
 use crate::disk::{Attributes, DiskOutput, Entry, FileId, ROOT};
+use crate::inputs::Access;
 use crate::linux::kernel::base::Base;
 use crate::linux::kernel::base::events::when;
 use crate::linux::kernel::credentials::{Credentials, SEARCH, WRITE};
@@ -169,7 +170,10 @@ impl Files {
 
     /// Hides the real file of a name that `file` is about to leave. If that is a copy, the disk has it, and the real one is hidden for good.
     fn hide(&mut self, at @ (folder, name): At<'_>, file: FileId, base: &mut Base) {
-        if self.visible_path(at).is_some_and(|path| self.real.status(&path).is_some()) {
+        if let Some(path) = self.visible_path(at).filter(|path| self.real.status(path).is_some()) {
+            if !self.inode(file).is_stored {
+                self.real.note_write(Access::Changed, &path);
+            }
             let (attributes, entry) = (Attributes::new(0, 0, 0), (folder, whiteout(name)));
             let mark = self.add(Inode::new(attributes.clone(), true));
             self.enter((folder, &entry.1), mark);
@@ -193,7 +197,9 @@ impl Files {
     ) -> Result<FileId, Error> {
         self.may_change(at.0, who)?;
         self.begin_change(at.0, Need::Room, base)?;
-
+        if let Some(path) = self.real_path(at).filter(|_| mode & libc::S_IFMT == libc::S_IFREG) {
+            self.real.note_write(Access::Created, &path);
+        }
         let file = self.add_new(at.0, mode, target, who, base);
         self.give_name(at, file, base);
         Ok(file)

@@ -6,6 +6,7 @@ use super::inode::Inode;
 use super::pages::Pages;
 use super::{DATA_MAX, Files, REAL_INODES, disk};
 use crate::disk::{Attributes, DiskOutput, FileId, Owner, ROOT};
+use crate::inputs::Access;
 use crate::linux::kernel::base::Base;
 use crate::linux::kernel::error::Error;
 use crate::linux::kernel::unsupported::Limit;
@@ -18,7 +19,10 @@ const TEXT_LEN_MAX: usize = 64 << 10;
 impl Files {
     /// Returns a file of the real machine.
     pub(super) fn real_inode(&self, path: String) -> Option<Inode> {
-        let status = self.real.status(&path)?;
+        let Some(status) = self.real.status(&path) else {
+            self.real.note_read(&path);
+            return None;
+        };
         // The real number differs between machines with the same files.
         let hash = path.bytes().fold(0u64, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3));
         let mut attributes = Attributes::new(REAL_INODES | hash >> 2, status.st_mode, 0);
@@ -35,6 +39,13 @@ impl Files {
         let len = if attributes.is_regular() { status.st_size as u64 } else { 0 };
         (attributes.real, attributes.owner) = (Some(path), Some(self.real_owner(&status)));
         Some(Inode { pages: Pages::new(len, [].into_iter()), ..Inode::new(attributes, false) })
+    }
+
+    /// Notes that a path has led to a file. A lookup would not do, because a listing looks up each name.
+    pub fn note_found(&self, file: FileId) {
+        if let Inode { is_stored: false, attributes: Attributes { real: Some(path), .. }, .. } = self.inode(file) {
+            self.real.note_read(path);
+        }
     }
 
     /// An ordinary first user owns all files, so a server needs no preparation. Under root, those of packages keep their owners.
@@ -59,6 +70,7 @@ impl Files {
 
     /// The text of a small file of the real machine; empty if it cannot be read.
     pub fn real_text(&self, path: &str) -> String {
+        self.real.note_read(path);
         let mut bytes = vec![0; TEXT_LEN_MAX];
         let len = self.real.open(path).and_then(|file| file.read_at(0, &mut bytes)).unwrap_or(0);
         String::from_utf8_lossy(&bytes[..len]).into_owned()
@@ -81,6 +93,7 @@ impl Files {
             bytes.resize(Some(pages.len()).filter(|len| *len <= DATA_MAX).ok_or(Limit::HugeFile)? as usize, 0);
             let len = self.real.open(path)?.read_at(0, &mut bytes)?;
             bytes.truncate(len);
+            self.real.note_write(Access::Changed, path);
         }
         if has_name {
             self.store(name.0, base)?;

@@ -20,6 +20,7 @@ use super::counters::{self, EventCounter, Timer};
 use super::device::Device;
 use super::error::{EBADF, EINVAL, ENOSPC, Error};
 use super::files::host::RealFiles;
+use super::files::real_view::RealView;
 use super::files::{Files, OpenFile};
 use super::net::address::Host;
 use super::net::connections::Connections;
@@ -149,7 +150,7 @@ impl Machine {
             base,
             hosts: std::mem::take(&mut boot.hosts),
             boot_id,
-            files: Files::mount(std::mem::take(&mut boot.disk), real),
+            files: Files::mount(std::mem::take(&mut boot.disk), RealView::new(real, boot.real.clone())),
             tcp,
             udp: Datagrams::new(host, random),
             unix: UnixSockets::default(),

@@ -271,6 +271,9 @@ impl Walk<'_> {
                 return Err(EISDIR);
             }
             let found = self.child(&spot)?;
+            if let Found::Own(file) = found {
+                self.kernel.machine.files.note_found(file);
+            }
             let target = match &found {
                 _ if !follows && !spot.wants_folder => None,
                 Found::Own(file) => self.kernel.machine.files.inode(*file).attributes.target.clone(),

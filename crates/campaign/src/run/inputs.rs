@@ -1,0 +1,95 @@
+//! The real files that the run of a case has read, as knobs of that case.
+//!
+//! Only the run that confirms or saves a case lists them, so other runs pay nothing.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::io::{self, Write};
+
+use sim::{Case, INPUT_PREFIX, Outcome};
+
+use super::{RunError, Runs, StoredCase};
+
+/// The most files that a warning names.
+const NAMED_MAX: usize = 5;
+
+thread_local! {
+    /// The paths so far, if the run of this thread lists them.
+    static READ: RefCell<Option<BTreeSet<String>>> = const { RefCell::new(None) };
+}
+
+/// The [constant](crate::Scenario::with_constant) of a scenario whose runs read real files.
+#[doc(hidden)]
+pub struct RealInputs {
+    select: Box<Select>,
+    fingerprint: Box<Fingerprint>,
+}
+
+type Select = dyn Fn(BTreeSet<String>) -> Vec<String> + Send + Sync;
+type Fingerprint = dyn Fn(&str) -> u64 + Send + Sync;
+
+impl RealInputs {
+    /// `select` turns the paths of a run into the names for its case. `fingerprint` takes such a name, and returns 0 for a missing file.
+    pub fn new(
+        select: impl Fn(BTreeSet<String>) -> Vec<String> + Send + Sync + 'static,
+        fingerprint: impl Fn(&str) -> u64 + Send + Sync + 'static,
+    ) -> RealInputs {
+        RealInputs { select: Box::new(select), fingerprint: Box::new(fingerprint) }
+    }
+
+    /// Whether the run of this thread lists the files that it reads.
+    pub fn are_listed() -> bool {
+        READ.with_borrow(Option::is_some)
+    }
+
+    /// Adds a path to that list.
+    pub fn add(path: String) {
+        READ.with_borrow_mut(|read| read.as_mut().map(|read| read.insert(path)));
+    }
+}
+
+impl Runs<'_> {
+    /// Makes a run of a case, and replaces the inputs that the case has recorded.
+    pub(crate) fn recording_inputs(
+        &self,
+        case: &mut Case,
+        run: impl FnOnce(&Case) -> Result<Outcome, RunError>,
+    ) -> Result<Outcome, RunError> {
+        let Some(inputs) = self.scenario.constant::<RealInputs>() else { return run(case) };
+        READ.set(Some(BTreeSet::new()));
+        let outcome = run(case);
+        case.knobs.retain(|name, _| !name.starts_with(INPUT_PREFIX));
+        for name in (inputs.select)(READ.take().unwrap_or_default()) {
+            case.knobs.insert(format!("{INPUT_PREFIX}{name}"), (inputs.fingerprint)(&name));
+        }
+        outcome
+    }
+
+    /// Prints a line if real files have changed since a case was stored. `outcome` is that of its present run.
+    pub(crate) fn warn_of_inputs(&self, stored: &StoredCase, outcome: &Outcome) {
+        let Some(inputs) = self.scenario.constant::<RealInputs>() else { return };
+        let Case { scenario, seed, knobs, .. } = &stored.case;
+        let describe = |(knob, then): (&String, &u64)| {
+            let name = knob.strip_prefix(INPUT_PREFIX)?;
+            match (*then, (inputs.fingerprint)(name)) {
+                (then, now) if then == now => None,
+                (0, _) => Some(format!("{name:?} is new")),
+                (_, 0) => Some(format!("{name:?} is gone")),
+                _ => Some(format!("{name:?} has changed")),
+            }
+        };
+        let mut changes: Vec<String> = knobs.iter().filter_map(describe).collect();
+        if changes.is_empty() {
+            return;
+        }
+        if let more @ 1.. = changes.len().saturating_sub(NAMED_MAX) {
+            changes.splice(NAMED_MAX.., [format!("and {more} more")]);
+        }
+        let news = match (&stored.found, outcome.violation()) {
+            (Some(_), None) => "the stored failure passes with other real files, so its run can differ without a fix",
+            _ => "the case was recorded with other real files, so its run can differ",
+        };
+        // A test runner would hide the line of `eprintln!` if the test passes.
+        let _ = writeln!(io::stderr(), "sim: {scenario}  seed {seed}: {news}: {}", changes.join(", "));
+    }
+}

@@ -1,0 +1,52 @@
+//! What a node and the engine tell each other about real files.
+
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+/// The path at which a node sees the folder of its scenario, wherever that is. The folders above it show the real ones above that,
+/// so `$ORIGIN/../lib` works.
+pub const SCENARIO_FOLDER: &str = "/.scenario/_/_/_/_";
+
+/// The highest of these folders.
+pub const SCENARIO_TOP: &str = "/.scenario";
+
+/// How a node treats real files.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct RealSettings {
+    /// The real folders that show at [`SCENARIO_FOLDER`], without links. The first one that has a file counts.
+    pub folders: Vec<String>,
+    /// Whether the node reports [`Access::Read`].
+    pub reports_reads: bool,
+    /// Whether it reports the other accesses.
+    pub reports_writes: bool,
+}
+
+/// A use of a real file, with the path that the node sees.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub enum Access {
+    /// The node has looked for this file, also in vain. With a slash at the end, it has listed this folder.
+    Read(String),
+    /// It has changed or removed its view of this file.
+    Changed(String),
+    /// It has created this file in a folder through which a real one can show.
+    Created(String),
+}
+
+/// Returns the real path of a node's path in [`SCENARIO_TOP`], if the scenario is in this folder.
+pub fn real_path(path: &str, folder: &str) -> Option<String> {
+    let (levels, rest) = from_scenario(path)?;
+    let start = Path::new(folder).ancestors().nth(levels).and_then(Path::to_str).unwrap_or_default();
+    Some(format!("{}{rest}", start.trim_end_matches('/')))
+}
+
+/// Splits a path in [`SCENARIO_TOP`] into the number of levels above the scenario, and the rest with its first slash.
+pub fn from_scenario(path: &str) -> Option<(usize, &str)> {
+    if !path.starts_with(SCENARIO_TOP) {
+        return None;
+    }
+    Path::new(SCENARIO_FOLDER).ancestors().enumerate().find_map(|(levels, start)| {
+        let rest = path.strip_prefix(start.to_str()?)?;
+        (rest.is_empty() || rest.starts_with('/')).then_some((levels, rest))
+    })
+}

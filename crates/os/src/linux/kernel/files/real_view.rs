@@ -1,0 +1,70 @@
+//! The real files by the paths of a node, and the list of those that it uses.
+
+use std::borrow::Cow;
+use std::cell::RefCell;
+
+use super::host::{RealFile, RealFiles};
+use crate::inputs::{Access, RealSettings, from_scenario, real_path};
+use crate::linux::kernel::error::Error;
+
+pub struct RealView {
+    host: &'static dyn RealFiles,
+    settings: RealSettings,
+    /// Generated files, such as `/etc/passwd`, read through a shared reference.
+    accesses: RefCell<Vec<Access>>,
+}
+
+impl RealView {
+    pub fn new(host: &'static dyn RealFiles, settings: RealSettings) -> RealView {
+        RealView { host, settings, accesses: RefCell::default() }
+    }
+
+    pub fn status(&self, path: &str) -> Option<libc::stat64> {
+        if matches!(from_scenario(path), Some((_, ""))) && !self.settings.folders.is_empty() {
+            // The modes and the owners of these folders belong to the place of the scenario.
+            let mut status = self.host.status("/")?;
+            (status.st_mode, status.st_uid, status.st_gid) = (libc::S_IFDIR | 0o755, 0, 0);
+            return Some(status);
+        }
+        self.host.status(&self.resolve(path))
+    }
+
+    pub fn read_link(&self, path: &str) -> Result<String, Error> {
+        self.host.read_link(&self.resolve(path))
+    }
+
+    /// The names in a folder, in any order and possibly twice. Its path ends with a slash.
+    pub fn list(&self, path: &str) -> Vec<String> {
+        self.note_read(path);
+        self.places(path).chain([path.to_owned()]).flat_map(|place| self.host.list(&place)).collect()
+    }
+
+    pub fn open(&self, path: &str) -> Result<Box<dyn RealFile>, Error> {
+        self.host.open(&self.resolve(path))
+    }
+
+    pub fn note_read(&self, path: &str) {
+        if self.settings.reports_reads {
+            self.accesses.borrow_mut().push(Access::Read(path.to_owned()));
+        }
+    }
+
+    pub fn note_write(&self, access: fn(String) -> Access, path: &str) {
+        self.note_read(path);
+        if self.settings.reports_writes {
+            self.accesses.borrow_mut().push(access(path.to_owned()));
+        }
+    }
+
+    pub fn take_accesses(&self) -> Vec<Access> {
+        self.accesses.take()
+    }
+
+    fn places(&self, path: &str) -> impl Iterator<Item = String> {
+        self.settings.folders.iter().filter_map(move |folder| real_path(path, folder))
+    }
+
+    fn resolve<'a>(&self, path: &'a str) -> Cow<'a, str> {
+        self.places(path).find(|place| self.host.status(place).is_some()).map_or(path.into(), Cow::Owned)
+    }
+}
