@@ -163,7 +163,9 @@ fn map_as([hint, len, access, flags, descriptor, at]: [usize; 6], backing: Backi
         // Whether there are huge pages depends on the real machine.
         return Err(ENOMEM);
     } else if has(MAP_FIXED | MAP_FIXED_NOREPLACE) {
-        let wanted = pages(hint, len, ENOMEM).map_err(|error| lack("MAP_FIXED", error))?;
+        // An allocator that tries random addresses goes on after `EEXIST`.
+        let wanted = pages(hint, len, ENOMEM)
+            .map_err(|error| if has(MAP_FIXED_NOREPLACE) { EEXIST } else { lack("MAP_FIXED", error) })?;
         if has(MAP_FIXED_NOREPLACE) && !is_free(&wanted) {
             return Err(EEXIST);
         }
