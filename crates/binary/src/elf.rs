@@ -3,9 +3,9 @@
 use std::fs::File;
 use std::ops::Range;
 
-use object::elf::{self, FileHeader64, ProgramHeader64, Rela64, SectionHeader64, Sym64};
+use object::elf::{self, CompressionHeader64, FileHeader64, ProgramHeader64, Rela64, SectionHeader64, Sym64};
 use object::read::elf::{FileHeader, ProgramHeader, Rela, SectionHeader};
-use object::{LittleEndian as LE, Pod, pod};
+use object::{CompressedData, CompressionFormat, LittleEndian as LE, Pod, pod};
 
 pub type Section = SectionHeader64<LE>;
 
@@ -112,6 +112,28 @@ impl Elf {
     pub fn data(&self, section: &Section) -> Option<Vec<u8>> {
         let (offset, size) = section.file_range(LE)?;
         self.bytes(offset, size)
+    }
+
+    pub fn decompressed(&self, section: &Section) -> Option<Vec<u8>> {
+        let bytes = self.data(section)?;
+        if !section.sh_flags(LE).contains(elf::SHF_COMPRESSED) {
+            return Some(bytes);
+        }
+        let (header, data) = pod::from_bytes::<CompressionHeader64<LE>>(&bytes).ok()?;
+        let is_zlib = header.ch_type.get(LE) == elf::ELFCOMPRESS_ZLIB;
+        let format = if is_zlib { CompressionFormat::Zlib } else { CompressionFormat::Zstandard };
+        // A damaged size must not use up the memory.
+        let uncompressed_size = u32::try_from(header.ch_size.get(LE)).ok()?.into();
+        Some(CompressedData { format, data, uncompressed_size }.decompress().ok()?.into_owned())
+    }
+
+    /// The separate file with the symbols and lines, where distributions install it. It has the same addresses, but no code.
+    pub fn debug_file(&self) -> Option<Elf> {
+        const NOTE_HEADER_SIZE: usize = 16;
+        let note = self.data(self.section(".note.gnu.build-id")?)?;
+        let id: String = note.get(NOTE_HEADER_SIZE..)?.iter().map(|byte| format!("{byte:02x}")).collect();
+        let (folder, name) = id.split_at_checked(2)?;
+        Self::parse(Content::File(File::open(format!("/usr/lib/debug/.build-id/{folder}/{name}.debug")).ok()?))
     }
 
     /// The data of a section with its pointers. Some linkers leave those of a position-independent file zero.

@@ -16,21 +16,25 @@
 //!
 //! | module | holds |
 //! |---|---|
+//! | `source_map` | the functions and source lines that blocks belong to |
 //! | `detour` | a copy of the first instructions of a loop that can run elsewhere |
 //! | `sites` | the places where a breakpoint is useful and safe |
 //! | `instruction` | the kinds of instructions |
 //! | `functions` | the parts of a file that are known to be code |
 //! | `names` | the names of functions |
+//! | `dwarf` | the line tables of DWARF |
 //! | `go` | Go's table of functions and lines |
 //! | `elf` | segments, sections and symbols |
 
 mod detour;
+mod dwarf;
 mod elf;
 mod functions;
 mod go;
 mod instruction;
 mod names;
 mod sites;
+mod source_map;
 
 use std::fs::File;
 use std::sync::OnceLock;
@@ -41,6 +45,7 @@ pub use instruction::Instruction;
 use names::Names;
 use sites::Sites;
 pub use sites::{Emulated, Site, offset_of};
+pub use source_map::{Function, Line, SourceMap};
 
 /// An analysed executable or shared library.
 pub struct Binary {
@@ -97,13 +102,22 @@ impl Binary {
         self.names().at(offset)
     }
 
-    /// Whether any function has a name.
+    /// Whether any function has a name or lines, here or in a separate debug file.
     pub fn is_described(&self) -> bool {
-        self.is_go || !self.names().is_empty()
+        self.is_go
+            || self.elf.section(".debug_line").is_some()
+            || !self.names().is_empty()
+            || self.elf.debug_file().is_some()
     }
 
+    /// Reads the names and line tables, also those of a separate debug file.
+    pub fn source_map(&self) -> SourceMap {
+        source_map::read(&self.elf, &self.sites)
+    }
+
+    /// These names reach the messages of failures, so they must not depend on installed debug files.
     fn names(&self) -> &Names {
-        self.names.get_or_init(|| Names::read(&self.elf))
+        self.names.get_or_init(|| Names::read(&self.elf, None))
     }
 
     fn analyse(elf: Elf) -> Option<Self> {

@@ -9,7 +9,7 @@ use crate::go;
 pub struct Names(Vec<(Range<u32>, Box<str>)>);
 
 impl Names {
-    pub fn read(elf: &Elf) -> Self {
+    pub fn read(elf: &Elf, debug_file: Option<&Elf>) -> Self {
         let mut names = Vec::new();
         let mut add = |addresses, name: &[u8]| {
             if let Some(offsets) = elf.offsets(addresses).filter(|_| !name.is_empty()) {
@@ -19,7 +19,7 @@ impl Names {
         for function in go::Table::find(elf).iter().flat_map(go::Table::functions) {
             add(function.addresses, function.name);
         }
-        elf.symbols(&mut add);
+        [elf].into_iter().chain(debug_file).for_each(|file| file.symbols(&mut add));
         names.sort_by_key(|(offsets, _)| offsets.start);
         names.dedup_by_key(|(offsets, _)| offsets.start);
         Self(names)
@@ -27,6 +27,10 @@ impl Names {
 
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
+    }
+
+    pub fn all(&self) -> impl Iterator<Item = (Range<u32>, String)> {
+        self.0.iter().map(|(offsets, name)| (offsets.clone(), demangled(name)))
     }
 
     pub fn at(&self, offset: u32) -> Option<String> {

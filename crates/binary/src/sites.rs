@@ -38,7 +38,7 @@ pub struct Sites {
     pub switches: Vec<Site>,
     pub blocks: Vec<Site>,
     /// The size of each block, from its site on.
-    pub block_sizes: Vec<u16>,
+    block_sizes: Vec<u16>,
     /// The targets of direct jumps and calls.
     pub targets: Vec<u32>,
     /// The functions without computed jumps, whose targets are all known.
@@ -93,6 +93,15 @@ impl Sites {
                 self.add_function(&segment, &body, end);
             }
         }
+    }
+
+    /// The indices of the blocks that have any of these bytes.
+    pub fn blocks_in(&self, offsets: &Range<u32>) -> Range<usize> {
+        let [start, end] =
+            [offsets.start, offsets.end].map(|at| self.blocks.partition_point(|site| offset_of(site) < at));
+        let reaches_in =
+            |index: &usize| offset_of(&self.blocks[*index]) + u32::from(self.block_sizes[*index]) > offsets.start;
+        start.checked_sub(1).filter(reaches_in).unwrap_or(start)..end
     }
 
     fn add_function(&mut self, segment: &Segment<'_>, body: &Body, end: usize) {
