@@ -22,6 +22,8 @@ fn invalid_argument_is_refused_with_the_expected_format() {
         ("fuzz canary --night 1 --seeds 5000000000", "--seeds: expected at most 4294967296 in one night"),
         ("fuzz canary --previous absent.json", "--previous absent.json: No such file"),
         ("fuzz canary --previous Cargo.lock", "--previous Cargo.lock: expected the file of `fuzz --json`"),
+        ("fuzz canary --coverage lcov.info", "--coverage: expected the executables of a scenario file"),
+        ("campaign scripts --seeds 9 --shards 4 --coverage", "--coverage: expected the executables"),
         ("merge", "required arguments were not provided: <FILE>"),
         ("merge Cargo.lock", "Cargo.lock: expected the file of `fuzz --shard I/N --json FILE`"),
         ("campaign slurm --shards 4", "required arguments were not provided: --seeds"),

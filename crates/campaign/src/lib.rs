@@ -101,6 +101,7 @@
 //! | `report` | the merged results: coverage, health, recovery times, behaviours |
 //! | `run` | one run: its case, its inputs, its failure, and the shrinker |
 //! | `scenario` | a system under test with its expectations |
+//! | `code_coverage` | the lines and functions that a campaign has run |
 //! | `environment` | variables, files, wall time |
 //! | `quantity` | readable numbers and times |
 //! | `sorting` | one sort for all cold code |
@@ -108,6 +109,8 @@
 mod check;
 #[cfg(feature = "cli")]
 pub mod cli;
+#[doc(hidden)]
+pub mod code_coverage;
 mod corpus;
 mod environment;
 mod export;

@@ -126,6 +126,9 @@ fn run(arguments: Vec<String>) -> Result<Exit, String> {
         return Ok(exit);
     }
     fuzzing.check_files()?;
+    if has(&arguments, "--coverage") {
+        return Err("--coverage: the bundle of a project has no sources; use `fuzz --shard` and `merge`".into());
+    }
     if fuzzing.against.is_some()
         && (arguments[0] == "merge" || has(&arguments, "--shard") || has(&arguments, "--previous"))
     {

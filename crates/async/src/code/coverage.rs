@@ -9,7 +9,7 @@ use super::lock;
 const RUNTIMES: &str = "ld libanl libasan libatomic libc libc++ libc++abi libclang libdl libgcc libjemalloc liblsan libm \
                         libmvec libnsl libnss libpthread libresolv librt libstdc++ libtcmalloc libtsan libubsan libunwind libutil";
 
-static IS_ON: AtomicBool = AtomicBool::new(false);
+pub(super) static IS_ON: AtomicBool = AtomicBool::new(false);
 
 pub(crate) fn is_on() -> bool {
     IS_ON.load(Ordering::Relaxed)
@@ -18,10 +18,10 @@ pub(crate) fn is_on() -> bool {
 /// Returns the sites of the blocks that no run has entered yet, sorted and flattened.
 pub(crate) fn wanted(known: &Known) -> Vec<u8> {
     let (blocks, mut entered) = (known.binary.blocks(), lock(&known.entered));
-    if entered.is_empty() && !is_runtime(&known.name) && known.binary.is_described() {
-        entered.resize(blocks.len(), false);
+    if entered.is_none() && !is_runtime(&known.name) {
+        *entered = Some(if known.binary.is_described() { vec![false; blocks.len()] } else { Vec::new() });
     }
-    let missing = blocks.iter().zip(entered.iter()).filter(|(_, is_entered)| !**is_entered);
+    let missing = blocks.iter().zip(entered.as_deref().unwrap_or_default()).filter(|(_, is_entered)| !**is_entered);
     missing.map(|(site, _)| *site).collect::<Vec<_>>().into_flattened()
 }
 
@@ -29,7 +29,7 @@ pub(crate) fn wanted(known: &Known) -> Vec<u8> {
 pub(crate) fn entered(known: &Known, offsets: &[u32]) {
     let (blocks, mut entered) = (known.binary.blocks(), lock(&known.entered));
     for index in offsets.iter().filter_map(|offset| blocks.binary_search_by_key(offset, binary::offset_of).ok()) {
-        if let Some(is_entered) = entered.get_mut(index) {
+        if let Some(is_entered) = entered.as_mut().and_then(|entered| entered.get_mut(index)) {
             *is_entered = true;
         }
     }

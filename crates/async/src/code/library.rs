@@ -13,8 +13,9 @@ pub(crate) struct Known {
     /// The path by which a guest opened it first. Other runs may know it by other paths.
     pub name: String,
     pub binary: Binary,
-    /// For each block, whether a run has entered it. It is empty unless a node has loaded the file for coverage.
-    pub(super) entered: Mutex<Vec<bool>>,
+    /// For each block, whether a run has entered it. It is `None` for a file that the report leaves out, and empty for
+    /// one without names and lines.
+    pub(super) entered: Mutex<Option<Vec<bool>>>,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]

@@ -2,6 +2,10 @@
 
 pub(crate) mod coverage;
 pub(crate) mod library;
+#[cfg(feature = "toml")]
+mod origin;
+#[cfg(feature = "toml")]
+pub(crate) mod report;
 pub(crate) mod sites;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};

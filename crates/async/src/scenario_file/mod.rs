@@ -243,6 +243,6 @@ impl ScenarioFile {
             copies: source.inputs.copies,
             folders: source.inputs.neighbours.folders,
         });
-        program.build()
+        program.build().with_code_coverage(crate::code::report::measure)
     }
 }

@@ -28,7 +28,7 @@ jobs:
 @INSTALL@
       # An artifact would lose the permission to execute.
       - run: |
-          @PROGRAM@ campaign scripts @ARGUMENTS@ --shards @SHARDS@
+          @PROGRAM@ campaign scripts @ARGUMENTS@@COVERAGE@ --shards @SHARDS@
           tar -cf bundle.tar @BUNDLE@
       - uses: actions/upload-artifact@v7
         with:

@@ -100,6 +100,9 @@ pub(super) struct Jobs {
     /// For Kubernetes: name of the container image, in a registry that the cluster can read
     #[arg(long, value_name = "NAME", required_if_eq("engine", "kubernetes"))]
     pub(super) image: Option<String>,
+    /// For a scenario file: measure the code coverage of each night, and write it as LCOV to report.info
+    #[arg(long)]
+    pub(super) coverage: bool,
 }
 
 /// The default folder of the command `campaign`.
@@ -202,6 +205,9 @@ pub(super) struct Handling {
     /// Write the results as Markdown to this file
     #[arg(long, value_name = "FILE")]
     pub(super) markdown: Option<PathBuf>,
+    /// Write the lines that have run as LCOV to this file, and name functions that no seed has entered
+    #[arg(long, value_name = "FILE")]
+    pub(super) coverage: Option<PathBuf>,
     /// Write a report with a page for each failure to this folder
     #[arg(long, value_name = "DIR")]
     pub(super) html: Option<PathBuf>,

@@ -45,6 +45,9 @@ const ARRAY_MAX: u64 = 4_000_000;
 impl Context<'_> {
     pub(super) fn write_jobs(&self, jobs: &Jobs) -> CommandResult {
         self.ignored(&jobs.definition.ignored, &self.select_for_campaign(&jobs.definition)?)?;
+        if jobs.coverage {
+            super::coverage::measure(&self.select_for_campaign(&jobs.definition)?)?;
+        }
         check(jobs, self.program.name)?;
         let (directory, shown) = (self.program.path(&jobs.dir), shell_quoted(&jobs.dir));
         let (own, next): (&[Template], String) = match jobs.engine {
@@ -86,6 +89,7 @@ impl Context<'_> {
             .replace("@SHARDS@", &jobs.shards.to_string())
             .replace("@NUMBERS@", &numbers.join(", "))
             .replace("@IMAGE@", jobs.image.as_deref().unwrap_or_default())
+            .replace("@COVERAGE@", if jobs.coverage { " --coverage" } else { "" })
             .replace("@PROGRAM@", self.program.name)
             .replace("@ARGUMENTS@", &shell_line(&jobs.definition.words()));
         let path = directory.join(name);
@@ -114,7 +118,7 @@ impl Context<'_> {
     }
 }
 
-fn check(Jobs { engine, definition, shards, dir, image }: &Jobs, program: &str) -> Result<(), String> {
+fn check(Jobs { engine, definition, shards, dir, image, .. }: &Jobs, program: &str) -> Result<(), String> {
     let seeds = definition.seeds.map_or(0, |seeds| seeds.get());
     let shards_max = match engine {
         Engine::Github => seeds.min(MATRIX_MAX),

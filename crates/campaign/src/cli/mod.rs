@@ -25,6 +25,7 @@ mod bundle;
 mod change;
 mod columns;
 mod corpus;
+mod coverage;
 mod exit;
 mod explain;
 mod fuzz;

@@ -19,6 +19,7 @@ use sim::{ASSERTION_PREFIX, Case, CaseError, Outcome, RunContext, RunOptions, Sp
 
 pub use self::builder::{Builder, scenario};
 pub use self::expectations::{CoverageGoal, DIVERGENCE, Exemption, Expectations, HealthCheck};
+use crate::code_coverage::Measure;
 
 /// A named system under test with its expectations. [`scenario`](crate::scenario()) builds one.
 pub struct Scenario {
@@ -31,6 +32,7 @@ pub struct Scenario {
     signatures: Vec<String>,
     context: RunContext,
     run: Box<Run>,
+    pub(crate) measure: Option<Measure>,
 }
 
 /// Runs a case of one system.
@@ -65,6 +67,14 @@ impl Scenario {
     /// Returns its [constant](Self::with_constant) of this type.
     pub(crate) fn constant<T: Send + Sync + 'static>(&self) -> Option<Arc<T>> {
         self.context.get()
+    }
+
+    /// Lets `--coverage` measure the executables of this scenario.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_code_coverage(mut self, measure: Measure) -> Scenario {
+        self.measure = Some(measure);
+        self
     }
 
     /// Whether its stored cases and seeds [go on](Builder::keep_going) after a failure.

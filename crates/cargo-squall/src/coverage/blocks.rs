@@ -8,7 +8,7 @@ use std::path::{Component, Path, PathBuf};
 use addr2line::Loader;
 use object::{Object, ObjectSection, ObjectSymbol, ReadCache, SymbolKind};
 
-use super::{Coverage, Function};
+use super::Coverage;
 use crate::instrument::HARNESS;
 
 /// The variable with the file. The runtime reads it.
@@ -72,7 +72,7 @@ impl Blocks {
                     let file = coverage.0.entry(path.clone()).or_default();
                     file.add_line(line, has_run);
                     if let Some(function) = frame.function {
-                        file.add_function(&function.demangle()?, Function { line, entered: has_run });
+                        file.add_function(&function.demangle()?, line, has_run);
                     }
                 }
             }

@@ -7,6 +7,7 @@ use std::fmt::Write;
 use std::fs;
 use std::path::Path;
 
+use campaign::code_coverage::SourceFile;
 use serde::{Deserialize, Serialize};
 
 pub use self::blocks::Blocks;
@@ -19,37 +20,7 @@ const LISTED_MAX: usize = 20;
 
 /// The source files, by their paths from the root of the workspace.
 #[derive(Serialize, Deserialize, Default, PartialEq, Eq, Debug)]
-pub struct Coverage(BTreeMap<String, File>);
-
-#[derive(Serialize, Deserialize, Default, PartialEq, Eq, Debug)]
-struct File {
-    /// Whether each line with code has run.
-    lines: BTreeMap<u32, bool>,
-    functions: BTreeMap<String, Function>,
-}
-
-/// All instances of a generic function, or all closures of one function.
-#[derive(Serialize, Deserialize, Clone, Copy, PartialEq, Eq, Debug)]
-struct Function {
-    /// The first line with code.
-    line: u32,
-    entered: bool,
-}
-
-impl File {
-    fn add_line(&mut self, line: u32, has_run: bool) {
-        *self.lines.entry(line).or_default() |= has_run;
-    }
-
-    fn add_function(&mut self, name: &str, function: Function) {
-        match self.functions.get_mut(name) {
-            Some(known) => {
-                *known = Function { line: known.line.min(function.line), entered: known.entered || function.entered }
-            }
-            None => _ = self.functions.insert(name.to_owned(), function),
-        }
-    }
-}
+pub struct Coverage(BTreeMap<String, SourceFile>);
 
 impl Coverage {
     /// Reads the coverage in the report of a shard.
@@ -65,27 +36,12 @@ impl Coverage {
     }
 
     pub fn add(&mut self, other: Coverage) {
-        for (path, File { lines, functions }) in other.0 {
-            let file = self.0.entry(path).or_default();
-            lines.into_iter().for_each(|(line, has_run)| file.add_line(line, has_run));
-            functions.into_iter().for_each(|(name, function)| file.add_function(&name, function));
-        }
+        other.0.into_iter().for_each(|(path, file)| self.0.entry(path).or_default().add(file));
     }
 
     /// Returns the tracefile of geninfo(1). Each count is 0 or 1.
     pub fn lcov(&self) -> String {
-        let mut text = String::new();
-        for (path, File { lines, functions }) in &self.0 {
-            _ = writeln!(text, "TN:\nSF:{path}");
-            // A comma would end the name.
-            let named = || functions.iter().map(|(name, function)| (name.replace(',', ";"), function));
-            named().for_each(|(name, function)| _ = writeln!(text, "FN:{},{name}", function.line));
-            named().for_each(|(name, function)| _ = writeln!(text, "FNDA:{},{name}", u8::from(function.entered)));
-            _ = writeln!(text, "FNF:{}\nFNH:{}", functions.len(), functions.values().filter(|it| it.entered).count());
-            lines.iter().for_each(|(line, has_run)| _ = writeln!(text, "DA:{line},{}", u8::from(*has_run)));
-            _ = writeln!(text, "LF:{}\nLH:{}\nend_of_record", lines.len(), lines.values().filter(|it| **it).count());
-        }
-        text
+        self.0.iter().map(|(path, file)| file.lcov(path)).collect()
     }
 
     /// Returns the totals, and the functions that no seed has entered. `root` is the folder of the workspace.
@@ -106,7 +62,7 @@ impl Coverage {
 }
 
 /// Returns a line for each function of a file that nobody has entered. Closures, derived functions and other tests would bury the rest.
-fn missed(root: &Path, path: &str, file: &File) -> Vec<String> {
+fn missed(root: &Path, path: &str, file: &SourceFile) -> Vec<String> {
     let source = fs::read_to_string(root.join(path)).unwrap_or_default();
     let source: Vec<&str> = source.lines().map(str::trim).collect();
     let is_written = |line: u32| {
@@ -126,10 +82,10 @@ mod tests {
     use super::*;
 
     fn coverage(lines: &[(u32, bool)]) -> Coverage {
-        let mut file = File::default();
+        let mut file = SourceFile::default();
         for (line, entered) in lines.iter().copied() {
             file.add_line(line, entered);
-            file.add_function(&format!("<Map<K,V>>::f{}", line / 10), Function { line, entered });
+            file.add_function(&format!("<Map<K,V>>::f{}", line / 10), line, entered);
         }
         Coverage([("src/lib.rs".to_owned(), file)].into())
     }

@@ -3,6 +3,7 @@
 
 mod breakpoints;
 mod commands;
+mod coverage;
 mod folder;
 mod inputs;
 mod limits;

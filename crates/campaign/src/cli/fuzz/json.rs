@@ -11,6 +11,7 @@ use super::super::results::Results;
 use super::super::{Exit, shell_line};
 use super::Fuzzed;
 use super::terminal::message;
+use crate::code_coverage::CodeCoverage;
 use crate::environment::file;
 use crate::pipeline::history::{Fixed, History};
 use crate::pipeline::{Error, Findings, HandledFailure, Problem, ScenarioResult, Standing, StoredResult};
@@ -42,6 +43,9 @@ struct Document<'a> {
     scenarios: Vec<ScenarioDocument<'a>>,
     /// The stored cases that should pass.
     stored_cases: Vec<StoredCaseDocument<'a>>,
+    /// Only the file has it, because it has megabytes.
+    #[serde(flatten)]
+    coverage: Option<&'a CodeCoverage>,
 }
 
 #[derive(Serialize)]
@@ -240,7 +244,8 @@ impl Fuzzed<'_> {
     pub(super) fn write_files(&self, exit: Exit) -> Result<(), Error> {
         let Handling { json, junit, markdown, .. } = self.handling;
         if let Some(path) = json {
-            file::write(path, &(self.json(exit)? + "\n")).map_err(|error| Error::io(path, error).of("--json"))?;
+            let text = self.json(exit, self.coverage.as_ref())? + "\n";
+            file::write(path, &text).map_err(|error| Error::io(path, error).of("--json"))?;
         }
         if junit.is_some() || markdown.is_some() {
             self.results(exit)?.write(None, junit.as_deref(), markdown.as_deref())?;
@@ -249,11 +254,12 @@ impl Fuzzed<'_> {
     }
 
     pub(super) fn results(&self, exit: Exit) -> Result<Results, Error> {
-        Ok(serde_json::from_slice(self.json(exit)?.as_bytes()).expect("the results have the fields of the document"))
+        Ok(serde_json::from_slice(self.json(exit, None)?.as_bytes())
+            .expect("the results have the fields of the document"))
     }
 
-    fn json(&self, exit: Exit) -> Result<String, Error> {
-        serde_json::to_string_pretty(&self.document(exit)).map_err(Error::Json)
+    fn json(&self, exit: Exit, coverage: Option<&CodeCoverage>) -> Result<String, Error> {
+        serde_json::to_string_pretty(&Document { coverage, ..self.document(exit) }).map_err(Error::Json)
     }
 
     /// Returns the command that runs the same seeds in one process, if the campaign has a number of seeds.
@@ -286,6 +292,7 @@ impl Fuzzed<'_> {
             problems: problems.iter().map(|problem| self.problem(problem)).chain(idle).collect(),
             scenarios: scenarios.iter().map(|result| self.scenario(result)).collect(),
             stored_cases: should_pass.map(|stored| self.stored_case(stored)).collect(),
+            coverage: None,
         }
     }
 

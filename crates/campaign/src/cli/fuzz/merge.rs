@@ -37,7 +37,14 @@ impl Context<'_> {
             return Err(complaint.into());
         }
         let campaign = self.campaign(&definition, base, &arguments.handling, &selected)?;
-        self.run_pipeline(&selected, campaign, Seeds::Merged(&shards), &definition, &arguments.handling)
+        self.run_pipeline(
+            &selected,
+            campaign,
+            Seeds::Merged(&shards),
+            &definition,
+            &arguments.handling,
+            &arguments.files,
+        )
     }
 
     /// Whether the campaign has a scenario of this program. With an unusable file, the merge must run to report it.

@@ -13,7 +13,7 @@ mod table;
 mod terminal;
 
 use std::num::NonZeroU64;
-use std::path::{self, Path};
+use std::path::{self, Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -22,7 +22,8 @@ use sim::Expansion;
 use self::terminal::Terminal;
 use super::args::{Definition, Fuzz, Handling};
 use super::progress::interruption;
-use super::{CommandResult, Context, Exit, jobs};
+use super::{CommandResult, Context, Exit, coverage, jobs};
+use crate::code_coverage::CodeCoverage;
 use crate::environment::settings::ShrinkVariables;
 use crate::environment::{Base, file};
 use crate::pipeline::previous::Previous;
@@ -55,7 +56,7 @@ impl Context<'_> {
             return Err(Error::Argument { option: "--seeds", problem });
         }
         let seeds = if shard.is_some() { Seeds::Shard } else { Seeds::All };
-        self.run_pipeline(&selected, campaign, seeds, definition, handling)
+        self.run_pipeline(&selected, campaign, seeds, definition, handling, &[])
     }
 
     /// Returns the scenarios of a campaign.
@@ -99,17 +100,22 @@ impl Context<'_> {
         seeds: Seeds<'_>,
         definition: &Definition,
         handling: &Handling,
+        shard_files: &[PathBuf],
     ) -> CommandResult {
         let Context { program, place, watchdog, .. } = self;
-        for (option, path) in
-            [("--json", &handling.json), ("--junit", &handling.junit), ("--markdown", &handling.markdown)]
-        {
+        for (option, path) in [
+            ("--json", &handling.json),
+            ("--junit", &handling.junit),
+            ("--markdown", &handling.markdown),
+            (coverage::OPTION, &handling.coverage),
+        ] {
             path.as_ref().map_or(Ok(()), |path| writable(option, path))?;
         }
         // The merge base is tested in another directory, and needs the same cases.
         let out = handling.out.as_ref().map(|out| path::absolute(program.path(out)));
         let out = out.transpose().map_err(|error| Error::Argument { option: "--out", problem: error.to_string() })?;
         let previous = handling.previous.as_ref().map(|path| Previous::read(&program.path(path)));
+        let measuring = handling.coverage.as_ref().map(|_| coverage::start(selected, shard_files)).transpose()?;
         let is_shard = matches!(seeds, Seeds::Shard);
         let definition = Definition { base: Some(campaign.base), ..definition.clone() };
         let terminal = Terminal::new(self, &campaign);
@@ -131,7 +137,8 @@ impl Context<'_> {
             options: definition.run_words(),
         };
         let findings = pipeline.run(selected, seeds);
-        Ok(Fuzzed { context: self, selected, definition, handling, is_shard, pipeline, findings }.conclude())
+        let coverage = measuring.map(|finish| finish());
+        Ok(Fuzzed { context: self, selected, definition, handling, is_shard, pipeline, findings, coverage }.conclude())
     }
 }
 
@@ -172,6 +179,7 @@ struct Fuzzed<'a> {
     is_shard: bool,
     pipeline: Pipeline<'a>,
     findings: Findings<'a>,
+    coverage: Option<CodeCoverage>,
 }
 
 impl Fuzzed<'_> {
@@ -191,7 +199,10 @@ impl Fuzzed<'_> {
             exit = exit.and(Exit::Usage);
         }
         self.print_results(exit);
-        if let Err(error) = self.write_files(exit) {
+        let measured = self.coverage.as_ref().zip(self.handling.coverage.as_ref());
+        let reported =
+            measured.map_or(Ok(()), |(measured, path)| coverage::report(measured, path, self.handling.verbose));
+        if let Err(error) = self.write_files(exit).and(reported) {
             // The exit code of a failure is more important than that of the file.
             eprintln!("sim: {error}");
             exit = if exit == Exit::Clean { Exit::Usage } else { exit };
