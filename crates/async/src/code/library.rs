@@ -50,7 +50,11 @@ pub(super) fn all() -> Vec<Arc<Known>> {
 
 fn cached(key: Key, name: &str, analyse: impl FnOnce() -> Option<Binary>) -> Option<Arc<Known>> {
     let slot = Arc::clone(lock(&FILES).entry(key).or_default());
-    let known = |binary| Arc::new(Known { name: name.to_owned(), binary, entered: Mutex::default() });
+    // Copies of a file share their coverage.
+    let known = |binary: Binary| {
+        find(binary.identity())
+            .unwrap_or_else(|| Arc::new(Known { name: name.to_owned(), binary, entered: Mutex::default() }))
+    };
     slot.get_or_init(|| analyse().map(known)).clone()
 }
 

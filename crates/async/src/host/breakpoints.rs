@@ -8,10 +8,10 @@ use sim::{Io, LEARNED_PREFIX, PROCESSOR_LEVEL, Protocol};
 use super::choices::PREEMPTION_PPM;
 use crate::inspector::{self, stored_identity};
 
-/// A learned knob has the name `spin.FILE+0xOFFSET`, and the identity of the file as its value.
+/// A learned knob has the name `spin.IDENTITY.FILE+0xOFFSET`, and the identity also as its value. Two versions have one name.
 const SPIN: &str = "spin.";
 /// Each one repeats the run.
-const LOOPS_MAX: usize = 16;
+const LOOPS_MAX: usize = 32;
 
 pub(super) fn of_case<P: Protocol>(seed: u64, io: &Io<'_, P>) -> Breakpoints {
     let is_node = !io.id().is_client();
@@ -52,7 +52,10 @@ pub(super) fn learn<P: Protocol>(Suspect { head, is_alone, .. }: Suspect, io: &I
     let Some(head) = head else { return format!("a thread spins without end in generated code{doubt}") };
     let stored = Location { file: stored_identity(head.file), ..head };
     if !is_alone && !known.contains(&stored) && known.len() < LOOPS_MAX {
-        sim::repeat_with_knob(&format!("{LEARNED_PREFIX}{SPIN}{}", inspector::address(head)), stored.file);
+        sim::repeat_with_knob(
+            &format!("{LEARNED_PREFIX}{SPIN}{:012x}.{}", stored.file, inspector::address(head)),
+            stored.file,
+        );
     }
     format!("a thread spins without end in {}{doubt}", inspector::place(head))
 }

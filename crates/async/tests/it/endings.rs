@@ -1,8 +1,6 @@
 //! Programs that end or hang, which is a finding, and those that make a call that is not simulated.
 
 use std::cell::Cell;
-use std::ffi::OsStr;
-use std::os::unix::ffi::OsStrExt;
 use std::panic::{catch_unwind, resume_unwind};
 use std::time::Duration;
 use std::{fmt, fs, thread};
@@ -138,21 +136,23 @@ fn report_shows_the_last_lines_after_the_explanation() {
 }
 
 #[inline(never)]
-fn name_the_log(_: Place) -> std::io::Result<()> {
-    fs::create_dir(OsStr::from_bytes(b"/\xff"))?;
-    fs::remove_file("/log")
+fn send_urgently(_: Place) -> std::io::Result<()> {
+    let (socket, _peer) = std::os::unix::net::UnixStream::pair()?;
+    socket2::SockRef::from(&socket).send_out_of_band(b"!").map(drop)
 }
 
 #[test]
 fn call_that_is_not_simulated_is_a_limit_and_is_not_stored() {
-    let Some((report, stored)) = report::of_check(&blocking_program("names", name_the_log).nodes(1..=1).build()) else {
+    let Some((report, stored)) = report::of_check(&blocking_program("names", send_urgently).nodes(1..=1).build())
+    else {
         return;
     };
     let expected = [
         ": a limit of the harness, and no bug of the program\n",
-        "n1 called mkdir(\"/\u{fffd}\", 0x1ff) with a path that is not UTF-8, which is not simulated",
-        "way out: choose another name in this test",
-        "name_the_log",
+        "n1 called sendto(3, ",
+        "with `MSG_OOB`, which is not simulated",
+        "way out: send the byte in the stream",
+        "send_urgently",
     ];
     assert!(expected.iter().all(|part| report.contains(part)), "{report}");
     assert!(!report.contains("shrunk") && !report.contains("os::linux") && stored == 0, "{report}");
@@ -161,7 +161,7 @@ fn call_that_is_not_simulated_is_a_limit_and_is_not_stored() {
 #[test]
 fn shrinking_rejects_a_candidate_with_a_call_that_is_not_simulated() {
     let client = async |place: Place| match place.calls().len() {
-        ..5 => name_the_log(place),
+        ..5 => send_urgently(place),
         _ => Err(std::io::Error::other("too many calls")),
     };
     let program = program("limit_nearby", |_| std::future::pending::<()>()).nodes(1..=1).clients(1..=1, client);
@@ -282,7 +282,7 @@ fn known_error_with_the_identity_of_the_release_stays_known() {
 fn known_failure_does_not_hide_a_later_error_of_the_harness() {
     // The first seed has fewer nodes.
     let main = |place: Place| match place.nodes().len() {
-        20 => name_the_log(place).map_err(|_| "not linked"),
+        20 => send_urgently(place).map_err(|_| "not sent"),
         _ => Err("locked"),
     };
     let program = blocking_program("known_and_limit", main).nodes(1..=20);

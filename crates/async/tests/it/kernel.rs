@@ -25,8 +25,10 @@ fn passes_on_linux(command: &mut Command) {
 
 #[track_caller]
 fn passes_in_simulation(path: &Path, setup: fn() -> Setup) {
-    let run = calmly(executable("kernel", path).nodes(1..=1).without_choices().setup(move |_| setup().arg("waits")));
+    let mut run =
+        calmly(executable("kernel", path).nodes(1..=1).without_choices().setup(move |_| setup().arg("waits")));
     run.assert_passed();
+    run.lines.retain(|line| !line.ends_with("does not end process 1, as in a container"));
     assert!(run.lines == ["n1 done"], "expected only `done` from the simulation; received:\n{}", run.lines.join("\n"));
 }
 

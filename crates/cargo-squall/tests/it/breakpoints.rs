@@ -48,10 +48,31 @@ fn the_seed_decides_the_random_numbers_of_the_processor() {
 #[test]
 fn spin_loops_give_way_and_the_case_stores_their_heads() {
     let folder = machine();
-    describe(&folder, "", "'poll_under_mutex', 'spin_in_child'");
+    describe(&folder, "", "'poll_under_mutex', 'spin_in_child', 'read_counter_in_child'");
     let learned = rest(&trace(&folder, 1), "digest");
-    folder.run("grep -c sim.learned.spin.machine case.json").shows(0, "2");
+    folder.run("grep -c sim.learned.spin case.json").shows(0, "2");
     assert_eq!(rest(&folder.run("squall replay s.toml case.json"), "digest"), learned);
+}
+
+#[test]
+fn a_thread_that_keeps_leaving_its_spin_loop_is_not_blamed() {
+    let folder = machine();
+    describe(&folder, "", "'poll_for_jobs', 'pass_through'");
+    folder.run("squall replay s.toml --scenario s --seed 1").shows(0, "all properties hold");
+}
+
+#[test]
+fn two_builds_with_one_name_each_learn_their_loop() {
+    let folder = machine();
+    folder.run("mkdir old && mv machine old").shows(0, "");
+    folder.compile("machine", &["-O1", "-pthread", "-DMULTIPLIER=6364136223846793007"]);
+    describe(
+        &folder,
+        "nodes.old = { command = ['old/machine', 'poll_under_mutex'], ready = '^done' }",
+        "'poll_under_mutex'",
+    );
+    trace(&folder, 1).shows(0, "");
+    folder.run("grep -c sim.learned.spin case.json").shows(0, "2");
 }
 
 #[test]

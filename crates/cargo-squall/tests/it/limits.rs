@@ -45,3 +45,30 @@ fn a_failure_names_the_absent_calls_of_the_nodes_that_it_concerns() {
         .shows(1, "absent: n1, n2 tried io_uring_setup (a possible limit of the harness");
     beside("nodes.b.command = ['./careless', 'nap', 'probe']").shows(1, "absent: n3 tried io_uring_setup (");
 }
+
+#[test]
+fn a_stop_hands_a_robust_mutex_in_a_file_to_the_next_start() {
+    let folder = Folder::with("duration = '8s'\nfaults.only = ['stop']\nnodes.db.command = ['./survivor']");
+    folder.compile("survivor", &["-pthread"]);
+    folder
+        .run("for seed in 1 2 3 4; do squall replay s.toml --scenario s --seed $seed --trace text || exit; done")
+        .shows(0, "inherited");
+}
+
+#[test]
+fn the_limit_of_the_host_on_open_files_ends_the_run_and_never_reaches_the_program() {
+    let folder = Folder::with("");
+    let script = "for file in /usr/bin/*; do [ -r $file ] && exec {next}< $file; done; exec sleep 9";
+    folder.write("open.sh", script);
+    folder.write("s.toml", "faults.only = []\nnodes.db.command = ['bash', 'open.sh']");
+    folder.run("ulimit -n 110; squall replay s.toml --scenario s --seed 1").shows(70, "`ulimit -n`");
+}
+
+#[test]
+fn a_scenario_can_bring_its_own_accounts() {
+    let scenario = r#"[nodes.db]
+        command = ["sh", "-c", "id; exit 1"]
+        user = "db"
+        files = { "/etc/passwd" = "db:x:7:8::/:/bin/sh\n", "/etc/group" = "db:x:8:\nkeys:x:9:db\n" }"#;
+    Folder::with("").calmly(scenario).shows(1, "uid=7(db) gid=8(db) groups=8(db),9(keys)");
+}

@@ -6,6 +6,11 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <x86intrin.h>
+
+#ifndef MULTIPLIER
+#define MULTIPLIER 6364136223846793005
+#endif
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static volatile int *flag;
@@ -27,6 +32,7 @@ static void processor(void) {
 static void draw(void) {
     unsigned long wide, narrow = -1;
     char has_drawn;
+    madvise((void *)((long)draw & -4096), 4096, MADV_DONTNEED);
     __asm__ volatile("rdseed %w1; rdrand %%r9; setc %2; mov %%r9, %0" : "=r"(wide), "+r"(narrow), "=r"(has_drawn)::"r9");
     printf("drawn %d %lx %lx\n", has_drawn, narrow, wide);
 }
@@ -51,6 +57,36 @@ static void spin_in_child(void) {
     raise_flag(NULL);
     wait(NULL);
 }
+
+static void read_counter_in_child(void) {
+    if (!fork()) {
+        while (!*flag) __rdtsc();
+        _exit(0);
+    }
+    raise_flag(NULL);
+    wait(NULL);
+}
+
+static __attribute__((noinline)) void await(int value) {
+    while (*flag < value) {}
+}
+
+// After one real wait for a job, the same loop ends at once for millions of times.
+static void pass_through(void) {
+    for (int round = 0; round < 10000000; round++) await(1);
+}
+
+static void *take_jobs(void *nothing) {
+    for (int job = 1;; job++) await(job), getppid();
+    return nothing;
+}
+
+static void *give_jobs(void *nothing) {
+    for (;; ++*flag) usleep(100000);
+    return nothing;
+}
+
+static void poll_for_jobs(void) { start(take_jobs, NULL), start(give_jobs, NULL); }
 
 static void *never_returns(void *nothing) {
     for (usleep(1000);;) {}
@@ -82,7 +118,7 @@ static void exclude(void) { deposit_twice(NULL); }
 static void compute(void) {
     start(raise_flag, NULL);
     unsigned long hash = 1;
-    for (long round = 0; round < 300000000; round++) hash = hash * 6364136223846793005 + 1;
+    for (long round = 0; round < 300000000; round++) hash = hash * MULTIPLIER + 1;
     printf("hash %lx, flag %d\n", hash, *flag);
 }
 
@@ -90,7 +126,7 @@ int main(int count, char **arguments) {
 #define NAMED(function) {#function, function}
     struct { char *name; void (*run)(void); } all[] = {
         NAMED(processor), NAMED(draw), NAMED(poll_under_mutex), NAMED(spin_in_child), NAMED(hang), NAMED(race), NAMED(exclude),
-        NAMED(compute),
+        NAMED(compute), NAMED(read_counter_in_child), NAMED(pass_through), NAMED(poll_for_jobs),
     };
     setvbuf(stdout, NULL, _IOLBF, 0);
     flag = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -221,16 +221,8 @@ pub fn serve_fault(info: &[u64; 16], registers: &mut Registers) -> bool {
     if (is_store && mm::ADDRESSES.contains(&address) && allow_store(address)) || end_failed_copy(registers) {
         return true;
     }
-    let mut instruction = [0u8; 3];
-    if signal == libc::SIGSEGV && code == SI_KERNEL {
-        // SAFETY: the array has this length.
-        unsafe { stubs::read(instruction.as_mut_ptr() as usize, registers[REG_RIP], instruction.len()) };
-    }
-    let len = match instruction {
-        [0x0f, 0x31, _] => 2,
-        [0x0f, 0x01, 0xf9] => 3,
-        _ => return false,
-    };
+    let is_refused = signal == libc::SIGSEGV && code == SI_KERNEL;
+    let Some(len) = is_refused.then(|| counter_read_len(registers[REG_RIP])).flatten() else { return false };
     let count = if role() == Role::Member && !is_in_kernel() { with(|kernel| kernel.count()) as usize } else { 0 };
     (registers[libc::REG_RAX], registers[libc::REG_RDX]) = (count & 0xffff_ffff, count >> 32);
     if len == 3 {
@@ -238,6 +230,18 @@ pub fn serve_fault(info: &[u64; 16], registers: &mut Registers) -> bool {
     }
     registers[REG_RIP] += len;
     true
+}
+
+/// The length of the instruction at an address, if it is `rdtsc` or `rdtscp`.
+pub fn counter_read_len(address: usize) -> Option<usize> {
+    let mut instruction = [0u8; 3];
+    // SAFETY: the array has this length.
+    unsafe { stubs::read(instruction.as_mut_ptr() as usize, address, instruction.len()) };
+    match instruction {
+        [0x0f, 0x31, _] => Some(2),
+        [0x0f, 0x01, 0xf9] => Some(3),
+        _ => None,
+    }
 }
 
 fn allow_store(address: usize) -> bool {

@@ -196,7 +196,11 @@ impl Tenant {
     /// Returns a function that tells why the process will not answer.
     fn patience(&self) -> impl FnMut() -> Option<Ended> {
         let mut patience = Patience::default();
-        move || match self.place.pid() {
+        move || self.lose(&mut patience)
+    }
+
+    fn lose(&self, patience: &mut Patience) -> Option<Ended> {
+        match self.place.pid() {
             _ if self.nursery.has_ended() => Some(Ended::Lost),
             // The copy may wait for a lock of this test.
             0 => patience.lose(self.nursery.copy().id()).and(Some(Ended::Lost)),
@@ -253,17 +257,17 @@ impl Process {
     /// # Errors
     /// Returns [`Ended`] if the process ends first.
     pub fn exchange(&mut self, input: &[u8], output: &mut Vec<u8>) -> Result<(), Ended> {
-        let (place, mut patience) = (self.tenant.place, self.tenant.patience());
+        let (place, mut patience) = (self.tenant.place, Patience::default());
         let mut excess = || self.memory_limit.as_mut()?.check(place);
         tuning::apply();
         place.announce();
-        place.send(Turn::Engine, input, &mut patience)?;
+        place.send(Turn::Engine, input, self.tenant.patience())?;
         let mut watchdog = Watchdog::default();
         loop {
             let received = place.receive(Turn::Engine, output, || {
-                let ended = excess().or_else(&mut patience);
+                let ended = excess().or_else(|| self.tenant.lose(&mut patience));
                 if ended.is_none() && place.is_watched() {
-                    watchdog.poll(place.pid());
+                    watchdog.poll(place.pid(), patience.used());
                 }
                 ended
             });
@@ -272,7 +276,7 @@ impl Process {
                 break;
             }
             self.tenant.answer(output, &mut watchdog)?;
-            place.send(Turn::Engine, output, &mut patience)?;
+            place.send(Turn::Engine, output, self.tenant.patience())?;
         }
         // A leak over many short steps never lets the engine wait for long.
         excess().map_or(Ok(()), Err)

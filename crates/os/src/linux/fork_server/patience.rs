@@ -25,6 +25,11 @@ pub struct Patience {
 }
 
 impl Patience {
+    /// The processor time of the process since the first observation.
+    pub fn used(&self) -> Duration {
+        self.last_busy.saturating_sub(self.busy_at_first.unwrap_or_default())
+    }
+
     /// Looks at the process once more. Returns the reason if it will not answer.
     pub fn lose(&mut self, pid: u32) -> Option<Ended> {
         if pid != self.pid {

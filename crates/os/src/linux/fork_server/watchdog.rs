@@ -5,13 +5,15 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
 
 use crate::code::{Location, Suspect};
 use crate::linux::host::memory::Ended;
 use crate::linux::host::real;
 
-/// A look takes about 30 ms. The first ones come at each power of two of the polls, and later ones at this distance.
-const POLLS_PER_LOOK: u32 = 8;
+/// The processor time from one look to the next grows within these bounds. A look itself takes up to a quarter of a second.
+const DISTANCE_MIN: Duration = Duration::from_millis(500);
+const DISTANCE_MAX: Duration = Duration::from_secs(3);
 
 /// The loops that have once used up the engine's patience. A loop that counts its rounds looks like a computation until then.
 static ENDLESS: Mutex<BTreeSet<Location>> = Mutex::new(BTreeSet::new());
@@ -19,16 +21,18 @@ static ENDLESS: Mutex<BTreeSet<Location>> = Mutex::new(BTreeSet::new());
 /// Watches one step.
 #[derive(Default)]
 pub struct Watchdog {
-    polls: u32,
+    /// The real process of the last look, and its processor time at the next one.
+    pid: u32,
+    due: Duration,
     /// The results of the last two looks, the newer one first.
     suspects: [Option<Suspect>; 2],
 }
 
 impl Watchdog {
-    /// Notes that a real process has still not answered.
-    pub fn poll(&mut self, pid: u32) {
-        self.polls += 1;
-        if self.polls.is_power_of_two() || self.polls.is_multiple_of(POLLS_PER_LOOK) {
+    /// Notes that a real process has still not answered, after so much processor time.
+    pub fn poll(&mut self, pid: u32, used: Duration) {
+        if pid != self.pid || used >= self.due {
+            (self.pid, self.due) = (pid, used + (2 * used).clamp(DISTANCE_MIN, DISTANCE_MAX));
             self.suspects = [None, self.suspects[0]];
             interrupt(pid);
         }
@@ -46,7 +50,7 @@ impl Watchdog {
     /// Names the loop of a process that was busy for too long.
     pub fn explain(&self, ended: Ended) -> Ended {
         let (Ended::Busy(_), Some(suspect)) = (&ended, self.suspects[0].or(self.suspects[1])) else { return ended };
-        ENDLESS.lock().unwrap_or_else(PoisonError::into_inner).extend(suspect.head);
+        ENDLESS.lock().unwrap_or_else(PoisonError::into_inner).extend(suspect.head.filter(|_| !suspect.is_alone));
         Ended::Spins(suspect)
     }
 }

@@ -96,6 +96,8 @@ pub struct Kernel {
     /// Whether faults can strike now, and whether they have ended.
     has_faults: bool,
     is_healed: bool,
+    /// Whether any thread has been in a spin loop. Each call asks.
+    has_spun: bool,
     /// The newest id of a thread or process.
     last_thread: ThreadId,
     /// A thread, and a copy of the text that it prints.
@@ -178,6 +180,7 @@ impl Kernel {
             hooks,
             breakpoints: std::mem::take(&mut boot.breakpoints),
             has_faults: false,
+            has_spun: false,
             is_healed: boot.is_healed,
             last_thread: 0,
             copied: None,

@@ -58,7 +58,7 @@ pub fn saved_state(level: u8) -> u32 {
 /// Returns EAX, EBX, ECX and EDX.
 pub fn cpuid(level: u8, leaf: u32, subleaf: u32) -> [u32; 4] {
     let word = |text: &str, index: u32| {
-        u32::from_le_bytes(std::array::from_fn(|at| text.bytes().nth(4 * index as usize + at).unwrap_or(0)))
+        u32::from_le_bytes(std::array::from_fn(|at| text.as_bytes().get(4 * index as usize + at).copied().unwrap_or(0)))
     };
     let vendor = |last_leaf| [last_leaf, word(VENDOR, 0), word(VENDOR, 2), word(VENDOR, 1)];
     let mut answer = match (leaf, subleaf) {

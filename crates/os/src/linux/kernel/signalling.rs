@@ -62,7 +62,10 @@ impl Kernel {
         if STOPPING & bit(signal.number) != 0 && acts_by_default && !signal.needs_handler {
             return Err(Limit::StoppingItself.into());
         }
-        if signal.needs_handler && matches!(signal.number, libc::SIGKILL | libc::SIGTERM) && acts_by_default {
+        if signal.needs_handler
+            && matches!(signal.number, libc::SIGKILL | libc::SIGTERM)
+            && other.signals.ends_process(signal.number, &other.threads)
+        {
             let line = format!("sim: signal {} does not end process 1, as in a container\n", signal.number);
             self.print(Stream::Stderr, line.into_bytes());
         }

@@ -8,10 +8,12 @@ use super::{Kernel, Spin};
 /// A sleep takes this part of the time that the thread has spun, so a short wait ends soon and a long one costs little.
 const GROWTH: u64 = 8;
 const SLEEP_MIN_NS: u64 = 16_000;
-/// The longest sleep in the first second, and later.
+/// The longest sleep, and that of a loop which has been stuck for a second.
 const SLEEPS_MAX_NS: [u64; 2] = [MILLISECOND_NS, 10 * MILLISECOND_NS];
-/// A loop is endless after this time without faults. During faults, the holder of a lock can wait for its disk for minutes.
-const CALM_MAX_NS: u64 = 10 * SECOND_NS;
+/// A loop with the same state is endless after this time without faults. During faults, the holder of a lock can wait for its disk for minutes.
+const STUCK_MAX_NS: u64 = 10 * SECOND_NS;
+/// The same if its state changes. It may count its rounds, or do work and only pass through the head, as at a free spin lock.
+const CALM_MAX_NS: u64 = 60 * SECOND_NS;
 /// The same if nothing can end it. An interpreter runs its finite loops through the same instructions.
 const LONELY_SLICES_MAX: u32 = 1 << 16;
 
@@ -29,21 +31,28 @@ impl Kernel {
     }
 
     /// Ends a time slice of the running thread in a spin loop.
-    pub fn end_slice(&mut self, place: &str) -> Spin {
+    pub fn end_slice(&mut self, place: &str, state: u64) -> Spin {
+        self.has_spun = true;
         let is_alone = self.is_alone();
         let spin = self.process.threads.own().spin.get_or_insert_default();
         place.clone_into(&mut spin.place);
-        if spin.calm_ns >= CALM_MAX_NS || spin.lonely_slices >= LONELY_SLICES_MAX {
+        if std::mem::replace(&mut spin.state, state) != state {
+            (spin.stuck_ns, spin.changed_ns) = (0, spin.slept_ns);
+        }
+        if spin.stuck_ns >= STUCK_MAX_NS || spin.calm_ns >= CALM_MAX_NS || spin.lonely_slices >= LONELY_SLICES_MAX {
             return Spin::Hangs;
         }
         if is_alone {
             spin.lonely_slices += 1;
             return Spin::Continues;
         }
-        let time_ns =
-            (spin.slept_ns / GROWTH).clamp(SLEEP_MIN_NS, SLEEPS_MAX_NS[usize::from(spin.slept_ns >= SECOND_NS)]);
+        let time_ns = (spin.slept_ns / GROWTH)
+            .clamp(SLEEP_MIN_NS, SLEEPS_MAX_NS[usize::from(spin.slept_ns - spin.changed_ns >= SECOND_NS)]);
         spin.slept_ns += time_ns;
-        spin.calm_ns += if self.has_faults { 0 } else { time_ns };
+        if !self.has_faults {
+            spin.calm_ns += time_ns;
+            spin.stuck_ns += time_ns;
+        }
         // On a real machine it would use the processor meanwhile, and a timer or a limit can depend on that.
         self.process.busy_ns += time_ns;
         self.process.threads.own().busy_ns += time_ns;
@@ -54,11 +63,21 @@ impl Kernel {
         })
     }
 
-    /// The place of a loop in which a thread spins now.
+    /// Notes that the running thread is in no spin loop.
+    #[inline]
+    pub fn end_spin(&mut self) {
+        if self.has_spun {
+            let own = self.process.threads.own();
+            own.has_left_spin |= own.spin.take().is_some() && self.is_healed;
+        }
+    }
+
+    /// The place of a spin loop that has yet to show that it ends.
     pub(super) fn spins_in(&self) -> Option<String> {
-        let processes = self.processes().filter(|_| !self.breakpoints.loops.is_empty());
+        let processes = self.processes().filter(|_| self.has_spun);
         processes
             .flat_map(|process| process.threads.alive.values())
+            .filter(|thread| !thread.has_left_spin)
             .find_map(|thread| Some(thread.spin.as_ref()?.place.clone()))
     }
 }

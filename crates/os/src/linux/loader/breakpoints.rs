@@ -12,10 +12,11 @@
 use std::ffi::c_int;
 use std::ops::Range;
 
-use libc::REG_RIP;
+use libc::{REG_RIP, REG_RSP};
 
-use super::{counters, emulation};
+use super::{counters, emulation, stepping};
 use crate::code::{Question, Sites, Suspect};
+use crate::linux::entry::traps;
 use crate::linux::kernel::Spin;
 use crate::linux::kernel::mm::Module;
 use crate::linux::node::{fail, give_up, go_on, questions, rest, with};
@@ -23,6 +24,9 @@ use crate::linux::platform::coroutines::{self, Registers};
 use crate::linux::platform::mappings::{active, mirror};
 use crate::linux::platform::patches::{HALT, Patch};
 use crate::linux::platform::{spaces, stubs};
+
+/// The bytes on each side of the stack pointer that belong to the state of a loop.
+const FRAME_LEN: usize = 128;
 
 /// Sets those of a file that the guest has just mapped.
 pub fn load(path: &str, descriptor: c_int, addresses: Range<usize>, origin: usize) {
@@ -116,15 +120,19 @@ pub fn serve(registers: &mut Registers) -> bool {
 
 /// Lets other threads run at a hit that [`serve`] has left. Returns false if the fault is the guest's own.
 pub fn give_way() -> bool {
-    if let Some(place) = coroutines::own(|guest| counters::leave(&mut guest.registers)) {
-        match with(|kernel| kernel.end_slice(&place)) {
+    let (place, registers) = coroutines::own(|guest| (counters::leave(&mut guest.registers), guest.registers));
+    let address = registers[REG_RIP];
+    if let Some(place) = place.or_else(|| traps::counter_read_len(address).map(|_| "a loop on `rdtsc`".into())) {
+        let stack =
+            spaces::peek(&active(), registers[REG_RSP].saturating_sub(FRAME_LEN)..registers[REG_RSP] + FRAME_LEN);
+        match with(|kernel| kernel.end_slice(&place, stepping::hash(&registers, &stack))) {
             Spin::Continues => {}
             Spin::Rests(wait) => rest(wait),
             Spin::Hangs => fail(&format!("a thread spins without end in {place}")),
         }
         return true;
     }
-    let address = coroutines::own(|guest| guest.registers[REG_RIP]);
+
     let Some((byte, module)) = find(address).and_then(|module| Some((switch_at(&module, address)?, module))) else {
         return false;
     };

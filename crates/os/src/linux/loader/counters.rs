@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use libc::REG_RIP;
 
 use crate::code::Detour;
+use crate::linux::kernel::Kernel;
 use crate::linux::kernel::mm::{Counter, PAGE_LEN};
 use crate::linux::node::with;
 use crate::linux::platform::coroutines::Registers;
@@ -19,7 +20,9 @@ use crate::linux::platform::{spaces, stubs};
 /// The rounds of a time slice.
 const ROUNDS: u64 = 4_096;
 /// A loop without room for a jump traps in each round, which counts as so many.
-const TRAP_ROUNDS: u64 = 256;
+const TRAP_ROUNDS: u64 = 64;
+/// The same for `rdtsc`. A loop on it needs no watchdog.
+const READ_ROUNDS: u64 = 16;
 /// Two words of the page that all processes share: the rounds that are left, and a saved register. Only one thread runs at a time.
 const LEFT: usize = CLOCKS + PAGE_LEN - 16;
 const SAVED: usize = LEFT + 8;
@@ -45,11 +48,17 @@ pub fn refill() {
 }
 
 pub fn note_call(number: c_long) {
-    with(|kernel| {
-        if !kernel.breakpoints.loops.is_empty() && !OF_RUNTIME.contains(&number) {
-            kernel.process.threads.own().spin = None;
-        }
+    if !OF_RUNTIME.contains(&number) {
+        with(Kernel::end_spin);
+    }
+}
+
+/// Counts a read of the time stamp counter as rounds of a loop. Returns false if the time slice has ended.
+pub fn allow_read() -> bool {
+    let left = left().fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| {
+        left.checked_sub(READ_ROUNDS).filter(|left| *left > 0)
     });
+    left.is_ok() || with(|kernel| kernel.breakpoints.level) == 0
 }
 
 /// The code before the moved instructions. It uses neither the flags nor the stack.

@@ -28,7 +28,12 @@ pub fn carry_out(Emulated { instruction, len, .. }: Emulated, registers: &mut Re
     let numbered = |number: u8| NUMBERED.get(usize::from(number)).copied().unwrap_or(i32::from(number) - 8);
     match instruction {
         Instruction::Cpuid => {
-            let answer = processor::cpuid(level, registers[REG_RAX] as u32, registers[REG_RCX] as u32);
+            let (leaf, subleaf) = (registers[REG_RAX] as u32, registers[REG_RCX] as u32);
+            let mut answer = processor::cpuid(level, leaf, subleaf);
+            if (leaf, subleaf) == (13, 0) && level >= 3 {
+                // `xsave` is the real one, and on a host with AMX it needs more room.
+                answer[1] = answer[1].max(std::arch::x86_64::__cpuid_count(leaf, 0).ebx);
+            }
             [registers[REG_RAX], registers[REG_RBX], registers[REG_RCX], registers[REG_RDX]] =
                 answer.map(|word| word as usize);
         }

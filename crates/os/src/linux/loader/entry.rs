@@ -141,7 +141,10 @@ fn serve_unnoticed(info: &[u64; 16], registers: &mut Registers) -> bool {
         breakpoints::report_loop(info[2] as usize, info[3] != 0);
         return true;
     }
-    (is_refusal(info) && breakpoints::serve(registers)) || traps::serve_fault(info, registers)
+    if !is_refusal(info) {
+        return traps::serve_fault(info, registers);
+    }
+    breakpoints::serve(registers) || (counters::allow_read() && traps::serve_fault(info, registers))
 }
 
 /// The target of a [rewritten](rewriting) call. It saves the registers as a trap would show them, and never uses the guest's stack.

@@ -217,8 +217,20 @@ pub fn change(number: c_long, [start, len, third, flags, target, _]: [usize; 6])
         (libc::SYS_mremap, _) => remap(addresses, third, flags as c_int, target),
         // Such pages would keep their content until the real machine needs memory.
         (_, libc::MADV_FREE) => call(number, [start, len, libc::MADV_DONTNEED as usize, 0, 0, 0]),
+        (_, libc::MADV_DONTNEED) => discard(addresses),
         _ => call(number, [start, len, third, 0, 0, 0]),
     }
+}
+
+/// Carries out `MADV_DONTNEED`, except for the code of files, which would lose its breakpoints.
+fn discard(addresses: Range<usize>) -> Result<usize, Error> {
+    let advise =
+        |part: Range<usize>| call(libc::SYS_madvise, [part.start, part.len(), libc::MADV_DONTNEED as usize, 0, 0, 0]);
+    let is_kept = |region: &Region| region.is_code() && matches!(region.backing, Backing::File { .. });
+    let kept: Vec<_> =
+        active().regions().within(addresses.clone()).filter(|(_, it)| is_kept(it)).map(|(own, _)| own).collect();
+    let rest = kept.into_iter().try_fold(addresses.start, |start, kept| advise(start..kept.start).and(Ok(kept.end)))?;
+    advise(rest..addresses.end)
 }
 
 fn protect(mut addresses: Range<usize>, mut access: c_int) -> Result<usize, Error> {

@@ -31,15 +31,16 @@ thread_local! {
 static TRACE: RefCell<Vec<Step>> = const { RefCell::new(Vec::new()) };
 }
 
+/// A hash of the general registers and of some further bytes.
+pub fn hash(registers: &Registers, bytes: &[u8]) -> u64 {
+    let words = bytes.as_chunks().0.iter().map(|word| u64::from_ne_bytes(*word));
+    let words = words.chain(registers.0[..=REG_EFL as usize].iter().map(|word| *word as u64));
+    words.fold(0, |hash, word| Random(hash ^ word).draw())
+}
+
 /// Takes the signal of the watchdog or a single step. At the end of a look, returns the head of the loop and whether it is periodic.
 pub fn step(is_first: bool, registers: &mut Registers, vectors: &[u8]) -> Option<(usize, bool)> {
-    let words = vectors.as_chunks().0.iter().map(|word| u64::from_ne_bytes(*word));
-    let words = words.chain(registers.0[..=REG_EFL as usize].iter().map(|word| *word as u64));
-    let step = Step {
-        address: registers[REG_RIP],
-        stack: registers[REG_RSP],
-        state: words.fold(0, |hash, word| Random(hash ^ word).draw()),
-    };
+    let step = Step { address: registers[REG_RIP], stack: registers[REG_RSP], state: hash(registers, vectors) };
     TRACE.with_borrow_mut(|trace| {
         match is_first {
             // On a busy machine, the last look can still be going on.

@@ -7,11 +7,12 @@ use std::time::Duration;
 use std::{fs, thread};
 
 use super::addresses::Names;
-use super::arguments::{Arguments, Words};
+use super::arguments::Arguments;
 use super::call::{Line, Outcome, call, describe, errno, limit_descriptors, make_room};
 use super::constants;
 use super::objects::{self, Kind, Object, WRITES, is_closed, port};
 use super::versions::Versions;
+use super::words::Words;
 use super::{records, signals};
 
 /// What only the real side needs.

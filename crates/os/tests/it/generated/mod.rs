@@ -119,6 +119,7 @@ mod search;
 mod signals;
 mod simulated;
 mod versions;
+mod words;
 
 use self::addresses::Network;
 use self::difference::Comparison;

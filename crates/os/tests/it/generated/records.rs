@@ -1,7 +1,7 @@
 //! Describes the structures that hold ids of processes, users and descriptors, which differ between the two sides.
 
-use super::arguments::Words;
 use super::constants::{self, SIGNALS};
+use super::words::Words;
 
 /// Receives a structure as numbers of four bytes.
 pub type Describe = fn(&[i64], &Words) -> String;

@@ -7,9 +7,8 @@ use std::path::{Path, PathBuf};
 
 use libc::{AT_FDCWD, O_NONBLOCK, O_RDONLY};
 
-use super::calls::{
-    Arguments, BY_ADDRESS, BY_DESCRIPTOR, BY_FOLDER, BY_ID, BY_PATH, Call, SOCKETS, passed, pointer, raw,
-};
+use super::calls::{Arguments, BY_ADDRESS, BY_DESCRIPTOR, BY_FOLDER, BY_ID, BY_PATH, Call, SOCKETS, passed};
+use super::system::{pointer, raw};
 use super::targets::{Inherited, TARGETS, text};
 
 /// How a program reaches a target.

@@ -5,8 +5,7 @@ use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
 use std::{fs, io};
 
-use super::calls::{pointer, raw};
-use super::targets::State;
+use super::system::{State, pointer, raw};
 
 pub struct Bystanders {
     /// It blocks all signals, so each stays visible as a pending one.

@@ -1,6 +1,5 @@
 //! The calls that could change a target.
 
-use std::arch::asm;
 use std::ffi::{CStr, CString};
 use std::io;
 use std::os::fd::AsRawFd;
@@ -9,6 +8,7 @@ use std::path::Path;
 
 use libc::{AT_EMPTY_PATH, AT_FDCWD, O_CREAT, O_NONBLOCK, O_RDONLY, O_RDWR, O_TRUNC, O_WRONLY};
 
+use super::system::{pointer, raw};
 use super::targets::{ATTRIBUTE, text};
 
 /// The arguments of an attempt, as registers.
@@ -41,20 +41,6 @@ macro_rules! call {
             unsafe { libc::$function($($argument as i64 as _),* $(, $($more as i64),*)?) as i64 }
         }
     };
-}
-
-pub fn raw(number: i64, arguments: &[i64]) -> i64 {
-    let (mut result, at) = (number, |index: usize| arguments.get(index).copied().unwrap_or(0));
-    // SAFETY: as in `call`. The instruction changes only the listed registers.
-    unsafe {
-        asm!("syscall", inout("rax") result, in("rdi") at(0), in("rsi") at(1), in("rdx") at(2), in("r10") at(3),
-            in("r8") at(4), in("r9") at(5), out("rcx") _, out("r11") _);
-    }
-    result
-}
-
-pub fn pointer<T: ?Sized>(value: &T) -> i64 {
-    (value as *const T).expose_provenance() as i64
 }
 
 const DATA: &CStr = c"changed";

@@ -12,6 +12,7 @@
 mod attempts;
 mod bystanders;
 mod calls;
+mod system;
 mod targets;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -14,14 +14,12 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use super::bystanders::Bystanders;
+use super::system::State;
 
 /// The folder with the targets, inside of that of the test.
 pub const TARGETS: &str = "targets";
 
 pub const ATTRIBUTE: &std::ffi::CStr = c"user.squall";
-
-/// The value of each property of each target.
-pub type State = BTreeMap<String, String>;
 
 /// The test's side of the targets.
 pub struct Targets {

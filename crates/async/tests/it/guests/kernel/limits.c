@@ -143,6 +143,12 @@ static void a_user_cannot_regain_priority(void) {
     FAILS(sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){1}), EPERM);
 }
 
+static void a_lowered_limit_bounds_locked_memory(void) {
+    drop_root();
+    set_soft_limit(RLIMIT_MEMLOCK, PAGE);
+    FAILS(mlock(anonymous(MIB, READ_WRITE, 0), MIB), ENOMEM);
+}
+
 int main(int count, char **arguments) {
     if (has_role(arguments, "stack_user")) return as_stack_user(arguments);
     begin();
@@ -155,5 +161,6 @@ int main(int count, char **arguments) {
     RUN(the_queue_of_signals_has_an_end);
     RUN(the_stack_of_a_new_program_has_the_size_of_the_limit);
     RUN(a_user_cannot_regain_priority);
+    RUN(a_lowered_limit_bounds_locked_memory);
     return finish(count, arguments);
 }

@@ -183,6 +183,12 @@ static void the_main_thread_finds_its_stack(void) {
     HOLDS(7 * MIB < size && size <= 8 * MIB);
 }
 
+static void a_hint_at_an_exact_hole_never_fails(void) {
+    char *hole = (char *)anonymous(12 * MIB, PROT_NONE, MAP_32BIT) + 4 * MIB;
+    WORKS(munmap(hole, 4 * MIB));
+    HOLDS(mmap(hole, 4 * MIB, PROT_READ, MAP_PRIVATE, open(ITSELF, O_RDONLY), 0) != MAP_FAILED);
+}
+
 int main(int count, char **arguments) {
     begin();
     RUN(a_memory_file_is_a_regular_file_without_a_link);
@@ -196,5 +202,6 @@ int main(int count, char **arguments) {
     RUN(regions_split_and_merge);
     RUN(regions_have_names);
     RUN(the_main_thread_finds_its_stack);
+    RUN(a_hint_at_an_exact_hole_never_fails);
     return finish(count, arguments);
 }

@@ -157,6 +157,15 @@ static void arguments_may_fill_a_quarter_of_the_stack(void) {
     STARTS(execl(ITSELF, "name", longest, longest, NULL));
 }
 
+static void a_removed_second_name_is_not_that_of_the_program(void) {
+    install(0700);
+    WORKS(link("copy", "second"));
+    WORKS(unlink("second"));
+    pid_t child = start_idler("copy");
+    SAME_TEXT(target_of(format("/proc/%d/exe", child)), absolute("copy"));
+    KILL(child);
+}
+
 int main(int count, char **arguments) {
     if (has_role(arguments, "idler")) return as_idler(arguments);
     if (count > 1 && !has_role(arguments, "waits")) return check_start(arguments);
@@ -172,5 +181,6 @@ int main(int count, char **arguments) {
     RUN(a_memory_file_starts_although_it_is_writable);
     RUN(a_start_needs_no_free_descriptor);
     RUN(arguments_may_fill_a_quarter_of_the_stack);
+    RUN(a_removed_second_name_is_not_that_of_the_program);
     return finish(count, arguments);
 }

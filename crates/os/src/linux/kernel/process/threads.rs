@@ -58,6 +58,8 @@ pub struct Thread {
     /// None while all threads of the process have the same.
     pub credentials: Option<Rc<Credentials>>,
     pub spin: Option<Spinning>,
+    /// Whether it has left a spin loop since the heal. A worker that polls for jobs enters the next one at once.
+    pub has_left_spin: bool,
     pub nice: i32,
     /// That of `sched_setscheduler`.
     pub policy: i32,
@@ -126,8 +128,13 @@ pub struct Spinning {
     /// The function and the file.
     pub place: String,
     pub slept_ns: u64,
-    /// The part of that time without faults.
+    /// That time when its state last changed.
+    pub changed_ns: u64,
+    /// The part of that time without faults, and the part of this since its state last changed.
     pub calm_ns: u64,
+    pub stuck_ns: u64,
+    /// A hash of its registers and of the top of its stack, after the last time slice.
+    pub state: u64,
     /// Its time slices while nothing could end it.
     pub lonely_slices: u32,
 }

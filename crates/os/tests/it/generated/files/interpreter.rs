@@ -3,8 +3,9 @@
 use std::path::Path;
 
 use super::super::addresses::{Names, Network};
-use super::super::arguments::{Arguments, SECTOR, Words};
+use super::super::arguments::{Arguments, SECTOR};
 use super::super::call::{Line, Outcome, call, describe, make_room};
+use super::super::words::Words;
 use super::super::{constants, objects, signals};
 use super::inodes::{Inodes, Status};
 use super::maps::{Maps, Place};

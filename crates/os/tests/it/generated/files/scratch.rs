@@ -18,8 +18,8 @@ use std::io::{self, ErrorKind};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use super::super::arguments::Words;
 use super::super::call::call;
+use super::super::words::Words;
 
 pub struct Scratch {
     wall: PathBuf,

@@ -8,9 +8,10 @@
 //! | `lock:TYPE,WHENCE,START,LEN`, and perhaps `,PID` | a `struct flock` |
 //! | `changes:SIZE` | room for events of inotify, and its size |
 
-use super::super::arguments::{Arguments, Block, Words};
+use super::super::arguments::{Arguments, Block};
 use super::super::constants::{self, CHANGES, LOCKS};
 use super::super::records;
+use super::super::words::Words;
 use super::inodes::{Inodes, Status};
 use super::scratch::Scratch;
 
