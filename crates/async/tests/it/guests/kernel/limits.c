@@ -146,7 +146,7 @@ static void a_user_cannot_regain_priority(void) {
 static void a_lowered_limit_bounds_locked_memory(void) {
     drop_root();
     set_soft_limit(RLIMIT_MEMLOCK, PAGE);
-    FAILS(mlock(anonymous(MIB, READ_WRITE, 0), MIB), ENOMEM);
+    FAILS(mlock(anonymous(MIB, READ_WRITE, MAP_PRIVATE), MIB), ENOMEM);
 }
 
 int main(int count, char **arguments) {

@@ -184,7 +184,7 @@ static void the_main_thread_finds_its_stack(void) {
 }
 
 static void a_hint_at_an_exact_hole_never_fails(void) {
-    char *hole = (char *)anonymous(12 * MIB, PROT_NONE, MAP_32BIT) + 4 * MIB;
+    char *hole = (char *)anonymous(12 * MIB, PROT_NONE, MAP_PRIVATE | MAP_32BIT) + 4 * MIB;
     WORKS(munmap(hole, 4 * MIB));
     HOLDS(mmap(hole, 4 * MIB, PROT_READ, MAP_PRIVATE, open(ITSELF, O_RDONLY), 0) != MAP_FAILED);
 }
