@@ -49,6 +49,24 @@ pub(crate) fn stored_identity(identity: u64) -> u64 {
     identity >> 16
 }
 
+/// Returns the first instruction in the [body](os::code::Suspect::body) of a loop at which its rounds can be counted without a trap.
+pub(crate) fn cheapest_site(head: Location, body: u32) -> Location {
+    let sites = (0..u32::BITS).filter(|distance| body >> distance & 1 == 1);
+    sites.map(|distance| Location { offset: head.offset + distance, ..head }).find(has_room_for_jump).unwrap_or(head)
+}
+
+#[cfg(feature = "breakpoints")]
+fn has_room_for_jump(site: &Location) -> bool {
+    library::find(site.file)
+        .and_then(|known| known.binary.detour(site.offset))
+        .is_some_and(|detour| detour.original.len() >= 5)
+}
+
+#[cfg(not(feature = "breakpoints"))]
+fn has_room_for_jump(_: &Location) -> bool {
+    false
+}
+
 /// Returns a text such as `libc.so.6+0x8f2a0`.
 pub(crate) fn address(location: Location) -> String {
     #[cfg(feature = "breakpoints")]

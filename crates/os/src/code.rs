@@ -125,6 +125,8 @@ pub struct Detour {
 pub struct Suspect {
     /// None in generated code.
     pub head: Option<Location>,
+    /// A bit for each of the bytes from the head on, if each round runs an instruction there.
+    pub body: u32,
     /// Whether each round has the same registers, so that it computes nothing.
     pub is_periodic: bool,
     /// Whether no other thread, timer or packet could end it.

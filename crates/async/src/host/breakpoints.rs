@@ -46,10 +46,11 @@ fn loops<P: Protocol>(io: &Io<'_, P>) -> Vec<Location> {
 }
 
 /// Repeats the run so that a loop gives way. If that cannot help, returns the reason of the failure.
-pub(super) fn learn<P: Protocol>(Suspect { head, is_alone, .. }: Suspect, io: &Io<'_, P>) -> String {
+pub(super) fn learn<P: Protocol>(Suspect { head, body, is_alone, .. }: Suspect, io: &Io<'_, P>) -> String {
     const DOUBT: &str = "; it cannot be preempted, so if it waits for another thread, this is a limit of the harness";
     let (known, doubt) = (loops(io), if is_alone { "" } else { DOUBT });
     let Some(head) = head else { return format!("a thread spins without end in generated code{doubt}") };
+    let head = inspector::cheapest_site(head, body);
     let stored = Location { file: stored_identity(head.file), ..head };
     if !is_alone && !known.contains(&stored) && known.len() < LOOPS_MAX {
         sim::repeat_with_knob(

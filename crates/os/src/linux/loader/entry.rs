@@ -14,7 +14,8 @@ use libc::{REG_EFL, REG_RAX, REG_RIP, siginfo_t, ucontext_t};
 
 use super::handlers::Handlers;
 use super::space::{self, END};
-use super::{breakpoints, counters, frames, rewriting, stepping, vdso};
+use super::stepping::{self, Loop};
+use super::{breakpoints, counters, frames, rewriting, vdso};
 use crate::linux::calls::simulate_loaded;
 use crate::linux::entry::traps;
 use crate::linux::kernel::error::Error;
@@ -88,11 +89,12 @@ unsafe fn serve_trap(signal: c_int, info: *mut siginfo_t, context: *mut c_void, 
     if is_watchdog(signal, details[1] as c_int) {
         // SAFETY: as above.
         let vectors = unsafe { &vectors(context)[LEGACY_REGISTERS] };
-        let Some((head, is_periodic)) = stepping::step(details[1] as c_int == libc::SI_TKILL, registers, vectors)
+        let Some(Loop { head, body, is_periodic }) =
+            stepping::step(details[1] as c_int == libc::SI_TKILL, registers, vectors)
         else {
             return;
         };
-        details[1..4].copy_from_slice(&[libc::TRAP_TRACE as u64, head as u64, is_periodic.into()]);
+        details[1..5].copy_from_slice(&[libc::TRAP_TRACE as u64, head as u64, body.into(), is_periodic.into()]);
     }
     let serve = if stubs::is_stub() {
         |_: &_, at: &mut _| traps::end_failed_copy(at)
@@ -138,7 +140,7 @@ fn is_refusal(info: &[u64; 16]) -> bool {
 /// Serves a fault of the guest that does not concern its kernel. Returns false for any other one.
 fn serve_unnoticed(info: &[u64; 16], registers: &mut Registers) -> bool {
     if is_watchdog(info[0] as c_int, info[1] as c_int) {
-        breakpoints::report_loop(info[2] as usize, info[3] != 0);
+        breakpoints::report_loop(Loop { head: info[2] as usize, body: info[3] as u32, is_periodic: info[4] != 0 });
         return true;
     }
     if !is_refusal(info) {

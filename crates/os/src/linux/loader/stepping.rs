@@ -27,6 +27,13 @@ struct Step {
     state: u64,
 }
 
+/// The result of a look. The fields are those of a [`Suspect`](crate::code::Suspect).
+pub struct Loop {
+    pub head: usize,
+    pub body: u32,
+    pub is_periodic: bool,
+}
+
 thread_local! {
 static TRACE: RefCell<Vec<Step>> = const { RefCell::new(Vec::new()) };
 }
@@ -38,8 +45,8 @@ pub fn hash(registers: &Registers, bytes: &[u8]) -> u64 {
     words.fold(0, |hash, word| Random(hash ^ word).draw())
 }
 
-/// Takes the signal of the watchdog or a single step. At the end of a look, returns the head of the loop and whether it is periodic.
-pub fn step(is_first: bool, registers: &mut Registers, vectors: &[u8]) -> Option<(usize, bool)> {
+/// Takes the signal of the watchdog or a single step. Returns the loop at the end of a look.
+pub fn step(is_first: bool, registers: &mut Registers, vectors: &[u8]) -> Option<Loop> {
     let step = Step { address: registers[REG_RIP], stack: registers[REG_RSP], state: hash(registers, vectors) };
     TRACE.with_borrow_mut(|trace| {
         match is_first {
@@ -49,7 +56,7 @@ pub fn step(is_first: bool, registers: &mut Registers, vectors: &[u8]) -> Option
             false => trace.push(step),
         }
         let found = STEPS.contains(&trace.len()).then(|| find_loop(trace)).flatten();
-        let found = found.filter(|(_, is_periodic)| *is_periodic || trace.len() == STEPS[1] || stays_in_frame(trace));
+        let found = found.filter(|found| found.is_periodic || trace.len() == STEPS[1] || stays_in_frame(trace));
         let goes_on = found.is_none() && trace.len() < STEPS[1] && !shows_flags(step.address);
         registers[REG_EFL] = registers[REG_EFL] & !SINGLE_STEP | if goes_on { SINGLE_STEP } else { 0 };
         found
@@ -82,9 +89,16 @@ fn heads(trace: &[Step]) -> impl Iterator<Item = (Reverse<usize>, usize)> {
     counts.into_iter().filter(|(_, count)| *count >= ROUNDS_MIN).map(|(head, _)| head)
 }
 
-fn find_loop(trace: &[Step]) -> Option<(usize, bool)> {
+fn find_loop(trace: &[Step]) -> Option<Loop> {
     let (_, head) = heads(trace).next()?;
     let visits: Vec<usize> = (0..trace.len()).filter(|index| trace[*index].address == head).take(ROUNDS_MIN).collect();
     let repeats = |period: usize| 2 * period <= trace.len() && trace[period..] == trace[..trace.len() - period];
-    Some((head, visits[1..].iter().any(|visit| repeats(visit - visits[0]))))
+    let count = |address: usize| trace.iter().filter(|step| step.address == address).count();
+    // A look begins and ends in the middle of a round, and an outer loop can take another path now and then.
+    let rounds = count(head) * 3 / 4;
+    let body = (0..u32::BITS)
+        .filter(|distance| count(head + *distance as usize) >= rounds)
+        .map(|distance| 1 << distance)
+        .sum();
+    Some(Loop { head, body, is_periodic: visits[1..].iter().any(|visit| repeats(visit - visits[0])) })
 }
