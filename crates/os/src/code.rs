@@ -125,7 +125,7 @@ pub struct Detour {
 pub struct Suspect {
     /// None in generated code.
     pub head: Option<Location>,
-    /// A bit for each of the bytes from the head on, if each round runs an instruction there.
+    /// A bit for each of the bytes from the head on, if each round runs an instruction there without a new lock.
     pub body: u32,
     /// Whether each round has the same registers, so that it computes nothing.
     pub is_periodic: bool,

@@ -48,9 +48,9 @@ fn the_seed_decides_the_random_numbers_of_the_processor() {
 #[test]
 fn spin_loops_give_way_and_the_case_stores_their_heads() {
     let folder = machine();
-    describe(&folder, "", "'poll_under_mutex', 'spin_in_child', 'read_counter_in_child'");
+    describe(&folder, "", "'poll_under_mutex', 'wait_with_mutex', 'spin_in_child', 'read_counter_in_child'");
     let learned = rest(&trace(&folder, 1), "digest");
-    folder.run("grep -c sim.learned.spin case.json").shows(0, "2");
+    folder.run("grep -c sim.learned.spin case.json").shows(0, "3");
     assert_eq!(rest(&folder.run("squall replay s.toml case.json"), "digest"), learned);
 }
 

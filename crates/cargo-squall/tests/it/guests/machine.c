@@ -48,6 +48,13 @@ static void poll_under_mutex(void) {
     for (int seen = 0; !seen;) pthread_mutex_lock(&lock), seen = *flag, pthread_mutex_unlock(&lock);
 }
 
+// The thread holds the mutex at the head of this loop.
+static void wait_with_mutex(void) {
+    start(raise_flag, NULL);
+    for (pthread_mutex_lock(&lock); !*flag; pthread_mutex_lock(&lock)) pthread_mutex_unlock(&lock);
+    pthread_mutex_unlock(&lock);
+}
+
 // The loop has four bytes, which leaves no room for a jump.
 static void spin_in_child(void) {
     if (!fork()) {
@@ -126,7 +133,7 @@ int main(int count, char **arguments) {
 #define NAMED(function) {#function, function}
     struct { char *name; void (*run)(void); } all[] = {
         NAMED(processor), NAMED(draw), NAMED(poll_under_mutex), NAMED(spin_in_child), NAMED(hang), NAMED(race), NAMED(exclude),
-        NAMED(compute), NAMED(read_counter_in_child), NAMED(pass_through), NAMED(poll_for_jobs),
+        NAMED(compute), NAMED(read_counter_in_child), NAMED(pass_through), NAMED(poll_for_jobs), NAMED(wait_with_mutex),
     };
     setvbuf(stdout, NULL, _IOLBF, 0);
     flag = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -56,20 +56,26 @@ impl Kernel {
         // On a real machine it would use the processor meanwhile, and a timer or a limit can depend on that.
         self.process.busy_ns += time_ns;
         self.process.threads.own().busy_ns += time_ns;
-        Spin::Rests(Wait {
-            on: Awaited::Slice,
-            until: Some(self.machine.base.after(time_ns)),
-            breaks: Breaks::ForHandlers,
-        })
+        Spin::Rests(self.sleep_in_loop(time_ns))
     }
 
-    /// Notes that the running thread is in no spin loop.
+    /// Notes that the running thread is in no spin loop. Returns whether it has been in one.
     #[inline]
-    pub fn end_spin(&mut self) {
-        if self.has_spun {
-            let own = self.process.threads.own();
-            own.has_left_spin |= own.spin.take().is_some() && self.is_healed;
+    pub fn end_spin(&mut self) -> bool {
+        let has_left = self.has_spun && self.process.threads.own().spin.take().is_some();
+        if has_left && self.is_healed {
+            self.process.threads.own().has_left_spin = true;
         }
+        has_left
+    }
+
+    /// The shortest sleep of a spin loop.
+    pub fn brief_sleep(&mut self) -> Wait {
+        self.sleep_in_loop(SLEEP_MIN_NS)
+    }
+
+    fn sleep_in_loop(&self, time_ns: u64) -> Wait {
+        Wait { on: Awaited::Slice, until: Some(self.machine.base.after(time_ns)), breaks: Breaks::ForHandlers }
     }
 
     /// The place of a spin loop that has yet to show that it ends.

@@ -11,7 +11,7 @@ use libc::REG_RIP;
 use crate::code::Detour;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::mm::{Counter, PAGE_LEN};
-use crate::linux::node::with;
+use crate::linux::node::{rest, with};
 use crate::linux::platform::coroutines::Registers;
 use crate::linux::platform::mappings::{CLOCKS, active};
 use crate::linux::platform::patches::{HALT, Patch};
@@ -47,10 +47,16 @@ pub fn refill() {
     left().store(ROUNDS, Ordering::Relaxed);
 }
 
-pub fn note_call(number: c_long) {
-    if !OF_RUNTIME.contains(&number) {
-        with(Kernel::end_spin);
+/// Carries out a system call, which ends a spin loop.
+#[inline]
+pub fn around_call<E>(number: c_long, call: impl FnOnce() -> Result<usize, E>) -> Result<usize, E> {
+    let has_spun = !OF_RUNTIME.contains(&number) && with(Kernel::end_spin);
+    let result = call();
+    // `while (!flag) { unlock(); lock(); }` sleeps with the mutex, so a waiter that it wakes must get its turn now.
+    if has_spun && number == libc::SYS_futex && matches!(result, Ok(1..)) {
+        rest(with(Kernel::brief_sleep));
     }
+    result
 }
 
 /// Counts a read of the time stamp counter as rounds of a loop. Returns false if the time slice has ended.

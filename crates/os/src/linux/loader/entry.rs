@@ -219,9 +219,8 @@ extern "C" fn on_trapped_call() -> ! {
 
 extern "C" fn on_call() -> ! {
     let (number, arguments) = coroutines::own(|guest| guest.registers.call());
-    counters::note_call(number);
     // SAFETY: the guest allows what its call does on Linux. This is no sandbox: it could write anywhere by itself.
-    let result = unsafe { simulate_loaded(&Handlers { leave }, number, arguments) };
+    let result = counters::around_call(number, || unsafe { simulate_loaded(&Handlers { leave }, number, arguments) });
     coroutines::own(|guest| match result {
         Err(Error::Restart) => guest.registers[REG_RIP] -= CALL_LEN,
         result => guest.registers[REG_RAX] = result.unwrap_or_else(Error::register),

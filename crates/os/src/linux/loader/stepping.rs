@@ -71,10 +71,18 @@ fn stays_in_frame(trace: &[Step]) -> bool {
 
 /// Whether an instruction is `pushf` or `syscall`, which would give the flag for single steps to the guest.
 fn shows_flags(address: usize) -> bool {
+    matches!(start_of(address), None | Some([0x9c, _] | [0x40..=0x4f | 0x66, 0x9c] | [0x0f, 0x05]))
+}
+
+/// Whether an instruction has the prefix `lock`, or is `xchg`.
+fn may_take_lock(address: usize) -> bool {
+    matches!(start_of(address), Some([0xf0 | 0x86 | 0x87, _] | [0x40..=0x4f | 0x66, 0xf0 | 0x86 | 0x87]))
+}
+
+fn start_of(instruction: usize) -> Option<[u8; 2]> {
     let mut bytes = [0u8; 2];
     // SAFETY: the array has this length.
-    let is_read = unsafe { real::copy(bytes.as_mut_ptr() as usize, address, bytes.len()) };
-    !is_read || matches!(bytes, [0x9c, _] | [0x40..=0x4f | 0x66, 0x9c] | [0x0f, 0x05])
+    unsafe { real::copy(bytes.as_mut_ptr() as usize, instruction, bytes.len()) }.then_some(bytes)
 }
 
 /// The frequent targets of jumps back, each with its stack pointer. The outermost loop comes first: an inner one may hold a lock.
@@ -96,7 +104,9 @@ fn find_loop(trace: &[Step]) -> Option<Loop> {
     let count = |address: usize| trace.iter().filter(|step| step.address == address).count();
     // A look begins and ends in the middle of a round, and an outer loop can take another path now and then.
     let rounds = count(head) * 3 / 4;
-    let body = (0..u32::BITS)
+    // In `lock(); seen = flag; unlock();`, a thread that sleeps behind the head would always hold the lock.
+    let takes_lock = trace[visits[0]..visits[1]].iter().any(|step| may_take_lock(step.address));
+    let body = (0..if takes_lock { 1 } else { u32::BITS })
         .filter(|distance| count(head + *distance as usize) >= rounds)
         .map(|distance| 1 << distance)
         .sum();
