@@ -7,6 +7,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, Observed, content_hash};
 
+use super::records::Splitter;
 use crate::diagnostics::ending::{give_up, shortened};
 use crate::record::{Recorded, Stated, interned};
 use crate::vocabulary::Vocabulary;
@@ -61,30 +62,28 @@ struct Location {
 /// The records of one boot.
 #[derive(Default)]
 pub(crate) struct Reader {
-    begun: Vec<u8>,
+    records: Splitter,
 }
 
 impl Reader {
     /// Takes one write to the device.
     pub(crate) fn hear(&mut self, text: &[u8], io: &mut Io<'_, Vocabulary>) {
-        self.begun.extend_from_slice(text);
-        // Older SDKs write the end of a line apart, so another thread can put its record in between.
-        let mut lines = serde_json::Deserializer::from_slice(&self.begun).into_iter::<Line>();
-        let error = loop {
-            match lines.next() {
+        for byte in text {
+            match self.records.push(*byte).map(|record| serde_json::from_slice::<Line>(&record)) {
                 Some(Ok(line)) => line.antithesis_assert.into_iter().for_each(|assertion| assertion.report(io)),
-                Some(Err(error)) => break Some(error),
-                None => break None,
+                Some(Err(error)) => refuse(&error.to_string()),
+                None => {}
             }
-        };
-        let end = lines.byte_offset();
-        self.begun.drain(..end);
-        if let Some(error) = error.filter(|error| !error.is_eof() || self.begun.len() > RECORD_BYTES_MAX) {
-            let limit =
-                format!("wrote something to {DEVICE} that is no record of the Antithesis SDK, of up to 1 MiB: {error}");
-            give_up(&shortened(limit), &format!("set {VARIABLE} to /dev/null"), "");
+        }
+        if self.records.size() > RECORD_BYTES_MAX {
+            refuse("it does not end");
         }
     }
+}
+
+fn refuse(error: &str) -> ! {
+    let limit = format!("wrote something to {DEVICE} that is no record of the Antithesis SDK, of up to 1 MiB: {error}");
+    give_up(&shortened(limit), &format!("set {VARIABLE} to /dev/null"), "")
 }
 
 impl Assertion {

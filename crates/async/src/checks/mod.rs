@@ -5,9 +5,11 @@
 //! | `linearizability` | the operations of clients against a model |
 //! | `transactions` | the operations as transactions, or on a bank |
 //! | `assertions` | the assertions of the Antithesis SDK |
+//! | `records` | the output of that SDK, as valid JSON |
 //! | `answers` | counts the operations without an answer |
 
 pub(crate) mod answers;
 pub(crate) mod assertions;
 pub(crate) mod linearizability;
+mod records;
 mod transactions;

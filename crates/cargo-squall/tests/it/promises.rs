@@ -70,3 +70,22 @@ fn an_assertion_that_never_holds_is_a_missed_goal_also_after_a_merge() {
     let merged = folder.run(&format!("{}; {}; squall merge s.toml 1.json 2.json", shard(1), shard(2)));
     assert!(merged.text.contains("goal `assert.it_works` was missed"), "{}", merged.text);
 }
+
+#[test]
+fn an_assertion_counts_without_a_flush_and_with_any_details() {
+    let record = |holds: bool, details: &[u8]| {
+        let rest = format!(
+            r#", "assert_type": "always", "display_type": "Always", "message": "sound", "condition": {holds}, "hit": true,
+            "must_hit": true, "location": {{"file": "db.cc", "begin_line": 1}}}}}}"#
+        );
+        [br#"{"antithesis_assert": {"details": "#, details, rest.as_bytes(), b"\n"].concat()
+    };
+    let (long, deep) = ("9".repeat(400), "[1,".repeat(200) + "2" + &"]".repeat(200));
+    let odd: [&[u8]; 6] =
+        [b"[NaN,-inf, 1e999]", br#"{"\ud800":"}\"\\"}"#, b"\"\xc3\"", b"\"a\n\0\"", long.as_bytes(), deep.as_bytes()];
+    let folder = Folder::with("");
+    folder.compile("unflushed", &[]);
+    folder.write("records", [odd.map(|it| record(true, it)).concat(), record(false, b"[-nan, 1.5]")].concat());
+    let ended = folder.calmly("copy = ['records']\nnodes.db.command = ['./unflushed']");
+    ended.shows(1, r#"Always("sound") at db.cc:1, with ["-nan",1.5]"#);
+}

@@ -11,6 +11,7 @@ use super::{interfaces, locks, notices};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::Id;
 use crate::linux::kernel::counters::EventCounter;
+use crate::linux::kernel::device::Device;
 use crate::linux::kernel::error::{EBADF, EINVAL, ENOTTY, EPERM, Error};
 use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::process::Descriptor;
@@ -177,7 +178,13 @@ pub fn ioctl(descriptor: c_int, request: u32, argument: Pointer) -> Result<(), E
         let is_folder = opened(kernel, id).folder(kernel).is_ok();
         let machine = &mut kernel.machine;
         let is_socket = machine.family(id).is_ok();
+        let takes_records = matches!(machine.object(id).kind, Kind::Device(Device::Assertions));
         let count = match libc::Ioctl::from(request) {
+            // The SDK for C++ never flushes, and stdio writes each line at once only to a terminal. glibc asks for the kernel's `termios`
+            // or `termios2`, and musl for the `winsize`.
+            libc::TCGETS if takes_records => return argument.write_bytes(&[0; 36]),
+            libc::TCGETS2 if takes_records => return argument.write_bytes(&[0; 44]),
+            libc::TIOCGWINSZ if takes_records => return argument.write_bytes(&[0; 8]),
             libc::FIONBIO => {
                 let (flag, object) =
                     (if argument.read::<c_int>()? == 0 { 0 } else { O_NONBLOCK }, machine.object_mut(id));
@@ -208,7 +215,7 @@ pub fn ioctl(descriptor: c_int, request: u32, argument: Pointer) -> Result<(), E
                 return interfaces::answer(machine.hosts[0].1, machine.socket(id)?.options.domain, request, argument);
             }
             _ if matches!(machine.object(id).kind, Kind::Epoll(_)) => return Err(EINVAL),
-            // Nothing here is a terminal, or a file system with extensions.
+            // Nothing else is a terminal, or a file system with extensions.
             _ => return Err(ENOTTY),
         };
         argument.write(count as c_int)
