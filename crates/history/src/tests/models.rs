@@ -243,3 +243,19 @@ fn operations_and_options_that_do_not_fit_are_errors() {
         assert_eq!(said(in_turns(operations), options), [error]);
     }
 }
+
+#[test]
+fn read_of_a_later_write_is_no_garbage() {
+    for (found, write) in [("[7]", ":append"), ("7", ":w")] {
+        let (read, source) = (format!("txn [[:r 1 nil]] -> [[:r 1 {found}]]"), format!("[[{write} 1 7]]"));
+        let before = in_turns(&[&read, &format!("txn [[{write} 2 7] [{write} 1 8]]")]);
+        assert!(said(before.as_str(), "")[1].starts_with("garbage read"));
+        let ending = |end: &str| format!("{before}1 :invoke :txn {source}\n1 {end} :txn {source}\n");
+        for end in [":ok", ":info"] {
+            let lines = said(ending(end), "");
+            assert!(lines[1].starts_with("G1c-realtime") && lines[3].contains("T3 -wr-> T1"), "{lines:?}");
+        }
+        assert!(said(ending(":fail"), "")[1].starts_with("G1a"));
+        assert_eq!(said(ending(":ok"), "--level serializable").len(), 1);
+    }
+}

@@ -12,6 +12,8 @@ use super::transaction::Reads;
 /// The most values of a list that a sentence shows.
 const SHOWN_MAX: usize = 8;
 
+const G1C: &str = "a transaction saw the effect of one that comes after it";
+
 /// The author of one explanation.
 pub(super) struct Writer<'a> {
     pub(super) ledger: &'a Ledger,
@@ -36,7 +38,7 @@ impl Writer<'_> {
         let summary = match kind {
             Kind::G0 if needs_real_time => "writes took effect against the order of real time",
             Kind::G0 => "the writes of transactions interleave",
-            Kind::G1c => "a transaction saw the effect of one that comes after it",
+            Kind::G1c => G1C,
             Kind::GSingle => "a transaction missed a write of one that comes before it",
             Kind::GNonadjacent => "transactions saw writes in different orders",
             _ => "transactions missed each other's writes",
@@ -47,6 +49,7 @@ impl Writer<'_> {
     pub(super) fn flaw(mut self, flaw: Flaw) -> Anomaly {
         let (kind, read, rest) = match flaw {
             Flaw::LostUpdate(writes) => return self.lost_update(writes),
+            Flaw::Premature { read, write } => return self.premature(read, write),
             Flaw::Garbage { read, value } => {
                 (Kind::GarbageRead, read, format!("but no transaction had written {}", self.names.value(value)))
             }
@@ -85,6 +88,13 @@ impl Writer<'_> {
         let summary = format!("{}, {rest}", self.read(read));
         self.named.sort_unstable();
         self.finish(kind, false, summary, Vec::new())
+    }
+
+    fn premature(mut self, read: At, write: At) -> Anomaly {
+        let sentence = self.timing([read, write].map(|at| self.ledger[at].txn));
+        let cycle =
+            vec![Edge { dependency: Dependency::RealTime, sentence }, self.edge(Link { from: write, to: read }, None)];
+        self.finish(Kind::G1c, true, G1C.to_owned(), cycle)
     }
 
     fn lost_update(mut self, mut writes: [At; 2]) -> Anomaly {

@@ -10,7 +10,7 @@ use super::ledger::{Action, At, Fate, Flaw, Found, Ledger, Txn};
 use super::level::Level;
 use super::lists::List;
 use super::registers::{Left, Register};
-use super::transaction::{Reads, Transaction};
+use super::transaction::{Access, Reads, Transaction};
 use crate::linearizability::Answer;
 
 /// The transactions of all clients. Give it their invocations and answers in the order of real time.
@@ -76,6 +76,7 @@ impl History {
     /// If a transaction with this `id` is open.
     pub fn invoke(&mut self, id: u64, transaction: &Transaction) -> Result<(), Misuse> {
         if !matches!(self.state, State::Judging) {
+            self.look_for_source(id, transaction);
             return Ok(());
         }
         let txn = self.ledger.add(id, transaction).inspect_err(|_| self.state = State::Unjudged)?;
@@ -99,6 +100,12 @@ impl History {
     /// If the results do not fit the reads. The history then remains unjudged.
     pub fn answer(&mut self, id: u64, answer: Answer<Reads>) -> Result<Verdict, Misuse> {
         if !matches!(self.state, State::Judging) {
+            if let State::Violated { flaw: Some(flaw), .. } = &mut self.state
+                && let (Flaw::Premature { read, write }, Answer::Rejected) = (*flaw, answer)
+                && self.ledger[self.ledger[write].txn].id == id
+            {
+                *flaw = Flaw::Aborted { read, write };
+            }
             return Ok(Verdict::Unjudged);
         }
         let Some(txn) = self.open.remove(&id) else { return Ok(Verdict::Holds) };
@@ -124,6 +131,7 @@ impl History {
     /// Explains the first anomaly, if there is one.
     ///
     /// If its answer closed several cycles, this is the kind that the weakest level forbids, with its shortest cycle.
+    /// Under strict serializability, a garbage read becomes a cycle once a later transaction writes its value.
     pub fn anomaly(&self, names: &dyn Names) -> Option<Anomaly> {
         let History { ledger, dependencies, lists, state: State::Violated { txn, reads, flaw }, .. } = self else {
             return None;
@@ -133,6 +141,21 @@ impl History {
             Some(flaw) => writer.flaw(*flaw),
             None => writer.cycle(),
         })
+    }
+
+    /// Corrects a garbage read if this later transaction writes its value.
+    fn look_for_source(&mut self, id: u64, transaction: &Transaction) {
+        let State::Violated { flaw: Some(flaw), .. } = &mut self.state else { return };
+        let Flaw::Garbage { read, value } = *flaw else { return };
+        let key = self.ledger.key_name(read);
+        let is_source = |access| [Access::Append { key, value }, Access::Write { key, value }].contains(access);
+        if self.dependencies.level() == Level::StrictSerializable
+            && transaction.accesses.iter().any(is_source)
+            && self.ledger.add(id, transaction).is_ok()
+            && let Ok(write) = self.ledger.source(read, value)
+        {
+            *flaw = Flaw::Premature { read, write };
+        }
     }
 
     fn check_results(&self, txn: Txn, results: &Reads) -> Result<(), Misuse> {

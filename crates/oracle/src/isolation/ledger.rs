@@ -98,6 +98,11 @@ pub(super) enum Flaw {
         read: At,
         value: u64,
     },
+    /// The read found the value of a transaction that began after the reader had returned.
+    Premature {
+        read: At,
+        write: At,
+    },
     Duplicate {
         read: At,
         write: At,
