@@ -355,7 +355,7 @@ impl<'b> Worker<'_, 'b> {
     fn finish(&self, position: u64, run: Result<Run, HarnessError>, progress: &(dyn Fn(&Report) + Sync)) {
         let mut shared = self.shared();
         let ends = match &run {
-            Ok(run) => run.failure.is_some() && !self.campaign.keep_going,
+            Ok(run) => run.failure.as_ref().is_some_and(|it| it.accepted().is_none()) && !self.campaign.keep_going,
             // Runs after a harness error prove nothing.
             Err(_) => true,
         };

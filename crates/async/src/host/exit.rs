@@ -23,6 +23,9 @@ pub(crate) enum Ending {
     /// It is correct after `SIGTERM`.
     Clean,
     Failed,
+    /// It has failed, with a code that its scenario file could declare.
+    #[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only scenario files declare codes"))]
+    Undeclared,
 }
 
 impl Ending {
@@ -56,10 +59,17 @@ impl ExitPolicy {
     pub(super) fn stop(&self, exit: Exit, ending: Ending, io: &mut Io<'_, Vocabulary>) {
         let is_excused = self.may_give_up_until.is_some_and(|until| io.now() <= until || exit.code == CHILD_KILLED);
         let ending = if is_excused { Ending::Planned } else { ending };
+        // The reason is a part of the digest and of the identity, and a note is not.
+        if ending == Ending::Undeclared && self.has_got_sigterm {
+            let code = exit.code;
+            io.note(format_args!(
+                "sim: this exit follows SIGTERM; if it is an orderly shutdown, set `sigterm_code = {code}`"
+            ));
+        }
         match ending {
             Ending::Planned => io.stop_to_restart(exit.reason),
             Ending::Clean => io.stop(exit.reason),
-            Ending::Failed => io.stop_with_error(exit.reason),
+            Ending::Failed | Ending::Undeclared => io.stop_with_error(exit.reason),
         }
     }
 }

@@ -10,6 +10,7 @@ use sim::{Case, PlanStyle, Plans, Rollback};
 
 use super::faults::FaultSettings;
 use super::goals::Goals;
+use super::known::KnownFaults;
 use super::limits::{Limits, User};
 use super::load::OPERATIONS_MAX;
 use super::template::Template;
@@ -49,6 +50,8 @@ pub(super) struct Description {
     pub(super) faults: FaultSettings,
     #[serde(default)]
     pub(super) goals: Goals,
+    #[serde(default)]
+    pub(super) known: KnownFaults,
     #[serde(default)]
     pub(super) knobs: BTreeMap<String, Between<u64>>,
     pub(super) nodes: BTreeMap<String, Nodes>,

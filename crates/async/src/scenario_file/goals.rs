@@ -19,7 +19,7 @@ pub(super) struct Goals(Arc<[(&'static str, Pattern)]>);
 
 #[derive(PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(try_from = "String")]
-struct Name(String);
+pub(super) struct Name(pub(super) String);
 
 impl Goals {
     pub(super) fn labels(&self) -> impl Iterator<Item = &'static str> {

@@ -23,6 +23,7 @@
 //! | `agenda` | when a client's next operation is due |
 //! | `load` | the planned times of operations |
 //! | `goals` | patterns of output as coverage goals |
+//! | `known` | the failures that a file accepts |
 //! | `workload` | the operations of each model, as lines |
 //! | `key_sets` | the keys of transactions over time |
 //! | `command` | an executable with its arguments and files |
@@ -38,6 +39,7 @@ mod faults;
 mod format;
 mod goals;
 mod key_sets;
+mod known;
 mod limits;
 mod load;
 mod neighbours;
@@ -223,6 +225,7 @@ impl ScenarioFile {
                 .safety(description.duration())
                 .faults(description.faults.kinds())
                 .checks(properties::of(&description))
+                .checks(description.known.listener())
                 .checks(recovery.extended_by(description.time_for_check()))
         });
         let executables = nodes.iter().flatten().chain(clients.commands()).map(Command::executable).collect();
@@ -243,6 +246,9 @@ impl ScenarioFile {
             copies: source.inputs.copies,
             folders: source.inputs.neighbours.folders,
         });
-        program.build().with_code_coverage(crate::code::report::measure)
+        program
+            .build()
+            .accepting(move |outcome| description.known.find(outcome))
+            .with_code_coverage(crate::code::report::measure)
     }
 }

@@ -5,6 +5,7 @@ use sim::Io;
 
 use super::format::Nodes;
 use super::goals::Goals;
+use super::known;
 use super::progress::{READY, is_in_service, state, with};
 use super::properties::OUTPUT;
 use super::values::Pattern;
@@ -59,6 +60,7 @@ impl Supervisor for Watch {
         if is_in_service(io) {
             self.patterns.goals.hear(line, io);
         }
+        known::hear(line, io);
         let matches = |pattern: &Option<Pattern>| pattern.as_ref().is_some_and(|pattern| pattern.0.is_match(line));
         if matches(&self.patterns.fail_on) {
             state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
@@ -78,10 +80,10 @@ impl Supervisor for Watch {
     fn on_exit(&mut self, exit: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
         if self.patterns.restart_codes.contains(&exit.code) {
             Ending::Planned
-        } else if exit.code == self.patterns.sigterm_code {
+        } else if exit.code == self.patterns.sigterm_code || exit.is_clean() {
             Ending::Clean
         } else {
-            Ending::of(exit)
+            Ending::Undeclared
         }
     }
 

@@ -168,6 +168,9 @@ impl Check<'_> {
             let _ = write!(line, ", {hits} known failures ({})", failure.finding().unwrap_or_default());
         }
         line += &cases;
+        for (known, failed) in report.accepted() {
+            let _ = write!(line, "\n  known in {} of {} seeds: {known}", failed.hits, report.seeds);
+        }
         report.median_seed().iter().for_each(|median| _ = write!(line, "\n{}: {median}", report.scenario));
         report.system_lines().iter().for_each(|system| _ = write!(line, "\n  {system}"));
         for warning in warnings.iter().filter(|warning| {
@@ -175,6 +178,7 @@ impl Check<'_> {
                 warning,
                 Warning::Health(_)
                     | Warning::UnreadWrites { .. }
+                    | Warning::MostlyKnown { .. }
                     | Warning::Unrepeated(_)
                     | Warning::Nondeterministic(_)
             )

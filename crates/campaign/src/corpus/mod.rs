@@ -27,7 +27,7 @@ use serde::Deserialize;
 pub use self::status::CaseStatus;
 pub(crate) use self::status::{judge, skipped};
 use crate::environment::{file, wall};
-use crate::run::{CASE_FORMAT, Failure, Found, StoredCase};
+use crate::run::{CASE_FORMAT, Expect, Failure, Found, StoredCase};
 use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
 
@@ -115,6 +115,10 @@ pub(crate) fn write_report(case: &Path, report: &FailureReport) {
 /// Returns the case of a failure with its origin. An earlier date and finder of the same signature are kept.
 pub(crate) fn with_origin(failure: &Failure, by: &str) -> StoredCase {
     let mut stored = (*failure.stored).clone();
+    // The case would outlive its pattern, and excuse similar failures that do not match.
+    if failure.accepted().is_some() {
+        stored.expect = Expect::Pass;
+    }
     let earlier = stored.found.take().filter(|found| found.signature == failure.signature);
     let (date, by) = match earlier {
         Some(found) if found.by.is_empty() => (found.date, by.to_owned()),

@@ -49,6 +49,7 @@ pub fn status_of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) ->
     match (&stored.expect, shown) {
         (Expect::Signature(expected), Some(shown)) if expected == shown => as_expected(false),
         (Expect::Known { known, .. }, Some(shown)) if known == shown => as_expected(true),
+        (_, Some(_)) if scenario.accepted(outcome).is_some() => as_expected(true),
         (_, Some(_)) => {
             let failure = Failure::of(scenario, stored, outcome).expect("a violation is a failure");
             CaseStatus::Failed(Box::new(failure))

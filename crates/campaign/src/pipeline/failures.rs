@@ -106,7 +106,7 @@ impl Pipeline<'_> {
         let evidence = Evidence { range, options, seeds: report.seeds, clean: report.clean_seeds() };
         let open = self.previous.histories(scenario.name()).filter(|old| !old.is_closed(&evidence));
         let (mut earlier, mut compared): (Vec<History>, _) = (open.cloned().collect(), Compared::default());
-        for failed in &report.failures {
+        for failed in report.unaccepted() {
             let Some(fresh) = self.unless_awaited(scenario, &failed.failure) else { continue };
             let key = FailureKey::of(&fresh);
             let old = earlier.extract_if(.., |old| old.key == key).next();

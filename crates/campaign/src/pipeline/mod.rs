@@ -207,7 +207,7 @@ impl Pipeline<'_> {
                 let is_enough = |report: &Report| {
                     report.seeds >= planned
                         && (!report.coverage.has_open_label()
-                            || (!has_known && !report.failures.is_empty())
+                            || (!has_known && report.unaccepted().next().is_some())
                             || report.lacks_contact()
                             || report.symptoms().any(|it| it.is_vacuous()))
                 };

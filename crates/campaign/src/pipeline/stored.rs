@@ -61,6 +61,8 @@ impl Pipeline<'_> {
         };
         match judged {
             Ok((is_known, failure)) => {
+                // A case with an accepted failure neither passes nor documents anything.
+                let (should_pass, is_known) = (should_pass && !is_known, is_known && !should_pass);
                 let (scenario, path) = (scenario.name().to_owned(), path.to_owned());
                 findings.stored.push(StoredResult { scenario, path, should_pass, is_known, failure });
             }

@@ -20,6 +20,8 @@ pub(crate) enum Warning {
     Unrecoverable { runs: u64, seeds: u64 },
     /// In most of the seeds, an acknowledged write was not read again, or not after the last restart of a node.
     UnreadWrites { runs: u64, seeds: u64 },
+    /// Most of the seeds ended early, with a failure that the scenario accepts.
+    MostlyKnown { runs: u64, seeds: u64 },
     /// This seed failed while idle cores helped, and not alone.
     Unrepeated(Hex),
     /// Two runs of a passing seed differ, with a sentence about the place.
@@ -43,6 +45,10 @@ impl Warning {
         let runs = report.counts.get(UNREAD).map_or(0, |count| count.seeds).saturating_sub(failed);
         if runs * 2 > seeds {
             all.push(Warning::UnreadWrites { runs, seeds });
+        }
+        let runs: u64 = report.accepted().map(|(_, failed)| failed.hits).sum();
+        if runs * 2 > seeds {
+            all.push(Warning::MostlyKnown { runs, seeds });
         }
         if seeds < HEALTH_SEEDS {
             all.push(Warning::FewSeeds);
@@ -75,6 +81,7 @@ impl Warning {
             Warning::UnreadWrites { .. } => "unread_writes",
             Warning::Unrepeated(_) => "unrepeated_failure",
             Warning::Nondeterministic(_) => "nondeterministic",
+            Warning::MostlyKnown { .. } => "mostly_known",
             Warning::FewSeeds => "few_seeds",
         }
     }
@@ -86,7 +93,9 @@ impl Warning {
                 seen.clone()
             }
             Warning::NoContact => "no connection or datagram of a client got through to a node".to_owned(),
-            Warning::Unrecoverable { runs, seeds } => format!("{runs} of {seeds} seeds"),
+            Warning::MostlyKnown { runs, seeds } | Warning::Unrecoverable { runs, seeds } => {
+                format!("{runs} of {seeds} seeds")
+            }
             Warning::UnreadWrites { runs, seeds } => {
                 format!("{runs} of {seeds} seeds ended with acknowledged writes that were never read again")
             }
@@ -110,6 +119,7 @@ impl Warning {
             }
             Warning::Unrepeated(_) => "look for a static or a thread-local in a checker, and run `cargo squall twin`",
             Warning::Nondeterministic(_) => "a failure may not replay; `twin` compares more seeds",
+            Warning::MostlyKnown { .. } => "a known fault ends its run, so exclude the kind of fault that causes it",
             Warning::FewSeeds => "the health checks need more seeds: raise --time or --seeds",
         }
     }
@@ -122,6 +132,7 @@ impl fmt::Display for Warning {
             Warning::Health(symptom) => symptom.fmt(f),
             Warning::NoContact
             | Warning::UnreadWrites { .. }
+            | Warning::MostlyKnown { .. }
             | Warning::Unrepeated(_)
             | Warning::Nondeterministic(_) => {
                 write!(f, "{}: {}; {}", self.kind(), self.seen(), self.advice())

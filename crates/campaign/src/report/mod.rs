@@ -216,6 +216,16 @@ impl Report {
         self.total("responded").saturating_sub(self.total(UNANSWERED))
     }
 
+    /// Returns the failures that the scenario accepts, each with the name and the reason of its known fault.
+    pub(crate) fn accepted(&self) -> impl Iterator<Item = (&str, &Failed)> {
+        self.failures.iter().filter_map(|failed| Some((failed.failure.accepted()?, failed)))
+    }
+
+    /// Returns all other failures.
+    pub(crate) fn unaccepted(&self) -> impl Iterator<Item = &Failed> {
+        self.failures.iter().filter(|failed| failed.failure.accepted().is_none())
+    }
+
     /// Returns the coverage goals: those of the scenario first, then the possible fault kinds.
     pub fn goals(&self) -> impl Iterator<Item = &GoalTotal> {
         self.coverage.goals()

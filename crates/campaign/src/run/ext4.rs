@@ -94,5 +94,6 @@ fn again(runs: &Runs<'_>, failure: &Failure, case: Case) -> Option<Failure> {
         return None;
     }
     let stored = StoredCase { case, ..(*failure.stored).clone() };
-    Failure::of(runs.scenario, &stored, &outcome).filter(|found| found.shows(&failure.signature, &failure.identity))
+    Failure::of(runs.scenario, &stored, &outcome)
+        .filter(|found| found.shows(&failure.signature, &failure.identity) && found.accepted() == failure.accepted())
 }

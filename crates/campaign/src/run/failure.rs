@@ -10,6 +10,9 @@ use super::stored::{Expect, StoredCase};
 use crate::scenario::{DIVERGENCE, Scenario};
 use crate::sorting::sort_by_key;
 
+/// Begins the finding of an [accepted](Failure::accepted) failure, because [`Failure`] cannot get a field. No file has such a finding.
+const ACCEPTED: &str = "accepted as ";
+
 /// The failure of one run.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Failure {
@@ -59,6 +62,10 @@ impl Failure {
     /// Returns the failure of a run, if it failed.
     pub fn of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Option<Failure> {
         let End::Failed(violation) = &outcome.end else { return None };
+        let mut results = with_results(scenario, stored, outcome);
+        if let Some(line) = scenario.accepted(outcome) {
+            results.expect = Expect::Known { known: violation.signature.clone(), finding: format!("{ACCEPTED}{line}") };
+        }
         Some(Failure {
             class: violation.class.into(),
             signature: violation.signature.clone(),
@@ -69,7 +76,7 @@ impl Failure {
             digest: outcome.digest,
             struck: struck(&stored.case, outcome),
             shrink_time: None,
-            stored: Box::new(with_results(scenario, stored, outcome)),
+            stored: Box::new(results),
         })
     }
 
@@ -86,6 +93,11 @@ impl Failure {
     /// Returns the document of a known failure.
     pub fn finding(&self) -> Option<&str> {
         self.stored.expect.finding()
+    }
+
+    /// Returns the name and the reason of the known fault, if the scenario [accepts](Scenario::accepting) this failure.
+    pub(crate) fn accepted(&self) -> Option<&str> {
+        self.finding()?.strip_prefix(ACCEPTED)
     }
 
     /// Returns the second half of the signature.
@@ -131,7 +143,8 @@ impl fmt::Display for Failure {
         let Failure { signature, explanation, time, event, digest, stored, .. } = self;
         let Case { scenario, seed, .. } = &stored.case;
         writeln!(f, "sim: FAILED {scenario}  {signature}  seed {seed}  at {time}  event {event}  digest {digest}")?;
-        write!(f, "  {}", explanation.replace('\n', "\n  "))
+        write!(f, "  {}", explanation.replace('\n', "\n  "))?;
+        self.accepted().map_or(Ok(()), |line| write!(f, "\n  known:  {line}"))
     }
 }
 
@@ -152,7 +165,9 @@ fn expected(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Expe
     let Some(violation) = outcome.violation() else { return Expect::Pass };
     match &stored.expect {
         // Keep the mark of a known failure, or the case would count as a regression.
-        Expect::Known { known, .. } if *known == violation.signature => stored.expect.clone(),
+        Expect::Known { known, finding } if *known == violation.signature && !finding.starts_with(ACCEPTED) => {
+            stored.expect.clone()
+        }
         _ => scenario.expected.must_fail.map_or(Expect::Pass, |signature| Expect::Signature(signature.into())),
     }
 }

@@ -6,7 +6,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use sim::{Candidate, Shrinker, Shrunk, Size};
+use sim::{Candidate, End, Outcome, Shrinker, Shrunk, Size};
 
 use super::ext4::{self, NotOnExt4};
 use super::failure::{Failure, FailureClass};
@@ -125,6 +125,7 @@ impl ShrinkLimits {
         let search = Search {
             runs,
             shrinker: Mutex::new(shrinker),
+            accepted: failure.accepted(),
             memo: Memo::default(),
             reported: Condvar::new(),
             started: Stopwatch::start(),
@@ -209,6 +210,8 @@ impl ShrinkBudget {
 struct Search<'a> {
     runs: &'a Runs<'a>,
     shrinker: Mutex<Shrinker>,
+    /// The known fault of the failure.
+    accepted: Option<&'a str>,
     memo: Memo,
     /// Signals a finished run, because there may be new candidates.
     reported: Condvar,
@@ -226,7 +229,7 @@ impl Search<'_> {
             let run = self.memo.run(|| self.runs.run_variant(&candidate.case, candidate.options()));
             let mut shrinker = self.shrinker();
             match run {
-                Ok(outcome) => shrinker.report(&candidate, Ok(outcome)),
+                Ok(outcome) => shrinker.report(&candidate, Ok(self.without_other_fault(outcome))),
                 Err(RunError::Case(error)) => shrinker.report(&candidate, Err(error)),
                 Err(RunError::Bug(_)) => self.failed.store(true, Ordering::Relaxed),
             }
@@ -236,6 +239,13 @@ impl Search<'_> {
             self.reported.notify_all();
         }
         self.reported.notify_all();
+    }
+
+    /// A new failure must not shrink to a known fault with the same signature and identity.
+    fn without_other_fault(&self, outcome: Outcome) -> Outcome {
+        let is_other =
+            outcome.violation().is_some() && self.runs.scenario.accepted(&outcome).as_deref() != self.accepted;
+        if is_other { Outcome { end: End::Passed, ..outcome } } else { outcome }
     }
 
     /// Returns the next candidate, or `None` if the search is over.

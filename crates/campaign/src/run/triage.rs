@@ -14,6 +14,14 @@ pub(crate) struct FailureKey {
 
 impl FailureKey {
     pub(crate) fn of(failure: &Failure) -> FailureKey {
+        // Two exits can have the same explanation, and only one of them the known line in its log.
+        if let Some(line) = failure.accepted() {
+            return FailureKey {
+                signature: failure.signature.clone(),
+                identity: line.to_owned(),
+                explanation: String::new(),
+            };
+        }
         FailureKey {
             signature: failure.signature.clone(),
             identity: normalized(&failure.identity),
@@ -35,7 +43,7 @@ impl FailureKey {
 
     /// Whether a failure has the same signature and identity. Its explanation may differ, like that of a shrunk case.
     pub(crate) fn is_shown_by(&self, failure: &Failure) -> bool {
-        failure.shows(&self.signature, &self.identity)
+        failure.shows(&self.signature, &self.identity) && failure.accepted().is_none()
     }
 }
 

@@ -309,7 +309,17 @@ where
         };
         let spec = system.spec.clone();
         let run: Box<Run> = Box::new(move |context, case, options, show| system.run_in(context, case, options, show));
-        Scenario { about, expected, keep_going, spec, signatures, context: RunContext::default(), run, measure: None }
+        Scenario {
+            about,
+            expected,
+            keep_going,
+            spec,
+            signatures,
+            context: RunContext::default(),
+            run,
+            measure: None,
+            accept: None,
+        }
     }
 
     fn specified(mut self, change: impl FnOnce(&mut Spec)) -> Self {

@@ -33,7 +33,10 @@ pub struct Scenario {
     context: RunContext,
     run: Box<Run>,
     pub(crate) measure: Option<Measure>,
+    accept: Option<Box<Accept>>,
 }
+
+type Accept = dyn Fn(&Outcome) -> Option<String> + Send + Sync;
 
 /// Runs a case of one system.
 type Run = dyn Fn(&RunContext, &Case, &mut RunOptions<'_>, Option<&mut ShowDisk<'_>>) -> Result<Outcome, CaseError>
@@ -75,6 +78,20 @@ impl Scenario {
     pub fn with_code_coverage(mut self, measure: Measure) -> Scenario {
         self.measure = Some(measure);
         self
+    }
+
+    /// Accepts each failure for which the function returns a line, with the name and the reason of a known fault. Campaigns count such
+    /// failures by this line, and neither shrink nor store them.
+    #[doc(hidden)] // Only scenario files have patterns.
+    #[must_use]
+    pub fn accepting(mut self, accept: impl Fn(&Outcome) -> Option<String> + Send + Sync + 'static) -> Scenario {
+        self.accept = Some(Box::new(accept));
+        self
+    }
+
+    /// Returns the known fault by which it [accepts](Self::accepting) the failure of a run.
+    pub(crate) fn accepted(&self, outcome: &Outcome) -> Option<String> {
+        self.accept.as_ref()?(outcome)
     }
 
     /// Whether its stored cases and seeds [go on](Builder::keep_going) after a failure.

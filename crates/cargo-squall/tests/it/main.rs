@@ -6,6 +6,7 @@ mod commands;
 mod coverage;
 mod folder;
 mod inputs;
+mod known;
 mod limits;
 mod mistakes;
 mod pauses;

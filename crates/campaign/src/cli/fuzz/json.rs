@@ -17,7 +17,7 @@ use crate::pipeline::history::{Fixed, History};
 use crate::pipeline::{Error, Findings, HandledFailure, Problem, ScenarioResult, Standing, StoredResult};
 use crate::report::median_seed::MedianSeed;
 use crate::report::recovery::nanos;
-use crate::report::{Closest, GoalTotal, Recoveries, ShardReport};
+use crate::report::{Closest, Failed, GoalTotal, Recoveries, ShardReport};
 use crate::run::{Failure, normalized};
 use crate::sorting::{map_of, sort_by_key};
 
@@ -202,12 +202,15 @@ struct FailureDocument<'a> {
     identity: String,
     seed: String,
     case: Option<&'a Path>,
-    replay: &'a str,
+    replay: String,
     hits: u64,
     known: bool,
     /// `new`, or `known` if a document or an earlier campaign has it.
     state: &'static str,
-    first_seen: &'a str,
+    /// The name and the reason of the known fault in a scenario file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    known_as: Option<&'a str>,
+    first_seen: String,
     message: &'a str,
     /// `None` for an unshrunk case.
     shrunk: Option<ShrunkDocument>,
@@ -311,7 +314,26 @@ impl Fuzzed<'_> {
 
     fn scenario<'a>(&self, result: &'a ScenarioResult<'_>) -> ScenarioDocument<'a> {
         let cases = self.findings.cases_of(result.scenario).count();
-        scenario(result, cases, self.is_shard.then(|| result.report.part()))
+        let mut document = scenario(result, cases, self.is_shard.then(|| result.report.part()));
+        document.failures.extend(result.report.accepted().map(|(_, failed)| self.accepted(failed)));
+        document
+    }
+
+    fn accepted<'a>(&self, Failed { failure, seed, hits, .. }: &'a Failed) -> FailureDocument<'a> {
+        FailureDocument {
+            signature: &failure.signature,
+            identity: normalized(&failure.identity),
+            seed: seed.to_string(),
+            case: None,
+            replay: self.replay_accepted(failure).unwrap_or_default(),
+            hits: *hits,
+            known: true,
+            state: "known",
+            known_as: failure.accepted(),
+            first_seen: self.pipeline.campaign.base.to_string(),
+            message: &failure.explanation,
+            shrunk: None,
+        }
     }
 }
 
@@ -335,11 +357,12 @@ fn failure_document(handled: &HandledFailure) -> FailureDocument<'_> {
         identity: normalized(&failure.identity),
         seed: seed.to_string(),
         case: handled.path(),
-        replay,
+        replay: replay.clone(),
         hits: *hits,
         known: failure.finding().is_some(),
         state: if *standing == Standing::New { "new" } else { "known" },
-        first_seen,
+        known_as: None,
+        first_seen: first_seen.clone(),
         message: &failure.explanation,
         shrunk: shrunk(failure),
     }

@@ -15,6 +15,7 @@ use crate::corpus::Unreadable;
 use crate::environment::Place;
 use crate::pipeline::{Cause, HandledFailure, Printer, Problem, Progress, ScenarioResult, Standing, Warning};
 use crate::report::{Failed, Report};
+use crate::run::Failure;
 use crate::runner::Campaign;
 
 pub(super) struct Terminal<'a> {
@@ -129,11 +130,23 @@ impl Fuzzed<'_> {
 
     /// Prints the failures, the most urgent ones last.
     pub(super) fn print_failures(&self) {
+        for ScenarioResult { report, .. } in &self.findings.scenarios {
+            for (known, Failed { failure, hits, .. }) in report.accepted() {
+                let Report { scenario, seeds, .. } = report;
+                eprintln!("sim: KNOWN {scenario}  {}  {hits} of {seeds} seeds  {known}", failure.signature);
+                self.replay_accepted(failure).iter().for_each(|replay| eprintln!("  replay: {replay}"));
+            }
+        }
         for standing in [Standing::Documented, Standing::Old, Standing::New] {
             for handled in self.findings.failures().filter(|handled| handled.standing == standing) {
                 eprintln!("{}", self.failure_text(handled));
             }
         }
+    }
+
+    /// An accepted failure has no file, and that of a guided run no seed either.
+    pub(super) fn replay_accepted(&self, failure: &Failure) -> Option<String> {
+        (!self.pipeline.campaign.guided).then(|| self.pipeline.printer.replay_seed(&failure.stored.case))
     }
 
     /// Only a new failure gets its story, because the others would hide it.

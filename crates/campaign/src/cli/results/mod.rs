@@ -285,7 +285,10 @@ impl Failure {
         match self.on_merge_base {
             Some(Verdict::Unknown) => "unknown on the merge base".to_owned(),
             Some(Verdict::Fails) => "not new".to_owned(),
-            _ if self.known => "known".to_owned(),
+            _ if self.known => match self.rest.get("known_as").and_then(Value::as_str) {
+                Some(line) => format!("known as {line}"),
+                None => "known".to_owned(),
+            },
             _ if self.is_new() => "new".to_owned(),
             _ => format!("known since base {}", self.first_seen),
         }
