@@ -168,7 +168,7 @@ pub use event::{
     Record, SessionEvent, Stated, Taken, TracedEvent,
 };
 pub use explain::shrink::{Candidate, Shrinker, Shrunk, Size};
-pub use explain::story::{Part, STORY_LINES_MAX, Story, StoryLine, StoryTeller};
+pub use explain::story::{NodeNames, Part, STORY_LINES_MAX, Story, StoryLine, StoryTeller};
 #[doc(hidden)]
 pub use judge::check::WarmUp;
 pub use judge::check::{

@@ -59,6 +59,11 @@ impl Events {
         &self.records[&ordinal]
     }
 
+    /// Returns the record with this ordinal, if it is kept.
+    pub(super) fn get(&self, ordinal: u64) -> Option<&Record> {
+        self.records.get(&ordinal)
+    }
+
     /// Names the file of the record with this ordinal, if it has a request.
     pub(super) fn file(&self, ordinal: u64) -> Option<&str> {
         self.files.of(ordinal, self.record(ordinal))
@@ -89,7 +94,8 @@ impl Events {
         ordinals.into_iter().flat_map(|ordinals| self.within(ordinals))
     }
 
-    fn within(&self, ordinals: RangeInclusive<u64>) -> impl DoubleEndedIterator<Item = (u64, &Record)> {
+    /// Returns the kept records with these ordinals.
+    pub(super) fn within(&self, ordinals: RangeInclusive<u64>) -> impl DoubleEndedIterator<Item = (u64, &Record)> {
         self.records.range(ordinals).map(|(ordinal, record)| (*ordinal, record))
     }
 

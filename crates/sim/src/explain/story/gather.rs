@@ -9,7 +9,9 @@ use super::events::Events;
 use super::files::Files;
 use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::case::upgrades::VERSION_PREFIX;
-use crate::event::{DiskEvent, Event, KILLED, KILLED_AT_HEAL, Loss, PlanEvent, ProcessEvent, Record, TracedEvent};
+use crate::event::{
+    DiskEvent, Event, KILLED, KILLED_AT_HEAL, Loss, PlanEvent, ProcessEvent, Record, TracedEvent, WARMED_UP,
+};
 use crate::judge::check::Violation;
 use crate::vocabulary::{NodeId, OperationId, Time};
 
@@ -30,6 +32,8 @@ pub(super) struct Gathered {
     /// The subjects of the evidence.
     subjects: BTreeSet<u64>,
     count: u64,
+    /// The event of the last strike.
+    struck_in: Option<u64>,
     window: VecDeque<(u64, Record)>,
     far: VecDeque<(u64, Record)>,
     near: BTreeMap<u64, Record>,
@@ -48,6 +52,7 @@ impl Gathered {
             events: witnesses.clone().map(|witness| witness.event).chain([violation.event]).collect(),
             subjects: witnesses.map(|witness| witness.subject).collect(),
             count: 0,
+            struck_in: None,
             window: VecDeque::new(),
             far: VecDeque::new(),
             near: BTreeMap::new(),
@@ -70,6 +75,10 @@ impl Gathered {
             self.near.insert(ordinal, record.clone());
             return;
         }
+        if self.is_of_plan(record) {
+            self.near.insert(ordinal, record.clone());
+            return;
+        }
         let (kept, most) = if self.is_kept_far(record) { (&mut self.far, FAR_MAX) } else { (&mut self.window, WINDOW) };
         if kept.len() == most {
             kept.pop_front();
@@ -79,6 +88,7 @@ impl Gathered {
 
     fn note_state(&mut self, ordinal: u64, record: &Record) {
         match (&record.what, record.node) {
+            (Event::Plan(event), _) if event.strike().is_some() => self.struck_in = Some(record.event),
             (Event::Invoked { id, .. }, _) => _ = self.unanswered.insert(*id, (ordinal, record.clone())),
             (Event::Responded { id, .. }, _) => {
                 let invoked = self.unanswered.remove(id);
@@ -94,6 +104,12 @@ impl Gathered {
             }
             _ => {}
         }
+    }
+
+    /// Whether a record shows a fault of the plan. The size of the plan bounds their number.
+    fn is_of_plan(&self, record: &Record) -> bool {
+        matches!(record.what, Event::Sent { is_planned: true, .. } | Event::Reached { label: WARMED_UP })
+            || (self.struck_in == Some(record.event) && self.is_kept_far(record))
     }
 
     fn is_kept_far(&self, record: &Record) -> bool {

@@ -15,14 +15,20 @@
 //! | `disk` | the disk writes behind an event |
 //! | `slice` | the relevant records of a violation, ranked |
 //! | `stuck` | the same for missing progress and for limits |
+//! | `faults` | each fault of a run, with what it destroyed |
+//! | `noise` | the lines that explain nothing about executables |
+//! | `names` | the host names of the nodes |
 //! | `phrase` | the text of a line |
 //!
 //! [traced]: crate::RunOptions::trace
 
 mod disk;
 mod events;
+mod faults;
 mod files;
 mod gather;
+mod names;
+mod noise;
 mod phrase;
 mod slice;
 mod stuck;
@@ -31,13 +37,15 @@ use std::cmp::Ordering;
 use std::fmt;
 
 use crate::case::schedule::SWITCH_NOTE;
-use crate::event::{Event, PlanEvent, Record, WARMED_UP};
+use crate::event::{Event, Record};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::Time;
 
 use events::Events;
+use faults::{Cuts, Faults};
 use gather::Gathered;
-use phrase::{describe, phrase_losses, phrase_text, wrapped};
+pub use names::NodeNames;
+use phrase::{phrase_losses, phrase_text, with_labels, wrapped};
 
 /// The maximum number of lines of a printed story: one screen.
 pub const STORY_LINES_MAX: usize = 24;
@@ -48,9 +56,8 @@ const FRAME_LINES: usize = 2;
 /// A story shows the switches between threads if the run has at most so many. Among more, nobody knows those that matter.
 const SWITCHES_MAX: usize = 6;
 
-/// After a warm-up, a story shows all faults if the run has at most so many. A server acts on a fault by a timeout, so no chain of
-/// messages leads from the fault to the evidence.
-const FAULTS_MAX: usize = 6;
+/// The number of lines that the faults of a plan leave to the rest. More faults make the story longer.
+const REST_LINES_MIN: usize = 14;
 
 /// The events that led to a violation, in order of time.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -93,8 +100,19 @@ pub struct StoryTeller {
     heard: u64,
     /// The first switches between threads.
     switches: Vec<Draft>,
-    /// The end of the warm-up, and the first faults after it.
-    faults: Vec<Draft>,
+    /// Only a story with each fault counts them.
+    cuts: Option<Cuts>,
+    names: NodeNames,
+    system: System,
+}
+
+/// What the processes of a run are.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum System {
+    /// Code that states its own facts.
+    Linked,
+    /// Programs that the harness sees only from outside.
+    Executables,
 }
 
 impl StoryTeller {
@@ -105,8 +123,24 @@ impl StoryTeller {
             gathered: Gathered::about(violation),
             heard: 0,
             switches: Vec::new(),
-            faults: Vec::new(),
+            cuts: None,
+            names: NodeNames::default(),
+            system: System::Linked,
         }
+    }
+
+    /// Shows each fault that strikes, and what it destroys. This is for a shrunk case, in which each one matters. With many faults,
+    /// the story exceeds [`STORY_LINES_MAX`].
+    #[must_use]
+    pub fn with_each_fault(self) -> StoryTeller {
+        StoryTeller { cuts: Some(Cuts::default()), ..self }
+    }
+
+    /// Leaves out what explains nothing about executables, such as the bytes of their packets.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_executables(self) -> StoryTeller {
+        StoryTeller { system: System::Executables, ..self }
     }
 
     /// Adds one record. The memory use is bounded for runs of any length.
@@ -117,29 +151,29 @@ impl StoryTeller {
         {
             self.switches.push(Draft::of(self.heard, record, Rank::Disruption, 0, phrase_text(record.node, switch)));
         }
-        let is_fault = matches!(record.what, Event::Plan(PlanEvent::Struck { withheld: None, .. }));
-        let is_origin = matches!(record.what, Event::Reached { label: WARMED_UP });
-        if is_origin || (is_fault && (1..=FAULTS_MAX + 1).contains(&self.faults.len())) {
-            let text = phrase_text(record.node, &describe(record));
-            self.faults.push(Draft::of(self.heard, record, Rank::Disruption, 0, text));
-        }
+        self.cuts.iter_mut().for_each(|cuts| cuts.observe(record));
+        self.names.follow(record);
         self.heard += 1;
     }
 
     /// Builds the story from the added records.
-    pub fn tell(mut self) -> Story {
-        let mut drafts = match self.violation.class {
-            Class::Safety | Class::Panic => slice::drafts(&self.violation, self.gathered),
+    pub fn tell(self) -> Story {
+        let (mut drafts, events) = match self.violation.class {
+            Class::Safety | Class::Panic => slice::drafts(&self.violation, self.gathered, self.system),
             Class::Liveness | Class::Limit => stuck::drafts(&self.violation, self.gathered),
         };
         if self.switches.len() <= SWITCHES_MAX {
             drafts.extend(self.switches);
         }
-        if (2..=FAULTS_MAX + 1).contains(&self.faults.len()) {
-            let is_shown = |event| drafts.iter().any(|it| it.line.event == event && it.rank == Rank::Disruption);
-            self.faults.retain(|fault| !is_shown(fault.line.event));
-            drafts.retain(|draft| self.faults.iter().all(|fault| fault.line.record != draft.line.record));
-            drafts.extend(self.faults);
+        if self.system == System::Executables {
+            noise::remove(&mut drafts, &events);
+        }
+        if let Some(cuts) = &self.cuts {
+            Faults { events: &events, cuts, names: &self.names, drafts: &mut drafts }.add_all();
+        }
+        let labels = self.names.labels();
+        for Draft { line, losses, .. } in &mut drafts {
+            losses.iter_mut().chain([line]).for_each(|line| line.text = with_labels(&line.text, &labels));
         }
         Story::of(drafts)
     }
@@ -173,6 +207,8 @@ impl Draft {
 /// The importance of a line.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Rank {
+    /// A fault of a short plan. It is always shown.
+    Fault,
     /// The violation rests on this event.
     Evidence,
     /// A disruption of a node between two of its pieces of evidence, such as a crash or a restart.
@@ -191,6 +227,7 @@ impl Rank {
     /// The number of lines of this rank that precede lines of lower ranks. More are shown if there is room.
     const fn share(self) -> usize {
         match self {
+            Rank::Fault => usize::MAX,
             Rank::Evidence => 12,
             Rank::Disruption => 6,
             Rank::Link => 6,
@@ -221,13 +258,16 @@ impl Story {
         drafts.extend(beyond);
         let mut story = Story { lines: Vec::new(), left_out: 0 };
         let mut room = STORY_LINES_MAX - FRAME_LINES;
-        for Draft { line, losses, .. } in drafts {
+        for Draft { rank, line, losses, .. } in drafts {
             // Without its death, the line of a file would belong to the line before it.
             let mut fits = true;
             for line in [line].into_iter().chain(losses) {
                 let height = wrapped(&line.text).len();
                 fits &= height <= room;
-                if fits {
+                if rank == Rank::Fault {
+                    room = room.saturating_sub(height).max(REST_LINES_MIN);
+                    story.lines.push(line);
+                } else if fits {
                     room -= height;
                     story.lines.push(line);
                 } else {

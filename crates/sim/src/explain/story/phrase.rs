@@ -39,13 +39,21 @@ pub(super) fn phrase_text(node: Option<NodeId>, text: &str) -> String {
 }
 
 /// Returns the line of a disruption, such as a crash or pause, with the plan item that caused it.
-pub(super) fn phrase_disruption(events: &Events, ordinal: u64, item: Option<&Record>) -> String {
-    let (node, text) = (events.record(ordinal).node, describe_kept(events, ordinal));
-    match item.map(|item| &item.what) {
+pub(super) fn phrase_disruption(events: &Events, ordinal: u64, strike: &Record) -> String {
+    with_item(events.record(ordinal).node, &describe_kept(events, ordinal), Some(strike))
+}
+
+/// Returns the line of a process that a fault has ended, while its machine goes on.
+pub(super) fn phrase_death(record: &Record, strike: Option<&Record>) -> String {
+    with_item(record.node, "ends: memory lost", strike)
+}
+
+fn with_item(node: Option<NodeId>, text: &str, strike: Option<&Record>) -> String {
+    match strike.map(|strike| &strike.what) {
         Some(Event::Plan(PlanEvent::Struck { item, .. })) => {
             phrase_text(node, &format!("{text}  (item {}: {item})", item.id))
         }
-        _ => phrase_text(node, &text),
+        _ => phrase_text(node, text),
     }
 }
 
@@ -118,7 +126,7 @@ fn describe_kept(events: &Events, ordinal: u64) -> String {
             };
             let losses: Vec<String> =
                 has_lost_names.then(|| "file names lost".to_owned()).into_iter().chain(writes).collect();
-            format!("crashes: {}", if losses.is_empty() { "nothing lost".to_owned() } else { losses.join(", ") })
+            format!("crashes: {}", if losses.is_empty() { "only memory lost".to_owned() } else { losses.join(", ") })
         }
         _ => describe(record),
     }
@@ -159,6 +167,20 @@ fn line(node: &str, text: &str) -> String {
     format!("{node:<width$} {}", text.replace('\n', " "), width = NODE_COLUMNS - 1).trim_end().to_owned()
 }
 
+/// Replaces the node of a line by its label, such as `n2 db2`, and widens the first column for the longest one.
+pub(super) fn with_labels(line: &str, labels: &[String]) -> String {
+    let Some(longest) = labels.iter().map(String::len).max() else { return line.to_owned() };
+    let Some((node, text)) = columns(line) else { return line.to_owned() };
+    let label = labels.iter().find(|label| label.split(' ').next() == Some(node)).map_or(node, String::as_str);
+    format!("{label:<width$}  {text}", width = longest.max(NODE_COLUMNS - 2))
+}
+
+/// Splits a line into its node and its text, unless a sender and a receiver fill the first column.
+fn columns(line: &str) -> Option<(&str, &str)> {
+    let (node, text) = line.split_once("  ")?;
+    (node.split(' ').count() <= 3).then(|| (node, text.trim_start()))
+}
+
 /// Joins the first items of a list, and counts the others.
 fn listed(mut items: Vec<String>, separator: &str, what: &str) -> String {
     // "1 more" would take as much room as the item.
@@ -189,11 +211,12 @@ fn beginning(text: &str, columns_max: usize) -> String {
 
 /// Breaks a line between words. The further lines begin below its text.
 pub(super) fn wrapped(line: &str) -> Vec<String> {
-    let indent = " ".repeat(NODE_COLUMNS + 2);
+    let start = columns(line).map_or(NODE_COLUMNS, |(_, text)| line.len() - text.len());
+    let indent = " ".repeat(start + 2);
     let mut lines = vec![String::new()];
     for word in line.split_inclusive(' ') {
         let last = lines.last_mut().expect("there is a first line");
-        if width(last) + width(word.trim_end()) > COLUMNS_MAX && width(last) > indent.len() {
+        if width(last) + width(word.trim_end()) > start + TEXT_COLUMNS_MAX && width(last) > indent.len() {
             last.truncate(last.trim_end().len());
             lines.push(format!("{indent}{}", word.trim_start()));
         } else {

@@ -10,7 +10,7 @@ use super::phrase::{
     abridged_error, describe, describe_actions, describe_answer, fit, join, phrase, phrase_disruption, phrase_restart,
     phrase_text,
 };
-use super::{Draft, Rank};
+use super::{Draft, Rank, System};
 use crate::case::fault::{Family, FaultKind};
 use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::event::{ClockEvent, Death, DiskEvent, Event, KILLED, KILLED_AT_HEAL, ProcessEvent, Record, TracedEvent};
@@ -38,11 +38,17 @@ const LAST_ACTIONS: [usize; 2] = [8, 4];
 /// The number of last crashes with a loss that come before all other disruptions.
 const LOSSES_FIRST: usize = 2;
 
-/// Returns the candidate lines for a safety violation or a panic.
-pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> Vec<Draft> {
-    let (subjects, struck_writes) = (gathered.subjects().clone(), gathered.struck_writes().clone());
+/// Returns the candidate lines for a safety violation or a panic, and the kept records.
+pub(super) fn drafts(violation: &Violation, gathered: Gathered, system: System) -> (Vec<Draft>, Events) {
+    let (mut subjects, struck_writes) = (gathered.subjects().clone(), gathered.struck_writes().clone());
+    let explanation = (system == System::Executables).then(|| violation.explanation.clone());
+    if system == System::Executables {
+        // The facts of a supervisor, such as "is ready", share this subject and nothing else.
+        subjects.remove(&0);
+    }
     let events = gathered.into_events();
-    let mut slice = Slice { marks: marks(violation), subjects, struck_writes, events, chosen: BTreeMap::new() };
+    let mut slice =
+        Slice { marks: marks(violation), explanation, subjects, struck_writes, events, chosen: BTreeMap::new() };
     slice.add_evidence(violation.event);
     slice.add_operations();
     slice.add_subjects();
@@ -63,7 +69,7 @@ pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> Vec<Draft> {
         drafts.extend(actions);
     }
     drafts.extend(slice.panic(violation));
-    drafts
+    (drafts, slice.events)
 }
 
 /// A piece of evidence.
@@ -87,6 +93,8 @@ fn marks(violation: &Violation) -> BTreeSet<Mark> {
 
 struct Slice {
     marks: BTreeSet<Mark>,
+    /// The explanation of a failure of executables. It often quotes the one fact that is its evidence.
+    explanation: Option<String>,
     subjects: BTreeSet<u64>,
     /// The writes that a crash struck before their sync, by ordinal, with the time of the crash.
     struck_writes: BTreeMap<u64, Time>,
@@ -129,8 +137,19 @@ impl Slice {
         // The step of a restart begins with the end of a plan item, which belongs to no process.
         let first = || of(&|record| record.is_first() || matches!(record.what, Event::Process(_)), 1);
         let any = || self.events.of(mark.event).map(|(ordinal, _)| ordinal).take(1).collect();
-        let found = [about].into_iter().chain([operations(), facts(), first(), any()]);
+        let found = [of(&|record| self.quoted(record).is_some(), 1), about].into_iter().chain([
+            operations(),
+            facts(),
+            first(),
+            any(),
+        ]);
         found.into_iter().find(|found| !found.is_empty()).unwrap_or_default()
+    }
+
+    /// Returns the text of a fact with which the explanation ends.
+    fn quoted<'a>(&self, record: &'a Record) -> Option<&'a str> {
+        let fact = record.fact()?.fact.as_str();
+        self.explanation.as_ref()?.ends_with(fact).then_some(fact)
     }
 
     /// Adds the invocation of each answered operation of the evidence, and the messages between both.
@@ -395,6 +414,9 @@ impl Slice {
     /// Describes a fact or an operation. An answer alone would explain nothing, so its operation comes first.
     fn describe(&self, ordinal: u64) -> String {
         let record = self.events.record(ordinal);
+        if let Some(fact) = self.quoted(record) {
+            return abridged_error(fact);
+        }
         let Event::Responded { id, reply } = &record.what else { return describe(record) };
         match self.events.invocation(*id).map(|(_, invoked)| &invoked.what) {
             Some(Event::Invoked { operation, .. }) => describe_answer(id.ordinal, operation, reply),
@@ -452,16 +474,28 @@ pub(super) fn phrase_alone(events: &Events, ordinal: u64, is_shown: impl Fn(u64)
             let fact = after.iter().rfind(|(_, it)| matches!(it.what, Event::Fact(_)));
             phrase_restart(record, version, fact.filter(|(at, _)| !is_shown(*at)).map(|(_, fact)| *fact))
         }
+        _ => match strike_behind(events, ordinal) {
+            Some(strike) => phrase_disruption(events, ordinal, strike),
+            None => phrase(events, ordinal),
+        },
+    }
+}
+
+/// Returns the strike of the plan item that has caused a disruption.
+pub(super) fn strike_behind(events: &Events, ordinal: u64) -> Option<&Record> {
+    let record = events.record(ordinal);
+    match record.what {
+        Event::Process(ProcessEvent::Booted { .. }) => None,
         // The signal has a step of its own, after that of the strike.
         Event::Reached { label: SIGTERM_PPM | KILL_CHILD_PPM } => {
             let mut cause = record.causes.into_iter().flat_map(|causes| events.of(causes.scheduled)).map(|(_, it)| it);
-            phrase_disruption(events, ordinal, cause.rfind(|it| stops(it) && strikes(it, record.node)))
+            cause.rfind(|it| stops(it) && strikes(it, record.node))
         }
         ref what if severity(what).is_some() => {
-            let mut before = of_step.rev().filter(|(at, _)| *at < ordinal).map(|(_, it)| it);
-            phrase_disruption(events, ordinal, before.find(|it| strikes(it, record.node)))
+            let mut before = events.of(record.event).rev().filter(|(at, _)| *at < ordinal).map(|(_, it)| it);
+            before.find(|it| strikes(it, record.node))
         }
-        _ => phrase(events, ordinal),
+        _ => None,
     }
 }
 

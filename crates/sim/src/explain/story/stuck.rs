@@ -15,8 +15,8 @@ use crate::vocabulary::NodeId;
 /// The number of final events shown for a run that exceeded a limit.
 const LAST_EVENTS: usize = 12;
 
-/// Returns the candidate lines for a run that is stuck or does not end.
-pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> Vec<Draft> {
+/// Returns the candidate lines for a run that is stuck or does not end, and the kept records.
+pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> (Vec<Draft>, Events) {
     let mut drafts = Vec::new();
     for ((ordinal, record), turn) in gathered.unanswered().iter().zip(0..) {
         drafts.push(Draft::of(
@@ -59,7 +59,7 @@ pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> Vec<Draft> {
     }
     sort(&mut drafts, |one, other| (one.line.record, one.rank).cmp(&(other.line.record, other.rank)));
     drafts.dedup_by_key(|draft| draft.line.record);
-    drafts
+    (drafts, events)
 }
 
 /// Returns the last facts of each process, with their position from the end.
