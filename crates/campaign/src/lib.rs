@@ -97,6 +97,7 @@
 //! | `view` | a page that shows one run |
 //! | `export` | the files that the restarts of one run have found |
 //! | `story` | the report of a failure |
+//! | `logs` | the lines that the processes of one run print |
 //! | `runner` | many seeds on several threads |
 //! | `report` | the merged results: coverage, health, recovery times, behaviours |
 //! | `run` | one run: its case, its inputs, its failure, and the shrinker |
@@ -114,6 +115,7 @@ pub mod code_coverage;
 mod corpus;
 mod environment;
 mod export;
+mod logs;
 mod pipeline;
 mod quantity;
 mod report;

@@ -6,8 +6,14 @@ const scroller = element("scroller");
 const diagram = element("diagram");
 
 const laneX = (lane) => LANE * (lane + 0.75);
-/** The middle of a row; for a hidden one the border between its neighbours. */
-const rowY = (row, top) => (placeOf(row) - top + (isInList(row) ? 0.5 : 0)) * ROW;
+/** A story is short, so all its rows are drawn, and long ones wrap. Other lists need rows of one height, and scroll sideways. */
+const isWrapped = () => filters.scope === "story";
+
+/** The middle of a row's first line; for a hidden row the border between its neighbours. */
+function rowY(row, top) {
+  const y = isWrapped() ? element("rows").children[placeOf(row)].offsetTop : (placeOf(row) - top) * ROW;
+  return y + (isInList(row) ? ROW / 2 : 0);
+}
 
 /** Creates an SVG element with these attributes. */
 function svg(name, attributes, title) {
@@ -20,11 +26,12 @@ function svg(name, attributes, title) {
 
 /** Draws the visible part of the run. */
 function draw() {
-  const top = Math.max(0, Math.floor(scroller.scrollTop / ROW) - 5);
-  const end = Math.min(shown.length, top + Math.ceil(scroller.clientHeight / ROW) + 10);
+  const top = isWrapped() ? 0 : Math.max(0, Math.floor(scroller.scrollTop / ROW) - 5);
+  const end = isWrapped() ? shown.length : Math.min(shown.length, top + Math.ceil(scroller.clientHeight / ROW) + 10);
   element("window").style.transform = `translateY(${top * ROW}px)`;
+  element("rows").className = isWrapped() ? "wrapped" : "";
   element("rows").replaceChildren(...shown.slice(top, end).map((row, index) => rowElement(row, shown[top + index - 1])));
-  const height = (end - top) * ROW;
+  const height = element("rows").offsetHeight;
   diagram.setAttribute("width", WIDTH);
   diagram.setAttribute("height", height);
   if (end === top) return diagram.replaceChildren();
@@ -48,7 +55,7 @@ function spanElement({ lane, from, to, kind, text }, top, height) {
   const width = SPAN_WIDTHS[kind];
   const hue = kind === "leads" || kind === "follows" ? `epoch${Number(text) % 6}` : "";
   const box = { x: laneX(lane) - width / 2, width, y: start, height: Math.max(2, end - start) };
-  return svg("rect", { class: `span ${kind} ${hue}`, ...box }, `${run.lanes[lane]} ${kind} ${text}`);
+  return svg("rect", { class: `span ${kind} ${hue}`, ...box }, `${run.labels[lane]} ${kind} ${text}`);
 }
 
 function arrowElements({ from, to, fate, lane }, top) {
@@ -94,14 +101,15 @@ function rowElement(row, before) {
   line.dataset.row = row;
   line.style.paddingLeft = `${WIDTH + 6}px`;
   const time = before !== undefined && rows.event[before] === event ? "" : seconds(rows.time[row]);
-  const lane = rows.lane[row] < 0 ? "" : run.lanes[rows.lane[row]];
+  const lane = rows.lane[row] < 0 ? "" : run.labels[rows.lane[row]];
   // A line of the story names its processes itself.
-  const words = filters.scope === "story" ? [cell("text", story.get(row).text)] : [cell("name", lane), cell("text", rows.text(row))];
-  // A narrow window hides the end of a long line.
-  line.title = words.at(-1).textContent.trim();
-  line.append(cell("time", time), ...words);
+  const [name, text] = filters.scope === "story" ? columnsOf(story.get(row).text) : [lane, rows.text(row)];
+  line.append(cell("time", time), cell("name", name), cell("text", text));
   return line;
 }
+
+/** Splits a line of the story into its processes, with their padding, and its text. */
+const columnsOf = (line) => line.match(/^((?:\S+ -> \S+|.*? ) +|)(.*)$/s).slice(1);
 
 function cell(name, text) {
   const span = document.createElement("span");

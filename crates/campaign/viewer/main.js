@@ -6,13 +6,22 @@ let selected = 0;
 function select(row, isCentred) {
   if (shown.length === 0) return;
   selected = shown[placeOf(Math.max(0, Math.min(row, rows.count - 1)))];
-  const y = placeOf(selected) * ROW;
+  // Only the browser knows the heights of wrapped rows.
+  if (isWrapped()) draw();
+  const y = rowY(selected, 0) - ROW / 2;
   const [top, height] = [scroller.scrollTop, scroller.clientHeight];
   if (isCentred || y < top || y + ROW > top + height) scroller.scrollTop = y - height / 2;
   scroller.setAttribute("aria-activedescendant", `row${selected}`);
   history.replaceState(null, "", `#event=${rows.event[selected]}`);
   showMoment();
+  showLogs();
   draw();
+}
+
+/** Selects a row, also one outside of the story. */
+function reveal(row) {
+  if (!isInList(row)) document.querySelector('[value="all"]').click();
+  select(row, true);
 }
 
 function filter() {
@@ -30,6 +39,7 @@ function showHeading() {
   const isLarge = view.plan.length > PLAN_MAX;
   const plan = isLarge ? [] : view.plan.length > 0 ? view.plan : ["no faults"];
   element("facts").textContent = [failure?.signature, `seed ${view.seed}`, ...plan].filter(Boolean).join(" · ");
+  element("nodes").textContent = run.labels.filter((label, lane) => label !== run.lanes[lane]).join(" · ");
   element("replay").textContent = view.replay;
   element("plan").hidden = !isLarge;
   element("plan").firstElementChild.textContent = `${view.plan.length} faults`;
@@ -43,6 +53,7 @@ function showFilters() {
     const button = document.createElement("button");
     button.type = "button";
     button.textContent = name;
+    button.title = run.labels[lane];
     button.style.width = `${LANE}px`;
     button.ariaPressed = false;
     button.onclick = () => {
@@ -70,6 +81,8 @@ function start() {
   showHeading();
   showLikelihood();
   showFilters();
+  startLogs();
+  document.body.style.setProperty("--name", `${Math.max(...run.labels.map((label) => label.length)) + 1}ch`);
   element("slider").max = rows.count - 1;
   element("slider").oninput = (change) => select(Number(change.target.value), true);
   element("scopes").hidden = story.size === 0;

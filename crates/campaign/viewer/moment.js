@@ -26,9 +26,9 @@ function showMoment() {
   element("slider").value = selected;
   element("when").textContent = `${seconds(rows.time[selected])}, event ${event}`;
   const lane = rows.lane[selected];
-  element("what").textContent = `${lane < 0 ? "" : `${run.lanes[lane]} `}${rows.text(selected)}`;
+  element("what").textContent = `${lane < 0 ? "" : `${run.labels[lane]} `}${rows.text(selected)}`;
   showLinks(event);
-  element("state").tBodies[0].replaceChildren(...run.lanes.flatMap((name, lane) => stateRows(name, lane, event)));
+  element("state").tBodies[0].replaceChildren(...run.labels.flatMap((name, lane) => stateRows(name, lane, event)));
   const flights = [...arrowsWithin(selected, selected)].filter((arrow) => arrow.fate !== "lost" && arrow.to !== selected);
   element("flights").replaceChildren(...flights.map(flightItem));
   if (flights.length === 0) element("flights").append(item("none"));
@@ -63,9 +63,9 @@ function stateRows(name, lane, event) {
 
 function flightItem({ from, to, lane }) {
   const entry = item("");
-  entry.append(link(`${run.lanes[rows.lane[from]]} ${rows.text(from)}`, rows.event[from]));
+  entry.append(link(`${run.labels[rows.lane[from]]} ${rows.text(from)}`, rows.event[from]));
   if (to === null) entry.append(" (the run ends first)");
-  entry.title = `to ${run.lanes[lane]}`;
+  entry.title = `to ${run.labels[lane]}`;
   return entry;
 }
 
@@ -79,7 +79,7 @@ function showLinks(event) {
   element("links").replaceChildren(...links.map(([label, other]) => {
     const line = document.createElement("p");
     const lane = rows.lane[rowOf(other)];
-    line.append(`${label} `, link(`${seconds(rows.time[rowOf(other)])} ${lane < 0 ? "" : run.lanes[lane]} ${rows.text(rowOf(other))}`, other));
+    line.append(`${label} `, link(`${seconds(rows.time[rowOf(other)])} ${lane < 0 ? "" : run.labels[lane]} ${rows.text(rowOf(other))}`, other));
     return line;
   }));
 }

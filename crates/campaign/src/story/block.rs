@@ -13,6 +13,11 @@ use crate::sorting::sort_by_key;
 /// The number of faults shown for a case that is not minimal. Most of its faults have nothing to do with the failure.
 const ITEMS_SHOWN: usize = 10;
 
+/// Returns the number of faults that the report of a failure lists at most.
+pub(super) fn items_shown(failure: &Failure) -> usize {
+    if failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal) { usize::MAX } else { ITEMS_SHOWN }
+}
+
 /// Formats a failure.
 pub(crate) struct Block<'a> {
     /// The failure.
@@ -29,6 +34,8 @@ pub(crate) struct Block<'a> {
     pub(crate) schedule: Option<String>,
     /// The versions of the nodes.
     pub(crate) versions: Option<String>,
+    /// The nodes that have names, such as `n2 db2`.
+    pub(crate) nodes: Vec<String>,
     /// Whether a crash has left files to export.
     pub(crate) has_files: bool,
     /// The strikes of the plan items.
@@ -69,11 +76,14 @@ impl fmt::Display for Block<'_> {
         if let Some(schedule) = &self.schedule {
             writeln!(f, "  threads: {schedule}")?;
         }
+        if !self.nodes.is_empty() {
+            writeln!(f, "  nodes:  {}", self.nodes.join(" · "))?;
+        }
         if let Some(versions) = &self.versions {
             writeln!(f, "  versions: {versions}")?;
         }
         let is_minimal = shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
-        let shown = if is_minimal { usize::MAX } else { ITEMS_SHOWN };
+        let shown = items_shown(self.failure);
         if self.strikes.origin > Time::ZERO && !struck.is_empty() {
             writeln!(f, "  warm-up: until {}; the times of the plan count from there", self.strikes.origin)?;
         }

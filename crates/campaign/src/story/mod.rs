@@ -1,7 +1,8 @@
-//! The report of a failure: the story of its cause, then a block with the main facts.
+//! The report of a failure: the story of its cause, the log lines that matter, then a block with the main facts.
 
 mod block;
 mod crash;
+mod excerpt;
 mod obstacles;
 mod output;
 mod restarts;
@@ -10,21 +11,25 @@ mod threads;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use sim::{Class, Event, Item, Outcome, PlanEvent, Record, RunOptions, Story, StoryTeller, Target, Time};
+use sim::{Class, Event, Item, NodeNames, Outcome, PlanEvent, Record, RunOptions, Story, StoryTeller, Target, Time};
 
 use self::block::Block;
 use self::output::LastLines;
 pub(crate) use self::restarts::Restarts;
 use self::threads::Threads;
 use crate::environment::wants_backtraces;
+use crate::logs::{Kinds, plain};
 use crate::run::ext4::NotOnExt4;
 use crate::run::{Failure, Runs};
+
+/// Log lines fill a report up to this length.
+const REPORT_LINES: usize = 48;
 
 /// The report of a failure.
 pub(crate) struct FailureReport {
     /// The events that led to the violation. `None` if the case does not fail again, because no run of it is reliable
     /// then.
-    pub(crate) story: Option<Story>,
+    pub(crate) story: Option<Cause>,
     /// The backtrace of a panic in hosted code, if `RUST_BACKTRACE` asks for it.
     pub(crate) backtrace: Option<String>,
     /// What each thread waits for, after a deadlock or without progress.
@@ -33,11 +38,27 @@ pub(crate) struct FailureReport {
     pub(crate) block: String,
 }
 
+/// The events and the log lines that led to a violation.
+pub(crate) struct Cause {
+    pub(crate) events: Story,
+    /// The kinds of log line that a passing run does not print.
+    pub(crate) unusual: Kinds,
+    /// Some of these lines.
+    excerpt: Option<String>,
+}
+
+impl fmt::Display for Cause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.events.fmt(f)?;
+        self.excerpt.iter().try_for_each(|excerpt| write!(f, "\n\n{excerpt}"))
+    }
+}
+
 impl FailureReport {
     /// Creates the report. `found` is the origin of the failure, and `replay` is the command that replays it.
     ///
     /// This takes two more runs of the case: the relevant events are known only after the violation. A third one
-    /// tells whether its crash model matters.
+    /// tells whether its crash model matters, and a fourth one which log lines of executables do.
     pub(crate) fn of(runs: &Runs<'_>, failure: &Failure, found: Option<String>, replay: &str) -> FailureReport {
         FailureReport::after_shrinking(runs, failure, None, found, replay)
     }
@@ -51,10 +72,11 @@ impl FailureReport {
         replay: &str,
     ) -> FailureReport {
         let mut strikes = Strikes::of(&failure.stored.case.plan.items);
-        let (mut restarts, mut threads, mut backtrace) = (Restarts::default(), Threads::default(), None);
+        let mut seen = Seen::default();
         let outcome = runs.run(&failure.stored.case).ok();
-        let tell = |outcome| story(runs, failure, outcome, &mut strikes, &mut restarts, &mut threads, &mut backtrace);
+        let tell = |outcome| story(runs, failure, outcome, &mut strikes, &mut seen);
         let (story, output) = outcome.as_ref().and_then(tell).unzip();
+        let Seen { restarts, threads, names, printed, backtrace } = seen;
         let obstacles = outcome.map(|outcome| obstacles::lines(&failure.stored.case, &outcome)).unwrap_or_default();
         let output = &output.unwrap_or_default();
         let model = story.as_ref().and_then(|_| crash::model_line(runs, failure, tried));
@@ -68,6 +90,7 @@ impl FailureReport {
             model,
             schedule,
             versions: restarts.versions(),
+            nodes: names.labels(),
             has_files,
             strikes: &strikes,
             story: story.as_ref(),
@@ -75,7 +98,14 @@ impl FailureReport {
         }
         .to_string();
         let backtrace = backtrace.map(|frames| format!("sim: backtrace of the panic\n{frames}"));
-        FailureReport { story, backtrace, waits: threads.waits(), block }
+        let (block, waits) = (plain(&block), threads.waits().as_deref().map(plain));
+        let story = story.map(|events| {
+            let unusual = printed.unusual(runs, &failure.stored.case);
+            let taken = format!("{events}\n\n{}\n{block}", waits.as_deref().unwrap_or_default()).lines().count();
+            let excerpt = excerpt::paragraph(&unusual, &names, &block, REPORT_LINES.saturating_sub(taken));
+            Cause { events, unusual, excerpt }
+        });
+        FailureReport { story, backtrace, waits, block }
     }
 }
 
@@ -95,18 +125,33 @@ impl fmt::Display for FailureReport {
     }
 }
 
+/// What the run for a story shows besides.
+#[derive(Default)]
+struct Seen {
+    restarts: Restarts,
+    threads: Threads,
+    names: NodeNames,
+    printed: Kinds,
+    backtrace: Option<String>,
+}
+
 /// Returns the story, and the last lines of the process that has failed.
 fn story(
     runs: &Runs<'_>,
     failure: &Failure,
     outcome: &Outcome,
     strikes: &mut Strikes<'_>,
-    restarts: &mut Restarts,
-    threads: &mut Threads,
-    backtrace: &mut Option<String>,
+    Seen { restarts, threads, names, printed, backtrace }: &mut Seen,
 ) -> Option<(Story, Vec<String>)> {
     let violation = outcome.violation().filter(|violation| violation.signature == failure.signature)?;
     let mut teller = StoryTeller::about(violation);
+    if failure.struck.len() <= block::items_shown(failure) {
+        teller = teller.with_each_fault();
+    }
+    let has_executables = runs.scenario.spec().has_executables();
+    if has_executables {
+        teller = teller.of_executables();
+    }
     let mut output = LastLines::before(violation);
     threads.count(outcome);
     strikes.origin = outcome.plan_origin();
@@ -115,13 +160,19 @@ fn story(
         strikes.observe(record);
         restarts.observe(record);
         output.observe(record);
+        names.follow(record);
+        if has_executables {
+            printed.observe(record);
+        }
         teller.hear(record);
     };
     // Only this run keeps a backtrace, because a campaign can have thousands of panics.
     let backtrace = Some(backtrace).filter(|_| violation.class == Class::Panic && wants_backtraces());
     let options = RunOptions { trace: Some(&mut observe), backtrace, ..RunOptions::default() };
     runs.run_with(&failure.stored.case, options).ok()?;
-    Some((teller.tell(), output.into_lines()))
+    let mut story = teller.tell();
+    story.lines.iter_mut().for_each(|line| line.text = plain(&line.text));
+    Some((story, output.into_lines()))
 }
 
 /// The strikes of the plan items in one run.

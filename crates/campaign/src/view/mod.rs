@@ -1,4 +1,4 @@
-//! A page that shows one run: a diagram of its messages, and the state of each process at any moment.
+//! A page that shows one run: a diagram of its messages, the logs, and the state of each process at any moment.
 //!
 //! | module | content |
 //! |---|---|
@@ -17,6 +17,7 @@ use serde::Serialize;
 use sim::{Outcome, Part, Seed, Story, StoryLine, Time, Violation};
 
 use self::recording::Recording;
+use crate::logs::plain;
 use crate::run::branches::{Branches, Likelihood, Search};
 use crate::run::{Failure, RunError, Runs, StoredCase};
 use crate::story::FailureReport;
@@ -24,12 +25,13 @@ use crate::story::FailureReport;
 const PAGE: &str = include_str!("../../viewer/page.html");
 const STYLE: &str = include_str!("../../viewer/style.css");
 /// The scripts, each after those that it uses.
-const SCRIPTS: [&str; 7] = [
+const SCRIPTS: [&str; 8] = [
     include_str!("../../viewer/run.js"),
     include_str!("../../viewer/causes.js"),
     include_str!("../../viewer/rows.js"),
     include_str!("../../viewer/diagram.js"),
     include_str!("../../viewer/moment.js"),
+    include_str!("../../viewer/logs.js"),
     include_str!("../../viewer/likelihood.js"),
     include_str!("../../viewer/main.js"),
 ];
@@ -43,16 +45,17 @@ pub(crate) fn page(
 ) -> Result<(String, Outcome), RunError> {
     let outcome = runs.run(&stored.case)?;
     let case = &stored.case.clone().with_learned(&outcome);
+    let failure = Failure::of(runs.scenario, stored, &outcome);
+    let cause = failure.and_then(|failure| FailureReport::of(runs, &failure, None, replay).story);
+    let is_unusual = |line: &str| cause.as_ref().is_some_and(|cause| cause.unusual.contains(line));
     let (mut recording, mut times) = (Recording::new(case, outcome.events), Vec::new());
     runs.run_traced(case, &mut |record| {
-        recording.add(record);
+        recording.add(record, is_unusual);
         times.push(record.time);
     })?;
-    let failure = Failure::of(runs.scenario, stored, &outcome);
-    let report = failure.map(|failure| FailureReport::of(runs, &failure, None, replay));
     let mut view = View::new(stored, replay, recording.finish());
     if let Some(violation) = outcome.violation() {
-        view = view.with_failure(violation, report.as_ref().and_then(|report| report.story.as_ref()));
+        view = view.with_failure(violation, cause.as_ref().map(|cause| &cause.events));
         if let Some(search) = why {
             view = view
                 .with_likelihood(Branches { runs: *runs, case, violation, outcome: &outcome, search }.search(times)?);
@@ -94,7 +97,7 @@ struct Curve {
 #[derive(Serialize)]
 struct Broken<'a> {
     signature: &'a str,
-    explanation: &'a str,
+    explanation: String,
     event: u64,
     story: Vec<Line<'a>>,
 }
@@ -123,7 +126,7 @@ impl<'a> View<'a> {
         };
         let story = lines.filter_map(line).collect();
         let Violation { signature, explanation, event, .. } = violation;
-        self.failure = Some(Broken { signature, explanation, event: *event, story });
+        self.failure = Some(Broken { signature, explanation: plain(explanation), event: *event, story });
         self
     }
 

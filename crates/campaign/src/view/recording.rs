@@ -7,11 +7,12 @@ use std::mem;
 
 use serde::Serialize;
 use sim::{
-    Case, ClockEvent, Death, DiskEvent, Epoch, Event, FaultKind, FaultKinds, FileNames, Hex, Item, NodeId, OperationId,
-    PlanEvent, ProcessEvent, Record, Status,
+    Case, ClockEvent, Death, DiskEvent, Epoch, Event, FaultKind, FaultKinds, FileNames, Hex, Item, NodeId, NodeNames,
+    OperationId, PlanEvent, ProcessEvent, Record, Status,
 };
 
 use super::disks::Unsynced;
+use crate::logs::plain;
 
 /// The most events of a page. It shows the end of a longer run, where the violation is.
 pub(crate) const EVENTS_MAX: u64 = 200_000;
@@ -21,11 +22,17 @@ pub(crate) const EVENTS_MAX: u64 = 200_000;
 pub(crate) struct Recording {
     /// The processes, clients last.
     lanes: Vec<String>,
+    /// The same with their names, such as `n2 db2`.
+    labels: Vec<String>,
     /// The first event with rows.
     first: u64,
     /// The number of earlier records.
     skipped: u64,
     rows: Rows,
+    /// The rows of printed lines.
+    printed: Vec<u32>,
+    /// Those of them that a passing run does not print.
+    unusual: Vec<u32>,
     arrows: Vec<Arrow>,
     spans: Vec<Span>,
     changes: Vec<Change>,
@@ -106,6 +113,7 @@ struct Open {
     spans: BTreeMap<SpanKey, OpenSpan>,
     disks: BTreeMap<i32, Unsynced>,
     names: FileNames,
+    hosts: NodeNames,
     /// The properties of processes before the first row, by lane and name.
     state: BTreeMap<(i32, String), String>,
 }
@@ -136,9 +144,12 @@ impl Recording {
         let ids: Vec<NodeId> = case.nodes.iter().copied().chain(clients).collect();
         Recording {
             lanes: ids.iter().map(ToString::to_string).collect(),
+            labels: Vec::new(),
             first: events.saturating_sub(EVENTS_MAX),
             skipped: 0,
             rows: Rows::default(),
+            printed: Vec::new(),
+            unusual: Vec::new(),
             arrows: Vec::new(),
             spans: Vec::new(),
             changes: Vec::new(),
@@ -148,7 +159,8 @@ impl Recording {
     }
 
     /// Adds the next record.
-    pub(crate) fn add(&mut self, record: &Record) {
+    pub(crate) fn add(&mut self, record: &Record, is_unusual: impl Fn(&str) -> bool) {
+        self.open.hosts.follow(record);
         let lane = record.node.map_or(-1, |node| self.lane(node));
         let text = self.open.names.event(record);
         if record.event < self.first {
@@ -157,6 +169,10 @@ impl Recording {
         }
         let text = self.text(&text);
         let row = self.rows.push(record, lane, text);
+        if let Some(line) = record.printed_line() {
+            self.printed.push(row);
+            self.unusual.extend(is_unusual(line).then_some(row));
+        }
         if row == 0 {
             let state = mem::take(&mut self.open.state);
             state.iter().for_each(|((lane, name), value)| self.change(0, *lane, name, value));
@@ -166,6 +182,7 @@ impl Recording {
 
     /// Ends the recording. Some messages are still in flight, and some operations have no reply.
     pub(crate) fn finish(mut self) -> Recording {
+        self.labels = self.open.lanes.iter().map(|node| self.open.hosts.label(*node)).collect();
         let messages = mem::take(&mut self.open.messages).into_values();
         self.arrows.extend(messages.filter(|arrow| arrow.1.is_none()));
         for span in mem::take(&mut self.open.spans).into_values() {
@@ -193,7 +210,7 @@ impl Recording {
             return *number;
         }
         let number = self.texts.len() as u32;
-        self.texts.push(text.to_owned());
+        self.texts.push(plain(text));
         self.open.texts.insert(text.to_owned(), number);
         number
     }

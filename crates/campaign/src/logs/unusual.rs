@@ -1,0 +1,76 @@
+//! The kinds of line that a failing run prints, and a passing one does not.
+
+use std::collections::BTreeMap;
+
+use sim::{Case, End, Fault, Network, NodeId, Record, RunOptions, Time};
+
+use super::template::template;
+use super::text::plain;
+use crate::run::Runs;
+use crate::sorting::sort_by_key;
+
+/// The lines of a run, by template.
+#[derive(Default)]
+pub(crate) struct Kinds(BTreeMap<String, Kind>);
+
+/// The first line with a template.
+pub(crate) struct Kind {
+    /// Its position among the kinds.
+    pub(crate) order: usize,
+    pub(crate) time: Time,
+    pub(crate) node: NodeId,
+    pub(crate) text: String,
+    /// The number of such lines, of all processes.
+    pub(crate) count: u64,
+}
+
+impl Kinds {
+    pub(crate) fn observe(&mut self, record: &Record) {
+        let Some((node, line)) = record.node.zip(record.printed_line()) else { return };
+        let (order, template) = (self.0.len(), template(line));
+        if !template.is_empty() {
+            let first = || Kind { order, time: record.time, node, text: plain(line), count: 0 };
+            self.0.entry(template).or_insert_with(first).count += 1;
+        }
+    }
+
+    /// Returns the kinds that the case does not print without its faults, or none if it does not pass then. This can take one run.
+    pub(crate) fn unusual(mut self, runs: &Runs<'_>, case: &Case) -> Kinds {
+        let calm = without_faults(case);
+        if self.0.is_empty() || calm == *case {
+            return Kinds::default();
+        }
+        let mut forget = |record: &Record| _ = record.printed_line().map(|line| self.0.remove(&template(line)));
+        let outcome = runs.run_variant(&calm, RunOptions { trace: Some(&mut forget), ..RunOptions::default() });
+        if outcome.is_ok_and(|outcome| matches!(outcome.end, End::Passed)) { self } else { Kinds::default() }
+    }
+
+    /// Whether a line is of one of these kinds.
+    pub(crate) fn contains(&self, line: &str) -> bool {
+        !self.0.is_empty() && self.0.contains_key(&template(line))
+    }
+
+    pub(crate) fn in_order(&self) -> Vec<&Kind> {
+        let mut kinds: Vec<&Kind> = self.0.values().collect();
+        sort_by_key(&mut kinds, |kind| kind.order);
+        kinds
+    }
+}
+
+/// All else stays, so both runs are the same up to the first fault.
+fn without_faults(case: &Case) -> Case {
+    let mut case = case.clone();
+    case.plan.items.retain(|item| matches!(item.fault, Fault::Reseed { .. }));
+    case.network = Network {
+        loss_ppm: 0,
+        delay_ppm: 0,
+        duplication_ppm: 0,
+        reordering_ppm: 0,
+        corruption_ppm: 0,
+        bandwidth_bytes_per_s: 0,
+        queue_max_bytes: 0,
+        ..case.network
+    };
+    case.disks.delay_ppm = 0;
+    case
+}

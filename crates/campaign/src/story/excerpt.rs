@@ -1,0 +1,65 @@
+//! The paragraph with the log lines that a passing run does not print.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use sim::{NodeNames, Time};
+
+use crate::logs::{Kind, Kinds};
+use crate::sorting::sort_by_key;
+
+const LINES_MIN: usize = 4;
+const LINES_MAX: usize = 12;
+const LINE_CHARACTERS_MAX: usize = 240;
+
+/// The heading, the count of omitted lines, and the empty line behind them.
+const FRAME_LINES: usize = 3;
+
+/// The usual names of the levels above "info".
+const ALARMS: [&str; 8] = ["warn", "warning", "err", "error", "crit", "critical", "fatal", "panic"];
+
+/// Returns the paragraph, in about `room` lines. It does not repeat the lines that `block` shows.
+pub(super) fn paragraph(unusual: &Kinds, names: &NodeNames, block: &str, room: usize) -> Option<String> {
+    let mut kinds = unusual.in_order();
+    kinds.retain(|kind| !is_shown(&kind.text, block));
+    let shown = most_telling(&kinds, room.saturating_sub(FRAME_LINES).clamp(LINES_MIN, LINES_MAX));
+    let width = shown.iter().map(|kind| names.label(kind.node).len()).max()?;
+    let mut text = "sim: log lines that the same case does not print without faults".to_owned();
+    for Kind { time, node, text: line, count, .. } in &shown {
+        let repeats = if *count > 1 { format!("  ({count} such lines)") } else { String::new() };
+        text += &format!("\n  {:>9}  {:<width$}  {}{repeats}", time.to_string(), names.label(*node), abridged(line));
+    }
+    if shown.len() < kinds.len() {
+        text += &format!("\n  these are {} of {} kinds; the page of `view` marks all", shown.len(), kinds.len());
+    }
+    Some(text)
+}
+
+/// Whether the explanation quotes a line, or `output:` has it. A note of several lines is the report of a sanitizer.
+fn is_shown(line: &str, block: &str) -> bool {
+    line.contains('\n') || block.contains(&format!("{line:?}")) || block.contains(&format!(" {line}\n"))
+}
+
+/// Selects lines, in order of time. Servers come before clients, and alarms before the rest. Then a line counts more, the longer its
+/// process had no news: a burst of lines has one cause, and the first of them names it.
+fn most_telling<'a>(kinds: &[&'a Kind], count: usize) -> Vec<&'a Kind> {
+    let mut last = BTreeMap::new();
+    let mut silence = |kind: &Kind| kind.time - last.insert(kind.node, kind.time).unwrap_or(Time::ZERO);
+    let mut rank = |kind: &Kind| (kind.node.is_client(), !is_alarm(&kind.text), Reverse(silence(kind)));
+    let mut ranked: Vec<_> = kinds.iter().map(|kind| (rank(kind), *kind)).collect();
+    sort_by_key(&mut ranked, |(rank, _)| *rank);
+    ranked.truncate(count);
+    sort_by_key(&mut ranked, |(_, kind)| kind.order);
+    ranked.into_iter().map(|(_, kind)| kind).collect()
+}
+
+fn is_alarm(line: &str) -> bool {
+    line.split(|it: char| !it.is_alphabetic()).any(|word| ALARMS.iter().any(|alarm| word.eq_ignore_ascii_case(alarm)))
+}
+
+fn abridged(line: &str) -> String {
+    match line.char_indices().nth(LINE_CHARACTERS_MAX) {
+        Some((end, _)) => format!("{} ({} more characters)", &line[..end], line[end..].chars().count()),
+        None => line.to_owned(),
+    }
+}
