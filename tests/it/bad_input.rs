@@ -43,6 +43,7 @@ fn invalid_argument_is_refused_with_the_expected_format() {
         ),
         ("replay --scenario canary --seed abc", "'--seed <X>': expected 0x… or decimal, of 64 bits; received `abc`"),
         ("replay --scenario canary --seed 0x1ffffffffffffffff", "'--seed <X>': expected 0x… or decimal, of 64 bits"),
+        ("replay --seed 1", "--seed: expected --scenario too"),
         ("replay", "expected a case, or --scenario and --seed"),
         ("twin canary --seeds none", "'--seeds <N>': expected a whole number of at least 1; received `none`"),
     ] {

@@ -230,11 +230,11 @@ pub(super) struct WhichCase {
     /// File of a stored case
     #[arg(value_name = "CASE", conflicts_with_all = ["scenario", "seed"])]
     pub(super) case: Option<PathBuf>,
-    /// Name of a scenario; needs --seed
+    /// Name of a scenario, if there are several; needs --seed
     #[arg(long, value_name = "S", requires = "seed")]
     pub(super) scenario: Option<String>,
-    /// Seed: 0x… or decimal; needs --scenario
-    #[arg(long, value_name = "X", value_parser = parse_seed, requires = "scenario")]
+    /// Seed: 0x… or decimal
+    #[arg(long, value_name = "X", value_parser = parse_seed)]
     pub(super) seed: Option<Seed>,
     #[command(flatten)]
     pub(super) ignored: Ignored,
@@ -258,6 +258,9 @@ pub(super) struct Replay {
     /// Write the files that each restart has found to this new or empty folder
     #[arg(long, value_name = "DIR", conflicts_with = "break_at")]
     pub(super) export_disk: Option<PathBuf>,
+    /// Write the output of each process, with virtual times, to a file in this folder
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["break_at", "bisect"])]
+    pub(super) logs: Option<PathBuf>,
     /// For `git bisect run`: exit with 0 if the case passes, 1 if it fails as before, and 125 if this commit cannot tell
     #[arg(long, requires = "case", conflicts_with_all = ["trace", "break_at", "save", "export_disk"])]
     pub(super) bisect: bool,
@@ -313,9 +316,9 @@ pub(super) struct Shrink {
 
 #[derive(Args, Debug)]
 pub(super) struct Explain {
-    /// Name of the scenario
+    /// Name of the scenario, if there are several
     #[arg(long, value_name = "S")]
-    pub(super) scenario: String,
+    pub(super) scenario: Option<String>,
     /// Seed: 0x… or decimal
     #[arg(long, value_name = "X", value_parser = parse_seed)]
     pub(super) seed: Seed,

@@ -4,6 +4,8 @@ use std::io::{self, Write};
 
 use sim::{Case, Event, FileNames, NodeId, ProcessEvent, Record};
 
+use crate::logs::plain;
+
 /// Writes records as lines of a diagram.
 pub(super) struct Columns {
     /// Each process with its mark in lines about others.
@@ -41,6 +43,6 @@ impl Columns {
         for (id, mark) in &self.lanes {
             write!(out, "{:<4}", if Some(*id) == record.node { '●' } else { *mark })?;
         }
-        writeln!(out, " {}", self.names.event(record))
+        writeln!(out, " {}", plain(&self.names.event(record)))
     }
 }

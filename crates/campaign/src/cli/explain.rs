@@ -9,7 +9,7 @@ use crate::sorting::sort_by_key;
 
 impl Context<'_> {
     pub(super) fn explain(&self, arguments: &Explain) -> CommandResult {
-        let scenario = self.scenario(&arguments.scenario)?;
+        let scenario = self.scenario_of_seed(arguments.scenario.as_deref())?;
         let mut case = scenario.spec().expand(arguments.seed, &Expansion { without: arguments.without.clone() });
         case.ignored_properties = arguments.ignored.of(&[scenario])?;
         let about = if scenario.about.is_empty() { String::new() } else { format!(": {}", scenario.about) };

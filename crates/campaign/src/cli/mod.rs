@@ -160,7 +160,7 @@ impl Context<'_> {
             Command::Shrink(shrink) => is_here(&shrink.which),
             Command::View(view) => is_here(&view.which),
             Command::Why(why) => is_here(&why.which),
-            Command::Explain(explain) => self.scenario(&explain.scenario).is_ok(),
+            Command::Explain(explain) => explain.scenario.as_ref().is_none_or(|name| self.scenario(name).is_ok()),
             Command::List(_) | Command::Corpus(_) | Command::TwinSide(_) => true,
         }
     }

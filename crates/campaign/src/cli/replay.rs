@@ -1,5 +1,6 @@
 //! The command `replay` runs one case.
 
+use std::fs;
 use std::io::{self, Write};
 use std::path::Path;
 
@@ -13,6 +14,8 @@ use crate::corpus::status::{lost, status_of};
 use crate::corpus::{self, CaseStatus};
 use crate::environment::shell_quoted;
 use crate::export::{Export, ExportError};
+use crate::logs::{LogFiles, plain};
+use crate::pipeline::Error;
 use crate::run::failure::with_results;
 use crate::run::{Failure, Found, RunError, Runs, StoredCase};
 use crate::scenario::Scenario;
@@ -27,7 +30,14 @@ impl Context<'_> {
         let export = arguments.export_disk.as_ref().map(|folder| Export::to(self.program.path(folder)));
         let export = export.transpose().map_err(refuse)?;
         let (mut stored, scenario) = self.case("replay", &arguments.which)?;
-        let exit = self.replay_case(&arguments, &mut stored, scenario)?;
+        let folder = arguments.logs.as_ref().map(|folder| self.program.path(folder));
+        folder.iter().try_for_each(|folder| fs::create_dir_all(folder).map_err(|error| Error::io(folder, error)))?;
+        let mut logs = folder.as_ref().map(|_| LogFiles::default());
+        let exit = self.replay_case(&arguments, &mut stored, scenario, logs.as_mut())?;
+        if let Some((folder, logs)) = folder.zip(logs) {
+            let files = logs.write(&folder).map_err(|error| Error::io(&folder, error))?;
+            eprintln!("\nsim: {} has {}", folder.display(), files.join(", "));
+        }
         if let Some(export) = export.filter(|_| exit != Exit::Bug) {
             let lines = export.write(&Runs { scenario, watchdog: &self.watchdog }, &stored.case).map_err(refuse)?;
             eprintln!("\n{}", lines.join("\n"));
@@ -35,7 +45,13 @@ impl Context<'_> {
         Ok(exit)
     }
 
-    fn replay_case(&self, arguments: &Replay, stored: &mut StoredCase, scenario: &Scenario) -> CommandResult {
+    fn replay_case(
+        &self,
+        arguments: &Replay,
+        stored: &mut StoredCase,
+        scenario: &Scenario,
+        logs: Option<&mut LogFiles>,
+    ) -> CommandResult {
         let Replay { which, .. } = arguments;
         let case = &stored.case;
         let line = self.replay_command(which, case);
@@ -43,7 +59,7 @@ impl Context<'_> {
         let runs = Runs { scenario, watchdog: &self.watchdog };
         let run = |case: &Case| match arguments.break_at {
             Some(event) => runs.run_to_break(case, event),
-            None => run(&runs, case, arguments.trace),
+            None => run(&runs, case, arguments.trace, logs),
         };
         let mut saved = stored.clone();
         let ran = if arguments.save.is_some() { runs.recording_inputs(&mut saved.case, run) } else { run(case) };
@@ -63,7 +79,7 @@ impl Context<'_> {
         if let Some(failure) = Failure::of(scenario, stored, &outcome) {
             if arguments.break_at.is_some() {
                 // A story needs more runs, and they would stop at the user's other breakpoints.
-                eprintln!("{failure}");
+                eprintln!("{}", plain(&failure.to_string()));
                 return Ok(failure.class.into());
             }
             eprintln!("{}", FailureReport::of(&runs, &failure, original_run(stored, &outcome), &line));
@@ -103,8 +119,11 @@ impl Context<'_> {
     /// Returns the command that replays the seed of an expanded case with the same options.
     pub(super) fn replay_seed_line(&self, case: &Case, without: &[FaultKind]) -> String {
         let Case { scenario, seed, unbounded, ignored_properties, .. } = case;
-        let scenario = shell_quoted(scenario.as_ref());
-        let mut line = format!("{} replay --scenario {scenario} --seed {seed}", self.program.name);
+        let scenario = match self.only_scenario() {
+            Some(_) => String::new(),
+            None => format!(" --scenario {}", shell_quoted(scenario.as_ref())),
+        };
+        let mut line = format!("{} replay{scenario} --seed {seed}", self.program.name);
         let without: Vec<&str> = without.iter().map(|kind| kind.name()).collect();
         if !without.is_empty() {
             line = format!("{line} --without {}", without.join(","));
@@ -141,8 +160,15 @@ struct TraceHeading<'a> {
     seed: Seed,
 }
 
-fn run(runs: &Runs<'_>, case: &Case, trace: Option<TraceForm>) -> Result<Outcome, RunError> {
-    let Some(form) = trace else { return runs.run(case) };
+fn run(
+    runs: &Runs<'_>,
+    case: &Case,
+    trace: Option<TraceForm>,
+    mut logs: Option<&mut LogFiles>,
+) -> Result<Outcome, RunError> {
+    let Some(form) = trace else {
+        return logs.map_or_else(|| runs.run(case), |logs| runs.run_traced(case, &mut |record| logs.observe(record)));
+    };
     let mut out = io::BufWriter::new(io::stdout().lock());
     if let TraceForm::Jsonl = form {
         let heading = TraceHeading { format: TRACE_FORMAT, scenario: &case.scenario, seed: case.seed };
@@ -152,12 +178,13 @@ fn run(runs: &Runs<'_>, case: &Case, trace: Option<TraceForm>) -> Result<Outcome
     let mut names = sim::FileNames::default();
     // Ignore a closed pipe, such as that of `head`, so the exit code stays correct.
     let mut print = |record: &Record| {
+        logs.iter_mut().for_each(|logs| logs.observe(record));
         let printed = match (form, &mut columns) {
             (TraceForm::Jsonl, _) => {
                 writeln!(out, "{}", serde_json::to_string(record).expect("a record is plain data"))
             }
             (_, Some(columns)) => columns.add(record, &mut out),
-            _ => writeln!(out, "{}", names.line(record)),
+            _ => writeln!(out, "{}", plain(&names.line(record))),
         };
         drop(printed);
     };

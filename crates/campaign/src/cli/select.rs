@@ -7,7 +7,7 @@ use sim::Expansion;
 use wildmatch::WildMatch;
 
 use super::Context;
-use super::args::{Command, Corpus, Fuzz, Ignored, Jobs, WhichCase};
+use super::args::{Command, Corpus, Fuzz, Ignored, Jobs, Replay, Shrink, View, WhichCase, Why};
 use crate::corpus;
 use crate::pipeline::Error;
 use crate::run::StoredCase;
@@ -56,6 +56,7 @@ impl Context<'_> {
                 (&definition.scenarios, Some(&definition.ignored))
             }
             Command::Merge(merge) => return self.merge_complaints(merge).into_iter().collect(),
+            _ if lacks_scenario(command) => return vec!["--seed: expected --scenario too".to_owned()],
             Command::Twin(twin) => (&twin.scenarios, None),
             Command::Corpus(Corpus::Check(ignored)) => (&[], Some(ignored)),
             _ => (&[], None),
@@ -74,6 +75,21 @@ impl Context<'_> {
     /// Returns an error if there is none.
     pub(super) fn scenario(&self, name: &str) -> Result<&Scenario, Error> {
         self.scenarios.iter().find(|scenario| scenario.name() == name).ok_or_else(|| self.no_match(name))
+    }
+
+    /// Returns the scenario of a program that has no other. A test does not know those of the other tests.
+    pub(super) fn only_scenario(&self) -> Option<&Scenario> {
+        if let ([only], None) = (self.scenarios, self.program.host) { Some(only) } else { None }
+    }
+
+    /// Returns the scenario of `--scenario`, or else the only one.
+    ///
+    /// # Errors
+    /// Returns an error if there is none.
+    pub(super) fn scenario_of_seed(&self, name: Option<&str>) -> Result<&Scenario, Error> {
+        let missing =
+            || Error::Argument { option: "--seed", problem: "expected --scenario too; `list` has the names".into() };
+        name.map_or_else(|| self.only_scenario().ok_or_else(missing), |name| self.scenario(name))
     }
 
     fn no_match(&self, name: &str) -> Error {
@@ -102,10 +118,11 @@ impl Context<'_> {
                 let scenario = self.scenario(&stored.case.scenario);
                 (stored, scenario.map_err(|error| Error::Content { path: path.clone(), problem: error.to_string() })?)
             }
-            (None, Some(name), Some(seed)) => {
-                let scenario = self.scenario(name)?;
+            (None, name, Some(seed)) => {
+                let scenario = self.scenario_of_seed(name.as_deref())?;
                 (scenario.spec().expand(seed, &Expansion { without: which.changes.without.clone() }).into(), scenario)
             }
+            _ if self.only_scenario().is_some() => return Err(format!("{command}: expected a case, or --seed").into()),
             _ => return Err(format!("{command}: expected a case, or --scenario and --seed").into()),
         };
         stored.case.ignored_properties.append(&mut which.ignored.of(&[scenario])?);
@@ -116,6 +133,18 @@ impl Context<'_> {
             stored = stored.case.into();
         }
         Ok((stored, scenario))
+    }
+}
+
+/// Whether a command names a seed without its scenario.
+fn lacks_scenario(command: &Command) -> bool {
+    match command {
+        Command::Replay(Replay { which, .. })
+        | Command::Shrink(Shrink { which, .. })
+        | Command::View(View { which, .. })
+        | Command::Why(Why { which, .. }) => which.seed.is_some() && which.scenario.is_none(),
+        Command::Explain(explain) => explain.scenario.is_none(),
+        _ => false,
     }
 }
 

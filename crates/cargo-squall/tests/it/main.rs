@@ -13,6 +13,7 @@ mod pauses;
 mod plans;
 mod promises;
 mod released;
+mod reports;
 mod sanitizers;
 mod scenarios;
 mod writeback;

@@ -1,0 +1,108 @@
+//! What a failure shows: its faults, the names of its nodes, and their logs.
+
+use crate::folder::{Ended, Folder, service};
+
+const CRASH: &str = "--with 'at 0.3s crash n1 for 10ms'";
+
+/// HTML, a colour, a sequence that sets the title of a terminal, a carriage return, and invalid UTF-8.
+const MARKUP: &str = r"printf '</script><b>\033[31mred\033[0m \033]0;title\007 a\rb \377\r\n'";
+const AS_TEXT: &str = "</script><b>red \\u{1b}]0;title\\u{7} a\\rb \u{fffd}";
+
+/// `db1` never syncs its journal, and runs these commands after a restart. The run fails a little later.
+fn server(after_restart: &str) -> Folder {
+    let folder = Folder::with(
+        "duration = '1s'
+        faults.only = ['unsynced_loss']
+        nodes.db = { command = ['sh', 'db.sh'], folders = ['/data'], ready = '^started', fail_on = '^gives up' }
+        nodes.spare-machine.command = ['sleep', '1000']",
+    );
+    let script = format!(
+        "echo started at $(date +%s.%N)
+        if [ -e /data/journal ]; then {after_restart}; sleep 0.3; echo gives up; fi
+        touch /data/journal; sync; sleep 0.2; echo entry >> /data/journal; exec sleep 1000"
+    );
+    folder.write("db.sh", script);
+    folder
+}
+
+fn replay(folder: &Folder, options: &str) -> Ended {
+    folder.run(&format!("squall replay s.toml --seed 1 {options}"))
+}
+
+#[test]
+fn trace_shows_each_fault_with_its_node_and_its_damage() {
+    let others = "--with 'at 0.1s crash n2 for 10ms' --with 'at 0.2s stop n2 for 10ms'";
+    let ended = replay(&server("true"), &format!("{CRASH} {others}"));
+    ended.shows(1, "n1 db1             crashes: 1 unsynced write").shows(1, "`/data/journal`: unsynced writes");
+    ended.shows(1, "n2 spare-machine1  crashes: only memory lost").shows(1, "n2 spare-machine1  ends: memory lost");
+    assert_eq!(ended.after("nodes:"), "n1 db1 · n2 spare-machine1");
+}
+
+#[test]
+fn failed_check_shows_the_lost_messages_and_no_routine() {
+    let folder = Folder::with(format!("faults.only = []\ncheck.command = ['false']\n{}", service("register", "sound")));
+    let ended = replay(&folder, "--with 'at 0.2s cut off n1 for 400ms'");
+    ended.shows(1, "messages lost").shows(1, "item 1 ends").shows(1, "ran the check");
+    // The case fails without faults too, so no run tells which lines are usual.
+    for noise in ["tcp", "is ready", "boots again", "has finished", "log lines"] {
+        assert!(!ended.text.contains(noise), "{noise}: {}", ended.text);
+    }
+}
+
+#[test]
+fn many_faults_push_out_neither_each_other_nor_the_evidence() {
+    let crashes: String = (1..10).map(|at| format!(" --with 'at 0.0{at}s crash n2 for 1ms'")).collect();
+    let ended = replay(&server("true"), &format!("{CRASH}{crashes}"));
+    assert_eq!(ended.text.matches("  crashes: ").count(), 10, "{}", ended.text);
+    assert!(ended.after(">").ends_with(r#"printed "gives up""#));
+}
+
+#[test]
+fn report_has_the_log_lines_that_a_passing_run_lacks() {
+    let chatter = "for a in p q r s t u; do for b in p q r s t u; do echo step $a$b; done; done";
+    let ended = replay(&server(&format!("echo replays 1; echo replays 22; {chatter}; echo ERROR: torn")), CRASH);
+    ended.shows(1, "n1 db1  replays 1  (2 such lines)").shows(1, "ERROR: torn").shows(1, "12 of 38 kinds");
+    assert!(!ended.text.contains("started at") && ended.text.lines().count() <= 50, "{}", ended.text);
+}
+
+#[test]
+fn log_files_and_the_page_have_whole_lines() {
+    let (folder, long) = (server("printf 'long %09000d\\n' 7"), format!("long {:09000}", 7));
+    replay(&folder, &format!("{CRASH} --logs out/logs")).shows(1, "out/logs has db1.log, spare-machine1.log");
+    let log = folder.run("cat out/logs/db1.log");
+    log.shows(0, "0.000000000s  sim: boots\n").shows(0, "s  sim: crashes").shows(0, &format!("s  {long}\n"));
+    assert_eq!(log.text.matches("s  started at").count(), 2);
+    let page = folder.run(&format!("squall view s.toml --seed 1 {CRASH} --no-open --out page.html; cat page.html"));
+    page.shows(0, &long).shows(0, r#""labels":["n1 db1","#);
+    assert!(!page.text.contains(r#""unusual":[]"#));
+}
+
+#[test]
+fn logs_into_a_file_get_one_line() {
+    assert_eq!(replay(&server("true"), "--logs db.sh").shows(64, "db.sh: ").text.lines().count(), 1);
+}
+
+#[test]
+fn output_of_a_server_stays_text() {
+    let is_text = |ended: &Ended| !ended.text.contains(|it: char| it.is_control() && it != '\n');
+    // After an exit, the line is part of `output:`.
+    for (ending, form) in [("true", "text"), ("exit 3", "columns")] {
+        let folder = server(&format!("{MARKUP}; {ending}"));
+        let ended = replay(&folder, &format!("{CRASH} --trace {form} --logs . 2>&1; cat db1.log"));
+        assert!(is_text(&ended) && ended.text.matches(&format!("{AS_TEXT}\n")).count() == 3, "{ended:?}");
+    }
+    let page =
+        server(MARKUP).run(&format!("squall view s.toml --seed 1 {CRASH} --no-open --out page.html; cat page.html"));
+    page.shows(0, &AS_TEXT.replace('\\', r"\\").replace('<', r"\u003c"));
+    assert!(is_text(&page) && !page.text.contains("<b>"));
+}
+
+#[test]
+fn only_scenario_needs_no_name() {
+    let folder = server("true");
+    let ended = replay(&folder, &format!("--scenario s {CRASH}"));
+    assert!(!ended.text.contains("--scenario"), "{}", ended.text);
+    folder.run(ended.after("replay:")).shows(1, ended.after("sim: FAILED"));
+    folder.run("squall explain s.toml --seed 1").shows(0, "nodes:");
+    folder.run("squall replay s.toml").shows(64, "expected a case, or --seed");
+}
