@@ -89,7 +89,18 @@ fn replay_of_a_test_does_not_shrink_again() {
 #[test]
 fn same_failure_of_many_seeds_is_reported_once() {
     let desk = Desk::new("one_failure");
-    let ended = desk.sim(&["fuzz", "canary", "--seeds", "400", "--base", "1", "--keep-going", "--json", "report.json"]);
+    let ended = desk.sim(&[
+        "fuzz",
+        "canary",
+        "--seeds",
+        "400",
+        "--base",
+        "1",
+        "--keep-going",
+        "--verbose",
+        "--json",
+        "report.json",
+    ]);
     let failures = report(&desk)["scenarios"][0]["failures"].clone();
     let hits = failures[0]["hits"].as_u64().expect("a number");
     assert_eq!(
@@ -315,6 +326,17 @@ fn interrupted_shrinking_leaves_a_failing_case() {
         let replayed = desk.paste(&block.replay);
         assert_eq!((replayed.exit, Block::at_the_end_of(&replayed.stderr)), (Some(1), block));
     }
+}
+
+/// `timeout` sends its signal twice.
+#[test]
+#[cfg(unix)]
+fn sigterm_ends_a_campaign_with_its_results() {
+    let (desk, interrupts) = (Desk::new("terminated"), env!("CARGO_BIN_EXE_interrupts"));
+    let ended =
+        desk.paste(&format!("SIGNALS='TERM TERM' '{interrupts}' 3 fuzz canary --base 1 --jobs 1 --json all.json"));
+    assert!(ended.exit == Some(130) && ended.stdout.contains("\ninterrupted; base "), "{ended:?}");
+    assert!(desk.read("all.json").contains("\"exit\": 130"));
 }
 
 /// After the case is stored, the scenario gets a new knob, a new fault kind, and a new random draw at each boot.

@@ -1,9 +1,13 @@
 //! Runs a test with a command for its `check()`.
 
 use std::io::{self, BufRead, BufReader, Write};
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
+use std::sync::atomic::Ordering;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread;
+use std::time::Duration;
 
-use campaign::cli::{Exit, Handover, MARKER, SUMMARY_VARIABLE};
+use campaign::cli::{Exit, Handover, MARKER, SUMMARY_VARIABLE, interruption};
 
 use crate::project::Program;
 
@@ -54,7 +58,9 @@ impl Test {
         let has_begun = skip_to_marker(&mut printed).map_err(describe)?;
         // A closed output, such as that of `head`, is no error.
         let _ = match output {
-            Output::Shown => io::copy(&mut printed, &mut io::stdout()).and_then(|_| io::stdout().flush()),
+            Output::Shown => passing_on_signals(&child, || {
+                io::copy(&mut printed, &mut io::stdout()).and_then(|_| io::stdout().flush())
+            }),
             Output::Hidden => io::copy(&mut printed, &mut io::sink()).map(drop),
             Output::Kept(buffer) => io::copy(&mut printed, buffer).map(drop),
         };
@@ -71,6 +77,24 @@ impl Test {
             )),
         }
     }
+}
+
+/// Interrupts the test if this process is interrupted during the work. A terminal signals both, but `kill` and `docker stop` do not.
+fn passing_on_signals<T>(test: &Child, work: impl FnOnce() -> T) -> T {
+    let (interrupted, pid) = (interruption(), test.id().cast_signed());
+    thread::scope(|scope| {
+        let (_working, ended) = mpsc::channel::<()>();
+        scope.spawn(move || {
+            while ended.recv_timeout(Duration::from_millis(100)) == Err(RecvTimeoutError::Timeout) {
+                if interrupted.load(Ordering::Relaxed) {
+                    #[cfg(unix)]
+                    let _ = nix::sys::signal::kill(nix::unistd::Pid::from_raw(pid), nix::sys::signal::SIGTERM);
+                    break;
+                }
+            }
+        });
+        work()
+    })
 }
 
 /// Skips the output of the test runner.

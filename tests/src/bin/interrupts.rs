@@ -1,4 +1,5 @@
 //! The command line with a canary that interrupts its own process in a given run, like Ctrl-C: `interrupts RUN …`.
+//! `SIGNALS` lists other signals to send.
 
 use std::env;
 use std::process::{self, Command, ExitCode};
@@ -34,7 +35,8 @@ impl Survival<Election> for Interrupting {
     fn begin(&mut self, _: &Case) {
         let run = self.runs.fetch_add(1, Ordering::Relaxed);
         if run == self.at {
-            let killed = Command::new("kill").args(["-INT", &process::id().to_string()]).status();
+            let script = format!("for signal in ${{SIGNALS:-INT}}; do kill -$signal {}; done", process::id());
+            let killed = Command::new("sh").args(["-c", &script]).status();
             assert!(killed.is_ok_and(|status| status.success()), "`kill` failed");
         }
         if run > self.at {

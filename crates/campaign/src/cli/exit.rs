@@ -35,7 +35,7 @@ pub enum Exit {
     Bug = 70,
     /// With `--bisect`: this commit cannot tell whether it has the bug.
     Untestable = 125,
-    /// Ctrl-C without a failure.
+    /// Ctrl-C or `SIGTERM` without a failure.
     Interrupted = 130,
 }
 

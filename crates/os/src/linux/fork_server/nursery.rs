@@ -438,6 +438,8 @@ impl Signals {
             libc::sigemptyset(&mut held);
             libc::sigaddset(&mut held, libc::SIGCHLD);
             libc::signal(libc::SIGCHLD, wake_up as extern "C" fn(i32) as libc::sighandler_t);
+            // Slurm and systemd send it to each process of a job. The engine still needs its nodes then, and they end with it.
+            libc::signal(libc::SIGTERM, libc::SIG_IGN);
             libc::sigprocmask(libc::SIG_BLOCK, &held, &mut before);
             Signals { before }
         }
