@@ -52,7 +52,11 @@ fn failure_names_its_choices_and_replays_after_one_is_turned_off() {
     let stored: Value = serde_json::from_str(&desk.read(&desk.cases()[0])).expect("a case is JSON");
     let [sigterm, split] =
         ["sim.os.sigterm_ppm", "sim.os.split_ppm"].map(|name| format!("{name} {}", stored["knobs"][name]));
-    assert!(found.stderr.contains(&format!("\n  choices: {sigterm} · {split}\n  plan:   ")), "{}", found.stderr);
+    assert!(
+        found.stderr.contains(&format!("\n  choices: {sigterm} · {split}\n  needs:  a stop by SIGTERM\n")),
+        "{}",
+        found.stderr
+    );
     assert!(found.stderr.contains("gets SIGTERM"), "{}", found.stderr);
     assert!(!stored["reached"].to_string().contains("sim."), "{stored}");
 

@@ -6,12 +6,13 @@ use crate::program::{Block, Desk, Ended};
 
 const FUZZ: &str = "ledger fuzz --seeds 200 --base 1";
 const ALSO: &str = "also on ext4; this case has the ext4 model";
-const ONLY_POSIX: &str = "not on ext4 in 64 variations; this case needs the POSIX model";
+const ONLY_POSIX: &str = "not on ext4 in 64 variations; this case has the POSIX model";
+const OTHER: &str = "on ext4 it fails in another way, with sim::panic; this case has the POSIX model";
 
 /// Returns the line about the crash model in the block of a failure.
 fn verdict(ended: &Ended) -> Option<&str> {
     Block::at_the_end_of(&ended.stderr);
-    ended.stderr.lines().find_map(|line| line.strip_prefix("  crash:  "))
+    ended.stderr.lines().rev().find_map(|line| line.strip_prefix("  crash:  "))
 }
 
 /// Returns the only stored case.
@@ -42,7 +43,7 @@ fn failure_that_ext4_allows_is_stored_and_shown_with_its_model() {
 fn failure_that_ext4_prevents_keeps_its_model() {
     for (model, knob, line, again) in [
         ("posix", 2, ONLY_POSIX, Some("this case has the POSIX model")),
-        ("default", 0, "not on ext4 in 64 variations; this case needs the default model", None),
+        ("default", 0, "not on ext4 in 64 variations; this case has the default model", None),
     ] {
         let desk = Desk::new("ext4/not");
         let found = desk.paste(&format!("MODEL={model} BUGS=name {FUZZ}"));
@@ -62,7 +63,7 @@ fn variations_find_the_same_failure_and_no_other() {
     // Then the two pages differ only in a variation.
     case["knobs"]["sim.unsynced_kept_ppm"] = json!(0);
     desk.write("case.json", &case.to_string());
-    for (bugs, line, knob) in [("name,halves", ALSO, 1), ("name,other", ONLY_POSIX, 2)] {
+    for (bugs, line, knob) in [("name,halves", ALSO, 1), ("name,other", OTHER, 2)] {
         let shrunk = desk.paste(&format!("MODEL=posix BUGS={bugs} ledger shrink case.json --save small.json"));
         assert!(verdict(&shrunk) == Some(line) && shrunk.stderr.contains("the record is lost"), "{shrunk:?}");
         let small: Value = serde_json::from_str(&desk.read("small.json")).expect("a case is JSON");

@@ -25,7 +25,7 @@ fn parse(text: &str) -> Value {
 #[test]
 fn campaign_finds_the_failure_behind_an_ignored_one() {
     let desk = Desk::new("ignored_in_fuzz");
-    let fuzz = "fuzz --seeds 200 --base 1 --jobs 1 --out elsewhere";
+    let fuzz = "fuzz --seeds 200 --base 1 --jobs 1 --out elsewhere --verbose";
     assert_eq!(signature(&strict(&desk, fuzz)), IGNORED);
     for name in [IGNORED, "nobody_leads"] {
         let found = strict(&desk, &format!("{fuzz} --ignore-property {name}"));

@@ -78,14 +78,14 @@ fn shard_leaves_the_warnings_to_the_merge() {
 }
 
 #[test]
-fn red_campaign_has_the_tables_of_the_scenarios_that_did_not_pass() {
+fn red_campaign_has_its_reason_and_no_tables() {
     let desk = Desk::new("summary/red");
     let missed = desk.paste("shams fuzz sound goals --seeds 150 --base 1 --deny-miss").stdout;
-    assert!(missed.contains("\nfailed with exit code 4; ") && missed.contains("\ngoals, base "), "{missed}");
-    assert!(!missed.contains("\nsound, base "), "{missed}");
+    assert!(missed.contains("\nfailed with exit code 4; ") && missed.contains("goal `never` was missed"), "{missed}");
+    assert!(!missed.contains(", base "), "{missed}");
 
     let failed = desk.paste("sim-tests fuzz canary --seeds 200 --base 1");
-    assert!(failed.stdout.contains("\n  canary::election_safety failed 1 of "), "{failed:?}");
+    assert!(!failed.stdout.contains("withheld"), "{failed:?}");
     assert!(Block::at_the_end_of(&failed.stderr).heading.contains("canary::election_safety"));
     assert_eq!(row(&failed, "canary")[1], "0");
     let again = desk.paste("sim-tests fuzz canary --seeds 1 --base 1");

@@ -49,7 +49,7 @@ fn report_tells_whether_ext4_loses_the_record() {
     let unsynced_name = crashing("unsynced_name", |_| keeper("/data/record")).crash_model(CrashModel::Posix);
     for (program, line) in [
         (unsynced_record, "\n  crash:  also on ext4; this case has the ext4 model\n"),
-        (unsynced_name, " variations; this case needs the POSIX model\n"),
+        (unsynced_name, " variations; this case has the POSIX model\n"),
     ] {
         let Some((text, _)) = report::of_check(&program.build()) else { continue };
         assert!(text.contains(line) && text.contains("\n  files:  replay with "), "{text}");

@@ -16,6 +16,7 @@ use crate::environment::cores::Cores;
 use crate::environment::settings::{ShrinkVariables, export_folder};
 use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog, has_seed_count};
 use crate::export::{Export, ExportError};
+use crate::pipeline::groups::Group;
 use crate::pipeline::previous::Previous;
 use crate::pipeline::{
     Cause, Error, Findings, HandledFailure, Pipeline, Printer, Problem, Rules, ScenarioResult, Seeds, Warning,
@@ -255,7 +256,7 @@ impl Check<'_> {
         if failures.is_empty() {
             return findings.problems.first().map_or(Ok(()), |problem| Err(problem.into()));
         }
-        let blocks: Vec<String> = failures.into_iter().map(|handled| self.failed(handled).0).collect();
+        let blocks: Vec<String> = Group::all(failures).iter().map(|group| self.failed(group.first).0).collect();
         Err(Red(blocks.join("\n\n")))
     }
 

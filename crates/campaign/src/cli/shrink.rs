@@ -1,6 +1,6 @@
 //! The command `shrink` searches for a smaller case with the same failure.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use sim::Shrunk;
 
@@ -9,7 +9,9 @@ use super::progress::{ProgressLine, interruption};
 use super::{CommandResult, Context, Exit, jobs};
 use crate::corpus;
 use crate::corpus::store::CaseStore;
-use crate::run::ext4::NotOnExt4;
+use crate::pipeline::lines::add_needs;
+use crate::run::ext4::{self, NotOnExt4};
+use crate::run::needs::Needs;
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, RunError, Runs, SHRINK_EVENTS_MAX, Shrinking};
 use crate::story::FailureReport;
@@ -42,6 +44,15 @@ impl Context<'_> {
         let (failure, tried) =
             ShrinkLimits::from(shrinking).shrink(&runs, failure.clone().confirmed(&runs), &interrupted, &show);
         drop(line);
+        if let Some(other) = tried.as_ref().and_then(|tried| tried.other.clone()) {
+            let (other, corpus) = (other.confirmed(&runs), &self.place.corpus);
+            let path = match &arguments.save {
+                Some(path) => self.program.path(path).with_extension("ext4.json"),
+                None => CaseStore { directory: corpus, corpus, runs, by: BY }.file(&other, None),
+            };
+            self.write_shrunk(&path, &other, None, Some(ext4::FOUND.to_owned()), &runs);
+            eprintln!();
+        }
         self.keep_shrunk(arguments, &failure, tried, &runs)
     }
 
@@ -61,15 +72,29 @@ impl Context<'_> {
                 CaseStore { directory: corpus, corpus, runs: *runs, by: BY }.file(failure, named)
             }
         };
-        let case = corpus::with_origin(failure, BY);
-        if let Err(error) = corpus::write(&path, &case) {
-            eprint!("sim: cannot write the case: {error}\n{}", corpus::render(&case));
-            return Ok(exit);
-        }
-        let replay = self.replay_line(&path);
-        let report = FailureReport::after_shrinking(runs, failure, tried, None, &replay);
-        corpus::write_report(&path, &report);
-        eprintln!("{report}");
+        self.write_shrunk(&path, failure, tried, None, runs);
         Ok(exit)
+    }
+
+    /// Writes a case, and prints its report.
+    fn write_shrunk(
+        &self,
+        path: &Path,
+        failure: &Failure,
+        tried: Option<NotOnExt4>,
+        found: Option<String>,
+        runs: &Runs<'_>,
+    ) {
+        let case = corpus::with_origin(failure, BY);
+        if let Err(error) = corpus::write(path, &case) {
+            eprint!("sim: cannot write the case: {error}\n{}", corpus::render(&case));
+            return;
+        }
+        let replay = self.replay_line(path);
+        let needs = Needs::of(runs, failure, tried.as_ref());
+        let mut report = FailureReport::after_shrinking(runs, failure, tried, found, &replay);
+        add_needs(&mut report.block, needs.as_ref());
+        corpus::write_report(path, &report);
+        eprintln!("{report}");
     }
 }

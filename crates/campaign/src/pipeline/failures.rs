@@ -4,15 +4,18 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{io, mem};
 
-use sim::{Case, End, Seed, Shrunk};
+use sim::{Case, CrashModel, End, Seed, Shrunk};
 
 use super::history::{Evidence, Fixed, History};
+use super::lines::add_needs;
 use super::{Pipeline, Progress, ScenarioResult};
 use crate::corpus;
 use crate::corpus::store::{CaseStore, StoreError};
 use crate::report::Report;
+use crate::run::ext4::{self, NotOnExt4};
+use crate::run::needs::Needs;
 use crate::run::shrinking::{ShrinkBudget, ShrinkLimits};
-use crate::run::{Failure, FailureClass, FailureKey, StoredCase};
+use crate::run::{Failure, FailureClass, FailureKey, Runs, StoredCase};
 use crate::scenario::Scenario;
 use crate::story::FailureReport;
 
@@ -27,9 +30,12 @@ pub(crate) struct HandledFailure {
     /// Describes its origin and frequency.
     pub(crate) found: Option<String>,
     pub(crate) report: FailureReport,
+    pub(crate) needs: Option<Needs>,
+    /// Another failure that its case has on ext4, until that is handled too.
+    pub(crate) on_ext4: Option<Box<Failure>>,
     /// The first seed with the failure.
     pub(crate) seed: Seed,
-    /// The number of seeds with it. It is 0 if only the case of the last campaign showed it.
+    /// The number of seeds with it. It is 0 if only the case of the last campaign or a variation on ext4 showed it.
     pub(crate) hits: u64,
     pub(crate) standing: Standing,
     /// The range of the first campaign with it.
@@ -89,15 +95,39 @@ impl Pipeline<'_> {
             let time = if self.is_test() { self.shrink_time } else { budget.as_ref().map(|it| it.share(left)) };
             let handled = self.handle_failure(scenario, pending, time);
             let is_last = self.is_test() && handled.counts() && !scenario.keeps_going();
-            match failures.iter_mut().find(|earlier| earlier.is_replaced_by(&handled)) {
-                Some(earlier) => earlier.join(handled),
-                None => failures.push(handled),
-            }
+            handled.add_to(failures);
             if is_last {
                 break;
             }
         }
+        for result in results {
+            self.add_failures_on_ext4(result, of_stored, budget.as_ref());
+        }
         *shrink_time = budget.map(|budget| budget.left());
+    }
+
+    /// Adds the other failures that variations on ext4 have shown. They replace none, because they may be other bugs.
+    fn add_failures_on_ext4(
+        &self,
+        result: &mut ScenarioResult<'_>,
+        of_stored: &[&HandledFailure],
+        budget: Option<&ShrinkBudget>,
+    ) {
+        let ScenarioResult { scenario, failures, .. } = result;
+        let others: Vec<_> = failures.iter_mut().filter(|it| it.counts()).filter_map(|it| it.on_ext4.take()).collect();
+        for (left, other) in (1..=others.len()).rev().zip(others) {
+            let shows_it = |HandledFailure { failure, .. }: &HandledFailure| {
+                let case = &failure.stored.case;
+                case.scenario == scenario.name()
+                    && case.crash_model() == Some(CrashModel::Ext4)
+                    && FailureKey::of(failure) == FailureKey::of(&other)
+            };
+            if !of_stored.iter().copied().chain(&*failures).any(shows_it) {
+                let time = if self.is_test() { self.shrink_time } else { budget.map(|it| it.share(left)) };
+                let handled = self.store(scenario, *other, Some(ext4::FOUND.to_owned()), time);
+                HandledFailure { hits: 0, ..handled }.add_to(failures);
+            }
+        }
     }
 
     /// Compares the failures of a report with those of the last campaign.
@@ -196,7 +226,7 @@ impl Pipeline<'_> {
                 let StoreError { failure, error } = *unstored;
                 let replay = self.printer.replay_seed(&failure.stored.case);
                 let report = FailureReport::of(&runs, &failure, found.clone(), &replay);
-                return self.handled(failure, Err(error), replay, found, report);
+                return self.handled(failure, Err(error), replay, found, report).with_needs(&runs, None);
             }
         };
         let replay = self.printer.replay_case(&stored.path, &BTreeSet::new());
@@ -204,17 +234,19 @@ impl Pipeline<'_> {
         let report = FailureReport::after_shrinking(
             &runs,
             &stored.failure,
-            stored.tried,
+            stored.tried.clone(),
             same.or_else(|| found.clone()),
             &replay,
         );
         // A scenario with an expected failure must report it, even if it is known.
         let is_documented = stored.failure.finding().is_some() && scenario.expected.must_fail.is_none();
-        if !is_documented {
-            store.write_report(&stored, &report);
+        let handled = self.handled(stored.failure.clone(), Ok(stored.path.clone()), replay, found, report);
+        if is_documented {
+            return HandledFailure { standing: Standing::Documented, ..handled };
         }
-        let standing = if is_documented { Standing::Documented } else { Standing::New };
-        HandledFailure { standing, ..self.handled(stored.failure, Ok(stored.path), replay, found, report) }
+        let handled = handled.with_needs(&runs, stored.tried.clone());
+        store.write_report(&stored, &handled.report);
+        handled
     }
 
     /// Returns a new failure of one run.
@@ -228,11 +260,32 @@ impl Pipeline<'_> {
     ) -> HandledFailure {
         let (seed, first_seen, histories) = (failure.seed(), self.campaign.base.to_string(), Vec::new());
         let standing = Standing::New;
-        HandledFailure { failure, case, replay, found, report, seed, hits: 1, standing, first_seen, histories }
+        HandledFailure {
+            failure,
+            case,
+            replay,
+            found,
+            report,
+            needs: None,
+            on_ext4: None,
+            seed,
+            hits: 1,
+            standing,
+            first_seen,
+            histories,
+        }
     }
 }
 
 impl HandledFailure {
+    /// Finds out what it needs, and adds that to its report.
+    pub(super) fn with_needs(mut self, runs: &Runs<'_>, tried: Option<NotOnExt4>) -> HandledFailure {
+        self.needs = Needs::of(runs, &self.failure, tried.as_ref());
+        self.on_ext4 = tried.and_then(|tried| tried.other);
+        add_needs(&mut self.report.block, self.needs.as_ref());
+        self
+    }
+
     /// Whether it fails the campaign.
     pub(crate) fn counts(&self) -> bool {
         self.standing != Standing::Documented
@@ -266,6 +319,13 @@ impl HandledFailure {
         if self.first_seen != first_seen {
             first_seen.clone_into(&mut self.first_seen);
             self.standing = self.standing.min(Standing::Old);
+        }
+    }
+
+    fn add_to(self, failures: &mut Vec<HandledFailure>) {
+        match failures.iter_mut().find(|earlier| earlier.is_replaced_by(&self)) {
+            Some(earlier) => earlier.join(self),
+            None => failures.push(self),
         }
     }
 

@@ -5,16 +5,18 @@
 //! | 1 | `stored` | runs the stored cases |
 //! | 2 | here, `shards` | runs the fresh seeds, or merges the shards that ran them |
 //! | 3 | `warning`, `repeats` | judges whether the seeds tested enough, and runs a few of them twice |
-//! | 4 | `failures`, `history`, `previous` | compares each failure with the last campaign, then shrinks and stores it |
+//! | 4 | `failures`, `history`, `previous`, `lines` | compares each failure with the last campaign, then shrinks and stores it |
 //!
-//! The pipeline prints nothing. A test and the command line each bring a [`Printer`], and put the findings into words.
+//! The pipeline prints nothing. A test and the command line each bring a [`Printer`], and put the findings into words, in the order of `groups`.
 //! An [`Error`] means that they cannot do what the user asked for. A [`Problem`] is a finding, like a failure.
 
 #![cfg_attr(not(feature = "cli"), expect(dead_code, reason = "tests have no shards and no last campaign"))]
 
 mod error;
 pub(crate) mod failures;
+pub(crate) mod groups;
 pub(crate) mod history;
+pub(crate) mod lines;
 pub(crate) mod previous;
 mod problem;
 mod repeats;
@@ -114,6 +116,7 @@ pub(crate) trait Printer {
 /// The state of a long step.
 #[derive(Clone, Copy)]
 pub(crate) enum Progress<'a> {
+    Stored { scenario: &'a str, done: usize, all: usize },
     Seeds(&'a Report),
     Shrinking { scenario: &'a str, signature: &'a str, shrunk: &'a Shrunk },
 }

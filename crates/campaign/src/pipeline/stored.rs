@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use super::{Cause, Findings, HandledFailure, Pipeline, Problem, Rules, Standing};
+use super::{Cause, Findings, HandledFailure, Pipeline, Problem, Progress, Rules, Standing};
 use crate::corpus::{self, CaseStatus};
 use crate::run::{Expect, Failure, StoredCase};
 use crate::scenario::Scenario;
@@ -27,7 +27,10 @@ impl Pipeline<'_> {
             self.add(Problem::of(scenario, Cause::Unlisted { folder, error }), findings);
             Vec::new()
         });
-        for path in paths {
+        let all = paths.len();
+        for (done, path) in paths.into_iter().enumerate() {
+            // The display ends at once, because the run may print a line.
+            self.printer.progress()(Progress::Stored { scenario: scenario.name(), done, all });
             match corpus::read(&path) {
                 Ok(stored) => match corpus::skipped(scenario, &stored) {
                     // A test runner would hide the line of `eprintln!`, because the test passes.
@@ -102,7 +105,7 @@ impl Pipeline<'_> {
         let replay = self.printer.replay_case(path, &scenario.own(&self.campaign.ignored_properties));
         let failure = failure.confirmed(&runs);
         let report = FailureReport::of(&runs, &failure, found.clone(), &replay);
-        let mut handled = self.handled(failure, Ok(path.to_owned()), replay, found, report);
+        let mut handled = self.handled(failure, Ok(path.to_owned()), replay, found, report).with_needs(&runs, None);
         if let Some(first_seen) = self.previous.first_seen(scenario.name(), path) {
             handled.date_back(first_seen);
         }

@@ -1,6 +1,6 @@
 //! Whether a failure also happens on ext4. Maintainers doubt a failure that only the letter of POSIX allows.
 
-use sim::{CRASH_MODEL, Case, CrashModel, Domain, Fault, Hex, RunOptions, WRITEBACK, mix};
+use sim::{CRASH_MODEL, Case, CrashModel, Domain, Fault, Hex, NOT_SIMULATED, Outcome, RunOptions, WRITEBACK, mix};
 
 use super::Runs;
 use super::failure::Failure;
@@ -8,6 +8,9 @@ use super::stored::StoredCase;
 
 const UNSYNCED_KEPT_PPM: &str = "sim.unsynced_kept_ppm";
 const ALL_PPM: u64 = 1_000_000;
+
+/// The origin of [another failure](NotOnExt4::other), for its report.
+pub(crate) const FOUND: &str = "by running the case of another failure on ext4";
 
 /// The highest number of variations.
 const VARIATIONS: u32 = 64;
@@ -18,9 +21,13 @@ const KEPT_PPM: [Option<u64>; 5] = [None, Some(500_000), Some(900_000), Some(100
 /// The decisions about unsynced data.
 const DOMAINS: [Domain; 2] = [Domain::Unsynced, Domain::Torn];
 
-/// The number of variations that did not show a failure on ext4.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct NotOnExt4(pub(crate) u32);
+/// The variations that did not show a failure on ext4.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct NotOnExt4 {
+    pub(crate) variations: u32,
+    /// The first other failure among them. One missing sync can leave garbage under POSIX, and an empty file on ext4.
+    pub(crate) other: Option<Box<Failure>>,
+}
 
 /// Whether it is an open question if this failure happens on ext4. The answer can take one run.
 pub(super) fn is_open(runs: &Runs<'_>, failure: &Failure) -> bool {
@@ -39,15 +46,25 @@ pub(crate) fn needs_loss(runs: &Runs<'_>, failure: &Failure) -> bool {
 
 /// Returns the same failure of a case with the model of ext4. After the first few variations, each needs the consent of `goes_on`.
 pub(super) fn find(runs: &Runs<'_>, failure: &Failure, goes_on: &dyn Fn() -> bool) -> Result<Failure, NotOnExt4> {
+    let mut other = None;
     for number in 0..VARIATIONS {
         if number as usize > KEPT_PPM.len() && !goes_on() {
-            return Err(NotOnExt4(number));
+            return Err(NotOnExt4 { variations: number, other });
         }
-        if let Some(found) = again(runs, failure, variation(&failure.stored.case, number)) {
+        // Each one runs to its end, because another property may fail only after the heal.
+        let Some((mut found, outcome)) = failure_of(runs, failure, variation(&failure.stored.case, number), false)
+        else {
+            continue;
+        };
+        if is_same(failure, &found, &outcome) {
             return Ok(found);
         }
+        if other.is_none() && found.accepted().is_none() && found.signature != NOT_SIMULATED {
+            (found.stored.shrunk, found.stored.found, found.stored.note) = (None, None, String::new());
+            other = Some(Box::new(found));
+        }
     }
-    Err(NotOnExt4(VARIATIONS))
+    Err(NotOnExt4 { variations: VARIATIONS, other })
 }
 
 /// Returns the case on ext4: first as it is, then without any unsynced data, and then with other fates for this data.
@@ -84,16 +101,21 @@ fn keeping(mut case: Case, ppm: u64) -> Case {
     case
 }
 
-/// Returns the failure of another case, if it is the same one. As for the shrinker, it needs the same signature and identity, and must
-/// come before the heal if the first one does.
+/// Returns the failure of another case, if it is the same one.
 fn again(runs: &Runs<'_>, failure: &Failure, case: Case) -> Option<Failure> {
     let until_heal = failure.time < case.plan.heal.at_ns;
+    let (found, outcome) = failure_of(runs, failure, case, until_heal)?;
+    is_same(failure, &found, &outcome).then_some(found)
+}
+
+fn failure_of(runs: &Runs<'_>, first: &Failure, case: Case, until_heal: bool) -> Option<(Failure, Outcome)> {
     let outcome = runs.run_variant(&case, RunOptions { until_heal, ..RunOptions::default() }).ok()?;
-    // The length of a warm-up is known only now.
-    if outcome.plan_time(failure.time) < case.plan.heal.at_ns && !until_heal && outcome.core.is_some() {
-        return None;
-    }
-    let stored = StoredCase { case, ..(*failure.stored).clone() };
-    Failure::of(runs.scenario, &stored, &outcome)
-        .filter(|found| found.shows(&failure.signature, &failure.identity) && found.accepted() == failure.accepted())
+    let stored = StoredCase { case, ..(*first.stored).clone() };
+    Some((Failure::of(runs.scenario, &stored, &outcome)?, outcome))
+}
+
+/// As for the shrinker, a failure needs the same signature and identity, and must come before the heal if the first one does.
+fn is_same(first: &Failure, found: &Failure, outcome: &Outcome) -> bool {
+    let is_late = outcome.plan_time(first.time) < found.stored.case.plan.heal.at_ns && outcome.core.is_some();
+    !is_late && found.repeats(first)
 }

@@ -6,6 +6,7 @@ pub(crate) mod ext4;
 pub(crate) mod failure;
 mod inputs;
 mod memo;
+pub(crate) mod needs;
 pub(crate) mod shrinking;
 mod stored;
 mod triage;

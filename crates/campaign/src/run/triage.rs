@@ -48,6 +48,22 @@ impl FailureKey {
 }
 
 impl Failure {
+    /// Returns what was observed, without the proof that it is wrong. The proof of one lost write has as many forms as there are
+    /// operations around it. A single letter is the name of a key.
+    pub(crate) fn symptom(&self) -> String {
+        let is_answer = self.property() == "linearizability";
+        let Some((answer, _)) = self.explanation.split_once(", but ").filter(|_| is_answer) else {
+            return normalized(&self.explanation);
+        };
+        let answer = normalized(answer);
+        answer.split(|it: char| !it.is_alphabetic()).filter(|word| word.len() > 1).collect::<Vec<_>>().join(" ")
+    }
+
+    /// Whether a variant of a case has the failure of that case.
+    pub(super) fn repeats(&self, first: &Failure) -> bool {
+        self.shows(&first.signature, &first.identity) && self.accepted() == first.accepted()
+    }
+
     /// Whether the failure has this signature and identity. Numbers in the identity do not matter.
     pub(crate) fn shows(&self, signature: &str, identity: &str) -> bool {
         self.signature == signature && is_same(&self.identity, identity)

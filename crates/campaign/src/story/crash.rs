@@ -11,9 +11,13 @@ pub(super) fn model_line(runs: &Runs<'_>, failure: &Failure, tried: Option<NotOn
         (Some(CrashModel::Ext4), _) => {
             needs_loss(runs, failure).then(|| "also on ext4; this case has the ext4 model".to_owned())
         }
-        (model, Some(NotOnExt4(variations))) => {
+        (model, Some(NotOnExt4 { variations, other })) => {
             let model = model.map_or("default".to_owned(), |model| model.to_string());
-            Some(format!("not on ext4 in {variations} variations; this case needs the {model} model"))
+            let result = match other {
+                Some(other) => format!("on ext4 it fails in another way, with {}", other.signature),
+                None => format!("not on ext4 in {variations} variations"),
+            };
+            Some(format!("{result}; this case has the {model} model"))
         }
         (Some(model), None) => needs_loss(runs, failure).then(|| format!("this case has the {model} model")),
         (None, None) => None,

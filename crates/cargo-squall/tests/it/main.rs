@@ -9,6 +9,7 @@ mod inputs;
 mod known;
 mod limits;
 mod mistakes;
+mod needs;
 mod pauses;
 mod plans;
 mod promises;

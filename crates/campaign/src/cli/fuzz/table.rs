@@ -45,10 +45,7 @@ pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult<'
 }
 
 /// Prints the tables of one scenario.
-///
-/// # Errors
-/// Returns the error of the stream.
-pub(super) fn details(out: &mut dyn Write, base: Base, result: &ScenarioResult<'_>) -> io::Result<()> {
+fn details(out: &mut dyn Write, base: Base, result: &ScenarioResult<'_>) -> io::Result<()> {
     let ScenarioResult { report, failures, fixed, .. } = result;
     if report.seeds == 0 {
         return Ok(());

@@ -13,6 +13,7 @@ use super::super::{Context, Exit};
 use super::{Fuzzed, table};
 use crate::corpus::Unreadable;
 use crate::environment::Place;
+use crate::pipeline::groups::Group;
 use crate::pipeline::{Cause, HandledFailure, Printer, Problem, Progress, ScenarioResult, Standing, Warning};
 use crate::report::{Failed, Report};
 use crate::run::Failure;
@@ -58,9 +59,9 @@ impl Printer for Terminal<'_> {
 
     fn problem(&self, problem: &Problem) {
         let line = match problem.cause {
-            // The tables show them.
-            Cause::Undecided { .. } | Cause::Untested { .. } => return,
-            Cause::Bug { .. } => problem.to_string(),
+            // The results show it as a warning.
+            Cause::Untested { .. } => return,
+            Cause::Bug { .. } | Cause::Undecided { .. } => problem.to_string(),
             _ => message(problem, &self.context.place),
         };
         if self.printed.borrow_mut().insert(line.clone()) {
@@ -71,6 +72,9 @@ impl Printer for Terminal<'_> {
     fn progress(&self) -> Box<dyn Fn(Progress<'_>) + Sync> {
         let line = ProgressLine::new();
         Box::new(move |progress| match progress {
+            Progress::Stored { scenario, done, all } => {
+                line.show(|| format!("{scenario}: {done} of {all} stored cases"))
+            }
             Progress::Seeds(report) => line.campaign(report),
             Progress::Shrinking { scenario, signature, shrunk } => line.shrinking(scenario, signature, shrunk),
         })
@@ -94,24 +98,15 @@ pub(super) fn message(problem: &Problem, place: &Place) -> String {
 }
 
 impl Fuzzed<'_> {
-    /// Prints the summary, and the tables of the scenarios that did not pass. `--verbose` prints all tables instead.
+    /// Prints the summary. `--verbose` prints the tables instead.
     pub(super) fn print_results(&self, exit: Exit) {
-        let (base, all) = (self.pipeline.campaign.base, &self.findings.scenarios);
-        let has_passed = |result: &ScenarioResult<'_>| {
-            let has_problem = self.findings.problems.iter().any(|problem| problem.scenario == result.report.scenario);
-            !has_problem && !result.failures.iter().any(HandledFailure::counts)
-        };
         let mut out = Vec::new();
-        match self.results(exit) {
-            Ok(results) if !self.handling.verbose => {
-                if !self.context.program.has_summary_elsewhere() {
-                    out.extend(results.summary().bytes());
-                }
-                all.iter().filter(|it| !has_passed(it)).try_for_each(|result| table::details(&mut out, base, result))
-            }
-            _ => table::print(&mut out, base, all),
+        match self.results(exit).ok().filter(|_| !self.handling.verbose) {
+            Some(_) if self.context.program.has_summary_elsewhere() => {}
+            Some(results) => out.extend(results.summary().bytes()),
+            None => table::print(&mut out, self.pipeline.campaign.base, &self.findings.scenarios)
+                .expect("memory has no errors"),
         }
-        .expect("memory has no errors");
         // A closed pipe, such as that of `head`, does not fail the campaign.
         let _ = io::stdout().write_all(&out).and_then(|()| io::stdout().flush());
     }
@@ -128,7 +123,7 @@ impl Fuzzed<'_> {
         }
     }
 
-    /// Prints the failures, the most urgent ones last.
+    /// Prints the known failures, and then the new ones.
     pub(super) fn print_failures(&self) {
         for ScenarioResult { report, .. } in &self.findings.scenarios {
             for (known, Failed { failure, hits, .. }) in report.accepted() {
@@ -137,10 +132,10 @@ impl Fuzzed<'_> {
                 self.replay_accepted(failure).iter().for_each(|replay| eprintln!("  replay: {replay}"));
             }
         }
-        for standing in [Standing::Documented, Standing::Old, Standing::New] {
-            for handled in self.findings.failures().filter(|handled| handled.standing == standing) {
-                eprintln!("{}", self.failure_text(handled));
-            }
+        let with = |standing| self.findings.failures().filter(move |handled| handled.standing == standing);
+        with(Standing::Documented).chain(with(Standing::Old)).for_each(|it| eprintln!("{}", self.known_text(it)));
+        for group in Group::all(with(Standing::New).collect()) {
+            eprintln!("\n{}", group.report(&self.context.place));
         }
     }
 
@@ -150,16 +145,15 @@ impl Fuzzed<'_> {
     }
 
     /// Only a new failure gets its story, because the others would hide it.
-    fn failure_text(&self, handled: &HandledFailure) -> String {
-        let HandledFailure { failure, replay, found, report, first_seen, .. } = handled;
+    fn known_text(&self, handled: &HandledFailure) -> String {
+        let HandledFailure { failure, replay, found, first_seen, .. } = handled;
         let known = format!("sim: KNOWN {}  {}", failure.stored.case.scenario, failure.signature);
         match (handled.standing, handled.path()) {
             (Standing::Documented, Some(path)) => {
                 let (finding, found) = (failure.finding().unwrap_or_default(), found.as_deref().unwrap_or_default());
                 format!("{known}  {finding}  {found}; same failure as {}", self.context.place.shown(path).display())
             }
-            (Standing::Old, _) => format!("{known}  since base {first_seen}\n  replay: {replay}"),
-            _ => format!("\n{report}"),
+            _ => format!("{known}  since base {first_seen}\n  replay: {replay}"),
         }
     }
 }

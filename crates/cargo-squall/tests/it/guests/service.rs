@@ -13,6 +13,7 @@ fn main() -> io::Result<()> {
     let arguments: Vec<String> = env::args().skip(1).collect();
     match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["serve", model, quality] => serve(model, quality == "sound"),
+        ["forget", model] => fs::write("journal", "").and_then(|()| serve(model, true)),
         ["forward", host] => io::stdin().lines().try_for_each(|line| line.map(|line| println!("{}", ask(host, &line)))),
         ["ask", host, line] => process::exit(i32::from(!ask(host, line).starts_with("ok"))),
         // It notes each acknowledged addition, and the check demands them all.

@@ -1,0 +1,168 @@
+//! What a failure needs, in the words of an operator. A lost write after a kill is more urgent than one after a torn sector.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use sim::{
+    Case, CrashModel, Event, Family, Fault, FaultKind, KILL_CHILD_PPM, Outcome, ProcessEvent, Record, SIGTERM_PPM,
+};
+
+use super::ext4::{self, NotOnExt4};
+use super::{Failure, FailureClass, Runs};
+
+const WARM_UP_NS: &str = "sim.warm_up_ns";
+const MINUTE_NS: u64 = 60_000_000_000;
+
+/// A class of faults. The most ordinary one comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+enum Need {
+    Sigterm,
+    Upgrade,
+    Kill,
+    KilledChild,
+    Network,
+    Pause,
+    SlowDisk,
+    Partition,
+    Clock,
+    PowerLossOnExt4,
+    PowerLoss,
+    DiskError,
+    WeakerDisk,
+    Damage,
+    FirstBoot,
+}
+
+/// The classes of the faults that struck in a failing case.
+#[derive(Clone, Debug)]
+pub(crate) struct Needs {
+    all: BTreeSet<Need>,
+    /// Whether the shrinker has tried to do without each of them.
+    is_minimal: bool,
+}
+
+impl Needs {
+    /// Takes up to four runs. A failure that does not repeat has no answer.
+    pub(crate) fn of(runs: &Runs<'_>, failure: &Failure, tried: Option<&NotOnExt4>) -> Option<Needs> {
+        if failure.class == FailureClass::Divergence {
+            return None;
+        }
+        let (mut ready, mut died_unready) = (BTreeSet::new(), false);
+        let mut observe = |record: &Record| match (&record.what, record.node.filter(|node| !node.is_client())) {
+            (Event::Fact(fact), Some(node)) if fact.label == "ready" => _ = ready.insert(node),
+            (Event::Process(ProcessEvent::Died(_)), Some(node)) => died_unready |= !ready.contains(&node),
+            _ => {}
+        };
+        let outcome = runs.run_traced(&failure.stored.case, &mut observe).ok()?;
+        let fired = outcome.faults.iter().filter(|(_, count)| count.fired > 0).map(|(kind, _)| *kind);
+        let planned = failure.struck.iter().filter_map(|item| item.fault.kind());
+        let mut all: BTreeSet<Need> = fired.chain(planned).filter_map(Need::of_kind).collect();
+        all.extend(failure.struck.iter().find_map(|item| item.version_step()).map(|_| Need::Upgrade));
+        if let Some(restart) = restart(runs, failure, &outcome, tried) {
+            all.insert(restart);
+            all.extend((died_unready && needs_cold_start(runs, failure)).then_some(Need::FirstBoot));
+        }
+        Some(Needs { all, is_minimal: failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal) })
+    }
+
+    /// Sorts the most ordinary failures first.
+    pub(crate) fn rank(&self) -> impl Ord + use<> {
+        (self.all.last().copied(), self.all.len(), !self.is_minimal)
+    }
+
+    /// Whether the other failure needs the same, or may do so once it is fully shrunk.
+    pub(crate) fn may_be_those_of(&self, other: &Needs) -> bool {
+        self.all == other.all || (!other.is_minimal && self.all.is_subset(&other.all))
+    }
+}
+
+/// Returns the mildest end of a process that is known to show the failure, if its plan ends any.
+fn restart(runs: &Runs<'_>, failure: &Failure, outcome: &Outcome, tried: Option<&NotOnExt4>) -> Option<Need> {
+    let case = &failure.stored.case;
+    let has = |fault| failure.struck.iter().any(|item| item.fault == fault && item.version_step().is_none());
+    // A kill closes connections and so shifts the timing. The failure may then come after the heal, which the shrinker has moved close.
+    let is_kill_enough = || runs.today(&with_kills(case.clone()).into()).is_some_and(|found| found.repeats(failure));
+    if !has(Fault::Crash) && !has(Fault::PowerLoss) {
+        let signals = [(KILL_CHILD_PPM, Need::KilledChild), (SIGTERM_PPM, Need::Sigterm)];
+        let signal = signals.into_iter().find(|(label, _)| outcome.reached.contains_key(label));
+        return has(Fault::Stop).then(|| signal.filter(|_| !is_kill_enough()).map_or(Need::Kill, |(_, need)| need));
+    }
+    // The shrinker has tried ext4 for a stored case.
+    let is_weaker = || match tried {
+        Some(tried) => tried.other.is_none(),
+        None => failure.shrink_time.is_none() && failure.stored.shrunk.is_some() && ext4::is_open(runs, failure),
+    };
+    Some(match case.crash_model() {
+        _ if is_kill_enough() => Need::Kill,
+        Some(CrashModel::Ext4) => Need::PowerLossOnExt4,
+        _ if is_weaker() => Need::WeakerDisk,
+        _ => Need::PowerLoss,
+    })
+}
+
+/// Turns each crash and each stop into a `SIGKILL` of the whole node.
+fn with_kills(mut case: Case) -> Case {
+    let crashes = case.plan.items.iter_mut().filter(|item| matches!(item.fault, Fault::Crash | Fault::PowerLoss));
+    crashes.for_each(|item| item.fault = Fault::Stop);
+    case.knobs.retain(|name, _| name != SIGTERM_PPM && name != KILL_CHILD_PPM);
+    case
+}
+
+/// The shrinker moves any crash towards the start. So the first boot matters only if the failure is gone once the faults wait for
+/// the nodes. Only those of a scenario file tell when they are ready.
+fn needs_cold_start(runs: &Runs<'_>, failure: &Failure) -> bool {
+    let mut warm = failure.stored.case.clone();
+    let is_cold = warm.knobs.insert(WARM_UP_NS.to_owned(), MINUTE_NS).unwrap_or(0) == 0;
+    let is_gone = |outcome: Outcome| {
+        outcome.counts.contains_key("ready") && outcome.violation().is_none_or(|it| it.signature != failure.signature)
+    };
+    is_cold && runs.scenario.spec().has_executables() && runs.run(&warm).is_ok_and(is_gone)
+}
+
+impl Need {
+    /// The kinds that end a process have none, because only further runs tell.
+    fn of_kind(kind: FaultKind) -> Option<Need> {
+        use FaultKind as K;
+        Some(match (kind, kind.family()) {
+            (K::Stop | K::Crash | K::PowerLoss | K::UnsyncedLoss | K::TornWrite, _) => return None,
+            (K::Pause | K::Slow, _) => Need::Pause,
+            (K::Partition | K::OneWayPartition | K::PartialPartition | K::Clog, _) => Need::Partition,
+            (K::DiskDelay | K::DiskStall, _) => Need::SlowDisk,
+            (K::IoError | K::NoSpace, _) => Need::DiskError,
+            (_, Family::Link) => Need::Network,
+            (_, Family::Clock) => Need::Clock,
+            (_, Family::Disk | Family::Process) => Need::Damage,
+        })
+    }
+
+    fn words(self) -> &'static str {
+        match self {
+            Need::Sigterm => "a stop by SIGTERM",
+            Need::Upgrade => "a change of version",
+            Need::Kill => "a kill",
+            Need::KilledChild => "a kill of a child process",
+            Need::Network => "an unreliable network",
+            Need::Pause => "a paused or slow process",
+            Need::SlowDisk => "a slow disk",
+            Need::Partition => "a partition",
+            Need::Clock => "a wrong clock",
+            Need::PowerLossOnExt4 => "a power loss on ext4",
+            Need::PowerLoss => "a power loss",
+            Need::DiskError => "a full or failing disk",
+            Need::WeakerDisk => "a power loss, so far only on a weaker disk than ext4",
+            Need::Damage => "damage to synced data",
+            Need::FirstBoot => "a crash in the first boot",
+        }
+    }
+}
+
+/// For example `at most a kill · a partition`.
+impl fmt::Display for Needs {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let words: Vec<&str> = self.all.iter().map(|need| need.words()).collect();
+        match words[..] {
+            [] => f.write_str("no fault"),
+            _ => write!(f, "{}{}", if self.is_minimal { "" } else { "at most " }, words.join(" · ")),
+        }
+    }
+}
