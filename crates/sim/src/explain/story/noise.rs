@@ -12,8 +12,10 @@ pub(super) fn remove(drafts: &mut Vec<Draft>, events: &Events) {
     let evidence = drafts.iter().filter(|draft| draft.rank == Rank::Evidence).map(|draft| draft.line.event);
     let answers: Vec<u64> = evidence.filter(is_answer).filter_map(|event| Some(events.origin(event)?.1)).collect();
     drafts.retain_mut(|draft| {
-        let Some(record) = events.get(draft.line.record).filter(|_| draft.rank != Rank::Evidence) else { return true };
+        // The last fact of a process can be older than all kept records.
+        let Some(record) = events.get(draft.line.record) else { return draft.rank != Rank::Rest };
         match record.what {
+            _ if draft.rank == Rank::Evidence => true,
             // It matters which server has answered.
             Event::Sent { to, .. } if answers.contains(&draft.line.record) => {
                 draft.line.text = phrase_text(record.node, &format!("answers {to}"));
