@@ -19,6 +19,7 @@ enum Need {
     Sigterm,
     Upgrade,
     Kill,
+    CleanCrash,
     KilledChild,
     Network,
     Pause,
@@ -42,7 +43,7 @@ pub(crate) struct Needs {
 }
 
 impl Needs {
-    /// Takes up to four runs. A failure that does not repeat has no answer.
+    /// Takes up to five runs. A failure that does not repeat has no answer.
     pub(crate) fn of(runs: &Runs<'_>, failure: &Failure, tried: Option<&NotOnExt4>) -> Option<Needs> {
         if failure.class == FailureClass::Divergence {
             return None;
@@ -72,7 +73,10 @@ impl Needs {
 
     /// Whether the other failure needs the same, or may do so once it is fully shrunk.
     pub(crate) fn may_be_those_of(&self, other: &Needs) -> bool {
-        self.all == other.all || (!other.is_minimal && self.all.is_subset(&other.all))
+        // Both lose only the memory. Mostly the timing decides whether a kill can replace the crash of one case.
+        let as_kill = |need: &Need| if *need == Need::CleanCrash { Need::Kill } else { *need };
+        let [own, others] = [self, other].map(|needs| needs.all.iter().map(as_kill).collect::<BTreeSet<_>>());
+        own == others || (!other.is_minimal && own.is_subset(&others))
     }
 }
 
@@ -94,6 +98,7 @@ fn restart(runs: &Runs<'_>, failure: &Failure, outcome: &Outcome, tried: Option<
     };
     Some(match case.crash_model() {
         _ if is_kill_enough() => Need::Kill,
+        _ if tried.is_none() && !ext4::needs_loss(runs, failure) => Need::CleanCrash,
         Some(CrashModel::Ext4) => Need::PowerLossOnExt4,
         _ if is_weaker() => Need::WeakerDisk,
         _ => Need::PowerLoss,
@@ -140,6 +145,7 @@ impl Need {
             Need::Sigterm => "a stop by SIGTERM",
             Need::Upgrade => "a change of version",
             Need::Kill => "a kill",
+            Need::CleanCrash => "a crash that keeps all written data",
             Need::KilledChild => "a kill of a child process",
             Need::Network => "an unreliable network",
             Need::Pause => "a paused or slow process",

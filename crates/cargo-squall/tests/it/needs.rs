@@ -56,7 +56,7 @@ fn bug_that_breaks_another_property_on_ext4_is_reported_there_too() {
 fn lost_writes_share_one_report_and_keep_their_cases() {
     let forgetful = service("register", "sound")
         .replace(r#""./service", "serve", "register", "sound""#, r#""./service", "forget", "register""#);
-    let folder = Folder::with(format!("faults.only = ['stop']\n{forgetful}skip = ['swap']"));
+    let folder = Folder::with(format!("faults.only = ['stop']\nfaults.max_restarts = 2\n{forgetful}skip = ['swap']"));
     let found = folder.run(&format!("{FUZZ} --keep-going --no-shrink --json all.json"));
     assert_eq!(needs(found.shows(1, "\n  alike:  ")), ["a kill"], "{}", found.text);
     let entries = found.text.matches("alike:").count() + 1;
