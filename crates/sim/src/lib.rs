@@ -150,9 +150,13 @@ pub use case::{Case, CaseError, ClientLoad, Disks, Network, Workload};
 pub use engine::disk::File;
 pub use engine::features::Feature;
 #[doc(hidden)]
+pub use engine::halt::{HALTED, Halt};
+#[doc(hidden)]
 pub use engine::learning::repeat_with_knob;
 pub use engine::notes::{note, takes_notes};
 pub use engine::outcome::{Activity, End, Fates, FaultCount, Outcome};
+#[doc(hidden)]
+pub use engine::panics::halt;
 pub use engine::panics::{DEADLOCK, NOT_SIMULATED, fail_by_deadlock, keeps_backtrace, not_simulated, panic_from};
 #[doc(hidden)]
 pub use engine::panics::{SANITIZER, fail_by_sanitizer};

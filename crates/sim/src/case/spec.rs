@@ -8,7 +8,7 @@ use crate::case::Case;
 use crate::case::fault::{FaultKind, Harm};
 use crate::case::style::Plans;
 use crate::case::upgrades::{self, Versions};
-use crate::vocabulary::{Channel, nanos};
+use crate::vocabulary::{Channel, NodeId, nanos};
 
 /// The knob for the time after the heal in which clients may finish their work. The scenario sets it, and a case may have any value: otherwise
 /// a new bound would make all stored cases stale.
@@ -86,7 +86,7 @@ impl Spec {
     /// Returns the possible fault kinds of a seed. They are neither excluded nor disabled, and can strike with these
     /// links and this number of nodes.
     pub fn fault_kinds(&self, expansion: &Expansion) -> Vec<FaultKind> {
-        let nodes = usize::from(*self.nodes.end());
+        let nodes = usize::from(*self.nodes.end()) - self.faults.spared.len();
         FaultKind::ALL.into_iter().filter(|kind| self.can_strike(*kind, nodes, expansion)).collect()
     }
 
@@ -191,6 +191,7 @@ pub struct Faults {
     pub(super) has_lone_restarts: bool,
     pub(super) has_sequential_nodes: bool,
     pub(crate) versions: Vec<Versions>,
+    pub(super) spared: Vec<NodeId>,
     /// Only hosted programs have them.
     pub(crate) plans: Option<Plans>,
 }
@@ -214,6 +215,7 @@ impl Faults {
             has_lone_restarts: true,
             has_sequential_nodes: false,
             versions: Vec::new(),
+            spared: Vec::new(),
             plans: None,
         }
     }
@@ -263,6 +265,18 @@ impl Faults {
     #[must_use]
     pub fn with_versions(self, versions: Vec<Versions>) -> Faults {
         Faults { versions, ..self }
+    }
+
+    /// Sets the nodes at which fresh seeds aim no fault. Each case must have another node.
+    #[doc(hidden)] // A scenario file sets it.
+    #[must_use]
+    pub fn with_spared(self, spared: Vec<NodeId>) -> Faults {
+        Faults { spared, ..self }
+    }
+
+    /// Returns the nodes that are not spared.
+    pub(super) fn targets(&self, nodes: &[NodeId]) -> Vec<NodeId> {
+        nodes.iter().copied().filter(|id| !self.spared.contains(id)).collect()
     }
 
     /// Sets the styles of the plans.

@@ -5,6 +5,7 @@ pub(crate) mod clock;
 pub(crate) mod disk;
 pub(crate) mod features;
 pub(crate) mod flight;
+pub(crate) mod halt;
 pub(crate) mod learning;
 pub(crate) mod network;
 pub(crate) mod notes;

@@ -25,6 +25,8 @@ pub(crate) struct Observer {
     recording: Option<Recording>,
     /// The violations of the current event.
     pub(crate) findings: Vec<Finding>,
+    /// Whether the run has passed the moment of its [`Halt`](crate::Halt).
+    pub(crate) is_halted: bool,
     suite: Arc<str>,
     /// The signatures of the ignored properties.
     ignored: Arc<BTreeSet<String>>,
@@ -66,6 +68,7 @@ impl Observer {
             violation: None,
             recording: None,
             findings: Vec::new(),
+            is_halted: false,
             suite: suite.into(),
             ignored: Arc::new(ignored),
         }
@@ -156,7 +159,7 @@ impl Observer {
 
     /// Whether the run ignores violations of this property.
     pub(crate) fn ignores(&self, property: &str) -> bool {
-        !self.ignored.is_empty() && self.ignored.contains(&self.signature(property))
+        self.is_halted || !self.ignored.is_empty() && self.ignored.contains(&self.signature(property))
     }
 
     fn signature(&self, property: &str) -> String {

@@ -133,6 +133,15 @@ pub fn fail_by_deadlock(threads: &str, identity: String) -> ! {
     }))
 }
 
+/// Ends the run without a verdict, because its observer has seen enough.
+pub fn halt() -> ! {
+    panic::resume_unwind(Box::new(Verdict {
+        signature: super::halt::HALTED,
+        identity: String::new(),
+        message: String::new(),
+    }))
+}
+
 /// Fails the run, because a sanitizer has found a bug in this process. Its `report` becomes the last note of the process.
 pub fn fail_by_sanitizer(summary: &str, identity: String, report: &str) -> ! {
     super::notes::note(report);

@@ -95,16 +95,18 @@ impl Spec {
     pub fn redraw(&self, case: &Case, seed: Seed) -> Vec<Item> {
         let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
         let expansion = Expansion::default();
-        let mut draw = Draw::new(self, seed, &expansion, case.nodes.len());
+        let targets = self.faults.targets(&case.nodes);
+        let mut draw = Draw::new(self, seed, &expansion, targets.len());
         (draw.style, draw.plans.is_open_ended) = (case.plan_style(), false);
-        draw.plan(&case.nodes, &clients, case.plan.heal.at_ns.as_nanos()).items
+        draw.plan(&targets, &clients, case.plan.heal.at_ns.as_nanos()).items
     }
 }
 
 fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion) -> Case {
     let nodes = members(seed, "nodes", &spec.nodes, NodeId::node);
     let clients = members(seed, "clients", &spec.clients, NodeId::client);
-    let draw = Draw::new(spec, seed, expansion, nodes.len());
+    let targets = spec.faults.targets(&nodes);
+    let draw = Draw::new(spec, seed, expansion, targets.len());
     let safety_ns = draw.stream("phase", "safety").between(&nanos_range(&spec.safety));
     Case {
         scenario: spec.name.clone(),
@@ -116,7 +118,7 @@ fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion) -> Case {
         network: draw.network(),
         disks: draw.disks(),
         workload: Workload { clients: clients.iter().map(|id| draw.load(*id)).collect() },
-        plan: draw.plan(&nodes, &clients, safety_ns),
+        plan: draw.plan(&targets, &clients, safety_ns),
         nodes,
         unbounded: false,
         ignored_properties: BTreeSet::new(),
@@ -144,6 +146,7 @@ impl<'a> Draw<'a> {
         let has_local =
             || FaultKind::PLANNED.into_iter().any(|kind| is_local(kind) && spec.can_strike(kind, 1, expansion));
         let is_local = node_count == 1
+            && spec.faults.spared.is_empty()
             && spec.faults.has_lone_restarts
             && has_local()
             && !Stream::new(seed, "swarm", "lone").chance(LONE_NODE_IN_FULL_SWARM_PPM);

@@ -215,6 +215,31 @@ impl<P: Protocol> Io<'_, P> {
         self.host.has_children = has_children;
     }
 
+    /// Keeps the faults of processes, disks and clocks away from this machine, also across its boots. If it stops itself meanwhile, all
+    /// its files are durable.
+    #[doc(hidden)]
+    pub fn set_spared(&mut self, is_spared: bool) {
+        self.host.is_spared = is_spared;
+    }
+
+    /// The value of [`set_spared`](Self::set_spared).
+    #[doc(hidden)]
+    pub fn is_spared(&self) -> bool {
+        self.host.is_spared
+    }
+
+    /// Gives the process a new disk after its next [stop](Self::stop_to_restart). That is no fault.
+    #[doc(hidden)]
+    pub fn discard_disk(&mut self) {
+        self.host.discards_disk = true;
+    }
+
+    /// The time that a trace shows for this call. No real node could know it.
+    #[doc(hidden)]
+    pub fn run_time(&self) -> Time {
+        self.clock.1
+    }
+
     /// Whether the process is paused on a machine that keeps running. Only a scenario with [`SIGSTOP_PPM`](crate::SIGSTOP_PPM) has
     /// such pauses.
     ///

@@ -119,6 +119,9 @@ pub enum Signal {
     Continue,
     /// SIGKILL for one of its [children](Io::set_has_children). The process itself goes on.
     KillChild,
+    /// The moment of a [`Halt`](crate::Halt) has come.
+    #[doc(hidden)]
+    Visit,
 }
 
 /// The message type of a process.

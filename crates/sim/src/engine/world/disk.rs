@@ -5,6 +5,7 @@ use std::mem;
 use super::{Due, Input, Shell, Slot, State};
 use crate::case::fault::Fault;
 use crate::engine::disk::{Condition, CrashLosses, DIRECTORY, Edit, Misread, Place, SectorFate, Stamp};
+use crate::engine::halt::Halt;
 use crate::engine::process::{FileEffect, HostState};
 use crate::engine::tickets::Ticket;
 use crate::event::{DiskEvent, Event, NameChange};
@@ -121,11 +122,10 @@ impl State {
         }
     }
 
-    /// Makes all data and names durable at once, like `sync` on every machine. Syncs in flight still complete at their time.
-    pub(super) fn write_back_all(&mut self) {
-        for HostState { incarnation, disk, .. } in self.hosts.iter_mut().map(|host| &mut host.state) {
-            disk.flush(disk.stamp(*incarnation));
-        }
+    /// Makes all data and names durable at once, like `sync`. Syncs in flight still complete at their time.
+    pub(super) fn write_back_all(&mut self, slot: Slot) {
+        let HostState { incarnation, disk, .. } = &mut self.hosts[slot].state;
+        disk.flush(disk.stamp(*incarnation));
     }
 
     /// Takes a recovered disk from the item that has struck it. Otherwise the end of that item would end a later fault.
@@ -148,7 +148,9 @@ impl State {
     /// Copies the disk of a restart, if the run keeps them. The boot has chosen what it reads, and has had no effect yet.
     pub(super) fn keep_found_disk(&mut self, slot: Slot) {
         let HostState { id, incarnation, disk, .. } = &self.hosts[slot].state;
-        if let Some(found) = self.found_disks.as_mut().filter(|_| *incarnation > 1) {
+        if let Some(found) =
+            self.found_disks.as_mut().filter(|_| *incarnation > 1 && self.cluster.context.get::<Halt>().is_none())
+        {
             let mut disk = disk.clone();
             // The process already sees the names that it has changed.
             disk.mount();
@@ -175,7 +177,11 @@ impl State {
         // A busy disk gets no further delay. Otherwise a process with constant syncs would be behind forever, long
         // after the heal.
         let is_behind = host.disk_busy_until > self.observer.step.time.plus_nanos(chances.delay_mean_ns);
-        let delay = self.cluster.mixer.drawn(Domain::DiskDelay, chances.delay, address).filter(|_| !is_behind);
+        let delay = self
+            .cluster
+            .mixer
+            .drawn(Domain::DiskDelay, chances.delay, address)
+            .filter(|_| !is_behind && !host.state.is_spared);
         if let Some(word) = delay {
             takes = takes.saturating_add(exponential(word, chances.delay_mean_ns));
         }

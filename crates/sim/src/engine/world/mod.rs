@@ -21,11 +21,13 @@
 //! | | | `aim` | plan items that wait for a disk request |
 //! | | | `signal` | graceful stops, and the signal after a pause |
 //! | | | `versions` | upgrades and rollbacks |
+//! | | | `halt` | a run that stops at a moment, for a look into it |
 //! | | | `verdict` | failures found by the engine itself |
 
 mod aim;
 mod disk;
 mod fault;
+mod halt;
 mod life;
 mod links;
 mod machine;
@@ -192,6 +194,7 @@ enum Due {
     WarmUp(u32),
     Heal,
     Demand,
+    Halt,
 }
 
 /// An event that can fire now.
@@ -410,6 +413,7 @@ impl<S: Types> World<S> {
 impl dyn Shell {
     fn fire_other(&mut self, due: Due) {
         match due {
+            _ if self.observer.is_halted && due.is_of_plan() => {}
             Due::Synced(slot, request) => self.synced(slot as Slot, request),
             Due::Failed(slot, request, error) => self.request_failed(slot as Slot, request, error),
             Due::Supervised(slot, incarnation) => self.supervised(slot as Slot, incarnation),
@@ -424,6 +428,7 @@ impl dyn Shell {
             Due::WarmUp(unanswered) => self.warm_up(unanswered),
             Due::Heal => self.heal(),
             Due::Demand => self.demand(),
+            Due::Halt => self.halt(),
             Due::Arrive(_) | Due::Ready(_) => unreachable!("the world fires the frequent events itself"),
         }
     }

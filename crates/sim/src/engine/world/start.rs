@@ -26,6 +26,7 @@ impl State {
         for slot in 0..self.hosts.len() {
             self.schedule(Time::ZERO, Due::Boot(slot as u16));
         }
+        self.schedule_halt();
         if let Some(begins) = self.network.first_sessions_at() {
             for one in 0..self.hosts.len() {
                 for other in one + 1..self.hosts.len() {
@@ -75,7 +76,7 @@ impl State {
     fn end_warm_up(&mut self) {
         self.emit_reached(0, WARMED_UP);
         // A real cluster has run for days, so a crash cannot lose the files of its first start.
-        self.write_back_all();
+        (0..self.hosts.len()).for_each(|slot| self.write_back_all(slot));
         self.network.disturb(&self.case.network);
         self.disk_chances.delay = Chance::from_ppm(self.case.disks.delay_ppm);
         self.start_plan(waits_for_warm_up);

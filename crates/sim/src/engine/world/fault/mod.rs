@@ -20,9 +20,10 @@ impl dyn Shell {
     /// end would end both.
     pub(super) fn can_strike(&self, kind: FaultKind, slot: Slot) -> bool {
         match kind.family() {
+            Family::Link => true,
+            _ if self.hosts[slot].state.is_spared => false,
             Family::Process => self.can_strike_process(kind, slot),
             Family::Clock => self.can_strike_clock(kind, slot),
-            Family::Link => true,
             Family::Disk => self.can_strike_disk(kind, slot),
         }
     }
