@@ -96,6 +96,7 @@
 //! | `corpus` | the stored cases |
 //! | `view` | a page that shows one run |
 //! | `export` | the files that the restarts of one run have found |
+//! | `halt` | a run as far as one moment |
 //! | `story` | the report of a failure |
 //! | `logs` | the lines that the processes of one run print |
 //! | `runner` | many seeds on several threads |
@@ -115,6 +116,7 @@ pub mod code_coverage;
 mod corpus;
 mod environment;
 mod export;
+mod halt;
 mod logs;
 mod pipeline;
 mod quantity;
@@ -127,6 +129,8 @@ mod story;
 mod view;
 
 pub use environment::{Base, DEFAULT_SEEDS, Only, Place, STEP_LIMIT, Settings, Watchdog, file, parse_seed};
+pub use halt::Visit;
+pub use logs::plain;
 pub use quantity::Span;
 pub use report::{Behaviours, Report, ShardReport, Sought, Symptom, Undecided, Unrecoverable};
 pub use report::{Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries};

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, FromArgMatches, Parser, Subcommand, ValueEnum};
-use sim::{FaultKind, Seed};
+use sim::{FaultKind, Seed, Time};
 
 use super::change::{Changes, fault_kind};
 use crate::environment::settings::count;
@@ -258,6 +258,9 @@ pub(super) struct Replay {
     /// Write the files that each restart has found to this new or empty folder
     #[arg(long, value_name = "DIR", conflicts_with = "break_at")]
     pub(super) export_disk: Option<PathBuf>,
+    /// Export the files of this moment instead, and end the run there: 3.404s
+    #[arg(long, value_name = "TIME", value_parser = moment, requires = "export_disk", conflicts_with_all = ["trace", "save", "logs"])]
+    pub(super) at: Option<Time>,
     /// Write the output of each process, with virtual times, to a file in this folder
     #[arg(long, value_name = "DIR", conflicts_with_all = ["break_at", "bisect"])]
     pub(super) logs: Option<PathBuf>,
@@ -400,6 +403,14 @@ fn duration(text: &str) -> Result<Duration, String> {
     let seconds = text.parse().ok().map(Duration::from_secs);
     let parsed = seconds.or_else(|| humantime::parse_duration(text).ok()).filter(|time| !time.is_zero());
     parsed.ok_or_else(|| "expected a time such as 90s, 5m, 500ms".to_owned())
+}
+
+/// A bare number is one of seconds.
+pub(super) fn moment(text: &str) -> Result<Time, &'static str> {
+    let unit = if text.ends_with(|last: char| last.is_ascii_digit()) { "s" } else { "" };
+    let nanos =
+        humantime::parse_duration(&format!("{text}{unit}")).ok().and_then(|time| i64::try_from(time.as_nanos()).ok());
+    nanos.map(|nanos| Time::from_nanos(nanos.cast_unsigned())).ok_or("expected a moment of the run, such as 3.404s")
 }
 
 pub(super) fn shard(text: &str) -> Result<Shard, String> {

@@ -26,6 +26,7 @@ mod change;
 mod columns;
 mod corpus;
 mod coverage;
+mod exec;
 mod exit;
 mod explain;
 mod fuzz;
@@ -50,6 +51,7 @@ use clap::error::ErrorKind;
 
 pub use self::args::BUNDLE;
 use self::args::{Command, CommandLine};
+pub use self::exec::Exec;
 pub use self::exit::Exit;
 pub use self::fuzz::writable;
 use self::handover::Host;

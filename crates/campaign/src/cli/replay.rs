@@ -29,6 +29,14 @@ impl Context<'_> {
         let refuse = |error: ExportError| format!("--export-disk {error}");
         let export = arguments.export_disk.as_ref().map(|folder| Export::to(self.program.path(folder)));
         let export = export.transpose().map_err(refuse)?;
+        if let (Some(export), Some(at)) = (&export, arguments.at) {
+            let (stored, scenario) = self.case_for_halt("replay", &arguments.which)?;
+            eprintln!(
+                "{}",
+                export.write_at(at, &Runs { scenario, watchdog: &self.watchdog }, &stored.case)?.join("\n")
+            );
+            return Ok(Exit::Clean);
+        }
         let (mut stored, scenario) = self.case("replay", &arguments.which)?;
         let folder = arguments.logs.as_ref().map(|folder| self.program.path(folder));
         folder.iter().try_for_each(|folder| fs::create_dir_all(folder).map_err(|error| Error::io(folder, error)))?;

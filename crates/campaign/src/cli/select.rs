@@ -10,7 +10,7 @@ use super::Context;
 use super::args::{Command, Corpus, Fuzz, Ignored, Jobs, Replay, Shrink, View, WhichCase, Why};
 use crate::corpus;
 use crate::pipeline::Error;
-use crate::run::StoredCase;
+use crate::run::{Runs, StoredCase};
 use crate::scenario::{Scenario, named};
 
 /// The maximum edit distance for the suggestion of a similar name.
@@ -131,6 +131,17 @@ impl Context<'_> {
             which.changes.apply(&mut stored.case)?;
             // The recorded failure belongs to the unchanged case.
             stored = stored.case.into();
+        }
+        Ok((stored, scenario))
+    }
+
+    /// The same for a run that ends early. A spin loop that the whole run meets later also changes its beginning, and only a stored case knows them.
+    pub(super) fn case_for_halt(&self, command: &str, which: &WhichCase) -> Result<(StoredCase, &Scenario), Error> {
+        let (mut stored, scenario) = self.case(command, which)?;
+        if which.case.is_none()
+            && let Ok(outcome) = (Runs { scenario, watchdog: &self.watchdog }).run(&stored.case)
+        {
+            stored.case.knobs.extend(outcome.learned_knobs());
         }
         Ok((stored, scenario))
     }

@@ -56,17 +56,37 @@ impl Export {
             if error.is_some() || node.is_client() && files.iter().all(|file| *file.kind == Kind::Folder) {
                 return;
             }
-            let folder = self.0.join(format!("{node}-boot{boot}"));
-            let made = fs::create_dir_all(&self.0).map_err(|error| (self.0.clone(), error));
-            match made.and_then(|()| tree::write(&folder, files)) {
-                Ok(notes) => _ = written.insert((node, boot), Written { folder, notes }),
-                Err((path, cause)) => error = Some(ExportError::Io(path, cause)),
+            match self.write_disk(&format!("{node}-boot{boot}"), files) {
+                Ok(disk) => _ = written.insert((node, boot), disk),
+                Err(cause) => error = Some(cause),
             }
         };
         let options =
             RunOptions { trace: Some(&mut |record: &Record| restarts.observe(record)), ..RunOptions::default() };
         runs.run_showing_disks(case, options, Some(&mut write)).map_err(ExportError::Run)?;
         error.map_or_else(|| self.finish(&written, &restarts), Err)
+    }
+
+    /// Runs a case as far as a moment, and gives each process a folder with the files that it sees then.
+    #[cfg(feature = "cli")]
+    pub(crate) fn write_at(&self, at: sim::Time, runs: &Runs<'_>, case: &Case) -> Result<Vec<String>, String> {
+        let (mut lines, mut error) = (Vec::new(), None);
+        let mut write = |node: NodeId, _: u32, files: &[Stored<'_>]| match self.write_disk(&node.to_string(), files) {
+            Ok(Written { folder, notes }) => {
+                lines.push(format!("sim: {} has the files of {node} at {at}", folder.display()));
+                lines.extend(notes.iter().map(|note| format!("  {note}")));
+            }
+            Err(cause) => error = Some(format!("--export-disk {cause}")),
+        };
+        runs.run_halted(case, (sim::Halt { at, visit: None }, None), RunOptions::default(), Some(&mut write))?;
+        error.map_or(Ok(lines), Err)
+    }
+
+    fn write_disk(&self, name: &str, files: &[Stored<'_>]) -> Result<Written, ExportError> {
+        fs::create_dir_all(&self.0).map_err(|error| ExportError::Io(self.0.clone(), error))?;
+        let folder = self.0.join(name);
+        let notes = tree::write(&folder, files).map_err(|(path, error)| ExportError::Io(path, error))?;
+        Ok(Written { folder, notes })
     }
 
     /// Renames the last folder of each process, and describes all of them.

@@ -15,5 +15,5 @@ mod unusual;
 
 #[cfg(feature = "cli")]
 pub(crate) use self::files::LogFiles;
-pub(crate) use self::text::plain;
+pub use self::text::plain;
 pub(crate) use self::unusual::{Kind, Kinds};

@@ -1,7 +1,8 @@
 //! The output of a program as plain text. It must not move the cursor of a terminal, or hide the lines around it.
 
 /// Removes colours and the `\r` at the end of a line, and spells out other control characters, as in `\u{1b}`.
-pub(crate) fn plain(mut text: &str) -> String {
+#[doc(hidden)]
+pub fn plain(mut text: &str) -> String {
     let mut plain = String::with_capacity(text.len());
     while let Some((at, control)) = text.char_indices().find(|(_, character)| is_control(*character)) {
         plain += &text[..at];

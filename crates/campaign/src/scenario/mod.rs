@@ -119,6 +119,19 @@ impl Scenario {
         self.run_showing_disks(case, options, None)
     }
 
+    /// Runs a case with further constants.
+    pub(crate) fn run_with_constants(
+        &self,
+        add: impl FnOnce(&mut RunContext),
+        case: &Case,
+        options: &mut RunOptions<'_>,
+        show: Option<&mut ShowDisk<'_>>,
+    ) -> Result<Outcome, CaseError> {
+        let mut context = self.context.clone();
+        add(&mut context);
+        (self.run)(&context, case, options, show)
+    }
+
     pub(crate) fn run_showing_disks(
         &self,
         case: &Case,

@@ -1,0 +1,76 @@
+//! The command `exec` of the program `squall` runs a command inside of a node, at one moment of a case.
+
+use std::process::ExitCode;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use clap::Parser;
+use sim::{Case, Halt, NodeId, NodeNames, Record, RunOptions, Time};
+
+use super::args::{WhichCase, moment};
+use super::{Exit, Program, context};
+use crate::halt::Visit;
+use crate::pipeline::Error;
+use crate::run::Runs;
+use crate::scenario::Scenario;
+
+/// The virtual time for a command. `tail -f` would never end.
+const TIME_MAX: Duration = Duration::from_secs(60);
+
+/// Replay a case to a moment, and run a command inside a node
+#[derive(Parser, Debug)]
+#[doc(hidden)]
+pub struct Exec {
+    #[command(flatten)]
+    which: WhichCase,
+    /// The moment, as a report or a trace shows it: 3.404s
+    #[arg(long, value_name = "TIME", value_parser = moment)]
+    at: Time,
+    /// A node or a client: db2, n2 or c1
+    #[arg(long, value_name = "NAME")]
+    node: String,
+    /// The program and its arguments
+    #[arg(last = true, required = true, value_name = "COMMAND")]
+    words: Vec<String>,
+}
+
+impl Exec {
+    /// Returns the exit code of the command. The scenario must have executables.
+    pub fn main(self, program: &str, scenario: Scenario) -> ExitCode {
+        self.run(Program { name: program, host: None }, &[scenario]).unwrap_or_else(|error| {
+            eprintln!("sim: {error}");
+            Exit::Usage.into()
+        })
+    }
+
+    fn run(self, program: Program<'_>, scenarios: &[Scenario]) -> Result<ExitCode, Error> {
+        let context = context(program, scenarios)?;
+        let (stored, scenario) = context.case_for_halt("exec", &self.which)?;
+        let runs = Runs { scenario, watchdog: &context.watchdog };
+        let node = find(&self.node, &runs, &stored.case)?;
+
+        let visit = Arc::new(Visit { words: self.words, code: OnceLock::new() });
+        let halt = Halt { at: self.at, visit: Some((node, TIME_MAX)) };
+        let outcome = runs.run_halted(&stored.case, (halt, Some(Arc::clone(&visit))), RunOptions::default(), None)?;
+        runs.warn_of_inputs(&stored, &outcome);
+        match (visit.code.get(), outcome.violation().filter(|end| end.node.is_none())) {
+            (Some(code), _) => Ok((*code).into()),
+            (None, Some(end)) => Err(format!("{} {}", self.node, end.explanation).into()),
+            (None, None) => {
+                Err(format!("{} has stopped at {}, before the end of the command", self.node, outcome.time).into())
+            }
+        }
+    }
+}
+
+/// Returns the process with a name or an id. Each node tells its name when it boots.
+fn find(name: &str, runs: &Runs<'_>, case: &Case) -> Result<NodeId, String> {
+    let mut names = NodeNames::default();
+    let options = RunOptions { trace: Some(&mut |record: &Record| names.follow(record)), ..RunOptions::default() };
+    runs.run_halted(case, (Halt { at: Time::ZERO, visit: None }, None), options, None)?;
+    let all = case.nodes.iter().copied().chain(case.workload.clients.iter().map(|client| client.id));
+    all.clone().find(|id| id.to_string() == name || names.of(*id) == Some(name)).ok_or_else(|| {
+        let known: Vec<String> = all.map(|id| names.of(id).map_or_else(|| id.to_string(), String::from)).collect();
+        format!("--node {name:?}: expected one of {}", known.join(", "))
+    })
+}
