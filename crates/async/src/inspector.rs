@@ -18,6 +18,10 @@ impl Inspector for Library {
         Some(sites::select(&known, wanted, heads.map(|head| (head.offset, place(Location { file, ..*head })))))
     }
 
+    fn show_progress(&self) {
+        campaign::Memo::show_progress();
+    }
+
     fn entered(&self, mut blocks: Vec<Location>) {
         blocks.sort_unstable();
         for blocks in blocks.chunk_by(|one, other| one.file == other.file) {
@@ -31,6 +35,10 @@ impl Inspector for Library {
 impl Inspector for Library {
     fn sites(&self, _: &str, _: File, _: &Breakpoints) -> Option<Sites> {
         None
+    }
+
+    fn show_progress(&self) {
+        campaign::Memo::show_progress();
     }
 
     fn entered(&self, _: Vec<Location>) {}

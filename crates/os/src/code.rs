@@ -153,4 +153,7 @@ pub trait Inspector: Sync {
 
     /// Notes that basic blocks have run.
     fn entered(&self, blocks: Vec<Location>);
+
+    /// Notes that a process is still within its processor time. On a busy machine, that can take minutes.
+    fn show_progress(&self);
 }

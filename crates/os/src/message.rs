@@ -3,7 +3,7 @@
 //! The engine sends a [`Boot`], and then one [`Step`] after the other. The node answers each of them with an [`Answer`] once all
 //! its threads wait.
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 
 use serde::{Deserialize, Serialize};
 
@@ -39,6 +39,8 @@ pub struct Boot<'a> {
     pub remains: Option<Vec<u8>>,
     /// Whether stdin is a pipe for [`Input::Text`], and not `/dev/null`.
     pub has_input: bool,
+    /// Whether an executable reports each [`Output::Call`].
+    pub traces_calls: bool,
     /// The user of the first process, as `USER[:GROUP]` with names or numbers. None is the default one.
     pub user: Option<String>,
     /// The limits that the scenario can set.
@@ -142,10 +144,49 @@ pub enum Input {
         /// Selects it.
         random: u64,
     },
+    /// Starts a further process beside an executable.
+    StartJob(Job),
+    /// Kills all processes of a job.
+    KillJob(JobId),
     /// Asks a machine without a process for its [`Output::Remains`].
     HandOver,
     /// Asks a program for its [`Output::Threads`]. It ends then.
     Describe,
+}
+
+/// A command from outside, as that of `docker exec`. It has the user, the variables and the working folder with which the node has started.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Job {
+    /// The engine chooses it.
+    pub id: JobId,
+    /// The program, and its arguments.
+    pub words: Vec<String>,
+}
+
+/// Tells the jobs of one boot apart.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct JobId(pub u32);
+
+/// An action of a job.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum JobOutput {
+    /// It printed this text.
+    Print(Stream, #[serde(with = "serde_bytes")] Vec<u8>),
+    /// Its first process has ended, with the code that a shell would show.
+    Exited(u8),
+}
+
+/// A system call of an executable. One that waits appears twice: without its result, and later with it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Call {
+    /// The id of the caller.
+    pub thread: u32,
+    /// Its name and arguments, such as `chdir("/data")`.
+    pub text: String,
+    /// Its first argument that is a path.
+    pub path: Option<String>,
+    /// Its value, or the name of its error.
+    pub result: Option<Result<String, String>>,
 }
 
 /// The message of a node to the engine.
@@ -209,6 +250,17 @@ pub enum Output {
     Disk(DiskOutput),
     /// The program printed this text.
     Print(Stream, #[serde(with = "serde_bytes")] Vec<u8>),
+    /// An action of a job.
+    Job(JobId, JobOutput),
+    /// A traced system call.
+    Call(Box<Call>),
+    /// An executable listens at this address.
+    Listening {
+        /// The address of its socket.
+        address: SocketAddr,
+        /// Otherwise it has bound a UDP socket.
+        is_tcp: bool,
+    },
     /// The program wrote this text to `/dev/assertions`.
     Asserted(#[serde(with = "serde_bytes")] Vec<u8>),
     /// Bytes of the program for the host.

@@ -33,6 +33,12 @@ pub fn shortened(text: String) -> String {
     }
 }
 
+/// Returns the end of a sentence about the exit of a program.
+#[cfg(feature = "toml")]
+pub fn after_line(last: Option<String>) -> String {
+    last.map(|line| format!(" after the line {:?}", shortened(line))).unwrap_or_default()
+}
+
 /// Ends the run at a limit of the harness. `limit` is a sentence about the process, without its subject.
 pub fn give_up(limit: &str, way_out: &str, backtrace: &str) -> ! {
     sim::not_simulated(&format!("{limit}.\nway out: {way_out}"), backtrace)

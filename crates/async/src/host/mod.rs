@@ -5,6 +5,8 @@
 //! | here | the process that the engine calls |
 //! | `blueprint` | what the engine needs to boot the processes of a scenario |
 //! | `supervisor` | the engine's side of a program's input and output |
+//! | `visit` | the command of `squall exec` |
+//! | `tap` | shows the programs to a command while they run |
 //! | `exit` | which ends of a program are failures |
 //! | `transport` | the messages to and from its process |
 //! | `disk` | the files of a program on the disk of the engine |
@@ -24,8 +26,12 @@ pub(crate) mod exit;
 mod obstacles;
 pub(crate) mod real_files;
 pub(crate) mod supervisor;
+pub(crate) mod tap;
 mod threads;
 mod transport;
+mod visit;
+
+use std::sync::Arc;
 
 use os::Ended;
 use os::disk::Mount;
@@ -37,6 +43,7 @@ use self::contacts::Contacts;
 use self::disk::Disk;
 use self::exit::{Ending, ExitPolicy};
 use self::supervisor::{Order, Supervision};
+use self::tap::{Sight, Tap};
 use self::transport::{Transport, encode, is_healed, until_heal_ns};
 use crate::checks::assertions;
 use crate::diagnostics::ending::{frames_of_program, give_up, shortened};
@@ -63,6 +70,9 @@ pub struct Hosted {
     supervision: Option<Supervision>,
     /// Only a scenario with executables counts them.
     contacts: Option<Contacts>,
+    tap: Option<Arc<Tap>>,
+    /// Whether it runs the command of `squall exec`.
+    is_visited: bool,
 }
 
 impl Process for Hosted {
@@ -116,12 +126,19 @@ impl Process for Hosted {
         let input = match signal {
             Signal::Terminate => Input::Terminate,
             Signal::KillChild => Input::KillChild { random: io.draw("child") },
+            Signal::Visit => {
+                self.is_visited = true;
+                visit::start(io)
+            }
             _ => Input::Continue,
         };
         self.run(Some(input), io);
     }
 
     fn on_stop(&mut self, stop: Stop, io: &mut Io<'_, Vocabulary>) -> bool {
+        if self.is_visited {
+            sim::halt();
+        }
         self.fail_by_any_report(io);
         self.supervision = None;
         // After a cut, TCP could repeat an answer whose write never reached the disk.
@@ -148,6 +165,7 @@ impl Hosted {
         let Prepared { process, hosts, briefing, container, is_executable, supervisor, contacts } = prepare(io);
         choices::decide_failed_pages(io);
         io.set_finished(false);
+        io.set_spared(supervisor.as_ref().is_some_and(|supervisor| supervisor.is_spared()));
         let mut hosted = Hosted {
             own: io.id(),
             transport: Transport::new(process, started_ns),
@@ -158,7 +176,10 @@ impl Hosted {
             assertions: assertions::Reader::default(),
             supervision: supervisor.map(Supervision::new),
             contacts,
+            tap: io.context().get(),
+            is_visited: false,
         };
+        hosted.show(Sight::Boot(io.incarnation()), io);
         let seed = io.draw("process");
         let boot = Boot {
             seed,
@@ -172,6 +193,7 @@ impl Hosted {
             is_healed: is_healed(io),
             remains,
             has_input: hosted.supervision.as_ref().is_some_and(Supervision::gives_input),
+            traces_calls: hosted.tap.as_ref().is_some_and(|tap| tap.traces_calls),
             quotas: container.quotas(),
             user: container.user,
             real: real_files::settings(is_executable, io),
@@ -192,12 +214,23 @@ impl Hosted {
         self.supervise(io);
     }
 
+    fn show(&self, sight: Sight<'_>, io: &Io<'_, Vocabulary>) {
+        if let Some(tap) = &self.tap {
+            tap.show(sight, io);
+        }
+    }
+
     fn supervise(&mut self, io: &mut Io<'_, Vocabulary>) {
         if io.is_suspended() {
             return;
         }
         match self.supervision.as_mut().and_then(|supervision| supervision.act(io)) {
-            Some(Order::Write(text)) => self.run(Some(Input::Text(text)), io),
+            Some(Order::Write(text)) => {
+                self.show(Sight::Input(&text), io);
+                self.run(Some(Input::Text(text)), io);
+            }
+            Some(Order::StartJob(job)) => self.run(Some(Input::StartJob(job)), io),
+            Some(Order::KillJob(job)) => self.run(Some(Input::KillJob(job)), io),
             Some(Order::Restart(reason)) => {
                 self.fail_by_any_report(io);
                 self.supervision = None;
@@ -282,6 +315,7 @@ impl Hosted {
     }
 
     fn carry_out(&mut self, output: Output, io: &mut Io<'_, Vocabulary>) {
+        self.show(Sight::Output(&output), io);
         if matches!(
             output,
             Output::Exited(_) | Output::Killed { .. } | Output::Unsupported { .. } | Output::Deadlocked { .. }
@@ -301,6 +335,14 @@ impl Hosted {
                     self.supervision.iter_mut().for_each(|supervision| supervision.hear(stream, &text, io));
                 }
             }
+            Output::Job(visit::JOB, output) => visit::hear(output, io),
+            Output::Job(job, output) => {
+                self.supervision.iter_mut().for_each(|it| it.supervisor.on_job(job, &output, io))
+            }
+            Output::Listening { address, .. } => {
+                self.supervision.iter_mut().for_each(|it| it.supervisor.on_port(address.port(), io))
+            }
+            Output::Call(_) => {}
             Output::Asserted(text) => self.assertions.hear(&text, io),
             Output::Tell(message) => self.listen(&message, io),
             Output::Panicked(panic) => self.fail(panic, io),

@@ -9,6 +9,7 @@ use campaign::{RealInputs, Scenario};
 use os::inputs::{Access, RealSettings};
 use sim::{FIXED_FOLDER, Io};
 
+use super::tap::{Sight, Tap};
 use crate::launch::inputs::RealTree;
 use crate::vocabulary::Vocabulary;
 
@@ -16,7 +17,7 @@ use crate::vocabulary::Vocabulary;
 const HARMLESS: [&str; 3] = ["/__pycache__/", "/.cache/", "/hsperfdata_"];
 
 /// A new file in these trees is a setting, a log or a process id, and no data.
-const WITHOUT_DATA: [&str; 3] = ["/etc", "/run", "/var/log"];
+pub(crate) const WITHOUT_DATA: [&str; 3] = ["/etc", "/run", "/var/log"];
 
 const WARNINGS_MAX: usize = 3;
 
@@ -59,9 +60,13 @@ pub(super) fn take(access: Access, io: &Io<'_, Vocabulary>) {
     let is_below = |above: &str| Path::new(folder).starts_with(above);
     let has_no_data =
         || WITHOUT_DATA.into_iter().any(is_below) || watch.tree.is_shared(folder) || watch.tree.list(folder).is_empty();
+    let is_harmless = || HARMLESS.iter().any(|part| path.contains(part));
+    if let Some(tap) = io.context().get::<Tap>().filter(|_| !is_harmless()) {
+        return tap.show(Sight::Write(&path, !is_new || !has_no_data()), io);
+    }
     let mut warned = watch.warned.lock().unwrap_or_else(PoisonError::into_inner);
     let is_known = warned.len() == WARNINGS_MAX || warned.iter().any(|known| is_below(known));
-    if is_known || HARMLESS.iter().any(|part| path.contains(part)) || is_new && has_no_data() {
+    if is_known || is_harmless() || is_new && has_no_data() {
         return;
     }
     warned.insert(folder.to_owned());

@@ -5,7 +5,7 @@
 
 use std::path::PathBuf;
 
-use os::message::{Exit, Stream};
+use os::message::{Exit, Job, JobId, JobOutput, Stream};
 use sim::{Io, Time};
 
 use super::exit::Ending;
@@ -40,6 +40,11 @@ pub(crate) trait Supervisor: Send + Sync {
         true
     }
 
+    /// Whether faults stay away from its machine, until the next boot.
+    fn is_spared(&self) -> bool {
+        false
+    }
+
     /// Receives a line that the program has printed, without its end.
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>);
 
@@ -48,6 +53,11 @@ pub(crate) trait Supervisor: Send + Sync {
 
     /// Learns that a thread has begun to spin in this place, or that none spins any more.
     fn on_spin(&mut self, _: Option<String>, _: &Io<'_, Vocabulary>) {}
+
+    /// Learns that the program has opened a port.
+    fn on_port(&mut self, _: u16, _: &mut Io<'_, Vocabulary>) {}
+
+    fn on_job(&mut self, _: JobId, _: &JobOutput, _: &mut Io<'_, Vocabulary>) {}
 
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending;
 
@@ -66,11 +76,13 @@ pub(crate) enum Order {
     Write(String),
     /// Kills it for this reason. The process boots again.
     Restart(String),
+    StartJob(Job),
+    KillJob(JobId),
 }
 
 /// A supervisor with the lines that its program has begun.
 pub(crate) struct Supervision {
-    supervisor: Box<dyn Supervisor>,
+    pub(super) supervisor: Box<dyn Supervisor>,
     begun: Streams,
     spins: bool,
 }

@@ -100,9 +100,9 @@ impl Transport {
     }
 }
 
-/// Threads can starve until then. That is a fault, so the warm-up has none.
+/// Threads can starve until then. That is a fault, so the warm-up and a spared node have none.
 pub(super) fn until_heal_ns(io: &Io<'_, Vocabulary>) -> u64 {
-    if io.is_warming_up() { 0 } else { u64::try_from(io.until_heal().as_nanos()).unwrap_or(u64::MAX) }
+    if io.is_warming_up() || io.is_spared() { 0 } else { u64::try_from(io.until_heal().as_nanos()).unwrap_or(u64::MAX) }
 }
 
 pub(super) fn is_healed(io: &Io<'_, Vocabulary>) -> bool {

@@ -15,7 +15,7 @@ use super::goals::Goals;
 use super::progress::{self, POLL, Stage, of_client, state};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
 use super::workload::SCRIPT_STARTED;
-use crate::diagnostics::ending::shortened;
+use crate::diagnostics::ending::after_line;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::launch::setup::Setup;
@@ -129,8 +129,7 @@ impl Client {
 
     /// Describes the end of a program, as a sentence without its subject.
     fn describe(&self, exit: &Exit) -> String {
-        let printed = self.last_line.clone().map(|line| format!(" after the line {:?}", shortened(line)));
-        format!("{}{}", exit.reason, printed.unwrap_or_default())
+        format!("{}{}", exit.reason, after_line(self.last_line.clone()))
     }
 
     fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {

@@ -187,10 +187,19 @@ impl Command {
     /// Adds the executable, its arguments, variables, user and limits.
     pub(super) fn launch(&self, mut setup: Setup, place: &Place, io: &Io<'_, Vocabulary>) -> Setup {
         let Program { command, env, container, .. } = &self.program;
-        let neighbour = self.neighbour.as_ref().filter(|_| has_fixed_folder(io));
-        setup.executable = Some(neighbour.map_or(&self.path, |(fixed, _)| fixed).clone());
+        setup.executable = Some(self.path_in_node(io).to_owned());
         setup.container = container.clone();
         let variables = env.iter().map(|(name, value)| (name, value.fill(place)));
         setup.args(command.arguments.iter().map(|word| word.fill(place))).envs(variables)
+    }
+
+    /// Returns the executable and its arguments, for a process beside the first one.
+    pub(super) fn words(&self, place: &Place, io: &Io<'_, Vocabulary>) -> Vec<String> {
+        let arguments = self.program.command.arguments.iter().map(|word| word.fill(place));
+        [self.path_in_node(io).display().to_string()].into_iter().chain(arguments).collect()
+    }
+
+    fn path_in_node(&self, io: &Io<'_, Vocabulary>) -> &Path {
+        self.neighbour.as_ref().filter(|_| has_fixed_folder(io)).map_or(&self.path, |(fixed, _)| fixed)
     }
 }

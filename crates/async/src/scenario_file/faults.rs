@@ -29,6 +29,13 @@ enum FileSystem {
 }
 
 impl FaultSettings {
+    /// A short run with a warm-up.
+    #[cfg(feature = "cli")]
+    pub(super) fn none() -> FaultSettings {
+        let styles = Weights { storm: 1, ..Weights::default() }.into();
+        FaultSettings { only: Some(Vec::new()), styles, ..FaultSettings::default() }
+    }
+
     pub(super) fn kinds(&self) -> Faults {
         let base = if self.only.is_some() { Faults::none() } else { Faults::swarm() };
         let with = self.only.iter().flatten().chain(&self.with).copied().fold(base, Faults::with);

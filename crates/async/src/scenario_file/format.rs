@@ -13,10 +13,11 @@ use super::goals::Goals;
 use super::known::KnownFaults;
 use super::limits::{Limits, User};
 use super::load::OPERATIONS_MAX;
+use super::readiness::Ready;
 use super::template::Template;
 use super::values::{Between, Pattern, Span, Words, one, seconds};
 use super::workload::{Model, SCRIPT_STARTED, goal_of};
-use super::{INTERVAL_MS, KEY_SET_INTERVALS};
+use super::{INTERVAL_MS, KEY_SET_INTERVALS, order};
 use crate::builder::version;
 use crate::host::choices;
 use crate::launch::container::Container;
@@ -38,7 +39,7 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(600);
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Description {
-    duration: Option<Between<Span>>,
+    pub(super) duration: Option<Between<Span>>,
     longest_timeout: Option<Span>,
     recover_within: Option<Span>,
     pub(super) processor: Option<Processor>,
@@ -73,7 +74,11 @@ pub(super) struct Nodes {
     user: Option<User>,
     #[serde(default)]
     limits: Limits,
-    pub(super) ready: Option<Pattern>,
+    pub(super) init: Option<Words>,
+    #[serde(default)]
+    pub(super) after: Vec<String>,
+    faults: Option<bool>,
+    pub(super) ready: Option<Ready>,
     pub(super) fail_on: Option<Pattern>,
     #[serde(default)]
     pub(super) sigterm_code: u8,
@@ -211,6 +216,12 @@ impl Description {
             Some(refusal)
         } else if let Some((name, refusal)) = self.nodes.iter().find_map(|(name, it)| Some((name, it.refusal()?))) {
             Some(format!("nodes.{name}: {refusal}"))
+        } else if self.nodes.values().all(Nodes::is_spared) {
+            Some("expected a group without `faults = false`; `faults.only = []` turns all faults off".into())
+        } else if let Some(refusal) =
+            order::refusal(self.nodes.iter().map(|(name, it)| (name.as_str(), &it.after[..])).collect())
+        {
+            Some(refusal)
         } else if operations > OPERATIONS_MAX.into() {
             Some(format!(
                 "clients.interval: expected at most {OPERATIONS_MAX} operations in `duration`; received {operations}"
@@ -303,20 +314,23 @@ fn refusal_of_knob(name: &str, highest: u64) -> Option<String> {
 impl Nodes {
     /// Returns the program of each version, or the only one.
     pub(super) fn programs(&self) -> Vec<Program> {
-        let Nodes { command, env, files, folders, versions, .. } = self;
+        let Nodes { command, versions, .. } = self;
         let of_version = |release: &Release| {
             let executable = release.executable.as_ref().unwrap_or(&command.executable).clone();
             release.command.clone().unwrap_or(Words { executable, arguments: command.arguments.clone() })
         };
         let commands = versions.iter().map(of_version).chain(versions.is_empty().then(|| command.clone()));
-        let program = |command| Program {
-            command,
-            env: env.clone(),
-            files: files.clone(),
-            folders: folders.clone(),
-            container: self.container(),
-        };
-        commands.map(program).collect()
+        commands.map(|command| self.program(command)).collect()
+    }
+
+    /// Returns a command on the machine of a node.
+    pub(super) fn program(&self, command: Words) -> Program {
+        let (env, files, folders) = (self.env.clone(), self.files.clone(), self.folders.clone());
+        Program { command, env, files, folders, container: self.container() }
+    }
+
+    pub(super) fn is_spared(&self) -> bool {
+        self.faults == Some(false)
     }
 
     fn container(&self) -> Container {
@@ -338,6 +352,8 @@ impl Nodes {
     fn refusal(&self) -> Option<String> {
         if self.rollback.is_some() && self.versions.len() < 2 {
             Some("expected two or more `versions` beside `rollback`".into())
+        } else if self.is_spared() && self.versions.len() > 1 {
+            Some("expected no `versions` beside `faults = false`, because an upgrade stops a node".into())
         } else if let Some(Release { name, .. }) =
             self.versions.iter().find(|it| it.executable.is_some() && it.command.is_some())
         {

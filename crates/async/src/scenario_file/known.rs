@@ -17,13 +17,14 @@ use crate::record::interned;
 use crate::vocabulary::Vocabulary;
 
 /// The properties that a program can violate, apart from its assertions.
-const PROPERTIES: [&str; 15] = [
+const PROPERTIES: [&str; 16] = [
     "linearizability",
     "isolation",
     "bank",
     "client",
     "check",
     "output",
+    "init",
     "recovery",
     "stopped",
     "panic",

@@ -15,9 +15,11 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the file, and the scenario that it describes |
+//! | `commands` | `squall init` and `squall run` |
 //! | `client` | the stages of a client's machine |
 //! | `dialogue` | the operations and answers of one client program |
-//! | `node` | the watch over a node's output |
+//! | `node` | the stages of a node |
+//! | `server` | the watch over a node's server |
 //! | `properties` | the checkers of a scenario |
 //! | `progress` | how far a run has come |
 //! | `agenda` | when a client's next operation is due |
@@ -29,11 +31,14 @@
 //! | `command` | an executable with its arguments and files |
 //! | `neighbours` | the executables beside the file, for nodes and for bundles |
 //! | `format`, `faults`, `limits`, `values` | the keys of the file |
+//! | `readiness`, `order` | the keys `ready` and `after` |
 //! | `template` | texts with placeholders |
 
 mod agenda;
 mod client;
 mod command;
+#[cfg(feature = "cli")]
+mod commands;
 mod dialogue;
 mod faults;
 mod format;
@@ -44,8 +49,11 @@ mod limits;
 mod load;
 mod neighbours;
 mod node;
+mod order;
 mod progress;
 mod properties;
+mod readiness;
+mod server;
 mod template;
 mod values;
 mod workload;
@@ -61,7 +69,7 @@ use sim::{AllReturn, DurableMajority, Io, LivenessProperty, MajorityReturns, Sta
 use self::client::Clients;
 use self::command::{Command, Inputs};
 use self::format::{Budget, ClientSettings, Description};
-use self::node::Patterns;
+use self::node::Servers;
 use self::progress::{RECOVERY, Recovered};
 use crate::builder::group::{Group, cluster};
 use crate::builder::program::Main;
@@ -69,7 +77,6 @@ use crate::builder::version::Version;
 use crate::host::Hosted;
 use crate::host::supervisor::Supervised;
 use crate::launch::layout::Layout;
-use crate::launch::setup::Setup;
 use crate::place::Place;
 use crate::vocabulary::Vocabulary;
 
@@ -88,8 +95,8 @@ const FILE_BYTES_MAX: u64 = 1 << 20;
 pub struct ScenarioFile {
     source: Source,
     description: Description,
-    /// The versions of each group.
-    nodes: Vec<Vec<Command>>,
+    layout: Layout,
+    nodes: Vec<Servers>,
     clients: Clients,
 }
 
@@ -119,9 +126,14 @@ impl ScenarioFile {
     /// # Errors
     /// Returns the first mistake in the file, such as an unknown key or a missing executable.
     pub fn read(path: impl AsRef<Path>) -> Result<ScenarioFile, Error> {
-        let path = path.as_ref();
+        let text = command::read(path.as_ref(), FILE_BYTES_MAX)
+            .and_then(|bytes| String::from_utf8(bytes).or(Err("expected UTF-8".into())));
+        ScenarioFile::of_text(path.as_ref(), text)
+    }
+
+    fn of_text(path: &Path, text: Result<String, String>) -> Result<ScenarioFile, Error> {
         let read = || {
-            let text = String::from_utf8(command::read(path, FILE_BYTES_MAX)?).or(Err("expected UTF-8"))?;
+            let text = text?;
             let path = std::path::absolute(path).map_err(|error| error.to_string())?;
             let name = path.file_stem().and_then(|stem| stem.to_str()).unwrap_or_default().to_owned();
             let is_plain = |letter: char| letter.is_alphanumeric() || "-_. ".contains(letter);
@@ -168,21 +180,22 @@ impl ScenarioFile {
 
     fn parse(mut source: Source) -> Result<ScenarioFile, String> {
         let description = Description::parse(&source.text)?;
-        Layout::new(description.nodes.iter().map(|(name, group)| (name.clone(), group.count.range())).collect())?;
+        let layout =
+            Layout::new(description.nodes.iter().map(|(name, group)| (name.clone(), group.count.range())).collect())?;
         let mut command = |key: &str, program| {
             Command::new(program, &description, &mut source.inputs).map_err(|mistake| format!("{key}: {mistake}"))
         };
         let nodes = description.nodes.iter().map(|(name, group)| {
-            group.programs().into_iter().map(|program| command(&format!("nodes.{name}"), program)).collect()
+            Servers::new(group, &description, &layout, |key, program| command(&format!("nodes.{name}{key}"), program))
         });
         let nodes = nodes.collect::<Result<_, _>>()?;
         let clients = Clients::new(&description, command)?;
-        Ok(ScenarioFile { source, description, nodes, clients })
+        Ok(ScenarioFile { source, description, layout, nodes, clients })
     }
 
     /// Returns the scenario. As with [`Program::build`](crate::Program::build), a copy of this program never returns from this call.
     pub fn build(self) -> Scenario {
-        let ScenarioFile { source, description, nodes, clients } = self;
+        let ScenarioFile { source, description, layout, nodes, clients } = self;
         let groups = description.nodes.iter().map(|(name, nodes)| {
             let versions: Vec<_> =
                 nodes.version_names().into_iter().map(|name| Version { name, main: Main::Idle }).collect();
@@ -191,12 +204,15 @@ impl ScenarioFile {
                 false => Group::with_versions(name, nodes.count.range(), versions).rollback(nodes.rollback()),
             };
             match nodes.survival {
+                _ if nodes.is_spared() => group.survival(AllReturn),
                 Budget::Majority => group.survival(StaticMajority),
                 Budget::DurableMajority => group.survival(DurableMajority),
                 Budget::MajorityReturns => group.survival(MajorityReturns),
                 Budget::AllReturn => group.survival(AllReturn),
             }
         });
+        let spared = description.nodes.values().enumerate().filter(|(_, nodes)| nodes.is_spared());
+        let spared = spared.flat_map(|(group, _)| layout.members(group)).collect();
         let recovered = Recovered::new(description.nodes.len(), description.setup.is_some());
         let recovery = LivenessProperty::new(RECOVERY, description.recover_within(), recovered);
         let mut program = cluster(&source.name, groups).plans(description.plans()).scenario(|mut builder| {
@@ -223,21 +239,17 @@ impl ScenarioFile {
                 .operations(1..=1)
                 .arrange(load::plan)
                 .safety(description.duration())
-                .faults(description.faults.kinds())
+                .faults(description.faults.kinds().with_spared(spared))
                 .checks(properties::of(&description))
                 .checks(description.known.listener())
                 .checks(recovery.extended_by(description.time_for_check()))
         });
-        let executables = nodes.iter().flatten().chain(clients.commands()).map(Command::executable).collect();
-        let patterns: Vec<_> =
-            description.nodes.values().map(|nodes| Patterns::of(nodes, &description.goals)).collect();
+        let executables =
+            nodes.iter().flat_map(Servers::commands).chain(clients.commands()).map(Command::executable).collect();
+
         let clients = Arc::new(clients);
         let start = move |place: &Place, io: &Io<'_, Vocabulary>| match place.group {
-            Some(group) => {
-                // Only a new disk gets files, so it gets those of all versions.
-                let setup = nodes[group].iter().fold(Setup::new(), |setup, command| command.install(setup, place));
-                (nodes[group][place.version_position()].launch(setup, place, io), Some(patterns[group].watch(group)))
-            }
+            Some(group) => nodes[group].boot(group, place, io),
             None => clients.boot(place, io),
         };
         program.setups.supervised = Some(Supervised {

@@ -1,96 +1,160 @@
-//! The watch over a node's output.
+//! The stages of a node: it waits for the groups before it, runs `init` on a new disk, and then its server.
+//!
+//! A process runs one executable, so each stage is a boot of its own.
 
 use os::message::{Exit, Stream};
-use sim::Io;
+use sim::{Io, NodeId, Time};
 
-use super::format::Nodes;
-use super::goals::Goals;
-use super::known;
-use super::progress::{READY, is_in_service, state, with};
-use super::properties::OUTPUT;
-use super::values::Pattern;
-use crate::diagnostics::ending::shortened;
+use super::command::Command;
+use super::format::{Description, Nodes, Program};
+use super::progress::{self, POLL, of_node, state};
+use super::properties::INIT;
+use super::readiness::{Probe, Ready};
+use super::server::Rules;
+use crate::diagnostics::ending::after_line;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
+use crate::launch::layout::Layout;
+use crate::launch::setup::Setup;
+use crate::place::Place;
 use crate::vocabulary::Vocabulary;
 
-/// What matters in the output and the end of a node.
-#[derive(Clone)]
-pub(super) struct Patterns {
-    ready: Option<Pattern>,
-    fail_on: Option<Pattern>,
-    goals: Goals,
-    sigterm_code: u8,
-    restart_codes: Vec<u8>,
+/// The programs of one group.
+pub(super) struct Servers {
+    /// One for each version, or the only one.
+    versions: Vec<Command>,
+    init: Option<Command>,
+    probe: Option<Command>,
+    /// All nodes that the groups of `after` can have.
+    awaited: Vec<NodeId>,
+    rules: Rules,
 }
 
-impl Patterns {
-    pub(super) fn of(nodes: &Nodes, goals: &Goals) -> Patterns {
-        Patterns {
-            ready: nodes.ready.clone(),
-            fail_on: nodes.fail_on.clone(),
-            goals: goals.clone(),
-            sigterm_code: nodes.sigterm_code,
-            restart_codes: nodes.restart_codes.clone(),
-        }
+impl Servers {
+    /// `command` checks the program of a key below the group.
+    pub(super) fn new(
+        nodes: &Nodes,
+        description: &Description,
+        layout: &Layout,
+        mut command: impl FnMut(&str, Program) -> Result<Command, String>,
+    ) -> Result<Servers, String> {
+        let probe = if let Some(Ready::Command(words)) = &nodes.ready { Some(words) } else { None };
+        let earlier = description.nodes.keys().enumerate().filter(|(_, name)| nodes.after.contains(name));
+        Ok(Servers {
+            versions: nodes.programs().into_iter().map(|program| command("", program)).collect::<Result<_, _>>()?,
+            init: nodes.init.clone().map(|words| command(".init", nodes.program(words))).transpose()?,
+            probe: probe.map(|words| command(".ready.command", nodes.program(words.clone()))).transpose()?,
+            awaited: earlier.flat_map(|(group, _)| layout.members(group)).collect(),
+            rules: Rules::of(nodes, &description.goals),
+        })
     }
 
-    /// Returns the supervisor for one boot of a node.
-    pub(super) fn watch(&self, group: usize) -> Box<dyn Supervisor> {
-        Box::new(Watch { patterns: self.clone(), group, is_ready: false })
-    }
-}
-
-struct Watch {
-    patterns: Patterns,
-    group: usize,
-    is_ready: bool,
-}
-
-impl Watch {
-    fn become_ready(&mut self, io: &mut Io<'_, Vocabulary>) {
-        self.is_ready = true;
-        state(READY, self.group as u64, format_args!("is ready"), io);
-    }
-}
-
-impl Supervisor for Watch {
-    fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
-        // The first election would reach a goal such as "a new leader" in each seed.
-        if is_in_service(io) {
-            self.patterns.goals.hear(line, io);
-        }
-        known::hear(line, io);
-        let matches = |pattern: &Option<Pattern>| pattern.as_ref().is_some_and(|pattern| pattern.0.is_match(line));
-        if matches(&self.patterns.fail_on) {
-            state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
-        }
-        if !self.is_ready && matches(&self.patterns.ready) {
-            self.become_ready(io);
-        }
+    pub(super) fn commands(&self) -> impl Iterator<Item = &Command> {
+        self.versions.iter().chain(&self.init).chain(&self.probe)
     }
 
-    fn on_spin(&mut self, place: Option<String>, io: &Io<'_, Vocabulary>) {
-        with(io, |progress| match place {
-            Some(place) => progress.spinning.insert(io.id(), place),
-            None => progress.spinning.remove(&io.id()),
+    pub(super) fn boot(
+        &self,
+        group: usize,
+        place: &Place,
+        io: &Io<'_, Vocabulary>,
+    ) -> (Setup, Option<Box<dyn Supervisor>>) {
+        // Only a new disk gets files, so it gets those of all commands.
+        let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, place));
+        let is_initialised = of_node(io, |node| {
+            node.is_initialised &= !io.has_new_disk();
+            node.is_initialised
         });
+        if must_wait(&self.awaited, io) {
+            of_node(io, |node| {
+                (node.is_waiting, node.missing) = (true, Some("waited for the groups of `after`".into()))
+            });
+            (setup, Some(Box::new(Waiting { awaited: self.awaited.clone(), deadline: Time::ZERO })))
+        } else if let Some(init) = self.init.as_ref().filter(|_| !is_initialised) {
+            of_node(io, |node| (node.is_waiting, node.missing) = (false, Some("did not finish its `init`".into())));
+            let is_calm = io.is_warming_up() || io.is_healed();
+            (init.launch(setup, place, io), Some(Box::new(Initialising { is_calm, last_line: None, deadline: None })))
+        } else {
+            let probe = self.probe.as_ref().map(|command| Probe::new(command.words(place, io)));
+            (self.versions[place.version_position()].launch(setup, place, io), Some(self.rules.watch(group, probe, io)))
+        }
+    }
+}
+
+fn must_wait(awaited: &[NodeId], io: &Io<'_, Vocabulary>) -> bool {
+    let awaits_heal = of_node(io, |node| node.has_failed_init) && !io.is_healed();
+    awaits_heal || progress::with(io, |progress| awaited.iter().any(|id| progress.is_starting(*id)))
+}
+
+/// The supervisor of a machine without a program.
+struct Waiting {
+    awaited: Vec<NodeId>,
+    deadline: Time,
+}
+
+impl Supervisor for Waiting {
+    fn is_spared(&self) -> bool {
+        true
     }
 
-    fn on_exit(&mut self, exit: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
-        if self.patterns.restart_codes.contains(&exit.code) {
-            Ending::Planned
-        } else if exit.code == self.patterns.sigterm_code || exit.is_clean() {
-            Ending::Clean
-        } else {
-            Ending::Undeclared
-        }
+    fn on_line(&mut self, _: Stream, _: &str, _: &mut Io<'_, Vocabulary>) {}
+
+    fn on_exit(&mut self, _: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
+        Ending::Failed
     }
 
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
-        if !self.is_ready && self.patterns.ready.is_none() {
-            self.become_ready(io);
+        self.deadline = io.now() + POLL;
+        (!must_wait(&self.awaited, io)).then(|| Order::Restart("its turn to start has come".into()))
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        Some(self.deadline)
+    }
+}
+
+/// The supervisor of `init`. No operator would start a server on the remains of a crashed `initdb`, so no fault strikes its machine.
+struct Initialising {
+    /// Whether no fault can disturb it from outside either, as the crash of a primary would disturb `pg_basebackup`.
+    is_calm: bool,
+    last_line: Option<String>,
+    deadline: Option<Time>,
+}
+
+impl Supervisor for Initialising {
+    fn is_spared(&self) -> bool {
+        true
+    }
+
+    fn on_line(&mut self, _: Stream, line: &str, _: &mut Io<'_, Vocabulary>) {
+        if !line.trim().is_empty() {
+            self.last_line = Some(line.to_owned());
         }
-        None
+    }
+
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+        if exit.code == 0 {
+            of_node(io, |node| node.is_initialised = true);
+        } else if self.is_calm {
+            let printed = after_line(self.last_line.take());
+            state(INIT.broken, 0, format_args!("ran its `init`, which {}{printed}", exit.reason), io);
+        } else {
+            of_node(io, |node| node.has_failed_init = true);
+            io.discard_disk();
+        }
+        Ending::Planned
+    }
+
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        self.deadline = (!self.is_calm).then(|| io.now() + progress::until_next_phase(io));
+        // Its connection to a node that has crashed can hang for ever.
+        (!self.is_calm && io.is_healed()).then(|| {
+            io.discard_disk();
+            Order::Restart("its `init` starts again without faults".into())
+        })
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        self.deadline
     }
 }

@@ -40,7 +40,21 @@ pub(super) struct Progress {
     pub(super) has_answer: bool,
     /// The highest ordinal that has been due.
     pub(super) furthest_ordinal: u32,
+    nodes: BTreeMap<NodeId, Node>,
     pub(super) clients: BTreeMap<NodeId, Machine>,
+}
+
+/// What outlasts the programs of a node.
+#[derive(Clone, Default)]
+pub(super) struct Node {
+    /// Whether `init` has prepared its present disk.
+    pub(super) is_initialised: bool,
+    /// Whether `init` has failed during faults. Its next try waits for the heal.
+    pub(super) has_failed_init: bool,
+    /// Whether it waits for other nodes.
+    pub(super) is_waiting: bool,
+    /// Why it is not ready, as a sentence without its subject.
+    pub(super) missing: Option<String>,
 }
 
 /// What outlasts the programs of a client.
@@ -77,6 +91,10 @@ pub(super) fn with<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Progress
         // A plain scenario can run the nodes of a file by its name, without its checks.
         None => action(&mut Progress::default()),
     }
+}
+
+pub(super) fn of_node<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Node) -> T) -> T {
+    with(io, |progress| action(progress.nodes.entry(io.id()).or_default()))
 }
 
 pub(super) fn of_client<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Machine) -> T) -> T {
@@ -141,8 +159,8 @@ impl Progress {
 
     fn readiness(&self) -> WarmUp {
         let may_get_answer = |machine: &Machine| machine.stage <= Stage::Working && !machine.has_given_up;
-        match (self.starting.first(), self.clients.first_key_value()) {
-            (Some(node), _) => WarmUp::Starting(*node, never_ready(*node)),
+        match (self.slowest(self.starting.iter()), self.clients.first_key_value()) {
+            (Some(node), _) => WarmUp::Starting(node, self.never_ready(node)),
             (_, Some((id, machine))) if !self.is_set_up => WarmUp::Starting(*id, machine.missing(*id)),
             _ if !self.has_answer && self.clients.values().any(may_get_answer) => WarmUp::Unanswered,
             _ => WarmUp::Complete,
@@ -150,7 +168,21 @@ impl Progress {
     }
 
     fn unready(&self) -> Option<NodeId> {
-        self.core.iter().flatten().find(|id| !self.ready.contains(id)).copied()
+        self.slowest(self.core.iter().flatten().filter(|id| !self.ready.contains(id)))
+    }
+
+    /// Returns the first of these nodes that does not just wait for another one.
+    fn slowest<'a>(&self, nodes: impl Iterator<Item = &'a NodeId>) -> Option<NodeId> {
+        nodes.copied().min_by_key(|id| self.nodes.get(id).is_some_and(|node| node.is_waiting))
+    }
+
+    fn never_ready(&self, id: NodeId) -> String {
+        format!("{id} {}", self.nodes.get(&id).and_then(|node| node.missing.as_deref()).unwrap_or("did not boot"))
+    }
+
+    /// Whether a node has never been ready, and still must be. One outside of the healed core may stay down.
+    pub(super) fn is_starting(&self, id: NodeId) -> bool {
+        self.starting.contains(&id) && self.core.as_ref().is_none_or(|core| core.contains(&id))
     }
 }
 
@@ -164,10 +196,6 @@ impl Machine {
             _ => format!("the check on {id} did not end"),
         }
     }
-}
-
-fn never_ready(node: NodeId) -> String {
-    format!("{node} printed no line that matches `ready`")
 }
 
 /// Demands that the healed nodes are ready, and that each client comes to its end.
@@ -240,7 +268,7 @@ impl Liveness<Vocabulary> for Recovered {
     fn missing(&self) -> String {
         let progress = self.progress.lock();
         if let Some(node) = progress.unready() {
-            return never_ready(node);
+            return progress.never_ready(node);
         }
         // Those that wait or rest depend on the others.
         let is_busy = |stage| [Stage::SettingUp, Stage::Working, Stage::Checking].contains(&stage);

@@ -22,6 +22,7 @@ pub(super) struct Reported {
 }
 
 pub(super) const OUTPUT: Reported = Reported { name: "output", broken: "forbidden_output" };
+pub(super) const INIT: Reported = Reported { name: "init", broken: "init_failed" };
 pub(super) const CLIENT: Reported = Reported { name: "client", broken: "client_failed" };
 pub(super) const CHECK: Reported = Reported { name: "check", broken: "check_failed" };
 
@@ -50,7 +51,9 @@ pub(super) fn of(description: &Description) -> Properties {
     let has_pattern = description.nodes.values().any(|nodes| nodes.fail_on.is_some());
     let stated = |property: Reported| named(property.name, property);
     let of_clients = description.clients.as_ref().map(|clients| of_model(clients).unwrap_or_else(|| stated(CLIENT)));
-    let all = [of_clients, has_pattern.then(|| stated(OUTPUT)), description.check.as_ref().map(|_| stated(CHECK))];
+    let init = description.nodes.values().any(|nodes| nodes.init.is_some()).then(|| stated(INIT));
+    let all =
+        [of_clients, has_pattern.then(|| stated(OUTPUT)), description.check.as_ref().map(|_| stated(CHECK)), init];
     Properties(all.into_iter().flatten().collect())
 }
 

@@ -11,7 +11,7 @@ use crate::place::{Host, Place};
 const EXPECTED: &str = "{name}, {address}, {number}, {GROUP.names}, {GROUP.addresses}, {GROUP: TEXT} or {knob.NAME}";
 
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
-#[serde(try_from = "String")]
+#[serde(try_from = "toml::Value")]
 pub(super) struct Template(Vec<Part>);
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -21,8 +21,24 @@ enum Part {
     Address,
     Number,
     Knob(String),
-    /// A text for each member of a group, with commas in between.
-    Each(String, Template),
+    /// A text for each member of a group, and the separator.
+    Each(String, Template, String),
+}
+
+impl TryFrom<toml::Value> for Template {
+    type Error = String;
+
+    fn try_from(value: toml::Value) -> Result<Template, String> {
+        Template::try_from(match value {
+            toml::Value::String(text) => text,
+            toml::Value::Integer(number) => number.to_string(),
+            toml::Value::Float(number) => format!("{number:?}"),
+            toml::Value::Boolean(truth) => truth.to_string(),
+            other => {
+                return Err(format!("expected a text or a number; received a value of the type {}", other.type_str()));
+            }
+        })
+    }
 }
 
 impl TryFrom<String> for Template {
@@ -70,6 +86,20 @@ impl Template {
         if is_inner { Err("expected a `}` at the end of {GROUP: TEXT}".into()) } else { Ok(Template(parts)) }
     }
 
+    /// Returns the template for a word of a command line. It keeps the placeholders that need no other table, and escapes other braces.
+    #[cfg(feature = "cli")]
+    pub(super) fn escape(word: &str) -> String {
+        if Template::try_from(word.to_owned()).is_ok_and(|template| template.refusal(&[], &[]).is_none()) {
+            return word.to_owned();
+        }
+        let braces = regex_lite::Regex::new(r"\$?\{[a-z][^}]*\}").expect("the pattern is valid");
+        braces
+            .replace_all(word, |found: &regex_lite::Captures<'_>| {
+                if found[0].starts_with('$') { found[0].to_owned() } else { format!("{{{}}}", &found[0]) }
+            })
+            .into()
+    }
+
     /// Returns the text if it has no placeholder.
     pub(super) fn plain(&self) -> Option<&str> {
         if let [Part::Text(text)] = &self.0[..] { Some(text) } else { None }
@@ -81,10 +111,10 @@ impl Template {
             Part::Knob(name) if !knobs.contains(&name.as_str()) => {
                 Some(format!("{{knob.{name}}}: expected one of the knobs {knobs:?}"))
             }
-            Part::Each(name, _) if !groups.contains(&name.as_str()) => Some(format!(
+            Part::Each(name, ..) if !groups.contains(&name.as_str()) => Some(format!(
                 "a placeholder names the group `{name}`: expected one of {groups:?}, or double braces for a text"
             )),
-            Part::Each(_, inner) => inner.refusal(groups, knobs),
+            Part::Each(_, inner, _) => inner.refusal(groups, knobs),
             _ => None,
         })
     }
@@ -106,9 +136,9 @@ impl Template {
                     out.push_str(&host.name[group.map_or("c".len(), |(name, _)| name.len())..]);
                 }
                 Part::Knob(name) => _ = write!(out, "{}", place.knob(name)),
-                Part::Each(group, inner) => {
+                Part::Each(group, inner, separator) => {
                     for (position, member) in place.members(group).iter().enumerate() {
-                        out.push_str(if position == 0 { "" } else { "," });
+                        out.push_str(if position == 0 { "" } else { separator });
                         inner.write(place, member, out);
                     }
                 }
@@ -123,19 +153,31 @@ impl Part {
         let end = rest.find(|letter: char| !letter.is_alphanumeric() && !"._-".contains(letter)).unwrap_or(rest.len());
         let (word, behind) = rest.split_at(end);
         let unknown = || format!("unknown placeholder {{{word}}}: expected {EXPECTED}, or double braces for a text");
+        let (separator, behind) = split_separator(behind)?;
+        let each = |group: &str, inner| Part::Each(group.to_owned(), inner, separator.unwrap_or(",").to_owned());
         if let Some(inner) = behind.strip_prefix(':').filter(|_| !is_inner) {
             *rest = inner.trim_start();
-            return Ok(Part::Each(word.to_owned(), Template::parse(rest, true)?));
+            return Ok(each(word, Template::parse(rest, true)?));
         }
         *rest = behind.strip_prefix('}').ok_or_else(unknown)?;
         Ok(match (word, word.split_once('.')) {
+            (_, Some((group, "names"))) if group != "knob" => each(group, Template(vec![Part::Name])),
+            (_, Some((group, "addresses"))) if group != "knob" => each(group, Template(vec![Part::Address])),
+            _ if separator.is_some() => return Err(format!("{{{word}}} is no list: expected no `sep`")),
             ("name", _) => Part::Name,
             ("address", _) => Part::Address,
             ("number", _) => Part::Number,
             (_, Some(("knob", name))) => Part::Knob(name.to_owned()),
-            (_, Some((group, "names"))) => Part::Each(group.to_owned(), Template(vec![Part::Name])),
-            (_, Some((group, "addresses"))) => Part::Each(group.to_owned(), Template(vec![Part::Address])),
             _ => return Err(unknown()),
         })
     }
+}
+
+/// Takes ` sep=';'` from the start of a text.
+fn split_separator(text: &str) -> Result<(Option<&str>, &str), &'static str> {
+    let Some(quoted) = text.trim_start().strip_prefix("sep=") else { return Ok((None, text)) };
+    let parts = ['\'', '"'].into_iter().find_map(|quote| quoted.strip_prefix(quote)?.split_once(quote));
+    parts
+        .map(|(separator, rest)| (Some(separator), rest))
+        .ok_or("expected a separator in quotes, as in {db.names sep=' '}")
 }

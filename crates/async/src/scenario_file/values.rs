@@ -25,7 +25,7 @@ impl<'de> Deserialize<'de> for Words {
         let toml::Value::Array(words) = toml::Value::deserialize(deserializer)? else {
             return Err(D::Error::custom(EXPECTED));
         };
-        let template = |word: &toml::Value| Template::try_from(word.as_str().ok_or(EXPECTED)?.to_owned());
+        let template = |word: &toml::Value| Template::try_from(word.clone());
         let mut words: Vec<Template> =
             words.iter().map(template).collect::<Result<_, _>>().map_err(D::Error::custom)?;
         let executable = words.first().and_then(Template::plain).map(str::to_owned);

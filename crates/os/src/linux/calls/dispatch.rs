@@ -6,12 +6,13 @@ use std::fmt;
 use super::memory::{self, Argument, raw};
 use super::row::{Loader, Support};
 use super::table::find;
+use super::tracing::{describe, name, traced};
 use super::{opening, signals};
 use crate::linux::host::real;
 use crate::linux::kernel::error::{EFAULT, EFBIG, EINTR, ENOSYS, Error};
 use crate::linux::kernel::identity::UPTIME_NS;
 use crate::linux::kernel::unsupported::{Answer, LIMITS, Limit};
-use crate::linux::node::{Prelude, begin_call, give_up, handle_signals, is_executable, lack, refuse};
+use crate::linux::node::{Prelude, begin_call, give_up, handle_signals, is_executable, lack, refuse, with};
 use crate::linux::platform::{platform, probes, stubs};
 
 /// Simulates a system call of a linked program, or one that the loader makes for its guest.
@@ -30,10 +31,11 @@ pub unsafe fn simulate(number: c_long, raw: [usize; 6]) -> Result<usize, Error> 
 pub unsafe fn simulate_loaded(loader: &dyn Loader, number: c_long, raw: [usize; 6]) -> Result<usize, Error> {
     // SAFETY: the caller vouches for the arguments.
     let call = Call { number, arguments: unsafe { Argument::all(raw) } };
-    match find(number).map_or(UNKNOWN, |(_, row)| row.loaded) {
+    let make = || match find(number).map_or(UNKNOWN, |(_, row)| row.loaded) {
         Support::Loaded(handler) => call.attempt(|arguments| handler(loader, arguments)),
         support => call.make(support),
-    }
+    };
+    if with(|kernel| kernel.traces_calls) { traced(number, call.arguments, &make) } else { make() }
 }
 
 /// Makes a call for the allocator of the kernel, or for a thread that has left.
@@ -57,11 +59,6 @@ pub unsafe fn pass(number: c_long, raw: [usize; 6]) -> Result<usize, Error> {
             _ => real::result(real::call(number, raw)),
         }
     }
-}
-
-/// Returns the name of a system call, or its number.
-pub fn name(number: c_long) -> String {
-    find(number).map_or_else(|| format!("system call {number}"), |(name, _)| name.to_owned())
 }
 
 /// The support of a number without a row.
@@ -143,17 +140,8 @@ impl Call {
     }
 }
 
-/// Writes the call with its arguments, such as `mknod("queue", 0x1000, 0x0)`.
 impl fmt::Display for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let parameters = find(self.number).map_or("", |(_, row)| row.parameters);
-        let shown = parameters.bytes().zip(self.arguments).map(|(kind, argument)| match kind {
-            b's' => format!("{:?}", argument.text().unwrap_or_default()),
-            b'd' if argument.int() == libc::AT_FDCWD => "AT_FDCWD".to_owned(),
-            b'd' | b'i' => argument.int().to_string(),
-            b'l' => argument.number().to_string(),
-            _ => format!("{:#x}", argument.number()),
-        });
-        write!(f, "{}({})", name(self.number), shown.collect::<Vec<_>>().join(", "))
+        f.write_str(&describe(self.number, self.arguments))
     }
 }

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `functions` | the functions of libc that this crate replaces |
 //! | `dispatch` | the way of a call |
+//! | `tracing` | calls as text |
 //! | `manual` | the lists for the manual |
 //! | `table`, `row` | each call with its support |
 //! | `memory`, `waiting` | what many calls need |
@@ -40,6 +41,7 @@ mod table;
 mod threads;
 mod time;
 mod timers;
+mod tracing;
 mod transfers;
 mod users;
 mod waiting;
@@ -48,13 +50,14 @@ mod watches;
 use std::time::Instant;
 
 pub use self::controls::PASSED_CONTROLS;
-pub use self::dispatch::{name, pass, simulate, simulate_loaded};
+pub use self::dispatch::{pass, simulate, simulate_loaded};
 pub use self::manual::{Manual, manual};
 pub use self::maps::CHANGES as MAP_CHANGES;
 pub use self::memory::Pointer;
 pub use self::programs::ProgramFile;
 pub use self::row::{Loader, Support};
 pub use self::table::AREAS;
+pub use self::tracing::name;
 pub use self::waiting::set_mask;
 use crate::linux::node::{is_inside, uptime};
 

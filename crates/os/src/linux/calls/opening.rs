@@ -133,7 +133,7 @@ fn existing(kernel: &mut Kernel, spot: &Spot, found: Found, flags: c_int) -> Res
         Found::Pseudo(path, _) => Kind::File(OpenFile::pseudo(path, None)),
         // A link of `/proc/self/fd`, such as `/dev/stderr`.
         Found::Open(object) => match kernel.machine.object(object).kind {
-            Kind::Output(stream) => Kind::Output(stream),
+            Kind::Output(sink) => Kind::Output(sink),
             // It must not count as a reader.
             Kind::Pipe(..) if has(O_PATH) => return Err(kernel.machine.base.lack("pipe_O_PATH", EINVAL)),
             Kind::Pipe(pipe, _) => return Ok(kernel.machine.open_end(pipe, flags & !OPENING, None)),

@@ -17,6 +17,7 @@ pub struct Row {
     /// Their numbers and names.
     pub calls: &'static [(c_long, &'static str)],
     /// `s` is a string, `d` the descriptor of a directory, `i` an `int`, `l` a length, and `x` an address, flags or a bare register.
+    /// `b` is a buffer and `a` a socket address, each with its length behind it.
     pub parameters: &'static str,
     pub linked: Support,
     pub loaded: Support,

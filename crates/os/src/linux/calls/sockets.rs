@@ -8,19 +8,21 @@ use super::descriptors::{check_flags, describe_pair};
 use super::folders;
 use super::memory::Pointer;
 use super::waiting::{Patience, holding, object};
+use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::Id;
 use crate::linux::kernel::error::{
     EAFNOSUPPORT, EAGAIN, EALREADY, ECONNABORTED, EINPROGRESS, EINVAL, EOPNOTSUPP, EPERM, EPROTONOSUPPORT,
     ESOCKTNOSUPPORT, Error,
 };
 use crate::linux::kernel::machine::Family;
-use crate::linux::kernel::net::address::family;
+use crate::linux::kernel::net::address::{family, read_any};
 use crate::linux::kernel::net::tcp::Told;
 use crate::linux::kernel::options::number_at;
 use crate::linux::kernel::socket::Shut;
 use crate::linux::kernel::unix::{self, Address, Place};
 use crate::linux::kernel::unsupported::Limit;
 use crate::linux::node::{lack, with};
+use crate::message::Output;
 
 /// The size of `sockaddr_storage`.
 const ADDRESS_LEN_MAX: usize = 128;
@@ -109,7 +111,7 @@ pub fn bind(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Error
         let given = read_address(address, len)?;
         match family {
             Family::Tcp => with(|kernel| kernel.machine.tcp.bind(socket, &given)),
-            Family::Udp => with(|kernel| kernel.machine.udp.bind(socket, &given)),
+            Family::Udp => with(|kernel| kernel.machine.udp.bind(socket, &given).map(|()| announce(socket, kernel))),
             Family::Netlink => {
                 netlink_port(&given).map(|port| with(|kernel| kernel.machine.bind_netlink(socket, port)))
             }
@@ -129,8 +131,18 @@ pub fn bind(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Error
 
 pub fn listen(descriptor: c_int, backlog: c_int) -> Result<(), Error> {
     with(|kernel| {
-        object(kernel, descriptor).and_then(|socket| kernel.machine.listen(socket, backlog, kernel.process.identity()))
+        let socket = object(kernel, descriptor)?;
+        kernel.machine.listen(socket, backlog, kernel.process.identity()).map(|()| announce(socket, kernel))
     })
+}
+
+/// Tells the engine of a port that an executable has opened.
+fn announce(socket: Id, kernel: &mut Kernel) {
+    if kernel.process.command.is_some()
+        && let Some(address) = kernel.machine.own_address(socket).ok().and_then(|own| read_any(&own))
+    {
+        kernel.output(Output::Listening { address, is_tcp: kernel.machine.family(socket) == Ok(Family::Tcp) });
+    }
 }
 
 pub fn connect(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Error> {

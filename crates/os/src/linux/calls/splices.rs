@@ -17,11 +17,10 @@ use crate::linux::kernel::error::{
 };
 use crate::linux::kernel::files::data::Write;
 use crate::linux::kernel::files::{Content, LEN_MAX, OpenFile};
-use crate::linux::kernel::machine::{Family, Kind, Object};
+use crate::linux::kernel::machine::{Family, Kind, Object, Sink};
 use crate::linux::kernel::pipe::{PAGE_LEN, Page};
 use crate::linux::kernel::socket::{Incoming, Outgoing};
 use crate::linux::node::with;
-use crate::message::Stream;
 
 /// The most bytes of one attempt.
 const CHUNK_LEN: usize = 64 << 10;
@@ -43,7 +42,7 @@ struct End {
 enum Sort {
     Pipe(Id),
     /// Stdout and stderr look like pipes, and are never full.
-    Output(Stream),
+    Output(Sink),
     Socket,
     Regular(FileId),
     Folder,
@@ -56,7 +55,7 @@ impl End {
         let Object { kind, flags, .. } = kernel.machine.object(object);
         let (sort, position) = match kind {
             Kind::Pipe(pipe, _) => (Sort::Pipe(*pipe), 0),
-            Kind::Output(stream) => (Sort::Output(*stream), 0),
+            Kind::Output(sink) => (Sort::Output(*sink), 0),
             Kind::Socket(Family::Tcp | Family::Udp | Family::Unix) => (Sort::Socket, 0),
             // A generated file has no length, so `copy_file_range` would copy nothing.
             Kind::File(OpenFile { content: Content::Pseudo(_, Some(_)), position, .. }) => (Sort::Device, *position),
@@ -129,8 +128,8 @@ impl End {
         }
         let mut bytes = &Vec::from_iter(pages.iter().map(Page::unread)).concat()[..];
         match (self.sort, kernel.machine.parts(self.object)) {
-            (Sort::Output(stream), _) => {
-                kernel.print(stream, bytes.into());
+            (Sort::Output(sink), _) => {
+                kernel.print(sink, bytes.into());
                 Ok(bytes.len())
             }
             (Sort::Socket, _) => {

@@ -35,7 +35,7 @@ pub static AREAS: &[Area] = table! {
 
     "reading and writing"
     SYS_read: "ixl" => Simulated(transfers::read(a.int(), None, Ok(Buffers::one(b, c)), false)?),
-    SYS_write: "ixl" => Simulated(transfers::write(a.int(), None, Ok(Buffers::one(b, c)), false)?),
+    SYS_write: "ibl" => Simulated(transfers::write(a.int(), None, Ok(Buffers::one(b, c)), false)?),
     SYS_readv: "ixl" => Simulated(transfers::read(a.int(), None, Buffers::many(b, c.number()), true)?),
     SYS_writev: "ixl" => Simulated(transfers::write(a.int(), None, Buffers::many(b, c.number()), true)?),
     SYS_pread64: "ixll" => Simulated(transfers::read(a.int(), Some(transfers::position(d)?), Ok(Buffers::one(b, c)), false)?),
@@ -138,9 +138,9 @@ pub static AREAS: &[Area] = table! {
     "sockets"
     SYS_socket: "iii" => Simulated(sockets::open(a.int(), b.int(), c.int())?),
     SYS_socketpair: "iiix" => Simulated(sockets::open_pair(a.int(), b.int(), c.int(), d)?),
-    SYS_bind: "ixi" => Simulated(sockets::bind(a.int(), b, c.int())?),
+    SYS_bind: "iai" => Simulated(sockets::bind(a.int(), b, c.int())?),
     SYS_listen: "ii" => Simulated(sockets::listen(a.int(), b.int())?),
-    SYS_connect: "ixi" => Simulated(sockets::connect(a.int(), b, c.int())?),
+    SYS_connect: "iai" => Simulated(sockets::connect(a.int(), b, c.int())?),
     SYS_accept: "ixx" => Simulated(sockets::accept(a.int(), b, c, 0)?),
     SYS_accept4: "ixxi" => Simulated(sockets::accept(a.int(), b, c, d.int())?),
     SYS_getsockname: "ixx" => Simulated(sockets::own_address(a.int(), b, c)?),
@@ -148,7 +148,7 @@ pub static AREAS: &[Area] = table! {
     SYS_getsockopt: "iiixx" => Simulated(sockets::option(a.int(), b.int(), c.int(), d, e)?),
     SYS_setsockopt: "iiixx" => Simulated(sockets::set_option(a.int(), b.int(), c.int(), d, e.int())?),
     SYS_shutdown: "ii" => Simulated(sockets::shut_down(a.int(), b.int())?),
-    SYS_sendto: "ixlxxi" => Simulated(messages::send(a.int(), Buffers::one(b, c), d.int(), e, f.int())?),
+    SYS_sendto: "iblxai" => Simulated(messages::send(a.int(), Buffers::one(b, c), d.int(), e, f.int())?),
     SYS_recvfrom: "ixlxxx" => Simulated(messages::receive(a.int(), Buffers::one(b, c), d.int(), e, f)?),
     SYS_sendmsg: "ixx" => Simulated(messages::send_message(a.int(), b, c.int())?),
     SYS_recvmsg: "ixx" => Simulated(messages::receive_message(a.int(), b, c.int())?),

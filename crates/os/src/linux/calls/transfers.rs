@@ -10,10 +10,9 @@ use crate::linux::kernel::base::{Buffer, Id};
 use crate::linux::kernel::error::{EAGAIN, EINVAL, EOPNOTSUPP, EPIPE, ESPIPE, ESRCH, Error};
 use crate::linux::kernel::files::data::check_end;
 use crate::linux::kernel::files::{Content, OpenFile};
-use crate::linux::kernel::machine::Kind;
+use crate::linux::kernel::machine::{Kind, Sink};
 use crate::linux::kernel::vfs::{opened, setting};
 use crate::linux::node::with;
-use crate::message::Stream;
 
 pub fn position(at: Argument) -> Result<u64, Error> {
     u64::try_from(at.number() as i64).or(Err(EINVAL))
@@ -137,7 +136,7 @@ fn write_as(
     wishes: c_int,
 ) -> Result<usize, Error> {
     enum Way {
-        Output(Stream),
+        Output(Sink),
         Socket,
         File,
         /// A file of `/proc`, by its path.
@@ -150,7 +149,7 @@ fn write_as(
         let (flags, way) = with(|kernel| {
             check_position(kernel, object, at).and(kernel.machine.object(object).check_writable())?;
             let way = match kernel.machine.object(object).kind {
-                Kind::Output(stream) => Way::Output(stream),
+                Kind::Output(sink) => Way::Output(sink),
                 Kind::Socket(_) => Way::Socket,
                 Kind::File(OpenFile { content: Content::Pseudo(ref path, _), .. }) => Way::Setting(path.clone()),
                 Kind::File(_) => Way::File,
@@ -167,7 +166,7 @@ fn write_as(
         }
         check_wishes(object, at, len, wishes)?;
         match way {
-            Way::Output(stream) => from.take(len).map(|text| with(|kernel| kernel.print(stream, text))).and(Ok(len)),
+            Way::Output(sink) => from.take(len).map(|text| with(|kernel| kernel.print(sink, text))).and(Ok(len)),
             Way::Socket => messages::send_to(object, &mut from, None, &[], 0),
             Way::File => files::write(object, granted(flags, wishes), at, &mut from),
             Way::Setting(path) => with(|kernel| {

@@ -268,6 +268,7 @@ impl Process {
                 let ended = excess().or_else(|| self.tenant.lose(&mut patience));
                 if ended.is_none() && place.is_watched() {
                     watchdog.poll(place.pid(), patience.used());
+                    self.tenant.nursery.inspector.show_progress();
                 }
                 ended
             });

@@ -59,9 +59,19 @@ impl fmt::Display for Error {
 }
 
 macro_rules! errors {
-    ($($name:ident)*) => {$(
-        pub const $name: Error = Error::Errno(libc::$name);
-    )*};
+    ($($name:ident)*) => {
+        $(pub const $name: Error = Error::Errno(libc::$name);)*
+
+        impl Error {
+            /// Its name in C.
+            pub fn name(self) -> Option<&'static str> {
+                match self {
+                    $($name => Some(stringify!($name)),)*
+                    _ => None,
+                }
+            }
+        }
+    };
 }
 
 errors! {

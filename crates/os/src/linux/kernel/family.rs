@@ -64,6 +64,11 @@ impl Kernel {
         std::iter::once(&self.process).chain(&self.others).filter(|process| process.is_alive())
     }
 
+    /// Those that the first process has started, directly or not.
+    pub(super) fn children(&self) -> impl Iterator<Item = &Process> {
+        self.processes().filter(|process| process.ties.id != PROCESS_ID && process.job.is_none())
+    }
+
     pub fn find_process(&mut self, id: ProcessId) -> Option<&mut Process> {
         std::iter::once(&mut self.process).chain(&mut self.others).find(|it| it.ties.id == id && it.is_alive())
     }
@@ -182,7 +187,7 @@ impl Kernel {
 
     /// Kills a process other than the first one, as Linux does without memory.
     pub(super) fn kill_child(&mut self, random: u64) {
-        let mut children: Vec<_> = self.processes().map(|it| it.ties.id).filter(|id| *id != PROCESS_ID).collect();
+        let mut children: Vec<_> = self.children().map(|it| it.ties.id).collect();
         children.sort_unstable();
         if let Some(index) = random.checked_rem(children.len() as u64) {
             self.signal(children[index as usize], Signal::new(libc::SIGKILL, BY_KERNEL));

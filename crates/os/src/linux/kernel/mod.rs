@@ -10,6 +10,7 @@
 //! | `scheduler`, `waits` | the choice of the next thread; deadlocks |
 //! | `spins` | the threads that wait in a loop without calls |
 //! | `robust` | the mutexes that a thread holds at its end |
+//! | `jobs` | the processes that enter a node from outside |
 //! | `family` | the births and deaths of processes |
 //! | `signalling`, `descriptors` | the way of a signal to a process; the descriptors of the running one |
 //! | `process` | descriptors, threads, signals and limits |
@@ -40,6 +41,7 @@ pub mod family;
 pub mod files;
 pub mod identity;
 pub mod ipc;
+pub mod jobs;
 pub mod machine;
 pub mod mm;
 pub mod net;
@@ -68,7 +70,8 @@ use self::device::Device;
 use self::family::Zombie;
 use self::files::host::RealFiles;
 use self::identity::PROCESS_ID;
-use self::machine::{Kind, Machine};
+use self::jobs::Jobs;
+use self::machine::{Kind, Machine, Sink};
 use self::mm::{Segments, Space};
 use self::process::signals::{BY_KILL, Signal};
 use self::process::threads::{Awaited, Breaks, Ending, ThreadId, Wait};
@@ -77,7 +80,7 @@ use self::scheduler::Scheduler;
 use self::semaphores::Semaphores;
 use crate::choice::Choice;
 use crate::code::Breakpoints;
-use crate::message::{Boot, Input, Output, Patient, Pause, Quotas, Step, Stream, Time};
+use crate::message::{Boot, Input, JobOutput, Output, Patient, Pause, Quotas, Step, Stream, Time};
 
 /// The operating system of one node.
 pub struct Kernel {
@@ -92,6 +95,9 @@ pub struct Kernel {
     /// Whether the first process has got `SIGTERM` from outside.
     is_terminating: bool,
     hooks: Hooks,
+    /// Only an executable has them.
+    jobs: Option<Box<Jobs>>,
+    pub traces_calls: bool,
     pub breakpoints: Breakpoints,
     /// Whether faults can strike now, and whether they have ended.
     has_faults: bool,
@@ -178,6 +184,8 @@ impl Kernel {
             quotas: boot.quotas,
             is_terminating: false,
             hooks,
+            jobs: None,
+            traces_calls: boot.traces_calls,
             breakpoints: std::mem::take(&mut boot.breakpoints),
             has_faults: false,
             has_spun: false,
@@ -214,8 +222,8 @@ impl Kernel {
         } else {
             kernel.machine.open(Kind::Device(Device::Null), libc::O_RDONLY)
         };
-        let [stdout, stderr] =
-            [Stream::Stdout, Stream::Stderr].map(|stream| kernel.machine.open(Kind::Output(stream), libc::O_WRONLY));
+        let [stdout, stderr] = [Stream::Stdout, Stream::Stderr]
+            .map(|stream| kernel.machine.open(Kind::Output(stream.into()), libc::O_WRONLY));
         for object in [stdin, stdout, stderr] {
             kernel.describe(object, 0, 0).expect("a new process has free descriptors");
         }
@@ -381,11 +389,14 @@ impl Kernel {
         self.machine.base.outputs.push(output);
     }
 
-    pub fn print(&mut self, stream: Stream, text: Vec<u8>) {
+    pub fn print(&mut self, Sink { stream, job }: Sink, text: Vec<u8>) {
         if let Some((_, copy)) = self.copied.as_mut().filter(|(thread, _)| *thread == self.process.threads.running()) {
             copy.extend_from_slice(&text);
         }
-        self.output(Output::Print(stream, text));
+        self.output(match job {
+            Some(job) => Output::Job(job, JobOutput::Print(stream, text)),
+            None => Output::Print(stream, text),
+        });
     }
 
     /// Takes the actions for the engine. `is_busy` tells that a thread could go on.
@@ -404,7 +415,8 @@ impl Kernel {
         let deadline_ns =
             if self.is_suspended { self.machine.deadline() } else { deadlines.into_iter().flatten().min() };
         let (patient, spins_in) = (self.patient(deadline_ns), self.spins_in());
-        let (has_children, machine) = (self.processes().count() > 1, &mut self.machine);
+        let has_children = self.children().next().is_some();
+        let machine = &mut self.machine;
         let (switch_count, switches) = self.scheduler.as_mut().map(Scheduler::take_switches).unwrap_or_default();
         Pause {
             switch_count,
@@ -499,6 +511,8 @@ impl Kernel {
                 self.end_process();
                 self.machine.close_all();
             }
+            Input::StartJob(job) => self.start_job(job),
+            Input::KillJob(job) => self.kill_job(job),
             Input::Describe => self.is_asked = true,
             Input::HandOver => self.output(Output::Remains(self.machine.remains())),
         }
@@ -510,6 +524,6 @@ impl Kernel {
         self.process = Process::new(self.process.started_ns);
         // Their real memory ends with the node, all at once. Here each would cost a kill and a wait.
         self.others.drain(..).for_each(|other| std::mem::forget(other.space));
-        self.input = None;
+        (self.input, self.jobs) = (None, None);
     }
 }

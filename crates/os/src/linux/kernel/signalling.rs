@@ -67,7 +67,7 @@ impl Kernel {
             && other.signals.ends_process(signal.number, &other.threads)
         {
             let line = format!("sim: signal {} does not end process 1, as in a container\n", signal.number);
-            self.print(Stream::Stderr, line.into_bytes());
+            self.print(Stream::Stderr.into(), line.into_bytes());
         }
         self.signal(receiver, signal);
         Ok(())

@@ -248,7 +248,7 @@ extern "C" fn on_fault() -> ! {
 }
 
 /// Returns to the guest, or to its handlers if signals are due.
-extern "C" fn leave() -> ! {
+pub extern "C" fn leave() -> ! {
     handle_signals();
     coroutines::own(frames::push_all).unwrap_or_else(|_| kill(libc::SIGSEGV));
     resume()

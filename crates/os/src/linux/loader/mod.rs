@@ -6,6 +6,7 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the start of a guest |
+//! | `jobs` | the start of a job's program |
 //! | `entry` | the way from a trap to the kernel, and back |
 //! | `rewriting` | the way to the kernel without a trap |
 //! | `handlers` | what the table of calls asks of the loader |
@@ -29,6 +30,7 @@ mod entry;
 mod frames;
 mod handlers;
 mod image;
+mod jobs;
 mod processes;
 mod rewriting;
 mod sharing;
@@ -42,8 +44,7 @@ use std::path::{Path, PathBuf};
 
 use self::elf::Refusal;
 pub use self::emulation::host_level;
-use self::processes::Program;
-use crate::linux::kernel::error::ENOENT;
+use self::processes::{Program, search_path};
 use crate::linux::kernel::files::encoding::path_text;
 use crate::linux::kernel::process::signals::{Action, SIGNAL_MAX};
 use crate::linux::kernel::vfs;
@@ -81,6 +82,7 @@ fn load(program: &Path) -> Result<(), Refusal> {
     with(|kernel| {
         assert_eq!(kernel.process.threads.alive.len(), 1, "a program starts no thread before its executable");
         (1..=SIGNAL_MAX).for_each(|signal| kernel.process.signals.set_action(signal, Action::default()));
+        kernel.allow_jobs(jobs::begin);
     });
     vdso::map()?;
     Ok(entry::begin(program.start()?)?)
@@ -90,8 +92,5 @@ fn find(program: &Path, variables: &[Vec<u8>]) -> Result<PathBuf, Refusal> {
     if program.as_os_str().as_encoded_bytes().contains(&b'/') {
         return Ok(program.to_owned());
     }
-    let folders = variables.iter().find_map(|variable| variable.strip_prefix(b"PATH=")).unwrap_or_default();
-    let folders = String::from_utf8_lossy(folders);
-    let found = folders.split(':').map(|folder| Path::new(folder).join(program)).find(|path| path.is_file());
-    found.ok_or_else(|| Refusal { error: ENOENT, text: format!("it is in none of the folders {folders}") })
+    search_path(variables, |folder| Some(Path::new(folder).join(program)).filter(|path| path.is_file()))
 }

@@ -186,3 +186,11 @@ fn interpreter(head: &[u8]) -> Option<Vec<Vec<u8>>> {
     let words = [path, argument.trim_matches(BLANKS)].into_iter().filter(|word| !word.is_empty());
     (!path.is_empty()).then(|| words.map(|word| path_bytes(word).into()).collect())
 }
+
+/// Returns the first result for a folder in the variable `PATH`.
+pub fn search_path<T>(variables: &[Vec<u8>], find: impl FnMut(&str) -> Option<T>) -> Result<T, Refusal> {
+    let folders = variables.iter().find_map(|variable| variable.strip_prefix(b"PATH=")).unwrap_or_default();
+    let folders = String::from_utf8_lossy(folders);
+    let found = folders.split(':').find_map(find);
+    found.ok_or_else(|| Refusal { error: ENOENT, text: format!("it is in none of the folders {folders}") })
+}

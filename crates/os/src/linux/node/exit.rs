@@ -39,6 +39,7 @@ fn end_child(death: Death) {
             coroutines::outlive(kernel.process.threads.alive.keys().copied(), id);
             spaces::leave(kernel);
             kernel.exit(death);
+            kernel.end_job(death);
         }
         id != PROCESS_ID
     });

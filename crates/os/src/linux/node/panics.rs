@@ -67,7 +67,7 @@ fn on_panic(_: &Hook, message: String, place: Option<&Location<'_>>) {
     }
     HAS_ALLOWED.store(true, Ordering::Relaxed);
     let text = format!("panicked at {file}:{line}: {}\n", panic.message);
-    with(|kernel| kernel.print(crate::message::Stream::Stderr, text.into_bytes()));
+    with(|kernel| kernel.print(crate::message::Stream::Stderr.into(), text.into_bytes()));
     // A destructor of another thread-local can panic after this one is gone.
     let _ = UNWINDING.try_with(|unwinding| unwinding.replace(Some(panic)));
 }

@@ -29,7 +29,7 @@ use super::net::udp::Datagrams;
 use super::pipe::Pipe;
 use super::unix::UnixSockets;
 use crate::disk::FileId;
-use crate::message::{Boot, Output, Stream};
+use crate::message::{Boot, JobId, Output, Stream};
 use crate::packet::Packet;
 
 pub struct Machine {
@@ -98,12 +98,26 @@ pub enum Kind {
     Process(u32, u32),
     File(OpenFile),
     Device(Device),
-    Output(Stream),
+    Output(Sink),
     /// What the test has opened before the node started, with the path that the real kernel shows for it.
     Inherited {
         name: String,
         position: u64,
     },
+}
+
+/// The receiver of printed text.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub struct Sink {
+    pub stream: Stream,
+    /// None for the output of the node.
+    pub job: Option<JobId>,
+}
+
+impl From<Stream> for Sink {
+    fn from(stream: Stream) -> Sink {
+        Sink { stream, job: None }
+    }
 }
 
 impl Object {

@@ -35,6 +35,11 @@ pub fn read_as(domain: c_int, address: &[u8]) -> Result<SocketAddr, Error> {
     Ok(SocketAddr::new(ip, u16::from_be_bytes([address[2], address[3]])))
 }
 
+/// Reads an address of IPv4 or IPv6.
+pub fn read_any(address: &[u8]) -> Option<SocketAddr> {
+    read(AF_INET, address).or_else(|_| read(libc::AF_INET6, address)).ok()
+}
+
 pub fn v4_at(bytes: &[u8], at: usize) -> Result<Ipv4Addr, Error> {
     bytes.get(at..).and_then(<[u8]>::first_chunk::<4>).map(|octets| (*octets).into()).ok_or(EINVAL)
 }

@@ -21,6 +21,7 @@ use super::machine::notices::Receiver;
 use super::mm::Space;
 use super::socket::{Enclosures, Identity};
 use crate::disk::{FileId, Owner, ROOT};
+use crate::message::JobId;
 
 /// The default of `RLIMIT_MEMLOCK`.
 pub const LOCKED_MAX: u64 = 8 << 20;
@@ -65,6 +66,8 @@ pub struct Command {
 
 pub struct Process {
     pub ties: Ties,
+    /// The job that has started it or an ancestor.
+    pub job: Option<JobId>,
     /// None for a linked program.
     pub command: Option<Command>,
     pub space: Rc<Space>,
@@ -111,6 +114,7 @@ impl Process {
     pub fn new(started_ns: u64) -> Process {
         Process {
             ties: Ties { id: PROCESS_ID, parent: 0, group: PROCESS_ID, session: PROCESS_ID },
+            job: None,
             command: None,
             space: Rc::default(),
             credentials: Credentials::of(Owner { user: USER_ID, group: USER_ID }),
@@ -141,6 +145,7 @@ impl Process {
             command: None,
             space: Rc::default(),
             credentials: self.credentials.clone(),
+            lowest_free: 0,
             descriptors: Vec::new(),
             threads: Threads::default(),
             signals: self.signals.inherit(),
@@ -158,6 +163,7 @@ impl Process {
             command: self.command.clone(),
             space,
             descriptors: self.descriptors.clone(),
+            lowest_free: self.lowest_free,
             next_timer: 0,
             has_executed: false,
             started_ns,

@@ -1,0 +1,31 @@
+//! Lets a command watch the programs of a run while it goes on. A trace comes only at its end.
+
+use os::message::Output;
+use sim::{Io, NodeId, Time};
+
+use crate::vocabulary::Vocabulary;
+
+/// A constant of a scenario. It does not change a run, but it may [end](sim::halt()) it.
+pub(crate) struct Tap {
+    pub(crate) traces_calls: bool,
+    pub(crate) watch: Box<Watch>,
+}
+
+type Watch = dyn Fn(NodeId, Time, Sight<'_>) + Send + Sync;
+
+#[cfg_attr(not(all(feature = "toml", feature = "cli")), expect(dead_code, reason = "only scenario files have taps"))]
+pub(crate) enum Sight<'a> {
+    /// The number of a boot. Another first boot means that the run has started again.
+    Boot(u32),
+    /// Text for stdin.
+    Input(&'a str),
+    Output(&'a Output),
+    /// The path of a write beside real files, and whether its folder has the data of this machine.
+    Write(&'a str, bool),
+}
+
+impl Tap {
+    pub(super) fn show(&self, sight: Sight<'_>, io: &Io<'_, Vocabulary>) {
+        (self.watch)(io.id(), io.run_time(), sight);
+    }
+}

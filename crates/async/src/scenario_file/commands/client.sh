@@ -1,0 +1,26 @@
+#!/bin/sh
+# A client for one register. It reads an operation a line, and prints the answer. Fill in the two functions.
+host=$1 port=$2
+
+# Stores the number $1. It must succeed only if the server has acknowledged the write.
+put() {
+    echo "$0: fill in put() and get()" >&2; exit 1
+}
+
+# Prints the stored number, or nothing if there is none. It must fail without an answer.
+get() {
+    false
+}
+
+while read -r operation value; do
+    if [ "$operation" = write ]; then
+        put "$value" < /dev/null >&2 && echo ok || echo unknown
+    else
+        value=$(get < /dev/null) || value='no answer'
+        case $value in
+            '') echo 'ok null' ;;
+            *[!0-9]*) printf '%s\n' "$value" >&2; echo unknown ;;
+            *) echo "ok $value" ;;
+        esac
+    fi
+done

@@ -1,0 +1,203 @@
+//! `squall run` prints the output of each process under its name, and then what has worked.
+
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use campaign::cli::Exit;
+use campaign::plain;
+use os::message::{Call, Output, Stream};
+use sim::{
+    ABSENT_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, Class, Event, HALTED, LIMIT_PREFIX, NOT_SIMULATED, NodeId,
+    Outcome, Record, Seed, THREAD_NOTE, Time,
+};
+
+use crate::diagnostics::streams::Streams;
+use crate::host::tap::{Sight, Tap};
+use crate::launch::layout::Layout;
+use crate::scenario_file::ScenarioFile;
+use crate::scenario_file::progress::READY;
+use crate::scenario_file::properties::CHECK_PASSED;
+
+/// A JVM has dozens of threads.
+const THREADS_MAX: usize = 12;
+
+impl ScenarioFile {
+    /// Carries out `squall run`. As with [`build`](Self::build), a copy of this program never returns from this call.
+    #[doc(hidden)]
+    pub fn run_aloud(self, seed: Seed, traces_calls: bool) -> Exit {
+        let has_model = self.description.interval_ms().is_some();
+        let console = Arc::new(Mutex::new(Console::new(self.layout.clone())));
+        let shared = Arc::clone(&console);
+        let watch = move |id, time, sight: Sight<'_>| {
+            shared.lock().unwrap_or_else(PoisonError::into_inner).show(id, time, sight)
+        };
+        let mut summary = Summary { layout: self.layout.clone(), ..Summary::default() };
+        let outcome =
+            self.run_calmly(seed, Tap { traces_calls, watch: Box::new(watch) }, &mut |record| summary.observe(record));
+        let mut console = console.lock().unwrap_or_else(PoisonError::into_inner);
+        console.flush_all(outcome.time);
+        if outcome.violation().is_some_and(|violation| violation.signature == HALTED) {
+            return Exit::Interrupted;
+        }
+        summary.answers = std::mem::take(&mut console.answers);
+        summary.print(&outcome, has_model)
+    }
+}
+
+struct Console {
+    layout: Layout,
+    width: usize,
+    begun: BTreeMap<NodeId, Streams>,
+    /// The number of the clients' lines on stdout, by their first word.
+    answers: BTreeMap<String, u64>,
+    /// Whether stdout has lost its reader, such as `head`.
+    is_closed: bool,
+    has_warned: bool,
+}
+
+impl Console {
+    fn new(layout: Layout) -> Console {
+        let width =
+            (1..=*layout.nodes().end()).map(|number| layout.host_name(NodeId::node(number)).len()).fold(3, usize::max);
+        Console { layout, width, begun: BTreeMap::new(), answers: BTreeMap::new(), is_closed: false, has_warned: false }
+    }
+
+    fn show(&mut self, id: NodeId, time: Time, sight: Sight<'_>) {
+        match sight {
+            Sight::Boot(1) if self.begun.contains_key(&id) => {
+                eprintln!("sim: the run starts again, because it has found a spin loop");
+                (self.begun, self.answers) = ([(id, Streams::default())].into(), BTreeMap::new());
+            }
+            Sight::Boot(_) => self.flush(id, time),
+            Sight::Input(text) => self.print(id, time, '<', text.trim_end()),
+            Sight::Output(Output::Print(stream, text)) => {
+                let mut begun = self.begun.remove(&id).unwrap_or_default();
+                begun.split(*stream, text, |line| {
+                    if id.is_client() && *stream == Stream::Stdout {
+                        *self.answers.entry(line.split_whitespace().next().unwrap_or_default().into()).or_default() +=
+                            1;
+                    }
+                    self.print(id, time, '|', line);
+                });
+                self.begun.insert(id, begun);
+            }
+            Sight::Output(Output::Call(call)) => self.print(id, time, ':', &describe(call)),
+            Sight::Output(Output::Exited(exit)) => {
+                self.flush(id, time);
+                self.print(id, time, '-', &exit.reason);
+            }
+            Sight::Write(path, true) if !std::mem::replace(&mut self.has_warned, true) => {
+                self.print(
+                    id,
+                    time,
+                    '-',
+                    &format!("writes among real files, at {path:?}: hide that folder with the key `folders`"),
+                );
+            }
+            Sight::Output(_) | Sight::Write(..) => {}
+        }
+        if self.is_closed {
+            sim::halt();
+        }
+    }
+
+    fn flush(&mut self, id: NodeId, time: Time) {
+        self.begun.insert(id, Streams::default()).unwrap_or_default().flush(|_, line| self.print(id, time, '|', line));
+    }
+
+    fn flush_all(&mut self, time: Time) {
+        Vec::from_iter(self.begun.keys().copied()).into_iter().for_each(|id| self.flush(id, time));
+    }
+
+    fn print(&mut self, id: NodeId, time: Time, mark: char, line: &str) {
+        let (time, name, width) = (time.to_string(), self.layout.host_name(id), self.width);
+        self.is_closed |= writeln!(io::stdout(), "{time:>8} {name:width$} {mark} {}", plain(line)).is_err();
+    }
+}
+
+fn describe(Call { thread, text, result, .. }: &Call) -> String {
+    match result {
+        Some(Ok(value)) => format!("[{thread}] {text} = {value}"),
+        Some(Err(error)) => format!("[{thread}] {text} = -1 {error}"),
+        None => format!("[{thread}] {text} <unfinished>"),
+    }
+}
+
+#[derive(Default)]
+struct Summary {
+    layout: Layout,
+    /// The time at which each node first got ready.
+    ready: BTreeMap<NodeId, Option<Time>>,
+    answers: BTreeMap<String, u64>,
+    threads: Vec<String>,
+}
+
+impl Summary {
+    fn observe(&mut self, record: &Record) {
+        let Some(id) = record.node.filter(|id| !id.is_client()) else { return };
+        let ready = self.ready.entry(id).or_default();
+        match &record.what {
+            Event::Fact(fact) if fact.label == READY => _ = ready.get_or_insert(record.time),
+            Event::Note { text } => {
+                self.threads.extend(
+                    text.strip_prefix(THREAD_NOTE).map(|thread| format!("{}: {thread}", self.layout.host_name(id))),
+                );
+            }
+            _ => {}
+        }
+    }
+
+    fn print(&self, outcome: &Outcome, has_model: bool) -> Exit {
+        let row = |title: &str, text: &str| eprintln!("  {title:9} {}", plain(text));
+        let reached = |label| outcome.reached.get(label).copied().unwrap_or(0);
+        let counted = |label| outcome.counts.get(label).copied().unwrap_or(0);
+        eprintln!("\nsim: {} of virtual time, without faults", outcome.time);
+        let nodes = self.ready.iter().map(|(id, ready)| {
+            format!(
+                "{} ({id}) {}",
+                self.layout.host_name(*id),
+                ready.map_or("never".into(), |time| format!("at {time}"))
+            )
+        });
+        row("ready:", &Vec::from_iter(nodes).join(" · "));
+        let (asked, (tries, contacts)) = (counted("invoked"), (reached(CLIENT_ATTEMPTS), reached(CLIENT_CONTACTS)));
+        let [ok, rejected] = ["ok", "rejected"].map(|word| self.answers.get(word).copied().unwrap_or(0));
+        if has_model {
+            row(
+                "answered:",
+                &format!(
+                    "{ok} of {asked} operations; {rejected} rejected, {} unknown",
+                    asked.saturating_sub(ok + rejected)
+                ),
+            );
+        } else if tries > 0 {
+            row("answered:", &format!("{} of {tries} connections and datagrams of the clients", contacts.min(tries)));
+        }
+        if counted(CHECK_PASSED) > 0 {
+            row("check:", "passed");
+        }
+        for (title, prefix) in [("absent:", ABSENT_PREFIX), ("limits:", LIMIT_PREFIX)] {
+            let names: Vec<&str> = outcome.reached.keys().filter_map(|label| label.strip_prefix(prefix)).collect();
+            if !names.is_empty() {
+                row(title, &names.join(", "));
+            }
+        }
+        self.threads.iter().take(THREADS_MAX).for_each(|thread| row("waits:", thread));
+
+        let (exit, verdict) = match outcome.violation() {
+            Some(limit) if limit.signature == NOT_SIMULATED => {
+                (Exit::Bug, format!("a limit of the harness: {}", limit.explanation))
+            }
+            Some(violation) => {
+                let exit =
+                    if matches!(violation.class, Class::Safety | Class::Panic) { Exit::Safety } else { Exit::Liveness };
+                (exit, format!("FAILED {}: {}", violation.signature, violation.explanation))
+            }
+            None if tries > 0 && contacts == 0 => (Exit::Missed, "no client has reached a node".into()),
+            None => (Exit::Clean, "all properties hold".into()),
+        };
+        eprintln!("sim: {}", Vec::from_iter(verdict.lines().map(plain)).join("\n  "));
+        exit
+    }
+}

@@ -1,0 +1,37 @@
+//! The commands that only a scenario file has.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | a run without faults |
+//! | `console` | `squall run` |
+//! | `draft` | `squall init` |
+//! | `survey` | what the boot of an unknown server shows |
+
+mod console;
+mod draft;
+mod survey;
+
+use std::sync::Arc;
+
+use sim::{CHOICE_PREFIX, Expansion, FaultKind, Outcome, Record, RunOptions, Seed};
+
+use super::ScenarioFile;
+use super::faults::FaultSettings;
+use super::values::{Between, Span};
+use crate::host::tap::Tap;
+
+impl ScenarioFile {
+    /// Runs a seed with a warm-up, and without faults, upgrades and optional choices of Linux.
+    fn run_calmly(mut self, seed: Seed, tap: Tap, trace: &mut dyn FnMut(&Record)) -> Outcome {
+        let shortest = Span(*self.description.duration().start());
+        (self.description.faults, self.description.duration) =
+            (FaultSettings::none(), Some(Between(shortest, shortest)));
+        let scenario = self.build().with_constant(Arc::new(tap));
+        let mut case = scenario.spec().expand(seed, &Expansion { without: FaultKind::ALL.to_vec() });
+        for choice in scenario.spec().knobs.iter().filter(|knob| knob.name.starts_with(CHOICE_PREFIX)) {
+            case.knobs.insert(choice.name.clone(), *choice.values.start());
+        }
+        let mut options = RunOptions { trace: Some(trace), ..RunOptions::default() };
+        scenario.run(&case, &mut options).expect("the case of a seed fits its scenario")
+    }
+}

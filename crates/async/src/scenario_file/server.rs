@@ -1,0 +1,131 @@
+//! The watch over a node's server.
+
+use os::message::{Exit, JobId, JobOutput, Stream};
+use sim::{Io, Time};
+
+use super::format::Nodes;
+use super::goals::Goals;
+use super::known;
+use super::progress::{READY, is_in_service, of_node, state, with};
+use super::properties::OUTPUT;
+use super::readiness::{Probe, Ready};
+use super::values::Pattern;
+use crate::diagnostics::ending::shortened;
+use crate::host::exit::Ending;
+use crate::host::supervisor::{Order, Supervisor};
+use crate::vocabulary::Vocabulary;
+
+/// What matters in the output and the end of a node.
+#[derive(Clone)]
+pub(super) struct Rules {
+    ready: Option<Ready>,
+    is_spared: bool,
+    fail_on: Option<Pattern>,
+    goals: Goals,
+    sigterm_code: u8,
+    restart_codes: Vec<u8>,
+}
+
+impl Rules {
+    pub(super) fn of(nodes: &Nodes, goals: &Goals) -> Rules {
+        Rules {
+            ready: nodes.ready.clone(),
+            is_spared: nodes.is_spared(),
+            fail_on: nodes.fail_on.clone(),
+            goals: goals.clone(),
+            sigterm_code: nodes.sigterm_code,
+            restart_codes: nodes.restart_codes.clone(),
+        }
+    }
+
+    /// Returns the supervisor for one boot of a node.
+    pub(super) fn watch(&self, group: usize, probe: Option<Probe>, io: &Io<'_, Vocabulary>) -> Box<dyn Supervisor> {
+        of_node(io, |node| (node.is_waiting, node.missing) = (false, self.ready.as_ref().map(Ready::missing)));
+        Box::new(Watch { rules: self.clone(), group, is_ready: false, probe })
+    }
+}
+
+struct Watch {
+    rules: Rules,
+    group: usize,
+    is_ready: bool,
+    /// It ends once the node is ready.
+    probe: Option<Probe>,
+}
+
+impl Watch {
+    fn note_setback(&self, setback: &str, io: &Io<'_, Vocabulary>) {
+        let missing = self.rules.ready.as_ref().map(|ready| format!("{} (it last {setback})", ready.missing()));
+        of_node(io, |node| node.missing = missing);
+    }
+
+    fn become_ready(&mut self, io: &mut Io<'_, Vocabulary>) {
+        (self.is_ready, self.probe) = (true, None);
+        state(READY, self.group as u64, format_args!("is ready"), io);
+    }
+}
+
+impl Supervisor for Watch {
+    fn is_spared(&self) -> bool {
+        self.rules.is_spared
+    }
+
+    fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
+        known::hear(line, io);
+        // The first election would reach a goal such as "a new leader" in each seed.
+        if is_in_service(io) {
+            self.rules.goals.hear(line, io);
+        }
+        if self.rules.fail_on.as_ref().is_some_and(|pattern| pattern.0.is_match(line)) {
+            state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
+        }
+        if !self.is_ready && matches!(&self.rules.ready, Some(Ready::Line(pattern)) if pattern.0.is_match(line)) {
+            self.become_ready(io);
+        }
+    }
+
+    fn on_port(&mut self, port: u16, io: &mut Io<'_, Vocabulary>) {
+        match self.rules.ready {
+            _ if self.is_ready => {}
+            Some(Ready::Port(wanted)) if wanted == port => self.become_ready(io),
+            Some(Ready::Port(_)) => self.note_setback(&format!("opened port {port}"), io),
+            _ => {}
+        }
+    }
+
+    fn on_job(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
+        match self.probe.as_mut().and_then(|probe| probe.hear(job, output, io.now())) {
+            Some(Ok(())) => self.become_ready(io),
+            Some(Err(ending)) => self.note_setback(&ending, io),
+            None => {}
+        }
+    }
+
+    fn on_spin(&mut self, place: Option<String>, io: &Io<'_, Vocabulary>) {
+        with(io, |progress| match place {
+            Some(place) => progress.spinning.insert(io.id(), place),
+            None => progress.spinning.remove(&io.id()),
+        });
+    }
+
+    fn on_exit(&mut self, exit: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
+        if self.rules.restart_codes.contains(&exit.code) {
+            Ending::Planned
+        } else if exit.code == self.rules.sigterm_code || exit.is_clean() {
+            Ending::Clean
+        } else {
+            Ending::Undeclared
+        }
+    }
+
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        if !self.is_ready && self.rules.ready.is_none() {
+            self.become_ready(io);
+        }
+        self.probe.as_mut()?.act(io.now())
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        self.probe.as_ref().map(|probe| probe.deadline)
+    }
+}
