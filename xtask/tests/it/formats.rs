@@ -20,6 +20,21 @@ impl Schema {
 }
 
 #[test]
+fn scenario_files_of_the_lab_fit_their_schema() {
+    let entries = |folder| fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    let folders = entries(root().join("crates/lab/examples"))
+        .filter(|path| path.is_dir())
+        .chain([root().join("crates/lab/servers")]);
+    let files: Vec<_> = folders.flat_map(entries).filter(|file| file.extension() == Some("toml".as_ref())).collect();
+    assert!(files.len() > 20, "{files:?}");
+    let schema = Schema::named("scenario");
+    for file in files {
+        let scenario = toml::from_str(&fs::read_to_string(file).unwrap()).unwrap();
+        schema.refuse(&scenario, |scenario| scenario["nodes"]["db"] = json!({ "command": "db --port 80" }));
+    }
+}
+
+#[test]
 fn report_and_stored_case_fit_their_schemas() {
     let desk = Desk::new("formats/report");
     let failed = xtask(&desk, &["fuzz", "canary", "--base=1", "--seeds=200", "--json=report.json"]);
