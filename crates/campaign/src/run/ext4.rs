@@ -25,6 +25,8 @@ const DOMAINS: [Domain; 2] = [Domain::Unsynced, Domain::Torn];
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct NotOnExt4 {
     pub(crate) variations: u32,
+    /// The number of those that did not pass either.
+    pub(crate) failed: u32,
     /// The first other failure among them. One missing sync can leave garbage under POSIX, and an empty file on ext4.
     pub(crate) other: Option<Box<Failure>>,
 }
@@ -46,10 +48,10 @@ pub(crate) fn needs_loss(runs: &Runs<'_>, failure: &Failure) -> bool {
 
 /// Returns the same failure of a case with the model of ext4. After the first few variations, each needs the consent of `goes_on`.
 pub(super) fn find(runs: &Runs<'_>, failure: &Failure, goes_on: &dyn Fn() -> bool) -> Result<Failure, NotOnExt4> {
-    let mut other = None;
+    let (mut other, mut failed) = (None, 0);
     for number in 0..VARIATIONS {
         if number as usize > KEPT_PPM.len() && !goes_on() {
-            return Err(NotOnExt4 { variations: number, other });
+            return Err(NotOnExt4 { variations: number, other, failed });
         }
         // Each one runs to its end, because another property may fail only after the heal.
         let Some((mut found, outcome)) = failure_of(runs, failure, variation(&failure.stored.case, number), false)
@@ -59,12 +61,13 @@ pub(super) fn find(runs: &Runs<'_>, failure: &Failure, goes_on: &dyn Fn() -> boo
         if is_same(failure, &found, &outcome) {
             return Ok(found);
         }
+        failed += 1;
         if other.is_none() && found.accepted().is_none() && found.signature != NOT_SIMULATED {
             (found.stored.shrunk, found.stored.found, found.stored.note) = (None, None, String::new());
             other = Some(Box::new(found));
         }
     }
-    Err(NotOnExt4 { variations: VARIATIONS, other })
+    Err(NotOnExt4 { variations: VARIATIONS, other, failed })
 }
 
 /// Returns the case on ext4: first as it is, then without any unsynced data, and then with other fates for this data.

@@ -3,9 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use sim::{
-    Case, CrashModel, Event, Family, Fault, FaultKind, KILL_CHILD_PPM, Outcome, ProcessEvent, Record, SIGTERM_PPM,
-};
+use sim::{Case, CrashModel, Event, Family, Fault, FaultKind, KILL_CHILD_PPM, Outcome, PlanEvent, Record, SIGTERM_PPM};
 
 use super::ext4::{self, NotOnExt4};
 use super::{Failure, FailureClass, Runs};
@@ -51,7 +49,12 @@ impl Needs {
         let (mut ready, mut died_unready) = (BTreeSet::new(), false);
         let mut observe = |record: &Record| match (&record.what, record.node.filter(|node| !node.is_client())) {
             (Event::Fact(fact), Some(node)) if fact.label == "ready" => _ = ready.insert(node),
-            (Event::Process(ProcessEvent::Died(_)), Some(node)) => died_unready |= !ready.contains(&node),
+            // The end of `init` is a death too, but no fault.
+            (Event::Plan(PlanEvent::Struck { item, nodes, withheld: None }), _)
+                if matches!(item.fault, Fault::Crash | Fault::PowerLoss | Fault::Stop) =>
+            {
+                died_unready |= nodes.iter().any(|node| !ready.contains(node));
+            }
             _ => {}
         };
         let outcome = runs.run_traced(&failure.stored.case, &mut observe).ok()?;
@@ -91,16 +94,11 @@ fn restart(runs: &Runs<'_>, failure: &Failure, outcome: &Outcome, tried: Option<
         let signal = signals.into_iter().find(|(label, _)| outcome.reached.contains_key(label));
         return has(Fault::Stop).then(|| signal.filter(|_| !is_kill_enough()).map_or(Need::Kill, |(_, need)| need));
     }
-    // The shrinker has tried ext4 for a stored case.
-    let is_weaker = || match tried {
-        Some(tried) => tried.other.is_none(),
-        None => failure.shrink_time.is_none() && failure.stored.shrunk.is_some() && ext4::is_open(runs, failure),
-    };
     Some(match case.crash_model() {
         _ if is_kill_enough() => Need::Kill,
         _ if tried.is_none() && !ext4::needs_loss(runs, failure) => Need::CleanCrash,
         Some(CrashModel::Ext4) => Need::PowerLossOnExt4,
-        _ if is_weaker() => Need::WeakerDisk,
+        _ if tried.is_some_and(|tried| tried.failed == 0) => Need::WeakerDisk,
         _ => Need::PowerLoss,
     })
 }
@@ -118,9 +116,7 @@ fn with_kills(mut case: Case) -> Case {
 fn needs_cold_start(runs: &Runs<'_>, failure: &Failure) -> bool {
     let mut warm = failure.stored.case.clone();
     let is_cold = warm.knobs.insert(WARM_UP_NS.to_owned(), MINUTE_NS).unwrap_or(0) == 0;
-    let is_gone = |outcome: Outcome| {
-        outcome.counts.contains_key("ready") && outcome.violation().is_none_or(|it| it.signature != failure.signature)
-    };
+    let is_gone = |outcome: Outcome| outcome.counts.contains_key("ready") && outcome.violation().is_none();
     is_cold && runs.scenario.spec().has_executables() && runs.run(&warm).is_ok_and(is_gone)
 }
 

@@ -11,10 +11,13 @@ pub(super) fn model_line(runs: &Runs<'_>, failure: &Failure, tried: Option<NotOn
         (Some(CrashModel::Ext4), _) => {
             needs_loss(runs, failure).then(|| "also on ext4; this case has the ext4 model".to_owned())
         }
-        (model, Some(NotOnExt4 { variations, other })) => {
+        (model, Some(NotOnExt4 { variations, other, failed })) => {
             let model = model.map_or("default".to_owned(), |model| model.to_string());
             let result = match other {
                 Some(other) => format!("on ext4 it fails in another way, with {}", other.signature),
+                None if failed > 0 => {
+                    format!("on ext4, {failed} of {variations} variations end with a known fault or at a limit")
+                }
                 None => format!("not on ext4 in {variations} variations"),
             };
             Some(format!("{result}; this case has the {model} model"))
