@@ -24,7 +24,6 @@ pub(crate) enum Ending {
     Clean,
     Failed,
     /// It has failed, with a code that its scenario file could declare.
-    #[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only scenario files declare codes"))]
     Undeclared,
 }
 

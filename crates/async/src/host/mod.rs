@@ -340,7 +340,7 @@ impl Hosted {
                 self.supervision.iter_mut().for_each(|it| it.supervisor.on_job(job, &output, io))
             }
             Output::Listening { address, .. } => {
-                self.supervision.iter_mut().for_each(|it| it.supervisor.on_port(address.port(), io))
+                self.supervision.iter_mut().for_each(|it| it.supervisor.on_port(address, io))
             }
             Output::Call(_) => {}
             Output::Asserted(text) => self.assertions.hear(&text, io),

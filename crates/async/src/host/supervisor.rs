@@ -3,6 +3,7 @@
 //! A linked program records its own facts and operations. An executable cannot, so a *supervisor* does that for it, from the lines that it
 //! prints.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use os::message::{Exit, Job, JobId, JobOutput, Stream};
@@ -55,7 +56,7 @@ pub(crate) trait Supervisor: Send + Sync {
     fn on_spin(&mut self, _: Option<String>, _: &Io<'_, Vocabulary>) {}
 
     /// Learns that the program has opened a port.
-    fn on_port(&mut self, _: u16, _: &mut Io<'_, Vocabulary>) {}
+    fn on_port(&mut self, _: SocketAddr, _: &mut Io<'_, Vocabulary>) {}
 
     fn on_job(&mut self, _: JobId, _: &JobOutput, _: &mut Io<'_, Vocabulary>) {}
 

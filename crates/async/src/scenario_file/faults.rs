@@ -2,7 +2,7 @@
 
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
-use sim::{CrashModel, FaultKind, Faults, PlanStyle, Plans};
+use sim::{CrashModel, FaultClass, FaultKind, Faults, PlanStyle, Plans};
 
 /// A seed with short faults restarts its servers dozens of times. With these weights, such seeds take about a third of the CPU time.
 const WEIGHTS: Weights = Weights { long: 4, storm: 1, cold: 1 };
@@ -40,6 +40,20 @@ impl FaultSettings {
         let base = if self.only.is_some() { Faults::none() } else { Faults::swarm() };
         let with = self.only.iter().flatten().chain(&self.with).copied().fold(base, Faults::with);
         self.without.iter().copied().fold(with, Faults::without)
+    }
+
+    /// Lets the faults of each seed wait for the warm-up, and keeps each disk. An error names what it expects.
+    pub(super) fn spare_the_start(&mut self) -> Result<(), &'static str> {
+        if self.styles.0.is_classic() {
+            return Err("other `faults.styles` than \"classic\"");
+        }
+        if self.kinds().class(FaultKind::Wipe) != FaultClass::Excluded {
+            return Err("no fault `wipe`");
+        }
+        let [long, storm, cold] =
+            [PlanStyle::Long, PlanStyle::Storm, PlanStyle::Cold].map(|it| self.styles.0.weight(it));
+        self.styles = Weights { long, storm: storm.saturating_add(cold), cold: 0 }.into();
+        Ok(())
     }
 
     pub(super) fn plans(&self) -> Plans {

@@ -197,10 +197,17 @@ pub(super) struct Program {
 impl Description {
     /// Returns the first mistake, with its line if it lies in one value.
     pub(super) fn parse(text: &str) -> Result<Description, String> {
-        let description: Description = toml::from_str(text).map_err(|error| {
+        let mut description: Description = toml::from_str(text).map_err(|error| {
             let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
             format!("line {}: {}", before.matches('\n').count() + 1, error.message().trim())
         })?;
+        // The crash of a primary would fail the `pg_basebackup` of its replica.
+        if let Some((name, _)) = description.nodes.iter().find(|(_, it)| it.init.is_some() && !it.after.is_empty()) {
+            let refuse = |expected| {
+                format!("nodes.{name}: with `after`, its `init` must end before all faults: expected {expected}")
+            };
+            description.faults.spare_the_start().map_err(refuse)?;
+        }
         description.refusal().map_or(Ok(description), Err)
     }
 

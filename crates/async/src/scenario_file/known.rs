@@ -101,7 +101,17 @@ impl KnownFaults {
 
 /// The line of one node must not excuse the exit of another. A failure of the whole cluster can have its cause in any node.
 fn was_printed(name: &Name, violation: &Violation, outcome: &Outcome) -> bool {
-    let failed = violation.node.filter(|node| !node.is_client());
+    let failed = match violation.node {
+        // A client that crashes has a bug of its own.
+        Some(node) => (!node.is_client() || violation.signature.starts_with("sim::")).then_some(node),
+        // The explanation of a missing recovery begins with the node that is not ready.
+        None => violation
+            .explanation
+            .split(' ')
+            .next()
+            .and_then(|word| word.parse::<NodeId>().ok())
+            .filter(|it| !it.is_client()),
+    };
     let end = label_end(name);
     let mut nodes = outcome.reached.keys().filter_map(|label| label.strip_prefix(PROCESS_PREFIX)?.strip_suffix(&end));
     nodes.any(|node| failed.is_none_or(|failed| failed.to_string() == node))

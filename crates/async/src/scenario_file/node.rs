@@ -72,8 +72,7 @@ impl Servers {
             (setup, Some(Box::new(Waiting { awaited: self.awaited.clone(), deadline: Time::ZERO })))
         } else if let Some(init) = self.init.as_ref().filter(|_| !is_initialised) {
             of_node(io, |node| (node.is_waiting, node.missing) = (false, Some("did not finish its `init`".into())));
-            let is_calm = io.is_warming_up() || io.is_healed();
-            (init.launch(setup, place, io), Some(Box::new(Initialising { is_calm, last_line: None, deadline: None })))
+            (init.launch(setup, place, io), Some(Box::new(Initialising { rules: self.rules.clone(), last_line: None })))
         } else {
             let probe = self.probe.as_ref().map(|command| Probe::new(command.words(place, io)));
             (self.versions[place.version_position()].launch(setup, place, io), Some(self.rules.watch(group, probe, io)))
@@ -82,8 +81,7 @@ impl Servers {
 }
 
 fn must_wait(awaited: &[NodeId], io: &Io<'_, Vocabulary>) -> bool {
-    let awaits_heal = of_node(io, |node| node.has_failed_init) && !io.is_healed();
-    awaits_heal || progress::with(io, |progress| awaited.iter().any(|id| progress.is_starting(*id)))
+    progress::with(io, |progress| awaited.iter().any(|id| progress.is_starting(*id)))
 }
 
 /// The supervisor of a machine without a program.
@@ -115,10 +113,8 @@ impl Supervisor for Waiting {
 
 /// The supervisor of `init`. No operator would start a server on the remains of a crashed `initdb`, so no fault strikes its machine.
 struct Initialising {
-    /// Whether no fault can disturb it from outside either, as the crash of a primary would disturb `pg_basebackup`.
-    is_calm: bool,
+    rules: Rules,
     last_line: Option<String>,
-    deadline: Option<Time>,
 }
 
 impl Supervisor for Initialising {
@@ -126,7 +122,8 @@ impl Supervisor for Initialising {
         true
     }
 
-    fn on_line(&mut self, _: Stream, line: &str, _: &mut Io<'_, Vocabulary>) {
+    fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
+        self.rules.judge(line, io);
         if !line.trim().is_empty() {
             self.last_line = Some(line.to_owned());
         }
@@ -135,26 +132,14 @@ impl Supervisor for Initialising {
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
         if exit.code == 0 {
             of_node(io, |node| node.is_initialised = true);
-        } else if self.is_calm {
+        } else {
             let printed = after_line(self.last_line.take());
             state(INIT.broken, 0, format_args!("ran its `init`, which {}{printed}", exit.reason), io);
-        } else {
-            of_node(io, |node| node.has_failed_init = true);
-            io.discard_disk();
         }
         Ending::Planned
     }
 
-    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
-        self.deadline = (!self.is_calm).then(|| io.now() + progress::until_next_phase(io));
-        // Its connection to a node that has crashed can hang for ever.
-        (!self.is_calm && io.is_healed()).then(|| {
-            io.discard_disk();
-            Order::Restart("its `init` starts again without faults".into())
-        })
-    }
-
-    fn deadline(&self) -> Option<Time> {
-        self.deadline
+    fn act(&mut self, _: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        None
     }
 }

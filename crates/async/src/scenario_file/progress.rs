@@ -49,8 +49,6 @@ pub(super) struct Progress {
 pub(super) struct Node {
     /// Whether `init` has prepared its present disk.
     pub(super) is_initialised: bool,
-    /// Whether `init` has failed during faults. Its next try waits for the heal.
-    pub(super) has_failed_init: bool,
     /// Whether it waits for other nodes.
     pub(super) is_waiting: bool,
     /// Why it is not ready, as a sentence without its subject.

@@ -1,5 +1,7 @@
 //! The watch over a node's server.
 
+use std::net::SocketAddr;
+
 use os::message::{Exit, JobId, JobOutput, Stream};
 use sim::{Io, Time};
 
@@ -38,6 +40,14 @@ impl Rules {
         }
     }
 
+    /// Takes a line of the server or of `init`.
+    pub(super) fn judge(&self, line: &str, io: &mut Io<'_, Vocabulary>) {
+        known::hear(line, io);
+        if self.fail_on.as_ref().is_some_and(|pattern| pattern.0.is_match(line)) {
+            state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
+        }
+    }
+
     /// Returns the supervisor for one boot of a node.
     pub(super) fn watch(&self, group: usize, probe: Option<Probe>, io: &Io<'_, Vocabulary>) -> Box<dyn Supervisor> {
         of_node(io, |node| (node.is_waiting, node.missing) = (false, self.ready.as_ref().map(Ready::missing)));
@@ -71,22 +81,24 @@ impl Supervisor for Watch {
     }
 
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
-        known::hear(line, io);
         // The first election would reach a goal such as "a new leader" in each seed.
         if is_in_service(io) {
             self.rules.goals.hear(line, io);
         }
-        if self.rules.fail_on.as_ref().is_some_and(|pattern| pattern.0.is_match(line)) {
-            state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
-        }
+        self.rules.judge(line, io);
         if !self.is_ready && matches!(&self.rules.ready, Some(Ready::Line(pattern)) if pattern.0.is_match(line)) {
             self.become_ready(io);
         }
     }
 
-    fn on_port(&mut self, port: u16, io: &mut Io<'_, Vocabulary>) {
+    fn on_port(&mut self, address: SocketAddr, io: &mut Io<'_, Vocabulary>) {
+        let port = address.port();
         match self.rules.ready {
             _ if self.is_ready => {}
+            // Some start scripts first run a private server there.
+            Some(Ready::Port(wanted)) if wanted == port && address.ip().is_loopback() => {
+                self.note_setback("opened it only on loopback", io)
+            }
             Some(Ready::Port(wanted)) if wanted == port => self.become_ready(io),
             Some(Ready::Port(_)) => self.note_setback(&format!("opened port {port}"), io),
             _ => {}

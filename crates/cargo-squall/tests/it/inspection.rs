@@ -30,6 +30,14 @@ fn init_finds_the_port_and_the_folder_and_overwrites_nothing() {
 }
 
 #[test]
+fn init_tells_a_file_from_a_folder_and_keeps_placeholders() {
+    let server = "sh -ec ': > $0; cd $1; exec /.scenario/_/_/_/_/service listen 53' /journal/db '/of-{name}'";
+    Folder::with("")
+        .run(&format!("squall init -- {server} 2>&1 && cat sh.toml"))
+        .shows(0, r#"folders = ["/journal", "/of-{name}"]"#);
+}
+
+#[test]
 fn init_of_a_useless_command_says_why_in_one_line() {
     let folder = Folder::with("");
     for (command, line) in [
@@ -92,6 +100,14 @@ fn exec_sees_the_node_at_that_moment() {
     ] {
         assert_eq!(exec(rest).shows(code, line).text.lines().count(), 1);
     }
+}
+
+#[test]
+fn exec_outlasts_the_failure_of_another_node() {
+    let folder =
+        Folder::with("faults.only = []\nnodes.a = { count = 2, command = ['sleep', '{number}0'] }\nduration = '30s'");
+    folder.run("squall exec s.toml --seed 1 --at 9s --node a2 -- sh -c 'sleep 2; echo late'").shows(0, "late");
+    folder.run("squall exec s.toml --seed 1 --at 9s --node a1 -- sleep 2").shows(64, "a1 has stopped at 10.");
 }
 
 #[test]

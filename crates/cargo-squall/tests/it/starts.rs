@@ -17,6 +17,9 @@ fn port_makes_a_node_ready_and_another_one_does_not() {
     run(&format!("{late}\nready.port = 7000")).shows(0, "db1 (n1) at 2.0");
     run(&format!("[nodes.db]\n{SERVE}\nready.port = 81"))
         .shows(2, "n1 did not listen on port 81 (it last opened port 7000)");
+    let udp = "[nodes.db]\nready.port = 53\ncommand = ['./service', 'bind',";
+    run(&format!("{udp} '0.0.0.0:53']")).shows(0, "db1 (n1) at 0.0");
+    run(&format!("{udp} '127.0.0.1:53']")).shows(2, "only on loopback");
 }
 
 #[test]
@@ -51,11 +54,31 @@ fn init_that_fails_or_hangs_is_named() {
 }
 
 #[test]
-fn init_that_fails_during_faults_gets_a_new_disk_after_them() {
-    let folder =
-        Folder::with(format!("{COLD}\n[nodes.db]\n{SLEEP}\ninit = ['sh', '-ec', 'mkdir /data; echo fresh; exit 2']"));
-    let ended = folder.run("squall replay s.toml --seed 1");
-    ended.shows(1, "which called exit(2) after the line \"fresh\"").shows(1, "  at 2.");
+fn faults_wait_for_an_init_that_needs_other_nodes() {
+    let init = "['sh', '-c', 'sleep 1; exec /.scenario/_/_/_/_/service ask {db.addresses} read']";
+    let folder = Folder::with(format!(
+        "{COLD}\n[nodes.db]\n{SERVE}\nready.port = 7000\n[nodes.copy]\n{SLEEP}\nafter = ['db']\ninit = {init}"
+    ));
+    folder.run("squall replay s.toml --seed 1 --with 'at 0.5s crash n2 for 1s'").shows(0, "all properties hold");
+    folder.run("sed -i s/stop/wipe/ s.toml; squall run s.toml").shows(64, "expected no fault `wipe`");
+}
+
+#[test]
+fn known_line_of_one_node_excuses_no_other_process() {
+    let known = |property| {
+        format!(
+            "duration = '1s'\nfaults = {{ only = [], styles.cold = 1 }}\nknown.k = {{ reason = 'r', property = '{property}', output = 'odd' }}\n"
+        )
+    };
+    let odd = "[nodes.a]\ncommand = ['sh', '-c', 'echo odd; exec sleep 999']\n";
+    Folder::with(known("recovery") + odd + "ready = 'never'").fuzz(1).shows(0, "1 known failure");
+    Folder::with(known("recovery") + odd + "[nodes.b]\nready = 'never'\n" + SLEEP)
+        .fuzz(1)
+        .shows(2, "n2 printed no line");
+    Folder::with(known("stopped") + odd + "[clients]\ncommand = ['false']\nmodel = 'set'")
+        .fuzz(1)
+        .shows(1, "c1 stopped");
+    Folder::with(known("init") + odd + "init = ['sh', '-c', 'echo odd; false']").fuzz(1).shows(0, "1 known failure");
 }
 
 #[test]

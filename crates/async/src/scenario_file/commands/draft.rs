@@ -16,8 +16,8 @@ use crate::scenario_file::{Error, ScenarioFile};
 
 const CLIENT: &str = include_str!("client.sh");
 
-/// A server stops at the first folder that it misses, so each one costs a boot.
-const BOOTS_MAX: usize = 4;
+/// A server stops at the first folder that it misses, so each one costs a boot or two.
+const BOOTS_MAX: usize = 6;
 
 impl ScenarioFile {
     /// Carries out `squall init`, and returns its report. As with [`build`](Self::build), a copy of this program never returns from this call.
@@ -66,18 +66,24 @@ impl Draft {
     /// Boots the server, and again with the folders that it has missed.
     fn boot(&mut self) -> Result<Survey, Error> {
         let mut survey = self.survey()?;
+        let Some(first) = survey.failure.clone() else { return Ok(survey) };
         for _ in 1..BOOTS_MAX {
             let missed = self.missed_folders(&survey);
-            if survey.failure.is_none() || missed.is_subset(&self.folders) {
+            if missed.is_subset(&self.folders) {
                 break;
             }
             self.folders.extend(missed);
             survey = self.survey()?;
+            if survey.failure.is_none() {
+                return Ok(survey);
+            }
         }
-        match &survey.failure {
-            Some(failure) => Err(Error(plain(&format!("{} {failure}", self.words[0])))),
-            None => Ok(survey),
-        }
+        // The guess of a folder can be the cause of the last failure.
+        let last = survey
+            .failure
+            .filter(|last| *last != first)
+            .map(|last| format!("; with new folders {} it {last}", list(&self.folders)));
+        Err(Error(plain(&format!("{} {first}{}", self.words[0], last.unwrap_or_default()))))
     }
 
     fn survey(&self) -> Result<Survey, Error> {
@@ -94,11 +100,26 @@ impl Draft {
     }
 
     fn missed_folders(&self, survey: &Survey) -> BTreeSet<String> {
-        let missed = self.values().filter(|value| survey.missing.iter().any(|path| Path::new(path).starts_with(value)));
-        let folders = missed.filter_map(|value| if value.extension().is_some() { value.parent() } else { Some(value) });
+        let filled = |value: &Path| {
+            let value = value.to_string_lossy().replace("{name}", &format!("{}1", self.group));
+            PathBuf::from(value.replace("{number}", "1").replace("{address}", "10.0.0.1"))
+        };
         // A node sees the real folders, but works in one of its own.
-        let folders = folders.filter(|folder| folder.file_name().is_some() && !(folder.has_root() && folder.exists()));
-        folders.map(|folder| folder.display().to_string()).chain(survey.missing_folders.iter().cloned()).collect()
+        let is_new = |folder: &&Path| {
+            let is_added = self.folders.iter().any(|added| Path::new(added).starts_with(folder));
+            folder.file_name().is_some() && !is_added && !(folder.has_root() && folder.exists())
+        };
+        let missed =
+            self.values().filter(|value| survey.missing.iter().any(|path| Path::new(path).starts_with(filled(value))));
+        // `/logs/db` can be a file or a folder, so its parent comes first.
+        let named = missed.filter_map(|value| {
+            value.parent().into_iter().chain(value.extension().is_none().then_some(value)).find(is_new)
+        });
+        let others = survey
+            .missing_folders
+            .iter()
+            .filter(|folder| self.values().all(|value| filled(value) != Path::new(folder)));
+        named.map(|folder| folder.display().to_string()).chain(others.cloned()).collect()
     }
 
     /// Hides these real folders, if the server boots without their data. Returns those that it needs.

@@ -36,6 +36,7 @@ fn main() -> io::Result<()> {
                 socket.recv(&mut [0])?;
             }
         }
+        ["bind", address] => UdpSocket::bind(address)?.recv(&mut [0]).map(drop),
         ["send", address] => UdpSocket::bind("0.0.0.0:0")?.send_to(b"x", address).map(drop),
         ["exit", code] => process::exit(code.parse().expect("a number")),
         ref words => {

@@ -40,8 +40,7 @@ pub(crate) struct HostState {
     pub(crate) has_children: bool,
     /// The value of [`Io::set_spared`](crate::Io::set_spared).
     pub(crate) is_spared: bool,
-    /// Whether its stop takes the disk with it.
-    pub(crate) discards_disk: bool,
+
     /// Whether this incarnation is the first one with its disk.
     pub(crate) has_new_disk: bool,
     /// The files that the current call has installed, if the run has a trace.

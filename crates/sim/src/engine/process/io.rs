@@ -7,6 +7,7 @@ use super::effects::{Effect, Effects, Rare};
 use super::host::{Cluster, HostState};
 use crate::case::knobs::is_learned;
 use crate::engine::clock::Clock;
+use crate::engine::disk::Condition;
 use crate::engine::flight::Flights;
 use crate::judge::context::RunContext;
 use crate::vocabulary::{Address, Domain, NodeId, OperationId, Protocol, Request, Time, content_hash};
@@ -220,18 +221,16 @@ impl<P: Protocol> Io<'_, P> {
     #[doc(hidden)]
     pub fn set_spared(&mut self, is_spared: bool) {
         self.host.is_spared = is_spared;
+        // A disk keeps failing after a wipe.
+        if is_spared {
+            self.host.disk.set_condition(Condition::Sound);
+        }
     }
 
     /// The value of [`set_spared`](Self::set_spared).
     #[doc(hidden)]
     pub fn is_spared(&self) -> bool {
         self.host.is_spared
-    }
-
-    /// Gives the process a new disk after its next [stop](Self::stop_to_restart). That is no fault.
-    #[doc(hidden)]
-    pub fn discard_disk(&mut self) {
-        self.host.discards_disk = true;
     }
 
     /// The time that a trace shows for this call. No real node could know it.

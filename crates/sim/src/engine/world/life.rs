@@ -109,15 +109,11 @@ impl dyn Shell {
 
     /// Kills the machine. It will restart under its old name with an empty disk.
     pub(super) fn wipe(&mut self, slot: Slot) {
-        self.replace_disk(slot);
-        self.hosts[slot].suffered.insert(FaultKind::Wipe);
-    }
-
-    fn replace_disk(&mut self, slot: Slot) {
         // Wipe the disk first. Otherwise the crash would state facts about writes that are gone with the disk.
         self.hosts[slot].state.disk.wipe();
         let losses = self.hosts[slot].state.disk.crash(0, |_| SectorFate::Old(0));
         self.end_machine(slot, &losses, Blow::Wipe);
+        self.hosts[slot].suffered.insert(FaultKind::Wipe);
     }
 
     fn end_machine(&mut self, slot: Slot, losses: &CrashLosses<Ticket>, blow: Blow<'_>) {
@@ -144,11 +140,7 @@ impl dyn Shell {
         if self.hosts[slot].state.is_spared {
             self.write_back_all(slot);
         }
-        if mem::take(&mut self.hosts[slot].state.discards_disk) {
-            self.replace_disk(slot)
-        } else {
-            self.stop(slot)
-        }
+        self.stop(slot);
         if !may_stop {
             self.fail_by_stop(slot, reason);
         } else if !was_terminating {

@@ -389,7 +389,7 @@ impl Host {
                 is_suspended: false,
                 has_children: false,
                 is_spared: false,
-                discards_disk: false,
+
                 has_new_disk: false,
                 installed: Vec::new(),
                 unnamed: Vec::new(),

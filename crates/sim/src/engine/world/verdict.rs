@@ -60,6 +60,9 @@ impl State {
     /// A process stopped itself, and none of its disk requests had failed.
     #[cold]
     pub(super) fn fail_by_stop(&mut self, slot: Slot, reason: &str) {
+        if self.observer.is_halted {
+            return;
+        }
         let id = self.id(slot);
         let although = if id.is_client() { "" } else { ", although none of its disk requests had failed" };
         let explanation = format!("{id} stopped{although}: {reason}");

@@ -123,7 +123,7 @@ impl Faults<'_> {
         let record = self.events.record(end);
         // A line such as "resumes" tells it already.
         if self.drafts.iter().all(|draft| draft.line.event != record.event) {
-            let is_heal = matches!(record.what, Event::Plan(PlanEvent::Healed { .. }));
+            let is_heal = matches!(&record.what, Event::Plan(PlanEvent::Healed { core }) if nodes.iter().all(|node| node.is_client() || core.contains(node)));
             self.offer(end, if is_heal { phrase_text(None, "the faults end") } else { phrase(self.events, end) });
         }
     }
