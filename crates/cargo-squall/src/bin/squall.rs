@@ -8,7 +8,7 @@ use std::{env, fs};
 
 use campaign::cli::{self, BUNDLE, Exec, Exit, shell_quoted};
 use clap::{CommandFactory, Parser, Subcommand};
-use sim::Seed;
+use squall_async::Seed;
 use squall_async::scenario_file::ScenarioFile;
 
 /// The variable with the path of the scenario file. `twin` starts this program again with other arguments, and so do the nodes.

@@ -71,14 +71,14 @@ fn known_line_of_one_node_excuses_no_other_process() {
         )
     };
     let odd = "[nodes.a]\ncommand = ['sh', '-c', 'echo odd; exec sleep 999']\n";
-    Folder::with(known("recovery") + odd + "ready = 'never'").fuzz(1).shows(0, "1 known failure");
+    Folder::with(known("recovery") + odd + "ready = 'never'").fuzz(1).shows(0, "sim: KNOWN");
     Folder::with(known("recovery") + odd + "[nodes.b]\nready = 'never'\n" + SLEEP)
         .fuzz(1)
         .shows(2, "n2 printed no line");
     Folder::with(known("stopped") + odd + "[clients]\ncommand = ['false']\nmodel = 'set'")
         .fuzz(1)
         .shows(1, "c1 stopped");
-    Folder::with(known("init") + odd + "init = ['sh', '-c', 'echo odd; false']").fuzz(1).shows(0, "1 known failure");
+    Folder::with(known("init") + odd + "init = ['sh', '-c', 'echo odd; false']").fuzz(1).shows(0, "sim: KNOWN");
 }
 
 #[test]
