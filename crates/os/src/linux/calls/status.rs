@@ -22,6 +22,9 @@ use crate::linux::node::with;
 const DISK: u64 = libc::makedev(254, 0);
 const NO_DISK: u64 = libc::makedev(0, 8);
 
+/// MariaDB never syncs a log that has the number of `/dev/shm`.
+const SHARED_MEMORY: u64 = libc::makedev(0, 22);
+
 const FLAGS: c_int = AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH | libc::AT_NO_AUTOMOUNT | libc::AT_STATX_SYNC_TYPE;
 
 fn plain(inode: u64, mode: u32) -> stat64 {
@@ -64,7 +67,8 @@ pub fn of(kernel: &Kernel, found: &Found) -> Result<stat64, Error> {
             let (files, nanoseconds) = (&kernel.machine.files, |(seconds, fraction)| (seconds, i64::from(fraction)));
             let (inode, attributes) = (files.inode(file), &files.inode(file).attributes);
             let mut status = plain(attributes.inode, attributes.mode);
-            (status.st_dev, status.st_nlink) = (DISK, files.links(file).into());
+            let device = if files.is_shared_memory(file) { SHARED_MEMORY } else { DISK };
+            (status.st_dev, status.st_nlink) = (device, files.links(file).into());
             (status.st_size, status.st_blocks) = (inode.len() as i64, (inode.room() * PAGE_LEN / 512) as i64);
             (status.st_atime, status.st_atime_nsec) = nanoseconds(attributes.accessed);
             (status.st_mtime, status.st_mtime_nsec) = nanoseconds(attributes.modified);
@@ -139,18 +143,19 @@ pub fn statx(start: c_int, path: Pointer, flags: c_int, wanted: u32, out: Pointe
 }
 
 pub fn describe_system_at(path: Pointer, out: Pointer) -> Result<(), Error> {
-    find(libc::AT_FDCWD, path, 0).and_then(|_| describe_system(out))
+    find(libc::AT_FDCWD, path, 0).and_then(|(_, status)| describe_system(&status, out))
 }
 
 pub fn describe_system_of(descriptor: c_int, out: Pointer) -> Result<(), Error> {
-    find_open(descriptor).and_then(|_| describe_system(out))
+    find_open(descriptor).and_then(|status| describe_system(&status, out))
 }
 
 /// Describes a file system that is the same on each machine.
-fn describe_system(out: Pointer) -> Result<(), Error> {
+fn describe_system(file: &stat64, out: Pointer) -> Result<(), Error> {
     let (mut system, free) =
         (libc::statfs64::zero(), with(|kernel| kernel.machine.files.free_pages(&mut kernel.machine.base)));
-    (system.f_type, system.f_bsize, system.f_frsize, system.f_namelen) = (libc::EXT4_SUPER_MAGIC, 4_096, 4_096, 255);
+    let kind = if file.st_dev == SHARED_MEMORY { libc::TMPFS_MAGIC } else { libc::EXT4_SUPER_MAGIC };
+    (system.f_type, system.f_bsize, system.f_frsize, system.f_namelen) = (kind, 4_096, 4_096, 255);
     (system.f_blocks, system.f_bfree, system.f_bavail) = (DISK_PAGES, free, free);
     (system.f_files, system.f_ffree) = (DISK_PAGES / 4, DISK_PAGES / 8);
     out.write(system)

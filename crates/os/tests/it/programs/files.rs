@@ -271,6 +271,18 @@ fn shared_memory_outlasts_a_process_but_not_its_machine() {
 }
 
 #[test]
+fn shared_memory_is_another_device_than_the_disk() {
+    let main = || {
+        let device = |path| fs::metadata(path).unwrap().dev();
+        let [shared, stored] = ["/dev/shm/file", "/file"].map(|path| File::create(path).unwrap());
+        fs::remove_file("/dev/shm/file").unwrap();
+        assert_ne!(device("/dev/shm"), device("/"));
+        assert_eq!([shared, stored].map(|file| file.metadata().unwrap().dev()), ["/dev/shm", "/"].map(device));
+    };
+    Run::new("shm_device", main).to_end();
+}
+
+#[test]
 fn seed_chooses_the_order_of_a_listing() {
     let mut run = Run::new("listing", || {
         fs::create_dir("/data").unwrap();

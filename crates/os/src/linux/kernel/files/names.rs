@@ -267,10 +267,19 @@ impl Files {
         Ok(())
     }
 
+    /// Whether a file is `/dev/shm`, or has had its last name below it.
+    pub fn is_shared_memory(&self, file: FileId) -> bool {
+        let above = |file: &FileId| self.inodes.get(file).map(|inode| inode.name.0).filter(|_| *file != ROOT);
+        self.shared_memory().is_some_and(|top| std::iter::successors(Some(file), above).any(|file| file == top))
+    }
+
+    fn shared_memory(&self) -> Option<FileId> {
+        ["dev", "shm"].into_iter().try_fold(ROOT, |folder, name| self.inode(folder).entries.get(name).copied())
+    }
+
     /// Empties `/dev/shm`, as a boot of the machine does.
     pub fn forget_shared_memory(&mut self, base: &mut Base) {
-        let find = |folder: FileId, name| self.inode(folder).entries.get(name).copied();
-        let Some(top) = find(ROOT, "dev").and_then(|folder| find(folder, "shm")) else { return };
+        let Some(top) = self.shared_memory() else { return };
         // No real file lies below it, so it needs no whiteout, and a disk in trouble cannot keep it.
         let names: Vec<String> = self.inode(top).entries.keys().cloned().collect();
         names.iter().for_each(|name| self.discard((top, name), base));
