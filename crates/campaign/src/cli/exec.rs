@@ -50,7 +50,7 @@ impl Exec {
         let node = find(&self.node, &runs, &stored.case)?;
 
         let visit = Arc::new(Visit { words: self.words, code: OnceLock::new() });
-        let halt = Halt { at: self.at, visit: Some((node, TIME_MAX)) };
+        let halt = Halt::new(self.at, Some((node, TIME_MAX)));
         let outcome = runs.run_halted(&stored.case, (halt, Some(Arc::clone(&visit))), RunOptions::default(), None)?;
         runs.warn_of_inputs(&stored, &outcome);
         match (visit.code.get(), outcome.violation().filter(|end| end.node.is_none())) {
@@ -67,7 +67,7 @@ impl Exec {
 fn find(name: &str, runs: &Runs<'_>, case: &Case) -> Result<NodeId, String> {
     let mut names = NodeNames::default();
     let options = RunOptions { trace: Some(&mut |record: &Record| names.follow(record)), ..RunOptions::default() };
-    runs.run_halted(case, (Halt { at: Time::ZERO, visit: None }, None), options, None)?;
+    runs.run_halted(case, (Halt::new(Time::ZERO, None), None), options, None)?;
     let all = case.nodes.iter().copied().chain(case.workload.clients.iter().map(|client| client.id));
     all.clone().find(|id| id.to_string() == name || names.of(*id) == Some(name)).ok_or_else(|| {
         let known: Vec<String> = all.map(|id| names.of(id).map_or_else(|| id.to_string(), String::from)).collect();

@@ -78,7 +78,7 @@ impl Export {
             }
             Err(cause) => error = Some(format!("--export-disk {cause}")),
         };
-        runs.run_halted(case, (sim::Halt { at, visit: None }, None), RunOptions::default(), Some(&mut write))?;
+        runs.run_halted(case, (sim::Halt::new(at, None), None), RunOptions::default(), Some(&mut write))?;
         error.map_or(Ok(lines), Err)
     }
 

@@ -10,10 +10,18 @@ pub const HALTED: &str = "sim::halted";
 /// A constant of the [context](crate::RunContext) that ends the run before the events of a moment. The run then shows the disks of this
 /// moment, and not those of its restarts.
 #[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
 pub struct Halt {
     /// The moment.
     pub at: Time,
     /// A process that gets [`Signal::Visit`](crate::Signal::Visit), and the time in which it must [end the run](crate::halt()). Meanwhile
     /// all processes go on, but no fault begins or ends, and no checker judges.
     pub visit: Option<(NodeId, Duration)>,
+}
+
+impl Halt {
+    /// Takes the two fields.
+    pub fn new(at: Time, visit: Option<(NodeId, Duration)>) -> Halt {
+        Halt { at, visit }
+    }
 }
