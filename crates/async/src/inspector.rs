@@ -2,7 +2,7 @@
 
 use std::fs::File;
 
-use os::code::{Breakpoints, Inspector, Location, Sites};
+use os::code::{Breakpoints, Inspector, Location, SiteList, Sites};
 
 #[cfg(feature = "breakpoints")]
 use crate::code::{coverage, library, sites};
@@ -13,9 +13,12 @@ pub(crate) struct Library;
 impl Inspector for Library {
     fn sites(&self, path: &str, file: File, wanted: &Breakpoints) -> Option<Sites> {
         let known = library::open(path, file)?;
-        let file = known.binary.identity();
-        let heads = wanted.loops.iter().filter(|head| head.file == stored_identity(file));
-        Some(sites::select(&known, wanted, heads.map(|head| (head.offset, place(Location { file, ..*head })))))
+        Some(sites::select(&known, wanted, detours(&known, wanted)))
+    }
+
+    fn switches(&self, file: u64, wanted: &Breakpoints) -> SiteList {
+        let known = library::find(file).expect("the library forgets no file");
+        sites::switches(&known, wanted.seed, &detours(&known, wanted))
     }
 
     fn show_progress(&self) {
@@ -31,10 +34,21 @@ impl Inspector for Library {
     }
 }
 
+#[cfg(feature = "breakpoints")]
+fn detours(known: &library::Known, wanted: &Breakpoints) -> Vec<os::code::Detour> {
+    let file = known.binary.identity();
+    let heads = wanted.loops.iter().filter(|head| head.file == stored_identity(file));
+    sites::detours(known, heads.map(|head| (head.offset, place(Location { file, ..*head }))))
+}
+
 #[cfg(not(feature = "breakpoints"))]
 impl Inspector for Library {
     fn sites(&self, _: &str, _: File, _: &Breakpoints) -> Option<Sites> {
         None
+    }
+
+    fn switches(&self, _: u64, _: &Breakpoints) -> SiteList {
+        SiteList::default()
     }
 
     fn show_progress(&self) {

@@ -12,13 +12,14 @@ use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 use std::{fmt, iter, thread};
 
-use sim::{Case, Digest, Evaluated, Expansion, RunOptions};
+use sim::{Case, Digest, Evaluated, Expansion, RunOptions, Seed};
 
 use crate::environment::cores::Cores;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Base, Watchdog};
 use crate::report::{Failed, HarnessError, Report, Run, Sample, ShardReport};
 use crate::run::archive::{Archive, Explored, GENERATION};
+use crate::run::boots::{self, Boots};
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::{HealthCheck, Scenario};
 use crate::sorting::sort_by_key;
@@ -152,9 +153,9 @@ impl Campaign {
         });
         let runs = Runs { scenario, watchdog };
         let started = Stopwatch::start();
-        let (mut archive, witness) = (Archive::default(), OnceLock::new());
+        let (mut archive, boots, witness) = (Archive::default(), Boots::default(), OnceLock::new());
         loop {
-            Worker { campaign: self, runs, archive: &archive, stop, started: &started, shared: &shared }
+            Worker { campaign: self, runs, archive: &archive, boots: &boots, stop, started: &started, shared: &shared }
                 .run_generation(cores, &witness, progress);
             let shared = shared.get_mut().unwrap_or_else(PoisonError::into_inner);
             // The generation is incomplete, so a limit or a failure has ended the campaign.
@@ -166,6 +167,7 @@ impl Campaign {
         }
         let shared = shared.into_inner().unwrap_or_else(PoisonError::into_inner);
         let mut report = shared.report;
+        drop(boots);
         // A checker may read a thread-local of its test, or share a static with another run.
         if let Some(witness) = witness.get() {
             let again = |index, learned: &[_]| self.run_seed(runs, &archive, index, learned);
@@ -173,7 +175,8 @@ impl Campaign {
                 again(failed.index, &failed.failure.learned_knobs())
                     .is_ok_and(|run| run.failure.is_some_and(|it| it.digest == failed.failure.digest))
             };
-            let unrepeated = report.failures.iter().find(|failed| !repeats(failed)).map(|it| self.base.seed(it.index));
+            let unrepeated =
+                report.failures.iter().find(|failed| !repeats(failed)).map(|it| self.seed(scenario, it.index));
             let unrepeated = unrepeated.or(report.error.as_ref().map(|error| error.seed));
             let Witness { index, learned, seen } = witness;
             if unrepeated.is_some() || *seen != Witness::of(*index, &again(*index, learned)).seen {
@@ -209,7 +212,7 @@ impl Campaign {
                         failure.as_ref().map_or("passed".into(), |(signature, _)| format!("showed {signature}"));
                     report.divergences.push(format!(
                         "seed {} {ended} in its shard, and runs differently here",
-                        self.base.seed(*index)
+                        self.seed(scenario, *index)
                     ));
                 }
             }
@@ -221,6 +224,10 @@ impl Campaign {
         let mut report = Report::new(scenario, &self.expansion, &self.allow);
         report.ignored_properties = &scenario.spec().ignored_properties | &self.ignored_properties;
         report
+    }
+
+    pub(crate) fn seed(&self, scenario: &Scenario, index: u64) -> Seed {
+        boots::seed(self.base, scenario.spec(), index)
     }
 
     /// Returns the case with the options of this campaign.
@@ -236,7 +243,7 @@ impl Campaign {
         index: u64,
         learned: &[(String, u64)],
     ) -> Result<Run, RunError> {
-        let (spec, seed) = (runs.scenario.spec(), self.base.seed(index));
+        let (spec, seed) = (runs.scenario.spec(), self.seed(runs.scenario, index));
         let variant = archive.variant(spec, &self.expansion, seed);
         let is_fresh = variant.is_none();
         let mut case = self.with_options(variant.unwrap_or_else(|| spec.expand(seed, &self.expansion)));
@@ -292,6 +299,7 @@ struct Worker<'a, 'b> {
     campaign: &'a Campaign,
     runs: Runs<'a>,
     archive: &'a Archive,
+    boots: &'a Boots,
     stop: &'a AtomicBool,
     started: &'a Stopwatch,
     shared: &'a Mutex<Shared<'b>>,
@@ -317,12 +325,14 @@ impl<'b> Worker<'_, 'b> {
     /// Returns false if the campaign is over.
     fn run_next(&self, witness: Option<&OnceLock<Witness>>, progress: &(dyn Fn(&Report) + Sync)) -> bool {
         let Some((position, index)) = self.next() else { return false };
-        let run = self.campaign.run_seed(self.runs, self.archive, index, &[]);
+        let run = || self.campaign.run_seed(self.runs, self.archive, index, &[]);
+        let run = if self.runs.scenario.spec().has_boot_seeds() { self.boots.memo(index).run(run) } else { run() };
         if let Some(witness) = witness {
             witness.get_or_init(|| Witness::of(index, &run));
         }
         let run = run.map_err(|error| {
-            let (scenario, seed) = (self.runs.scenario.name().to_owned(), self.campaign.base.seed(index));
+            let (scenario, seed) =
+                (self.runs.scenario.name().to_owned(), self.campaign.seed(self.runs.scenario, index));
             HarnessError { scenario, seed, reason: error.to_string() }
         });
         self.finish(position, run, progress);

@@ -14,6 +14,8 @@ pub struct Breakpoints {
     pub level: u8,
     /// The chance that a thread is preempted at an armed site.
     pub preemption_ppm: u64,
+    /// Whether that chance comes only with [`Input::EndWarmUp`](crate::message::Input::EndWarmUp).
+    pub is_warming_up: bool,
     /// Whether time may pass before a preempted thread goes on.
     pub may_stall: bool,
     /// Selects the armed sites.
@@ -27,7 +29,7 @@ pub struct Breakpoints {
 impl Breakpoints {
     /// Whether there is any purpose.
     pub fn are_wanted(&self) -> bool {
-        self.level > 0 || self.preemption_ppm > 0 || self.covers
+        self.level > 0 || self.preemption_ppm > 0 || self.is_warming_up || self.covers
     }
 }
 
@@ -49,8 +51,7 @@ pub struct Sites {
     pub is_go: bool,
     /// The instructions that would show the real processor.
     pub emulated: Vec<Emulated>,
-    /// Where a thread can be preempted.
-    pub switches: SiteList,
+
     /// The basic blocks that no run has entered yet.
     pub blocks: SiteList,
     /// The known spin loops. No other site lies within them.
@@ -140,6 +141,8 @@ pub struct Suspect {
 pub enum Question {
     /// Asks for the [`Sites`] of a file, by its path and by a real descriptor of the node.
     Sites(String, i32, Breakpoints),
+    /// Asks for a [`SiteList`] of the places at which a thread can be preempted, by the identity of their file.
+    Switches(u64, Breakpoints),
     /// Tells of basic blocks that have run.
     Entered(Vec<Location>),
     /// Answers the watchdog.
@@ -150,6 +153,9 @@ pub enum Question {
 pub trait Inspector: Sync {
     /// Returns the breakpoints for a file, unless it is no ELF file.
     fn sites(&self, path: &str, file: File, wanted: &Breakpoints) -> Option<Sites>;
+
+    /// Returns the sites for preemption in a file that [`sites`](Self::sites) has seen.
+    fn switches(&self, file: u64, wanted: &Breakpoints) -> SiteList;
 
     /// Notes that basic blocks have run.
     fn entered(&self, blocks: Vec<Location>);

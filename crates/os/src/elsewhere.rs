@@ -67,7 +67,7 @@ impl Process {
     }
 
     /// Copies the process.
-    pub fn snapshot(&mut self) -> Option<Snapshot> {
+    pub fn snapshot(&mut self, _: u64) -> Option<Snapshot> {
         match self.0 {}
     }
 }

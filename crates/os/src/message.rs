@@ -41,6 +41,8 @@ pub struct Boot<'a> {
     pub has_input: bool,
     /// Whether an executable reports each [`Output::Call`].
     pub traces_calls: bool,
+    /// Whether its vDSO also serves `gettimeofday`, `time` and the rarer clocks. Older cases trap there.
+    pub has_full_vdso: bool,
     /// The user of the first process, as `USER[:GROUP]` with names or numbers. None is the default one.
     pub user: Option<String>,
     /// The limits that the scenario can set.
@@ -53,6 +55,21 @@ pub struct Boot<'a> {
     /// Bytes for the program.
     #[serde(with = "serde_bytes")]
     pub argument: Vec<u8>,
+}
+
+/// The parts of a [`Boot`] that a running node can replace.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Behaviour {
+    /// [`Boot::seed`].
+    pub seed: u64,
+    /// [`Boot::choices`].
+    pub choices: [u64; Choice::ALL.len()],
+    /// [`Boot::schedule`].
+    pub schedule: Option<Schedule>,
+    /// [`Breakpoints::preemption_ppm`].
+    pub preemption_ppm: u64,
+    /// [`Mount::is_ext4`].
+    pub is_ext4: bool,
 }
 
 /// The limits that a program meets as errors of its calls.
@@ -152,6 +169,8 @@ pub enum Input {
     HandOver,
     /// Asks a program for its [`Output::Threads`]. It ends then.
     Describe,
+    /// Ends a warm-up that many cases share. The node behaves as its own case says from here on.
+    EndWarmUp(Box<Behaviour>),
 }
 
 /// A command from outside, as that of `docker exec`. It has the user, the variables and the working folder with which the node has started.

@@ -134,7 +134,8 @@ pub use case::knobs::{
 };
 #[doc(hidden)]
 pub use case::knobs::{
-    ASSERTION_PREFIX, FIXED_FOLDER, FREE_KNOBS, INPUT_PREFIX, LEARNED_PREFIX, LIMIT_PREFIX, PROCESS_PREFIX, free_knobs,
+    ASSERTION_PREFIX, FIXED_FOLDER, FREE_KNOBS, FULL_VDSO, INPUT_PREFIX, LEARNED_PREFIX, LIMIT_PREFIX, PROCESS_PREFIX,
+    free_knobs,
 };
 pub use case::moment::{ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE};
 pub use case::plan::{Heal, Item, ItemOutcome, Plan, Point, Target, When};

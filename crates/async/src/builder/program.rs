@@ -351,15 +351,19 @@ impl Mains {
     /// Runs the program of this process to its end. Returns only if it cannot start, with the reason.
     fn run(self, Briefing { place, mut launch }: Briefing) -> String {
         os::watch_panics(self.allowed_panics, || {
-            let of_node = || self.nodes.get(place.group.unwrap_or(0))?.get(place.version_position());
-            let main = if place.is_client { Some(&self.client) } else { of_node() };
+            let of_node = |place: &Place| self.nodes.get(place.group.unwrap_or(0))?.get(place.version_position());
+            let main = match &place {
+                Some(place) if place.is_client => Some(&self.client),
+                Some(place) => of_node(place),
+                None => Some(&Main::Idle),
+            };
             let main = main.expect("two different scenarios of one test need different names");
             let replaced = launch.executable.take().map(|path| Main::Executable(path.into()));
             if let Err(reason) = launch.carry_out() {
                 return reason;
             }
             os::exit(match replaced.as_ref().unwrap_or(main) {
-                Main::Linked(function) => function(place),
+                Main::Linked(function) => function(place.expect("a process without a place is idle")),
                 Main::Executable(path) => os::exec(path),
                 Main::Idle => idle(),
             })

@@ -9,25 +9,33 @@ use super::library::Known;
 const ARMED_SITES: usize = 16_384;
 const SHARE_MAX: usize = 16;
 
-/// `heads` are the offsets of the file's spin loops, each with its text for messages.
-pub(crate) fn select(known: &Known, wanted: &Breakpoints, heads: impl Iterator<Item = (u32, String)>) -> Sites {
-    let (binary, mut detours) = (&known.binary, Vec::<Detour>::new());
-    for (detour, place) in heads.filter_map(|(head, place)| Some((binary.detour(head)?, place))) {
+/// Returns the detours of spin loops. `heads` are their offsets, each with its text for messages.
+pub(crate) fn detours(known: &Known, heads: impl Iterator<Item = (u32, String)>) -> Vec<Detour> {
+    let mut detours = Vec::new();
+    for (detour, place) in heads.filter_map(|(head, place)| Some((known.binary.detour(head)?, place))) {
         let binary::Detour { start, original, code, distances, .. } = detour;
         if !(start..start + original.len() as u32).any(|offset| is_moved(offset, &detours)) {
             detours.push(Detour { start, original, code, distances, place });
         }
     }
-    let share = (binary.switches().len() / ARMED_SITES + 1).min(SHARE_MAX) as u64;
-    let is_armed =
-        |offset: u32| (u64::from(offset) ^ wanted.seed).wrapping_mul(0x9e37_79b9_7f4a_7c15) <= u64::MAX / share;
-    let switches = if wanted.preemption_ppm > 0 { binary.switches() } else { &[] };
+    detours
+}
+
+pub(crate) fn switches(known: &Known, seed: u64, detours: &[Detour]) -> SiteList {
+    let all = known.binary.switches();
+    let highest = u64::MAX / (all.len() / ARMED_SITES + 1).min(SHARE_MAX) as u64;
+    let is_armed = |offset: u32| (u64::from(offset) ^ seed).wrapping_mul(0x9e37_79b9_7f4a_7c15) <= highest;
+    list(all, |offset| is_armed(offset) && !is_moved(offset, detours))
+}
+
+pub(crate) fn select(known: &Known, wanted: &Breakpoints, detours: Vec<Detour>) -> Sites {
+    let binary = &known.binary;
     let blocks = if wanted.covers { coverage::wanted(known) } else { Vec::new() };
     Sites {
         identity: binary.identity(),
         is_go: binary.is_go(),
         emulated: binary.emulated().iter().filter(|_| wanted.level > 0).map(emulated).collect(),
-        switches: list(switches, |offset| is_armed(offset) && !is_moved(offset, &detours)),
+
         blocks: if detours.is_empty() {
             SiteList(blocks)
         } else {

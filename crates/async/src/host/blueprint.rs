@@ -61,7 +61,8 @@ static FIRST: Mutex<BTreeMap<String, Arc<Blueprint>>> = Mutex::new(BTreeMap::new
 /// The message of the engine to a program that starts.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Briefing {
-    pub(crate) place: Place,
+    /// A supervised process has none. Its operations differ between the seeds that share a boot.
+    pub(crate) place: Option<Place>,
     pub(crate) launch: Launch,
 }
 
@@ -107,9 +108,9 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
     let hosts = place.names().map(|(name, host)| (name.to_owned(), host.address)).chain(ids).collect();
     let counts_contacts = blueprint.has_executables && supervisor.as_ref().is_none_or(|it| it.counts_contacts());
     Prepared {
-        process: Runner::new(blueprint.route.nursery(), container.memory_limit(is_executable)),
+        process: Runner::new(blueprint.route.nursery(), container.memory_limit(is_executable), io.follows_boot_seed()),
         hosts,
-        briefing: Briefing { place, launch },
+        briefing: Briefing { place: blueprint.setups.supervised.is_none().then_some(place), launch },
         container,
         is_executable,
         supervisor,

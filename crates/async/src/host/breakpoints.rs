@@ -3,9 +3,9 @@
 use std::sync::{LazyLock, Once};
 
 use os::code::{Breakpoints, Location, Suspect};
+use os::message::Behaviour;
 use sim::{Io, LEARNED_PREFIX, PROCESSOR_LEVEL, Protocol};
 
-use super::choices::PREEMPTION_PPM;
 use crate::inspector::{self, stored_identity};
 
 /// A learned knob has the name `spin.IDENTITY.FILE+0xOFFSET`, and the identity also as its value. Two versions have one name.
@@ -13,14 +13,15 @@ const SPIN: &str = "spin.";
 /// Each one repeats the run.
 const LOOPS_MAX: usize = 32;
 
-pub(super) fn of_case<P: Protocol>(seed: u64, io: &Io<'_, P>) -> Breakpoints {
+pub(super) fn of_case<P: Protocol>(behaviour: &Behaviour, io: &Io<'_, P>) -> Breakpoints {
     let is_node = !io.id().is_client();
     Breakpoints {
         level: runnable_level(io.find_knob(PROCESSOR_LEVEL).unwrap_or(0) as u8),
-        preemption_ppm: io.find_knob(PREEMPTION_PPM).unwrap_or(0),
+        preemption_ppm: behaviour.preemption_ppm,
+        is_warming_up: io.follows_boot_seed(),
         // A client that stalls would blame the nodes for its timeout.
         may_stall: is_node,
-        seed,
+        seed: behaviour.seed,
         loops: loops(io),
         covers: is_node && inspector::covers(),
     }

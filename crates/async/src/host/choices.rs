@@ -4,10 +4,14 @@ use std::ops::RangeInclusive;
 
 use campaign::Builder;
 use os::choice::Choice;
+use os::message::Behaviour;
 use sim::{
-    CHOICE_PREFIX, Checks, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL, Plans, Process, Protocol,
-    SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, Survival, THREAD_SCHEDULE, ThreadSchedule, WRITEBACK,
+    CHOICE_PREFIX, CRASH_MODEL, Checks, CrashModel, FULL_VDSO, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL,
+    Plans, Process, Protocol, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, Survival, THREAD_SCHEDULE, ThreadSchedule,
+    WRITEBACK,
 };
+
+use super::threads;
 
 const ALWAYS: u64 = 1_000_000;
 
@@ -25,7 +29,7 @@ pub(crate) const SCHEDULES: RangeInclusive<u64> =
     ThreadSchedule::RandomWalk.to_knob()..=ThreadSchedule::Starvation.to_knob();
 
 /// The knobs that are off in [classic](Plans::classic) seeds. Each new one belongs here.
-const NOT_CLASSIC: [&str; 5] = [WRITEBACK, sim::FIXED_FOLDER, SIGSTOP_PPM, PREEMPTION_PPM, PROCESSOR_LEVEL];
+const NOT_CLASSIC: [&str; 6] = [FULL_VDSO, WRITEBACK, sim::FIXED_FOLDER, SIGSTOP_PPM, PREEMPTION_PPM, PROCESSOR_LEVEL];
 
 /// Returns the name of the knob, and the largest value of a fresh seed.
 fn knob(choice: Choice) -> (&'static str, u64) {
@@ -69,19 +73,33 @@ where
     V: Survival<N::Protocol>,
 {
     let has_breakpoints = has_executables && cfg!(feature = "breakpoints");
-    let applies = |name: &str| has_breakpoints || ![PREEMPTION_PPM, PROCESSOR_LEVEL].contains(&name);
+    let applies = |name: &str| match name {
+        PREEMPTION_PPM | PROCESSOR_LEVEL => has_breakpoints,
+        FULL_VDSO => has_executables,
+        _ => true,
+    };
     let absent = NOT_CLASSIC.into_iter().filter(|name| plans.is_classic() && applies(name));
     let builder = absent.fold(builder, |builder, name| builder.default_knob(name, 0..=0));
-    let ranges = knobs().map(|(name, most)| (name, 0..=most)).chain([(PROCESSOR_LEVEL, DEFAULT_LEVEL..=DEFAULT_LEVEL)]);
+    let ranges = knobs()
+        .map(|(name, most)| (name, 0..=most))
+        .chain([(PROCESSOR_LEVEL, DEFAULT_LEVEL..=DEFAULT_LEVEL), (FULL_VDSO, 1..=1)]);
     let builder =
         ranges.filter(|(name, _)| applies(name)).fold(builder, |builder, (name, all)| builder.default_knob(name, all));
     let builder = builder.default_knob(THREAD_SCHEDULE, SCHEDULES).default_knob(WRITEBACK, 1..=1);
     if os::is_instrumented() { builder.default_knob(INSTRUMENTED, 1..=1) } else { builder }
 }
 
-/// The values in this case. A scenario that no `Program` has built may lack them.
-pub(crate) fn values<P: Protocol>(io: &Io<'_, P>) -> [u64; Choice::ALL.len()] {
-    Choice::ALL.map(|choice| io.find_knob(knob(choice).0).unwrap_or(0))
+/// Draws the behaviour of a process from now on. A scenario that no `Program` has built may lack its knobs.
+pub(crate) fn behaviour<P: Protocol>(io: &mut Io<'_, P>) -> Behaviour {
+    let seed = io.draw("process");
+    let value = |name| io.find_knob(name).filter(|_| !io.follows_boot_seed()).unwrap_or(0);
+    Behaviour {
+        seed,
+        choices: Choice::ALL.map(|choice| value(knob(choice).0)),
+        schedule: threads::schedule(io),
+        preemption_ppm: value(PREEMPTION_PPM),
+        is_ext4: value(CRASH_MODEL) == CrashModel::Ext4.to_knob(),
+    }
 }
 
 /// Decides by [`FAILED_PAGES_PPM`] for this boot.

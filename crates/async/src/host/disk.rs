@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use os::disk::{Attributes, DiskError, DiskOutput, Entry, File, FileId, Mount, Scope};
 use os::message::{Boot, Input};
 use sim::file_system::{self, FileSystem, Kind, Stored};
-use sim::{CRASH_MODEL, CrashModel, Io, Protocol, Request};
+use sim::{Io, Protocol, Request};
 
 use crate::launch::setup::{Files, Initial};
 
@@ -57,7 +57,6 @@ pub(crate) fn trouble<P: Protocol>(io: &mut Io<'_, P>) -> Option<DiskError> {
 impl Disk {
     /// Adds the files that have survived to a boot, and encodes it.
     pub(crate) fn boot<P: Protocol>(boot: Boot<'_>, io: &mut Io<'_, P>) -> (Disk, Vec<u8>) {
-        let is_ext4 = io.find_knob(CRASH_MODEL) == Some(CrashModel::Ext4.to_knob());
         let (trouble, disk) = (trouble(io), io.file_system());
         let stored = disk.surviving();
         let ids: BTreeMap<sim::File, FileId> = stored.iter().map(|stored| stored.file).zip(0..).collect();
@@ -74,7 +73,7 @@ impl Disk {
             len,
             pages: pages.into_iter().map(|(page, bytes)| (page, bytes.into())).collect(),
         });
-        let boot = Boot { disk: Mount { files: files.collect(), trouble, is_ext4 }, ..boot };
+        let boot = Boot { disk: Mount { files: files.collect(), trouble, ..boot.disk }, ..boot };
         os::message::encode(&boot, &mut message);
         (Disk { files: ids.into_iter().map(|(file, id)| (id, file)).collect(), syncs: BTreeMap::new() }, message)
     }

@@ -168,7 +168,7 @@ impl Hosted {
         io.set_spared(supervisor.as_ref().is_some_and(|supervisor| supervisor.is_spared()));
         let mut hosted = Hosted {
             own: io.id(),
-            transport: Transport::new(process, started_ns),
+            transport: Transport::new(process, started_ns, io),
             exit_policy: ExitPolicy::default(),
             disk: Disk::default(),
             printed: Printed::default(),
@@ -180,24 +180,25 @@ impl Hosted {
             is_visited: false,
         };
         hosted.show(Sight::Boot(io.incarnation()), io);
-        let seed = io.draw("process");
+        let behaviour = choices::behaviour(io);
         let boot = Boot {
-            seed,
-            breakpoints: if is_executable { breakpoints::of_case(seed, io) } else { Default::default() },
+            seed: behaviour.seed,
+            breakpoints: if is_executable { breakpoints::of_case(&behaviour, io) } else { Default::default() },
             number: io.incarnation(),
             time: hosted.transport.clocks_at_boot(io),
             hosts,
-            choices: choices::values(io),
-            schedule: threads::schedule(io),
+            choices: behaviour.choices,
+            schedule: behaviour.schedule,
             until_heal_ns: until_heal_ns(io),
             is_healed: is_healed(io),
             remains,
             has_input: hosted.supervision.as_ref().is_some_and(Supervision::gives_input),
             traces_calls: hosted.tap.as_ref().is_some_and(|tap| tap.traces_calls),
+            has_full_vdso: io.find_knob(sim::FULL_VDSO) == Some(1),
             quotas: container.quotas(),
             user: container.user,
             real: real_files::settings(is_executable, io),
-            disk: Mount::default(),
+            disk: Mount { is_ext4: behaviour.is_ext4, ..Mount::default() },
             argument: encode(&briefing),
         };
         let (disk, message) = Disk::boot(boot, io);

@@ -12,13 +12,15 @@ use crate::inspector;
 /// Returns the schedule of this process in this case.
 pub(crate) fn schedule<P: Protocol>(io: &Io<'_, P>) -> Option<Schedule> {
     let policy = match ThreadSchedule::from_knob(io.find_knob(THREAD_SCHEDULE)?)? {
+        _ if io.follows_boot_seed() => Policy::RandomWalk,
         ThreadSchedule::Pct2 => Policy::Pct { depth: 2 },
         ThreadSchedule::Pct3 => Policy::Pct { depth: 3 },
         // A client that starves would blame the nodes for its timeout.
         ThreadSchedule::Starvation if !io.id().is_client() => Policy::Starvation,
         _ => Policy::RandomWalk,
     };
-    let [dropped @ .., _, _] = io.find_knob(DROPPED_SWITCHES).unwrap_or(0).to_le_bytes();
+    let [dropped @ .., _, _] =
+        io.find_knob(DROPPED_SWITCHES).filter(|_| !io.follows_boot_seed()).unwrap_or(0).to_le_bytes();
     Some(Schedule { policy, uses_probes: io.find_knob(INSTRUMENTED).is_some_and(|value| value > 0), dropped })
 }
 

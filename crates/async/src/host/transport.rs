@@ -1,13 +1,18 @@
 //! The messages between the engine and the process of a node, and the translation between their clocks.
 
+use std::time::Duration;
+
 use os::Ended;
 use os::message::{Answer, Input, Output, Patient, Pause, Step, Time as Clocks};
 use os::packet::Packet;
 use sim::{Io, Time};
 
-use super::disk;
+use super::{choices, disk};
 use crate::launch::runner::Runner;
 use crate::vocabulary::Vocabulary;
+
+/// No thread starves for so long. A node that knew the time of a later heal would share no step with a case that moves it.
+const HEAL_HORIZON: Duration = Duration::from_secs(3);
 
 /// The connection to the process of one boot. It does not interpret the actions of the program.
 pub(super) struct Transport {
@@ -18,6 +23,8 @@ pub(super) struct Transport {
     pub(super) wakes_at: Option<Time>,
     /// Whether only the kernel ran in the last step.
     pub(super) was_suspended: bool,
+    /// Whether the node still behaves as the boot seed says.
+    is_warming_up: bool,
     patient: Patient,
     /// The acknowledgements that wait for the next step.
     held: Vec<(u64, Packet)>,
@@ -26,12 +33,13 @@ pub(super) struct Transport {
 }
 
 impl Transport {
-    pub(super) fn new(process: Runner, started_ns: u64) -> Transport {
+    pub(super) fn new(process: Runner, started_ns: u64, io: &Io<'_, Vocabulary>) -> Transport {
         Transport {
             process,
             started_ns,
             wakes_at: None,
             was_suspended: false,
+            is_warming_up: io.follows_boot_seed(),
             patient: Patient::default(),
             held: Vec::new(),
             received: Vec::new(),
@@ -69,9 +77,18 @@ impl Transport {
             is_healed: is_healed(io),
             is_suspended: io.is_suspended(),
             held: std::mem::take(&mut self.held),
-            inputs: input.into_iter().collect(),
+            inputs: self.end_warm_up(io).into_iter().chain(input).collect(),
         };
         self.exchange(&encode(&step), io)
+    }
+
+    /// Returns the first input that depends on the seed of the case, if it is due.
+    fn end_warm_up(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Input> {
+        (self.is_warming_up && !io.follows_boot_seed()).then(|| {
+            self.is_warming_up = false;
+            self.process.end_warm_up();
+            Input::EndWarmUp(Box::new(choices::behaviour(io)))
+        })
     }
 
     /// Lets the node run until it waits.
@@ -102,7 +119,7 @@ impl Transport {
 
 /// Threads can starve until then. That is a fault, so the warm-up and a spared node have none.
 pub(super) fn until_heal_ns(io: &Io<'_, Vocabulary>) -> u64 {
-    if io.is_warming_up() || io.is_spared() { 0 } else { u64::try_from(io.until_heal().as_nanos()).unwrap_or(u64::MAX) }
+    if io.is_warming_up() || io.is_spared() { 0 } else { io.until_heal().min(HEAL_HORIZON).as_nanos() as u64 }
 }
 
 pub(super) fn is_healed(io: &Io<'_, Vocabulary>) -> bool {

@@ -2,7 +2,8 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `runner` | the process, and the beginnings that the runs of a search share |
+//! | `runner` | the process, or the recording in its place |
+//! | `recording` | the beginnings that runs share, and their snapshots |
 //! | `fingerprints` | the hashes of executables and libraries, as knobs |
 //! | `inputs` | the real files that a case records, and their fingerprints |
 //! | `nurseries` | the copies of this program in which the nodes run |
@@ -15,5 +16,6 @@ pub(crate) mod fingerprints;
 pub(crate) mod inputs;
 pub(crate) mod layout;
 pub(crate) mod nurseries;
+mod recording;
 pub(crate) mod runner;
 pub(crate) mod setup;

@@ -279,6 +279,7 @@ impl Description {
         // A cold start must be ready by the end of its recovery, so a warm-up gets the same time.
         plans
             .with_warm_up(*self.duration().end() + self.recover_within())
+            .with_load_knobs(&[super::INTERVAL_MS, super::KEY_SET_INTERVALS])
             .with_open_end(self.duration.is_none())
             .with_client_pauses(self.clients.as_ref().is_some_and(|clients| clients.pause != Some(false)))
     }

@@ -36,12 +36,11 @@ fn paused(scenario: &Scenario, at_ms: u64) -> Case {
 }
 
 /// Checks some runs of a program that prints a real file first. Returns whether they go on from snapshots: a replay would print it anew.
-fn resumes(scenario: &Scenario, file: &Path, what: &str) -> bool {
-    let memo = Memo::default();
+fn resumes(scenario: &Scenario, file: &Path, memo: &Memo, what: &str) -> bool {
     let shared = |at_ms| memo.run(|| run::case(scenario, &paused(scenario, at_ms)));
     let alone = |at_ms| run::case(scenario, &paused(scenario, at_ms));
     fs::write(file, "old").unwrap();
-    for at_ms in [900, 400, 700, 410, 420, 10] {
+    for at_ms in [900, 400, 700, 410] {
         let run = shared(at_ms);
         run.assert_passed();
         assert!(run.lines.len() > 400, "{what}: {:?}", run.lines);
@@ -56,21 +55,31 @@ fn resumes(scenario: &Scenario, file: &Path, what: &str) -> bool {
 }
 
 #[test]
-fn executable_goes_on_from_a_snapshot_unless_a_fork_would_share_or_lose_its_memory() {
-    let (kind, file) = (Arc::new(Mutex::new("")), scratch("text"));
-    let (current, path) = (Arc::clone(&kind), file.display().to_string());
-    let scenario = executable("counter", guest("counter", &["-pthread"]))
-        .nodes(1..=1)
-        .survival(AllReturn)
-        .setup(move |_| Setup::new().args([*current.lock().unwrap(), &path]))
-        .build();
-    let kinds =
-        ["private", "shared_file", "private_file", "beyond_end", "shared", "segment", "wiped", "unforked", "child"];
-    let resumed = kinds.into_iter().filter(|next| {
-        *kind.lock().unwrap() = next;
-        resumes(&scenario, &file, next)
-    });
-    assert_eq!(resumed.collect::<Vec<_>>(), ["private", "shared_file"]);
+fn executable_goes_on_from_a_snapshot_with_its_processes_and_each_kind_of_memory() {
+    let (words, file) = (Arc::new(Mutex::new(["", ""])), scratch("text"));
+    let (current, path) = (Arc::clone(&words), file.display().to_string());
+    let setup = move |_: &Place| {
+        let [kind, company] = *current.lock().unwrap();
+        Setup::new().args([kind, &path, company])
+    };
+    let scenario =
+        executable("counter", guest("counter", &["-pthread"])).nodes(1..=1).survival(AllReturn).setup(setup).build();
+    let resumes = |next: [&'static str; 2], memo| {
+        *words.lock().unwrap() = next;
+        resumes(&scenario, &file, &memo, &next.join(" "))
+    };
+    for kind in ["shared_file", "private_file", "shared"] {
+        assert!(resumes([kind, "alone"], Memo::default()), "{kind}");
+    }
+    for kind in ["shared_file", "private_file", "beyond_end", "shared", "segment", "memfd"] {
+        assert!(resumes([kind, "family"], Memo::default()), "{kind}");
+    }
+    for (kind, status) in [("wiped", "n1 child 0"), ("unforked", "n1 child 0xb")] {
+        assert!(resumes([kind, "family"], Memo::default()), "{kind}");
+        assert!(run::case(&scenario, &paused(&scenario, 10)).lines.iter().any(|line| line == status), "{kind}");
+    }
+    assert!(!resumes(["sealed", "alone"], Memo::default()));
+    assert!(!resumes(["shared", "alone"], Memo::with_budget(1 << 20)), "the recording fits, and no snapshot does");
 }
 
 #[test]
@@ -88,7 +97,12 @@ fn linked_program_goes_on_from_a_snapshot_with_its_threads_and_addresses() {
         thread::spawn(count);
         count()
     };
-    assert!(resumes(&blocking_program("linked", main).nodes(1..=1).survival(AllReturn).build(), &file, "linked"));
+    assert!(resumes(
+        &blocking_program("linked", main).nodes(1..=1).survival(AllReturn).build(),
+        &file,
+        &Memo::default(),
+        "linked"
+    ));
 }
 
 /// Stores each datagram, and passes its length on.

@@ -4,7 +4,8 @@ use std::fmt;
 
 use sim::{Hex, Seed};
 
-/// The source of a campaign's seeds. Seed *i* is `mix(base, i)`, for all scenarios, threads and shards.
+/// The source of a campaign's seeds. Seed *i* is `mix(base, i)`, for all threads and shards. A scenario with a warm-up replaces its
+/// lower half by a [boot seed](sim::Case::boot_seed) that other seeds share.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Base {
     number: u64,

@@ -12,6 +12,9 @@ use crate::environment::{Base, parse_seed};
 /// The number of fresh seeds without `SIM_SEEDS`.
 pub const DEFAULT_SEEDS: u64 = 200;
 
+/// The budget without `SIM_SNAPSHOT_MIB`.
+const SNAPSHOT_BYTES: u64 = 2 << 30;
+
 /// The values of the `SIM_*` variables.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Settings {
@@ -84,6 +87,7 @@ impl Settings {
         if break_at.is_some() && only == Only::Everything {
             return Err("SIM_BREAK: expected SIM_CASE or SIM_SEED too, because each run has its own events".into());
         }
+        parsed(text("SIM_SNAPSHOT_MIB")?, "SIM_SNAPSHOT_MIB", mebibytes)?;
         let view = path("SIM_VIEW");
         if view.is_some() && only == Only::Everything {
             return Err("SIM_VIEW: expected SIM_CASE or SIM_SEED too, because a page shows one run".into());
@@ -118,6 +122,20 @@ pub(crate) fn export_folder(only: &Only) -> Result<Option<PathBuf>, String> {
     Ok(folder.map(PathBuf::from))
 }
 
+/// Returns the memory for snapshots, for which [`Settings`] has no field.
+#[expect(clippy::disallowed_methods, reason = "the variable changes no run")]
+pub(crate) fn snapshot_bytes() -> u64 {
+    mebibytes(&std::env::var("SIM_SNAPSHOT_MIB").unwrap_or_default()).unwrap_or(SNAPSHOT_BYTES)
+}
+
+/// Checks the variables of a command, which reads no [`Settings`].
+#[cfg(feature = "cli")]
+#[expect(clippy::disallowed_methods, reason = "the variables change no run")]
+pub(crate) fn check_budgets() -> Result<(), String> {
+    Settings::read(|name| std::env::var_os(name).filter(|_| ["SIM_SHRINK", "SIM_SNAPSHOT_MIB"].contains(&name)))
+        .map(drop)
+}
+
 /// The variables for shrinking. [`Settings`] refuses invalid values, but cannot tell these from the defaults.
 pub(crate) struct ShrinkVariables {
     /// `SIM_SHRINK`.
@@ -127,13 +145,6 @@ pub(crate) struct ShrinkVariables {
 }
 
 impl ShrinkVariables {
-    /// Checks `SIM_SHRINK` for a command, which reads no [`Settings`].
-    #[cfg(feature = "cli")]
-    #[expect(clippy::disallowed_methods, reason = "the variable changes no run")]
-    pub(crate) fn check_time() -> Result<(), String> {
-        Settings::read(|name| std::env::var_os(name).filter(|_| name == "SIM_SHRINK")).map(drop)
-    }
-
     #[expect(clippy::disallowed_methods, reason = "the variables change no run")]
     pub(crate) fn from_env() -> ShrinkVariables {
         let text = |name| std::env::var(name).unwrap_or_default();
@@ -159,6 +170,12 @@ fn parsed<T>(
 fn seconds(text: &str) -> Result<u64, String> {
     let number = text.parse().ok().filter(|_| !text.starts_with('+'));
     number.ok_or_else(|| format!("expected a whole number of seconds, or 0 for no shrinking; received `{text}`"))
+}
+
+/// Returns bytes.
+fn mebibytes(text: &str) -> Result<u64, String> {
+    let bytes = text.parse::<u32>().map(|count| u64::from(count) << 20);
+    bytes.map_err(|_| format!("expected a whole number of MiB, or 0 for no snapshots; received `{text}`"))
 }
 
 /// Parses a count of at least 1.
@@ -202,6 +219,11 @@ mod tests {
                 "SIM_SHRINK",
                 "5m",
                 "SIM_SHRINK: expected a whole number of seconds, or 0 for no shrinking; received `5m`",
+            ),
+            (
+                "SIM_SNAPSHOT_MIB",
+                "1G",
+                "SIM_SNAPSHOT_MIB: expected a whole number of MiB, or 0 for no snapshots; received `1G`",
             ),
             ("SIM_PERSIST", "no", "SIM_PERSIST: expected 0 or 1; received `no`"),
         ] {

@@ -24,7 +24,7 @@ impl Pipeline<'_> {
         let goes_on = || scenario.spec().has_executables() && !self.stop.load(Ordering::Relaxed);
         let (runs, count) = (self.runs(scenario), (report.seeds / SEEDS_PER_REPEAT).max(1));
         report.first_passed.iter().take(count as usize).take_while(|_| goes_on()).find_map(|sample| {
-            let mut case = self.case_of(scenario, self.campaign.base.seed(sample.index));
+            let mut case = self.case_of(scenario, self.campaign.seed(scenario, sample.index));
             case.knobs.extend(sample.learned.iter().cloned());
             let again = runs.run(&case).ok().filter(|again| again.digest.as_u64() != sample.digest.0)?;
             let (seed, place) = (case.seed, first_difference(&runs, &case.with_learned(&again)));

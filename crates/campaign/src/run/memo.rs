@@ -1,21 +1,24 @@
-//! What the runs of one search remember for each other.
+//! What the runs of one search, or the seeds of one boot, remember for each other.
 
 use std::any::Any;
 use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use crate::environment::settings::snapshot_bytes;
 use crate::environment::show_progress;
 
-/// A place in which hosted programs keep the beginnings of their runs, for a search through similar cases of one scenario.
+/// A place in which hosted programs keep the beginnings of their runs. The default one serves a search through similar cases.
 ///
 /// A run that confirms a result has none, so it still notices a program that is not deterministic.
 #[doc(hidden)]
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub struct Memo(Arc<Shared>);
 
-#[derive(Default)]
 struct Shared {
+    bytes_max: u64,
+    /// Otherwise the runs have only their warm-up in common.
+    is_search: bool,
     content: OnceLock<Arc<dyn Any + Send + Sync>>,
     is_spoilt: AtomicBool,
 }
@@ -24,7 +27,32 @@ thread_local! {
     static CURRENT: RefCell<Option<Arc<Shared>>> = const { RefCell::new(None) };
 }
 
+impl Default for Memo {
+    fn default() -> Memo {
+        Memo::with_budget(snapshot_bytes())
+    }
+}
+
 impl Memo {
+    /// Returns one for a search, with at most this much memory.
+    pub fn with_budget(bytes_max: u64) -> Memo {
+        Memo::new(bytes_max, true)
+    }
+
+    /// Returns one of `count` that share the budget.
+    pub(crate) fn for_warm_ups(count: u64) -> Memo {
+        Memo::new(snapshot_bytes() / count, false)
+    }
+
+    fn new(bytes_max: u64, is_search: bool) -> Memo {
+        Memo(Arc::new(Shared {
+            bytes_max,
+            is_search,
+            content: OnceLock::new(),
+            is_spoilt: AtomicBool::new(bytes_max == 0),
+        }))
+    }
+
     /// Makes a run with this memo. If that is [spoilt](Self::spoil) by the end of the run, makes it again without.
     pub fn run<T>(&self, mut run: impl FnMut() -> T) -> T {
         struct Restore(Option<Arc<Shared>>);
@@ -41,10 +69,15 @@ impl Memo {
         with_memo.filter(|_| !is_spoilt()).unwrap_or_else(run)
     }
 
-    /// Returns the content of the memo of this thread's run, if it has one. The first caller chooses the type.
-    pub fn current<T: Default + Send + Sync + 'static>() -> Option<Arc<T>> {
+    /// Returns the content of the memo of this thread's run, if it has one. The first caller creates it, for a budget in bytes.
+    pub fn current<T: Send + Sync + 'static>(create: fn(u64) -> T) -> Option<Arc<T>> {
         let shared = CURRENT.with_borrow(Clone::clone)?;
-        Arc::clone(shared.content.get_or_init(|| Arc::new(T::default()))).downcast().ok()
+        Arc::clone(shared.content.get_or_init(|| Arc::new(create(shared.bytes_max)))).downcast().ok()
+    }
+
+    /// Whether other runs can share more than the warm-up of this thread's run.
+    pub fn is_search() -> bool {
+        CURRENT.with_borrow(|shared| shared.as_ref().is_some_and(|shared| shared.is_search))
     }
 
     /// Declares that this content is wrong.
@@ -78,7 +111,7 @@ mod tests {
 
     impl Checker<Silence> for Spy {
         fn observe(&mut self, observed: &Observed<'_, Silence>) -> Judgement {
-            self.0.lock().unwrap().push(Memo::current::<()>().is_some());
+            self.0.lock().unwrap().push(Memo::current(|_| ()).is_some());
             let is_heal = matches!(observed.what, Event::Plan(PlanEvent::Healed { .. }));
             Judgement::holds_if(!is_heal, || Flaw { explanation: "the heal".into(), witnesses: Vec::new() })
         }

@@ -1,6 +1,7 @@
 //! One run of one case, under the watchdog, and its result.
 
 pub(crate) mod archive;
+pub(crate) mod boots;
 pub(crate) mod branches;
 pub(crate) mod ext4;
 pub(crate) mod failure;

@@ -21,7 +21,8 @@ mod node;
 mod platform;
 
 pub use calls::{Manual, manual, name as call_name};
-pub use fork_server::nursery::{Nursery, Process, Snapshot, serve};
+pub use fork_server::nursery::{Nursery, Process, Snapshot};
+pub use fork_server::server::serve;
 pub use host::memory::Ended;
 pub use host::real_files::describe_real;
 pub use loader::{exec, host_level};

@@ -5,13 +5,14 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
+use crate::case::boot_seed::BOOT_SEED;
 use crate::case::crash_model::{CRASH_MODEL, CrashModel, WRITEBACK};
 use crate::case::schedule::{DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{FINISH_NS, Knob, Spec};
 use crate::case::style::{PLAN_STYLE, PlanStyle, WARM_UP_NS};
 use crate::vocabulary::PPM;
 
-const PREFIX: &str = "sim.";
+pub(super) const PREFIX: &str = "sim.";
 
 /// Begins the name of a choice: a knob for a behaviour that the operating system may have or not. 0 turns it off.
 ///
@@ -62,6 +63,9 @@ pub const INPUT_PREFIX: &str = "sim.input.";
 /// The knob with which nodes see the folder of their scenario file at a fixed path, if it is 1.
 pub const FIXED_FOLDER: &str = "sim.fixed_folder";
 
+/// The knob with which executables read all clocks without a system call, as on Linux, if it is 1. Otherwise they read only two so.
+pub const FULL_VDSO: &str = "sim.full_vdso";
+
 /// Begins the name of an assertion of a program. It is a property or a coverage goal that only a run declares.
 pub const ASSERTION_PREFIX: &str = "assert.";
 
@@ -89,7 +93,7 @@ pub const FREE_KNOBS: [&str; 3] = [CRASH_MODEL, DROPPED_SWITCHES, INSTRUMENTED];
 
 /// Returns the knobs that a case may have although its scenario does not declare them.
 pub fn free_knobs() -> impl Iterator<Item = &'static str> {
-    FREE_KNOBS.into_iter().chain([PLAN_STYLE, WARM_UP_NS, WRITEBACK])
+    FREE_KNOBS.into_iter().chain([PLAN_STYLE, WARM_UP_NS, BOOT_SEED, WRITEBACK])
 }
 
 /// A knob that the cases of a scenario have.
@@ -140,7 +144,7 @@ fn allowed(knob: &Knob) -> RangeInclusive<u64> {
     match knob.name.as_str() {
         FINISH_NS => 0..=u64::MAX,
         CRASH_MODEL => CRASH_MODELS.values,
-        WRITEBACK | FIXED_FOLDER => 0..=1,
+        WRITEBACK | FIXED_FOLDER | FULL_VDSO => 0..=1,
         PROCESSOR_LEVEL => 0..=4,
         THREAD_SCHEDULE => 0..=ThreadSchedule::Starvation.to_knob(),
         name if is_choice(name) && name.ends_with("_ppm") => 0..=u64::from(PPM),

@@ -1,6 +1,7 @@
 //! One concrete run, as data. A seed expands to a case. The case is run, stored, shrunk and replayed.
 
 pub(crate) mod action;
+pub(crate) mod boot_seed;
 pub(crate) mod crash_model;
 pub(crate) mod fault;
 mod ids;

@@ -60,6 +60,7 @@ pub struct Plans {
     pub(super) restarts_max: Option<u32>,
     pub(super) longest_timeout: Option<Duration>,
     pub(crate) warm_up: Option<Duration>,
+    pub(super) load_knobs: &'static [&'static str],
     pub(super) pauses_clients: bool,
     pub(super) is_open_ended: bool,
 }
@@ -78,6 +79,7 @@ impl Plans {
             restarts_max: None,
             longest_timeout: None,
             warm_up: None,
+            load_knobs: &[],
             pauses_clients: false,
             is_open_ended: false,
         }
@@ -111,6 +113,12 @@ impl Plans {
         Plans { warm_up: Some(bound), ..self }
     }
 
+    /// Names the knobs that matter only after the warm-up. The [boot seed](crate::Case::boot_seed) draws the scenario's other ones.
+    #[doc(hidden)] // Scenario files set it.
+    pub fn with_load_knobs(self, load_knobs: &'static [&'static str]) -> Plans {
+        Plans { load_knobs, ..self }
+    }
+
     /// Sets whether long pauses also strike clients.
     #[doc(hidden)] // Scenario files set it.
     pub fn with_client_pauses(self, pauses_clients: bool) -> Plans {
@@ -131,6 +139,10 @@ impl Plans {
     /// Whether the seeds are [classic](Self::classic).
     pub fn is_classic(&self) -> bool {
         self.weights.iter().all(|weight| *weight == 0)
+    }
+
+    pub(super) fn may_warm_up(&self) -> bool {
+        self.warm_up.is_some() && [PlanStyle::Storm, PlanStyle::Long].into_iter().any(|style| self.weight(style) > 0)
     }
 
     /// Draws the style of a seed. A classic seed has none.

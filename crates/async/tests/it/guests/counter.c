@@ -1,4 +1,5 @@
-// Counts in one kind of memory, on two threads. The arguments are that kind, and a real file to print.
+// Counts in one kind of memory, on two threads of one or of several processes. The arguments are that kind, a real file to print, and
+// "alone" or "family".
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <pthread.h>
@@ -8,16 +9,32 @@
 #include <sys/mman.h>
 #include <sys/shm.h>
 #include <sys/time.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define BOTH (PROT_READ | PROT_WRITE)
 
 static int file;
+// Another view of a counter. It must change in a copy as it does in the original.
+static long nothing, *view = &nothing;
+
+// The JIT compiler of Erlang maps its code twice, and closes the descriptor.
+static long *memfd(int seals) {
+    int own = memfd_create("code", MFD_ALLOW_SEALING);
+    if (ftruncate(own, 1L << 30)) abort();
+    view = mmap(NULL, 4096, PROT_READ, MAP_SHARED, own, 1 << 20);
+    long *counter = mmap(NULL, 4096, BOTH, MAP_SHARED, own, 1 << 20);
+    if (fcntl(own, F_ADD_SEALS, seals) || close(own)) abort();
+    return counter;
+}
 
 static long *memory(const char *kind) {
     file = open("/count", O_RDWR | O_CREAT, 0600);
     if (ftruncate(file, strcmp(kind, "beyond_end") ? 4096 : 8)) abort();
     if (!strcmp(kind, "beyond_end")) return (long *)mmap(NULL, 4096, BOTH, MAP_SHARED, file, 0) + 100;
+    if (!strcmp(kind, "memfd")) return memfd(0);
+    if (!strcmp(kind, "sealed")) return memfd(F_SEAL_FUTURE_WRITE);
+    view = mmap(NULL, 4096, PROT_READ, MAP_PRIVATE, file, 0);
     if (!strcmp(kind, "shared_file")) return mmap(NULL, 4096, BOTH, MAP_SHARED, file, 0);
     if (!strcmp(kind, "private_file")) return mmap(NULL, 4096, BOTH, MAP_PRIVATE, file, 0);
     if (!strcmp(kind, "shared")) return mmap(NULL, 4096, BOTH, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -25,8 +42,17 @@ static long *memory(const char *kind) {
     long *own = mmap(NULL, 4096, BOTH, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (!strcmp(kind, "wiped") && madvise(own, 4096, MADV_WIPEONFORK)) abort();
     if (!strcmp(kind, "unforked") && madvise(own, 4096, MADV_DONTFORK)) abort();
-    if (!strcmp(kind, "child") && fork()) pause();
     return own;
+}
+
+static int forks;
+
+// Returns the status of a new child that maps a file, and exits with what it has inherited.
+static int inherited(long *counter) {
+    int status, child = fork();
+    if (!child) _exit(*counter + *(long *)mmap(NULL, 4096, PROT_READ, MAP_SHARED, file, 0));
+    waitpid(child, &status, 0);
+    return status;
 }
 
 static void *count(void *counter) {
@@ -36,7 +62,8 @@ static void *count(void *counter) {
         usleep(2000);
         long counted = __atomic_add_fetch((long *)counter, 1, __ATOMIC_SEQ_CST);
         if (gettimeofday(&now, NULL) || pread(file, &stored, sizeof stored, 0) < 0) abort();
-        printf("%ld %ld %ld %p\n", counted, stored, now.tv_usec, malloc(100));
+        if (forks && counted % 256 == 7) printf("child %#x\n", inherited(counter) & ~0x80);
+        printf("%ld %ld %ld %ld %p\n", counted, stored, *view, now.tv_usec, malloc(100));
     }
 }
 
@@ -44,9 +71,12 @@ int main(int argc, char **argv) {
     char text[16] = "";
     pthread_t other;
     setlinebuf(stdout);
-    if (argc != 3 || read(open(argv[2], O_RDONLY), text, sizeof text - 1) < 0) abort();
+    if (argc != 4 || read(open(argv[2], O_RDONLY), text, sizeof text - 1) < 0) abort();
     puts(text);
+    forks = !strcmp(argv[3], "family");
+    if (forks && fork()) pause();
     long *counter = memory(argv[1]);
+    if (forks && strcmp(argv[1], "unforked") && fork() >= 0) count(counter);
     pthread_create(&other, NULL, count, counter);
     count(counter);
 }

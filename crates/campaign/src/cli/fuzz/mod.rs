@@ -24,7 +24,7 @@ use super::args::{Definition, Fuzz, Handling};
 use super::progress::interruption;
 use super::{CommandResult, Context, Exit, coverage, jobs};
 use crate::code_coverage::CodeCoverage;
-use crate::environment::settings::ShrinkVariables;
+use crate::environment::settings::check_budgets;
 use crate::environment::{Base, file};
 use crate::pipeline::previous::Previous;
 use crate::pipeline::{Error, Findings, Pipeline, Rules, Seeds};
@@ -119,7 +119,7 @@ impl Context<'_> {
         let is_shard = matches!(seeds, Seeds::Shard);
         let definition = Definition { base: Some(campaign.base), ..definition.clone() };
         let terminal = Terminal::new(self, &campaign);
-        ShrinkVariables::check_time().map_err(Error::Line)?;
+        check_budgets().map_err(Error::Line)?;
         let shrink_time = ShrinkLimits::of(campaign.jobs, handling.shrink_time);
         let pipeline = Pipeline {
             rules: Rules::Command { deny_miss: definition.deny_miss },

@@ -17,7 +17,7 @@ use sim::{ContentHasher, Expansion, Outcome, Record, Seed, Time};
 use super::BLOCK;
 use crate::cli::args::{TwinSeeds, WhichSeeds};
 use crate::cli::{CommandResult, Context, Exit};
-use crate::run::Runs;
+use crate::run::{Runs, boots};
 
 /// One record, as sent to the parent.
 #[derive(PartialEq, Eq)]
@@ -42,8 +42,9 @@ impl Context<'_> {
         let scenario = self.scenario(&arguments.scenario)?;
         let runs = Runs { scenario, watchdog: &self.watchdog };
         let learns = scenario.spec().has_executables();
-        let cases =
-            seeds(&arguments.which)?.into_iter().map(|seed| scenario.spec().expand(seed, &Expansion::default()));
+        let cases = seeds(&arguments.which, scenario.spec())?
+            .into_iter()
+            .map(|seed| scenario.spec().expand(seed, &Expansion::default()));
         let mut cases =
             cases.map(|case| ((learns && !arguments.follows).then(|| runs.run_recorded(&case)), case)).peekable();
         while let Some((recorded, mut case)) = cases.next() {
@@ -77,10 +78,10 @@ impl Context<'_> {
     }
 }
 
-fn seeds(which: &WhichSeeds) -> Result<Vec<Seed>, String> {
+fn seeds(which: &WhichSeeds, spec: &sim::Spec) -> Result<Vec<Seed>, String> {
     match (which.seed, which.base) {
         (Some(seed), _) => Ok(vec![seed]),
-        (None, Some(base)) => Ok((0..which.seeds.get()).map(|index| base.seed(index)).collect()),
+        (None, Some(base)) => Ok((0..which.seeds.get()).map(|index| boots::seed(base, spec, index)).collect()),
         (None, None) => Err("twin-side: expected --seed or --base".into()),
     }
 }

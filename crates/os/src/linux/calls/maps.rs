@@ -17,7 +17,8 @@ use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::mm::{ADDRESSES, Map, PAGE_LEN};
 use crate::linux::kernel::unsupported::Limit;
 use crate::linux::node::with;
-use crate::linux::platform::mappings::{active, mirror, protect, take_stores};
+use crate::linux::platform::mappings::{active, protect, take_stores};
+use crate::linux::platform::mirrors::mirror;
 use crate::linux::platform::stubs;
 
 /// The calls that change a map. They need the kernel only at the [addresses](ADDRESSES) of files.

@@ -161,6 +161,12 @@ impl Argument {
     }
 
     fn copy_from(self, from: usize, len: usize) -> Result<(), Error> {
+        if stubs::selected().is_some() && mappings::active().regions().takes_private_store(self.0, len) {
+            // SAFETY: `new` allows the write.
+            if unsafe { stubs::write_later(self.0, from, len) } {
+                return Ok(());
+            }
+        }
         // A stub cannot ask the kernel at a fault.
         if stubs::selected().is_some() && mm::ADDRESSES.contains(&self.0) {
             let pages = (self.0 - self.0 % mm::PAGE_LEN..self.0 + len).step_by(mm::PAGE_LEN);
@@ -185,7 +191,9 @@ impl Argument {
         while bytes.len() < len {
             // An aligned piece lies within one page, and the next page may not exist.
             let at = self.at(bytes.len());
-            let piece = at.bytes(64 - at.0 % 64)?;
+            // Each copy from a stub is a system call.
+            let piece_len = if stubs::selected().is_some() { 512 } else { 64 };
+            let piece = at.bytes(piece_len - at.0 % piece_len)?;
             let end = piece.iter().position(|byte| *byte == 0);
             bytes.extend(&piece[..end.unwrap_or(piece.len())]);
             if end.is_some() && bytes.len() < len {

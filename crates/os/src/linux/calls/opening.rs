@@ -21,7 +21,7 @@ use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::unsupported::Limit;
 use crate::linux::kernel::vfs::{Entry, Found, Path, Spot, setting};
 use crate::linux::node::{lack, with};
-use crate::linux::platform::mappings::mirror;
+use crate::linux::platform::mirrors::mirror;
 
 /// The flags of `open` that an open file does not keep.
 const OPENING: c_int = O_CREAT | O_EXCL | libc::O_NOCTTY | O_TRUNC | O_CLOEXEC;

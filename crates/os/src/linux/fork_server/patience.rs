@@ -6,6 +6,7 @@ use std::ffi::c_long;
 use std::fs;
 use std::time::Duration;
 
+use super::groups::stubs_of;
 use crate::linux::calls::name;
 use crate::linux::host::memory::{Ended, POLL_MS};
 
@@ -36,6 +37,7 @@ impl Patience {
             *self = Patience { pid, ..Patience::default() };
         }
         let (is_asleep, busy) = status(pid)?;
+        let is_asleep = is_asleep && stubs_of(pid).into_iter().filter_map(status).all(|(is_asleep, _)| is_asleep);
         let used = busy - *self.busy_at_first.get_or_insert(busy);
         self.sleeps = if is_asleep && busy == self.last_busy { self.sleeps + 1 } else { 0 };
         self.last_busy = busy;

@@ -5,6 +5,7 @@
 use std::fs;
 use std::sync::atomic::Ordering;
 
+use super::groups::stubs_of;
 use crate::linux::host::memory::{Ended, Place};
 use crate::linux::host::real::Original;
 use crate::linux::node::forks::mirrored_bytes;
@@ -40,7 +41,7 @@ impl MemoryLimit {
 
 /// The pages of real files do not count, because the host can drop them. Page tables do: mere reads of a reservation fill them.
 fn exceeds(node: u32, limit: u64) -> bool {
-    let (pids, mirrored) = (with_children(node), mirrored_bytes(node).unwrap_or(0));
+    let (pids, mirrored) = ([stubs_of(node), vec![node]].concat(), mirrored_bytes(node).unwrap_or(0));
     let sum = |file: &str, fields: &[&str]| pids.iter().filter_map(|pid| bytes(*pid, file, fields)).sum::<u64>();
     // A `memfd` or a segment has its pages even if no process maps them. Forks share pages, and only a slow walk over the page
     // tables tells the share of each.
@@ -51,12 +52,10 @@ fn exceeds(node: u32, limit: u64) -> bool {
             > limit
 }
 
-/// Each stub is a direct child of the node.
-fn with_children(node: u32) -> Vec<u32> {
-    let threads = fs::read_dir(format!("/proc/{node}/task")).into_iter().flatten().flatten();
-    let children: String =
-        threads.filter_map(|thread| fs::read_to_string(thread.path().join("children")).ok()).collect();
-    children.split_whitespace().filter_map(|child| child.parse().ok()).chain([node]).collect()
+/// The private memory of a node's stubs. A page that forks share counts in parts.
+pub fn bytes_of_stubs(node: u32) -> u64 {
+    let own = |pid| Some(bytes(pid, "smaps_rollup", &["Pss_Anon:", "SwapPss:"])? + bytes(pid, "status", &["VmPTE:"])?);
+    stubs_of(node).into_iter().filter_map(own).sum()
 }
 
 /// Adds up fields of a file in `/proc`. None if one is missing, as after the end of the process.

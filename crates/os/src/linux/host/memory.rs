@@ -324,7 +324,13 @@ impl Place {
         self.head.fork_distance.store(distance as isize, Ordering::Relaxed);
         self.head.fork_cpu.store(cpu, Ordering::Relaxed);
         other.set_watched(self.is_watched());
+        other.pass(Turn::Engine, Turn::Node);
         self.pass(Turn::Engine, Turn::Node);
+        self.wait(Turn::Engine, &mut give_up)
+    }
+
+    /// Waits until a new fork shares nothing with its original.
+    pub fn await_fork(&self, mut give_up: impl FnMut() -> Option<Ended>) -> Result<(), Ended> {
         self.wait(Turn::Engine, &mut give_up)
     }
 
@@ -337,7 +343,7 @@ impl Place {
         (distance != 0).then(|| (other(), self.head.fork_cpu.load(Ordering::Relaxed)))
     }
 
-    /// Answers the request for a fork.
+    /// Answers the request for a fork, in the original and in the copy.
     pub fn end_fork(&self) {
         self.head.fork_distance.store(0, Ordering::Relaxed);
         self.pass(Turn::Node, Turn::Engine);
@@ -378,5 +384,10 @@ fn populate(memory: &mut [MaybeUninit<u8>]) {
     let start = memory.as_mut_ptr().addr().next_multiple_of(4_096);
     let len = memory.as_mut_ptr_range().end.addr().saturating_sub(start);
     // SAFETY: the call changes no content. Linux knows it since 5.14, and without it the pages come one by one.
-    unsafe { real::call(libc::SYS_madvise, [start, len, libc::MADV_POPULATE_WRITE as usize, 0, 0, 0]) };
+    let advise = |advice: i32| unsafe { real::call(libc::SYS_madvise, [start, len, advice as usize, 0, 0, 0]) };
+    // Each fork of the node copies the page tables of its disk.
+    if len > 4 << 20 {
+        advise(libc::MADV_HUGEPAGE);
+    }
+    advise(libc::MADV_POPULATE_WRITE);
 }

@@ -150,25 +150,42 @@ pub fn wake(word: *const AtomicU32, scope: Scope) {
     unsafe { call(libc::SYS_futex, [word as usize, operation as usize, 1, 0, 0, 0]) };
 }
 
-/// Starts a copy of this thread's process, which ends with its parent. Returns what the call does. `pid` gets the id before the copy runs.
+/// Starts a copy of this thread's process as its sibling, which ends with their parent. Returns what the call does. `pid` gets the id before the copy runs.
 ///
 /// libc knows nothing of it, so the locks of other threads stay locked there.
-pub fn fork(flags: c_int, pid: &AtomicU32) -> isize {
-    let asks = if flags & libc::CLONE_PARENT == 0 { libc::SYS_getpid } else { libc::SYS_getppid };
-    let flags = (flags | libc::CLONE_PARENT_SETTID | libc::SIGCHLD) as usize;
+pub fn fork(pid: &AtomicU32) -> isize {
+    let flags = (libc::CLONE_PARENT | libc::CLONE_PARENT_SETTID | libc::SIGCHLD) as usize;
     // SAFETY: the word lives during the call, and the other arguments are numbers.
     unsafe {
-        let parent = call(asks, [0; 6]);
+        let parent = call(libc::SYS_getppid, [0; 6]);
         let result = call(libc::SYS_clone, [flags, 0, pid.as_ptr() as usize, 0, 0, 0]);
         if result == 0 {
             call(libc::SYS_prctl, [libc::PR_SET_PDEATHSIG as usize, libc::SIGKILL as usize, 0, 0, 0, 0]);
             // If the parent has ended since the fork, that signal never comes.
             if call(libc::SYS_getppid, [0; 6]) != parent {
-                call(libc::SYS_exit_group, [0; 6]);
+                exit(0);
             }
         }
         result
     }
+}
+
+/// The id of this real process.
+pub fn own_id() -> u32 {
+    // SAFETY: the call has no arguments.
+    unsafe { call(libc::SYS_getpid, [0; 6]) as u32 }
+}
+
+/// Moves this process to the group of a leader, or founds its own. Returns false if that group has ended.
+pub fn join_group(leader: u32) -> bool {
+    // SAFETY: the arguments are numbers.
+    unsafe { call(libc::SYS_setpgid, [0, leader as usize, 0, 0, 0, 0]) == 0 }
+}
+
+pub fn exit(code: u8) -> ! {
+    // SAFETY: the argument is a number.
+    unsafe { call(libc::SYS_exit_group, [code.into(), 0, 0, 0, 0, 0]) };
+    unreachable!("the process has ended")
 }
 
 /// Waits until the first thread of this process sleeps, for at most two seconds. It allocates nothing.

@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 use std::ffi::{CString, c_int};
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::{env, fs};
 
 use libc::{S_IFDIR, S_IFLNK, S_IFMT, S_IFREG, stat64};
@@ -30,6 +31,9 @@ const OF_KERNEL: [libc::c_long; 8] = [
     libc::SECURITYFS_MAGIC,
     libc::DEVPTS_SUPER_MAGIC,
 ];
+
+/// The last device that had none of them. It spares most lookups their second call.
+static ORDINARY_DEVICE: AtomicU64 = AtomicU64::new(u64::MAX);
 
 /// What each node takes over from the copy of the test.
 pub struct Heritage {
@@ -130,8 +134,17 @@ impl RealFiles for Host {
             call_at(libc::SYS_lstat, path, &raw mut status as usize, 0).ok()?;
             let kind = status.st_mode & S_IFMT;
             let inside = if kind == S_IFLNK { path.rsplit_once('/').map_or("", |(parent, _)| parent) } else { path };
-            call_at(libc::SYS_statfs, &format!("/{inside}"), &raw mut system as usize, 0).ok()?;
-            ([S_IFREG, S_IFDIR, S_IFLNK].contains(&kind) && !OF_KERNEL.contains(&system.f_type)).then_some(status)
+            // A linked program shares the heap, so the allocations must not depend on the devices of the host.
+            let inside = CString::new(path_bytes(&format!("/{inside}"))).ok()?;
+            if ORDINARY_DEVICE.load(Ordering::Relaxed) != status.st_dev {
+                let answer =
+                    real::call(libc::SYS_statfs, [inside.as_ptr() as usize, &raw mut system as usize, 0, 0, 0, 0]);
+                if answer != 0 || OF_KERNEL.contains(&system.f_type) {
+                    return None;
+                }
+                ORDINARY_DEVICE.store(status.st_dev, Ordering::Relaxed);
+            }
+            [S_IFREG, S_IFDIR, S_IFLNK].contains(&kind).then_some(status)
         }
     }
 

@@ -133,6 +133,11 @@ pub struct Choices {
 }
 
 impl Choices {
+    pub fn new(values: [u64; Choice::ALL.len()], seed: u64) -> Choices {
+        let mut seeds = Random(!seed);
+        Choices { values, randoms: Choice::ALL.map(|_| Random(seeds.draw())), struck: None }
+    }
+
     /// Decides by the chance of a choice. If it strikes, returns random numbers for the details.
     pub fn strikes(&mut self, choice: Choice) -> Option<&mut Random> {
         let value = self.values[choice as usize];
@@ -178,11 +183,9 @@ pub struct Base {
 
 impl Base {
     pub fn new(boot: &Boot<'_>) -> Base {
-        let mut seeds = Random(!boot.seed);
-        let randoms = Choice::ALL.map(|_| Random(seeds.draw()));
         Base {
             time: boot.time,
-            choices: Choices { values: boot.choices, randoms, struck: None },
+            choices: Choices::new(boot.choices, boot.seed),
             entropy: Random(boot.seed),
             outputs: Vec::new(),
             looped: VecDeque::new(),

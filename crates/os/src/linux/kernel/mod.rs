@@ -64,7 +64,7 @@ mod waits;
 use std::iter::once;
 use std::ops::Range;
 
-use self::base::{Deadline, Id, MILLISECOND_NS, Random};
+use self::base::{Choices, Deadline, Id, MILLISECOND_NS, Random};
 use self::credentials::Credentials;
 use self::device::Device;
 use self::family::Zombie;
@@ -80,7 +80,7 @@ use self::scheduler::Scheduler;
 use self::semaphores::Semaphores;
 use crate::choice::Choice;
 use crate::code::Breakpoints;
-use crate::message::{Boot, Input, JobOutput, Output, Patient, Pause, Quotas, Step, Stream, Time};
+use crate::message::{Behaviour, Boot, Input, JobOutput, Output, Patient, Pause, Quotas, Step, Stream, Time};
 
 /// The operating system of one node.
 pub struct Kernel {
@@ -98,6 +98,7 @@ pub struct Kernel {
     /// Only an executable has them.
     jobs: Option<Box<Jobs>>,
     pub traces_calls: bool,
+    pub has_full_vdso: bool,
     pub breakpoints: Breakpoints,
     /// Whether faults can strike now, and whether they have ended.
     has_faults: bool,
@@ -186,6 +187,7 @@ impl Kernel {
             hooks,
             jobs: None,
             traces_calls: boot.traces_calls,
+            has_full_vdso: boot.has_full_vdso,
             breakpoints: std::mem::take(&mut boot.breakpoints),
             has_faults: false,
             has_spun: false,
@@ -513,9 +515,19 @@ impl Kernel {
             }
             Input::StartJob(job) => self.start_job(job),
             Input::KillJob(job) => self.kill_job(job),
+            Input::EndWarmUp(behaviour) => self.end_warm_up(*behaviour),
             Input::Describe => self.is_asked = true,
             Input::HandOver => self.output(Output::Remains(self.machine.remains())),
         }
+    }
+
+    fn end_warm_up(&mut self, Behaviour { seed, choices, schedule, preemption_ppm, is_ext4 }: Behaviour) {
+        let Machine { base, files, .. } = &mut self.machine;
+        (base.entropy, base.choices, files.is_ext4) = (Random(seed), Choices::new(choices, seed), is_ext4);
+        self.order = Random(seed.rotate_left(32));
+        self.scheduler = self.scheduler.take().zip(schedule).map(|(old, schedule)| old.followed_by(schedule, seed));
+        self.breakpoints =
+            Breakpoints { seed, preemption_ppm, is_warming_up: false, ..std::mem::take(&mut self.breakpoints) };
     }
 
     /// Lets no thread run again.

@@ -16,13 +16,14 @@ use libc::{REG_RIP, REG_RSP};
 
 use super::stepping::{self, Loop};
 use super::{counters, emulation};
-use crate::code::{Question, Sites, Suspect};
+use crate::code::{Question, SiteList, Sites, Suspect};
 use crate::linux::entry::traps;
 use crate::linux::kernel::Spin;
 use crate::linux::kernel::mm::Module;
 use crate::linux::node::{fail, give_up, go_on, questions, rest, with};
 use crate::linux::platform::coroutines::{self, Registers};
-use crate::linux::platform::mappings::{active, mirror};
+use crate::linux::platform::mappings::active;
+use crate::linux::platform::mirrors::mirror;
 use crate::linux::platform::patches::{HALT, Patch};
 use crate::linux::platform::{spaces, stubs};
 
@@ -40,27 +41,45 @@ pub fn load(path: &str, descriptor: c_int, addresses: Range<usize>, origin: usiz
     questions::tell_entered();
     active().code().forget(&addresses);
     let Some(sites) = questions::ask::<Option<Sites>>(&question) else { return };
-    let module = Module { addresses, origin, sites: sites.into() };
+    let module = Module { addresses, origin, sites: sites.into(), switches: None };
     arm(&module, module.sites.emulated.iter().map(|site| (site.offset, site.byte)));
     arm(&module, module.sites.blocks.iter());
-    if active().code().is_preemptible {
-        arm(&module, module.sites.switches.iter());
-    }
+
     for detour in &module.sites.detours {
         module.address(detour.start).into_iter().for_each(|head| patch(&counters::add(head, detour)));
     }
     active().code().modules.push(module);
+    arm_switches();
 }
 
 /// Arms the sites for preemption, because another thread or process can reach the memory from now on.
 pub fn allow_preemption() {
-    if !std::mem::replace(&mut active().code().is_preemptible, true) {
-        active().code().modules.iter().for_each(|module| arm(module, module.sites.switches.iter()));
+    active().code().is_preemptible = true;
+    arm_switches();
+}
+
+/// Arms those of the newest modules, which lack them so far.
+fn arm_switches() {
+    let space = active();
+    let mut code = space.code();
+    if !code.is_preemptible || with(|kernel| kernel.breakpoints.preemption_ppm) == 0 {
+        return;
+    }
+    let armed = code.modules.iter().rposition(|module| module.switches.is_some()).map_or(0, |last| last + 1);
+    for module in &mut code.modules[armed..] {
+        let wanted = with(|kernel| kernel.breakpoints.clone());
+        let switches: SiteList = questions::ask(&Question::Switches(module.sites.identity, wanted));
+        arm(module, switches.iter());
+        module.switches = Some(switches.into());
     }
 }
 
-/// Arms the sites whose rest is over.
+/// Arms the sites whose rest is over, and all of them after a warm-up.
 pub fn rearm() {
+    if with(|kernel| kernel.breakpoints.preemption_ppm) == 0 {
+        return;
+    }
+    arm_switches();
     let space = active();
     let resting = &mut space.code().resting;
     while let Some((_, address, old)) =
@@ -100,7 +119,7 @@ fn find(address: usize) -> Option<Module> {
 
 /// The byte at a site for preemption.
 fn switch_at(module: &Module, address: usize) -> Option<u8> {
-    module.sites.switches.find(module.location(address).offset).filter(|_| active().code().is_preemptible)
+    module.switches.as_ref()?.find(module.location(address).offset)
 }
 
 /// Handles the part of a hit that the scheduler must not notice. Returns whether the guest can go on.

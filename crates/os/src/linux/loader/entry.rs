@@ -22,7 +22,7 @@ use crate::linux::kernel::error::Error;
 use crate::linux::kernel::identity::PROCESS_ID;
 use crate::linux::node::{handle_signals, kill, questions, watched, with};
 use crate::linux::platform::coroutines::{self, Delivery, Guest, Registers, VECTORS_LEN};
-use crate::linux::platform::{signal_stack, stubs};
+use crate::linux::platform::{mailbox, signal_stack, stubs};
 
 /// The length of the instruction `syscall`.
 const CALL_LEN: usize = 2;
@@ -96,7 +96,7 @@ unsafe fn serve_trap(signal: c_int, info: *mut siginfo_t, context: *mut c_void, 
         };
         details[1..5].copy_from_slice(&[libc::TRAP_TRACE as u64, head as u64, body.into(), is_periodic.into()]);
     }
-    let serve = if stubs::is_stub() {
+    let serve = if mailbox::is_stub() {
         |_: &_, at: &mut _| traps::end_failed_copy(at)
     } else if fs.is_some() {
         serve_unnoticed
@@ -194,8 +194,8 @@ fn suspend(info: [u64; 16], fs: usize, save_registers: impl FnOnce(&mut Guest)) 
             }
         }
     };
-    if stubs::is_stub() {
-        stubs::report(info, save);
+    if mailbox::is_stub() {
+        mailbox::report(info, save);
     }
     coroutines::own(save);
     enter(info)

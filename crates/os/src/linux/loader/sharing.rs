@@ -7,9 +7,10 @@ use libc::{SHM_RDONLY, SHM_RND};
 use super::space::{self, END, PAGE_LEN, pointer};
 use crate::linux::kernel::credentials::{READ, WRITE};
 use crate::linux::kernel::error::{EINVAL, Error};
-use crate::linux::kernel::mm::{ADDRESSES, Backing, Region};
+use crate::linux::kernel::mm::{ADDRESSES, Backing, Region, View};
 use crate::linux::node::{Prelude, begin_call, lack, with};
-use crate::linux::platform::mappings::{active, mirror};
+use crate::linux::platform::mappings::active;
+use crate::linux::platform::mirrors::mirror;
 use crate::linux::platform::stubs;
 
 pub fn call(number: c_long, [first, second, third, ..]: [usize; 6]) -> Result<usize, Error> {
@@ -60,11 +61,15 @@ fn attach(id: c_int, wanted: usize, flags: c_int) -> Result<usize, Error> {
         return Err(EINVAL);
     }
     let access = if only_reads { libc::PROT_READ } else { space::WRITABLE } as usize;
-    let (sharing, memory) = ((libc::MAP_SHARED | libc::MAP_FIXED_NOREPLACE) as usize, segment.descriptor() as usize);
+    let (sharing, memory) =
+        ((libc::MAP_SHARED | libc::MAP_FIXED_NOREPLACE) as usize, segment.memory.descriptor() as usize);
     // SAFETY: the addresses belong to the guest, and the call replaces no map.
     unsafe { stubs::call(libc::SYS_mmap, [start, len, access, sharing, memory, 0]) }.or(Err(EINVAL))?;
     let backing = Backing::File { path: "/SYSV (deleted)".into(), inode: id as u64, origin: start };
-    active().regions().insert(start..start + len, Region { access: access as c_int, is_shared: true, backing });
+    let view = Some(View { mirror: segment.memory.clone(), origin: start });
+    active()
+        .regions()
+        .insert(start..start + len, Region { is_shared: true, view, ..Region::new(access as c_int, backing) });
     active().attached().insert(start, segment);
     Ok(start)
 }

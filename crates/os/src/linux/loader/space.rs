@@ -15,8 +15,8 @@ use std::ffi::{c_int, c_long};
 use std::ops::Range;
 
 use libc::{
-    MAP_ANONYMOUS, MAP_FIXED, MAP_FIXED_NOREPLACE, MAP_NORESERVE, MAP_PRIVATE, MREMAP_DONTUNMAP, MREMAP_FIXED,
-    MREMAP_MAYMOVE,
+    MADV_DOFORK, MADV_DONTFORK, MADV_KEEPONFORK, MADV_WIPEONFORK, MAP_ANONYMOUS, MAP_FIXED, MAP_FIXED_NOREPLACE,
+    MAP_NORESERVE, MAP_PRIVATE, MREMAP_DONTUNMAP, MREMAP_FIXED, MREMAP_MAYMOVE,
 };
 
 use super::breakpoints;
@@ -24,11 +24,12 @@ use crate::linux::calls::{Pointer, simulate};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::error::{EACCES, EEXIST, EFAULT, EINVAL, ENOMEM, Error};
 pub use crate::linux::kernel::mm::PAGE_LEN;
-use crate::linux::kernel::mm::{ADDRESSES, Backing, Region};
+use crate::linux::kernel::mm::{ADDRESSES, Backing, Region, View};
 use crate::linux::node::{lack, with};
 pub use crate::linux::platform::mappings::GUEST_END as END;
 use crate::linux::platform::mappings::{CLOCKS, GUEST_ANNEX, active, is_of_guest};
-use crate::linux::platform::stubs;
+use crate::linux::platform::mirrors::mirror;
+use crate::linux::platform::{spaces, stubs};
 
 pub const BREAK: usize = CLOCKS + PAGE_LEN;
 const MAPS: Range<usize> = 0x1200_0000_0000..ADDRESSES.start;
@@ -181,10 +182,16 @@ fn map_as([hint, len, access, flags, descriptor, at]: [usize; 6], backing: Backi
             pages(hint - hint % PAGE_LEN, len, ENOMEM).ok().filter(|it| it.start >= HINT_MIN && it.end <= VDSO);
         hinted.filter(is_free).map_or_else(|| reserve(len, PAGE_LEN), |addresses| Ok(addresses.start))?
     };
-    let region = Region { access: access as c_int & ACCESS, is_shared: has(libc::MAP_SHARED), backing };
+    let region = Region { is_shared: has(libc::MAP_SHARED), ..Region::new(access as c_int & ACCESS, backing) };
     check_limits(len, &region, pages(start, len, ENOMEM)?)?;
+    let is_heap = commits_heap(&region, start, len);
     let start = call(libc::SYS_mmap, [start, len, access, flags as usize, descriptor, at])?;
-    let (addresses, region) = (pages(start, len, ENOMEM)?, moved(region, start));
+    if is_heap {
+        // SAFETY: the advice changes no content.
+        _ = unsafe { stubs::call(libc::SYS_madvise, [start, len, libc::MADV_HUGEPAGE as usize, 0, 0, 0]) };
+    }
+    let (addresses, mut region) = (pages(start, len, ENOMEM)?, moved(region, start));
+    region.view = view(&region, &addresses, descriptor as c_int)?;
     active().regions().insert(addresses.clone(), region.clone());
     match &region.backing {
         Backing::File { path, origin, .. } if region.is_code() => {
@@ -198,7 +205,31 @@ fn map_as([hint, len, access, flags, descriptor, at]: [usize; 6], backing: Backi
     Ok(start)
 }
 
+/// Whether a map commits a large part of a reservation, as garbage collectors do. They fill it, so huge pages save most page faults.
+/// A stack or the shadow of a sanitizer stays sparse.
+fn commits_heap(new: &Region, start: usize, len: usize) -> bool {
+    let is_reserved = || active().regions().within(start..start + 1).any(|(_, old)| old.access == libc::PROT_NONE);
+    (4 << 20..=1 << 30).contains(&len) && *new == Region::new(WRITABLE, Backing::Anonymous) && is_reserved()
+}
+
+/// Returns the mirror behind a new map. An anonymous shared one gets a mirror now: without a descriptor, a copy could not skip its holes.
+fn view(region: &Region, addresses: &Range<usize>, descriptor: c_int) -> Result<Option<View>, Error> {
+    match region.backing {
+        Backing::File { origin, .. } => Ok(with(|kernel| {
+            let file = kernel.machine.file(kernel.process.object(descriptor)?)?;
+            Some(View { mirror: kernel.machine.files.inode(file).mirror.clone()?, origin })
+        })),
+        _ if region.is_shared => {
+            let view = View { mirror: mirror()?, origin: addresses.start };
+            view.mirror.resize(addresses.len() as u64);
+            spaces::show(&view, addresses, region.access, libc::MAP_SHARED).and(Ok(Some(view)))
+        }
+        _ => Ok(None),
+    }
+}
+
 fn moved(mut region: Region, distance: usize) -> Region {
+    region.view.iter_mut().for_each(|view| view.origin = view.origin.wrapping_add(distance));
     if let Backing::File { origin, .. } = &mut region.backing {
         *origin = origin.wrapping_add(distance);
     }
@@ -218,8 +249,30 @@ pub fn change(number: c_long, [start, len, third, flags, target, _]: [usize; 6])
         // Such pages would keep their content until the real machine needs memory.
         (_, libc::MADV_FREE) => call(number, [start, len, libc::MADV_DONTNEED as usize, 0, 0, 0]),
         (_, libc::MADV_DONTNEED) => discard(addresses),
+        (_, advice @ (MADV_DONTFORK | MADV_DOFORK | MADV_WIPEONFORK | MADV_KEEPONFORK)) => {
+            advise_forks(addresses, advice)
+        }
         _ => call(number, [start, len, third, 0, 0, 0]),
     }
+}
+
+/// Notes what children inherit. The real kernel only checks the call.
+fn advise_forks(addresses: Range<usize>, advice: c_int) -> Result<usize, Error> {
+    let arguments = |advice: c_int| [addresses.start, addresses.len(), advice as usize, 0, 0, 0];
+    let (result, concerns_loss) =
+        (call(libc::SYS_madvise, arguments(advice)), matches!(advice, MADV_DONTFORK | MADV_DOFORK));
+    // SAFETY: the call changes no content.
+    _ = unsafe { stubs::call(libc::SYS_madvise, arguments(if concerns_loss { MADV_DOFORK } else { MADV_KEEPONFORK })) };
+    // Linux reports a gap, and advises the maps around it.
+    if matches!(result, Ok(_) | Err(ENOMEM)) {
+        let parts: Vec<_> = active().regions().within(addresses).map(|(own, region)| (own, region.clone())).collect();
+        for (own, mut region) in parts {
+            let flag = if concerns_loss { &mut region.is_lost_at_fork } else { &mut region.is_wiped_at_fork };
+            *flag = matches!(advice, MADV_DONTFORK | MADV_WIPEONFORK);
+            active().regions().insert(own, region);
+        }
+    }
+    result
 }
 
 /// Carries out `MADV_DONTNEED`, except for the code of files, which would lose its breakpoints.

@@ -1,4 +1,4 @@
-//! The guest's vDSO, which reads the two common clocks without a trap. Half of all calls of a server in Go are such reads.
+//! The guest's vDSO, which reads the clocks without a trap. Half of all calls of etcd and of Redis are such reads.
 //!
 //! The kernel leaves the time in a page whenever the guest goes on. The guest counts its reads there, and the kernel charges them at the
 //! next trap.
@@ -23,7 +23,9 @@ const READ_NS: u64 = 100;
 /// The next read traps, so that a loop on the clock gives way.
 const READS_MAX: u64 = 63;
 
-const CODE_LEN: usize = 128;
+/// The distance between two of the four functions.
+const FUNCTION_LEN: usize = 128;
+const CODE_LEN: usize = 4 * FUNCTION_LEN;
 
 #[repr(C)]
 struct Clocks {
@@ -32,13 +34,13 @@ struct Clocks {
     times_ns: [AtomicU64; 2],
 }
 
-// `clock_gettime(id, out)`, as data.
+// The functions, as data. The first one is `clock_gettime` for the two common clocks.
 global_asm!(
     ".pushsection .rodata",
     ".globl squall_clock_gettime",
     ".hidden squall_clock_gettime",
     "squall_clock_gettime:",
-    "movabs r8, {clocks}",
+    "3: movabs r8, {clocks}",
     "mov edi, edi",
     "cmp edi, 1; ja 2f",
     "cmp qword ptr [r8], {reads_max}; jae 2f",
@@ -50,13 +52,34 @@ global_asm!(
     "xor eax, eax; ret",
     "2: mov eax, {call}; syscall; ret",
     ".org squall_clock_gettime + {len}",
+    // `clock_gettime`. Of the clocks from 4 to 7, only 5 is a wall clock.
+    "lea eax, [rdi - 4]; cmp eax, 3; ja 3b",
+    "xor edi, edi; cmp eax, 1; setne dil; jmp 3b",
+    ".org squall_clock_gettime + 2 * {len}",
+    // `gettimeofday`.
+    "test rsi, rsi; jnz 2f; test rdi, rdi; jz 2f",
+    "movabs r8, {clocks}; cmp qword ptr [r8], {reads_max}; jae 2f",
+    "xchg rsi, rdi; call 3b",
+    "xchg eax, edx; mov ecx, 1000; div ecx; mov [rsi + 8], rax",
+    "xor eax, eax; ret",
+    "2: mov eax, {gettimeofday}; syscall; ret",
+    ".org squall_clock_gettime + 3 * {len}",
+    // `time`.
+    "movabs r8, {clocks}; cmp qword ptr [r8], {reads_max}; jae 2f",
+    "push rdi; sub rsp, 16; mov rsi, rsp; xor edi, edi; call 3b; pop rax; pop rdi; pop rdi",
+    "test rdi, rdi; jz 4f; mov [rdi], rax",
+    "4: ret",
+    "2: mov eax, {time}; syscall; ret",
+    ".org squall_clock_gettime + 4 * {len}",
     ".popsection",
     clocks = const CLOCKS,
     reads_max = const READS_MAX,
     read_ns = const READ_NS,
     second_ns = const SECOND_NS,
     call = const libc::SYS_clock_gettime,
-    len = const CODE_LEN,
+    gettimeofday = const libc::SYS_gettimeofday,
+    time = const libc::SYS_time,
+    len = const FUNCTION_LEN,
 );
 
 unsafe extern "C" {
@@ -69,7 +92,7 @@ pub fn map() -> Result<(), Error> {
     let shared = libc::MAP_SHARED | libc::MAP_ANONYMOUS | libc::MAP_FIXED;
     space::map([CLOCKS, PAGE_LEN, WRITABLE as usize, shared as usize, usize::MAX, 0])?;
     space::clear(START..CLOCKS, WRITABLE, Backing::Vdso)?;
-    pointer(START).write_bytes(&library())?;
+    pointer(START).write_bytes(&library(with(|kernel| kernel.has_full_vdso)))?;
     space::change(libc::SYS_mprotect, [START, PAGE_LEN, (libc::PROT_READ | libc::PROT_EXEC) as usize, 0, 0, 0])
         .map(drop)
 }
@@ -95,13 +118,20 @@ fn clocks() -> &'static Clocks {
     unsafe { &*(CLOCKS as *const Clocks) }
 }
 
-/// Returns a shared object with one symbol. It has one segment, because glibc ignores a vDSO with two. Its dynamic section is read-only,
+/// Returns a shared object. It has one segment, because glibc ignores a vDSO with two. Its dynamic section is read-only,
 /// because glibc would relocate it, and Go then crashes.
-fn library() -> Vec<u8> {
-    const NAMES: &[u8] = b"\0linux-vdso.so.1\0__vdso_clock_gettime\0LINUX_2.6\0";
-    let (symbol_name, version_name, version_hash) = (17, 38, 0x3ae_75f6);
-    let [segments, dynamic, hash, symbols, versions, version, names, code] = [64, 176, 336, 360, 408, 416, 448, 512];
-    let (end, symbol_len) = (code + CODE_LEN as u64, 24);
+fn library(is_full: bool) -> Vec<u8> {
+    const NAMES: &[u8] = b"\0linux-vdso.so.1\0__vdso_clock_gettime\0LINUX_2.6\0__vdso_gettimeofday\0__vdso_time\0";
+    // The position of each name, and the number of its function.
+    let functions: &[(u64, u64)] = if is_full { &[(17, 1), (48, 2), (68, 3)] } else { &[(17, 0)] };
+    let (version_name, version_hash) = (38, 0x3ae_75f6);
+    let [segments, dynamic, hash, versions, version, names, code, symbols] = [64, 176, 336, 368, 376, 408, 512, 1_024];
+    let (count, symbol_len) = (functions.len() as u32, 24);
+    let end = symbols + u64::from(count + 1) * symbol_len;
+    // A global function in section 1.
+    let symbol = |(name, number): &(u64, u64)| {
+        [name | 0x12 << 32 | 1 << 48, code + number * FUNCTION_LEN as u64, FUNCTION_LEN as u64]
+    };
     let halves = |low: u32, high: u32| u64::from(low) | u64::from(high) << 32;
     let quarters = |parts: [u16; 4]| parts.into_iter().rev().fold(0, |word, part| word << 16 | u64::from(part));
     let ident = u64::from_le_bytes(*b"\x7fELF\x02\x01\x01\0");
@@ -115,12 +145,11 @@ fn library() -> Vec<u8> {
         (dynamic, &[4, hash, 5, names, 6, symbols, 10, NAMES.len() as u64, 11, symbol_len, 14, 1]),
         // DT_VERSYM, DT_VERDEF and DT_VERDEFNUM. Go crashes without versions.
         (dynamic + 96, &[0x6fff_fff0, versions, 0x6fff_fffc, version, 0x6fff_fffd, 1]),
-        (versions, &[quarters([0, 2, 0, 0])]),
+        (versions, &[quarters([0, 2, 2, 2])]),
         (version, &[quarters([1, 0, 2, 1]), halves(version_hash, 20), halves(0, version_name)]),
-        // A global function in section 1.
-        (symbols + symbol_len, &[symbol_name | 0x12 << 32 | 1 << 48, code, CODE_LEN as u64]),
-        // One bucket for two symbols, and it begins with the second one.
-        (hash, &[halves(1, 2), 1]),
+        (symbols + symbol_len, &Vec::from_iter(functions.iter().flat_map(symbol))),
+        // One bucket, whose chain leads from the last symbol to the first.
+        (hash, &[halves(1, count + 1), halves(count, 0), halves(0, 1), 2]),
     ];
     let mut bytes = vec![0; end as usize];
     let mut put = |at: u64, part: &[u8]| bytes[at as usize..][..part.len()].copy_from_slice(part);

@@ -1,6 +1,6 @@
 //! Copies of a node's process between two steps, for [snapshots](crate::Snapshot).
 //!
-//! All threads of a node share one real thread, so a real fork has them all. Nothing here allocates in the node: its heap must stay
+//! All threads of a node share one real thread, so a real fork has them all. Nothing here allocates in a linked program: its heap must stay
 //! that of a process which has never forked.
 
 use std::fs;
@@ -19,17 +19,16 @@ const MIRROR: &str = "/memfd:mirror";
 
 /// Forks on request, until the engine sends a message. Returns the place of the process that gets it.
 pub fn serve(mut place: &'static Place, kernel: &Kernel) -> &'static Place {
-    let is_exact = !kernel.segments.were_used() && !kernel.machine.files.needs_mirrors;
     while let Some((other, cpu)) = place.next_fork() {
         // The nursery ends and reaps all processes of nodes.
-        if is_exact && real::fork(libc::CLONE_PARENT, other.own_pid()) == 0 {
+        if platform().can_unshare(kernel) && real::fork(other.own_pid()) == 0 {
+            real::join_group(real::own_id());
             stay_on(cpu);
             place = other;
             // A snapshot too, or it would keep the mirrors of its parent, which go on growing.
-            platform().unshare(kernel);
-        } else {
-            place.end_fork();
+            platform().unshare(kernel, cpu).unwrap_or_else(|_| real::exit(1));
         }
+        place.end_fork();
     }
     place
 }
@@ -52,27 +51,28 @@ pub fn mirrored_bytes(pid: u32) -> Option<u64> {
 
 /// Each map begins with its line of `/proc/PID/maps`, and ends with its flags.
 fn are_all_copied(maps: &str) -> bool {
-    let mut lines = maps.lines();
+    let (mut lines, is_executable) = (maps.lines(), maps.contains(&format!("\n{CLOCKS:x}-")));
     while let Some(map) = lines.next() {
         let flags = lines.find_map(|line| line.strip_prefix("VmFlags:"));
-        if !flags.is_some_and(|flags| is_copied(map, flags)) {
+        if !flags.is_some_and(|flags| is_copied(map, flags, is_executable)) {
             return false;
         }
     }
     !maps.is_empty()
 }
 
-fn is_copied(map: &str, flags: &str) -> bool {
+fn is_copied(map: &str, flags: &str, is_executable: bool) -> bool {
     let has = |flag: &str| flags.split(' ').any(|known| known == flag);
     let start = map.split_once('-').and_then(|(start, _)| usize::from_str_radix(start, 16).ok());
     let is_mirror = map.contains(MIRROR);
     match start {
         // `MADV_DONTFORK` and `MADV_WIPEONFORK`. Libraries of TLS use the second one to notice a fork.
         _ if has("dc") || has("wf") => false,
-        Some(CLOCKS) => has("sh"),
+        // The model knows all its maps.
+        _ if is_executable => true,
         // A private map of a file could not move to another mirror without losing its stores.
         Some(start) if ADDRESSES.contains(&start) => is_mirror && has("sh"),
-        // The stubs of further processes share a map too.
+
         _ => !is_mirror && (!has("sh") || is_own_map(map)),
     }
 }
@@ -84,7 +84,7 @@ mod tests {
     use std::process::Command;
 
     use super::*;
-    use crate::linux::platform::mappings;
+    use crate::linux::platform::mirrors;
 
     #[test]
     fn size_has_the_used_pages_of_the_heap_and_of_mirrors() {
@@ -96,7 +96,7 @@ mod tests {
         }
         let mebibytes = || size(std::process::id()).unwrap() >> 20;
         let (before, bytes) = (mebibytes(), black_box(vec![1; 32 << 20]));
-        let mirror = mappings::mirror().unwrap();
+        let mirror = mirrors::mirror().unwrap();
         mirror.resize(1 << 30);
         mirror.write_at(1 << 20, &bytes);
         assert!((63..=68).contains(&(mebibytes() - before)), "{before} MiB, then {}", mebibytes());

@@ -3,8 +3,9 @@
 use std::backtrace::Backtrace;
 
 use super::coroutines::Delivery;
-use super::{Platform, mappings, turns};
+use super::{Platform, turns, unsharing};
 use crate::linux::kernel::Kernel;
+use crate::linux::kernel::error::Error;
 use crate::linux::kernel::process::threads::ThreadId;
 
 pub struct Linked;
@@ -39,7 +40,12 @@ impl Platform for Linked {
         Backtrace::force_capture().to_string()
     }
 
-    fn unshare(&self, kernel: &Kernel) {
-        mappings::unshare(kernel);
+    fn can_unshare(&self, kernel: &Kernel) -> bool {
+        // The model does not know the maps of such a file.
+        !kernel.machine.files.has_had_memfd
+    }
+
+    fn unshare(&self, kernel: &Kernel, _: usize) -> Result<(), Error> {
+        unsharing::of_linked(kernel)
     }
 }

@@ -1,8 +1,9 @@
 //! An executable, which the loader has mapped below this program.
 
 use super::coroutines::{self, Delivery};
-use super::{Platform, mappings};
+use super::{Platform, mappings, mirrors, unsharing};
 use crate::linux::kernel::Kernel;
+use crate::linux::kernel::error::Error;
 use crate::linux::kernel::process::threads::ThreadId;
 
 pub struct Loaded;
@@ -37,8 +38,11 @@ impl Platform for Loaded {
         format!("   0: the instruction at {:#x}\n", coroutines::own(|guest| guest.registers[libc::REG_RIP]))
     }
 
-    fn unshare(&self, kernel: &Kernel) {
-        mappings::unshare_clocks();
-        mappings::unshare(kernel);
+    fn can_unshare(&self, _: &Kernel) -> bool {
+        !mirrors::were_sealed()
+    }
+
+    fn unshare(&self, kernel: &Kernel, cpu: usize) -> Result<(), Error> {
+        unsharing::of_loaded(kernel, cpu)
     }
 }

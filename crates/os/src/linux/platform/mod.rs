@@ -7,9 +7,12 @@
 //! | `turns` | the threads of a linked program, on one real thread |
 //! | `coroutines` | the threads of an executable, likewise |
 //! | `robust` | the mutexes that a thread holds at its end |
+//! | `unsharing` | what a snapshot needs beyond a fork |
 //! | `spaces` | the real memory behind the address spaces of its processes |
 //! | `mappings` | the memory that shows files, and the stores to it |
 //! | `stubs` | the real processes that hold the memory of child processes |
+//! | `mailbox` | the orders to such a process |
+//! | `mirrors` | the memory that maps can share |
 //! | `patches` | changes of single bytes in the code of an executable |
 //! | `probes` | the runtime of an instrumented build |
 //! | `signal_stack` | the stack on which a thread handles a fault |
@@ -17,7 +20,9 @@
 pub mod coroutines;
 mod linked;
 mod loaded;
+pub mod mailbox;
 pub mod mappings;
+pub mod mirrors;
 pub mod patches;
 pub mod probes;
 pub mod robust;
@@ -25,11 +30,13 @@ pub mod signal_stack;
 pub mod spaces;
 pub mod stubs;
 pub mod turns;
+mod unsharing;
 
 use self::coroutines::Delivery;
 use self::linked::Linked;
 use self::loaded::Loaded;
 use crate::linux::kernel::Kernel;
+use crate::linux::kernel::error::Error;
 use crate::linux::kernel::process::threads::ThreadId;
 
 /// The way in which the program of a node runs.
@@ -56,8 +63,11 @@ pub trait Platform {
     /// Describes where the running thread is.
     fn backtrace(&self) -> String;
 
-    /// Gives a fork of the real process its own copy of all shared memory.
-    fn unshare(&self, kernel: &Kernel);
+    /// Whether [`unshare`](Self::unshare) would give an exact copy.
+    fn can_unshare(&self, kernel: &Kernel) -> bool;
+
+    /// Gives a fork of the real process its own copy of all shared memory, and its own stubs on this processor.
+    fn unshare(&self, kernel: &Kernel, cpu: usize) -> Result<(), Error>;
 }
 
 /// Each node starts as a linked program, and the loader can replace that.

@@ -8,7 +8,7 @@ use super::mappings::{active, set_active, take_stores};
 use super::stubs::{self, Stub};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::error::Error;
-use crate::linux::kernel::mm::{Backing, PAGE_LEN, RealMemory, Region, Space};
+use crate::linux::kernel::mm::{Backing, PAGE_LEN, RealMemory, Region, Space, View};
 
 impl RealMemory for Stub {
     fn select(&self) {
@@ -25,7 +25,7 @@ pub fn activate(space: Rc<Space>, kernel: &mut Kernel) {
     }
 }
 
-fn select(space: &Space) {
+pub(super) fn select(space: &Space) {
     space.memory.as_deref().map_or_else(|| stubs::select(None), RealMemory::select);
 }
 
@@ -47,16 +47,46 @@ pub fn map_code(page: usize) -> Result<(), Error> {
     let flags = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_FIXED_NOREPLACE;
     // SAFETY: the call replaces no memory.
     unsafe { stubs::call(libc::SYS_mmap, [page, PAGE_LEN, CODE as usize, flags as usize, usize::MAX, 0]) }?;
-    active()
-        .regions()
-        .insert(page..page + PAGE_LEN, Region { access: CODE, is_shared: false, backing: Backing::Anonymous });
+    active().regions().insert(page..page + PAGE_LEN, Region::new(CODE, Backing::Anonymous));
     Ok(())
 }
 
 /// Returns a copy of the active space.
 pub fn copy(kernel: &mut Kernel) -> Result<Rc<Space>, Error> {
     take_stores(kernel);
-    Ok(Rc::new(active().fork(Box::new(Stub::fork()?), kernel)))
+    let space = active().fork(Box::new(Stub::fork()?), kernel);
+    select(&space);
+    let followed = follow_advice(&space, kernel);
+    select(&active());
+    followed.and(Ok(Rc::new(space)))
+}
+
+/// Removes or wipes the regions that a child does not inherit. Its space is selected.
+fn follow_advice(space: &Space, kernel: &mut Kernel) -> Result<(), Error> {
+    let zeros = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_FIXED | libc::MAP_NORESERVE) as usize;
+    for (own, region) in active().regions().from(0) {
+        if region.is_lost_at_fork {
+            space.regions().remove(&own);
+            space.maps().forget(&own, kernel);
+            // SAFETY: the addresses belong to the guest.
+            unsafe { stubs::call(libc::SYS_munmap, [own.start, own.len(), 0, 0, 0, 0]) }?;
+        } else if region.is_wiped_at_fork {
+            // SAFETY: as above.
+            unsafe {
+                stubs::call(libc::SYS_mmap, [own.start, own.len(), region.access as usize, zeros, usize::MAX, 0])
+            }?;
+        }
+    }
+    Ok(())
+}
+
+/// Replaces the real map of a region in the selected space.
+pub fn show(view: &View, addresses: &Range<usize>, access: c_int, sharing: c_int) -> Result<(), Error> {
+    let [access, flags, descriptor] =
+        [access, sharing | libc::MAP_FIXED | libc::MAP_NORESERVE, view.mirror.descriptor()].map(|it| it as usize);
+    let at = addresses.start.wrapping_sub(view.origin);
+    // SAFETY: each region belongs to the program.
+    unsafe { stubs::call(libc::SYS_mmap, [addresses.start, addresses.len(), access, flags, descriptor, at]) }.map(drop)
 }
 
 /// Makes sure that the running process has its space to itself, and forgets all that is in it. The caller unmaps the memory.

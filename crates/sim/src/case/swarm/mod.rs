@@ -25,6 +25,7 @@ use std::time::Duration;
 use self::aimed::Setting;
 use self::timeline::Timeline;
 use crate::case::action::Action;
+use crate::case::boot_seed::{self, BOOT_SEED};
 use crate::case::fault::{Family, FaultKind};
 use crate::case::knobs::{ENGINE_KNOBS, is_choice};
 use crate::case::outage::limit_restarts;
@@ -103,8 +104,9 @@ impl Spec {
 }
 
 fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion) -> Case {
-    let nodes = members(seed, "nodes", &spec.nodes, NodeId::node);
-    let clients = members(seed, "clients", &spec.clients, NodeId::client);
+    let cluster_seed = boot_seed(spec, seed).unwrap_or(seed);
+    let nodes = members(cluster_seed, "nodes", &spec.nodes, NodeId::node);
+    let clients = members(cluster_seed, "clients", &spec.clients, NodeId::client);
     let targets = spec.faults.targets(&nodes);
     let draw = Draw::new(spec, seed, expansion, targets.len());
     let safety_ns = draw.stream("phase", "safety").between(&nanos_range(&spec.safety));
@@ -123,6 +125,16 @@ fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion) -> Case {
         unbounded: false,
         ignored_properties: BTreeSet::new(),
     }
+}
+
+fn style(spec: &Spec, seed: Seed) -> Option<PlanStyle> {
+    spec.faults.plans?.style(&mut Stream::new(seed, "swarm", "style"))
+}
+
+/// A seed without a warm-up has none.
+fn boot_seed(spec: &Spec, seed: Seed) -> Option<Seed> {
+    let warms_up = spec.faults.plans?.warm_up.is_some() && style(spec, seed)? != PlanStyle::Cold;
+    warms_up.then(|| boot_seed::of(seed))
 }
 
 fn members(seed: Seed, entity: &str, count: &RangeInclusive<u16>, name: fn(u16) -> NodeId) -> Vec<NodeId> {
@@ -151,8 +163,8 @@ impl<'a> Draw<'a> {
             && has_local()
             && !Stream::new(seed, "swarm", "lone").chance(LONE_NODE_IN_FULL_SWARM_PPM);
         let has_long = || long::is_possible(spec, node_count);
-        let style = spec.faults.plans.and_then(|plans| plans.style(&mut Stream::new(seed, "swarm", "style")));
-        let style = style.map(|style| if style == PlanStyle::Long && !has_long() { PlanStyle::Storm } else { style });
+        let style = style(spec, seed)
+            .map(|style| if style == PlanStyle::Long && !has_long() { PlanStyle::Storm } else { style });
         Draw { spec, seed, expansion, is_local, plans: spec.faults.plans.unwrap_or(Plans::classic()), style }
     }
 
@@ -161,7 +173,8 @@ impl<'a> Draw<'a> {
     }
 
     fn knob(&self, knob: &Knob) -> (String, u64) {
-        let mut stream = self.stream("knob", &knob.name);
+        let boot_seed = boot_seed(self.spec, self.seed).filter(|_| boot_seed::draws(&knob.name, &self.plans));
+        let mut stream = Stream::new(boot_seed.unwrap_or(self.seed), "knob", &knob.name);
         let may_be_off = is_choice(&knob.name) && *knob.values.start() == 0 && *knob.values.end() > 0;
         let values = if may_be_off { 1..=*knob.values.end() } else { knob.values.clone() };
         let value = match knob.scale {
@@ -185,9 +198,10 @@ impl<'a> Draw<'a> {
     }
 
     fn style_knobs(&self) -> impl Iterator<Item = (String, u64)> {
-        let warm_up = self.plans.warm_up.filter(|_| self.style.is_some_and(|style| style != PlanStyle::Cold));
+        let warm_up = self.plans.warm_up.zip(boot_seed(self.spec, self.seed));
+        let warm_up = warm_up.map(|(bound, seed)| [(WARM_UP_NS.into(), nanos(bound)), (BOOT_SEED.into(), seed.0)]);
         let style = self.style.map(|style| (PLAN_STYLE.into(), style.to_knob()));
-        style.into_iter().chain(warm_up.map(|bound| (WARM_UP_NS.into(), nanos(bound))))
+        style.into_iter().chain(warm_up.into_iter().flatten())
     }
 
     fn sync_ns(&self) -> u64 {

@@ -161,6 +161,13 @@ impl Network {
         self.fates = Some(Box::new(Fates { met: Vec::new(), carried: Vec::new(), complete: true }));
     }
 
+    /// Drops the fates so far, so that the shrinker states none of them.
+    pub(crate) fn forget_fates(&mut self) {
+        if self.fates.is_some() {
+            self.keep_fates();
+        }
+    }
+
     /// Takes the fates of messages.
     pub(crate) fn take_fates(&mut self) -> Option<Fates> {
         self.fates.take().map(|fates| *fates)

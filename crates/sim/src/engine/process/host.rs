@@ -109,6 +109,8 @@ pub(crate) struct Cluster {
     pub(crate) scenario: String,
     pub(crate) seed: Seed,
     pub(crate) mixer: Mixer,
+    /// The mixer of the seed, while that of the boot seed decides.
+    pub(crate) later_mixer: Option<Box<Mixer>>,
     pub(crate) nodes: Vec<NodeId>,
     pub(crate) clients: Vec<NodeId>,
     pub(crate) knobs: ByName<String, u64>,

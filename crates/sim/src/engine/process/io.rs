@@ -103,6 +103,12 @@ impl<P: Protocol> Io<'_, P> {
         self.cluster.origin.is_none()
     }
 
+    /// Whether the [boot seed](crate::Case::boot_seed) still decides. The choices of the case must have no effect until then.
+    #[doc(hidden)]
+    pub fn follows_boot_seed(&self) -> bool {
+        self.cluster.later_mixer.is_some()
+    }
+
     /// The virtual time until the faults end; zero after that. Like [`is_healed`](Self::is_healed), this is for clients.
     pub fn until_heal(&self) -> Duration {
         self.cluster.heal_at.as_duration().saturating_sub(self.clock.1.as_duration())

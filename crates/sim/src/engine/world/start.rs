@@ -3,16 +3,18 @@
 //! Nobody knows beforehand how long a server needs to get ready. So the times of a plan count from its *origin*: the end of the warm-up,
 //! or else the first boot.
 
+use std::mem;
 use std::sync::Arc;
 
 use super::aim::Counting;
-use super::{Due, Shell, State};
+use super::{Due, Shell, State, Tuning};
 use crate::case::action::{Action, Aim, Cue};
 use crate::case::fault::Fault;
 use crate::case::plan::{Item, When};
+use crate::case::{Network, boot_seed};
 use crate::event::{Event, PlanEvent, WARMED_UP};
 use crate::judge::check::{Class, Violation, WarmUp};
-use crate::vocabulary::{Chance, Time};
+use crate::vocabulary::{Chance, Mixer, Salts, Seed, Time};
 
 /// The time between two looks at a cluster that warms up. It also keeps the origin in its place when shrinking changes a latency.
 const POLL_NS: u64 = 100_000_000;
@@ -37,10 +39,21 @@ impl State {
         if self.case.warm_up().is_none() {
             return self.start_plan(|_| true);
         }
+        if let Some(seed) = self.case.boot_seed() {
+            self.follow_boot_seed(seed);
+        }
         self.network.calm();
         self.disk_chances.calm();
         self.schedule_items(|item| !waits_for_warm_up(item));
         self.schedule_after(POLL_NS, Due::WarmUp(0));
+    }
+
+    /// Keeps the seed and the settings of the case out of the warm-up.
+    fn follow_boot_seed(&mut self, seed: Seed) {
+        let cluster = Arc::make_mut(&mut self.cluster);
+        cluster.later_mixer = Some(Box::new(mem::replace(&mut cluster.mixer, Mixer::new(seed, &Salts::new()))));
+        self.network.disturb(&Network::calm(boot_seed::LATENCY_NS));
+        self.tuning = Tuning { service_ns: boot_seed::SERVICE_NS, sync_ns: boot_seed::SYNC_NS };
     }
 
     /// Makes this moment the origin, and schedules these items and the heal.
@@ -77,6 +90,12 @@ impl State {
         self.emit_reached(0, WARMED_UP);
         // A real cluster has run for days, so a crash cannot lose the files of its first start.
         (0..self.hosts.len()).for_each(|slot| self.write_back_all(slot));
+        let cluster = Arc::make_mut(&mut self.cluster);
+        if let Some(mixer) = cluster.later_mixer.take() {
+            cluster.mixer = *mixer;
+            self.network.forget_fates();
+        }
+        self.tuning = Tuning::of(&self.case);
         self.network.disturb(&self.case.network);
         self.disk_chances.delay = Chance::from_ppm(self.case.disks.delay_ppm);
         self.start_plan(waits_for_warm_up);

@@ -10,7 +10,7 @@ use super::disk::DiskChances;
 use super::strike::ItemState;
 use super::{Due, Host, Input, Pending, Phase, PlainEvent, Queued, Slot, State, Stuck, Tuning, Waiting, Which};
 use crate::case::fault::{FaultKind, FaultKinds, Harm};
-use crate::case::knobs::{ENGINE_KNOBS, Knobs};
+use crate::case::knobs::{ENGINE_KNOBS, Knobs, UNSYNCED_KEPT_PPM};
 use crate::case::plan::ItemOutcome;
 use crate::case::spec::{FINISH_NS, Spec};
 use crate::case::style::WARM_UP_NS;
@@ -36,7 +36,7 @@ impl State {
         case.validate(&spec.name, &declared)?;
         let mut case = case.clone();
         declared.complete(&mut case.knobs);
-        let [service_ns, sync_ns, kept_ppm] = ENGINE_KNOBS.map(|knob| case.knobs[knob.name]);
+        let kept_ppm = case.knobs[UNSYNCED_KEPT_PPM];
         let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
         let ids: Vec<NodeId> = case.nodes.iter().chain(&clients).copied().collect();
         let ignored = &spec.ignored_properties | &case.ignored_properties;
@@ -51,6 +51,7 @@ impl State {
                 scenario: case.scenario.clone(),
                 seed: case.seed,
                 mixer: Mixer::new(case.seed, &case.salts),
+                later_mixer: None,
                 nodes: case.nodes.clone(),
                 clients,
                 knobs: case.knobs.iter().map(|(name, value)| (name.clone(), *value)).collect(),
@@ -58,7 +59,7 @@ impl State {
                 heal_at: Time::MAX,
                 context,
             }),
-            tuning: Tuning { service_ns, sync_ns },
+            tuning: Tuning::of(&case),
             disk_chances: DiskChances {
                 kept: Chance::from_ppm(u32::try_from(kept_ppm).expect("a knob in its range")),
                 torn: Chance::from_ppm(case.disks.torn_ppm),
@@ -335,6 +336,13 @@ impl State {
 fn position(ids: &[NodeId], id: NodeId) -> Option<usize> {
     let guess = usize::from(id.number()) - 1;
     if ids.get(guess) == Some(&id) { Some(guess) } else { ids.binary_search(&id).ok() }
+}
+
+impl Tuning {
+    pub(super) fn of(case: &Case) -> Tuning {
+        let [service, sync, _] = &ENGINE_KNOBS;
+        Tuning { service_ns: case.knobs[service.name], sync_ns: case.knobs[sync.name] }
+    }
 }
 
 impl Host {

@@ -367,6 +367,7 @@ impl dyn Shell {
         self.emit_strike(&case.plan.items[index], &[], outcome);
         let cluster = std::sync::Arc::make_mut(&mut self.cluster);
         cluster.mixer.reseed(cluster.seed, domain, salt.0);
+        cluster.later_mixer.iter_mut().for_each(|mixer| mixer.reseed(cluster.seed, domain, salt.0));
     }
 }
 

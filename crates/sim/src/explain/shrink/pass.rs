@@ -7,9 +7,10 @@ use super::number::{rounded_up, simpler};
 use super::size::READABLE_FAULTS;
 use super::sweep::Sweep;
 use crate::case::action::Cue;
+use crate::case::boot_seed::BOOT_SEED;
 use crate::case::crash_model::{CRASH_MODEL, WRITEBACK};
 use crate::case::fault::{Fate, Fault, FaultKind};
-use crate::case::knobs::{FIXED_FOLDER, Knobs, PROCESSOR_LEVEL, UNSYNCED_KEPT_PPM, is_choice, is_recorded};
+use crate::case::knobs::{FIXED_FOLDER, FULL_VDSO, Knobs, PROCESSOR_LEVEL, UNSYNCED_KEPT_PPM, is_choice, is_recorded};
 use crate::case::moment::Moment;
 use crate::case::plan::{Item, Point, When};
 use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
@@ -410,8 +411,10 @@ fn knobs(case: &Case, spec: &Spec) -> Vec<Edit> {
         VERSIONS_BEHIND,
         PLAN_STYLE,
         WARM_UP_NS,
+        BOOT_SEED,
         PROCESSOR_LEVEL,
         FIXED_FOLDER,
+        FULL_VDSO,
     ];
     let is_fixed = |name: &str| fixed.contains(&name) || is_choice(name) || is_recorded(name);
     case.knobs.iter().filter(|knob| !is_fault_free(knob) && !is_fixed(knob.0)).flat_map(edits).collect()

@@ -2,6 +2,7 @@
 
 use std::ffi::c_int;
 use std::ops::Range;
+use std::rc::Rc;
 
 use super::host::Mirror;
 use super::inode::Inode;
@@ -172,7 +173,6 @@ impl Files {
 
     /// Takes the changes that the program has made to a page through a map.
     pub fn take_stores(&mut self, file: FileId, page: u64, base: &mut Base) {
-        self.needs_mirrors |= self.inode(file).len() < (page + 1) * PAGE_LEN;
         let (inode, start) = (self.inode(file), page * PAGE_LEN);
         let mut bytes = vec![0; inode.len().saturating_sub(start).min(PAGE_LEN) as usize];
         let mirror = inode.mirror.as_ref().expect("a map holds its file");
@@ -200,16 +200,12 @@ impl Files {
         }
     }
 
-    /// Gives each mirror new memory with the same content.
-    pub fn refill_mirrors(&self) {
-        for (mirror, pages) in self.inodes.values().filter_map(|inode| Some((inode.mirror.as_ref()?, &inode.pages))) {
-            mirror.replace();
-            fill(&**mirror, pages);
-        }
+    pub fn mirrors(&self) -> impl Iterator<Item = &dyn Mirror> {
+        self.inodes.values().filter_map(|inode| inode.mirror.as_deref())
     }
 
     /// Returns the real descriptor that a map of a held file shows. `mirror` makes a new one.
-    pub fn backing(&mut self, file: FileId, mirror: fn() -> Result<Box<dyn Mirror>, Error>) -> Result<c_int, Error> {
+    pub fn backing(&mut self, file: FileId, mirror: fn() -> Result<Rc<dyn Mirror>, Error>) -> Result<c_int, Error> {
         match self.inode_mut(file) {
             Inode { real: Some(real), .. } => Ok(real.descriptor()),
             Inode { mirror: Some(mirror), .. } => Ok(mirror.descriptor()),

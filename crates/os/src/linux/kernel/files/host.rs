@@ -21,10 +21,10 @@ pub trait RealFile {
     fn read_at(&self, at: u64, into: &mut [u8]) -> Result<usize, Error>;
 }
 
-/// A copy of a file in real memory, which the maps of this file show.
+/// Real memory that maps can share, such as the copy of a mapped file.
 pub trait Mirror: RealFile {
-    /// Gives its descriptor new, empty memory. Maps keep the old one.
-    fn replace(&self);
+    /// Gives its descriptor a copy of the memory, unless this real process has one already. Maps keep the original.
+    fn unshare(&self) -> Result<(), Error>;
     fn write_at(&self, at: u64, bytes: &[u8]);
     fn resize(&self, len: u64);
     fn punch(&self, bytes: Range<u64>);

@@ -1,6 +1,7 @@
 //! A file of any kind, apart from its names.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use super::encoding::path_bytes;
 use super::host::{Mirror, RealFile};
@@ -37,7 +38,7 @@ pub struct Inode {
     /// The real file, while somebody holds this one.
     pub real: Option<Box<dyn RealFile>>,
     /// The memory of its maps, while somebody holds it.
-    pub mirror: Option<Box<dyn Mirror>>,
+    pub mirror: Option<Rc<dyn Mirror>>,
     /// Whether the page cache has accepted bytes for which the disk has no room.
     pub is_starved: bool,
     /// Only a `memfd` has them.

@@ -1,6 +1,7 @@
 //! The files of `memfd_create`. Their content is only in a mirror, so the disk never sees them, and a store to a map needs no fault.
 
 use std::ffi::c_int;
+use std::rc::Rc;
 
 use libc::{F_SEAL_FUTURE_WRITE, F_SEAL_GROW, F_SEAL_SEAL, F_SEAL_SHRINK, F_SEAL_WRITE};
 
@@ -21,7 +22,7 @@ impl Files {
         &mut self,
         name: &str,
         flags: u32,
-        mirror: Box<dyn Mirror>,
+        mirror: Rc<dyn Mirror>,
         owner: Owner,
         base: &Base,
     ) -> Result<OpenFile, Error> {
@@ -30,7 +31,7 @@ impl Files {
             _ if flags & libc::MFD_ALLOW_SEALING != 0 => (0o777, 0),
             _ => (0o777, F_SEAL_SEAL),
         };
-        (self.last_inode, self.needs_mirrors) = (self.last_inode + 1, true);
+        (self.last_inode, self.has_had_memfd) = (self.last_inode + 1, true);
         let attributes = Attributes::new(self.last_inode, libc::S_IFREG | mode, base.time.wall_ns);
         let inode = Inode::new(Attributes { owner: Some(owner), ..attributes }, false);
         let file = self.add(Inode {

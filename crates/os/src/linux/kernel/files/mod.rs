@@ -107,9 +107,8 @@ pub struct Files {
     pub trouble: Option<DiskError>,
     /// Whether that has failed or shortened a call. The crash test excuses errors of an engine only then.
     pub has_failed: bool,
-    /// Whether a mirror may hold bytes that the pages lack: those of a `memfd`, or stores behind the end of a file.
-    pub needs_mirrors: bool,
-    is_ext4: bool,
+    pub has_had_memfd: bool,
+    pub is_ext4: bool,
     /// The results of syncs that their threads have not seen yet.
     synced: BTreeMap<u64, Option<DiskError>>,
     tickets: u64,
@@ -162,7 +161,7 @@ impl Files {
             touched: BTreeSet::new(),
             trouble,
             has_failed: false,
-            needs_mirrors: false,
+            has_had_memfd: false,
             is_ext4,
             synced: BTreeMap::new(),
             tickets: 0,

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
 
-use crate::code::{Location, Sites};
+use crate::code::{Location, SiteList, Sites};
 
 /// A map of a file's code.
 #[derive(Clone)]
@@ -13,6 +13,8 @@ pub struct Module {
     /// The address that the first byte of the file would have.
     pub origin: usize,
     pub sites: Rc<Sites>,
+    /// Its sites for preemption, once they are armed.
+    pub switches: Option<Rc<SiteList>>,
 }
 
 impl Module {
@@ -40,7 +42,7 @@ pub struct Code {
     /// A module outlasts its map: some servers copy their code to huge pages at the same addresses, with our breakpoints.
     pub modules: Vec<Module>,
     pub counters: Vec<Counter>,
-    /// Whether the sites for preemption are in use. That begins when another thread can reach this memory.
+    /// Whether another thread can reach this memory. Only then are the sites for preemption in use.
     pub is_preemptible: bool,
     /// The number of hits of each such site, by its address.
     pub hits: BTreeMap<usize, u32>,

@@ -11,7 +11,7 @@ use std::rc::Rc;
 
 pub use self::code::{Code, Counter, Module};
 pub use self::maps::{ADDRESSES, Map, Maps, PAGE_LEN};
-pub use self::regions::{Backing, Region, Regions};
+pub use self::regions::{Backing, Region, Regions, View};
 pub use self::segments::{Segment, Segments};
 use super::Kernel;
 use super::error::{ENOMEM, Error};

@@ -5,6 +5,8 @@ use std::ffi::c_int;
 use std::ops::Range;
 use std::rc::Rc;
 
+use crate::linux::kernel::files::host::Mirror;
+
 #[derive(Clone, PartialEq, Eq)]
 pub enum Backing {
     Anonymous,
@@ -24,9 +26,34 @@ pub struct Region {
     pub access: c_int,
     pub is_shared: bool,
     pub backing: Backing,
+    pub view: Option<View>,
+    /// `MADV_DONTFORK` and `MADV_WIPEONFORK`. The real kernel must not know them, because a snapshot is a real fork.
+    pub is_lost_at_fork: bool,
+    pub is_wiped_at_fork: bool,
 }
 
+/// The mirror that a region shows. It keeps the descriptor open, so that a snapshot can copy the memory.
+#[derive(Clone)]
+pub struct View {
+    pub mirror: Rc<dyn Mirror>,
+    /// The address that its first byte would have.
+    pub origin: usize,
+}
+
+impl PartialEq for View {
+    fn eq(&self, other: &View) -> bool {
+        Rc::ptr_eq(&self.mirror, &other.mirror) && self.origin == other.origin
+    }
+}
+
+impl Eq for View {}
+
 impl Region {
+    /// Returns a private one.
+    pub fn new(access: c_int, backing: Backing) -> Region {
+        Region { access, is_shared: false, backing, view: None, is_lost_at_fork: false, is_wiped_at_fork: false }
+    }
+
     /// Whether it can have breakpoints.
     pub fn is_code(&self) -> bool {
         self.access & libc::PROT_EXEC != 0 && !self.is_shared
@@ -61,6 +88,14 @@ impl Regions {
 
     pub fn is_free(&self, addresses: Range<usize>) -> bool {
         self.within(addresses).next().is_none()
+    }
+
+    /// Whether a store cannot fail, and no other space sees it.
+    pub fn takes_private_store(&self, start: usize, len: usize) -> bool {
+        self.from(start).next().is_some_and(|(own, region)| {
+            let is_plain = !region.is_shared && !matches!(region.backing, Backing::File { .. });
+            is_plain && region.access & libc::PROT_WRITE != 0 && own.start <= start && len <= own.end - start
+        })
     }
 
     /// The first free addresses of a length within an area.
@@ -113,7 +148,7 @@ mod tests {
                 pages[start..start + len].fill(access);
                 match access {
                     0 => regions.remove(&(start..start + len)),
-                    _ => regions.insert(start..start + len, Region { access, is_shared: false, backing: Backing::Heap }),
+                    _ => regions.insert(start..start + len, Region::new(access, Backing::Heap)),
                 }
                 let listed = Vec::from_iter(regions.from(0).map(|(own, region)| vec![region.access; own.len()]));
                 prop_assert_eq!(listed, Vec::from_iter(pages.chunk_by(|a, b| a == b).filter(|run| run[0] != 0)));

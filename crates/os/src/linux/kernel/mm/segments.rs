@@ -24,17 +24,13 @@ const SHM_DEST: u32 = 0o1000;
 
 /// Each reference outside of the table is one attachment.
 pub struct Segment {
-    memory: Box<dyn Mirror>,
+    pub memory: Rc<dyn Mirror>,
     len: usize,
     creator: u32,
     pub permissions: Cell<Permissions>,
 }
 
 impl Segment {
-    pub fn descriptor(&self) -> c_int {
-        self.memory.descriptor()
-    }
-
     pub fn mapped_len(&self) -> usize {
         self.len.next_multiple_of(PAGE_LEN)
     }
@@ -53,9 +49,11 @@ pub struct Segments {
 }
 
 impl Segments {
-    /// Whether this node has ever had a segment.
-    pub fn were_used(&self) -> bool {
-        self.next_id > 0
+    /// The memory of those that are not removed. The others exist only while they are attached.
+    pub fn mirrors(&self) -> impl Iterator<Item = &dyn Mirror> {
+        self.slots
+            .values()
+            .filter_map(|slot| if let Slot::Listed(_, segment) = slot { Some(&*segment.memory) } else { None })
     }
 
     /// Carries out `shmget` for a process. `memory` creates the content of a new segment.
@@ -63,7 +61,7 @@ impl Segments {
         &mut self,
         (key, len, flags): (c_int, usize, c_int),
         (creator, who): (u32, &Credentials),
-        memory: fn() -> Result<Box<dyn Mirror>, Error>,
+        memory: fn() -> Result<Rc<dyn Mirror>, Error>,
     ) -> Result<c_int, Error> {
         let (has, mode) = (|flag: c_int| flags & flag == flag, flags as u32 & 0o777);
         self.slots.retain(|_, slot| !matches!(slot, Slot::Removed(segment) if segment.strong_count() == 0));

@@ -117,6 +117,11 @@ impl Scheduler {
         }
     }
 
+    /// Returns a new scheduler for the same threads.
+    pub(super) fn followed_by(self, schedule: Schedule, seed: u64) -> Scheduler {
+        Scheduler { demotions: self.demotions, chosen: self.chosen, ..Scheduler::new(schedule, seed) }
+    }
+
     /// Takes the number of the switches since the last pause, and the last ones of them.
     pub fn take_switches(&mut self) -> (u64, Vec<Switch>) {
         (std::mem::take(&mut self.count), self.recorded.drain(..).collect())

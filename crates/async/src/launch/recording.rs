@@ -1,0 +1,242 @@
+//! The messages and answers of earlier boots, as a tree, and the snapshots along its paths. Both share one budget of memory.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use campaign::Memo;
+use os::{Process, Snapshot};
+
+use crate::diagnostics::ending::give_up;
+
+/// Each snapshot has a sleeping process for each process of its node.
+const SNAPSHOTS_MAX: usize = 64;
+/// The position before a boot.
+const ROOT: usize = 0;
+
+/// The tree for the next boots. A full one gives way to an empty one.
+pub(super) struct Recordings {
+    budget: u64,
+    newest: Mutex<Arc<Mutex<Tree>>>,
+}
+
+impl Recordings {
+    pub(super) fn new(budget: u64) -> Recordings {
+        Recordings { budget, newest: Mutex::new(Tree::new(budget)) }
+    }
+
+    pub(super) fn root(&self) -> Position {
+        let mut newest = lock(&self.newest);
+        if lock(&newest).is_full() {
+            *newest = Tree::new(self.budget);
+        }
+        Position { tree: Arc::clone(&newest), at: ROOT }
+    }
+}
+
+struct Tree {
+    nodes: Vec<Node>,
+    snapshots: Snapshots<Arc<Snapshot>>,
+    /// The bytes of the nodes.
+    bytes: u64,
+    budget: u64,
+}
+
+#[derive(Default)]
+struct Node {
+    parent: usize,
+    children: Vec<usize>,
+    exchange: Exchange,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Exchange {
+    pub(super) message: Arc<[u8]>,
+    pub(super) answer: Arc<[u8]>,
+}
+
+impl Tree {
+    fn new(budget: u64) -> Arc<Mutex<Tree>> {
+        Arc::new(Mutex::new(Tree { nodes: vec![Node::default()], snapshots: Snapshots::default(), bytes: 0, budget }))
+    }
+
+    fn is_full(&self) -> bool {
+        self.bytes > self.budget / 2
+    }
+
+    /// The bytes that the snapshots may have.
+    fn room(&self) -> u64 {
+        self.budget.saturating_sub(self.bytes)
+    }
+
+    fn child(&self, parent: usize, message: &[u8]) -> Option<usize> {
+        self.nodes[parent].children.iter().copied().find(|child| *self.nodes[*child].exchange.message == *message)
+    }
+
+    fn add(&mut self, parent: usize, message: &[u8], answer: &[u8]) -> usize {
+        let child = self.nodes.len();
+        let exchange = Exchange { message: message.into(), answer: answer.into() };
+        self.nodes.push(Node { parent, children: Vec::new(), exchange });
+        self.nodes[parent].children.push(child);
+        self.bytes += (2 * size_of::<Node>() + message.len() + answer.len()) as u64;
+        self.snapshots.trim(self.room());
+        child
+    }
+
+    /// Returns the last snapshot on the path to a position, with its own position.
+    fn last_snapshot(&mut self, to: usize) -> Option<(usize, Arc<Snapshot>)> {
+        let at = self.path(ROOT, to).find(|at| self.snapshots.index(*at).is_some())?;
+        Some((at, self.snapshots.get(at)?))
+    }
+
+    /// The positions from `to` back to the one after `from`.
+    fn path(&self, from: usize, to: usize) -> impl Iterator<Item = usize> {
+        std::iter::successors(Some(to), |at| Some(self.nodes[*at].parent)).take_while(move |at| *at != from)
+    }
+}
+
+/// Snapshots by the position at which they were taken.
+struct Snapshots<S> {
+    /// The last one was used last.
+    kept: VecDeque<Kept<S>>,
+    bytes: u64,
+}
+
+struct Kept<S> {
+    at: usize,
+    bytes: u64,
+    snapshot: S,
+}
+
+impl<S> Default for Snapshots<S> {
+    fn default() -> Snapshots<S> {
+        Snapshots { kept: VecDeque::new(), bytes: 0 }
+    }
+}
+
+impl<S: Clone> Snapshots<S> {
+    fn keep(&mut self, kept: Kept<S>, room: u64) {
+        self.bytes += kept.bytes;
+        self.kept.push_back(kept);
+        self.trim(room);
+    }
+
+    /// Ends the least recently used ones until the others fit.
+    fn trim(&mut self, room: u64) {
+        while (self.kept.len() > SNAPSHOTS_MAX || self.bytes > room)
+            && let Some(oldest) = self.kept.pop_front()
+        {
+            self.bytes -= oldest.bytes;
+        }
+    }
+
+    fn index(&self, at: usize) -> Option<usize> {
+        self.kept.iter().position(|kept| kept.at == at)
+    }
+
+    fn get(&mut self, at: usize) -> Option<S> {
+        let kept = self.kept.remove(self.index(at)?)?;
+        Some(self.kept.push_back_mut(kept).snapshot.clone())
+    }
+}
+
+/// The messages of a boot so far.
+pub(super) struct Position {
+    tree: Arc<Mutex<Tree>>,
+    at: usize,
+}
+
+impl Position {
+    /// Takes the recorded answer to a message, if there is one.
+    pub(super) fn follow(&mut self, message: &[u8], answer: &mut Vec<u8>) -> bool {
+        let tree = lock(&self.tree);
+        let Some(child) = tree.child(self.at, message) else { return false };
+        answer.clear();
+        answer.extend_from_slice(&tree.nodes[child].exchange.answer);
+        self.at = child;
+        true
+    }
+
+    /// Returns false if the tree is full.
+    pub(super) fn record(&mut self, message: &[u8], answer: &[u8]) -> bool {
+        let mut tree = lock(&self.tree);
+        // Another thread may have come first.
+        self.at = tree.child(self.at, message).unwrap_or_else(|| tree.add(self.at, message, answer));
+        check(answer, &tree.nodes[self.at].exchange.answer);
+        !tree.is_full()
+    }
+
+    /// Resumes the last snapshot on the way here, if there is one. Also returns the exchanges after it, the last one first.
+    pub(super) fn resume(&self) -> (Option<Process>, Vec<Exchange>) {
+        let snapshot = lock(&self.tree).last_snapshot(self.at);
+        let (from, process) = snapshot.and_then(|(at, snapshot)| Some((at, snapshot.resume()?))).unzip();
+        let tree = lock(&self.tree);
+        (process, tree.path(from.unwrap_or(ROOT), self.at).map(|at| tree.nodes[at].exchange.clone()).collect())
+    }
+
+    /// Takes a snapshot of the process that is here, unless there is one or it does not fit.
+    pub(super) fn keep(&self, process: &mut Process) {
+        let is_missing = |tree: &MutexGuard<'_, Tree>| tree.snapshots.index(self.at).is_none();
+        // Each seed needs all nodes. If they evicted each other, no seed would find any.
+        let taken = |tree: &Tree| if Memo::is_search() { 0 } else { tree.snapshots.bytes };
+        let bytes_max = Some(lock(&self.tree)).filter(is_missing).map(|tree| tree.room() - taken(&tree));
+        if let Some(snapshot) = bytes_max.and_then(|bytes_max| process.snapshot(bytes_max))
+            && let Some(mut tree) = Some(lock(&self.tree)).filter(is_missing)
+        {
+            let room = tree.room();
+            tree.snapshots.keep(Kept { at: self.at, bytes: snapshot.bytes(), snapshot: Arc::new(snapshot) }, room);
+        }
+    }
+}
+
+/// Ends the run if a program is not deterministic. The run then repeats, and its memo shares nothing from then on.
+pub(super) fn check(answer: &[u8], recorded: &[u8]) {
+    if answer != recorded {
+        Memo::spoil();
+        give_up("has answered the same messages in two ways", "find the difference with `twin`", "");
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn keep(snapshots: &mut Snapshots<()>, at: usize, bytes: u64) -> Vec<usize> {
+        snapshots.keep(Kept { at, bytes, snapshot: () }, 100);
+        snapshots.kept.iter().map(|kept| kept.at).collect()
+    }
+
+    #[test]
+    fn one_snapshot_too_many_ends_the_least_recently_used() {
+        let mut snapshots = Snapshots::default();
+        (1..=64).for_each(|at| _ = keep(&mut snapshots, at, 1));
+        assert_eq!(snapshots.get(1), Some(()));
+        assert_eq!(keep(&mut snapshots, 65, 1), Vec::from_iter((3..=64).chain([1, 65])));
+    }
+
+    #[test]
+    fn snapshots_share_their_room() {
+        let mut snapshots = Snapshots::default();
+        (1..=3).for_each(|at| _ = keep(&mut snapshots, at, 25));
+        assert_eq!(keep(&mut snapshots, 4, 25), [1, 2, 3, 4]);
+        assert_eq!(keep(&mut snapshots, 5, 26), [3, 4, 5]);
+    }
+
+    #[test]
+    fn full_tree_serves_its_boots_to_their_end_and_the_next_boot_records_anew() {
+        let (recordings, mut answer) = (Recordings::new(2_000), Vec::new());
+        let (mut first, mut second) = (recordings.root(), recordings.root());
+        assert!(first.record(b"boot", b"up"));
+        lock(&first.tree).bytes = 1_000;
+        assert!(!first.record(b"tick", b"tock"));
+
+        let mut next = recordings.root();
+        assert!(!next.follow(b"boot", &mut answer));
+        assert!(next.record(b"boot", b"up"));
+        assert!(second.follow(b"boot", &mut answer) && second.follow(b"tick", &mut answer));
+        assert_eq!(answer, b"tock");
+    }
+}

@@ -1,0 +1,94 @@
+//! The seeds of a campaign share their boots, and that changes no result.
+
+use std::collections::BTreeSet;
+use std::process::Stdio;
+use std::time::Duration;
+use std::{fs, thread};
+
+use crate::folder::{Ended, Folder, SQUALL, service};
+
+const FUZZ: &str = "squall fuzz s.toml --base 1 --seeds 9 --no-shrink";
+
+/// The server is the child of a script, on a disk from `init`.
+fn wrapped() -> String {
+    let server =
+        r#"init = ["mkdir", "/data"], command = ["sh", "-c", "/.scenario/_/_/_/_/service serve set sound; true"]"#;
+    "faults = { only = ['crash', 'pause', 'partition'], max_restarts = 2 }\n".to_owned()
+        + &service("set", "sound").replace(r#"command = ["./service", "serve", "set", "sound"]"#, server)
+}
+
+fn digest(campaign: &Ended) -> String {
+    campaign.shows(0, "").after("s  ").split(' ').next_back().unwrap().to_owned()
+}
+
+/// Counts the real processes that work in a folder.
+fn processes(folder: &Folder) -> usize {
+    let all = fs::read_dir("/proc").unwrap().flatten();
+    all.filter(|entry| fs::read_link(entry.path().join("cwd")).is_ok_and(|path| path == folder.0)).count()
+}
+
+#[expect(clippy::disallowed_methods, reason = "the test watches real processes")]
+fn soon(holds: impl Fn() -> bool) -> bool {
+    (0..3_000).any(|_| {
+        thread::sleep(Duration::from_millis(20));
+        holds()
+    })
+}
+
+#[test]
+fn snapshots_jobs_and_shards_change_no_digest() {
+    let folder = Folder::with(wrapped());
+    let cold = digest(&folder.run(&format!("export SIM_SNAPSHOT_MIB=0; {FUZZ} --jobs 1")));
+    assert_eq!(digest(&folder.run(&format!("{FUZZ} --jobs 2"))), cold);
+    let shards = format!(
+        "for i in 1 2; do {FUZZ} --jobs 1 --shard $i/2 --json $i.json; done; squall merge s.toml 1.json 2.json"
+    );
+    assert_eq!(digest(&folder.run(&shards)), cold);
+    assert_eq!(processes(&folder), 0);
+    folder.run(&format!("export SIM_SNAPSHOT_MIB=1G; {FUZZ}")).shows(64, "expected a whole number of MiB");
+}
+
+#[test]
+fn seeds_with_one_lower_half_have_one_warm_up_and_differ_after_it() {
+    let folder = Folder::with(
+        r#"duration = "1s"
+faults = { only = [], styles.storm = 1 }
+knobs.size = [1, 1000000]
+nodes.db.command = ["sh", "-c", "for w in early late; do read r < /proc/sys/kernel/random/uuid; echo $w {knob.size} $r; sleep 0.5; done; sleep 99"]"#,
+    );
+    let runs = ["0x100000007", "0x200000007", "0x100000008"]
+        .map(|seed| folder.run(&format!("squall run s.toml --seed {seed}")));
+    let lines = |word| runs.each_ref().map(|run| run.text.lines().find_map(|line| line.split_once(word)).unwrap().1);
+    let [first, sibling, stranger] = lines("early ");
+    assert!(first == sibling && first.split(' ').zip(stranger.split(' ')).all(|(one, other)| one != other), "{runs:?}");
+    assert_eq!(BTreeSet::from(lines("late ")).len(), 3);
+}
+
+#[test]
+fn campaign_keeps_snapshots_and_its_kill_leaves_no_process() {
+    let folder = Folder::with(
+        "duration = '1s'\nfaults = { only = [], styles.storm = 1 }\nnodes.db.command = ['sh', '-c', 'sleep 99 | sleep 99 | sleep 0.5']",
+    );
+    let mut campaign = folder
+        .command(SQUALL)
+        .args(["fuzz", "s.toml", "--jobs", "1", "--time", "2m"])
+        .stdout(Stdio::null())
+        .spawn()
+        .unwrap();
+    // Three processes are the harness. The run and two snapshots have four each.
+    let has_snapshots = soon(|| processes(&folder) >= 15);
+    campaign.kill().and_then(|()| campaign.wait()).unwrap();
+    assert!(has_snapshots);
+    assert!(soon(|| processes(&folder) == 0), "{} processes", processes(&folder));
+}
+
+#[test]
+fn clocks_need_no_system_call_and_agree_with_it() {
+    let folder = Folder::with("duration = '1s'\nnodes.db.command = ['./clocks']");
+    folder.compile("clocks", &[]);
+    let run = folder.run("squall run s.toml --calls");
+    assert_eq!(
+        ["clock_gettime(", "gettimeofday(", " time("].map(|call| run.shows(0, "agree").text.matches(call).count()),
+        [14, 0, 0]
+    );
+}

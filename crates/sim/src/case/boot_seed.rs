@@ -1,0 +1,57 @@
+//! The boot seed, which decides the warm-up of a case. Seeds with the same one can start from one snapshot of the ready cluster.
+//!
+//! It draws only what a running cluster cannot change: its size, its versions, and the knobs in its configuration. All other settings of
+//! the case take effect after the warm-up. So seeds that share a boot still differ in them, and the shrinker can edit them and keep the boot.
+
+use std::ops::RangeInclusive;
+
+use crate::case::Case;
+use crate::case::knobs::{FIXED_FOLDER, FULL_VDSO, PREFIX, PROCESSOR_LEVEL};
+use crate::case::spec::Spec;
+use crate::case::style::Plans;
+use crate::case::upgrades::VERSIONS_BEHIND;
+use crate::vocabulary::{Hex, Seed};
+
+/// The knob with the boot seed. Without it, the seed and the settings of a case also decide its warm-up.
+pub(crate) const BOOT_SEED: &str = "sim.boot_seed";
+
+/// The speed of the machines during the warm-up.
+pub(crate) const LATENCY_NS: RangeInclusive<u64> = 200_000..=1_000_000;
+pub(crate) const SERVICE_NS: u64 = 1_000;
+pub(crate) const SYNC_NS: u64 = 100_000;
+
+/// The part of a seed that is its boot seed. With the upper half, the seeds 1, 2 and 3 would all have the same cluster.
+const BITS: u64 = u32::MAX as u64;
+
+pub(super) fn of(seed: Seed) -> Seed {
+    Hex((seed.0 & BITS).max(1))
+}
+
+/// Whether the boot seed draws a knob.
+pub(super) fn draws(knob: &str, plans: &Plans) -> bool {
+    match knob.starts_with(PREFIX) {
+        true => [VERSIONS_BEHIND, PROCESSOR_LEVEL, FIXED_FOLDER, FULL_VDSO].contains(&knob),
+        false => !plans.load_knobs.contains(&knob),
+    }
+}
+
+impl Case {
+    /// Returns the seed of the [warm-up](Self::warm_up), if that has one of its own.
+    pub fn boot_seed(&self) -> Option<Seed> {
+        self.warm_up().and(self.knobs.get(BOOT_SEED)).copied().filter(|seed| *seed > 0).map(Hex)
+    }
+}
+
+impl Spec {
+    /// Whether any seed of this scenario has a warm-up.
+    #[doc(hidden)]
+    pub fn has_boot_seeds(&self) -> bool {
+        self.faults.plans.is_some_and(|plans| plans.may_warm_up())
+    }
+
+    /// Gives a seed the boot seed of another one, if the scenario has such seeds.
+    #[doc(hidden)]
+    pub fn share_boot(&self, seed: Seed, other: Seed) -> Seed {
+        if self.has_boot_seeds() { Hex(seed.0 & !BITS | other.0 & BITS) } else { seed }
+    }
+}
