@@ -17,7 +17,7 @@ use crate::{heartbeats, hosted, instructions, shell};
 #[derive(Parser)]
 #[command(name = "bench", bin_name = "cargo xtask bench")]
 struct Arguments {
-    /// The benchmarks to run [default: all]
+    /// The benchmarks to run [default: all but servers]
     #[arg(value_enum, value_name = "NAME")]
     names: Vec<Bench>,
     /// Also write the rows to this file, as JSON
@@ -29,7 +29,7 @@ struct Arguments {
     /// The number of rounds
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
-    /// Compare campaigns, shrinking and hosted programs with this commit
+    /// Compare campaigns, shrinking, hosted programs and servers with this commit
     #[arg(long, value_name = "COMMIT")]
     before: Option<String>,
     /// Count the instructions of fixed work instead; needs valgrind
@@ -93,7 +93,8 @@ fn act(scenarios: &[Scenario], arguments: &Arguments, writes_document: bool) -> 
 fn measure(scenarios: &[Scenario], arguments: &Arguments) -> Result<Report, String> {
     // As above. It reads the executable, which a count of instructions must not include.
     drop(hosted::idle_etcd());
-    let benches = if arguments.names.is_empty() { Bench::value_variants() } else { arguments.names.as_slice() };
+    let usual = Bench::value_variants().iter().copied().filter(|bench| *bench != Bench::Servers);
+    let benches = if arguments.names.is_empty() { usual.collect() } else { arguments.names.clone() };
     let effort = Effort { events: arguments.events, rounds: arguments.rounds };
     let mut report = Report::default();
     for bench in benches {

@@ -45,6 +45,7 @@ mod report;
 mod ring_floor;
 mod rings;
 mod row;
+mod servers;
 mod shell;
 mod steady;
 mod suite;

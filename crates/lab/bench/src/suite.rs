@@ -5,7 +5,7 @@ use clap::ValueEnum;
 
 use crate::row::Results;
 use crate::turns::Effort;
-use crate::{builds, campaigns, cores, heartbeats, histories, hosted, ping_pong, rings, steady, transactions};
+use crate::{builds, campaigns, cores, heartbeats, histories, hosted, ping_pong, rings, servers, steady, transactions};
 
 /// A benchmark.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
@@ -36,6 +36,8 @@ pub(crate) enum Bench {
     Hosted,
     /// Three idle members of etcd; needs etcd
     Etcd,
+    /// Packaged servers, only on request; needs them, and perf for a whole core
+    Servers,
 }
 
 impl Bench {
@@ -43,7 +45,7 @@ impl Bench {
         self.to_possible_value().expect("no benchmark is hidden").get_name().to_owned()
     }
 
-    /// Runs the benchmark. Campaigns, shrinking and hosted programs also run the commit `before`, if there is one.
+    /// Runs the benchmark. Campaigns, shrinking, hosted programs and servers also run the commit `before`, if there is one.
     pub(crate) fn measure(
         self,
         scenarios: &[Scenario],
@@ -71,6 +73,7 @@ impl Bench {
             Bench::Transactions => transactions::measure(effort)?,
             Bench::Async => heartbeats::measure(effort),
             Bench::Hosted => hosted::measure(before, effort)?,
+            Bench::Servers => servers::measure(before, effort)?,
             Bench::Etcd => hosted::measure_etcd(effort)?,
         })
     }

@@ -4,6 +4,7 @@ use std::hint::black_box;
 use std::time::Instant;
 
 use crate::row::{Other, Row, Sample, Unit};
+use crate::shell;
 
 /// The effort for each row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -33,7 +34,7 @@ pub(crate) fn try_in_turns<const SIDES: usize>(
     Ok(row(name, rivals, &(0..rounds).map(|_| round()).collect::<Result<Vec<_>, _>>()?))
 }
 
-fn row<const SIDES: usize>(name: String, rivals: &[&str], rounds: &[[f64; SIDES]]) -> Row {
+pub(crate) fn row<const SIDES: usize>(name: String, rivals: &[&str], rounds: &[[f64; SIDES]]) -> Row {
     assert_eq!(rivals.len() + 1, SIDES, "each side has a cost");
     let other = |(side, name): (usize, &&str)| Other {
         name: (*name).to_owned(),
@@ -56,6 +57,28 @@ pub(crate) fn timed<T>(work: impl FnOnce() -> T) -> (T, f64) {
     let start = Instant::now();
     let product = black_box(work());
     (product, start.elapsed().as_nanos() as f64)
+}
+
+pub(crate) struct Cost {
+    pub(crate) wall_ns: f64,
+    pub(crate) cpu_ns: f64,
+}
+
+/// Returns the wall time of some work, and the CPU time of the processes for which it waits.
+pub(crate) fn cost_of_children(work: impl FnOnce() -> Result<(), String>) -> Result<Cost, String> {
+    // `cutime` and `cstime` count hundredths of a second.
+    let ticks = |line: String| {
+        line.rsplit(')')
+            .take(1)
+            .flat_map(str::split_whitespace)
+            .skip(13)
+            .take(2)
+            .flat_map(str::parse::<f64>)
+            .sum::<f64>()
+    };
+    let cpu_ns = || shell::read("/proc/self/stat".as_ref()).map(|line| 1e7 * ticks(line));
+    let (before_ns, (result, wall_ns)) = (cpu_ns()?, timed(work));
+    result.and(Ok(Cost { wall_ns, cpu_ns: cpu_ns()? - before_ns }))
 }
 
 #[cfg(test)]

@@ -184,12 +184,9 @@ fn map_as([hint, len, access, flags, descriptor, at]: [usize; 6], backing: Backi
     };
     let region = Region { is_shared: has(libc::MAP_SHARED), ..Region::new(access as c_int & ACCESS, backing) };
     check_limits(len, &region, pages(start, len, ENOMEM)?)?;
-    let is_heap = commits_heap(&region, start, len);
+
     let start = call(libc::SYS_mmap, [start, len, access, flags as usize, descriptor, at])?;
-    if is_heap {
-        // SAFETY: the advice changes no content.
-        _ = unsafe { stubs::call(libc::SYS_madvise, [start, len, libc::MADV_HUGEPAGE as usize, 0, 0, 0]) };
-    }
+
     let (addresses, mut region) = (pages(start, len, ENOMEM)?, moved(region, start));
     region.view = view(&region, &addresses, descriptor as c_int)?;
     active().regions().insert(addresses.clone(), region.clone());
@@ -203,13 +200,6 @@ fn map_as([hint, len, access, flags, descriptor, at]: [usize; 6], backing: Backi
         _ => {}
     }
     Ok(start)
-}
-
-/// Whether a map commits a large part of a reservation, as garbage collectors do. They fill it, so huge pages save most page faults.
-/// A stack or the shadow of a sanitizer stays sparse.
-fn commits_heap(new: &Region, start: usize, len: usize) -> bool {
-    let is_reserved = || active().regions().within(start..start + 1).any(|(_, old)| old.access == libc::PROT_NONE);
-    (4 << 20..=1 << 30).contains(&len) && *new == Region::new(WRITABLE, Backing::Anonymous) && is_reserved()
 }
 
 /// Returns the mirror behind a new map. An anonymous shared one gets a mirror now: without a descriptor, a copy could not skip its holes.

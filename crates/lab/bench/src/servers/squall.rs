@@ -1,0 +1,159 @@
+//! A release build of the program `squall`. One job stays on one core, with its nodes.
+
+use std::io::{BufRead, BufReader};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::thread;
+
+use serde::Deserialize;
+
+use crate::shell;
+use crate::turns::{Cost, cost_of_children, timed};
+
+/// Executables have the addresses below this one, and Squall the others.
+const GUEST_END: u64 = 0x5480_0000_0000;
+const SAMPLE_NS: u64 = 2_000_000;
+
+pub(super) struct Squall(PathBuf);
+
+/// The part of `fuzz --json` about one scenario, and its CPU time.
+#[derive(Deserialize)]
+pub(super) struct Campaign {
+    digest: String,
+    pub(super) seeds: u64,
+    pub(super) answered: u64,
+    pub(super) virtual_ns: u64,
+    pub(super) wall_ns: f64,
+    #[serde(skip)]
+    pub(super) cpu_ns: f64,
+}
+
+impl Campaign {
+    pub(super) fn check_digest(&self, other: &Campaign) -> Result<(), String> {
+        (self.digest == other.digest)
+            .then_some(())
+            .ok_or_else(|| format!("the same seeds have the digests {} and {}", self.digest, other.digest))
+    }
+}
+
+impl Squall {
+    pub(super) fn current() -> Result<Squall, String> {
+        Squall::given("SQUALL").map_or_else(|| Squall::build(shell::root()), Ok)
+    }
+
+    pub(super) fn of_commit(commit: &str) -> Result<Squall, String> {
+        Squall::given("SQUALL_BEFORE").map_or_else(|| Squall::build(&shell::sources_of(commit)?), Ok)
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "the variable only saves a build")]
+    fn given(variable: &str) -> Option<Squall> {
+        std::env::var_os(variable).map(|path| Squall(path.into()))
+    }
+
+    fn build(sources: &Path) -> Result<Squall, String> {
+        let mut cargo = Command::new("cargo");
+        cargo.args([
+            "build",
+            "--release",
+            "--locked",
+            "--package",
+            "cargo-squall",
+            "--bin",
+            "squall",
+            "--target-dir",
+            "target",
+        ]);
+        shell::run(cargo.current_dir(sources)).map(|()| Squall(sources.join("target/release/squall")))
+    }
+
+    pub(super) fn fuzz(&self, file: &Path, seeds: u64, jobs: usize) -> Result<Campaign, String> {
+        self.campaign(Command::new("env"), file, seeds, jobs)
+    }
+
+    /// Runs a campaign without snapshots. Also returns the user time of its guests.
+    pub(super) fn fuzz_cold(&self, file: &Path, seeds: u64) -> Result<(Campaign, f64), String> {
+        let (samples, mut perf) = (file.with_extension("perf"), Command::new("perf"));
+        // A counter for each process would slow down each context switch.
+        perf.args([
+            "record",
+            "--no-buildid",
+            "--event",
+            "cpu-clock:u",
+            "--cpu",
+            &last_cores(1),
+            "--count",
+            &SAMPLE_NS.to_string(),
+        ]);
+        perf.arg("--output").arg(&samples).arg("--").env("SIM_SNAPSHOT_MIB", "0");
+        let campaign = self.campaign(perf, file, seeds, 1)?;
+        let addresses = Command::new("perf").args(["script", "--fields", "ip", "--input"]).arg(samples).output();
+        let addresses = addresses.map_err(|error| format!("cannot run perf: {error}"))?.stdout;
+        let is_of_guest = |word: &&str| u64::from_str_radix(word, 16).is_ok_and(|address| address < GUEST_END);
+        let count = String::from_utf8_lossy(&addresses).split_whitespace().filter(is_of_guest).count();
+        Ok((campaign, count as f64 * SAMPLE_NS as f64))
+    }
+
+    /// A shard repeats no seed, and shrinks no failure.
+    fn campaign(&self, mut wrapper: Command, file: &Path, seeds: u64, jobs: usize) -> Result<Campaign, String> {
+        #[derive(Deserialize)]
+        struct Report {
+            scenarios: [Campaign; 1],
+        }
+        let (out, path) = (shell::empty_folder("cases")?, file.with_extension("json"));
+        wrapper.args(["taskset", "--cpu-list", &last_cores(jobs)]).arg(&self.0).arg("fuzz").arg(file);
+        wrapper.args([
+            "--base",
+            "1",
+            "--shard",
+            "1/1",
+            "--no-shrink",
+            "--seeds",
+            &seeds.to_string(),
+            "--jobs",
+            &jobs.to_string(),
+        ]);
+        let Cost { cpu_ns, .. } =
+            cost_of_children(|| shell::run(wrapper.arg("--json").arg(&path).arg("--out").arg(out)))?;
+        let Report { scenarios: [campaign] } =
+            serde_json::from_str(&shell::read(&path)?).map_err(|error| format!("{}: {error}", path.display()))?;
+        Ok(Campaign { cpu_ns, ..campaign })
+    }
+
+    /// Runs a command in a terminal until its progress line has shown these texts. Returns the time of each.
+    pub(super) fn watch<const COUNT: usize>(
+        &self,
+        file: &Path,
+        command: &str,
+        texts: [&str; COUNT],
+    ) -> Result<[f64; COUNT], String> {
+        let (line, mut script) =
+            (format!(r#"stty cols 200 rows 50; exec "$SQUALL" {command} "$FILE" --jobs 1"#), Command::new("taskset"));
+        script.args(["--cpu-list", &last_cores(1), "script", "--quiet", "--command", &line, "/dev/null"]);
+        script
+            .env("SQUALL", &self.0)
+            .env("FILE", file)
+            .env("TERM", "xterm")
+            .env("SIM_DIR", shell::empty_folder("cases")?);
+        let mut script = script
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .map_err(|error| format!("cannot run taskset: {error}"))?;
+        let mut words = BufReader::new(script.stdout.take().expect("it is a pipe")).split(b',').map_while(Result::ok);
+        let (mut total_ns, mut missing) = (0.0, None);
+        let times = texts.map(|text| {
+            let (is_shown, time_ns) = timed(|| words.any(|words| words.ends_with(text.as_bytes())));
+            missing = missing.or((!is_shown).then_some(text));
+            total_ns += time_ns;
+            total_ns
+        });
+        // The hangup of the terminal ends the command.
+        drop(script.kill().and_then(|()| script.wait()));
+        missing.map_or(Ok(times), |text| Err(format!("`squall {command} {}` never showed {text:?}", file.display())))
+    }
+}
+
+fn last_cores(count: usize) -> String {
+    let all = thread::available_parallelism().map_or(1, usize::from);
+    format!("{}-{}", all.saturating_sub(count), all - 1)
+}
