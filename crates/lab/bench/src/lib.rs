@@ -22,6 +22,7 @@
 //! | `transactions` | our analysis of isolation beside `adya`: the speed, and a test of the verdicts |
 //! | `heartbeats` | async programs under our simulation, beside `turmoil` |
 //! | `hosted` | the tests of hosted programs, and idle members of etcd |
+//! | `servers` | packaged servers beside their own work, their cold starts and the real kernel |
 //! | `instructions` | the recorded instruction counts that CI checks |
 //! | `callgrind` | the instructions of a program, in total and by layer |
 //! | `turns`, `row` | several sides with the same work, measured in turns, and the result |
