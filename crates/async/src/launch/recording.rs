@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use campaign::Memo;
-use os::{Process, Snapshot};
+use os::{Ended, Process, Snapshot};
 
 use crate::diagnostics::ending::give_up;
 
@@ -36,6 +36,8 @@ impl Recordings {
 struct Tree {
     nodes: Vec<Node>,
     snapshots: Snapshots<Arc<Snapshot>>,
+    /// The messages that got no answer, with their positions. Each seed learns a spin loop anew, and the watchdog is slow.
+    spins: Vec<(usize, Vec<u8>, Ended)>,
     /// The bytes of the nodes.
     bytes: u64,
     budget: u64,
@@ -56,7 +58,13 @@ pub(super) struct Exchange {
 
 impl Tree {
     fn new(budget: u64) -> Arc<Mutex<Tree>> {
-        Arc::new(Mutex::new(Tree { nodes: vec![Node::default()], snapshots: Snapshots::default(), bytes: 0, budget }))
+        Arc::new(Mutex::new(Tree {
+            nodes: vec![Node::default()],
+            snapshots: Snapshots::default(),
+            spins: Vec::new(),
+            bytes: 0,
+            budget,
+        }))
     }
 
     fn is_full(&self) -> bool {
@@ -156,6 +164,21 @@ impl Position {
         true
     }
 
+    /// Returns the loop in which an earlier process has stayed after this message.
+    pub(super) fn find_spin(&self, message: &[u8]) -> Option<Ended> {
+        lock(&self.tree)
+            .spins
+            .iter()
+            .find(|(at, known, _)| *at == self.at && known == message)
+            .map(|(.., ended)| ended.clone())
+    }
+
+    pub(super) fn record_spin(&self, message: &[u8], ended: &Ended) {
+        let mut tree = lock(&self.tree);
+        tree.bytes += message.len() as u64;
+        tree.spins.push((self.at, message.to_vec(), ended.clone()));
+    }
+
     /// Returns false if the tree is full.
     pub(super) fn record(&mut self, message: &[u8], answer: &[u8]) -> bool {
         let mut tree = lock(&self.tree);
@@ -178,7 +201,7 @@ impl Position {
         let is_missing = |tree: &MutexGuard<'_, Tree>| tree.snapshots.index(self.at).is_none();
         // Each seed needs all nodes. If they evicted each other, no seed would find any.
         let taken = |tree: &Tree| if Memo::is_search() { 0 } else { tree.snapshots.bytes };
-        let bytes_max = Some(lock(&self.tree)).filter(is_missing).map(|tree| tree.room() - taken(&tree));
+        let bytes_max = Some(lock(&self.tree)).filter(is_missing).map(|tree| tree.room().saturating_sub(taken(&tree)));
         if let Some(snapshot) = bytes_max.and_then(|bytes_max| process.snapshot(bytes_max))
             && let Some(mut tree) = Some(lock(&self.tree)).filter(is_missing)
         {
@@ -223,6 +246,21 @@ mod tests {
         (1..=3).for_each(|at| _ = keep(&mut snapshots, at, 25));
         assert_eq!(keep(&mut snapshots, 4, 25), [1, 2, 3, 4]);
         assert_eq!(keep(&mut snapshots, 5, 26), [3, 4, 5]);
+    }
+
+    #[test]
+    #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+    fn spin_loop_belongs_to_one_message_at_one_position() {
+        let recordings = Recordings::new(2_000);
+        let ended =
+            Ended::Spins(os::code::Suspect { head: None, body: 0, is_periodic: true, is_alone: false, now_ns: 0 });
+        let mut position = recordings.root();
+        position.record(b"boot", b"up");
+        position.record_spin(b"tick", &ended);
+        assert_eq!(
+            [recordings.root().find_spin(b"tick"), position.find_spin(b"tock"), position.find_spin(b"tick")],
+            [None, None, Some(ended)]
+        );
     }
 
     #[test]

@@ -47,6 +47,7 @@ impl Runner {
             if position.follow(message, answer) {
                 return Ok(());
             }
+            position.find_spin(message).map_or(Ok(()), Err)?;
             let (process, replayed) = catch_up(position, self.nursery, answer).inspect_err(|_| Memo::spoil())?;
             self.process = Some(process.with_memory_limit(self.memory_limit));
             wants_snapshot |= replayed >= REPLAY_MIN && Memo::is_search();
@@ -57,11 +58,10 @@ impl Runner {
         }
         self.position.take_if(|_| ends_warm_up && !Memo::is_search());
 
-        // The memory of snapshots may have caused the end. A spin loop is the program's own, and the run repeats anyway.
-        process.exchange(message, answer).inspect_err(|ended| {
-            if ended.suspect().is_none() {
-                Memo::spoil();
-            }
+        process.exchange(message, answer).inspect_err(|ended| match ended.suspect() {
+            Some(_) => self.position.iter().for_each(|position| position.record_spin(message, ended)),
+            // The memory of snapshots may have caused the end.
+            None => Memo::spoil(),
         })?;
         self.position.take_if(|position| !position.record(message, answer));
         Ok(())

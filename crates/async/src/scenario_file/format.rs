@@ -42,6 +42,7 @@ pub(super) struct Description {
     pub(super) duration: Option<Between<Span>>,
     longest_timeout: Option<Span>,
     recover_within: Option<Span>,
+    share_boots: Option<bool>,
     pub(super) processor: Option<Processor>,
     pub(super) setup: Option<SetupSettings>,
     pub(super) check: Option<CheckSettings>,
@@ -276,10 +277,14 @@ impl Description {
 
     pub(super) fn plans(&self) -> Plans {
         let plans = self.longest_timeout.iter().fold(self.faults.plans(), |plans, span| plans.longest_timeout(span.0));
+        let plans = if self.share_boots == Some(false) {
+            plans
+        } else {
+            plans.with_boot_seeds(&[INTERVAL_MS, KEY_SET_INTERVALS])
+        };
         // A cold start must be ready by the end of its recovery, so a warm-up gets the same time.
         plans
             .with_warm_up(*self.duration().end() + self.recover_within())
-            .with_load_knobs(&[super::INTERVAL_MS, super::KEY_SET_INTERVALS])
             .with_open_end(self.duration.is_none())
             .with_client_pauses(self.clients.as_ref().is_some_and(|clients| clients.pause != Some(false)))
     }

@@ -74,11 +74,12 @@ fn executable_goes_on_from_a_snapshot_with_its_processes_and_each_kind_of_memory
     for kind in ["shared_file", "private_file", "beyond_end", "shared", "segment", "memfd"] {
         assert!(resumes([kind, "family"], Memo::default()), "{kind}");
     }
-    for (kind, status) in [("wiped", "n1 child 0"), ("unforked", "n1 child 0xb")] {
+    for (kind, status) in [("wiped", "n1 child 0"), ("droppable", "n1 child 0"), ("unforked", "n1 child 0xb")] {
         assert!(resumes([kind, "family"], Memo::default()), "{kind}");
         assert!(run::case(&scenario, &paused(&scenario, 10)).lines.iter().any(|line| line == status), "{kind}");
     }
     assert!(!resumes(["sealed", "alone"], Memo::default()));
+    assert!(!resumes(["many", "alone"], Memo::default()));
     assert!(!resumes(["shared", "alone"], Memo::with_budget(1 << 20)), "the recording fits, and no snapshot does");
 }
 

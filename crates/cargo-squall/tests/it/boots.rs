@@ -62,6 +62,9 @@ nodes.db.command = ["sh", "-c", "for w in early late; do read r < /proc/sys/kern
     let [first, sibling, stranger] = lines("early ");
     assert!(first == sibling && first.split(' ').zip(stranger.split(' ')).all(|(one, other)| one != other), "{runs:?}");
     assert_eq!(BTreeSet::from(lines("late ")).len(), 3);
+
+    let own = folder.run("sed -i '1i share_boots = false' s.toml; for i in 1 2; do squall run s.toml --seed 0x${i}00000007 2>&1; done | grep -o 'early [0-9]*' | uniq");
+    assert_eq!(own.text.lines().count(), 2, "{own:?}");
 }
 
 #[test]
@@ -83,12 +86,10 @@ fn campaign_keeps_snapshots_and_its_kill_leaves_no_process() {
 }
 
 #[test]
-fn clocks_need_no_system_call_and_agree_with_it() {
-    let folder = Folder::with("duration = '1s'\nnodes.db.command = ['./clocks']");
-    folder.compile("clocks", &[]);
-    let run = folder.run("squall run s.toml --calls");
-    assert_eq!(
-        ["clock_gettime(", "gettimeofday(", " time("].map(|call| run.shows(0, "agree").text.matches(call).count()),
-        [14, 0, 0]
+fn pages_that_a_snapshot_shares_count_for_the_limit_of_their_node() {
+    let folder = Folder::with(
+        "duration = '60s'\nfaults = { only = [], styles.storm = 1 }\nnodes.db = { command = ['./pages', 'grow'], limits.memory = '150m' }",
     );
+    folder.compile("pages", &[]);
+    folder.run("squall fuzz s.toml --base 1 --seeds 1").shows(70, "more memory than its limit");
 }

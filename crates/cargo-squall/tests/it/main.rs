@@ -14,6 +14,7 @@ mod mistakes;
 mod needs;
 mod pauses;
 mod plans;
+mod processes;
 mod promises;
 mod released;
 mod reports;

@@ -31,7 +31,7 @@ pub(super) fn of(seed: Seed) -> Seed {
 pub(super) fn draws(knob: &str, plans: &Plans) -> bool {
     match knob.starts_with(PREFIX) {
         true => [VERSIONS_BEHIND, PROCESSOR_LEVEL, FIXED_FOLDER, FULL_VDSO].contains(&knob),
-        false => !plans.load_knobs.contains(&knob),
+        false => !plans.load_knobs.unwrap_or_default().contains(&knob),
     }
 }
 
@@ -40,13 +40,20 @@ impl Case {
     pub fn boot_seed(&self) -> Option<Seed> {
         self.warm_up().and(self.knobs.get(BOOT_SEED)).copied().filter(|seed| *seed > 0).map(Hex)
     }
+
+    pub(crate) fn with_later_boot_seed(mut self, distance: u32) -> Case {
+        if let Some(seed) = self.boot_seed() {
+            self.knobs.insert(BOOT_SEED.into(), seed.0.saturating_add(distance.into()));
+        }
+        self
+    }
 }
 
 impl Spec {
-    /// Whether any seed of this scenario has a warm-up.
+    /// Whether any seed of this scenario has a boot seed.
     #[doc(hidden)]
     pub fn has_boot_seeds(&self) -> bool {
-        self.faults.plans.is_some_and(|plans| plans.may_warm_up())
+        self.faults.plans.is_some_and(|plans| plans.load_knobs.is_some() && plans.may_warm_up())
     }
 
     /// Gives a seed the boot seed of another one, if the scenario has such seeds.

@@ -60,7 +60,8 @@ pub struct Plans {
     pub(super) restarts_max: Option<u32>,
     pub(super) longest_timeout: Option<Duration>,
     pub(crate) warm_up: Option<Duration>,
-    pub(super) load_knobs: &'static [&'static str],
+    /// None without boot seeds.
+    pub(super) load_knobs: Option<&'static [&'static str]>,
     pub(super) pauses_clients: bool,
     pub(super) is_open_ended: bool,
 }
@@ -79,7 +80,7 @@ impl Plans {
             restarts_max: None,
             longest_timeout: None,
             warm_up: None,
-            load_knobs: &[],
+            load_knobs: None,
             pauses_clients: false,
             is_open_ended: false,
         }
@@ -113,10 +114,10 @@ impl Plans {
         Plans { warm_up: Some(bound), ..self }
     }
 
-    /// Names the knobs that matter only after the warm-up. The [boot seed](crate::Case::boot_seed) draws the scenario's other ones.
+    /// Gives each warm-up a [boot seed](crate::Case::boot_seed). It draws the scenario's knobs, except these, which matter only later.
     #[doc(hidden)] // Scenario files set it.
-    pub fn with_load_knobs(self, load_knobs: &'static [&'static str]) -> Plans {
-        Plans { load_knobs, ..self }
+    pub fn with_boot_seeds(self, load_knobs: &'static [&'static str]) -> Plans {
+        Plans { load_knobs: Some(load_knobs), ..self }
     }
 
     /// Sets whether long pauses also strike clients.

@@ -38,6 +38,9 @@ static long *memory(const char *kind) {
     if (!strcmp(kind, "shared_file")) return mmap(NULL, 4096, BOTH, MAP_SHARED, file, 0);
     if (!strcmp(kind, "private_file")) return mmap(NULL, 4096, BOTH, MAP_PRIVATE, file, 0);
     if (!strcmp(kind, "shared")) return mmap(NULL, 4096, BOTH, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (!strcmp(kind, "droppable")) return mmap(NULL, 4096, BOTH, 8 | MAP_ANONYMOUS, -1, 0);
+    for (int i = 0; i < 300 && !strcmp(kind, "many"); i++) view = mmap(NULL, 4096, BOTH, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (!strcmp(kind, "many")) return view;
     if (!strcmp(kind, "segment")) return shmat(shmget(IPC_PRIVATE, 4096, 0600), NULL, 0);
     long *own = mmap(NULL, 4096, BOTH, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (!strcmp(kind, "wiped") && madvise(own, 4096, MADV_WIPEONFORK)) abort();

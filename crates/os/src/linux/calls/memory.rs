@@ -161,7 +161,7 @@ impl Argument {
     }
 
     fn copy_from(self, from: usize, len: usize) -> Result<(), Error> {
-        if stubs::selected().is_some() && mappings::active().regions().takes_private_store(self.0, len) {
+        if stubs::selected().is_some() && mappings::active().takes_private_store(self.0, len) {
             // SAFETY: `new` allows the write.
             if unsafe { stubs::write_later(self.0, from, len) } {
                 return Ok(());

@@ -46,16 +46,20 @@ fn exceeds(node: u32, limit: u64) -> bool {
     // A `memfd` or a segment has its pages even if no process maps them. Forks share pages, and only a slow walk over the page
     // tables tells the share of each.
     sum("status", &["RssAnon:", "RssShmem:", "VmSwap:", "VmPTE:"]) + mirrored > limit
-        && sum("status", &["VmPTE:"])
-            + sum("smaps_rollup", &["Pss_Anon:", "SwapPss:"])
-            + sum("smaps_rollup", &["Pss_Shmem:"]).max(mirrored)
+        && sum("status", &["VmPTE:"]) + private_bytes(&pids) + sum("smaps_rollup", &["Pss_Shmem:"]).max(mirrored)
             > limit
 }
 
-/// The private memory of a node's stubs. A page that forks share counts in parts.
+/// The private memory of a node's stubs, with their page tables.
 pub fn bytes_of_stubs(node: u32) -> u64 {
-    let own = |pid| Some(bytes(pid, "smaps_rollup", &["Pss_Anon:", "SwapPss:"])? + bytes(pid, "status", &["VmPTE:"])?);
-    stubs_of(node).into_iter().filter_map(own).sum()
+    let stubs = stubs_of(node);
+    private_bytes(&stubs) + stubs.iter().filter_map(|pid| bytes(*pid, "status", &["VmPTE:"])).sum::<u64>()
+}
+
+/// A page that forks share counts in parts. A snapshot has such a part too, so the largest process alone can be more than their sum.
+fn private_bytes(pids: &[u32]) -> u64 {
+    let shares = pids.iter().filter_map(|pid| bytes(*pid, "smaps_rollup", &["Pss_Anon:", "SwapPss:"])).sum();
+    pids.iter().filter_map(|pid| bytes(*pid, "status", &["RssAnon:", "VmSwap:"])).fold(shares, u64::max)
 }
 
 /// Adds up fields of a file in `/proc`. None if one is missing, as after the end of the process.

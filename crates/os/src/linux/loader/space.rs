@@ -28,7 +28,7 @@ use crate::linux::kernel::mm::{ADDRESSES, Backing, Region, View};
 use crate::linux::node::{lack, with};
 pub use crate::linux::platform::mappings::GUEST_END as END;
 use crate::linux::platform::mappings::{CLOCKS, GUEST_ANNEX, active, is_of_guest};
-use crate::linux::platform::mirrors::mirror;
+use crate::linux::platform::mirrors::{self, mirror};
 use crate::linux::platform::{spaces, stubs};
 
 pub const BREAK: usize = CLOCKS + PAGE_LEN;
@@ -47,6 +47,12 @@ const SPARE: [Range<usize>; 2] = [ADDRESSES.end..STACK_END - 2 * STACK_LEN_MAX, 
 const LOW: Range<usize> = 1 << 30..2 << 30;
 /// `mmap_min_addr`.
 const HINT_MIN: usize = 64 << 10;
+/// Linux has these since 6.11 and 6.13.
+const MAP_DROPPABLE: c_int = 8;
+const MADV_GUARD_INSTALL: c_int = 102;
+/// Each anonymous shared map with a mirror takes a descriptor of the host.
+const MIRRORED_MAX: usize = 256;
+
 pub const WRITABLE: c_int = libc::PROT_READ | libc::PROT_WRITE;
 const ACCESS: c_int = WRITABLE | libc::PROT_EXEC;
 
@@ -182,7 +188,11 @@ fn map_as([hint, len, access, flags, descriptor, at]: [usize; 6], backing: Backi
             pages(hint - hint % PAGE_LEN, len, ENOMEM).ok().filter(|it| it.start >= HINT_MIN && it.end <= VDSO);
         hinted.filter(is_free).map_or_else(|| reserve(len, PAGE_LEN), |addresses| Ok(addresses.start))?
     };
-    let region = Region { is_shared: has(libc::MAP_SHARED), ..Region::new(access as c_int & ACCESS, backing) };
+    // The real kernel would wipe such a map in a snapshot, and whenever the host needs memory.
+    let is_wiped_at_fork = flags & (libc::MAP_TYPE | MAP_ANONYMOUS) == MAP_DROPPABLE | MAP_ANONYMOUS;
+    flags ^= if is_wiped_at_fork { MAP_DROPPABLE | MAP_PRIVATE } else { 0 };
+    let region =
+        Region { is_shared: has(libc::MAP_SHARED), is_wiped_at_fork, ..Region::new(access as c_int & ACCESS, backing) };
     check_limits(len, &region, pages(start, len, ENOMEM)?)?;
 
     let start = call(libc::SYS_mmap, [start, len, access, flags as usize, descriptor, at])?;
@@ -204,11 +214,16 @@ fn map_as([hint, len, access, flags, descriptor, at]: [usize; 6], backing: Backi
 
 /// Returns the mirror behind a new map. An anonymous shared one gets a mirror now: without a descriptor, a copy could not skip its holes.
 fn view(region: &Region, addresses: &Range<usize>, descriptor: c_int) -> Result<Option<View>, Error> {
+    let is_mirrored = |(_, it): &(_, &Region)| it.view.is_some() && it.backing == Backing::Anonymous;
     match region.backing {
         Backing::File { origin, .. } => Ok(with(|kernel| {
             let file = kernel.machine.file(kernel.process.object(descriptor)?)?;
             Some(View { mirror: kernel.machine.files.inode(file).mirror.clone()?, origin })
         })),
+        _ if region.is_shared && active().regions().from(0).filter(is_mirrored).count() > MIRRORED_MAX => {
+            mirrors::forbid_copies();
+            Ok(None)
+        }
         _ if region.is_shared => {
             let view = View { mirror: mirror()?, origin: addresses.start };
             view.mirror.resize(addresses.len() as u64);
@@ -238,6 +253,10 @@ pub fn change(number: c_long, [start, len, third, flags, target, _]: [usize; 6])
         (libc::SYS_mremap, _) => remap(addresses, third, flags as c_int, target),
         // Such pages would keep their content until the real machine needs memory.
         (_, libc::MADV_FREE) => call(number, [start, len, libc::MADV_DONTNEED as usize, 0, 0, 0]),
+        (_, MADV_GUARD_INSTALL) => {
+            active().usage().has_unlisted_guards = true;
+            call(number, [start, len, third, 0, 0, 0])
+        }
         (_, libc::MADV_DONTNEED) => discard(addresses),
         (_, advice @ (MADV_DONTFORK | MADV_DOFORK | MADV_WIPEONFORK | MADV_KEEPONFORK)) => {
             advise_forks(addresses, advice)
@@ -289,7 +308,9 @@ fn protect(mut addresses: Range<usize>, mut access: c_int) -> Result<usize, Erro
         return Err(ENOMEM);
     }
     parts.iter().try_for_each(|(own, region)| check_limits(own.len(), region, own.clone()))?;
-    call(libc::SYS_mprotect, [addresses.start, addresses.len(), access as usize, 0, 0, 0])?;
+    // At a gap, the real kernel has changed all pages before it.
+    call(libc::SYS_mprotect, [addresses.start, addresses.len(), access as usize, 0, 0, 0])
+        .inspect_err(|_| active().usage().has_unlisted_guards = true)?;
     parts.into_iter().for_each(|(own, region)| active().regions().insert(own, region));
     Ok(0)
 }

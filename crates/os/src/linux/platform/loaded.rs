@@ -39,7 +39,7 @@ impl Platform for Loaded {
     }
 
     fn can_unshare(&self, _: &Kernel) -> bool {
-        !mirrors::were_sealed()
+        mirrors::can_copy()
     }
 
     fn unshare(&self, kernel: &Kernel, cpu: usize) -> Result<(), Error> {

@@ -13,7 +13,7 @@ use crate::linux::kernel::mm::PAGE_LEN;
 
 /// The number of forks between the boot and this real process.
 static GENERATION: AtomicU32 = AtomicU32::new(0);
-static HAS_SEALS: AtomicBool = AtomicBool::new(false);
+static CAN_COPY: AtomicBool = AtomicBool::new(true);
 
 struct Memory {
     descriptor: c_int,
@@ -26,9 +26,13 @@ pub fn after_fork() {
     GENERATION.fetch_add(1, Ordering::Relaxed);
 }
 
-/// Whether a mirror has had a seal against writes. The rights of its maps then depend on their age, which a copy would lose.
-pub fn were_sealed() -> bool {
-    HAS_SEALS.load(Ordering::Relaxed)
+/// Notes that copies of the mirrors would not give an exact snapshot.
+pub fn forbid_copies() {
+    CAN_COPY.store(false, Ordering::Relaxed);
+}
+
+pub fn can_copy() -> bool {
+    CAN_COPY.load(Ordering::Relaxed)
 }
 
 pub fn mirror() -> Result<Rc<dyn Mirror>, Error> {
@@ -124,7 +128,10 @@ impl Mirror for Memory {
     }
 
     fn seal(&self, seals: c_int) -> Result<(), Error> {
-        HAS_SEALS.fetch_or(seals != 0, Ordering::Relaxed);
+        // The rights of a map then depend on its age.
+        if seals != 0 {
+            forbid_copies();
+        }
         let arguments = [self.descriptor as usize, libc::F_ADD_SEALS as usize, seals as usize, 0, 0, 0];
         // SAFETY: the arguments are numbers.
         real::result(unsafe { real::call(libc::SYS_fcntl, arguments) }).map(drop)

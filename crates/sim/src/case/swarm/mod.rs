@@ -133,7 +133,7 @@ fn style(spec: &Spec, seed: Seed) -> Option<PlanStyle> {
 
 /// A seed without a warm-up has none.
 fn boot_seed(spec: &Spec, seed: Seed) -> Option<Seed> {
-    let warms_up = spec.faults.plans?.warm_up.is_some() && style(spec, seed)? != PlanStyle::Cold;
+    let warms_up = spec.has_boot_seeds() && style(spec, seed)? != PlanStyle::Cold;
     warms_up.then(|| boot_seed::of(seed))
 }
 
@@ -198,10 +198,10 @@ impl<'a> Draw<'a> {
     }
 
     fn style_knobs(&self) -> impl Iterator<Item = (String, u64)> {
-        let warm_up = self.plans.warm_up.zip(boot_seed(self.spec, self.seed));
-        let warm_up = warm_up.map(|(bound, seed)| [(WARM_UP_NS.into(), nanos(bound)), (BOOT_SEED.into(), seed.0)]);
+        let warm_up = self.plans.warm_up.filter(|_| self.style.is_some_and(|style| style != PlanStyle::Cold));
+        let boot_seed = boot_seed(self.spec, self.seed).map(|seed| (BOOT_SEED.into(), seed.0));
         let style = self.style.map(|style| (PLAN_STYLE.into(), style.to_knob()));
-        style.into_iter().chain(warm_up.into_iter().flatten())
+        style.into_iter().chain(warm_up.map(|bound| (WARM_UP_NS.into(), nanos(bound)))).chain(boot_seed)
     }
 
     fn sync_ns(&self) -> u64 {

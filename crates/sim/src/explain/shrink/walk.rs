@@ -93,6 +93,8 @@ impl Walk {
             return Next::Try(Box::new(match pass {
                 Pass::Operations if self.tries == 0 => best.with_starts(case),
                 Pass::Operations => case,
+                // A smaller cluster has no snapshot to lose, and only its boot seed can change its first leader.
+                Pass::Nodes => salted(case.with_later_boot_seed(self.tries), self.tries),
                 Pass::Recent => salted(best.with_starts(case), self.tries),
                 _ => salted(case, self.tries),
             }));

@@ -43,6 +43,8 @@ pub struct Usage {
     pub heap: usize,
     pub trampolines: [usize; 2],
     pub traps: usize,
+    /// Whether a page can refuse a store that its region allows.
+    pub has_unlisted_guards: bool,
     pub first_stack: FirstStack,
 }
 
@@ -75,6 +77,11 @@ impl Space {
     /// Returns the address for a new map of a file. The race detector of Go puts its shadow memory among these addresses.
     pub fn place_file(&self, len: usize) -> Result<usize, Error> {
         self.regions().gap(self.maps().reserve(len)?..ADDRESSES.end, len, PAGE_LEN).ok_or(ENOMEM)
+    }
+
+    /// Whether a store cannot fail, and no other space sees it.
+    pub fn takes_private_store(&self, start: usize, len: usize) -> bool {
+        !self.usage().has_unlisted_guards && self.regions().is_private_memory(start, len)
     }
 
     pub fn code(&self) -> RefMut<'_, Code> {

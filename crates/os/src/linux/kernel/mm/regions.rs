@@ -90,8 +90,8 @@ impl Regions {
         self.within(addresses).next().is_none()
     }
 
-    /// Whether a store cannot fail, and no other space sees it.
-    pub fn takes_private_store(&self, start: usize, len: usize) -> bool {
+    /// Whether some bytes lie in one writable region that shows no file and is not shared.
+    pub(super) fn is_private_memory(&self, start: usize, len: usize) -> bool {
         self.from(start).next().is_some_and(|(own, region)| {
             let is_plain = !region.is_shared && !matches!(region.backing, Backing::File { .. });
             is_plain && region.access & libc::PROT_WRITE != 0 && own.start <= start && len <= own.end - start

@@ -1,0 +1,21 @@
+//! What the processes of a node see of their kernel.
+
+use crate::folder::Folder;
+
+#[test]
+fn clocks_need_no_system_call_and_agree_with_it() {
+    let folder = Folder::with("duration = '1s'\nnodes.db.command = ['./clocks']");
+    folder.compile("clocks", &[]);
+    let run = folder.run("squall run s.toml --calls");
+    assert_eq!(
+        ["clock_gettime(", "gettimeofday(", " time("].map(|call| run.shows(0, "agree").text.matches(call).count()),
+        [14, 0, 0]
+    );
+}
+
+#[test]
+fn child_gets_efault_at_a_page_that_a_failed_mprotect_has_changed() {
+    let folder = Folder::with("duration = '1s'\nnodes.db.command = ['./pages', 'protect']");
+    folder.compile("pages", &[]);
+    folder.run("squall run s.toml").shows(0, "| refused");
+}
