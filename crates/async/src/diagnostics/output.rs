@@ -42,6 +42,10 @@ impl Printed {
         }
     }
 
+    pub fn unfinished(&self) -> Option<String> {
+        (!self.line.is_empty()).then(|| String::from_utf8_lossy(&self.line).into_owned())
+    }
+
     /// Forgets the lines of a call that returns.
     pub fn end_call(&mut self) {
         self.of_call.clear();

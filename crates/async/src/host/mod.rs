@@ -141,6 +141,7 @@ impl Process for Hosted {
         }
         self.fail_by_any_report(io);
         self.supervision = None;
+        self.printed.finish(io);
         // After a cut, TCP could repeat an answer whose write never reached the disk.
         self.run(Some(Input::Kill { resets: stop.is_cut_short }), io);
         true
@@ -150,6 +151,10 @@ impl Process for Hosted {
         let supervision = self.supervision.as_ref().filter(|_| !self.transport.was_suspended);
         let report = self.report().map(|report| report.due);
         self.transport.wakes_at.into_iter().chain(supervision.and_then(Supervision::deadline)).chain(report).min()
+    }
+
+    fn unfinished_note(hosted: &Hosted) -> Option<String> {
+        hosted.printed.unfinished()
     }
 
     fn threads(hosted: &mut Hosted) -> Vec<String> {

@@ -6,7 +6,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 
-use sim::{Case, INPUT_PREFIX, Outcome};
+use sim::{Case, FINGERPRINT_PREFIX, INPUT_PREFIX, Outcome};
 
 use super::{RunError, Runs, StoredCase};
 
@@ -58,7 +58,9 @@ impl Runs<'_> {
         let Some(inputs) = self.scenario.constant::<RealInputs>() else { return run(case) };
         READ.set(Some(BTreeSet::new()));
         let outcome = run(case);
-        case.knobs.retain(|name, _| !name.starts_with(INPUT_PREFIX));
+        case.knobs.retain(|name, _| !name.starts_with(INPUT_PREFIX) && !name.starts_with(FINGERPRINT_PREFIX));
+        let fingerprints = self.scenario.spec().knobs.iter().filter(|knob| knob.name.starts_with(FINGERPRINT_PREFIX));
+        case.knobs.extend(fingerprints.map(|knob| (knob.name.clone(), *knob.values.start())));
         for name in (inputs.select)(READ.take().unwrap_or_default()) {
             case.knobs.insert(format!("{INPUT_PREFIX}{name}"), (inputs.fingerprint)(&name));
         }

@@ -96,3 +96,11 @@ fn campaign_names_the_place_at_which_two_runs_of_a_seed_part() {
     let ended = with_script("echo $$ > /log").fuzz(2);
     assert!(!ended.shows(0, "").text.contains("nondeterministic"), "{}", ended.text);
 }
+
+#[test]
+fn saved_case_has_the_present_fingerprints() {
+    let folder = with_script("true");
+    is_quiet(&folder, SAVE);
+    folder.run("echo >> a.sh; squall replay s.toml case.json --save case.json").shows(0, "other versions");
+    assert!(!folder.run("squall replay s.toml case.json").shows(0, "").text.contains("other versions"));
+}

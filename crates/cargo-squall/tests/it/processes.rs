@@ -19,3 +19,13 @@ fn child_gets_efault_at_a_page_that_a_failed_mprotect_has_changed() {
     folder.compile("pages", &[]);
     folder.run("squall run s.toml").shows(0, "| refused");
 }
+
+#[test]
+fn proc_lists_processes_by_their_numbers() {
+    let script = "for i in 1 2 3 4 5 6 7 8 9; do sleep 99 & done; sleep 0.5; ls -U /proc > all; grep ^[0-9] all | sort -nc && echo sorted; wait";
+    Folder::with(format!(
+        "duration = '1s'\nknobs.'sim.os.listing_ppm' = 1000000\nnodes.db.command = ['sh', '-c', '{script}']"
+    ))
+    .run("squall run s.toml")
+    .shows(0, "| sorted");
+}

@@ -106,3 +106,15 @@ fn only_scenario_needs_no_name() {
     folder.run("squall explain s.toml --seed 1").shows(0, "nodes:");
     folder.run("squall replay s.toml").shows(64, "expected a case, or --seed");
 }
+
+#[test]
+fn log_has_the_unfinished_line_of_a_crashed_or_killed_server() {
+    let folder = Folder::with(
+        "duration = '1s'\nfaults.only = []\nknobs.'sim.os.sigterm_ppm' = 0\nnodes.db.command = ['sh', '-c', 'printf loading; exec sleep 99']",
+    );
+    for fault in ["crash", "stop"] {
+        folder
+            .run(&format!("squall replay s.toml --seed 1 --with 'at 0.3s {fault} n1 for 10ms' --logs .; cat db1.log"))
+            .shows(0, "s  loading\n");
+    }
+}

@@ -201,7 +201,10 @@ fn names(kernel: &mut Kernel, folder: &Folder) -> Vec<String> {
         kernel.machine.files.note_access(folder, &kernel.machine.base);
     }
     let mut names: Vec<String> = [".".into(), "..".into()].into_iter().chain(names).collect();
-    if let Some(random) = kernel.machine.base.choices.strikes(Choice::Listing) {
+    if matches!(folder, Folder::Pseudo(_)) {
+        // Processes, threads and descriptors come last, by their numbers.
+        names.sort_by_key(|name| name.parse::<u32>().ok());
+    } else if let Some(random) = kernel.machine.base.choices.strikes(Choice::Listing) {
         (1..names.len()).for_each(|index| names.swap(index, random.below(index + 1)));
     }
     names

@@ -98,6 +98,12 @@ pub trait Process: Sized + 'static {
         let _ = process;
         Vec::new()
     }
+
+    /// The text that the process has printed after its last line, for the trace of a crash.
+    #[doc(hidden)]
+    fn unfinished_note(_: &Self) -> Option<String> {
+        None
+    }
 }
 
 /// The end of a process, for [`Process::on_stop`].

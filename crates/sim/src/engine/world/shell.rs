@@ -137,7 +137,14 @@ impl<S: Types> Shell for World<S> {
     }
 
     fn drop_process(&mut self, slot: Slot) {
-        self.residents[slot].process = Hosted::Gone;
+        let (gone, is_tracing) =
+            (std::mem::replace(&mut self.residents[slot].process, Hosted::Gone), self.state.observer.is_tracing());
+        let line = match &gone {
+            Hosted::Node(node) if is_tracing => Process::unfinished_note(node),
+            Hosted::Client(client) if is_tracing => Process::unfinished_note(client),
+            _ => None,
+        };
+        line.into_iter().for_each(|text| self.state.note(slot, &Event::Note { text }));
     }
 
     fn threads(&mut self, slot: Slot) -> Vec<String> {
