@@ -48,6 +48,7 @@
 //! | [`isolation`] | transactions: read committed, snapshot isolation, serializable and strict serializable |
 //! | [`linearizability`] | the answers that clients see, for any system |
 //! | [`membership`] | groups with failure detection: SWIM and similar protocols |
+//! | [`messages`] | brokers, streams and job queues: lost, repeated, reordered and invented messages |
 //! | [`ring`] | keys distributed over nodes by a hash ring, with one copy each and numbered epochs |
 //! | [`versions`] | weaker promises, such as monotonic reads, for replies with version numbers |
 //!
@@ -62,6 +63,7 @@ mod draw;
 pub mod isolation;
 pub mod linearizability;
 pub mod membership;
+pub mod messages;
 mod pending;
 pub mod ring;
 #[cfg(test)]

@@ -8,7 +8,7 @@ use std::process::Command;
 use crate::message::Exit;
 
 /// The process has ended.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Ended(Infallible);
 
 impl Ended {

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `linearizability` | the operations of clients against a model |
 //! | `transactions` | the operations as transactions, or on a bank |
+//! | `messages` | the operations as those on a broker |
 //! | `assertions` | the assertions of the Antithesis SDK |
 //! | `records` | the output of that SDK, as valid JSON |
 //! | `answers` | counts the operations without an answer |
@@ -11,5 +12,6 @@
 pub(crate) mod answers;
 pub(crate) mod assertions;
 pub(crate) mod linearizability;
+mod messages;
 mod records;
 mod transactions;

@@ -7,7 +7,7 @@ use sim::{Io, OperationId, Time};
 use super::agenda::Next;
 use super::format::ClientSettings;
 use super::progress::{self, of_client};
-use super::workload::{Model, Request, goal_of};
+use super::workload::{Model, Request, Rest, goal_of};
 use crate::diagnostics::ending::give_up;
 use crate::host::supervisor::Order;
 use crate::record::Recorded;
@@ -55,7 +55,9 @@ impl Dialogue {
 
     /// Whether the client has read all data after the heal.
     pub(super) fn is_over(&self, io: &Io<'_, Vocabulary>) -> bool {
-        of_client(io, |machine| machine.final_reads) == self.rules.model.final_reads(io)
+        io.is_healed()
+            && self.open.is_none()
+            && of_client(io, |machine| machine.final_reads) == self.rules.model.final_reads(io)
     }
 
     /// Takes a line from the program's stdout.
@@ -81,14 +83,14 @@ impl Dialogue {
     }
 
     fn answer(&mut self, id: OperationId, reply: Recorded, what: &str, io: &mut Io<'_, Vocabulary>) {
-        let is_final = id.ordinal >= FIRST_FINAL;
+        let rest = (id.ordinal >= FIRST_FINAL).then(|| self.rules.model.rest(id, &reply, io));
         let backoff = of_client(io, |machine| {
-            machine.final_reads += u32::from(is_final && reply.is_returned() && !self.rules.model.has_more(&reply));
+            machine.final_reads += u32::from(rest == Some(Rest::Nothing));
             machine.setback = (!reply.is_returned()).then(|| what.to_owned());
             machine.agenda.note_result(reply.is_returned());
             machine.agenda.backoff()
         });
-        self.deadline = io.now() + if is_final && !reply.is_returned() { RETRY } else { backoff.min(io.until_heal()) };
+        self.deadline = io.now() + if rest == Some(Rest::Pending) { RETRY } else { backoff.min(io.until_heal()) };
         io.respond(id, reply);
     }
 
@@ -125,13 +127,13 @@ impl Dialogue {
                 (FIRST_FINAL + machine.final_tries) * parts + machine.final_reads
             });
             let id = OperationId { client, ordinal };
-            return Some((id, model.draw(id, io)));
+            return Some((id, model.draw(id, io).expect("a client without final reads is over")));
         }
         let wait = loop {
             match progress::next_operation(io) {
                 Next::Due(ordinal) => {
                     let id = OperationId { client, ordinal };
-                    let request = model.draw(id, io);
+                    let Some(request) = model.draw(id, io) else { continue };
                     // Many servers answer a read of nothing long before they accept a write.
                     let proves_nothing = io.is_warming_up() && request.is_read();
                     if !proves_nothing && !skip.iter().any(|verb| verb == request.verb()) {

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use oracle::isolation::Level;
+use oracle::messages::{Delivery, Messages};
 use serde::Deserialize;
 use sim::{Case, PlanStyle, Plans, Rollback};
 
@@ -13,6 +14,7 @@ use super::goals::Goals;
 use super::known::KnownFaults;
 use super::limits::{Limits, User};
 use super::load::OPERATIONS_MAX;
+use super::messages::Ledger;
 use super::readiness::Ready;
 use super::template::Template;
 use super::values::{Between, Pattern, Span, Words, one, seconds};
@@ -141,6 +143,8 @@ pub(super) struct ClientSettings {
     limits: Limits,
     pub(super) model: Option<Model>,
     pub(super) isolation: Option<Isolation>,
+    delivery: Option<Delivery>,
+    ordered: Option<bool>,
     #[serde(default)]
     pub(super) skip: Vec<String>,
     interval: Option<Between<Span>>,
@@ -302,6 +306,16 @@ impl Description {
         Some(clients.interval.map_or(50..=1_000, |Between(shortest, longest)| ms(shortest)..=ms(longest)))
     }
 
+    /// The checker of the model `messages`. It decides before the bound of the recovery, whose failure would explain less.
+    pub(super) fn ledger(&self) -> Option<Ledger> {
+        let clients = self.clients.as_ref()?;
+        let (messages, is_ordered) = (
+            Messages::new(clients.delivery?).redelivers_within(self.recover_within() * 3 / 4),
+            clients.ordered == Some(true),
+        );
+        Some(Ledger { messages: if is_ordered { messages.ordered() } else { messages }, is_ordered })
+    }
+
     /// Returns a command on the machine of a client.
     pub(super) fn of_client(&self, command: &Words) -> Program {
         let (env, files) = self.clients.as_ref().map(|it| (it.env.clone(), it.files.clone())).unwrap_or_default();
@@ -403,6 +417,14 @@ impl ClientSettings {
         }
         if let Some(refusal) = self.container().refusal() {
             return Some(format!("clients: {refusal}"));
+        }
+        if (self.model == Some(Model::Messages)) != self.delivery.is_some()
+            || (self.ordered.is_some() && self.delivery.is_none())
+        {
+            return Some(
+                "clients: expected `delivery` with the model messages, and neither it nor `ordered` with another"
+                    .into(),
+            );
         }
         let Some(model) = self.model else {
             let is_set = self.isolation.is_some() || self.interval.is_some() || self.timeout.is_some();

@@ -17,10 +17,11 @@ use crate::record::interned;
 use crate::vocabulary::Vocabulary;
 
 /// The properties that a program can violate, apart from its assertions.
-const PROPERTIES: [&str; 16] = [
+const PROPERTIES: [&str; 17] = [
     "linearizability",
     "isolation",
     "bank",
+    "messages",
     "client",
     "check",
     "output",

@@ -27,6 +27,7 @@
 //! | `goals` | patterns of output as coverage goals |
 //! | `known` | the failures that a file accepts |
 //! | `workload` | the operations of each model, as lines |
+//! | `messages` | the receivers of the model `messages` |
 //! | `key_sets` | the keys of transactions over time |
 //! | `command` | an executable with its arguments and files |
 //! | `neighbours` | the executables beside the file, for nodes and for bundles |
@@ -47,6 +48,7 @@ mod key_sets;
 mod known;
 mod limits;
 mod load;
+mod messages;
 mod neighbours;
 mod node;
 mod order;
@@ -213,7 +215,7 @@ impl ScenarioFile {
         });
         let spared = description.nodes.values().enumerate().filter(|(_, nodes)| nodes.is_spared());
         let spared = spared.flat_map(|(group, _)| layout.members(group)).collect();
-        let recovered = Recovered::new(description.nodes.len(), description.setup.is_some());
+        let recovered = Recovered::new(description.nodes.len(), description.setup.is_some(), description.ledger());
         let recovery = LivenessProperty::new(RECOVERY, description.recover_within(), recovered);
         let mut program = cluster(&source.name, groups).plans(description.plans()).scenario(|mut builder| {
             for (name, values) in &description.knobs {

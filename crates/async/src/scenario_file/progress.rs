@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use sim::{
-    Case, Event, Fact, Io, Liveness, NodeId, Observed, PlanEvent, ProcessEvent, RunContext, RunState, Time, WarmUp,
+    Case, Checker, Event, Fact, Io, Liveness, NodeId, Observed, PlanEvent, ProcessEvent, RunContext, RunState, Time,
+    WarmUp,
 };
 
 use super::agenda::{Agenda, Next};
+use super::messages::Ledger;
 use crate::record::{Recorded, Stated};
 use crate::vocabulary::Vocabulary;
 
@@ -40,6 +42,7 @@ pub(super) struct Progress {
     pub(super) has_answer: bool,
     /// The highest ordinal that has been due.
     pub(super) furthest_ordinal: u32,
+    pub(super) ledger: Option<Ledger>,
     nodes: BTreeMap<NodeId, Node>,
     pub(super) clients: BTreeMap<NodeId, Machine>,
 }
@@ -201,14 +204,15 @@ impl Machine {
 pub(super) struct Recovered {
     groups: usize,
     has_setup: bool,
+    ledger: Option<Ledger>,
     /// Whether the run demands no recovery. The faults then begin even if a node, such as a standby, never gets ready.
     is_optional: bool,
     progress: RunState<Progress>,
 }
 
 impl Recovered {
-    pub(super) fn new(groups: usize, has_setup: bool) -> Recovered {
-        Recovered { groups, has_setup, is_optional: false, progress: RunState::default() }
+    pub(super) fn new(groups: usize, has_setup: bool, ledger: Option<Ledger>) -> Recovered {
+        Recovered { groups, has_setup, ledger, is_optional: false, progress: RunState::default() }
     }
 }
 
@@ -223,6 +227,7 @@ impl Liveness<Vocabulary> for Recovered {
             has_warm_up: case.warm_up().is_some(),
             heal_at: case.plan.heal.at_ns,
             is_set_up: !self.has_setup,
+            ledger: self.ledger.clone(),
             clients: case.workload.clients.iter().map(|load| (load.id, machine(load))).collect(),
             ..Progress::default()
         };
@@ -241,6 +246,7 @@ impl Liveness<Vocabulary> for Recovered {
     /// A crash can drop the actions of a node's last step. So a node is ready only once its fact is seen.
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
         let mut progress = self.progress.lock();
+        progress.ledger.iter_mut().for_each(|ledger| _ = ledger.messages.observe(observed));
         match observed.what {
             Event::Fact(fact) if fact.label() == READY => {
                 progress.started.insert(fact.subject());

@@ -50,14 +50,15 @@ pub(super) struct Properties(Vec<Property<Box<dyn AnyChecker>>>);
 pub(super) fn of(description: &Description) -> Properties {
     let has_pattern = description.nodes.values().any(|nodes| nodes.fail_on.is_some());
     let stated = |property: Reported| named(property.name, property);
-    let of_clients = description.clients.as_ref().map(|clients| of_model(clients).unwrap_or_else(|| stated(CLIENT)));
+    let of_clients =
+        description.clients.as_ref().map(|clients| of_model(clients, description).unwrap_or_else(|| stated(CLIENT)));
     let init = description.nodes.values().any(|nodes| nodes.init.is_some()).then(|| stated(INIT));
     let all =
         [of_clients, has_pattern.then(|| stated(OUTPUT)), description.check.as_ref().map(|_| stated(CHECK)), init];
     Properties(all.into_iter().flatten().collect())
 }
 
-fn of_model(clients: &ClientSettings) -> Option<Property<Box<dyn AnyChecker>>> {
+fn of_model(clients: &ClientSettings, description: &Description) -> Option<Property<Box<dyn AnyChecker>>> {
     const NAME: &str = "linearizability";
     Some(match clients.model? {
         Model::Register => named(NAME, Linearizable::<Register<u64>>::default()),
@@ -69,6 +70,7 @@ fn of_model(clients: &ClientSettings) -> Option<Property<Box<dyn AnyChecker>>> {
         Model::ListAppend | Model::Registers => {
             named("isolation", Isolation::new(clients.isolation.expect("the file demands a level").level()))
         }
+        Model::Messages => named("messages", description.ledger().expect("the file demands a delivery").messages),
         Model::Bank => named("bank", Balanced::new(BANK)),
     })
 }

@@ -9,11 +9,12 @@ use oracle::bank::{self, Bank};
 use oracle::isolation::{Access, Reads, Transaction};
 use oracle::linearizability::model::{counter, lock, map, queue, register, set};
 use oracle::linearizability::{Answer, Counter, Lock, Map, Output, Queue, Register, Set};
+use oracle::messages as broker;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sim::{Io, OperationId};
 
-use super::key_sets;
+use super::{key_sets, messages};
 use crate::record::{Recorded, interned};
 use crate::vocabulary::Vocabulary;
 
@@ -40,6 +41,17 @@ pub(super) enum Model {
     ListAppend,
     Registers,
     Bank,
+    Messages,
+}
+
+/// What a final read has left of its part.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Rest {
+    Nothing,
+    /// The next read will get more.
+    Ready,
+    /// The service needs time.
+    Pending,
 }
 
 /// An operation that waits for its answer.
@@ -70,6 +82,7 @@ impl Model {
             Model::Lock => &["acquire", "release"],
             Model::ListAppend => &["read", "append"],
             Model::Registers => &["read", "write"],
+            Model::Messages => &["send", "receive"],
             Model::Bank => &["read", "transfer"],
         }
     }
@@ -90,17 +103,23 @@ impl Model {
         match self {
             Model::Map => KEYS.len() as u32,
             Model::ListAppend | Model::Registers => key_sets::final_reads(io),
+            Model::Messages => messages::own_keys(io).len() as u32,
             _ => 1,
         }
     }
 
-    /// Whether a final read with this reply leaves data unread.
-    pub(super) fn has_more(self, reply: &Recorded) -> bool {
-        self == Model::Queue && reply.read() != Some(Answer::Returned(Output::<u64>::Found(None)))
+    pub(super) fn rest(self, id: OperationId, reply: &Recorded, io: &Io<'_, Vocabulary>) -> Rest {
+        match self {
+            _ if !reply.is_returned() => Rest::Pending,
+            Model::Queue if reply.read() != Some(Answer::Returned(Output::<u64>::Found(None))) => Rest::Ready,
+            Model::Messages if !messages::is_empty(reply) => Rest::Ready,
+            Model::Messages if messages::is_awaited(id, io) => Rest::Pending,
+            _ => Rest::Nothing,
+        }
     }
 
-    pub(super) fn draw(self, id: OperationId, io: &Io<'_, Vocabulary>) -> Request {
-        match self {
+    pub(super) fn draw(self, id: OperationId, io: &Io<'_, Vocabulary>) -> Option<Request> {
+        Some(match self {
             Model::Register => of_register(Register::operation(id, io)),
             Model::Map => of_map(Map::operation(id, io)),
             Model::Counter => of_counter(Counter::operation(id, io)),
@@ -116,7 +135,8 @@ impl Model {
                 "ok [1, null]",
             ),
             Model::Bank => of_bank(BANK.operation(Draw::of(id, io))),
-        }
+            Model::Messages => of_messages(messages::draw(id, io)?),
+        })
     }
 }
 
@@ -191,6 +211,22 @@ fn of_bank(operation: bank::Operation) -> Request {
     Request::of_form::<Vec<i64>>(&operation, line, form)
 }
 
+fn of_messages(operation: broker::Operation) -> Request {
+    match operation {
+        broker::Operation::Send { key, message } => {
+            Request::new(&operation, format!("send {key} {message}"), "ok", |json| {
+                json.is_empty().then_some(broker::Output::Sent)
+            })
+        }
+        broker::Operation::Receive { key } => {
+            Request::new(&operation, format!("receive {key}"), "ok [100001, 200001]", |json| {
+                serde_json::from_str(json).ok().map(broker::Output::Received)
+            })
+        }
+        _ => unreachable!("the workload only sends and receives"),
+    }
+}
+
 /// `R` is the result of one read.
 fn of_transaction<R>(transaction: Transaction, example: &'static str) -> Request
 where
@@ -246,7 +282,9 @@ impl Request {
     }
 
     pub(super) fn is_read(&self) -> bool {
-        self.line.split("; ").all(|access| ["read", "get", "has"].iter().any(|verb| access.starts_with(verb)))
+        self.line
+            .split("; ")
+            .all(|access| ["read", "get", "has", "receive"].iter().any(|verb| access.starts_with(verb)))
     }
 
     /// Returns the reply in a line of the client, or none if the line is no answer to this operation.

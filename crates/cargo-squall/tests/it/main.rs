@@ -10,6 +10,7 @@ mod inputs;
 mod inspection;
 mod known;
 mod limits;
+mod messages;
 mod mistakes;
 mod needs;
 mod pauses;

@@ -28,6 +28,7 @@ fn schema_offers_what_a_mistake_offers() {
         ("nodes.a.versions = [{ x = 1 }]", ".nodes*.versions/items"),
         ("clients.x = 1", ".clients"),
         ("clients.model = 'x'", ".clients.model"),
+        ("clients.delivery = 'x'", ".clients.delivery"),
         ("clients.isolation = 'x'", ".clients.isolation"),
     ] {
         folder.write("s.toml", mistake);

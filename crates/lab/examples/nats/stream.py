@@ -1,6 +1,5 @@
-"""Creates a stream, publishes to it, or checks that it has each acknowledged message."""
+"""Creates a stream, or is its client for the model `messages`. Each key is a subject."""
 
-import itertools
 import json
 import random
 import socket
@@ -10,7 +9,7 @@ from base64 import b64decode
 from pathlib import Path
 from typing import Any
 
-ACKNOWLEDGED = Path("acknowledged")
+BATCH = 8
 SERVERS = sys.argv[2].split(",")
 
 
@@ -34,42 +33,44 @@ def ask(subject: str, body: str) -> Any:
 
 
 def create() -> None:
-    stream = {"name": "log", "subjects": ["log"], "num_replicas": len(SERVERS)}
+    stream = {"name": "log", "subjects": ["log.*"], "num_replicas": len(SERVERS)}
     while "config" not in (ask("$JS.API.STREAM.CREATE.log", json.dumps(stream)) or {}):
         time.sleep(0.5)
 
 
-def publish() -> None:
-    with ACKNOWLEDGED.open("a") as file:
-        for number in itertools.count():
-            message = f"{socket.gethostname()}-{number}"
-            random.shuffle(SERVERS)
-            answer = ask("log", message)
-            if answer and "error" not in answer:
-                print(answer["seq"], message, file=file, flush=True)
-            time.sleep(0.1)
+def send(key: str, message: str) -> None:
+    answer = ask(f"log.{key}", message)
+    print("ok" if answer and "error" not in answer else f"unknown {answer}", flush=True)
 
 
-def read(position: int) -> str | None:
-    """Returns a message. The stream may still lack a leader, so only a clear answer counts."""
-    while True:
-        answer = ask("$JS.API.STREAM.MSG.GET.log", json.dumps({"seq": position})) or {}
-        if "message" in answer:
-            return b64decode(answer["message"]["data"]).decode()
-        error = answer.get("error", {}).get("description")
-        if error == "no message found":
-            return None
-        if error == "stream not found" and len(SERVERS) == 1:
-            sys.exit("the stream is gone")
+def receive(key: str) -> None:
+    """Reads on from the last position. That is in a file, because a client restarts after a timeout."""
+    file = Path(f"position-{key}")
+    position = int(file.read_text()) if file.exists() else 0
+    messages = []
+    for _ in range(BATCH):
+        request = json.dumps({"seq": position + 1, "next_by_subj": f"log.{key}"})
+        answer = ask("$JS.API.STREAM.MSG.GET.log", request) or {}
+        if "message" not in answer:
+            break
+        messages.append(int(b64decode(answer["message"]["data"])))
+        position = answer["message"]["seq"]
+    # In a cluster the stream may only lack a leader, so only a clear answer counts.
+    error = answer.get("error", {}).get("description")
+    is_gone = error == "stream not found" and len(SERVERS) == 1
+    is_clear = messages or is_gone or error == "no message found"
+    print(f"ok {messages}" if is_clear else f"rejected {error}", flush=True)
+    file.write_text(str(position))
+
+
+def serve() -> None:
+    for line in sys.stdin:
         random.shuffle(SERVERS)
-        time.sleep(0.5)
+        match line.split():
+            case ["send", key, message]:
+                send(key, message)
+            case ["receive", key]:
+                receive(key)
 
 
-def check() -> None:
-    for line in ACKNOWLEDGED.read_text().splitlines() if ACKNOWLEDGED.exists() else []:
-        position, message = line.split()
-        if (found := read(int(position))) != message:
-            sys.exit(f"{message} was acknowledged at {position}, which now has {found}")
-
-
-{"create": create, "publish": publish, "check": check}[sys.argv[1]]()
+{"create": create, "serve": serve}[sys.argv[1]]()

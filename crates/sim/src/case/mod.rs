@@ -277,7 +277,8 @@ impl Case {
 
     /// Returns the time that each bound after the heal grows by. TCP doubles its timeout with each retransmission, so a connection
     /// can stay silent for as long again as the outage has lasted.
-    pub(crate) fn backoff_allowance(&self) -> Duration {
+    #[doc(hidden)]
+    pub fn backoff_allowance(&self) -> Duration {
         match self.plan_style() {
             None | Some(PlanStyle::Cold) => Duration::ZERO,
             Some(_) => {

@@ -16,6 +16,7 @@ fn main() -> io::Result<()> {
         ["forget", model] => fs::write("journal", "").and_then(|()| serve(model, true)),
         ["forward", host] => io::stdin().lines().try_for_each(|line| line.map(|line| println!("{}", ask(host, &line)))),
         ["ask", host, line] => process::exit(i32::from(!ask(host, line).starts_with("ok"))),
+        ["consume", host] => consume(host),
         // It notes each acknowledged addition, and the check demands them all.
         ["add", host] => loop {
             if ask(host, "add 1") == "ok" {
@@ -46,6 +47,23 @@ fn main() -> io::Result<()> {
             }
         }
     }
+}
+
+/// The server returns all messages of a key, and this client remembers how many it has seen.
+fn consume(host: &str) -> io::Result<()> {
+    let mut seen = BTreeMap::new();
+    for line in io::stdin().lines() {
+        let line = line?;
+        let answer = ask(host, &line);
+        let Some(all) = answer.strip_prefix("ok [") else {
+            println!("{answer}");
+            continue;
+        };
+        let (all, seen): (Vec<_>, &mut usize) =
+            (all.split([',', ']']).filter(|it| !it.is_empty()).collect(), seen.entry(line).or_default());
+        println!("ok [{}]", all.get(std::mem::replace(seen, all.len())..).unwrap_or_default().join(","));
+    }
+    Ok(())
 }
 
 fn ask(host: &str, line: &str) -> String {
@@ -99,7 +117,7 @@ impl Data {
     }
 
     fn access(&mut self, model: &str, words: &[&str]) -> String {
-        let has_keys = ["map", "list-append", "registers"].contains(&model);
+        let has_keys = ["map", "messages", "list-append", "registers"].contains(&model);
         let (key, values) = if has_keys { (words[1], &words[2..]) } else { ("", &words[1..]) };
         let list = self.lists.entry(key.to_owned()).or_default();
         let number = |position: usize| values[position].parse::<i64>().expect("a number");
@@ -116,7 +134,7 @@ impl Data {
                 self.numbers[number(1) as usize] += number(2) * i64::from(is_covered);
                 return is_covered.to_string();
             }
-            ("set" | "list-append", "read") => return format!("[{}]", list.join(", ")),
+            ("set" | "list-append", "read") | (_, "receive") => return format!("[{}]", list.join(", ")),
             (_, "read" | "get" | "pop") if list.is_empty() => return "null".into(),
             (_, "read") => return list.concat(),
             (_, "get") => return format!("{:?}", list.concat()),
