@@ -36,6 +36,10 @@ impl FaultSettings {
         FaultSettings { only: Some(Vec::new()), styles, ..FaultSettings::default() }
     }
 
+    pub(super) fn are_off(&self) -> bool {
+        self.only.as_ref().is_some_and(Vec::is_empty) && self.with.is_empty()
+    }
+
     pub(super) fn kinds(&self) -> Faults {
         let base = if self.only.is_some() { Faults::none() } else { Faults::swarm() };
         let with = self.only.iter().flatten().chain(&self.with).copied().fold(base, Faults::with);

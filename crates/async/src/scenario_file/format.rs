@@ -281,11 +281,9 @@ impl Description {
 
     pub(super) fn plans(&self) -> Plans {
         let plans = self.longest_timeout.iter().fold(self.faults.plans(), |plans, span| plans.longest_timeout(span.0));
-        let plans = if self.share_boots == Some(false) {
-            plans
-        } else {
-            plans.with_boot_seeds(&[INTERVAL_MS, KEY_SET_INTERVALS])
-        };
+        // Without clients and faults, the boot is the whole test.
+        let shares = self.share_boots.unwrap_or(self.clients.is_some() || !self.faults.are_off());
+        let plans = if shares { plans.with_boot_seeds(&[INTERVAL_MS, KEY_SET_INTERVALS]) } else { plans };
         // A cold start must be ready by the end of its recovery, so a warm-up gets the same time.
         plans
             .with_warm_up(*self.duration().end() + self.recover_within())

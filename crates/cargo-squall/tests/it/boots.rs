@@ -52,6 +52,7 @@ fn snapshots_jobs_and_shards_change_no_digest() {
 fn seeds_with_one_lower_half_have_one_warm_up_and_differ_after_it() {
     let folder = Folder::with(
         r#"duration = "1s"
+share_boots = true
 faults = { only = [], styles.storm = 1 }
 knobs.size = [1, 1000000]
 nodes.db.command = ["sh", "-c", "for w in early late; do read r < /proc/sys/kernel/random/uuid; echo $w {knob.size} $r; sleep 0.5; done; sleep 99"]"#,
@@ -63,14 +64,14 @@ nodes.db.command = ["sh", "-c", "for w in early late; do read r < /proc/sys/kern
     assert!(first == sibling && first.split(' ').zip(stranger.split(' ')).all(|(one, other)| one != other), "{runs:?}");
     assert_eq!(BTreeSet::from(lines("late ")).len(), 3);
 
-    let own = folder.run("sed -i '1i share_boots = false' s.toml; for i in 1 2; do squall run s.toml --seed 0x${i}00000007 2>&1; done | grep -o 'early [0-9]*' | uniq");
+    let own = folder.run("sed -i s/true/false/ s.toml; for i in 1 2; do squall run s.toml --seed 0x${i}00000007 2>&1; done | grep -o 'early [0-9]*' | uniq");
     assert_eq!(own.text.lines().count(), 2, "{own:?}");
 }
 
 #[test]
 fn campaign_keeps_snapshots_and_its_kill_leaves_no_process() {
     let folder = Folder::with(
-        "duration = '1s'\nfaults = { only = [], styles.storm = 1 }\nnodes.db.command = ['sh', '-c', 'sleep 99 | sleep 99 | sleep 0.5']",
+        "duration = '1s'\nshare_boots = true\nfaults = { only = [], styles.storm = 1 }\nnodes.db.command = ['sh', '-c', 'sleep 99 | sleep 99 | sleep 0.5']",
     );
     let mut campaign = folder
         .command(SQUALL)
@@ -88,7 +89,7 @@ fn campaign_keeps_snapshots_and_its_kill_leaves_no_process() {
 #[test]
 fn pages_that_a_snapshot_shares_count_for_the_limit_of_their_node() {
     let folder = Folder::with(
-        "duration = '60s'\nfaults = { only = [], styles.storm = 1 }\nnodes.db = { command = ['./pages', 'grow'], limits.memory = '150m' }",
+        "duration = '60s'\nshare_boots = true\nfaults = { only = [], styles.storm = 1 }\nnodes.db = { command = ['./pages', 'grow'], limits.memory = '150m' }",
     );
     folder.compile("pages", &[]);
     folder.run("squall fuzz s.toml --base 1 --seeds 1").shows(70, "more memory than its limit");

@@ -107,3 +107,13 @@ fn preemption_keeps_a_mutex_exclusive() {
     describe(&folder, "knobs.'sim.os.preemption_ppm' = 500000", "'exclude'");
     folder.run("squall fuzz s.toml --base 1 --seeds 20 --jobs 1").shows(0, "switches");
 }
+
+#[test]
+fn preemption_begins_in_a_process_that_has_had_threads_before_its_snapshot() {
+    let folder = machine();
+    describe(&folder, "share_boots = true\nfaults.styles.storm = 1", "'exclude', 'get_ready', 'race'");
+    folder
+        .run("squall fuzz s.toml --base 1 --seeds 300 --jobs 1 --no-shrink")
+        .shows(1, "printed \"lost\"")
+        .shows(1, "sim.os.preemption_ppm");
+}

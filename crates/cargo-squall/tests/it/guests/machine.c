@@ -112,6 +112,7 @@ static void *deposit(void *has_gap) {
 }
 
 static void deposit_twice(void *has_gap) {
+    balance = 0;
     pthread_t one = start(deposit, has_gap), other = start(deposit, has_gap);
     pthread_join(one, NULL), pthread_join(other, NULL);
     puts(balance == 2 ? "kept" : "lost");
@@ -120,6 +121,8 @@ static void deposit_twice(void *has_gap) {
 static void race(void) { deposit_twice("gap"); }
 
 static void exclude(void) { deposit_twice(NULL); }
+
+static void get_ready(void) { puts("done"), usleep(300000); }
 
 // It takes long enough for the watchdog, and another thread could run.
 static void compute(void) {
@@ -134,6 +137,7 @@ int main(int count, char **arguments) {
     struct { char *name; void (*run)(void); } all[] = {
         NAMED(processor), NAMED(draw), NAMED(poll_under_mutex), NAMED(spin_in_child), NAMED(hang), NAMED(race), NAMED(exclude),
         NAMED(compute), NAMED(read_counter_in_child), NAMED(pass_through), NAMED(poll_for_jobs), NAMED(wait_with_mutex),
+        NAMED(get_ready),
     };
     setvbuf(stdout, NULL, _IOLBF, 0);
     flag = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -13,7 +13,7 @@ use crate::turns::{Effort, try_in_turns};
 
 const NO_PREEMPTION: &str = "knobs.'sim.os.preemption_ppm' = 0\n";
 /// The processes resume only at their first step after the warm-up, so a run must go on for a moment.
-const ONLY_BOOT: &str = "duration = '1s'\nfaults = { only = [], styles.storm = 1 }\n";
+const ONLY_BOOT: &str = "duration = '1s'\nshare_boots = true\nfaults = { only = [], styles.storm = 1 }\n";
 /// A seed in which Sentinel loses writes.
 const LOSING_SEED: &str = "0x7c704e402aafe531";
 
