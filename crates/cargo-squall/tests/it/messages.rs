@@ -20,12 +20,12 @@ fn loss_names_the_message_and_the_fault_unless_the_promise_allows_it() {
         let file = stream("sound", &format!("ordered = true\ndelivery = '{delivery}'"))
             .replace(r#""serve", "messages", "sound""#, r#""forget", "messages""#);
         Folder::with(format!("faults = {{ only = [], styles.cold = 1 }}\n{file}"))
-            .run("squall replay s.toml --seed 1 --with 'at 1s crash n1 for 10ms' 2>&1 | tr -s ' \\n' ' '")
+            .run("squall replay s.toml --seed 1 --with 'at 1.98s crash n1 for 10ms' 2>&1 | tr -s ' \\n' ' '")
     };
     replay("at-least-once")
         .shows(0, "s::messages")
         .shows(0, "and is lost")
-        .shows(0, "faults in between: at 1.000s crash n1 for 10ms");
+        .shows(0, "faults in between: at 1.980s crash n1 for 10ms");
     replay("at-most-once").shows(0, "all properties hold");
 }
 

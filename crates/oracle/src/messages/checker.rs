@@ -215,10 +215,12 @@ impl Messages {
         else {
             return Ok(());
         };
-        let acknowledged = self.messages[&number].acknowledged.expect("only those are awaited");
+        // A crash can strike while the acknowledgement is on its way.
+        let Message { sent, acknowledged, .. } = self.messages[&number];
+        let acknowledged = acknowledged.expect("only those are awaited");
         let (Witness { node, time, .. }, count) = (acknowledged.witness, self.keys[&key].awaited.len());
         let others = if count > 1 { format!(", with {} more", count - 1) } else { String::new() };
-        Err(self.flaw(format!("message {number} was acknowledged to {node} at {time} and is lost{others}: {} found key {key} empty after the heal", now.witness.node), &[acknowledged, now]))
+        Err(self.flaw(format!("message {number} was acknowledged to {node} at {time} and is lost{others}: {} found key {key} empty after the heal", now.witness.node), &[sent, acknowledged, now]))
     }
 
     /// Adds the faults since the first of some moments.
