@@ -117,3 +117,11 @@ fn preemption_begins_in_a_process_that_has_had_threads_before_its_snapshot() {
         .shows(1, "printed \"lost\"")
         .shows(1, "sim.os.preemption_ppm");
 }
+
+#[test]
+fn spin_loop_with_long_rounds_and_pushf_gives_way() {
+    let folder = machine();
+    describe(&folder, "", "'retry_slowly'");
+    trace(&folder, 1).shows(0, "done");
+    folder.run("grep -c sim.learned.spin case.json").shows(0, "1");
+}

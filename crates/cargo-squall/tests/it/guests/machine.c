@@ -122,6 +122,16 @@ static void race(void) { deposit_twice("gap"); }
 
 static void exclude(void) { deposit_twice(NULL); }
 
+// A JVM waits like this for its compiler: each round is long, and saves the flags.
+static void retry_slowly(void) {
+    start(raise_flag, NULL);
+    while (!*flag)
+        for (int part = 0; part < 8; part++) {
+            for (volatile int step = 0; step < 200; step++) continue;
+            if (__builtin_ia32_readeflags_u64() & 0x100) puts("lost the flags");
+        }
+}
+
 static void get_ready(void) { puts("done"), usleep(300000); }
 
 // It takes long enough for the watchdog, and another thread could run.
@@ -137,7 +147,7 @@ int main(int count, char **arguments) {
     struct { char *name; void (*run)(void); } all[] = {
         NAMED(processor), NAMED(draw), NAMED(poll_under_mutex), NAMED(spin_in_child), NAMED(hang), NAMED(race), NAMED(exclude),
         NAMED(compute), NAMED(read_counter_in_child), NAMED(pass_through), NAMED(poll_for_jobs), NAMED(wait_with_mutex),
-        NAMED(get_ready),
+        NAMED(get_ready), NAMED(retry_slowly),
     };
     setvbuf(stdout, NULL, _IOLBF, 0);
     flag = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -53,11 +53,19 @@ pub fn step(is_first: bool, registers: &mut Registers, vectors: &[u8]) -> Option
             // On a busy machine, the last look can still be going on.
             true if registers[REG_EFL] & SINGLE_STEP != 0 => return None,
             true => trace.clear(),
-            false => trace.push(step),
+            false => {
+                if trace.last().is_some_and(|last| pushes_flags(last.address)) {
+                    hide_single_step(step.stack);
+                }
+                trace.push(step)
+            }
         }
         let found = STEPS.contains(&trace.len()).then(|| find_loop(trace)).flatten();
         let found = found.filter(|found| found.is_periodic || trace.len() == STEPS[1] || stays_in_frame(trace));
-        let goes_on = found.is_none() && trace.len() < STEPS[1] && !shows_flags(step.address);
+        // `syscall` gives the flags to the guest in R11.
+        let shows_flags =
+            matches!(start_of(step.address), None | Some([0x0f, 0x05])) || (is_first && pushes_flags(step.address));
+        let goes_on = found.is_none() && trace.len() < STEPS[1] && !shows_flags;
         registers[REG_EFL] = registers[REG_EFL] & !SINGLE_STEP | if goes_on { SINGLE_STEP } else { 0 };
         found
     })
@@ -69,9 +77,16 @@ fn stays_in_frame(trace: &[Step]) -> bool {
     heads(trace).any(|(Reverse(stack), _)| Some(stack) == outermost)
 }
 
-/// Whether an instruction is `pushf` or `syscall`, which would give the flag for single steps to the guest.
-fn shows_flags(address: usize) -> bool {
-    matches!(start_of(address), None | Some([0x9c, _] | [0x40..=0x4f | 0x66, 0x9c] | [0x0f, 0x05]))
+/// Whether an instruction is `pushf`. A JVM has one in each call of its runtime.
+fn pushes_flags(address: usize) -> bool {
+    matches!(start_of(address), Some([0x9c, _] | [0x40..=0x4f | 0x66, 0x9c]))
+}
+
+/// Clears the flag in the word that the guest has just pushed.
+fn hide_single_step(stack: usize) {
+    let flags = stack as *mut u16;
+    // SAFETY: the processor has written there.
+    unsafe { flags.write_unaligned(flags.read_unaligned() & !(SINGLE_STEP as u16)) }
 }
 
 /// Whether an instruction has the prefix `lock`, or is `xchg`.
@@ -97,10 +112,23 @@ fn heads(trace: &[Step]) -> impl Iterator<Item = (Reverse<usize>, usize)> {
     counts.into_iter().filter(|(_, count)| *count >= ROUNDS_MIN).map(|(head, _)| head)
 }
 
+fn repeats(trace: &[Step], period: usize) -> bool {
+    2 * period <= trace.len() && trace[period..] == trace[..trace.len() - period]
+}
+
+/// Returns one round of a periodic loop that is too long for [`ROUNDS_MIN`], if it has an inner loop. Each look finds the same one there.
+fn long_round(trace: &[Step]) -> Option<&[Step]> {
+    let period = (1..=trace.len() / 2).find(|period| repeats(trace, *period))?;
+    Some(&trace[..=period]).filter(|round| (ROUNDS_MIN + 1) * period > STEPS[1] && heads(round).next().is_some())
+}
+
 fn find_loop(trace: &[Step]) -> Option<Loop> {
+    if let Some(round) = long_round(trace) {
+        return find_loop(round).map(|inner| Loop { is_periodic: true, ..inner });
+    }
     let (_, head) = heads(trace).next()?;
     let visits: Vec<usize> = (0..trace.len()).filter(|index| trace[*index].address == head).take(ROUNDS_MIN).collect();
-    let repeats = |period: usize| 2 * period <= trace.len() && trace[period..] == trace[..trace.len() - period];
+
     let count = |address: usize| trace.iter().filter(|step| step.address == address).count();
     // A look begins and ends in the middle of a round, and an outer loop can take another path now and then.
     let rounds = count(head) * 3 / 4;
@@ -110,5 +138,5 @@ fn find_loop(trace: &[Step]) -> Option<Loop> {
         .filter(|distance| count(head + *distance as usize) >= rounds)
         .map(|distance| 1 << distance)
         .sum();
-    Some(Loop { head, body, is_periodic: visits[1..].iter().any(|visit| repeats(visit - visits[0])) })
+    Some(Loop { head, body, is_periodic: visits[1..].iter().any(|visit| repeats(trace, visit - visits[0])) })
 }
