@@ -1,7 +1,7 @@
 //! Judges each answer when it arrives.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write;
+
 use std::time::Duration;
 
 use sim::{
@@ -11,9 +11,6 @@ use sim::{
 
 use super::{Delivery, Messaging, Operation, Output, Reply};
 use crate::linearizability::Answer;
-
-/// An explanation names so many faults.
-const FAULTS_MAX: usize = 3;
 
 /// No message is invented, and none is lost, repeated or reordered against the promise of the system.
 #[derive(Clone, Debug)]
@@ -29,8 +26,7 @@ pub struct Messages {
     messages: BTreeMap<u64, Message>,
     keys: BTreeMap<u32, Key>,
     open: BTreeMap<OperationId, Open>,
-    /// The faults that have struck, with the clock.
-    faults: Vec<(u64, String)>,
+
     unanswered: u64,
 }
 
@@ -85,7 +81,7 @@ impl Messages {
             messages: BTreeMap::new(),
             keys: BTreeMap::new(),
             open: BTreeMap::new(),
-            faults: Vec::new(),
+
             unanswered: 0,
         }
     }
@@ -155,7 +151,7 @@ impl Messages {
                     .extend(received.is_none().then_some((now.clock, number)));
             }
             (Answer::Rejected, Some(received)) => {
-                return Err(self.flaw(
+                return Err(flaw(
                     format!("message {number} was rejected, but {} had received it", received.witness.node),
                     &[received, now],
                 ));
@@ -169,7 +165,7 @@ impl Messages {
     fn deliver(&mut self, number: u64, receive: &mut Receive, now: Moment) -> Result<(), Flaw> {
         let Receive { key, newest, .. } = *receive;
         let blame = |what: &str, earlier: &[Moment]| {
-            self.flaw(
+            flaw(
                 format!("{} received message {number} from key {key}{what}", now.witness.node),
                 &[earlier, &[now]].concat(),
             )
@@ -220,20 +216,19 @@ impl Messages {
         let acknowledged = acknowledged.expect("only those are awaited");
         let (Witness { node, time, .. }, count) = (acknowledged.witness, self.keys[&key].awaited.len());
         let others = if count > 1 { format!(", with {} more", count - 1) } else { String::new() };
-        Err(self.flaw(format!("message {number} was acknowledged to {node} at {time} and is lost{others}: {} found key {key} empty after the heal", now.witness.node), &[sent, acknowledged, now]))
+        Err(flaw(
+            format!(
+                "message {number} was acknowledged to {node} at {time} and is lost{others}: {} found key {key} empty after the heal",
+                now.witness.node
+            ),
+            &[sent, acknowledged, now],
+        ))
     }
+}
 
-    /// Adds the faults since the first of some moments.
-    fn flaw(&self, mut explanation: String, moments: &[Moment]) -> Flaw {
-        let faults = &self.faults[self.faults.partition_point(|(clock, _)| *clock < moments[0].clock)..];
-        for (index, (_, fault)) in faults.iter().take(FAULTS_MAX).enumerate() {
-            explanation.extend([if index == 0 { "; faults in between: " } else { " · " }, fault]);
-        }
-        if faults.len() > FAULTS_MAX {
-            _ = write!(explanation, " · {} more", faults.len() - FAULTS_MAX);
-        }
-        Flaw { explanation, witnesses: moments.iter().map(|moment| moment.witness).collect() }
-    }
+/// The causal trace shows these moments, and the faults between them.
+fn flaw(explanation: String, moments: &[Moment]) -> Flaw {
+    Flaw { explanation, witnesses: moments.iter().map(|moment| moment.witness).collect() }
 }
 
 impl<P: Messaging> Checker<P> for Messages {
@@ -261,9 +256,7 @@ impl<P: Messaging> Checker<P> for Messages {
                 }
             }
             Event::Process(ProcessEvent::Died(_)) => self.open.retain(|id, _| id.client != observed.node),
-            Event::Plan(PlanEvent::Struck { item, withheld: None, .. }) if item.fault.kind().is_some() => {
-                self.faults.push((self.clock, item.to_string()))
-            }
+
             Event::Plan(PlanEvent::Healed { .. }) => self.healed_at = Some(observed.time),
             _ => {}
         }
