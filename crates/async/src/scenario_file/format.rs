@@ -14,7 +14,7 @@ use super::goals::Goals;
 use super::known::KnownFaults;
 use super::limits::{Limits, User};
 use super::load::OPERATIONS_MAX;
-use super::messages::Ledger;
+use super::progress::Ledger;
 use super::readiness::Ready;
 use super::template::Template;
 use super::values::{Between, Pattern, Span, Words, one, seconds};

@@ -2,19 +2,12 @@
 
 use oracle::Draw;
 use oracle::linearizability::Answer;
-use oracle::messages::{KEYS, Messages, Operation, Output};
+use oracle::messages::{KEYS, Operation, Output};
 use sim::{Io, OperationId};
 
 use super::progress;
 use crate::record::Recorded;
 use crate::vocabulary::Vocabulary;
-
-/// What the clients know of the messages of their run.
-#[derive(Clone)]
-pub(super) struct Ledger {
-    pub(super) messages: Messages,
-    pub(super) is_ordered: bool,
-}
 
 /// The keys from which this client receives. With an order each key has one receiver, as in a consumer group.
 pub(super) fn own_keys(io: &Io<'_, Vocabulary>) -> Vec<u32> {

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use oracle::messages::Messages;
 use sim::{
     Case, Checker, Event, Fact, Io, Liveness, NodeId, Observed, PlanEvent, ProcessEvent, RunContext, RunState, Time,
     WarmUp,
 };
 
 use super::agenda::{Agenda, Next};
-use super::messages::Ledger;
+
 use crate::record::{Recorded, Stated};
 use crate::vocabulary::Vocabulary;
 
@@ -45,6 +46,13 @@ pub(super) struct Progress {
     pub(super) ledger: Option<Ledger>,
     nodes: BTreeMap<NodeId, Node>,
     pub(super) clients: BTreeMap<NodeId, Machine>,
+}
+
+/// What the clients know of the messages of their run.
+#[derive(Clone)]
+pub(super) struct Ledger {
+    pub(super) messages: Messages,
+    pub(super) is_ordered: bool,
 }
 
 /// What outlasts the programs of a node.

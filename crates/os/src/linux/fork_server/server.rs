@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::Read;
 use std::os::fd::{AsRawFd, FromRawFd};
 use std::os::unix::net::UnixStream;
+use std::sync::atomic::Ordering;
 
 use super::groups;
 use crate::linux::calls;
@@ -138,7 +139,8 @@ fn raise(memory: &Memory) -> Option<&'static Place> {
                 }
                 children[usize::from(place)] = if pid > 0 { Child::Alive(pid) } else { Child::None };
             }
-            Order::Adopt { place } => match memory.place(place.into()).pid() as i32 {
+            // The order can come late, when a stub already runs for the node.
+            Order::Adopt { place } => match memory.place(place.into()).own_pid().load(Ordering::Acquire) as i32 {
                 pid if groups::is_child(pid) => children[usize::from(place)] = Child::Alive(pid),
                 // `reap` has already met it.
                 _ => memory.place(place.into()).end(libc::SIGKILL),
