@@ -94,3 +94,14 @@ fn pages_that_a_snapshot_shares_count_for_the_limit_of_their_node() {
     folder.compile("pages", &[]);
     folder.run("squall fuzz s.toml --base 1 --seeds 1").shows(70, "more memory than its limit");
 }
+
+/// The fork server then hears of a resumed node when one of its children already runs.
+#[test]
+fn many_jobs_resume_nodes_with_busy_children() {
+    let node = "nodes.db.command = ['sh', '-c', 'while :; do sleep 0.1; done']";
+    let folder = Folder::with(format!(
+        "duration = '1s'\nshare_boots = true\nfaults = {{ only = [], styles.storm = 1 }}\n{node}"
+    ));
+    let campaign = folder.run("squall fuzz s.toml --base 1 --seeds 49 --jobs 6");
+    assert!(!campaign.shows(0, "passed").text.contains("panicked"), "{}", campaign.text);
+}
