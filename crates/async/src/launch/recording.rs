@@ -19,8 +19,14 @@ pub(super) struct Recordings {
     newest: Mutex<Arc<Mutex<Tree>>>,
 }
 
+impl Default for Recordings {
+    fn default() -> Recordings {
+        Recordings::new(Memo::budget())
+    }
+}
+
 impl Recordings {
-    pub(super) fn new(budget: u64) -> Recordings {
+    fn new(budget: u64) -> Recordings {
         Recordings { budget, newest: Mutex::new(Tree::new(budget)) }
     }
 

@@ -28,7 +28,7 @@ pub(crate) struct Runner {
 
 impl Runner {
     pub(crate) fn new(nursery: &'static Nursery, memory_limit: Option<u64>, is_warming_up: bool) -> Runner {
-        let recordings = Memo::current(Recordings::new).filter(|_| is_warming_up || Memo::is_search());
+        let recordings = Memo::current::<Recordings>().filter(|_| is_warming_up || Memo::is_search());
         let position = recordings.map(|recordings| recordings.root());
         let process = position.is_none().then(|| boot(nursery).with_memory_limit(memory_limit));
         Runner { nursery, memory_limit, process, position, ends_warm_up: false }

@@ -69,10 +69,15 @@ impl Memo {
         with_memo.filter(|_| !is_spoilt()).unwrap_or_else(run)
     }
 
-    /// Returns the content of the memo of this thread's run, if it has one. The first caller creates it, for a budget in bytes.
-    pub fn current<T: Send + Sync + 'static>(create: fn(u64) -> T) -> Option<Arc<T>> {
+    /// Returns the content of the memo of this thread's run, if it has one. The first caller chooses the type.
+    pub fn current<T: Default + Send + Sync + 'static>() -> Option<Arc<T>> {
         let shared = CURRENT.with_borrow(Clone::clone)?;
-        Arc::clone(shared.content.get_or_init(|| Arc::new(create(shared.bytes_max)))).downcast().ok()
+        Arc::clone(shared.content.get_or_init(|| Arc::new(T::default()))).downcast().ok()
+    }
+
+    /// The bytes that this content may have.
+    pub fn budget() -> u64 {
+        CURRENT.with_borrow(|shared| shared.as_ref().map_or(0, |shared| shared.bytes_max))
     }
 
     /// Whether other runs can share more than the warm-up of this thread's run.
@@ -111,7 +116,7 @@ mod tests {
 
     impl Checker<Silence> for Spy {
         fn observe(&mut self, observed: &Observed<'_, Silence>) -> Judgement {
-            self.0.lock().unwrap().push(Memo::current(|_| ()).is_some());
+            self.0.lock().unwrap().push(Memo::current::<()>().is_some());
             let is_heal = matches!(observed.what, Event::Plan(PlanEvent::Healed { .. }));
             Judgement::holds_if(!is_heal, || Flaw { explanation: "the heal".into(), witnesses: Vec::new() })
         }
