@@ -8,12 +8,9 @@ use std::ops::RangeInclusive;
 use crate::case::Case;
 use crate::case::knobs::{FIXED_FOLDER, FULL_VDSO, PREFIX, PROCESSOR_LEVEL};
 use crate::case::spec::Spec;
-use crate::case::style::Plans;
+use crate::case::style::{BOOT_SEED, Plans};
 use crate::case::upgrades::VERSIONS_BEHIND;
 use crate::vocabulary::{Hex, Seed};
-
-/// The knob with the boot seed. Without it, the seed and the settings of a case also decide its warm-up.
-pub(crate) const BOOT_SEED: &str = "sim.boot_seed";
 
 /// The speed of the machines during the warm-up.
 pub(crate) const LATENCY_NS: RangeInclusive<u64> = 200_000..=1_000_000;

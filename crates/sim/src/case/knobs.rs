@@ -5,11 +5,10 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use crate::case::boot_seed::BOOT_SEED;
 use crate::case::crash_model::{CRASH_MODEL, CrashModel, WRITEBACK};
 use crate::case::schedule::{DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{FINISH_NS, Knob, Spec};
-use crate::case::style::{PLAN_STYLE, PlanStyle, WARM_UP_NS};
+use crate::case::style::{BOOT_SEED, PLAN_STYLE, PlanStyle, WARM_UP_NS};
 use crate::vocabulary::PPM;
 
 pub(super) const PREFIX: &str = "sim.";

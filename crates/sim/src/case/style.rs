@@ -12,6 +12,9 @@ pub(crate) const PLAN_STYLE: &str = "sim.plan_style";
 /// from that moment, which an outcome has under the same name. A case of any scenario may have it.
 pub(crate) const WARM_UP_NS: &str = "sim.warm_up_ns";
 
+/// The knob with the boot seed. Without it, the seed and the settings of a case also decide its warm-up.
+pub(crate) const BOOT_SEED: &str = "sim.boot_seed";
+
 /// The kind of plan that a seed has drawn.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]

@@ -25,7 +25,6 @@ use std::time::Duration;
 use self::aimed::Setting;
 use self::timeline::Timeline;
 use crate::case::action::Action;
-use crate::case::boot_seed::{self, BOOT_SEED};
 use crate::case::fault::{Family, FaultKind};
 use crate::case::knobs::{ENGINE_KNOBS, is_choice};
 use crate::case::outage::limit_restarts;
@@ -33,9 +32,9 @@ use crate::case::plan::{Heal, Item, Plan};
 use crate::case::schedule::{THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{Expansion, Knob, Scale, Spec};
 use crate::case::stream::Stream;
-use crate::case::style::{PLAN_STYLE, PlanStyle, Plans, WARM_UP_NS};
+use crate::case::style::{BOOT_SEED, PLAN_STYLE, PlanStyle, Plans, WARM_UP_NS};
 use crate::case::upgrades::{self, VERSIONS_BEHIND};
-use crate::case::{Case, ClientLoad, Disks, Network, Workload};
+use crate::case::{Case, ClientLoad, Disks, Network, Workload, boot_seed};
 use crate::vocabulary::{Channel, NodeId, PPM, Salts, Seed, Time, map_of, nanos};
 
 /// The share of seeds without a given fault kind.
