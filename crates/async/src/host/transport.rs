@@ -11,7 +11,8 @@ use super::{choices, disk};
 use crate::launch::runner::Runner;
 use crate::vocabulary::Vocabulary;
 
-/// No thread starves for so long. A node that knew the time of a later heal would share no step with a case that moves it.
+/// The most that a node learns of the time until the heal. It exceeds the longest starvation, so it changes no run. With the exact
+/// time in each step, two cases with different heals could share no recording.
 const HEAL_HORIZON: Duration = Duration::from_secs(3);
 
 /// The connection to the process of one boot. It does not interpret the actions of the program.

@@ -60,7 +60,7 @@ impl Runner {
 
         process.exchange(message, answer).inspect_err(|ended| match ended.suspect() {
             Some(_) => self.position.iter().for_each(|position| position.record_spin(message, ended)),
-            // The memory of snapshots may have caused the end.
+            // The OOM killer may have struck because of our snapshots, so the run repeats without them.
             None => Memo::spoil(),
         })?;
         self.position.take_if(|position| !position.record(message, answer));

@@ -172,7 +172,7 @@ fn seconds(text: &str) -> Result<u64, String> {
     number.ok_or_else(|| format!("expected a whole number of seconds, or 0 for no shrinking; received `{text}`"))
 }
 
-/// Returns bytes.
+/// Parses a number of MiB, and returns it in bytes.
 fn mebibytes(text: &str) -> Result<u64, String> {
     let bytes = text.parse::<u32>().map(|count| u64::from(count) << 20);
     bytes.map_err(|_| format!("expected a whole number of MiB, or 0 for no snapshots; received `{text}`"))

@@ -19,7 +19,8 @@ pub(crate) fn seed(base: Base, spec: &Spec, index: u64) -> Seed {
     spec.share_boot(base.seed(index), base.seed(boot_of(index)))
 }
 
-/// The first seed of a round boots for the next one. Otherwise all jobs would begin a round with the same boot, and each would run it.
+/// The first seed of a round has the boot seed of the next round, and so takes its snapshots in advance. Otherwise each job would boot
+/// the same cluster at the start of a round.
 fn boot_of(index: u64) -> u64 {
     let round = index.isqrt();
     round + u64::from(index == round * round)

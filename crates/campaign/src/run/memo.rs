@@ -17,7 +17,7 @@ pub struct Memo(Arc<Shared>);
 
 struct Shared {
     bytes_max: u64,
-    /// Otherwise the runs have only their warm-up in common.
+    /// Whether whole runs are recorded, and not only their warm-ups.
     is_search: bool,
     content: OnceLock<Arc<dyn Any + Send + Sync>>,
     is_spoilt: AtomicBool,
@@ -39,7 +39,7 @@ impl Memo {
         Memo::new(bytes_max, true)
     }
 
-    /// Returns one of `count` that share the budget.
+    /// Returns a memo for the seeds of one boot. `count` such memos share the budget.
     pub(crate) fn for_warm_ups(count: u64) -> Memo {
         Memo::new(snapshot_bytes() / count, false)
     }

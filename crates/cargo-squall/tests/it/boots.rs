@@ -105,3 +105,25 @@ fn many_jobs_resume_nodes_with_busy_children() {
     let campaign = folder.run("squall fuzz s.toml --base 1 --seeds 49 --jobs 6");
     assert!(!campaign.shows(0, "passed").text.contains("panicked"), "{}", campaign.text);
 }
+
+#[test]
+#[ignore = "a known bug: the proportional set sizes omit the share of the snapshot"]
+fn pages_of_several_large_processes_count_for_the_limit_after_a_snapshot() {
+    let folder = Folder::with(
+        "duration = '60s'\nshare_boots = true\nfaults = { only = [], styles.storm = 1 }\nnodes.db = { command = ['./pages', 'twins'], limits.memory = '290m' }",
+    );
+    folder.compile("pages", &[]);
+    folder
+        .run("squall fuzz s.toml --base 1 --seeds 1 --shard 1/1 --json 1.json")
+        .shows(70, "more memory than its limit");
+}
+
+#[test]
+#[ignore = "a known bug: Linux does not merge a mapping from before a fork with a later neighbour"]
+fn mremap_grows_mappings_from_before_and_after_a_snapshot() {
+    let folder = Folder::with(
+        "duration = '1s'\nshare_boots = true\nfaults = { only = [], styles.storm = 1 }\nnodes.db = { command = ['./pages', 'remap'], fail_on = 'Assertion' }",
+    );
+    folder.compile("pages", &[]);
+    folder.fuzz(4).shows(0, "passed");
+}

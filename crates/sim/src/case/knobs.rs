@@ -62,7 +62,7 @@ pub const INPUT_PREFIX: &str = "sim.input.";
 /// The knob with which nodes see the folder of their scenario file at a fixed path, if it is 1.
 pub const FIXED_FOLDER: &str = "sim.fixed_folder";
 
-/// The knob with which executables read all clocks without a system call, as on Linux, if it is 1. Otherwise they read only two so.
+/// The knob with which the vDSO of executables also serves `gettimeofday`, `time` and the coarse, raw and boot clocks, if it is 1.
 pub const FULL_VDSO: &str = "sim.full_vdso";
 
 /// Begins the name of an assertion of a program. It is a property or a coverage goal that only a run declares.

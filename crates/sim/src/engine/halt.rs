@@ -20,7 +20,7 @@ pub struct Halt {
 }
 
 impl Halt {
-    /// Takes the two fields.
+    /// Creates a halt at a moment, with or without a visit.
     pub fn new(at: Time, visit: Option<(NodeId, Duration)>) -> Halt {
         Halt { at, visit }
     }

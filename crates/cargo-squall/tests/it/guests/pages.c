@@ -1,4 +1,5 @@
 // A child process uses its pages as the argument says.
+#define _GNU_SOURCE
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -12,7 +13,15 @@ static char *filled(size_t len) {
 
 int main(int argc, char **argv) {
     if (argc != 2 || fork()) pause();
-    if (!strcmp(argv[1], "grow")) {
+    if (!strcmp(argv[1], "remap")) {
+        int flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED;
+        char *start = memset(mmap((void *)(1L << 32), 4096, PROT_READ | PROT_WRITE, flags, -1, 0), 1, 4096);
+        usleep(500000);
+        memset(mmap(start + 4096, 4096, PROT_READ | PROT_WRITE, flags, -1, 0), 1, 4096);
+        assert(mremap(start, 8192, 16384, MREMAP_MAYMOVE) != MAP_FAILED);
+        pause();
+    }
+    if (!strcmp(argv[1], "grow") || (!strcmp(argv[1], "twins") && fork() >= 0)) {
         filled(120 << 20);
         usleep(500000);
         filled(40 << 20);

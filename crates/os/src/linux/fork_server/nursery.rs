@@ -244,7 +244,7 @@ impl Process {
         excess().map_or(Ok(()), Err)
     }
 
-    /// Copies the process after an [exchange](Self::exchange). Returns none if the copy would be larger than this, or not exact.
+    /// Copies the process after an [exchange](Self::exchange). Returns none if the copy would be larger than `bytes_max`, or not exact.
     pub fn snapshot(&mut self, bytes_max: u64) -> Option<Snapshot> {
         let pid = self.tenant.place.pid();
         let bytes = Some(forks::size(pid)? + bytes_of_stubs(pid)).filter(|bytes| *bytes <= bytes_max)?;

@@ -56,7 +56,7 @@ pub fn bytes_of_stubs(node: u32) -> u64 {
     private_bytes(&stubs) + stubs.iter().filter_map(|pid| bytes(*pid, "status", &["VmPTE:"])).sum::<u64>()
 }
 
-/// A page that forks share counts in parts. A snapshot has such a part too, so the largest process alone can be more than their sum.
+/// The sum of the proportional set sizes omits the share of a snapshot. So the largest resident set is a second lower bound.
 fn private_bytes(pids: &[u32]) -> u64 {
     let shares = pids.iter().filter_map(|pid| bytes(*pid, "smaps_rollup", &["Pss_Anon:", "SwapPss:"])).sum();
     pids.iter().filter_map(|pid| bytes(*pid, "status", &["RssAnon:", "VmSwap:"])).fold(shares, u64::max)

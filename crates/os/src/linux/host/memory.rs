@@ -385,7 +385,7 @@ fn populate(memory: &mut [MaybeUninit<u8>]) {
     let len = memory.as_mut_ptr_range().end.addr().saturating_sub(start);
     // SAFETY: the call changes no content. Linux knows it since 5.14, and without it the pages come one by one.
     let advise = |advice: i32| unsafe { real::call(libc::SYS_madvise, [start, len, advice as usize, 0, 0, 0]) };
-    // Each fork of the node copies the page tables of its disk.
+    // Huge pages shrink the page tables that each fork of the node copies.
     if len > 4 << 20 {
         advise(libc::MADV_HUGEPAGE);
     }

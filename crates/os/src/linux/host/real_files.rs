@@ -32,7 +32,7 @@ const OF_KERNEL: [libc::c_long; 8] = [
     libc::DEVPTS_SUPER_MAGIC,
 ];
 
-/// The last device that had none of them. It spares most lookups their second call.
+/// The last device whose file system is not one of [`OF_KERNEL`]. It spares most lookups their `statfs`.
 static ORDINARY_DEVICE: AtomicU64 = AtomicU64::new(u64::MAX);
 
 /// What each node takes over from the copy of the test.

@@ -58,7 +58,7 @@ pub fn allow_preemption() {
     arm_switches();
 }
 
-/// Arms those of the newest modules, which lack them so far.
+/// Arms the sites for preemption in the modules that have none yet. These are the last ones in the list.
 fn arm_switches() {
     let space = active();
     let mut code = space.code();

@@ -51,7 +51,7 @@ pub unsafe fn apply(patches: &[Patch], access: c_int) -> isize {
     }
 }
 
-/// Applies a patch as a debugger does, in a third of the time of two calls of `mprotect`. Returns false if the host forbids that.
+/// Applies a patch through `/proc/self/mem`, which saves two calls of `mprotect`. Returns false if the host forbids that.
 ///
 /// # Safety
 /// The byte must be readable, and belong to the guest.

@@ -100,7 +100,7 @@ impl Network {
         self.pipes = None;
     }
 
-    /// Turns them on, before the first clog.
+    /// Sets the latencies and the faults by chance, before the first clog.
     pub(crate) fn disturb(&mut self, network: &case::Network) {
         self.weather = Weather::new(network);
         self.pipes = Pipes::if_thin(self.links.len(), network);
