@@ -3,14 +3,14 @@
 //! The program serialises them in its own process. Checkers read them in the engine's process.
 
 use std::any::type_name;
-use std::collections::BTreeSet;
+
 use std::fmt::{self, Debug};
-use std::sync::{Mutex, PoisonError};
 
 use oracle::linearizability::Answer;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sim::Fact;
+pub(crate) use sim::interned;
 
 /// A message of a program to its [host](crate::Hosted).
 #[derive(Debug, Serialize, Deserialize)]
@@ -103,17 +103,6 @@ impl Fact for Stated {
     fn subject(&self) -> u64 {
         self.subject
     }
-}
-
-/// Returns a copy of the text that lives for ever. A program has only a few labels.
-pub(crate) fn interned(text: &str) -> &'static str {
-    static TEXTS: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
-    let mut texts = TEXTS.lock().unwrap_or_else(PoisonError::into_inner);
-    texts.get(text).copied().unwrap_or_else(|| {
-        let text: &'static str = Box::leak(text.into());
-        texts.insert(text);
-        text
-    })
 }
 
 /// States a fact, such as "this value is saved". Checkers see it, and plans of faults can refer to its label.

@@ -131,6 +131,8 @@ mod view;
 pub use environment::{Base, DEFAULT_SEEDS, Only, Place, STEP_LIMIT, Settings, Watchdog, file, parse_seed};
 pub use halt::Visit;
 pub use logs::plain;
+#[doc(hidden)]
+pub use logs::template as line_template;
 pub use quantity::Span;
 pub use report::{Behaviours, Report, ShardReport, Sought, Symptom, Undecided, Unrecoverable};
 pub use report::{Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries};

@@ -125,7 +125,7 @@ mod judge;
 mod vocabulary;
 
 #[doc(hidden)]
-pub use case::action::{Action as PlanAction, VersionStep};
+pub use case::action::{Action as PlanAction, MemberStep, Names as ItemNames, VersionStep};
 pub use case::crash_model::{CRASH_MODEL, CrashModel, WRITEBACK};
 pub use case::fault::{Family, Fate, Fault, FaultKind, FaultKinds};
 pub use case::knobs::{
@@ -138,11 +138,15 @@ pub use case::knobs::{
     free_knobs,
 };
 pub use case::moment::{ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE};
+#[doc(hidden)]
+pub use case::operator::{MEMBER_GOALS, Membership, OPERATOR_FACT, Operator, Pool, Site, Task};
 pub use case::plan::{Heal, Item, ItemOutcome, Plan, Point, Target, When};
 #[doc(hidden)]
 pub use case::schedule::{DROPPED_SWITCHES, SWITCH_NOTE, SWITCHES, THREAD_NOTE};
 pub use case::schedule::{INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 pub use case::spec::{Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec};
+#[doc(hidden)]
+pub use case::style::{HEAVY_INTERVAL_MS, HeavyLoad, VALUE_BYTES};
 pub use case::style::{PlanStyle, Plans};
 pub use case::upgrades::{Rollback, VERSIONS_BEHIND};
 #[doc(hidden)]
@@ -189,6 +193,8 @@ pub use judge::survival::{
     AllReturn, Damage, DurableMajority, MajorityReturns, NodeDamage, Permission, Recoverable, Service, StaticMajority,
     Strike, Survival,
 };
+#[doc(hidden)]
+pub use vocabulary::interned;
 pub use vocabulary::{
     Channel, ContentHasher, Digest, DiskError, Domain, Epoch, Fact, Hex, Link, NoFact, NodeId, OperationId, Payload,
     Protocol, Refusal, Request, Salts, Seed, Status, Time, content_hash, hash_printed, mix, sample,

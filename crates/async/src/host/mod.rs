@@ -130,6 +130,12 @@ impl Process for Hosted {
                 self.is_visited = true;
                 visit::start(io)
             }
+            Signal::Task => {
+                if let (Some(task), Some(supervision)) = (io.take_task(), &mut self.supervision) {
+                    supervision.supervisor.on_task(task, io);
+                }
+                return self.supervise(io);
+            }
             _ => Input::Continue,
         };
         self.run(Some(input), io);

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use os::message::{Exit, Job, JobId, JobOutput, Stream};
-use sim::{Io, Time};
+use sim::{Io, Task, Time};
 
 use super::exit::Ending;
 use crate::diagnostics::streams::Streams;
@@ -59,6 +59,9 @@ pub(crate) trait Supervisor: Send + Sync {
     fn on_port(&mut self, _: SocketAddr, _: &mut Io<'_, Vocabulary>) {}
 
     fn on_job(&mut self, _: JobId, _: &JobOutput, _: &mut Io<'_, Vocabulary>) {}
+
+    /// Gets a task of the operator. A program that only prepares its machine ignores it.
+    fn on_task(&mut self, _: Task, _: &mut Io<'_, Vocabulary>) {}
 
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending;
 

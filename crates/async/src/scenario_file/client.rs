@@ -5,15 +5,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use os::message::{Exit, Stream};
-use sim::{Io, Time};
+use os::message::{Exit, JobId, JobOutput, Stream};
+use sim::{Io, Task, Time};
 
 use super::command::Command;
 use super::dialogue::{Dialogue, Rules};
 use super::format::{ClientSettings, Description, Program};
 use super::goals::Goals;
+use super::operator::{Runbook, Tasks};
 use super::progress::{self, POLL, Stage, of_client, state};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
+use super::view;
 use super::workload::SCRIPT_STARTED;
 use crate::diagnostics::ending::after_line;
 use crate::host::exit::Ending;
@@ -30,12 +32,14 @@ pub(super) struct Clients {
     check: Option<Command>,
     rules: Option<Rules>,
     goals: Goals,
+    runbook: Arc<Runbook>,
 }
 
 impl Clients {
     /// `command` checks the program of a key.
     pub(super) fn new(
         description: &Description,
+        runbook: &Arc<Runbook>,
         mut command: impl FnMut(&str, Program) -> Result<Command, String>,
     ) -> Result<Clients, String> {
         let Description { setup, check, clients, .. } = description;
@@ -47,11 +51,12 @@ impl Clients {
             check: of("check", check.as_ref().map(|check| &check.command))?,
             rules: clients.as_ref().and_then(Rules::of),
             goals: description.goals.clone(),
+            runbook: Arc::clone(runbook),
         })
     }
 
     pub(super) fn commands(&self) -> impl Iterator<Item = &Command> {
-        [&self.setup, &self.client, &self.check].into_iter().flatten()
+        [&self.setup, &self.client, &self.check].into_iter().flatten().chain(self.runbook.commands(None))
     }
 
     pub(super) fn boot(
@@ -70,9 +75,11 @@ impl Clients {
             Stage::Checking => self.check.as_ref(),
             Stage::Waiting | Stage::Resting | Stage::Done => None,
         };
+        let whole = view::of_program(place, io);
         // Only the first boot installs files.
-        let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, place));
-        let setup = command.into_iter().fold(setup, |setup, command| command.launch(setup, place, io));
+        let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, &whole));
+        let own = if stage == Stage::Working { whole } else { view::of_operator(place, io) };
+        let setup = command.into_iter().fold(setup, |setup, command| command.launch(setup, &own, io));
         let dialogue = self.rules.clone().filter(|_| stage == Stage::Working).map(Dialogue::new);
         (
             setup,
@@ -80,6 +87,7 @@ impl Clients {
                 clients: self.clone(),
                 stage,
                 dialogue,
+                tasks: Tasks::new(&self.runbook, place),
                 has_begun: false,
                 last_line: None,
                 deadline: None,
@@ -97,6 +105,7 @@ struct Client {
     clients: Arc<Clients>,
     stage: Stage,
     dialogue: Option<Dialogue>,
+    tasks: Tasks,
     has_begun: bool,
     last_line: Option<String>,
     deadline: Option<Time>,
@@ -192,6 +201,14 @@ impl Supervisor for Client {
         }
     }
 
+    fn on_job(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
+        self.tasks.hear(job, output, io);
+    }
+
+    fn on_task(&mut self, task: Task, io: &mut Io<'_, Vocabulary>) {
+        self.tasks.take(task, self.stage == Stage::Working, io);
+    }
+
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
         let ending = self.describe(exit);
         match (self.stage, exit.code) {
@@ -223,6 +240,9 @@ impl Supervisor for Client {
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
         // The property `recovery` lets the run wait.
         io.set_finished(true);
+        if let Some(order) = self.tasks.act(io) {
+            return Some(order);
+        }
         self.deadline = None;
         match self.stage {
             Stage::Waiting => self.wait(io),
@@ -245,6 +265,6 @@ impl Supervisor for Client {
     }
 
     fn deadline(&self) -> Option<Time> {
-        self.deadline
+        self.deadline.into_iter().chain(self.tasks.deadline()).min()
     }
 }

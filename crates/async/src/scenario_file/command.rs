@@ -13,6 +13,7 @@ use sim::Io;
 
 use super::format::{Description, Program};
 use super::neighbours::Neighbours;
+use super::template::SCRIPT_INTERVAL_MS;
 use crate::host::real_files::has_fixed_folder;
 use crate::launch::fingerprints::{Copies, find, interpreter, start_of};
 use crate::launch::setup::{self, Setup};
@@ -143,8 +144,13 @@ impl Command {
     pub(super) fn new(program: Program, description: &Description, inputs: &mut Inputs) -> Result<Command, String> {
         let Program { command, env, files, folders, .. } = &program;
         let groups: Vec<&str> = description.nodes.keys().map(String::as_str).collect();
-        let knobs: Vec<&str> =
-            description.knobs.keys().map(String::as_str).filter(|it| !it.starts_with("sim.")).collect();
+        let knobs: Vec<&str> = description
+            .knobs
+            .keys()
+            .map(String::as_str)
+            .filter(|it| !it.starts_with("sim."))
+            .chain(description.script_interval_ms().map(|_| SCRIPT_INTERVAL_MS))
+            .collect();
         let mut templates = command.arguments.iter().chain(env.values()).chain(files.values()).chain(folders);
         templates.find_map(|template| template.refusal(&groups, &knobs)).map_or(Ok(()), Err)?;
 

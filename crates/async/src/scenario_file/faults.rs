@@ -5,7 +5,9 @@ use serde::{Deserialize, Deserializer};
 use sim::{CrashModel, FaultClass, FaultKind, Faults, PlanStyle, Plans};
 
 /// A seed with short faults restarts its servers dozens of times. With these weights, such seeds take about a third of the CPU time.
-const WEIGHTS: Weights = Weights { long: 4, storm: 1, cold: 1 };
+const WEIGHTS: Weights = Weights { long: 4, storm: 1, cold: 1, heavy: 0 };
+/// A heavy seed costs as much as a dozen others.
+const WITH_HEAVY: Weights = Weights { long: 32, storm: 8, cold: 8, heavy: 1 };
 
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -16,8 +18,8 @@ pub(super) struct FaultSettings {
     #[serde(default)]
     without: Vec<FaultKind>,
     crash_model: Option<FileSystem>,
-    #[serde(default)]
-    styles: Styles,
+    styles: Option<Styles>,
+    at_lines: Option<bool>,
     max_restarts: Option<u32>,
 }
 
@@ -32,7 +34,7 @@ impl FaultSettings {
     /// A short run with a warm-up.
     #[cfg(feature = "cli")]
     pub(super) fn none() -> FaultSettings {
-        let styles = Weights { storm: 1, ..Weights::default() }.into();
+        let styles = Some(Weights { storm: 1, ..Weights::default() }.into());
         FaultSettings { only: Some(Vec::new()), styles, ..FaultSettings::default() }
     }
 
@@ -48,20 +50,32 @@ impl FaultSettings {
 
     /// Lets the faults of each seed wait for the warm-up, and keeps each disk. An error names what it expects.
     pub(super) fn spare_the_start(&mut self) -> Result<(), &'static str> {
-        if self.styles.0.is_classic() {
+        if self.plans().is_classic() {
             return Err("other `faults.styles` than \"classic\"");
         }
         if self.kinds().class(FaultKind::Wipe) != FaultClass::Excluded {
             return Err("no fault `wipe`");
         }
-        let [long, storm, cold] =
-            [PlanStyle::Long, PlanStyle::Storm, PlanStyle::Cold].map(|it| self.styles.0.weight(it));
-        self.styles = Weights { long, storm: storm.saturating_add(cold), cold: 0 }.into();
+        let [long, storm, cold, heavy] =
+            [PlanStyle::Long, PlanStyle::Storm, PlanStyle::Cold, PlanStyle::Heavy].map(|it| self.plans().weight(it));
+        self.styles = Some(Weights { long, storm: storm.saturating_add(cold), cold: 0, heavy }.into());
         Ok(())
     }
 
     pub(super) fn plans(&self) -> Plans {
-        self.max_restarts.into_iter().fold(self.styles.0, Plans::max_restarts)
+        self.max_restarts
+            .into_iter()
+            .fold(self.styles.unwrap_or_default().0, Plans::max_restarts)
+            .with_faults_at_lines(self.at_lines != Some(false))
+    }
+
+    /// Makes a few seeds heavy, unless the file has weights of its own.
+    pub(super) fn add_heavy_seeds(&mut self) {
+        self.styles.get_or_insert(WITH_HEAVY.into());
+    }
+
+    pub(super) fn has_warm_ups(&self) -> bool {
+        [PlanStyle::Long, PlanStyle::Storm, PlanStyle::Heavy].into_iter().any(|style| self.plans().weight(style) > 0)
     }
 
     pub(super) fn crash_model(&self) -> Option<CrashModel> {
@@ -73,6 +87,7 @@ impl FaultSettings {
 }
 
 /// The word `"classic"`, or a table of weights.
+#[derive(Clone, Copy)]
 struct Styles(Plans);
 
 #[derive(Default, PartialEq, Deserialize)]
@@ -81,11 +96,17 @@ struct Weights {
     long: u32,
     storm: u32,
     cold: u32,
+    heavy: u32,
 }
 
 impl From<Weights> for Styles {
-    fn from(Weights { long, storm, cold }: Weights) -> Styles {
-        Styles(Plans::weighted([(PlanStyle::Long, long), (PlanStyle::Storm, storm), (PlanStyle::Cold, cold)]))
+    fn from(Weights { long, storm, cold, heavy }: Weights) -> Styles {
+        Styles(Plans::weighted([
+            (PlanStyle::Long, long),
+            (PlanStyle::Storm, storm),
+            (PlanStyle::Cold, cold),
+            (PlanStyle::Heavy, heavy),
+        ]))
     }
 }
 

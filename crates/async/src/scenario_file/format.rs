@@ -10,22 +10,21 @@ use serde::Deserialize;
 use sim::{Case, PlanStyle, Plans, Rollback};
 
 use super::faults::FaultSettings;
-use super::goals::Goals;
+use super::goals::{Goals, Name};
+use super::heavy::HeavySettings;
 use super::known::KnownFaults;
 use super::limits::{Limits, User};
 use super::load::OPERATIONS_MAX;
+use super::operations::{ACTIONS_MAX, ActionSettings, MemberSettings, Roles};
 use super::progress::Ledger;
 use super::readiness::Ready;
 use super::template::Template;
-use super::values::{Between, Pattern, Span, Words, one, seconds};
+use super::values::{Between, COUNT_MAX, Pattern, Span, Words, one, seconds};
 use super::workload::{Model, SCRIPT_STARTED, goal_of};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS, order};
 use crate::builder::version;
 use crate::host::choices;
 use crate::launch::container::Container;
-
-/// The limit for the nodes of a group, and that for the clients. Each one is a process.
-const COUNT_MAX: u16 = 100;
 
 /// A chance of 1, or a millisecond of timer slack.
 const CHOICE_MAX: u64 = 1_000_000;
@@ -60,6 +59,8 @@ pub(super) struct Description {
     pub(super) knobs: BTreeMap<String, Between<u64>>,
     pub(super) nodes: BTreeMap<String, Nodes>,
     pub(super) clients: Option<ClientSettings>,
+    #[serde(default)]
+    pub(super) actions: BTreeMap<Name, ActionSettings>,
 }
 
 #[derive(Deserialize)]
@@ -92,6 +93,9 @@ pub(super) struct Nodes {
     #[serde(default)]
     versions: Vec<Release>,
     rollback: Option<Return>,
+    #[serde(default)]
+    pub(super) roles: Roles,
+    pub(super) members: Option<MemberSettings>,
 }
 
 /// Each has its value of the knob.
@@ -150,6 +154,7 @@ pub(super) struct ClientSettings {
     interval: Option<Between<Span>>,
     pub(super) timeout: Option<Span>,
     pause: Option<bool>,
+    heavy: Option<HeavySettings>,
 }
 
 #[derive(Deserialize)]
@@ -206,6 +211,13 @@ impl Description {
             let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
             format!("line {}: {}", before.matches('\n').count() + 1, error.message().trim())
         })?;
+        // A `duration` is a bound on the cost of a seed too.
+        let is_heavy = |clients: &ClientSettings| {
+            clients.heavy.is_some() || (description.duration.is_none() && clients.has_pace())
+        };
+        if description.clients.as_ref().is_some_and(is_heavy) {
+            description.faults.add_heavy_seeds();
+        }
         // The crash of a primary would fail the `pg_basebackup` of its replica.
         if let Some((name, _)) = description.nodes.iter().find(|(_, it)| it.init.is_some() && !it.after.is_empty()) {
             let refuse = |expected| {
@@ -234,6 +246,12 @@ impl Description {
             order::refusal(self.nodes.iter().map(|(name, it)| (name.as_str(), &it.after[..])).collect())
         {
             Some(refusal)
+        } else if self.actions.len() > ACTIONS_MAX {
+            Some(format!("expected at most {ACTIONS_MAX} actions"))
+        } else if self.nodes.values().any(|nodes| nodes.members.is_some()) && !self.faults.has_warm_ups() {
+            Some("members change only after a warm-up: expected `faults.styles` with `long`, `storm` or `heavy`".into())
+        } else if self.faults.plans().weight(PlanStyle::Heavy) > 0 && self.clients.is_none() {
+            Some("faults.styles.heavy: expected a table [clients]".into())
         } else if operations > OPERATIONS_MAX.into() {
             Some(format!(
                 "clients.interval: expected at most {OPERATIONS_MAX} operations in `duration`; received {operations}"
@@ -246,7 +264,7 @@ impl Description {
     fn refusal_of_timeout(&self) -> Option<String> {
         let Span(timeout) = self.longest_timeout?;
         let problem = match self.duration {
-            _ if self.faults.plans().weight(PlanStyle::Long) == 0 => {
+            _ if [PlanStyle::Long, PlanStyle::Heavy].map(|style| self.faults.plans().weight(style)) == [0, 0] => {
                 "these `faults.styles` have no long faults: expected a weight for `long`".into()
             }
             Some(Between(_, Span(longest))) if longest < 2 * timeout => {
@@ -266,6 +284,12 @@ impl Description {
     pub(super) fn recover_within(&self) -> Duration {
         let timeouts = self.longest_timeout.map_or(Duration::ZERO, |timeout| 2 * timeout.0);
         self.recover_within.map_or(RECOVER_WITHIN + timeouts, |bound| bound.0)
+    }
+
+    /// The time that the operator may need after the heal: an action can hang, and so can the first try to leave and that to join.
+    pub(super) fn time_for_operator(&self) -> Duration {
+        let changes = self.nodes.values().filter_map(|nodes| Some(2 * nodes.members.as_ref()?.timeout.0));
+        self.actions.values().map(|action| action.timeout.0).chain(changes).max().unwrap_or_default()
     }
 
     /// Returns the further time for the check. It has more to read if long faults have made the run longer than the user expects.
@@ -288,6 +312,7 @@ impl Description {
         plans
             .with_warm_up(*self.duration().end() + self.recover_within())
             .with_open_end(self.duration.is_none())
+            .with_heavy_load(self.clients.as_ref().map(|it| it.heavy.unwrap_or_default().load(it.count.1)))
             .with_client_pauses(self.clients.as_ref().is_some_and(|clients| clients.pause != Some(false)))
     }
 
@@ -300,8 +325,12 @@ impl Description {
     /// The time between two operations, if the clients have a model.
     pub(super) fn interval_ms(&self) -> Option<RangeInclusive<u64>> {
         let clients = self.clients.as_ref().filter(|clients| clients.model.is_some())?;
-        let ms = |span: Span| span.0.as_millis() as u64;
-        Some(clients.interval.map_or(50..=1_000, |Between(shortest, longest)| ms(shortest)..=ms(longest)))
+        Some(clients.interval_ms().unwrap_or(50..=1_000))
+    }
+
+    /// The time between two requests of a script, if the file lets the seeds draw it.
+    pub(super) fn script_interval_ms(&self) -> Option<RangeInclusive<u64>> {
+        self.clients.as_ref().filter(|clients| clients.script.is_some())?.interval_ms()
     }
 
     /// The checker of the model `messages`. It decides before the bound of the recovery, whose failure would explain less.
@@ -337,6 +366,12 @@ fn refusal_of_knob(name: &str, highest: u64) -> Option<String> {
 }
 
 impl Nodes {
+    /// The number of its nodes, with the spare ones.
+    pub(super) fn machines(&self) -> RangeInclusive<u16> {
+        let spares = self.members.as_ref().map_or(0, |members| members.spares);
+        self.count.0 + spares..=self.count.1 + spares
+    }
+
     /// Returns the program of each version, or the only one.
     pub(super) fn programs(&self) -> Vec<Program> {
         let Nodes { command, versions, .. } = self;
@@ -377,6 +412,12 @@ impl Nodes {
     fn refusal(&self) -> Option<String> {
         if self.rollback.is_some() && self.versions.len() < 2 {
             Some("expected two or more `versions` beside `rollback`".into())
+        } else if self.members.as_ref().is_some_and(|members| members.spares == 0) {
+            Some("a join needs a spare node: expected `members.spares` of at least 1".into())
+        } else if self.members.as_ref().is_some_and(|members| members.spares > COUNT_MAX - self.count.1) {
+            Some(format!("expected at most {COUNT_MAX} nodes in `count` and `members.spares` together"))
+        } else if self.is_spared() && self.members.is_some() {
+            Some("expected no `members` beside `faults = false`, because a removal stops a node".into())
         } else if self.is_spared() && self.versions.len() > 1 {
             Some("expected no `versions` beside `faults = false`, because an upgrade stops a node".into())
         } else if let Some(Release { name, .. }) =
@@ -390,6 +431,16 @@ impl Nodes {
 }
 
 impl ClientSettings {
+    /// Whether the harness sets their pace.
+    fn has_pace(&self) -> bool {
+        self.model.is_some() || self.interval.is_some()
+    }
+
+    fn interval_ms(&self) -> Option<RangeInclusive<u64>> {
+        let ms = |span: Span| span.0.as_millis() as u64;
+        self.interval.map(|Between(shortest, longest)| ms(shortest)..=ms(longest))
+    }
+
     pub(super) fn words(&self) -> Option<&Words> {
         self.command.as_ref().or(self.script.as_ref())
     }
@@ -416,6 +467,9 @@ impl ClientSettings {
         if let Some(refusal) = self.container().refusal() {
             return Some(format!("clients: {refusal}"));
         }
+        if let Some(refusal) = self.heavy.and_then(|heavy| heavy.refusal(self.count.1)) {
+            return Some(refusal);
+        }
         if (self.model == Some(Model::Messages)) != self.delivery.is_some()
             || (self.ordered.is_some() && self.delivery.is_none())
         {
@@ -425,9 +479,20 @@ impl ClientSettings {
             );
         }
         let Some(model) = self.model else {
-            let is_set = self.isolation.is_some() || self.interval.is_some() || self.timeout.is_some();
+            let mut texts = self
+                .script
+                .iter()
+                .flat_map(|words| &words.arguments)
+                .chain(self.env.values())
+                .chain(self.files.values());
+            if self.interval.is_some() && !texts.any(Template::has_interval) {
+                return Some(
+                    "clients: expected a `model` beside `interval`, or a script that takes {interval_ms}".into(),
+                );
+            }
+            let is_set = self.isolation.is_some() || self.timeout.is_some();
             return (is_set || !self.skip.is_empty())
-                .then(|| "clients: expected a `model` beside `isolation`, `skip`, `interval` or `timeout`".into());
+                .then(|| "clients: expected a `model` beside `isolation`, `skip` or `timeout`".into());
         };
         let optional = model.optional_verbs();
         if let Some(verb) = self.skip.iter().find(|verb| !optional.contains(&verb.as_str())) {

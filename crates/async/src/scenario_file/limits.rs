@@ -51,7 +51,7 @@ impl TryFrom<Value> for Count {
 /// A number of bytes.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(try_from = "Value")]
-struct Size(u64);
+pub(super) struct Size(pub(super) u64);
 
 impl TryFrom<Value> for Size {
     type Error = &'static str;

@@ -1,12 +1,12 @@
 //! Plans the operations of clients with a model.
 //!
-//! After a cold start they come at a steady pace. After a warm-up the pace follows the faults. The case then lists the time of each
+//! After a cold start and in a heavy seed they come at a steady pace. Otherwise the pace follows the faults. A case with a warm-up lists the time of each
 //! operation, so that it stays when the shrinker removes a fault.
 
 use std::iter;
 
 use sim::sample::{below, octaves};
-use sim::{Case, PlanStyle, Seed, Time, content_hash, mix};
+use sim::{Case, HEAVY_INTERVAL_MS, PlanStyle, Seed, Time, content_hash, mix};
 
 use super::INTERVAL_MS;
 
@@ -43,7 +43,8 @@ pub(super) fn plan(case: &mut Case) {
         let operations = u32::try_from(intervals).expect("the file limits the operations");
         return case.workload.clients.iter_mut().for_each(|client| client.operations = operations);
     };
-    let slots = slots(case, interval_ns);
+    let slots =
+        case.knobs.get(HEAVY_INTERVAL_MS).map_or_else(|| slots(case, interval_ns), |ms| steady(case, ms * 1_000_000));
     for client in &mut case.workload.clients {
         let start = |(ordinal, slot): (u32, &Slot)| {
             let word = mix(draw(case.seed, "start", ordinal.into()), client.id.number().into());
@@ -57,6 +58,10 @@ pub(super) fn plan(case: &mut Case) {
 /// Returns the delay of an operation within its gap. Half of them have none, so that the operations of several clients overlap.
 pub(super) fn delay_ns(word: u64, gap_ns: u64) -> u64 {
     below(word, 2 * gap_ns).saturating_sub(gap_ns)
+}
+
+fn steady(case: &Case, gap_ns: u64) -> Vec<Slot> {
+    (0..case.plan.heal.at_ns.as_nanos() / gap_ns).map(|index| Slot { at_ns: index * gap_ns, gap_ns }).collect()
 }
 
 fn slots(case: &Case, interval_ns: u64) -> Vec<Slot> {

@@ -20,8 +20,10 @@
 //! | `dialogue` | the operations and answers of one client program |
 //! | `node` | the stages of a node |
 //! | `server` | the watch over a node's server |
+//! | `operator` | the commands of actions, joins and removals |
 //! | `properties` | the checkers of a scenario |
 //! | `progress` | how far a run has come |
+//! | `changes` | the nodes that leave or have left |
 //! | `agenda` | when a client's next operation is due |
 //! | `load` | the planned times of operations |
 //! | `goals` | patterns of output as coverage goals |
@@ -31,11 +33,13 @@
 //! | `key_sets` | the keys of transactions over time |
 //! | `command` | an executable with its arguments and files |
 //! | `neighbours` | the executables beside the file, for nodes and for bundles |
-//! | `format`, `faults`, `limits`, `values` | the keys of the file |
+//! | `format`, `faults`, `heavy`, `limits`, `operations`, `values` | the keys of the file |
 //! | `readiness`, `order` | the keys `ready` and `after` |
+//! | `view` | the values of placeholders that depend on the run |
 //! | `template` | texts with placeholders |
 
 mod agenda;
+mod changes;
 mod client;
 mod command;
 #[cfg(feature = "cli")]
@@ -44,6 +48,7 @@ mod dialogue;
 mod faults;
 mod format;
 mod goals;
+mod heavy;
 mod key_sets;
 mod known;
 mod limits;
@@ -51,6 +56,8 @@ mod load;
 mod messages;
 mod neighbours;
 mod node;
+mod operations;
+mod operator;
 mod order;
 mod progress;
 mod properties;
@@ -58,6 +65,7 @@ mod readiness;
 mod server;
 mod template;
 mod values;
+mod view;
 mod workload;
 
 use std::fmt;
@@ -72,7 +80,9 @@ use self::client::Clients;
 use self::command::{Command, Inputs};
 use self::format::{Budget, ClientSettings, Description};
 use self::node::Servers;
+use self::operator::Runbook;
 use self::progress::{RECOVERY, Recovered};
+use self::template::SCRIPT_INTERVAL_MS;
 use crate::builder::group::{Group, cluster};
 use crate::builder::program::Main;
 use crate::builder::version::Version;
@@ -100,6 +110,7 @@ pub struct ScenarioFile {
     layout: Layout,
     nodes: Vec<Servers>,
     clients: Clients,
+    runbook: Arc<Runbook>,
 }
 
 /// All that a scenario needs from the machine, apart from installed files.
@@ -183,27 +194,30 @@ impl ScenarioFile {
     fn parse(mut source: Source) -> Result<ScenarioFile, String> {
         let description = Description::parse(&source.text)?;
         let layout =
-            Layout::new(description.nodes.iter().map(|(name, group)| (name.clone(), group.count.range())).collect())?;
+            Layout::new(description.nodes.iter().map(|(name, group)| (name.clone(), group.machines())).collect())?;
         let mut command = |key: &str, program| {
             Command::new(program, &description, &mut source.inputs).map_err(|mistake| format!("{key}: {mistake}"))
         };
+        let runbook = Arc::new(Runbook::new(&description, &layout, &mut command)?);
         let nodes = description.nodes.iter().map(|(name, group)| {
-            Servers::new(group, &description, &layout, |key, program| command(&format!("nodes.{name}{key}"), program))
+            Servers::new(group, &description, &layout, &runbook, |key, program| {
+                command(&format!("nodes.{name}{key}"), program)
+            })
         });
         let nodes = nodes.collect::<Result<_, _>>()?;
-        let clients = Clients::new(&description, command)?;
-        Ok(ScenarioFile { source, description, layout, nodes, clients })
+        let clients = Clients::new(&description, &runbook, command)?;
+        Ok(ScenarioFile { source, description, layout, nodes, clients, runbook })
     }
 
     /// Returns the scenario. As with [`Program::build`](crate::Program::build), a copy of this program never returns from this call.
     pub fn build(self) -> Scenario {
-        let ScenarioFile { source, description, layout, nodes, clients } = self;
+        let ScenarioFile { source, description, layout, nodes, clients, runbook } = self;
         let groups = description.nodes.iter().map(|(name, nodes)| {
             let versions: Vec<_> =
                 nodes.version_names().into_iter().map(|name| Version { name, main: Main::Idle }).collect();
             let group = match versions.is_empty() {
-                true => Group::with_main(name, nodes.count.range(), Main::Idle),
-                false => Group::with_versions(name, nodes.count.range(), versions).rollback(nodes.rollback()),
+                true => Group::with_main(name, nodes.machines(), Main::Idle),
+                false => Group::with_versions(name, nodes.machines(), versions).rollback(nodes.rollback()),
             };
             match nodes.survival {
                 _ if nodes.is_spared() => group.survival(AllReturn),
@@ -215,8 +229,14 @@ impl ScenarioFile {
         });
         let spared = description.nodes.values().enumerate().filter(|(_, nodes)| nodes.is_spared());
         let spared = spared.flat_map(|(group, _)| layout.members(group)).collect();
-        let recovered = Recovered::new(description.nodes.len(), description.setup.is_some(), description.ledger());
-        let recovery = LivenessProperty::new(RECOVERY, description.recover_within(), recovered);
+        let recovered = Recovered::new(
+            description.nodes.len(),
+            description.setup.is_some(),
+            description.ledger(),
+            runbook.operator.clone(),
+        );
+        let recovery =
+            LivenessProperty::new(RECOVERY, description.recover_within() + description.time_for_operator(), recovered);
         let mut program = cluster(&source.name, groups).plans(description.plans()).scenario(|mut builder| {
             for (name, values) in &description.knobs {
                 builder = builder.knob(name, values.range());
@@ -227,10 +247,20 @@ impl ScenarioFile {
             if let Some(interval_ms) = description.interval_ms() {
                 builder = builder.knob_octaves(INTERVAL_MS, interval_ms);
             }
+            if let Some(interval_ms) = description.script_interval_ms() {
+                builder = builder.knob_octaves(SCRIPT_INTERVAL_MS, interval_ms);
+            }
             if description.clients.as_ref().is_some_and(|clients| clients.isolation.is_some()) {
                 builder = builder.knob_octaves(KEY_SET_INTERVALS, 1..=255);
             }
-            for goal in description.clients.iter().flat_map(ClientSettings::goals).chain(description.goals.labels()) {
+            let of_operator = description.nodes.values().flat_map(|nodes| nodes.roles.goals()).chain(runbook.goals());
+            for goal in description
+                .clients
+                .iter()
+                .flat_map(ClientSettings::goals)
+                .chain(description.goals.labels())
+                .chain(of_operator)
+            {
                 builder = builder.rare_goal(goal, GOAL_SEEDS);
             }
             if let Some(model) = description.faults.crash_model() {
@@ -241,13 +271,18 @@ impl ScenarioFile {
                 .operations(1..=1)
                 .arrange(load::plan)
                 .safety(description.duration())
-                .faults(description.faults.kinds().with_spared(spared))
+                .faults(description.faults.kinds().with_spared(spared).with_operator(runbook.operator.clone()))
                 .checks(properties::of(&description))
                 .checks(description.known.listener())
                 .checks(recovery.extended_by(description.time_for_check()))
         });
-        let executables =
-            nodes.iter().flat_map(Servers::commands).chain(clients.commands()).map(Command::executable).collect();
+        let executables = nodes
+            .iter()
+            .enumerate()
+            .flat_map(|(group, servers)| servers.commands(group))
+            .chain(clients.commands())
+            .map(Command::executable)
+            .collect();
 
         let clients = Arc::new(clients);
         let start = move |place: &Place, io: &Io<'_, Vocabulary>| match place.group {

@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use oracle::messages::Messages;
 use sim::{
-    Case, Checker, Event, Fact, Io, Liveness, NodeId, Observed, PlanEvent, ProcessEvent, RunContext, RunState, Time,
-    WarmUp,
+    Case, Checker, Event, Fact, Io, Liveness, NodeId, Observed, Operator, PlanEvent, ProcessEvent, RunContext,
+    RunState, Time, WarmUp,
 };
 
 use super::agenda::{Agenda, Next};
+use super::changes::Changes;
 
 use crate::record::{Recorded, Stated};
 use crate::vocabulary::Vocabulary;
@@ -34,6 +35,9 @@ pub(super) struct Progress {
     starting: BTreeSet<NodeId>,
     /// The nodes with a thread in a spin loop, and its place. The run goes on until the loop has ended, or proves endless.
     pub(super) spinning: BTreeMap<NodeId, String>,
+    /// The machines on which a command of the operator runs.
+    pub(super) operating: BTreeSet<NodeId>,
+    pub(super) changes: Changes,
     /// The healed nodes.
     core: Option<Vec<NodeId>>,
     heal_at: Time,
@@ -60,6 +64,8 @@ pub(super) struct Ledger {
 pub(super) struct Node {
     /// Whether `init` has prepared its present disk.
     pub(super) is_initialised: bool,
+    /// Whether it has come by a change of members.
+    pub(super) is_newcomer: bool,
     /// Whether it waits for other nodes.
     pub(super) is_waiting: bool,
     /// Why it is not ready, as a sentence without its subject.
@@ -161,9 +167,18 @@ impl Progress {
         self.started.len() == self.groups
     }
 
-    /// Whether the healed nodes are ready, and all clients have done their work.
+    /// Whether the healed nodes are ready, and the operator and all clients have done their work.
     pub(super) fn is_at_rest(&self) -> bool {
-        self.core.is_some() && self.unready().is_none() && self.clients.values().all(|it| it.stage > Stage::Working)
+        self.core.is_some()
+            && self.unready().is_none()
+            && self.clients.values().all(|it| it.stage > Stage::Working)
+            && self.missing_of_operator().is_none()
+    }
+
+    fn missing_of_operator(&self) -> Option<String> {
+        let busy =
+            self.operating.iter().find(|id| id.is_client() || self.core.iter().flatten().any(|healed| healed == *id));
+        self.changes.missing().or_else(|| busy.map(|id| format!("an action on {id} did not end")))
     }
 
     fn readiness(&self) -> WarmUp {
@@ -177,7 +192,11 @@ impl Progress {
     }
 
     fn unready(&self) -> Option<NodeId> {
-        self.slowest(self.core.iter().flatten().filter(|id| !self.ready.contains(id)))
+        self.slowest(
+            self.core.iter().flatten().filter(|id| {
+                !self.ready.contains(id) && !self.changes.is_leaving(**id) && !self.changes.has_left(**id)
+            }),
+        )
     }
 
     /// Returns the first of these nodes that does not just wait for another one.
@@ -213,14 +232,15 @@ pub(super) struct Recovered {
     groups: usize,
     has_setup: bool,
     ledger: Option<Ledger>,
+    operator: Operator,
     /// Whether the run demands no recovery. The faults then begin even if a node, such as a standby, never gets ready.
     is_optional: bool,
     progress: RunState<Progress>,
 }
 
 impl Recovered {
-    pub(super) fn new(groups: usize, has_setup: bool, ledger: Option<Ledger>) -> Recovered {
-        Recovered { groups, has_setup, ledger, is_optional: false, progress: RunState::default() }
+    pub(super) fn new(groups: usize, has_setup: bool, ledger: Option<Ledger>, operator: Operator) -> Recovered {
+        Recovered { operator, groups, has_setup, ledger, is_optional: false, progress: RunState::default() }
     }
 }
 
@@ -229,9 +249,10 @@ impl Liveness<Vocabulary> for Recovered {
         self.is_optional =
             case.unbounded || case.ignored_properties.contains(&format!("{}::{RECOVERY}", case.scenario));
         let machine = |load| Machine { agenda: Agenda::new(case, load), ..Machine::default() };
+        let spares = self.operator.spares(&case.nodes);
         *self.progress.lock() = Progress {
             groups: self.groups,
-            starting: case.nodes.iter().copied().collect(),
+            starting: case.nodes.iter().copied().filter(|id| !spares.contains(id)).collect(),
             has_warm_up: case.warm_up().is_some(),
             heal_at: case.plan.heal.at_ns,
             is_set_up: !self.has_setup,
@@ -255,6 +276,7 @@ impl Liveness<Vocabulary> for Recovered {
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
         let mut progress = self.progress.lock();
         progress.ledger.iter_mut().for_each(|ledger| _ = ledger.messages.observe(observed));
+        progress.changes.observe(observed);
         match observed.what {
             Event::Fact(fact) if fact.label() == READY => {
                 progress.started.insert(fact.subject());
@@ -264,6 +286,7 @@ impl Liveness<Vocabulary> for Recovered {
             Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. }) => {
                 progress.ready.remove(&observed.node);
                 progress.spinning.remove(&observed.node);
+                progress.operating.remove(&observed.node);
             }
             Event::Plan(PlanEvent::Healed { core }) => progress.core = Some(core.clone()),
             _ => {}
@@ -287,6 +310,9 @@ impl Liveness<Vocabulary> for Recovered {
         let busy = progress.clients.iter().find(|(_, it)| is_busy(it.stage));
         let spin =
             progress.spinning.first_key_value().map(|(id, place)| format!("{id} did not leave its loop in {place}"));
-        busy.map(|(id, machine)| machine.missing(*id)).or(spin).unwrap_or_else(|| "the clients did not begin".into())
+        busy.map(|(id, machine)| machine.missing(*id))
+            .or(spin)
+            .or_else(|| progress.missing_of_operator())
+            .unwrap_or_else(|| "the clients did not begin".into())
     }
 }

@@ -3,11 +3,13 @@
 use std::net::SocketAddr;
 
 use os::message::{Exit, JobId, JobOutput, Stream};
-use sim::{Io, Time};
+use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
 use super::format::Nodes;
 use super::goals::Goals;
 use super::known;
+use super::operations::Roles;
+use super::operator::Tasks;
 use super::progress::{READY, is_in_service, of_node, state, with};
 use super::properties::OUTPUT;
 use super::readiness::{Probe, Ready};
@@ -17,6 +19,9 @@ use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::vocabulary::Vocabulary;
 
+/// A plan prints the template of a line, so it keeps only this many characters.
+const TEMPLATE_CHARACTERS_MAX: usize = 100;
+
 /// What matters in the output and the end of a node.
 #[derive(Clone)]
 pub(super) struct Rules {
@@ -24,6 +29,7 @@ pub(super) struct Rules {
     is_spared: bool,
     fail_on: Option<Pattern>,
     goals: Goals,
+    roles: Roles,
     sigterm_code: u8,
     restart_codes: Vec<u8>,
 }
@@ -35,6 +41,7 @@ impl Rules {
             is_spared: nodes.is_spared(),
             fail_on: nodes.fail_on.clone(),
             goals: goals.clone(),
+            roles: nodes.roles.clone(),
             sigterm_code: nodes.sigterm_code,
             restart_codes: nodes.restart_codes.clone(),
         }
@@ -49,9 +56,15 @@ impl Rules {
     }
 
     /// Returns the supervisor for one boot of a node.
-    pub(super) fn watch(&self, group: usize, probe: Option<Probe>, io: &Io<'_, Vocabulary>) -> Box<dyn Supervisor> {
+    pub(super) fn watch(
+        &self,
+        group: usize,
+        probe: Option<Probe>,
+        tasks: Tasks,
+        io: &Io<'_, Vocabulary>,
+    ) -> Box<dyn Supervisor> {
         of_node(io, |node| (node.is_waiting, node.missing) = (false, self.ready.as_ref().map(Ready::missing)));
-        Box::new(Watch { rules: self.clone(), group, is_ready: false, probe })
+        Box::new(Watch { rules: self.clone(), group, is_ready: false, probe, tasks })
     }
 }
 
@@ -61,6 +74,7 @@ struct Watch {
     is_ready: bool,
     /// It ends once the node is ready.
     probe: Option<Probe>,
+    tasks: Tasks,
 }
 
 impl Watch {
@@ -71,6 +85,16 @@ impl Watch {
 
     fn become_ready(&mut self, io: &mut Io<'_, Vocabulary>) {
         (self.is_ready, self.probe) = (true, None);
+        if io.membership(io.id()) != Membership::Joining || self.tasks.join(io) {
+            self.enter_service(io);
+        }
+    }
+
+    fn enter_service(&self, io: &mut Io<'_, Vocabulary>) {
+        if io.membership(io.id()) == Membership::Joining {
+            state(OPERATOR_FACT, 0, format_args!("has joined its group"), io);
+            io.end_change(io.id());
+        }
         state(READY, self.group as u64, format_args!("is ready"), io);
     }
 }
@@ -86,6 +110,10 @@ impl Supervisor for Watch {
             self.rules.goals.hear(line, io);
         }
         self.rules.judge(line, io);
+        self.rules.roles.hear(line, io);
+        if !self.rules.is_spared {
+            io.printed(|| template(line));
+        }
         if !self.is_ready && matches!(&self.rules.ready, Some(Ready::Line(pattern)) if pattern.0.is_match(line)) {
             self.become_ready(io);
         }
@@ -106,11 +134,18 @@ impl Supervisor for Watch {
     }
 
     fn on_job(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
+        if self.tasks.hear(job, output, io) {
+            self.enter_service(io);
+        }
         match self.probe.as_mut().and_then(|probe| probe.hear(job, output, io.now())) {
             Some(Ok(())) => self.become_ready(io),
             Some(Err(ending)) => self.note_setback(&ending, io),
             None => {}
         }
+    }
+
+    fn on_task(&mut self, task: Task, io: &mut Io<'_, Vocabulary>) {
+        self.tasks.take(task, self.is_ready, io);
     }
 
     fn on_spin(&mut self, place: Option<String>, io: &Io<'_, Vocabulary>) {
@@ -134,10 +169,14 @@ impl Supervisor for Watch {
         if !self.is_ready && self.rules.ready.is_none() {
             self.become_ready(io);
         }
-        self.probe.as_mut()?.act(io.now())
+        self.tasks.act(io).or_else(|| self.probe.as_mut()?.act(io.now()))
     }
 
     fn deadline(&self) -> Option<Time> {
-        self.probe.as_ref().map(|probe| probe.deadline)
+        self.probe.iter().map(|probe| probe.deadline).chain(self.tasks.deadline()).min()
     }
+}
+
+fn template(line: &str) -> String {
+    campaign::line_template(line).chars().take(TEMPLATE_CHARACTERS_MAX).collect()
 }

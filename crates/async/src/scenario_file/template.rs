@@ -8,7 +8,10 @@ use serde::Deserialize;
 
 use crate::place::{Host, Place};
 
-const EXPECTED: &str = "{name}, {address}, {number}, {GROUP.names}, {GROUP.addresses}, {GROUP: TEXT} or {knob.NAME}";
+const EXPECTED: &str = "{name}, {address}, {number}, {GROUP.names}, {GROUP.addresses}, {GROUP: TEXT}, {interval_ms}, {value_size} or {knob.NAME}";
+
+/// The knob with the time between two requests of a script. No knob of a user has a dot.
+pub(super) const SCRIPT_INTERVAL_MS: &str = "script.interval_ms";
 
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[serde(try_from = "toml::Value")]
@@ -21,6 +24,8 @@ enum Part {
     Address,
     Number,
     Knob(String),
+    Interval,
+    ValueSize,
     /// A text for each member of a group, and the separator.
     Each(String, Template, String),
 }
@@ -105,11 +110,18 @@ impl Template {
         if let [Part::Text(text)] = &self.0[..] { Some(text) } else { None }
     }
 
+    pub(super) fn has_interval(&self) -> bool {
+        self.0.contains(&Part::Interval)
+    }
+
     /// Returns the first group or knob that does not exist, in one line.
     pub(super) fn refusal(&self, groups: &[&str], knobs: &[&str]) -> Option<String> {
         self.0.iter().find_map(|part| match part {
             Part::Knob(name) if !knobs.contains(&name.as_str()) => {
                 Some(format!("{{knob.{name}}}: expected one of the knobs {knobs:?}"))
+            }
+            Part::Interval if !knobs.contains(&SCRIPT_INTERVAL_MS) => {
+                Some("{interval_ms}: expected a `clients.script` with an `interval`".into())
             }
             Part::Each(name, ..) if !groups.contains(&name.as_str()) => Some(format!(
                 "a placeholder names the group `{name}`: expected one of {groups:?}, or double braces for a text"
@@ -136,6 +148,8 @@ impl Template {
                     out.push_str(&host.name[group.map_or("c".len(), |(name, _)| name.len())..]);
                 }
                 Part::Knob(name) => _ = write!(out, "{}", place.knob(name)),
+                Part::Interval => _ = write!(out, "{}", place.knob(SCRIPT_INTERVAL_MS)),
+                Part::ValueSize => _ = write!(out, "{}", place.knob(sim::VALUE_BYTES)),
                 Part::Each(group, inner, separator) => {
                     for (position, member) in place.members(group).iter().enumerate() {
                         out.push_str(if position == 0 { "" } else { separator });
@@ -167,6 +181,8 @@ impl Part {
             ("name", _) => Part::Name,
             ("address", _) => Part::Address,
             ("number", _) => Part::Number,
+            ("interval_ms", _) => Part::Interval,
+            ("value_size", _) => Part::ValueSize,
             (_, Some(("knob", name))) => Part::Knob(name.to_owned()),
             _ => return Err(unknown()),
         })

@@ -9,6 +9,8 @@ use serde::{Deserialize, Deserializer};
 
 use super::template::Template;
 
+/// The limit for the nodes of a group, and that for the clients. Each one is a process.
+pub(super) const COUNT_MAX: u16 = 100;
 const SPAN: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_secs(86_400);
 
 /// A command: an executable and its arguments.

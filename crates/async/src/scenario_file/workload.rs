@@ -14,7 +14,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sim::{Io, OperationId};
 
-use super::{key_sets, messages};
+use super::{key_sets, messages, view};
 use crate::record::{Recorded, interned};
 use crate::vocabulary::Vocabulary;
 
@@ -121,7 +121,7 @@ impl Model {
     pub(super) fn draw(self, id: OperationId, io: &Io<'_, Vocabulary>) -> Option<Request> {
         Some(match self {
             Model::Register => of_register(Register::operation(id, io)),
-            Model::Map => of_map(Map::operation(id, io)),
+            Model::Map => of_map(enlarged(Map::operation(id, io), view::value_bytes(io) as usize)),
             Model::Counter => of_counter(Counter::operation(id, io)),
             Model::Set => of_set(Set::operation(id, io)),
             Model::Queue => of_queue(Queue::operation(id, io)),
@@ -154,6 +154,16 @@ fn of_register(operation: register::Operation<u64>) -> Request {
         register::Operation::Swap { from, to } => (format!("swap {from} {to}"), Form::Held),
     };
     Request::of_form::<u64>(&operation, line, form)
+}
+
+/// Repeats the one letter of each value.
+fn enlarged(mut operation: map::Operation, bytes: usize) -> map::Operation {
+    match &mut operation.action {
+        map::Action::Put(text) => *text = text.repeat(bytes),
+        map::Action::Swap { from, to } => (*from, *to) = (from.repeat(bytes), to.repeat(bytes)),
+        _ => {}
+    }
+    operation
 }
 
 fn of_map(operation: map::Operation) -> Request {

@@ -3,7 +3,7 @@
 use clap::Args;
 use serde::Deserialize;
 use serde::de::value::{Error, StrDeserializer};
-use sim::{Case, Fault, FaultKind, Item, NodeId, PlanAction, Target, Time, When};
+use sim::{Case, Fault, FaultKind, Item, ItemNames, NodeId, PlanAction, Target, Time, When};
 
 use crate::environment::shell_quoted;
 
@@ -76,20 +76,27 @@ fn item(text: &str) -> Result<Item, String> {
 
 fn parse(text: &str) -> Option<Item> {
     let (time, rest) = text.trim().strip_prefix("at ")?.split_once(' ')?;
-    let when = When::At { at_ns: Time::from_nanos(nanos(time)?) };
+    let time = Time::from_nanos(nanos(time)?);
     let (words, lasts_ns) = match rest.rsplit_once(" for ") {
         Some((words, "an instant")) => (words, Some(1)),
         Some((words, duration)) => (words, Some(nanos(duration)?)),
         None => (rest, None),
     };
-    let of_verb = |(action, verb)| Some((action, target(words.strip_prefix(verb)?.strip_prefix(' ')?)?));
-    let of_kind = || FaultKind::ALL.into_iter().find_map(|kind| fault(kind, words));
-    let (action, target) = PlanAction::verbs().find_map(of_verb).or_else(of_kind)?;
-    Some(action.item(when, target, lasts_ns))
+    let of_verb = |(action, verb)| Some((action, words.strip_prefix(verb)?.strip_prefix(' ')?));
+    let of_kinds = FaultKind::ALL.into_iter().filter_map(|kind| fault(kind, words));
+    PlanAction::verbs().filter_map(of_verb).chain(of_kinds).find_map(|(action, object)| {
+        let (command, object) = match action {
+            PlanAction::Run => object.split_once(" on ").map(|(command, object)| (Some(command), object))?,
+            _ => (None, object),
+        };
+        let role = object.strip_prefix("the ").filter(|role| !role.contains(' '));
+        let target = if role.is_some() { Target::Subject } else { target(object)? };
+        Some(action.item(ItemNames::new(command, role).at(time), target, lasts_ns))
+    })
 }
 
 /// Returns the fault and its target if these words describe a fault of this kind. Faults with a size are missing here.
-fn fault(kind: FaultKind, words: &str) -> Option<(PlanAction, Target)> {
+fn fault(kind: FaultKind, words: &str) -> Option<(PlanAction, &str)> {
     let action = PlanAction::Inject(Fault::deserialize(StrDeserializer::<Error>::new(kind.name())).ok()?);
     // The words stand around the target. So a printed example shows them.
     let example = NodeId::node(NodeId::NUMBER_MAX);
@@ -97,7 +104,7 @@ fn fault(kind: FaultKind, words: &str) -> Option<(PlanAction, Target)> {
     let printed = action.item(when, Target::Node(example), None).to_string();
     let (before, after) = printed.split_once(&example.to_string())?;
     let (_, before) = before.strip_prefix("at ")?.split_once(' ')?;
-    Some((action, target(words.strip_prefix(before)?.strip_suffix(after)?)?))
+    Some((action, words.strip_prefix(before)?.strip_suffix(after)?))
 }
 
 fn target(text: &str) -> Option<Target> {
@@ -138,6 +145,10 @@ mod tests {
             "at 3.000s part n1+n2 from n3 for 43ms",
             "at 2.000s upgrade n1 for 50ms",
             "at 2.000s roll back n1 for 50ms",
+            "at 2.000s run compact on c1",
+            "at 2.000s run step-down on the leader",
+            "at 2.000s cut off the leader for 50ms",
+            "at 2.000s replace n2",
             "at 0.000s clog n1->n2 for 10us",
             "at 2.000s let the syncs of n1 lie for 2.000s",
             "at 2.000s flip a bit on the disk of n1",

@@ -1,6 +1,6 @@
 //! The command `explain` prints the case of a seed.
 
-use sim::{CHOICE_PREFIX, Case, Disks, Expansion, FaultKind, Item, Network, When};
+use sim::{CHOICE_PREFIX, Case, Disks, Expansion, FaultKind, Item, Network};
 
 use super::args::Explain;
 use super::{CommandResult, Context, Exit};
@@ -42,14 +42,9 @@ fn print(case: &Case) {
     }
     print_line!("  heal:     at {}", case.plan.heal.at_ns);
     print_line!("  faults:   {}", or_none(&names(&mut case.fault_kinds().into_iter().map(|kind| kind.to_string()))));
-    let (timed, triggered): (Vec<&Item>, Vec<&Item>) =
-        case.plan.items.iter().partition(|item| matches!(item.when, When::At { .. }));
-    let mut timed = timed;
-    sort_by_key(&mut timed, |item| match item.when {
-        When::At { at_ns } => at_ns,
-        When::On { .. } => sim::Time::MAX,
-    });
-    for item in timed.into_iter().chain(triggered) {
+    let mut items: Vec<&Item> = case.plan.items.iter().collect();
+    sort_by_key(&mut items, |item| item.time().unwrap_or(sim::Time::MAX));
+    for item in items {
         print_line!("    {item}");
     }
 }

@@ -15,5 +15,6 @@ mod unusual;
 
 #[cfg(feature = "cli")]
 pub(crate) use self::files::LogFiles;
+pub use self::template::template;
 pub use self::text::plain;
 pub(crate) use self::unusual::{Kind, Kinds};

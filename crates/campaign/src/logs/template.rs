@@ -12,7 +12,7 @@ const DATE_WORDS: &str = "Mon Tue Wed Thu Fri Sat Sun Jan Feb Mar Apr May Jun Ju
 /// Masks numbers, times, addresses and ids: `14 Nov 22:13:35 lost db2 at 10.0.0.2:6379` becomes `# lost # at #`.
 ///
 /// Only words count, because padding and the length of a list vary too.
-pub(crate) fn template(line: &str) -> String {
+pub fn template(line: &str) -> String {
     let line = plain(line);
     // A UUID or a host name is one word, although some of its parts have no digit.
     let words = line.split(|it: char| !it.is_alphanumeric() && !matches!(it, '-' | '_' | '.'));

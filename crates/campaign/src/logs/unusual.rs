@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::{Case, End, Fault, Network, NodeId, Record, RunOptions, Time};
+use sim::{Case, End, Network, NodeId, PlanAction, Record, RunOptions, Time};
 
 use super::template::template;
 use super::text::plain;
@@ -60,7 +60,7 @@ impl Kinds {
 /// All else stays, so both runs are the same up to the first fault.
 fn without_faults(case: &Case) -> Case {
     let mut case = case.clone();
-    case.plan.items.retain(|item| matches!(item.fault, Fault::Reseed { .. }));
+    case.plan.items.retain(|item| matches!(item.action(), PlanAction::Reseed(..)));
     case.network = Network {
         loss_ppm: 0,
         delay_ppm: 0,

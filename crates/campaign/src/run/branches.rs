@@ -168,18 +168,19 @@ impl Redraw {
         let mut has_struck =
             outcomes.iter().map(|outcome| matches!(outcome, ItemOutcome::Fired(time) if *time <= begin));
         case.plan.items.retain(|item| {
-            // No other seed has upgrades that fit those so far.
+            // No other seed has upgrades or changes of members that fit those so far.
             has_struck.next().unwrap_or(false)
                 || !is_replaced(item)
-                || matches!(item.action(), PlanAction::ChangeVersion(_))
+                || matches!(item.action(), PlanAction::ChangeVersion(_) | PlanAction::ChangeMember(_) | PlanAction::Run)
         });
         let next = begin + Duration::from_nanos(1);
         let next_in_plan = Time::from_duration(next - origin);
         let redrawn = spec.redraw(&case, seed).into_iter().filter(is_replaced).filter_map(|mut item| {
-            match &mut item.when {
-                When::At { at_ns } if *at_ns < next_in_plan => return None,
-                When::At { .. } => {}
-                When::On { from_ns, .. } => *from_ns = next_in_plan.max(*from_ns),
+            if item.time().is_some_and(|time| time < next_in_plan) {
+                return None;
+            }
+            if let When::On { from_ns, .. } = &mut item.when {
+                *from_ns = next_in_plan.max(*from_ns);
             }
             Some(item)
         });

@@ -74,7 +74,7 @@ impl Failure {
             time: violation.time,
             event: violation.event,
             digest: outcome.digest,
-            struck: struck(&stored.case, outcome),
+            struck: struck(&results.case, outcome),
             shrink_time: None,
             stored: Box::new(results),
         })
@@ -148,12 +148,13 @@ impl fmt::Display for Failure {
     }
 }
 
-/// Returns the case with the results of its run: the learned knobs, the healed core, the fired items and the reached labels.
+/// Returns the case with the results of its run: the learned knobs, the healed core, the lines behind faults, the fired items and the reached labels.
 pub(crate) fn with_results(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> StoredCase {
     let mut with_results = stored.clone();
     with_results.expect = expected(scenario, stored, outcome);
     with_results.case.plan.heal.core = with_results.case.plan.heal.core.or_else(|| outcome.core.clone());
     with_results.case.knobs.extend(outcome.learned_knobs());
+    outcome.name_lines(&mut with_results.case.plan);
     with_results.fired = fired(&stored.case, outcome);
     with_results.reached = reached_labels(outcome);
     with_results

@@ -3,7 +3,10 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use sim::{Case, CrashModel, Event, Family, Fault, FaultKind, KILL_CHILD_PPM, Outcome, PlanEvent, Record, SIGTERM_PPM};
+use sim::{
+    Case, CrashModel, Event, Family, Fault, FaultKind, KILL_CHILD_PPM, Outcome, PlanAction, PlanEvent, Record,
+    SIGTERM_PPM,
+};
 
 use super::ext4::{self, NotOnExt4};
 use super::{Failure, FailureClass, Runs};
@@ -14,6 +17,8 @@ const MINUTE_NS: u64 = 60_000_000_000;
 /// A class of faults. The most ordinary one comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Need {
+    Action,
+    Members,
     Sigterm,
     Upgrade,
     Kill,
@@ -61,7 +66,12 @@ impl Needs {
         let fired = outcome.faults.iter().filter(|(_, count)| count.fired > 0).map(|(kind, _)| *kind);
         let planned = failure.struck.iter().filter_map(|item| item.fault.kind());
         let mut all: BTreeSet<Need> = fired.chain(planned).filter_map(Need::of_kind).collect();
-        all.extend(failure.struck.iter().find_map(|item| item.version_step()).map(|_| Need::Upgrade));
+        all.extend(failure.struck.iter().filter_map(|item| match item.action() {
+            PlanAction::Run => Some(Need::Action),
+            PlanAction::ChangeMember(_) => Some(Need::Members),
+            PlanAction::ChangeVersion(_) => Some(Need::Upgrade),
+            _ => None,
+        }));
         if let Some(restart) = restart(runs, failure, &outcome, tried) {
             all.insert(restart);
             all.extend((died_unready && needs_cold_start(runs, failure)).then_some(Need::FirstBoot));
@@ -138,6 +148,8 @@ impl Need {
 
     fn words(self) -> &'static str {
         match self {
+            Need::Action => "an action",
+            Need::Members => "a change of members",
             Need::Sigterm => "a stop by SIGTERM",
             Need::Upgrade => "a change of version",
             Need::Kill => "a kill",

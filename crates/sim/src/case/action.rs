@@ -2,6 +2,9 @@
 //!
 //! [`Item`] is the stored form, and its types cannot grow. So it encodes a newer action as a released fault with a reserved id. Only
 //! this module knows that encoding: all other code matches on [`Action`], [`Aim`] and [`Cue`].
+//!
+//! The only text in an item is the label of its trigger. So an item with the name of a command or a role has a reserved label, and
+//! is due at the time from which that trigger would count.
 
 use std::ops::RangeInclusive;
 use std::slice;
@@ -9,8 +12,15 @@ use std::slice;
 use crate::case::fault::Fault;
 use crate::case::ids;
 use crate::case::moment::Moment;
-use crate::case::plan::{Item, Plan, Target, When};
-use crate::vocabulary::{Domain, Hex, NodeId};
+use crate::case::plan::{Item, Plan, Point, Target, When};
+use crate::vocabulary::{Domain, Hex, NodeId, Time};
+
+/// The label is `sim.at:COMMAND@ROLE`. One of the names can be empty.
+const NAMES_PREFIX: &str = "sim.at:";
+/// The label is `sim.line:TEMPLATE`. Without a template, it stands for any rare line.
+const LINE_PREFIX: &str = "sim.line:";
+/// It stores the actions that harm nothing. It has no kind, so no report counts it as a fault.
+const NO_FAULT: Fault = Fault::Reseed { domain: Domain::Heal, salt: Hex(0) };
 
 /// What a plan item does.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -22,6 +32,31 @@ pub enum Action {
     ChangeVersion(VersionStep),
     /// Changes the salt of a domain. The cluster suffers nothing.
     Reseed(Domain, Hex),
+    /// Runs the [command](Names::command) of an operator.
+    Run,
+    /// Begins a change of a group's members.
+    ChangeMember(MemberStep),
+}
+
+/// A change of a group's members.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum MemberStep {
+    /// A spare node joins.
+    Add,
+    /// A member leaves, and becomes a spare node.
+    Remove,
+    /// A member leaves, and joins again with an empty disk.
+    Replace,
+}
+
+/// The names in an item with a time.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Names<'a> {
+    /// The command of [`Action::Run`].
+    pub(crate) command: Option<&'a str>,
+    /// The node with this role is the [subject](Target::Subject) of the item.
+    pub(crate) role: Option<&'a str>,
 }
 
 /// A change of a node's version.
@@ -42,7 +77,7 @@ pub(crate) enum Aim<'a> {
     OtherNodes(&'a [NodeId]),
     /// The links between two groups.
     Between(&'a [NodeId], &'a [NodeId]),
-    /// The process that has set the item off.
+    /// The process that has set the item off, or that has its role.
     Subject,
     Link(NodeId, NodeId),
     Message {
@@ -55,10 +90,12 @@ pub(crate) enum Aim<'a> {
 
 /// What a plan item waits for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Cue {
+pub(crate) enum Cue<'a> {
     Time,
     Fact,
     Request(Moment),
+    /// A line of output with this template, or else a rare one.
+    Line(Option<&'a str>),
 }
 
 /// The stored and printed forms of an action that no [`Fault`] names.
@@ -70,12 +107,53 @@ struct Encoding {
 }
 
 /// A new action is one more row.
-static ENCODINGS: [Encoding; 2] = [Encoding::of(VersionStep::Upgrade), Encoding::of(VersionStep::Rollback)];
+static ENCODINGS: [Encoding; 6] = [
+    Encoding::of(VersionStep::Upgrade),
+    Encoding::of(VersionStep::Rollback),
+    Encoding::harmless(Action::Run, "run", ids::COMMANDS),
+    Encoding::harmless(Action::ChangeMember(MemberStep::Add), "add", ids::ADDITIONS),
+    Encoding::harmless(Action::ChangeMember(MemberStep::Remove), "remove", ids::REMOVALS),
+    Encoding::harmless(Action::ChangeMember(MemberStep::Replace), "replace", ids::REPLACEMENTS),
+];
 
 impl Encoding {
     const fn of(step: VersionStep) -> Encoding {
         Encoding { action: Action::ChangeVersion(step), verb: step.verb(), fault: Fault::Stop, ids: step.ids() }
     }
+
+    const fn harmless(action: Action, verb: &'static str, ids: RangeInclusive<u32>) -> Encoding {
+        Encoding { action, verb, fault: NO_FAULT, ids }
+    }
+}
+
+impl<'a> Names<'a> {
+    /// Names a command, a role, both or neither.
+    pub fn new(command: Option<&'a str>, role: Option<&'a str>) -> Names<'a> {
+        Names { command, role }
+    }
+
+    /// Encodes these names and a time.
+    pub fn at(self, time: Time) -> When {
+        if self == Names::default() {
+            return When::At { at_ns: time };
+        }
+        let fact = format!("{NAMES_PREFIX}{}@{}", self.command.unwrap_or_default(), self.role.unwrap_or_default());
+        When::On { fact, node: None, from_ns: time, nth: 1, point: Point::Effects(0) }
+    }
+
+    fn decode(label: &'a str) -> Option<Names<'a>> {
+        let (command, role) = label.strip_prefix(NAMES_PREFIX)?.split_once('@')?;
+        Some(Names { command: unless_empty(command), role: unless_empty(role) })
+    }
+}
+
+/// Encodes a [`Cue::Line`].
+pub(crate) fn label_of_line(template: Option<&str>) -> String {
+    format!("{LINE_PREFIX}{}", template.unwrap_or_default())
+}
+
+fn unless_empty(text: &str) -> Option<&str> {
+    Some(text).filter(|text| !text.is_empty())
 }
 
 impl VersionStep {
@@ -113,6 +191,11 @@ impl Action {
             _ => self.encoding().map(|it| (*it.ids.start(), it.fault)).expect("each other action has an encoding"),
         };
         Item { id, when, target, fault, lasts_ns, outlasts_heal: false }
+    }
+
+    /// Whether it is a command or a change of members.
+    pub(crate) fn is_of_operator(self) -> bool {
+        matches!(self, Action::Run | Action::ChangeMember(_))
     }
 
     pub(crate) fn verb(self) -> Option<&'static str> {
@@ -158,11 +241,36 @@ impl Item {
         }
     }
 
-    pub(crate) fn cue(&self) -> Cue {
-        match &self.when {
-            When::At { .. } => Cue::Time,
-            When::On { fact, .. } => Moment::labelled(fact).map_or(Cue::Fact, Cue::Request),
+    pub(crate) fn cue(&self) -> Cue<'_> {
+        let When::On { fact, .. } = &self.when else { return Cue::Time };
+        match fact.strip_prefix(LINE_PREFIX) {
+            Some(template) => Cue::Line(unless_empty(template)),
+            None if Names::decode(fact).is_some() => Cue::Time,
+            None => Moment::labelled(fact).map_or(Cue::Fact, Cue::Request),
         }
+    }
+
+    /// The time at which it is due, unless it waits for a trigger.
+    #[doc(hidden)]
+    pub fn time(&self) -> Option<Time> {
+        (self.cue() == Cue::Time).then(|| self.earliest())
+    }
+
+    pub(crate) fn names(&self) -> Names<'_> {
+        match &self.when {
+            When::On { fact, .. } => Names::decode(fact).unwrap_or_default(),
+            When::At { .. } => Names::default(),
+        }
+    }
+
+    /// Whether its cue, its names and its target fit an action of an operator, if it has one.
+    pub(super) fn fits_operator(&self) -> Option<bool> {
+        let (action, Names { command, role }) = (self.action(), self.names());
+        let has_target =
+            if role.is_some() { self.target == Target::Subject } else { matches!(self.target, Target::Node(_)) };
+        action
+            .is_of_operator()
+            .then(|| self.cue() == Cue::Time && has_target && command.is_some() == (action == Action::Run))
     }
 }
 
@@ -186,7 +294,6 @@ impl Plan {
 mod tests {
     use super::*;
     use crate::case::plan::Heal;
-    use crate::vocabulary::Time;
 
     #[test]
     fn each_action_survives_its_encoding_whatever_came_before() {

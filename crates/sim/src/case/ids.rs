@@ -12,6 +12,14 @@ pub(super) const SINGLE: RangeInclusive<u32> = 1..=10_000;
 pub(super) const SERIES: RangeInclusive<u32> = 10_001..=10_400;
 /// Series that wait for disk requests.
 pub(super) const AIMED: RangeInclusive<u32> = 10_401..=10_700;
+/// Faults that wait for a line of output.
+pub(super) const AT_LINES: RangeInclusive<u32> = 10_701..=10_800;
+/// Faults that aim into a command or a change of members.
+pub(super) const INTERRUPTIONS: RangeInclusive<u32> = 10_801..=11_000;
+pub(super) const COMMANDS: RangeInclusive<u32> = 11_001..=11_500;
+pub(super) const ADDITIONS: RangeInclusive<u32> = 11_501..=11_600;
+pub(super) const REMOVALS: RangeInclusive<u32> = 11_601..=11_700;
+pub(super) const REPLACEMENTS: RangeInclusive<u32> = 11_701..=11_800;
 // The ids up to 12,000 are free for further actions.
 pub(super) const UPGRADES: RangeInclusive<u32> = 12_001..=16_000;
 pub(super) const ROLLBACKS: RangeInclusive<u32> = 16_001..=20_000;

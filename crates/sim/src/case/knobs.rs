@@ -8,7 +8,7 @@ use std::ops::RangeInclusive;
 use crate::case::crash_model::{CRASH_MODEL, CrashModel, WRITEBACK};
 use crate::case::schedule::{DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{FINISH_NS, Knob, Spec};
-use crate::case::style::{BOOT_SEED, PLAN_STYLE, PlanStyle, WARM_UP_NS};
+use crate::case::style::{BOOT_SEED, HEAVY_INTERVAL_MS, PLAN_STYLE, PlanStyle, VALUE_BYTES, WARM_UP_NS};
 use crate::vocabulary::PPM;
 
 pub(super) const PREFIX: &str = "sim.";
@@ -85,14 +85,14 @@ const CRASH_MODELS: Declared<'static> =
     Declared { name: CRASH_MODEL, values: 0..=CrashModel::Posix.to_knob(), off: Some(0) };
 
 const PLAN_STYLES: Declared<'static> =
-    Declared { name: PLAN_STYLE, values: 0..=PlanStyle::Long.to_knob(), off: Some(0) };
+    Declared { name: PLAN_STYLE, values: 0..=PlanStyle::Heavy.to_knob(), off: Some(0) };
 
 /// Some of the [`free_knobs`]. Its length is a part of its released type.
 pub const FREE_KNOBS: [&str; 3] = [CRASH_MODEL, DROPPED_SWITCHES, INSTRUMENTED];
 
 /// Returns the knobs that a case may have although its scenario does not declare them.
 pub fn free_knobs() -> impl Iterator<Item = &'static str> {
-    FREE_KNOBS.into_iter().chain([PLAN_STYLE, WARM_UP_NS, BOOT_SEED, WRITEBACK])
+    FREE_KNOBS.into_iter().chain([PLAN_STYLE, WARM_UP_NS, BOOT_SEED, WRITEBACK, HEAVY_INTERVAL_MS, VALUE_BYTES])
 }
 
 /// A knob that the cases of a scenario have.

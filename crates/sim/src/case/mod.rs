@@ -7,6 +7,7 @@ pub(crate) mod fault;
 mod ids;
 pub(crate) mod knobs;
 pub(crate) mod moment;
+pub(crate) mod operator;
 mod outage;
 pub(crate) mod plan;
 pub(crate) mod schedule;

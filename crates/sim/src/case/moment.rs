@@ -69,18 +69,38 @@ impl Moment {
             Moment::Rename => "rename or removal",
             Moment::Recovery => "recovery",
         };
-        let suffix = match (nth % 100, nth % 10) {
-            (11..=13, _) => "th",
-            (_, 1) => "st",
-            (_, 2) => "nd",
-            (_, 3) => "rd",
-            _ => "th",
-        };
-        write!(f, " the {nth}{suffix} {noun} of ")?;
-        match node {
-            Some(node) => write!(f, "{node}"),
-            None => f.write_str("any node"),
-        }
+        write_ordinal(f, nth, noun, node)
+    }
+}
+
+/// Prints the trigger of a line: `after the 2nd line "saved snapshot #" of n1`.
+pub(crate) fn write_line(
+    f: &mut fmt::Formatter<'_>,
+    template: Option<&str>,
+    nth: u32,
+    node: Option<NodeId>,
+    point: Point,
+) -> fmt::Result {
+    match point {
+        Point::Effects(0) | Point::AfterNs(0) => f.write_str("after"),
+        Point::Effects(count) => write!(f, "{} after", requests(count)),
+        Point::AfterNs(nanos) => write!(f, "{} after", Span(nanos)),
+    }?;
+    write_ordinal(f, nth, &template.map_or("rare line".into(), |template| format!("line {template:?}")), node)
+}
+
+fn write_ordinal(f: &mut fmt::Formatter<'_>, nth: u32, noun: &str, node: Option<NodeId>) -> fmt::Result {
+    let suffix = match (nth % 100, nth % 10) {
+        (11..=13, _) => "th",
+        (_, 1) => "st",
+        (_, 2) => "nd",
+        (_, 3) => "rd",
+        _ => "th",
+    };
+    write!(f, " the {nth}{suffix} {noun} of ")?;
+    match node {
+        Some(node) => write!(f, "{node}"),
+        None => f.write_str("any node"),
     }
 }
 

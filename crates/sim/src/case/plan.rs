@@ -180,7 +180,7 @@ impl Item {
     /// Returns the reason if a cluster of these processes cannot carry out the item.
     pub(crate) fn refusal(&self, nodes: &[NodeId], clients: &[NodeId]) -> Option<String> {
         let known = |id: &NodeId| nodes.contains(id) || clients.contains(id);
-        let absent = self.names().find(|id| !known(id));
+        let absent = self.processes().find(|id| !known(id));
         if let Some(id) = absent {
             return Some(format!("item {} names {id}, which is not in the case", self.id));
         }
@@ -207,13 +207,13 @@ impl Item {
             (None, Target::Message { .. }) => matches!(self.fault, Fault::Message(_)) && !triggered,
             _ => false,
         };
-        match fits {
+        match self.fits_operator().unwrap_or(fits) {
             true => None,
             false => Some(format!("item {}: {:?} of {:?} is not supported", self.id, self.fault, self.target)),
         }
     }
 
-    fn names(&self) -> Box<dyn Iterator<Item = NodeId> + '_> {
+    fn processes(&self) -> Box<dyn Iterator<Item = NodeId> + '_> {
         let trigger = match &self.when {
             When::On { node, .. } => *node,
             When::At { .. } => None,

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::case::Case;
 use crate::case::fault::{FaultKind, Harm};
+use crate::case::operator::Operator;
 use crate::case::style::Plans;
 use crate::case::upgrades::{self, Versions};
 use crate::vocabulary::{Channel, NodeId, nanos};
@@ -86,7 +87,8 @@ impl Spec {
     /// Returns the possible fault kinds of a seed. They are neither excluded nor disabled, and can strike with these
     /// links and this number of nodes.
     pub fn fault_kinds(&self, expansion: &Expansion) -> Vec<FaultKind> {
-        let nodes = usize::from(*self.nodes.end()) - self.faults.spared.len();
+        // Few seeds have all spare nodes in service, so a campaign must not demand a fault that needs them.
+        let nodes = usize::from(*self.nodes.end()) - self.faults.spared.len() - self.faults.operator.spare_count();
         FaultKind::ALL.into_iter().filter(|kind| self.can_strike(*kind, nodes, expansion)).collect()
     }
 
@@ -192,6 +194,7 @@ pub struct Faults {
     pub(super) has_sequential_nodes: bool,
     pub(crate) versions: Vec<Versions>,
     pub(super) spared: Vec<NodeId>,
+    pub(crate) operator: Operator,
     /// Only hosted programs have them.
     pub(crate) plans: Option<Plans>,
 }
@@ -216,6 +219,7 @@ impl Faults {
             has_sequential_nodes: false,
             versions: Vec::new(),
             spared: Vec::new(),
+            operator: Operator::default(),
             plans: None,
         }
     }
@@ -272,6 +276,13 @@ impl Faults {
     #[must_use]
     pub fn with_spared(self, spared: Vec<NodeId>) -> Faults {
         Faults { spared, ..self }
+    }
+
+    /// Sets the roles, the commands and the spare nodes.
+    #[doc(hidden)] // A scenario file sets it.
+    #[must_use]
+    pub fn with_operator(self, operator: Operator) -> Faults {
+        Faults { operator, ..self }
     }
 
     /// Returns the nodes that are not spared.

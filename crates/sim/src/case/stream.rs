@@ -42,6 +42,11 @@ impl Stream {
         Chance::from_ppm(ppm).hits(self.word())
     }
 
+    /// Draws an element, unless there is none.
+    pub(crate) fn one_of<T: Copy>(&mut self, from: &[T]) -> Option<T> {
+        from.get(self.below(from.len() as u64) as usize).copied()
+    }
+
     /// Draws an element in proportion to its weight, unless all weights are 0.
     pub(crate) fn weighted<T: Copy>(&mut self, from: &[T], weight: impl Fn(T) -> u64) -> Option<T> {
         let (drawn, mut sum) = (self.below(from.iter().map(|element| weight(*element)).sum()), 0);

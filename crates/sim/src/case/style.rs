@@ -1,6 +1,7 @@
 //! The styles of plans, and a scenario's choice among them.
 
 use std::fmt;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use crate::case::stream::Stream;
@@ -15,6 +16,12 @@ pub(crate) const WARM_UP_NS: &str = "sim.warm_up_ns";
 /// The knob with the boot seed. Without it, the seed and the settings of a case also decide its warm-up.
 pub(crate) const BOOT_SEED: &str = "sim.boot_seed";
 
+/// The knob of a heavy seed with the time between two operations of a client.
+pub const HEAVY_INTERVAL_MS: &str = "sim.heavy_interval_ms";
+
+/// The knob of a heavy seed with the size of its values.
+pub const VALUE_BYTES: &str = "sim.value_bytes";
+
 /// The kind of plan that a seed has drawn.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
@@ -25,10 +32,28 @@ pub enum PlanStyle {
     Storm,
     /// A few long faults, with time to recover between them. In a scenario file they follow a warm-up.
     Long,
+    /// Thousands of operations while one node is away. Only a scenario file has it: a program in Rust gets `Long` in its place.
+    Heavy,
+}
+
+/// The load of [heavy](PlanStyle::Heavy) seeds.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct HeavyLoad {
+    pub(super) clients: u16,
+    /// The fewest and the most, of all clients together.
+    pub(super) operations: (u32, u32),
+    pub(super) value_bytes_max: u64,
+}
+
+impl HeavyLoad {
+    /// Describes the load. Each seed draws the number of its operations, and the size of its values.
+    pub fn new(clients: u16, operations: RangeInclusive<u32>, value_bytes_max: u64) -> HeavyLoad {
+        HeavyLoad { clients, operations: operations.into_inner(), value_bytes_max }
+    }
 }
 
 impl PlanStyle {
-    const ALL: [PlanStyle; 3] = [PlanStyle::Cold, PlanStyle::Storm, PlanStyle::Long];
+    const ALL: [PlanStyle; 4] = [PlanStyle::Cold, PlanStyle::Storm, PlanStyle::Long, PlanStyle::Heavy];
 
     pub(crate) const fn to_knob(self) -> u64 {
         self as u64 + 1
@@ -46,6 +71,7 @@ impl fmt::Display for PlanStyle {
             PlanStyle::Cold => "cold",
             PlanStyle::Storm => "storm",
             PlanStyle::Long => "long",
+            PlanStyle::Heavy => "heavy",
         })
     }
 }
@@ -67,6 +93,8 @@ pub struct Plans {
     pub(super) load_knobs: Option<&'static [&'static str]>,
     pub(super) pauses_clients: bool,
     pub(super) is_open_ended: bool,
+    pub(super) strikes_at_lines: bool,
+    pub(super) heavy: Option<HeavyLoad>,
 }
 
 impl Default for Plans {
@@ -86,6 +114,8 @@ impl Plans {
             load_knobs: None,
             pauses_clients: false,
             is_open_ended: false,
+            strikes_at_lines: false,
+            heavy: None,
         }
     }
 
@@ -135,6 +165,18 @@ impl Plans {
         Plans { is_open_ended, ..self }
     }
 
+    /// Sets whether some faults wait for a rare [line](crate::Io::printed) of output.
+    #[doc(hidden)] // Scenario files set it.
+    pub fn with_faults_at_lines(self, strikes_at_lines: bool) -> Plans {
+        Plans { strikes_at_lines, ..self }
+    }
+
+    /// Sets the load of heavy seeds.
+    #[doc(hidden)] // Scenario files set it.
+    pub fn with_heavy_load(self, heavy: Option<HeavyLoad>) -> Plans {
+        Plans { heavy, ..self }
+    }
+
     /// The weight of a style.
     pub fn weight(&self, style: PlanStyle) -> u32 {
         self.weights[style as usize]
@@ -151,6 +193,7 @@ impl Plans {
 
     /// Draws the style of a seed. A classic seed has none.
     pub(super) fn style(&self, stream: &mut Stream) -> Option<PlanStyle> {
-        stream.weighted(&PlanStyle::ALL, |style| self.weight(style).into())
+        let style = stream.weighted(&PlanStyle::ALL, |style| self.weight(style).into())?;
+        Some(if style == PlanStyle::Heavy && self.heavy.is_none() { PlanStyle::Long } else { style })
     }
 }

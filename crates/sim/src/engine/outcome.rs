@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use crate::case::action::{Cue, label_of_line};
 use crate::case::fault::{Fate, FaultKind};
-use crate::case::plan::{ItemOutcome, Target};
+use crate::case::knobs::PROCESS_PREFIX;
+use crate::case::plan::{Item, ItemOutcome, Plan, Target, When};
 use crate::case::style::WARM_UP_NS;
 use crate::engine::features::Feature;
 use crate::judge::check::Violation;
@@ -89,7 +91,25 @@ pub enum End {
     Undecided(String),
 }
 
+/// Begins the label with the line that has set an item off. The template follows, and the count is its occurrence.
+pub(super) fn prefix_of_line(item: &Item) -> String {
+    format!("{PROCESS_PREFIX}line.{}.", item.id)
+}
+
 impl Outcome {
+    /// Gives each item that a rare line has set off the template and the occurrence of this line. The run stays the same.
+    #[doc(hidden)]
+    pub fn name_lines(&self, plan: &mut Plan) {
+        for item in plan.items.iter_mut().filter(|item| item.cue() == Cue::Line(None)) {
+            let prefix = prefix_of_line(item);
+            let line =
+                self.reached.iter().find_map(|(label, occurrence)| Some((label.strip_prefix(&prefix)?, *occurrence)));
+            if let (When::On { fact, nth, .. }, Some((template, occurrence))) = (&mut item.when, line) {
+                (*fact, *nth) = (label_of_line(Some(template)), occurrence as u32);
+            }
+        }
+    }
+
     /// The moment from which the times of the plan count: the end of the [warm-up](crate::Case::warm_up), or else 0.
     pub fn plan_origin(&self) -> Time {
         Time::from_nanos(self.reached.get(WARM_UP_NS).copied().unwrap_or(0))

@@ -6,16 +6,17 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::cli::Exit;
 use campaign::plain;
-use os::message::{Call, Output, Stream};
+use os::message::{Call, JobId, JobOutput, Output, Stream};
 use sim::{
     ABSENT_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, Class, Event, HALTED, LIMIT_PREFIX, NOT_SIMULATED, NodeId,
-    Outcome, Record, Seed, THREAD_NOTE, Time,
+    OPERATOR_FACT, Outcome, PlanEvent, ProcessEvent, Record, Seed, THREAD_NOTE, Time,
 };
 
 use crate::diagnostics::streams::Streams;
 use crate::host::tap::{Sight, Tap};
 use crate::launch::layout::Layout;
 use crate::scenario_file::ScenarioFile;
+use crate::scenario_file::operator::FIRST_JOB;
 use crate::scenario_file::progress::READY;
 use crate::scenario_file::properties::CHECK_PASSED;
 
@@ -32,7 +33,11 @@ impl ScenarioFile {
         let watch = move |id, time, sight: Sight<'_>| {
             shared.lock().unwrap_or_else(PoisonError::into_inner).show(id, time, sight)
         };
-        let mut summary = Summary { layout: self.layout.clone(), ..Summary::default() };
+        let mut summary = Summary {
+            layout: self.layout.clone(),
+            actions: self.runbook.goals_of_actions().collect(),
+            ..Summary::default()
+        };
         let outcome =
             self.run_calmly(seed, Tap { traces_calls, watch: Box::new(watch) }, &mut |record| summary.observe(record));
         let mut console = console.lock().unwrap_or_else(PoisonError::into_inner);
@@ -49,6 +54,7 @@ struct Console {
     layout: Layout,
     width: usize,
     begun: BTreeMap<NodeId, Streams>,
+    of_jobs: BTreeMap<(NodeId, JobId), Streams>,
     /// The number of the clients' lines on stdout, by their first word.
     answers: BTreeMap<String, u64>,
     /// Whether stdout has lost its reader, such as `head`.
@@ -60,7 +66,15 @@ impl Console {
     fn new(layout: Layout) -> Console {
         let width =
             (1..=*layout.nodes().end()).map(|number| layout.host_name(NodeId::node(number)).len()).fold(3, usize::max);
-        Console { layout, width, begun: BTreeMap::new(), answers: BTreeMap::new(), is_closed: false, has_warned: false }
+        Console {
+            layout,
+            width,
+            begun: BTreeMap::new(),
+            of_jobs: BTreeMap::new(),
+            answers: BTreeMap::new(),
+            is_closed: false,
+            has_warned: false,
+        }
     }
 
     fn show(&mut self, id: NodeId, time: Time, sight: Sight<'_>) {
@@ -81,6 +95,16 @@ impl Console {
                     self.print(id, time, '|', line);
                 });
                 self.begun.insert(id, begun);
+            }
+            Sight::Output(Output::Job(job, output)) if *job >= FIRST_JOB => {
+                let mut begun = self.of_jobs.remove(&(id, *job)).unwrap_or_default();
+                match output {
+                    JobOutput::Print(stream, text) => {
+                        begun.split(*stream, text, |line| self.print(id, time, '>', line))
+                    }
+                    JobOutput::Exited(_) => begun.flush(|_, line| self.print(id, time, '>', line)),
+                }
+                self.of_jobs.insert((id, *job), begun);
             }
             Sight::Output(Output::Call(call)) => self.print(id, time, ':', &describe(call)),
             Sight::Output(Output::Exited(exit)) => {
@@ -131,14 +155,27 @@ struct Summary {
     ready: BTreeMap<NodeId, Option<Time>>,
     answers: BTreeMap<String, u64>,
     threads: Vec<String>,
+    /// What the operator has done.
+    operations: Vec<String>,
+    /// The goal of each action.
+    actions: Vec<&'static str>,
 }
 
 impl Summary {
     fn observe(&mut self, record: &Record) {
-        let Some(id) = record.node.filter(|id| !id.is_client()) else { return };
-        let ready = self.ready.entry(id).or_default();
+        if let Event::Plan(PlanEvent::Struck { item, withheld: Some(reason), .. }) = &record.what {
+            self.operations.push(format!("cannot do `{item}`: {reason}"));
+        }
+        let Some(id) = record.node else { return };
         match &record.what {
-            Event::Fact(fact) if fact.label == READY => _ = ready.get_or_insert(record.time),
+            Event::Fact(fact) if fact.label == OPERATOR_FACT => {
+                self.operations.push(format!("{} {}", self.layout.host_name(id), fact.fact))
+            }
+            _ if id.is_client() => {}
+            Event::Process(ProcessEvent::Booted { .. }) => _ = self.ready.entry(id).or_default(),
+            Event::Fact(fact) if fact.label == READY => {
+                _ = self.ready.entry(id).or_default().get_or_insert(record.time)
+            }
             Event::Note { text } => {
                 self.threads.extend(
                     text.strip_prefix(THREAD_NOTE).map(|thread| format!("{}: {thread}", self.layout.host_name(id))),
@@ -174,6 +211,7 @@ impl Summary {
         } else if tries > 0 {
             row("answered:", &format!("{} of {tries} connections and datagrams of the clients", contacts.min(tries)));
         }
+        self.operations.iter().for_each(|operation| row("operator:", operation));
         if counted(CHECK_PASSED) > 0 {
             row("check:", "passed");
         }
@@ -195,6 +233,9 @@ impl Summary {
                 (exit, format!("FAILED {}: {}", violation.signature, violation.explanation))
             }
             None if tries > 0 && contacts == 0 => (Exit::Missed, "no client has reached a node".into()),
+            None if self.actions.iter().any(|goal| reached(goal) == 0) => {
+                (Exit::Missed, "an action did not succeed".into())
+            }
             None => (Exit::Clean, "all properties hold".into()),
         };
         eprintln!("sim: {}", Vec::from_iter(verdict.lines().map(plain)).join("\n  "));

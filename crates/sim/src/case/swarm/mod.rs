@@ -8,13 +8,19 @@
 //! | here | the processes, the knobs, the faults by chance, and the style of the plan |
 //! | `short`, `bursts` | many short faults, and their rhythm |
 //! | `long`, `timeline` | a few long faults, and their times |
+//! | `heavy` | much load while one node is away |
+//! | `operator` | commands, and changes of members |
 //! | `aimed` | faults that wait for a disk request |
+//! | `signs` | faults that aim at a role, at a line of output, or into the work of the operator |
 //! | `targets` | the struck nodes, and the shapes of partitions |
 
 mod aimed;
 mod bursts;
+mod heavy;
 mod long;
+mod operator;
 mod short;
+mod signs;
 mod targets;
 mod timeline;
 
@@ -25,7 +31,7 @@ use std::time::Duration;
 use self::aimed::Setting;
 use self::timeline::Timeline;
 use crate::case::action::Action;
-use crate::case::fault::{Family, FaultKind};
+use crate::case::fault::{Family, Fault, FaultKind};
 use crate::case::knobs::{ENGINE_KNOBS, is_choice};
 use crate::case::outage::limit_restarts;
 use crate::case::plan::{Heal, Item, Plan};
@@ -95,18 +101,21 @@ impl Spec {
     pub fn redraw(&self, case: &Case, seed: Seed) -> Vec<Item> {
         let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
         let expansion = Expansion::default();
-        let targets = self.faults.targets(&case.nodes);
+        let targets = self.faults.targets(&operator::in_service(self, &case.nodes, &[]));
         let mut draw = Draw::new(self, seed, &expansion, targets.len());
         (draw.style, draw.plans.is_open_ended) = (case.plan_style(), false);
-        draw.plan(&targets, &clients, case.plan.heal.at_ns.as_nanos()).items
+        draw.plan(&targets, &clients, case.plan.heal.at_ns.as_nanos(), |_| Vec::new()).items
     }
 }
 
 fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion) -> Case {
     let cluster_seed = boot_seed(spec, seed).unwrap_or(seed);
     let nodes = members(cluster_seed, "nodes", &spec.nodes, NodeId::node);
-    let clients = members(cluster_seed, "clients", &spec.clients, NodeId::client);
-    let targets = spec.faults.targets(&nodes);
+    let counts = heavy::load(spec, style(spec, seed)).map_or(spec.clients.clone(), |load| load.clients..=load.clients);
+    let clients = members(cluster_seed, "clients", &counts, NodeId::client);
+    let changes = operator::changes(spec, seed, style(spec, seed), &nodes);
+    let in_service = operator::in_service(spec, &nodes, &changes);
+    let targets = spec.faults.targets(&in_service);
     let draw = Draw::new(spec, seed, expansion, targets.len());
     let safety_ns = draw.stream("phase", "safety").between(&nanos_range(&spec.safety));
     Case {
@@ -114,12 +123,18 @@ fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion) -> Case {
         seed,
         salts: Salts::new(),
         knobs: map_of(
-            spec.knobs.iter().map(|knob| draw.knob(knob)).chain(draw.engine_knobs()).chain(draw.style_knobs()),
+            spec.knobs
+                .iter()
+                .map(|knob| draw.knob(knob))
+                .chain(draw.engine_knobs())
+                .chain(draw.style_knobs())
+                .chain(draw.heavy_knobs(safety_ns)),
         ),
         network: draw.network(),
         disks: draw.disks(),
         workload: Workload { clients: clients.iter().map(|id| draw.load(*id)).collect() },
-        plan: draw.plan(&targets, &clients, safety_ns),
+        plan: draw
+            .plan(&targets, &clients, safety_ns, |faults| draw.operator_items(&in_service, &clients, &changes, faults)),
         nodes,
         unbounded: false,
         ignored_properties: BTreeSet::new(),
@@ -130,10 +145,10 @@ fn style(spec: &Spec, seed: Seed) -> Option<PlanStyle> {
     spec.faults.plans?.style(&mut Stream::new(seed, "swarm", "style"))
 }
 
-/// A seed without a warm-up has none.
+/// A seed without a warm-up has none. Nor has a heavy one, whose clients differ from those of all others.
 fn boot_seed(spec: &Spec, seed: Seed) -> Option<Seed> {
-    let warms_up = spec.has_boot_seeds() && style(spec, seed)? != PlanStyle::Cold;
-    warms_up.then(|| boot_seed::of(seed))
+    let shares = spec.has_boot_seeds() && matches!(style(spec, seed)?, PlanStyle::Storm | PlanStyle::Long);
+    shares.then(|| boot_seed::of(seed))
 }
 
 fn members(seed: Seed, entity: &str, count: &RangeInclusive<u16>, name: fn(u16) -> NodeId) -> Vec<NodeId> {
@@ -205,7 +220,7 @@ impl<'a> Draw<'a> {
 
     fn sync_ns(&self) -> u64 {
         let [_, sync, _] = ENGINE_KNOBS.map(|knob| knob.name);
-        self.stream("knob", sync).octaves(&(MICROSECOND..=10 * MILLISECOND))
+        self.stream("knob", sync).octaves(&(MICROSECOND..=10 * MILLISECOND)) / self.speedup()
     }
 
     /// Draws the chance of an unsynced sector to survive a crash. Most bugs of a disk format need a part of the data to survive.
@@ -242,6 +257,7 @@ impl<'a> Draw<'a> {
             self.is_local && !is_local(kind) && !matches!(kind, FaultKind::Bandwidth | FaultKind::QueueOverflow);
         let is_on = match (self.style, !stream.chance(OFF_PPM)) {
             (Some(PlanStyle::Storm), _) if kind == FaultKind::Crash => true,
+            (Some(PlanStyle::Heavy), _) if kind.is_by_chance() && kind != FaultKind::TornWrite => false,
             (Some(PlanStyle::Long), true) if kind.is_by_chance() && kind != FaultKind::TornWrite => {
                 self.stream("long", "noise").chance(LONG_WITH_NOISE_PPM)
             }
@@ -280,7 +296,7 @@ impl<'a> Draw<'a> {
         let mut stream = self.stream("size", "latency");
         let max_ns = stream.between(&range);
         let min_ns = if stream.chance(PPM / 2) { *range.start() } else { stream.between(&(*range.start()..=max_ns)) };
-        min_ns..=max_ns
+        min_ns / self.speedup()..=max_ns / self.speedup()
     }
 
     /// Draws bandwidth and queue size of slow links, if this seed has any. Few seeds do, because most messages wait on
@@ -305,8 +321,38 @@ impl<'a> Draw<'a> {
         }
     }
 
-    fn plan(&self, nodes: &[NodeId], clients: &[NodeId], safety_ns: u64) -> Plan {
-        let (mut items, heal_ns) = if self.style == Some(PlanStyle::Long) {
+    /// `operate` draws the items of the operator around the main faults.
+    fn plan(
+        &self,
+        nodes: &[NodeId],
+        clients: &[NodeId],
+        safety_ns: u64,
+        operate: impl FnOnce(&Plan) -> Vec<Item>,
+    ) -> Plan {
+        let mut plan = self.main_faults(nodes, clients, safety_ns);
+        // Only scenario files have an operator and lines.
+        if self.plans.warm_up.is_some() {
+            // The other items must stay where they are if a kind is disabled.
+            let main = Draw { expansion: &Expansion::default(), ..*self }.main_faults(nodes, clients, safety_ns);
+            let of_operator = operate(&main);
+            plan.items.iter_mut().for_each(|item| self.aim_at_role(item));
+            plan.items.extend(
+                self.faults_at_lines(&main)
+                    .into_iter()
+                    .chain(self.interruptions(&of_operator, nodes))
+                    .chain(of_operator),
+            );
+        }
+        if let Some(most) = self.plans.restarts_max {
+            limit_restarts(&mut plan.items, most, &mut self.stream("swarm", "restarts"));
+        }
+        plan
+    }
+
+    fn main_faults(&self, nodes: &[NodeId], clients: &[NodeId], safety_ns: u64) -> Plan {
+        let (items, heal_ns) = if let Some(pace) = self.heavy_pace(safety_ns) {
+            (self.heavy_faults(nodes, pace.heal_ns), pace.heal_ns)
+        } else if self.style == Some(PlanStyle::Long) {
             let (timeout_ns, duration_ns) =
                 (self.plans.longest_timeout.map(nanos), (!self.plans.is_open_ended).then_some(safety_ns));
             let timeline = Timeline::drawn(&mut self.stream("long", "timeline"), timeout_ns, duration_ns);
@@ -314,10 +360,16 @@ impl<'a> Draw<'a> {
         } else {
             (self.short_faults(nodes, clients, safety_ns), safety_ns)
         };
-        if let Some(most) = self.plans.restarts_max {
-            limit_restarts(&mut items, most, &mut self.stream("swarm", "restarts"));
-        }
         Plan { heal: Heal { at_ns: Time::from_nanos(heal_ns), core: None }, items }
+    }
+
+    /// Draws one of these faults, by the weights of those that the scenario has. A disabled one is drawn and then removed.
+    fn one_fault(&self, stream: &mut Stream, weights: &[(Fault, u64)]) -> Option<Fault> {
+        let allows =
+            |fault: Fault, expansion: &Expansion| fault.kind().is_some_and(|kind| self.spec.allows(kind, expansion));
+        let (fault, _) = stream
+            .weighted(weights, |(fault, weight)| if allows(fault, &Expansion::default()) { weight } else { 0 })?;
+        allows(fault, self.expansion).then_some(fault)
     }
 
     fn setting<'n>(&self, nodes: &'n [NodeId], safety_ns: u64) -> Setting<'n> {

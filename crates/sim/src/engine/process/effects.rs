@@ -50,6 +50,10 @@ pub(crate) enum Rare {
     Files(FileEffect),
     Note(String),
     Stop(String),
+    /// The template of a printed line.
+    Line(String),
+    /// This node has joined or left.
+    Changed(NodeId),
 }
 
 /// An action that only a [`FileSystem`](crate::file_system::FileSystem) has.
@@ -107,6 +111,17 @@ impl<P: Protocol> Effect<P> {
             | Effect::Invoke(..)
             | Effect::Respond(..)
             | Effect::Reached(_) => false,
+        }
+    }
+
+    #[inline]
+    pub(crate) fn line(&self) -> Option<&str> {
+        if let Effect::Rare(rare) = self
+            && let Rare::Line(template) = &**rare
+        {
+            Some(template)
+        } else {
+            None
         }
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::case::ClientLoad;
+use crate::case::operator::{Membership, Task};
 use crate::engine::by_name::ByName;
 use crate::engine::disk::{Disk, File};
 use crate::engine::tickets::Ticket;
@@ -40,6 +41,9 @@ pub(crate) struct HostState {
     pub(crate) has_children: bool,
     /// The value of [`Io::set_spared`](crate::Io::set_spared).
     pub(crate) is_spared: bool,
+    /// The role of this incarnation, and the time of the world at which it got it.
+    pub(crate) role: Option<(&'static str, Time)>,
+    pub(crate) task: Option<Task>,
 
     /// Whether this incarnation is the first one with its disk.
     pub(crate) has_new_disk: bool,
@@ -117,6 +121,16 @@ pub(crate) struct Cluster {
     /// The moment from which the times of the plan count. During the warm-up there is none, and the heal is at the end of time.
     pub(crate) origin: Option<Time>,
     pub(crate) heal_at: Time,
+    /// The nodes that are no members.
+    pub(crate) outsiders: BTreeMap<NodeId, Membership>,
+    /// Whether any plan item waits for a line.
+    pub(crate) awaits_lines: bool,
     /// As a field of `Io`, it would cost each call of a process a store.
     pub(crate) context: RunContext,
+}
+
+impl Cluster {
+    pub(crate) fn membership(&self, id: NodeId) -> Membership {
+        self.outsiders.get(&id).copied().unwrap_or_default()
+    }
 }

@@ -5,6 +5,7 @@ pub mod file_system;
 mod files;
 mod host;
 mod io;
+mod operator;
 
 use std::marker::PhantomData;
 
@@ -128,6 +129,9 @@ pub enum Signal {
     /// The moment of a [`Halt`](crate::Halt) has come.
     #[doc(hidden)]
     Visit,
+    /// The operator has a [task](Io::take_task) for the process.
+    #[doc(hidden)]
+    Task,
 }
 
 /// The message type of a process.

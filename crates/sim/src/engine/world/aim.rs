@@ -23,7 +23,7 @@ pub(super) fn request_of<P: Protocol>(effect: &Effect<P>) -> Option<(Request, Op
             Rare::Names { request, .. } => Some((*request, Some(Moment::Rename))),
             Rare::Files(FileEffect::Punch { request, .. }) => Some((*request, Some(Moment::Write))),
             Rare::Files(FileEffect::Failed(request, _)) => Some((*request, None)),
-            Rare::Files(_) | Rare::Note(_) | Rare::Stop(_) => None,
+            Rare::Files(_) | Rare::Note(_) | Rare::Stop(_) | Rare::Line(_) | Rare::Changed(_) => None,
         },
         _ => None,
     }
@@ -115,12 +115,23 @@ impl State {
     fn set_off_aims(&mut self, slot: Slot, incarnation: u32, due: &mut Vec<usize>) {
         while let Some(at) = self.aims.waiting.iter().position(|aim| aim.left == 0) {
             let Counting { item, point, .. } = self.aims.waiting.remove(at);
-            self.items[item].subject = Some(slot);
-            match point {
-                Point::Effects(0) => due.push(item),
-                Point::Effects(left) => self.aims.following.push(Following { item, slot, incarnation, left }),
-                Point::AfterNs(nanos) => self.schedule_after(nanos, Due::Item(item as u32)),
-            }
+            self.set_off_at(point, item, (slot, incarnation), due);
+        }
+    }
+
+    /// Sets an item off by a request or a line of this incarnation of a process. Adds it to `due` if it strikes at once.
+    pub(super) fn set_off_at(
+        &mut self,
+        point: Point,
+        item: usize,
+        (slot, incarnation): (Slot, u32),
+        due: &mut Vec<usize>,
+    ) {
+        self.items[item].subject = Some(slot);
+        match point {
+            Point::Effects(0) => due.push(item),
+            Point::Effects(left) => self.aims.following.push(Following { item, slot, incarnation, left }),
+            Point::AfterNs(nanos) => self.schedule_after(nanos, Due::Item(item as u32)),
         }
         self.aims.renew_from();
     }

@@ -12,7 +12,17 @@ use crate::judge::survival::Service;
 impl Due {
     /// Whether a halt cancels it.
     pub(super) fn is_of_plan(self) -> bool {
-        matches!(self, Due::Item(_) | Due::ItemEnd(_) | Due::Kill(..) | Due::WarmUp(_) | Due::Heal | Due::Demand)
+        matches!(
+            self,
+            Due::Item(_)
+                | Due::ItemEnd(_)
+                | Due::Kill(..)
+                | Due::Remove(..)
+                | Due::Changed(_)
+                | Due::WarmUp(_)
+                | Due::Heal
+                | Due::Demand
+        )
     }
 }
 
@@ -57,7 +67,7 @@ impl dyn Shell {
             Service::Paused => return self.end_by_halt(format!("is paused at {now}")),
             Service::Down | Service::Refused => return self.end_by_halt(format!("is down at {now}")),
         }
-        (self.armed, self.aims) = Default::default();
+        (self.armed, self.aims, self.lines) = Default::default();
         if self.phase == Phase::Safety {
             // A client would poll without a pause for a heal that is overdue.
             let cluster = Arc::make_mut(&mut self.cluster);

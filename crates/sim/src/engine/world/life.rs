@@ -4,6 +4,7 @@ use std::mem;
 
 use super::{Due, Input, Shell, Slot};
 use crate::case::fault::FaultKind;
+use crate::case::operator::Membership;
 use crate::engine::disk::{Blow, CrashLosses, SectorFate};
 use crate::engine::process::{Rare, Stop};
 use crate::engine::tickets::Ticket;
@@ -89,6 +90,12 @@ impl dyn Shell {
             Rare::Files(effect) => self.carry_out_on_files(slot, effect),
             Rare::Note(line) => self.emit(slot, Event::Note { text: line }),
             Rare::Stop(reason) => self.stop_itself(slot, &reason),
+            // The world has counted it.
+            Rare::Line(_) => {}
+            // A boot or a death must not begin between two effects.
+            Rare::Changed(id) => {
+                self.slot(id).into_iter().for_each(|slot| self.schedule_after(0, Due::Changed(slot as u16)))
+            }
         }
     }
 
@@ -134,7 +141,12 @@ impl dyn Shell {
         self.emit(slot, Event::Process(ProcessEvent::Stopped { reason: reason.to_owned() }));
         let host = &self.hosts[slot];
         let was_asked = host.termination.is_some_and(|termination| termination.is_delivered);
-        let may_stop = host.state.is_stop_planned || host.failed_requests > 0 || (was_asked && !host.state.has_error);
+        // A node exits once it learns of its removal, or if it cannot reach the cluster that it must join.
+        let is_changing = self.membership(slot) != Membership::Member;
+        let may_stop = host.state.is_stop_planned
+            || is_changing
+            || host.failed_requests > 0
+            || (was_asked && !host.state.has_error);
         let incarnation = host.state.incarnation;
         let was_terminating = self.end_termination(slot);
         if self.hosts[slot].state.is_spared {
@@ -173,6 +185,7 @@ impl dyn Shell {
         host.wanted = Time::MAX;
         host.service = Service::Down;
         host.state.is_suspended = false;
+        host.state.role = None;
         host.failed_requests = 0;
         host.ready_queued = false;
         host.stalled.clear();

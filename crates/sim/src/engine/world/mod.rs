@@ -19,6 +19,8 @@
 //! | | | `strike` | the triggers and ends of plan items, and the heal |
 //! | | | `fault` | the effects of planned faults |
 //! | | | `aim` | plan items that wait for a disk request |
+//! | | | `lines` | plan items that wait for a line of output |
+//! | | | `operator` | roles, commands, and changes of members |
 //! | | | `signal` | graceful stops, and the signal after a pause |
 //! | | | `versions` | upgrades and rollbacks |
 //! | | | `halt` | a run that stops at a moment, for a look into it |
@@ -29,9 +31,11 @@ mod disk;
 mod fault;
 mod halt;
 mod life;
+mod lines;
 mod links;
 mod machine;
 mod message;
+mod operator;
 mod shell;
 mod signal;
 mod start;
@@ -71,6 +75,7 @@ use crate::vocabulary::{
 
 use self::aim::Aims;
 use self::disk::DiskChances;
+use self::lines::Lines;
 pub(crate) use self::shell::Shell;
 use self::signal::Termination;
 use self::strike::{Armed, ItemState};
@@ -110,6 +115,7 @@ pub(crate) struct State {
     /// The items that wait for a fact, by its label. It is empty after the heal.
     armed: ByName<String, Armed>,
     aims: Aims,
+    lines: Lines,
     case: Arc<Case>,
     phase: Phase,
     /// The healed nodes.
@@ -192,6 +198,10 @@ enum Due {
     ItemEnd(u32),
     /// A look at a cluster that warms up, with the number of earlier ones that have found it ready.
     WarmUp(u32),
+    /// The next try to remove a node, with the number of its departure.
+    Remove(u16, u32),
+    /// A node has joined or left.
+    Changed(u16),
     Heal,
     Demand,
     Halt,
@@ -238,6 +248,12 @@ struct Host {
     failed_requests: u32,
     /// The number of times in a row that the process has stopped itself soon after its boot.
     quick_exits: u32,
+    /// The number of times that the node has begun to leave its group.
+    departures: u32,
+    /// The number of tries to remove it.
+    removals: usize,
+    /// Whether its present change is a replacement.
+    is_replaced: bool,
     /// The additional time for each call.
     slowed_by_ns: u64,
     /// The faults that its disk has suffered.
@@ -426,6 +442,8 @@ impl dyn Shell {
             Due::Item(index) => self.item_due(index as usize),
             Due::ItemEnd(index) => self.item_ends(index as usize),
             Due::WarmUp(unanswered) => self.warm_up(unanswered),
+            Due::Remove(slot, departure) => self.keep_removing(slot as Slot, departure),
+            Due::Changed(slot) => self.end_change(slot as Slot),
             Due::Heal => self.heal(),
             Due::Demand => self.demand(),
             Due::Halt => self.halt(),

@@ -10,6 +10,7 @@ use super::aim::Counting;
 use super::{Due, Shell, State, Tuning};
 use crate::case::action::{Action, Aim, Cue};
 use crate::case::fault::Fault;
+use crate::case::operator::Membership;
 use crate::case::plan::{Item, When};
 use crate::case::{Network, boot_seed};
 use crate::event::{Event, PlanEvent, WARMED_UP};
@@ -26,7 +27,9 @@ impl State {
     /// Schedules the boots, the first sessions, and the plan or the warm-up.
     pub(super) fn schedule_start(&mut self) {
         for slot in 0..self.hosts.len() {
-            self.schedule(Time::ZERO, Due::Boot(slot as u16));
+            if self.membership(slot) != Membership::Spare {
+                self.schedule(Time::ZERO, Due::Boot(slot as u16));
+            }
         }
         self.schedule_halt();
         if let Some(begins) = self.network.first_sessions_at() {
@@ -80,7 +83,9 @@ impl State {
                         let slot = node.and_then(|node| self.slot(node));
                         self.aims.add(Counting { item: index, moment, slot, from, left: *nth, point: *point });
                     }
-                    _ => self.armed.entry(fact.clone()).add(index, from),
+                    Cue::Time => self.schedule(from, Due::Item(index as u32)),
+                    Cue::Line(_) => self.lines.add(index, from),
+                    Cue::Fact => self.armed.entry(fact.clone()).add(index, from),
                 },
             }
         }

@@ -7,10 +7,13 @@ use std::time::Duration;
 
 use super::aim::Aims;
 use super::disk::DiskChances;
+use super::lines::Lines;
 use super::strike::ItemState;
 use super::{Due, Host, Input, Pending, Phase, PlainEvent, Queued, Slot, State, Stuck, Tuning, Waiting, Which};
+use crate::case::action::Cue;
 use crate::case::fault::{FaultKind, FaultKinds, Harm};
 use crate::case::knobs::{ENGINE_KNOBS, Knobs, UNSYNCED_KEPT_PPM};
+use crate::case::operator::Membership;
 use crate::case::plan::ItemOutcome;
 use crate::case::spec::{FINISH_NS, Spec};
 use crate::case::style::WARM_UP_NS;
@@ -34,6 +37,9 @@ impl State {
     pub(super) fn new(spec: &Spec, case: &Case, context: RunContext, has_streams: bool) -> Result<State, CaseError> {
         let declared = Knobs::of(spec);
         case.validate(&spec.name, &declared)?;
+        if let Some(reason) = case.plan.items.iter().find_map(|item| spec.faults.operator.refusal(item)) {
+            return Err(CaseError::Misfit(reason));
+        }
         let mut case = case.clone();
         declared.complete(&mut case.knobs);
         let kept_ppm = case.knobs[UNSYNCED_KEPT_PPM];
@@ -57,6 +63,14 @@ impl State {
                 knobs: case.knobs.iter().map(|(name, value)| (name.clone(), *value)).collect(),
                 origin: None,
                 heal_at: Time::MAX,
+                outsiders: spec
+                    .faults
+                    .operator
+                    .spares(&case.nodes)
+                    .into_iter()
+                    .map(|id| (id, Membership::Spare))
+                    .collect(),
+                awaits_lines: case.plan.items.iter().any(|item| matches!(item.cue(), Cue::Line(_))),
                 context,
             }),
             tuning: Tuning::of(&case),
@@ -71,6 +85,7 @@ impl State {
             items: case.plan.items.iter().map(|_| ItemState::default()).collect(),
             armed: ByName::default(),
             aims: Aims::default(),
+            lines: Lines::default(),
             phase: Phase::Safety,
             core: None,
             stuck: None,
@@ -316,7 +331,8 @@ impl State {
             is_damaged: host.suffered.iter().any(|kind| kind.harm() == Harm::Damage),
             clock_rate_error_ppm: host.clock.rate_error_ppm(),
         };
-        let nodes = self.hosts[..self.cluster.nodes.len()].iter().map(node).collect();
+        let mut nodes = self.hosts[..self.cluster.nodes.len()].iter().map(node).collect();
+        self.follow_members(&mut nodes);
         let are_nodes = |(from, to): &(Slot, Slot)| (*from).max(*to) < self.cluster.nodes.len();
         let cut = self.cut_for_good().filter(are_nodes).map(|(from, to)| (self.id(from), self.id(to)));
         Damage { nodes, cut_for_good: cut.collect() }
@@ -397,6 +413,8 @@ impl Host {
                 is_suspended: false,
                 has_children: false,
                 is_spared: false,
+                role: None,
+                task: None,
 
                 has_new_disk: false,
                 installed: Vec::new(),
@@ -415,6 +433,9 @@ impl Host {
             stalled: Vec::new(),
             failed_requests: 0,
             quick_exits: 0,
+            departures: 0,
+            removals: 0,
+            is_replaced: false,
             slowed_by_ns: 0,
             suffered: FaultKinds::default(),
             status: None,

@@ -8,6 +8,7 @@ use super::{Due, Phase, Shell, Slot, State, World};
 use crate::case::action::{Action, Aim};
 use crate::case::fault::{Fault, FaultKind};
 use crate::case::knobs::LASTING_STALLS;
+use crate::case::operator::Membership;
 use crate::case::plan::{Item, ItemOutcome, Point, When};
 use crate::engine::by_name::ByName;
 use crate::engine::disk::Condition;
@@ -70,7 +71,7 @@ impl Armed {
 }
 
 impl<S: Types> World<S> {
-    /// Whether a plan item may count one of the facts or disk requests among these effects.
+    /// Whether a plan item may count one of the facts, lines or disk requests among these effects.
     #[inline]
     pub(super) fn may_trigger(&self, effects: &[Effect<S::Protocol>]) -> bool {
         let is_awaited = |effect: &Effect<S::Protocol>| match effect {
@@ -80,6 +81,7 @@ impl<S: Types> World<S> {
             _ => false,
         };
         effects.iter().any(is_awaited)
+            || self.state.cluster.awaits_lines
             || (self.state.aims.from <= self.state.now() && effects.iter().any(|effect| request_of(effect).is_some()))
     }
 
@@ -150,7 +152,7 @@ impl State {
         }
     }
 
-    fn targets(&self, item: &Item, subject: Option<Slot>) -> Vec<Slot> {
+    pub(super) fn targets(&self, item: &Item, subject: Option<Slot>) -> Vec<Slot> {
         let nodes = 0..self.cluster.nodes.len();
         match item.aim() {
             Aim::Processes(ids) => ids.iter().filter_map(|id| self.slot(*id)).collect(),
@@ -168,7 +170,11 @@ impl State {
 impl dyn Shell {
     /// Handles a scheduled item.
     pub(super) fn item_due(&mut self, index: usize) {
-        let (item, subject) = (self.case.plan.items[index].clone(), self.items[index].subject);
+        let item = self.case.plan.items[index].clone();
+        if let Some(role) = item.names().role {
+            self.items[index].subject = self.holder_of(role);
+        }
+        let subject = self.items[index].subject;
         self.emit(0, Event::Plan(PlanEvent::ItemDue { item }));
         self.strike(index, subject);
     }
@@ -190,6 +196,7 @@ impl dyn Shell {
         let step = match item.action() {
             Action::Reseed(domain, salt) => return self.reseed(index, domain, salt),
             Action::ChangeVersion(step) => Some(step).filter(|_| !self.faults.versions.is_empty()),
+            Action::Run | Action::ChangeMember(_) => return self.operate(index, subject),
             Action::Inject(_) => None,
         };
         let Some(kind) = item.fault.kind() else { return };
@@ -241,6 +248,10 @@ impl dyn Shell {
         let address = Address::new(0, 0, 0);
         let draw = self.cluster.mixer.decide(Domain::Heal, address);
         let core = match &self.case.plan.heal.core {
+            // After an edit or a fix, the members can differ from those that a stored core was chosen from.
+            _ if !self.faults.operator.pools.is_empty() => {
+                self.with_changing_groups(self.heal_core(&self.damage(), draw))
+            }
             Some(core) => core.clone(),
             None => self.heal_core(&self.damage(), draw),
         };
@@ -266,6 +277,7 @@ impl dyn Shell {
             }
         }
         self.pause_suspended_machines();
+        (0..self.cluster.nodes.len()).for_each(|slot| self.try_removal(slot));
         self.phase = Phase::Liveness(self.now());
         self.schedule_demands();
     }
@@ -339,7 +351,7 @@ impl dyn Shell {
         self.look_for_progress();
     }
 
-    fn permission(&self, kind: FaultKind, slots: &[Slot]) -> Permission {
+    pub(super) fn permission(&self, kind: FaultKind, slots: &[Slot]) -> Permission {
         if !self.bounded {
             return Permission::Fire;
         }
@@ -348,12 +360,15 @@ impl dyn Shell {
     }
 
     pub(super) fn restart(&mut self, slot: Slot) {
-        self.start(slot);
-        self.connect(slot);
+        // A node can leave while it is down.
+        if self.membership(slot) != Membership::Spare {
+            self.start(slot);
+            self.connect(slot);
+        }
     }
 
     /// Emits the outcome of a due item, before its consequences.
-    fn emit_strike(&mut self, item: &Item, slots: &[Slot], outcome: ItemOutcome) {
+    pub(super) fn emit_strike(&mut self, item: &Item, slots: &[Slot], outcome: ItemOutcome) {
         let withheld = if let ItemOutcome::Withheld(reason) = outcome { Some(reason) } else { None };
         let nodes: Vec<NodeId> = slots.iter().map(|slot| self.id(*slot)).collect();
         let at = slots.first().copied().unwrap_or_default();

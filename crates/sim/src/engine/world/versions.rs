@@ -2,6 +2,7 @@
 
 use super::{Slot, State};
 use crate::case::action::VersionStep;
+use crate::case::operator::Membership;
 use crate::case::upgrades::{ROLLED_BACK, UPGRADED, UPGRADED_ALL, VERSIONS_BEHIND, Versions};
 
 impl State {
@@ -13,15 +14,26 @@ impl State {
         group.first(self.cluster.knobs.get(VERSIONS_BEHIND).copied().unwrap_or(0))
     }
 
-    /// Returns the version of each node of a group.
+    /// Returns the version of each node of a group, except for the spare ones.
     fn installed(&self, group: &Versions) -> Vec<usize> {
-        group.nodes.iter().filter_map(|id| Some(self.hosts[self.slot(*id)?].state.version)).collect()
+        group
+            .nodes
+            .iter()
+            .filter(|id| self.cluster.membership(**id) != Membership::Spare)
+            .filter_map(|id| Some(self.hosts[self.slot(*id)?].state.version))
+            .collect()
     }
 
     pub(super) fn install_first_versions(&mut self) {
         for slot in 0..self.hosts.len() {
             self.hosts[slot].state.version = self.versions_of(slot).map_or(0, |group| self.first_version(group));
         }
+    }
+
+    /// Gives a spare node the oldest version that a member has.
+    pub(super) fn install_version_of_members(&mut self, slot: Slot) {
+        self.hosts[slot].state.version =
+            self.versions_of(slot).and_then(|group| self.installed(group).into_iter().min()).unwrap_or(0);
     }
 
     /// Names the version of a process that boots. The process cannot do that itself: a panic would drop its actions.

@@ -14,7 +14,7 @@ use crate::case::moment::Moment;
 use crate::case::plan::{Item, Point, When};
 use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 use crate::case::spec::{FINISH_NS, Spec};
-use crate::case::style::{BOOT_SEED, PLAN_STYLE, WARM_UP_NS};
+use crate::case::style::{BOOT_SEED, HEAVY_INTERVAL_MS, PLAN_STYLE, WARM_UP_NS};
 use crate::case::upgrades::VERSIONS_BEHIND;
 use crate::case::{Case, ClientLoad, Network};
 use crate::vocabulary::{NodeId, PPM, Time};
@@ -336,13 +336,15 @@ fn operations(best: &Best) -> Vec<Edit> {
 /// Replaces complicated triggers by times. A trigger on the first fact of its kind explains more than a time. A trigger
 /// with a delay, a higher count or a start time explains less.
 ///
-/// A disk request explains more than any time, unless the fault may as well come later. A recovery must not keep an
+/// A disk request or a line explains more than any time, unless the fault may as well come later. A recovery must not keep an
 /// earlier crash in the plan if the first sync does as well.
 fn triggers(case: &Case) -> Vec<Edit> {
     /// It is longer than a sync of a fresh seed.
     const LATER_NS: u64 = 20_000_000;
     let edits = |whole @ &Item { id: item, ref when, .. }: &Item| match when {
-        _ if matches!(whole.cue(), Cue::Request(_)) => vec![
+        // A role stays right when an edit lets another node lead.
+        _ if whole.cue() == Cue::Time => Vec::new(),
+        _ if matches!(whole.cue(), Cue::Request(_) | Cue::Line(_)) => vec![
             Edit::Time { item, after_ns: LATER_NS },
             Edit::FirstFact(item),
             Edit::TimeForCount { item, after_ns: 0 },
@@ -411,6 +413,7 @@ fn knobs(case: &Case, spec: &Spec) -> Vec<Edit> {
         PLAN_STYLE,
         WARM_UP_NS,
         BOOT_SEED,
+        HEAVY_INTERVAL_MS,
         PROCESSOR_LEVEL,
         FIXED_FOLDER,
         FULL_VDSO,

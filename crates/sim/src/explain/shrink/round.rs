@@ -28,7 +28,7 @@ const SINGLE_NODE_RETRIES_MAX: u32 = 2;
 impl Round {
     /// Returns the first round for a case.
     pub(super) fn sketch_of(case: &Case) -> Round {
-        let is_long = case.plan_style() == Some(PlanStyle::Long) && case.warm_up().is_some();
+        let is_long = matches!(case.plan_style(), Some(PlanStyle::Long | PlanStyle::Heavy)) && case.warm_up().is_some();
         if is_long { Round::LongSketch } else { Round::Sketch }
     }
 

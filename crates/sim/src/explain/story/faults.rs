@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::events::Events;
+use super::gather::is_of_operator;
 use super::names::NodeNames;
 use super::phrase::{phrase, phrase_death, phrase_text};
 use super::slice::{phrase_alone, strike_behind};
@@ -66,6 +67,7 @@ impl Faults<'_> {
         }
         for (ordinal, record) in events.all() {
             match &record.what {
+                _ if is_of_operator(record) => self.show(ordinal, phrase(events, ordinal)),
                 Event::Sent { is_planned: true, .. } => self.show(ordinal, phrase(events, ordinal)),
                 Event::Plan(event @ PlanEvent::Struck { item, .. }) => {
                     let Some((kind, nodes)) = event.strike() else { continue };

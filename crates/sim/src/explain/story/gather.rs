@@ -8,6 +8,7 @@ use super::disk::Unsynced;
 use super::events::Events;
 use super::files::Files;
 use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
+use crate::case::operator::OPERATOR_FACT;
 use crate::case::upgrades::VERSION_PREFIX;
 use crate::event::{
     DiskEvent, Event, KILLED, KILLED_AT_HEAL, Loss, PlanEvent, ProcessEvent, Record, TracedEvent, WARMED_UP,
@@ -109,6 +110,7 @@ impl Gathered {
     /// Whether a record shows a fault of the plan. The size of the plan bounds their number.
     fn is_of_plan(&self, record: &Record) -> bool {
         matches!(record.what, Event::Sent { is_planned: true, .. } | Event::Reached { label: WARMED_UP })
+            || is_of_operator(record)
             || (self.struck_in == Some(record.event) && self.is_kept_far(record))
     }
 
@@ -152,6 +154,15 @@ impl Gathered {
         records.extend(self.window);
         records.extend(self.far);
         Events::new(records, self.files)
+    }
+}
+
+/// Whether a record shows the start or the result of a command or a change of members.
+pub(super) fn is_of_operator(record: &Record) -> bool {
+    match &record.what {
+        Event::Plan(PlanEvent::Struck { item, withheld: None, .. }) => item.action().is_of_operator(),
+        Event::Fact(stated) => stated.label == OPERATOR_FACT,
+        _ => false,
     }
 }
 

@@ -10,8 +10,10 @@ mod process;
 use std::fmt;
 
 use super::{Shell, Slot};
-use crate::case::action::Cue;
+use crate::case::action::{Cue, Names};
 use crate::case::fault::{Family, Fault, FaultKind};
+use crate::case::moment::write_line;
+use crate::case::operator::Membership;
 use crate::case::plan::{Item, Point, Target, When};
 use crate::vocabulary::{Span, Time};
 
@@ -21,7 +23,7 @@ impl dyn Shell {
     pub(super) fn can_strike(&self, kind: FaultKind, slot: Slot) -> bool {
         match kind.family() {
             Family::Link => true,
-            _ if self.hosts[slot].state.is_spared => false,
+            _ if self.hosts[slot].state.is_spared || self.membership(slot) == Membership::Spare => false,
             Family::Process => self.can_strike_process(kind, slot),
             Family::Clock => self.can_strike_clock(kind, slot),
             Family::Disk => self.can_strike_disk(kind, slot),
@@ -93,9 +95,11 @@ impl fmt::Display for Item {
             // A message gets its fate when it is sent, so the time of the item has no meaning.
             When::At { .. } if matches!(self.target, Target::Message { .. }) => {}
             When::At { at_ns } => write!(f, "at {at_ns} ")?,
+            When::On { from_ns, .. } if self.cue() == Cue::Time => write!(f, "at {from_ns} ")?,
             When::On { fact, node, from_ns, nth, point } => {
                 match (self.cue(), node) {
                     (Cue::Request(moment), _) => moment.write(f, *nth, *node, *point)?,
+                    (Cue::Line(template), _) => write_line(f, template, *nth, *node, *point)?,
                     (_, Some(node)) => write!(f, "on {fact}({node})#{nth}")?,
                     (_, None) => write!(f, "on {fact}#{nth}")?,
                 }
@@ -105,9 +109,15 @@ impl fmt::Display for Item {
                 f.write_str(" ")?;
             }
         }
-        match self.action().verb() {
-            Some(verb) => write!(f, "{verb} {}", self.target)?,
-            None => self.fault.write(f, &self.target)?,
+        let Names { command, role } = self.names();
+        let target = fmt::from_fn(|f| match role {
+            Some(role) => write!(f, "the {role}"),
+            None => self.target.fmt(f),
+        });
+        match (self.action().verb(), command) {
+            (Some(verb), Some(command)) => write!(f, "{verb} {command} on {target}")?,
+            (Some(verb), None) => write!(f, "{verb} {target}")?,
+            (None, _) => self.fault.write(f, &target)?,
         }
         if let (When::On { point, .. }, Cue::Fact) = (&self.when, self.cue()) {
             match point {

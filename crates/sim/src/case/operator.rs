@@ -1,0 +1,151 @@
+//! What the operator of a cluster knows and does: roles, commands, and changes of members.
+
+use crate::case::action::{Action, MemberStep, Names};
+use crate::case::plan::{Item, Plan, Target};
+use crate::vocabulary::{NodeId, Time};
+
+/// The label of the facts that tell the result of a command. A causal trace shows them.
+pub const OPERATOR_FACT: &str = "operator";
+
+pub(crate) const ADDED: &str = "member_added";
+pub(crate) const REMOVED: &str = "member_removed";
+pub(crate) const REPLACED: &str = "member_replaced";
+/// The coverage goals of a scenario with spare nodes. A replacement reaches all three.
+pub const MEMBER_GOALS: [&str; 3] = [ADDED, REMOVED, REPLACED];
+
+/// The operator of a scenario. The engine decides when and where it acts, and the processes carry that out as a [`Task`].
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct Operator {
+    /// The name of each command, and where it runs.
+    pub commands: Vec<(String, Site)>,
+    /// The name of each role, and the nodes that can have it.
+    pub roles: Vec<(String, Vec<NodeId>)>,
+    /// The groups whose members change.
+    pub pools: Vec<Pool>,
+}
+
+/// Where a command runs.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Site {
+    /// On one of these processes. Each case has the first one.
+    OneOf(Vec<NodeId>),
+    /// On the node with this role.
+    Role(String),
+}
+
+/// A group with spare nodes.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Pool {
+    /// All nodes that the group can have.
+    pub(crate) nodes: Vec<NodeId>,
+    spares: usize,
+}
+
+/// The relation of a node to its group.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub enum Membership {
+    /// It belongs to the group.
+    #[default]
+    Member,
+    /// Its machine is off, and its disk empty.
+    Spare,
+    /// It has booted, and has not [joined](crate::Io::end_change) yet.
+    Joining,
+    /// Another member must [remove](Task::Remove) it.
+    Leaving,
+}
+
+/// What a process does for the operator.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Task {
+    /// It runs the command at this position.
+    Run(usize),
+    /// It removes this member. The members get this task in turn, until one [succeeds](crate::Io::end_change).
+    Remove(NodeId),
+}
+
+impl Pool {
+    /// Describes a group. Its last nodes in a case are the spare ones.
+    pub fn new(nodes: Vec<NodeId>, spares: usize) -> Pool {
+        Pool { nodes, spares }
+    }
+
+    /// Returns the first members and the spare nodes of a case with these nodes.
+    pub(crate) fn split(&self, nodes: &[NodeId]) -> (Vec<NodeId>, Vec<NodeId>) {
+        let mut members: Vec<NodeId> = self.nodes.iter().copied().filter(|id| nodes.contains(id)).collect();
+        let spares = members.split_off(members.len().saturating_sub(self.spares).max(1).min(members.len()));
+        (members, spares)
+    }
+}
+
+impl Site {
+    /// Returns the item that runs a command here. `choose` selects among processes.
+    pub(super) fn item(&self, command: &str, time: Time, choose: impl FnOnce(&[NodeId]) -> NodeId) -> Item {
+        let (role, target) = match self {
+            Site::OneOf(ids) => (None, Target::Node(choose(ids))),
+            Site::Role(role) => (Some(role.as_str()), Target::Subject),
+        };
+        Action::Run.item(Names::new(Some(command), role).at(time), target, None)
+    }
+}
+
+impl Operator {
+    /// Returns those of these nodes that begin as spare ones.
+    pub fn spares(&self, nodes: &[NodeId]) -> Vec<NodeId> {
+        self.pools.iter().flat_map(|pool| pool.split(nodes).1).collect()
+    }
+
+    /// Replaces the items of a plan: each command runs once, and then each group changes a member.
+    pub fn rehearse(&self, plan: &mut Plan, nodes: &[NodeId]) {
+        let gap_ns = plan.heal.at_ns.as_nanos() / (self.commands.len() as u64 + 2);
+        let time = |position: usize| Time::from_nanos((position as u64 + 1) * gap_ns);
+        plan.items.clear();
+        for (position, (command, site)) in self.commands.iter().enumerate() {
+            plan.add(site.item(command, time(position), |ids| ids[0]));
+        }
+        for (members, spares) in self.pools.iter().map(|pool| pool.split(nodes)) {
+            // Two members cannot do without one.
+            let (step, node) =
+                members.get(2).map_or((MemberStep::Add, spares[0]), |third| (MemberStep::Replace, *third));
+            plan.add(Action::ChangeMember(step).item(
+                Names::default().at(time(self.commands.len())),
+                Target::Node(node),
+                None,
+            ));
+        }
+    }
+
+    pub(super) fn spare_count(&self) -> usize {
+        self.pools.iter().map(|pool| pool.spares).sum()
+    }
+
+    pub(crate) fn position_of(&self, command: &str) -> Option<usize> {
+        self.commands.iter().position(|(name, _)| name == command)
+    }
+
+    pub(crate) fn pool_of(&self, id: NodeId) -> Option<&Pool> {
+        self.pools.iter().find(|pool| pool.nodes.contains(&id))
+    }
+
+    /// Returns why an item does not fit. A stored case must not pass just because its command has a new name.
+    pub(crate) fn refusal(&self, item: &Item) -> Option<String> {
+        let Names { command, role } = item.names();
+        let missing = if let Some(command) = command.filter(|command| self.position_of(command).is_none()) {
+            format!("action {command:?}")
+        } else if let Some(role) = role.filter(|role| self.roles.iter().all(|(name, _)| name != role)) {
+            format!("role {role:?}")
+        } else if self.pools.is_empty()
+            && item.fault.kind().is_none()
+            && matches!(item.action(), Action::ChangeMember(_))
+        {
+            "spare nodes".into()
+        } else {
+            return None;
+        };
+        Some(format!("item {}: the scenario has no {missing}", item.id))
+    }
+}

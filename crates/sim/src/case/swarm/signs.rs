@@ -1,0 +1,106 @@
+//! Faults that aim at what a server shows of its state: a role, a line of output, or the work of its operator.
+
+use std::ops::RangeInclusive;
+
+use super::{Draw, MICROSECOND, MILLISECOND, SECOND};
+use crate::case::action::{Action, Aim, Names, label_of_line};
+use crate::case::fault::Fault;
+use crate::case::ids;
+use crate::case::moment::Moment;
+use crate::case::plan::{Item, Plan, Point, Target, When};
+use crate::case::stream::Stream;
+use crate::vocabulary::{NodeId, PPM, Time};
+
+/// The faults for which the exact moment matters most.
+const WEIGHTS: [(Fault, u64); 6] = [
+    (Fault::Crash, 4),
+    (Fault::Stop, 2),
+    (Fault::Pause, 1),
+    (Fault::Partition, 1),
+    (Fault::IoError, 2),
+    (Fault::NoSpace, 1),
+];
+const LASTS_NS: RangeInclusive<u64> = 10 * MILLISECOND..=8 * SECOND;
+
+/// The number of faults at lines, in the half of the seeds that have any.
+const AT_LINES: RangeInclusive<u64> = 1..=3;
+
+impl Draw<'_> {
+    /// Gives a third of the timed faults of one node a role of its group as their target.
+    pub(super) fn aim_at_role(&self, item: &mut Item) {
+        let (Some(time), Aim::Processes([node])) = (item.time(), item.aim()) else { return };
+        let roles = self.spec.faults.operator.roles.iter().filter(|(_, nodes)| nodes.contains(node));
+        let roles: Vec<&str> = roles.map(|(role, _)| role.as_str()).collect();
+        let mut stream = self.stream("role", &item.id.to_string());
+        if let Some(role) = stream.one_of(&roles).filter(|_| stream.chance(PPM / 3)) {
+            (item.when, item.target) = (Names::new(None, Some(role)).at(time), Target::Subject);
+        }
+    }
+
+    /// Most of these count lines from the start or the end of a main fault, because a cluster then does what it seldom does.
+    pub(super) fn faults_at_lines(&self, main: &Plan) -> Vec<Item> {
+        let mut stream = self.stream("swarm", "lines");
+        let is_on = self.plans.strikes_at_lines && self.style.is_some() && stream.chance(PPM / 2);
+        let count = if is_on { stream.between(&AT_LINES) as usize } else { 0 };
+        let edges: Vec<Time> =
+            main.outages().flat_map(|it| [it.start, it.end]).filter(|edge| *edge < main.heal.at_ns).collect();
+        let draw = |id| {
+            let edge = stream.one_of(&edges).filter(|_| stream.chance(PPM / 3 * 2));
+            let from = edge.unwrap_or_else(|| Time::from_nanos(stream.below(main.heal.at_ns.as_nanos())));
+            let when = rare_line(&mut stream, None, from, 31);
+            self.aimed_fault(&mut stream, id, when, Target::Subject)
+        };
+        ids::AT_LINES.take(count).filter_map(draw).collect()
+    }
+
+    /// In half of the seeds, a fault follows half of the operator's items: after some time, disk requests or lines.
+    pub(super) fn interruptions(&self, of_operator: &[Item], nodes: &[NodeId]) -> Vec<Item> {
+        let mut stream = self.stream("swarm", "interruptions");
+        let is_on = stream.chance(PPM / 2);
+        let draw = |(id, item): (u32, &Item)| {
+            if !is_on || stream.chance(PPM / 2) {
+                return None;
+            }
+            // A command can also make other nodes work.
+            let own = if let Target::Node(node) = item.target { Some(node) } else { None };
+            let (node, from) = (own.filter(|node| nodes.contains(node) && stream.chance(PPM / 3 * 2)), item.earliest());
+            let (when, target) = match stream.below(3) {
+                0 => {
+                    let (time, role) = (from.plus_nanos(stream.octaves(&(MILLISECOND..=SECOND))), item.names().role);
+                    let target = if role.is_some() {
+                        Target::Subject
+                    } else {
+                        Target::Node(node.or_else(|| stream.one_of(nodes))?)
+                    };
+                    (Names::new(None, role).at(time), target)
+                }
+                1 if self.plans.strikes_at_lines => (rare_line(&mut stream, node, from, 7), Target::Subject),
+                _ => (disk_request(&mut stream, node, from), Target::Subject),
+            };
+            self.aimed_fault(&mut stream, id, when, target)
+        };
+        ids::INTERRUPTIONS.zip(of_operator).filter_map(draw).collect()
+    }
+
+    fn aimed_fault(&self, stream: &mut Stream, id: u32, when: When, target: Target) -> Option<Item> {
+        let lasts_ns = Some(stream.octaves(&LASTS_NS));
+        Some(Item { id, ..Action::Inject(self.one_fault(stream, &WEIGHTS)?).item(when, target, lasts_ns) })
+    }
+}
+
+/// A line either reports what is done, or announces it. So half of the faults strike a little later.
+fn rare_line(stream: &mut Stream, node: Option<NodeId>, from_ns: Time, nth_max: u64) -> When {
+    let point = match stream.below(4) {
+        0 => Point::Effects(stream.octaves(&(1..=7)) as u32),
+        1 => Point::AfterNs(stream.octaves(&(100 * MICROSECOND..=100 * MILLISECOND))),
+        _ => Point::Effects(0),
+    };
+    When::On { fact: label_of_line(None), node, from_ns, nth: stream.octaves(&(1..=nth_max)) as u32, point }
+}
+
+fn disk_request(stream: &mut Stream, node: Option<NodeId>, from_ns: Time) -> When {
+    let (moment, nth_max) =
+        [(Moment::Sync, 15), (Moment::Sync, 15), (Moment::Write, 31), (Moment::Rename, 3)][stream.below(4) as usize];
+    let (nth, point) = (stream.octaves(&(1..=nth_max)) as u32, Point::Effects(stream.below(3) as u32));
+    When::On { fact: moment.label().into(), node, from_ns, nth, point }
+}

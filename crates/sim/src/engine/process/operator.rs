@@ -1,0 +1,36 @@
+//! The interface of a process to the [operator](crate::Operator). Only the supervisors of scenario files use it.
+
+use super::effects::{Effect, Rare};
+use super::io::Io;
+use crate::case::operator::{Membership, Task};
+use crate::vocabulary::{NodeId, Protocol};
+
+#[doc(hidden)]
+impl<P: Protocol> Io<'_, P> {
+    /// Returns the task of a [`Signal::Task`](crate::Signal::Task).
+    pub fn take_task(&mut self) -> Option<Task> {
+        self.host.task.take()
+    }
+
+    /// The relation of a node to its group.
+    pub fn membership(&self, id: NodeId) -> Membership {
+        self.cluster.membership(id)
+    }
+
+    /// Reports that a joining node has joined, or that a leaving one has left.
+    pub fn end_change(&mut self, id: NodeId) {
+        self.effects.list.push(Effect::Rare(Box::new(Rare::Changed(id))));
+    }
+
+    /// Gives this process a role, in place of its last one.
+    pub fn set_role(&mut self, role: &'static str) {
+        self.host.role = Some((role, self.clock.1));
+    }
+
+    /// Reports a line of output, so that a plan item can strike behind it. Most runs never ask for its template.
+    pub fn printed(&mut self, template: impl FnOnce() -> String) {
+        let template =
+            (self.cluster.awaits_lines && !self.healed).then(template).filter(|template| !template.is_empty());
+        self.effects.list.extend(template.map(|template| Effect::Rare(Box::new(Rare::Line(template)))));
+    }
+}
