@@ -26,7 +26,7 @@ fn schema_offers_what_a_mistake_offers() {
         ("nodes.a.survival = 'x'", ".nodes*.survival"),
         ("nodes.a.rollback = 'x'", ".nodes*.rollback"),
         ("nodes.a.versions = [{ x = 1 }]", ".nodes*.versions/items"),
-        ("clients.x = 1", ".clients"),
+        ("nodes.a.members.x = 1", ".nodes*.members"), ("actions.a.x = 1", ".actions*"), ("clients.x = 1", ".clients"), ("clients.heavy.x = 1", ".clients.heavy"),
         ("clients.model = 'x'", ".clients.model"),
         ("clients.delivery = 'x'", ".clients.delivery"),
         ("clients.isolation = 'x'", ".clients.isolation"),
