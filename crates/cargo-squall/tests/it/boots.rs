@@ -119,7 +119,6 @@ fn pages_of_several_large_processes_count_for_the_limit_after_a_snapshot() {
 }
 
 #[test]
-#[ignore = "a known bug: Linux does not merge a mapping from before a fork with a later neighbour"]
 fn mremap_grows_mappings_from_before_and_after_a_snapshot() {
     let folder = Folder::with(
         "duration = '1s'\nshare_boots = true\nfaults = { only = [], styles.storm = 1 }\nnodes.db = { command = ['./pages', 'remap'], fail_on = 'Assertion' }",

@@ -18,7 +18,8 @@ int main(int argc, char **argv) {
         char *start = memset(mmap((void *)(1L << 32), 4096, PROT_READ | PROT_WRITE, flags, -1, 0), 1, 4096);
         usleep(500000);
         memset(mmap(start + 4096, 4096, PROT_READ | PROT_WRITE, flags, -1, 0), 1, 4096);
-        assert(mremap(start, 8192, 16384, MREMAP_MAYMOVE) != MAP_FAILED);
+        start = mremap(start, 8192, 16384, MREMAP_MAYMOVE);
+        assert(start != MAP_FAILED && start[0] == 1 && start[8191] == 1 && start[16383] == 0);
         pause();
     }
     if (!strcmp(argv[1], "grow") || (!strcmp(argv[1], "twins") && fork() >= 0)) {

@@ -328,12 +328,28 @@ fn remap(old: Range<usize>, len: usize, mut flags: c_int, mut target: usize) -> 
         target = if flags & MREMAP_MAYMOVE == 0 { Err(ENOMEM) } else { reserve(len, PAGE_LEN) }?;
         flags |= MREMAP_FIXED;
     }
-    let start = call(libc::SYS_mremap, [old.start, old.len(), len, flags as usize, target, 0])?;
+    let is_one_region = active().regions().within(old.clone()).next().is_some_and(|(part, _)| part == old);
+    let start = match is_one_region && flags & MREMAP_FIXED != 0 && len >= old.len() {
+        true => move_in_parts(old.clone(), len, flags, target),
+        false => call(libc::SYS_mremap, [old.start, old.len(), len, flags as usize, target, 0]),
+    }?;
     if flags & MREMAP_DONTUNMAP == 0 {
         active().regions().remove(&old);
     }
     active().regions().insert(pages(start, len, ENOMEM)?, moved(region, start.wrapping_sub(old.start)));
     Ok(start)
+}
+
+/// One region of the model can be several of the host: Linux does not merge a mapping from before a snapshot with a later neighbour.
+fn move_in_parts(old: Range<usize>, len: usize, flags: c_int, target: usize) -> Result<usize, Error> {
+    match call(libc::SYS_mremap, [old.start, old.len(), len, flags as usize, target, 0]) {
+        Err(EFAULT) if old.len() > PAGE_LEN => {
+            let half = (old.len() / 2).next_multiple_of(PAGE_LEN);
+            move_in_parts(old.start + half..old.end, len - half, flags, target + half)?;
+            move_in_parts(old.start..old.start + half, half, flags, target)
+        }
+        result => result,
+    }
 }
 
 /// Carries out `brk`. A failure leaves the end as it was.
