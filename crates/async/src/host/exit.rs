@@ -7,6 +7,7 @@ use sim::{Io, Signal, Time};
 
 use crate::vocabulary::Vocabulary;
 
+const SIGABRT: i32 = 6;
 const SIGTERM: i32 = 15;
 
 /// The time in which a program may exit after the kill of its child, as PostgreSQL does without its startup process.
@@ -33,10 +34,11 @@ impl Ending {
     }
 }
 
-/// Remembers the signals that excuse the end of one boot.
+/// Remembers the signals and errors that excuse the end of one boot.
 #[derive(Default)]
 pub(super) struct ExitPolicy {
     has_got_sigterm: bool,
+    pub(super) has_disk_failed: bool,
     /// Until then, the kill of a child excuses an exit.
     may_give_up_until: Option<Time>,
 }
@@ -52,6 +54,11 @@ impl ExitPolicy {
     /// Whether the program may die of this signal, because the engine has sent it.
     pub(super) fn excuses_death_by(&self, signal: i32) -> bool {
         signal == SIGTERM && self.has_got_sigterm
+    }
+
+    /// Whether a server has given up after a disk error. PostgreSQL and InnoDB do that with `abort`.
+    pub(super) fn excuses_abort(&self, signal: i32) -> bool {
+        signal == SIGABRT && self.has_disk_failed
     }
 
     /// Reports an exit to the engine. `ending` is its meaning unless the kill of a child excuses it.

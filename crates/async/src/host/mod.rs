@@ -34,7 +34,7 @@ mod visit;
 use std::sync::Arc;
 
 use os::Ended;
-use os::disk::Mount;
+use os::disk::{DiskOutput, Mount};
 use os::message::{Boot, Exit, Input, Output, Panic, Pause, killed_by};
 use sim::{Io, NodeId, OperationId, Process, Refusal, Request, SWITCHES, Signal, Stop, THREAD_NOTE, Time};
 
@@ -117,6 +117,7 @@ impl Process for Hosted {
     }
 
     fn on_disk(&mut self, request: Request, result: Result<(), sim::DiskError>, io: &mut Io<'_, Vocabulary>) {
+        self.exit_policy.has_disk_failed |= result.is_err();
         let synced = self.disk.synced(request, result);
         self.run(Some(synced), io);
     }
@@ -338,7 +339,10 @@ impl Hosted {
             Output::Packet(packet) => self.send(packet, io),
             Output::Absent(feature) => obstacles::count_absent(&feature, io),
             Output::Exhausted(quota) => obstacles::count_limit(quota, io),
-            Output::Disk(output) => self.disk.carry_out(output, io.file_system()),
+            Output::Disk(output) => {
+                self.exit_policy.has_disk_failed |= matches!(output, DiskOutput::Failed(..));
+                self.disk.carry_out(output, io.file_system());
+            }
             Output::Print(stream, text) => {
                 self.printed.print(&text, io);
                 self.scanner.iter_mut().for_each(|scanner| scanner.hear(stream, &text, io.now()));
@@ -362,6 +366,12 @@ impl Hosted {
                 self.supervision = None;
                 self.printed.finish(io);
                 io.stop("SIGTERM has no handler");
+            }
+            // A linked program aborts only for a bug.
+            Output::Killed { signal } if self.scanner.is_some() && self.exit_policy.excuses_abort(signal) => {
+                self.supervision = None;
+                self.printed.finish(io);
+                io.stop_with_error(killed_by(signal));
             }
             Output::Killed { signal } => self.fail(Panic { message: killed_by(signal), ..Panic::default() }, io),
             Output::Exited(exit) => self.exit(exit, io),

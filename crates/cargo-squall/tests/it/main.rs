@@ -1,7 +1,6 @@
 //! The program `squall`, as its users run it.
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
-mod operator;
 mod boots;
 mod breakpoints;
 mod commands;
@@ -14,6 +13,7 @@ mod limits;
 mod messages;
 mod mistakes;
 mod needs;
+mod operator;
 mod pauses;
 mod plans;
 mod processes;

@@ -15,7 +15,8 @@ members = { spares = 1, env.AS = 'newcomer', init = ['touch', 'admitted'], join 
 /// Replays a scenario with only these items. The trace has the output of all commands.
 fn replay(scenario: &str, items: &[&str]) -> Ended {
     let folder = Folder::with(format!("{CALM}\n{scenario}"));
-    let is_empty = |seed: &u32| !folder.run(&format!("squall explain s.toml --seed {seed}")).shows(0, "").text.contains("    at ");
+    let is_empty =
+        |seed: &u32| !folder.run(&format!("squall explain s.toml --seed {seed}")).shows(0, "").text.contains("    at ");
     let seed = (1..100).find(is_empty).expect("the operator rests in some seeds");
     let items: String = items.iter().map(|item| format!(" --with '{item}'")).collect();
     folder.run(&format!("squall replay s.toml --seed {seed} --trace text{items}"))
@@ -24,37 +25,48 @@ fn replay(scenario: &str, items: &[&str]) -> Ended {
 #[test]
 fn action_runs_inside_its_node_or_on_the_machine_of_a_client() {
     let action = "actions.say.command = ['sh', '-c', 'echo $WHO on {name}']";
-    replay(&format!("{action}\n{IDLE}\nenv.WHO = 'server'"), &["at 1s run say on n2"]).shows(0, "server on db2").shows(0, "has run `say`");
+    replay(&format!("{action}\n{IDLE}\nenv.WHO = 'server'"), &["at 1s run say on n2"])
+        .shows(0, "server on db2")
+        .shows(0, "has run `say`");
     let clients = "[clients]\nscript = ['./service', 'bind', '0.0.0.0:1']\nenv.WHO = 'client'";
-    replay(&format!("{action}\nactions.say.on = 'clients'\n{IDLE}\n{clients}"), &["at 1s run say on c1"]).shows(0, "client on c1");
+    replay(&format!("{action}\nactions.say.on = 'clients'\n{IDLE}\n{clients}"), &["at 1s run say on c1"])
+        .shows(0, "client on c1");
 }
 
 #[test]
 fn action_that_hangs_is_killed_and_the_check_waits_for_it() {
-    let scenario = format!("actions.hang = {{ command = ['sleep', 999], timeout = '1m' }}\ncheck.command = ['true']\n{IDLE}");
+    let scenario =
+        format!("actions.hang = {{ command = ['sleep', 999], timeout = '1m' }}\ncheck.command = ['true']\n{IDLE}");
     let ended = replay(&scenario, &["at 8s run hang on n1", "at 9s run hang on n1"]);
-    let (_, later) = ended.shows(0, "skips `hang`, because it still runs").text.split_once("ran for its whole `timeout`").unwrap();
+    let (_, later) =
+        ended.shows(0, "skips `hang`, because it still runs").text.split_once("ran for its whole `timeout`").unwrap();
     assert!(later.contains("the check starts"));
 }
 
 #[test]
 fn action_that_never_succeeds_and_role_that_no_line_gives_are_missed_goals() {
     let actions = "actions = { good.command = ['true'], bad.command = ['sh', '-c', 'echo no; exit 3'] }";
-    let folder = Folder::with(format!("{CALM}\n{actions}\n[nodes.db]\ncommand = ['sleep', 9999]\nroles.leader = 'leads'"));
+    let folder =
+        Folder::with(format!("{CALM}\n{actions}\n[nodes.db]\ncommand = ['sleep', 9999]\nroles.leader = 'leads'"));
     let ended = folder.run("squall fuzz s.toml --base 1 --seeds 50 --verbose --deny-miss");
     for (goal, state) in [("action:good", "hit"), ("action:bad", "missed"), ("role:leader", "missed")] {
         assert!(ended.shows(4, "").after(goal).to_lowercase().contains(state), "{}", ended.text);
     }
-    folder.run("squall run s.toml").shows(4, "db1 > no").shows(4, "ran `bad`, which exited with 3 after the line \"no\"");
+    folder
+        .run("squall run s.toml")
+        .shows(4, "db1 > no")
+        .shows(4, "ran `bad`, which exited with 3 after the line \"no\"");
 }
 
 #[test]
 fn crash_within_an_action_is_found_shrunk_and_explained() {
-    let folder = Folder::with(r#"duration = '100s'
+    let folder = Folder::with(
+        r#"duration = '100s'
 faults = { only = ['crash'], styles.long = 1, max_restarts = 4 }
 actions.compact.command = ['sh', '-c', ': > half; sync half; rm half']
 actions.other.command = ['true']
-nodes.db.command = ['sh', '-c', 'test ! -e half && exec sleep 9999']"#);
+nodes.db.command = ['sh', '-c', 'test ! -e half && exec sleep 9999']"#,
+    );
     let found = folder.run("squall fuzz s.toml --base 1 --jobs 1 --seeds 300");
     found.shows(1, "-> 2 faults").shows(1, "needs:  an action · a kill").shows(1, "n1 db1    item 110");
     assert!(found.after("plan:").contains("run compact on n1"));
@@ -70,16 +82,30 @@ fn role_belongs_to_the_node_that_got_it_last_until_it_gets_another_or_ends() {
 count = 3
 command = ['sh', '-c', 'sleep {number}; echo leads; sleep 4; echo follows; exec sleep 9999']
 roles = { leader = 'leads', follower = 'follows' }";
-    replay(scenario, &["at 3.5s crash the leader", "at 4s run who on the leader", "at 8s run who on the leader"]).shows(0, "asked db2").shows(0, "no node has this role");
+    replay(scenario, &["at 3.5s crash the leader", "at 4s run who on the leader", "at 8s run who on the leader"])
+        .shows(0, "asked db2")
+        .shows(0, "no node has this role");
     let folder = Folder::with(scenario);
     folder.run("for seed in $(seq 20); do squall explain s.toml --seed $seed; done").shows(0, "crash the leader for");
 }
 
 #[test]
 fn members_join_with_an_empty_disk_and_lists_follow_them() {
-    let ended = replay(&format!("check.command = ['echo', 'checks {{db.names}}']\nclients.script = ['echo', 'uses {{db.names}}']\n{POOL}"), &["at 1s add n4", "at 3s remove n1", "at 5s replace n2"]);
+    let ended = replay(
+        &format!(
+            "check.command = ['echo', 'checks {{db.names}}']\nclients.script = ['echo', 'uses {{db.names}}']\n{POOL}"
+        ),
+        &["at 1s add n4", "at 3s remove n1", "at 5s replace n2"],
+    );
     let mut rest = ended.shows(0, "").text.as_str();
-    for line in ["uses db1,db2,db3,db4", "db4 sees db1,db2,db3,db4 as newcomer with admitted\n", "out db1", "out db2", "db2 sees db2,db3,db4 as newcomer with admitted\n", "checks db2,db3,db4"] {
+    for line in [
+        "uses db1,db2,db3,db4",
+        "db4 sees db1,db2,db3,db4 as newcomer with admitted\n",
+        "out db1",
+        "out db2",
+        "db2 sees db2,db3,db4 as newcomer with admitted\n",
+        "checks db2,db3,db4",
+    ] {
         rest = rest.split_once(line).unwrap_or_else(|| panic!("no {line:?} in {rest}")).1;
     }
     ended.shows(0, "db1 sees db1,db2,db3 as founder").shows(0, "in db4").shows(0, "in db2");
@@ -87,7 +113,9 @@ fn members_join_with_an_empty_disk_and_lists_follow_them() {
 
 #[test]
 fn budget_follows_the_members() {
-    let withheld = |items: &[&str]| replay(&POOL.replace("spares = 1", "spares = 2"), items).shows(0, "").text.matches("no majority").count();
+    let withheld = |items: &[&str]| {
+        replay(&POOL.replace("spares = 1", "spares = 2"), items).shows(0, "").text.matches("no majority").count()
+    };
     assert_eq!(withheld(&["at 5s crash n1", "at 6s crash n2"]), 1);
     assert_eq!(withheld(&["at 1s add n4", "at 3s add n5", "at 5s crash n1", "at 6s crash n2"]), 0);
     assert_eq!(withheld(&["at 1s crash n1", "at 2s replace n2"]), 1);
@@ -99,15 +127,21 @@ fn node_that_is_down_can_be_replaced_and_one_that_leaves_may_exit() {
     for fault in ["crash", "stop", "pause"] {
         replay(POOL, &[&format!("at 1s {fault} n2 for 5s"), "at 2s replace n2"]).shows(0, "member_replaced");
     }
-    let exits = POOL.replace("exec sleep", "test {name}$AS = db2 && sleep 3 && exit 1; exec sleep").replace("'echo', 'out {name}'", "'sleep', 3");
+    let exits = POOL
+        .replace("exec sleep", "test {name}$AS = db2 && sleep 3 && exit 1; exec sleep")
+        .replace("'echo', 'out {name}'", "'sleep', 3");
     replay(&exits, &["at 1s replace n2"]).shows(0, "called exit(1)").shows(0, "member_replaced");
     replay(&exits, &["at 1s replace n1"]).shows(1, "n2 stopped");
 }
 
 #[test]
 fn change_is_repeated_beyond_the_heal_and_one_that_never_succeeds_is_named() {
-    for (command, key) in [("'touch', 'admitted'", "init"), ("'echo', 'in {name}'", "join"), ("'echo', 'out {name}'", "leave")] {
-        let with = |words: &str| replay(&POOL.replace(command, words).replace("spares", "timeout = '1s', spares"), &["at 9s replace n2"]);
+    for (command, key) in
+        [("'touch', 'admitted'", "init"), ("'echo', 'in {name}'", "join"), ("'echo', 'out {name}'", "leave")]
+    {
+        let with = |words: &str| {
+            replay(&POOL.replace(command, words).replace("spares", "timeout = '1s', spares"), &["at 9s replace n2"])
+        };
         with("'sh', '-c', 'test -e tried || (: > tried; sleep 99)'").shows(0, "has joined its group");
         with("'sh', '-c', 'echo no; exit 3'").shows(2, &format!("`members.{key}`")).shows(2, "after the line \"no\")");
     }
@@ -115,16 +149,20 @@ fn change_is_repeated_beyond_the_heal_and_one_that_never_succeeds_is_named() {
 
 #[test]
 fn sound_group_passes_all_faults_and_changes() {
-    let folder = Folder::with(format!("faults = {{ max_restarts = 6, with = ['wipe'] }}\n{IDLE}\nsurvival = 'majority-returns'
-members = {{ spares = 2, init = ['sleep', 0.5], join = ['sleep', 0.5], leave = ['sleep', 0.5] }}"));
+    let folder = Folder::with(format!(
+        "faults = {{ max_restarts = 6, with = ['wipe'] }}\n{IDLE}\nsurvival = 'majority-returns'
+members = {{ spares = 2, init = ['sleep', 0.5], join = ['sleep', 0.5], leave = ['sleep', 0.5] }}"
+    ));
     assert!(folder.fuzz(40).shows(0, "").after("member_replaced").contains("hit"));
 }
 
 #[test]
 fn fault_strikes_behind_a_rare_line_and_the_case_stores_its_template() {
-    let folder = Folder::with(r#"duration = '20s'
+    let folder = Folder::with(
+        r#"duration = '20s'
 faults = { only = ['crash'], styles.long = 1 }
-nodes.db.command = ['sh', '-c', 'test -d half && exit 1; sleep 2; mkdir half; echo receiving snapshot $$; rmdir half; exec sleep 9999']"#);
+nodes.db.command = ['sh', '-c', 'test -d half && exit 1; sleep 2; mkdir half; echo receiving snapshot $$; rmdir half; exec sleep 9999']"#,
+    );
     let found = folder.fuzz(100);
     found.shows(1, "line \"receiving snapshot #\" of any node");
     folder.run("cat found/s/*.json").shows(0, "sim.line:receiving snapshot #");
@@ -139,10 +177,19 @@ fn heavy_seed_has_more_clients_and_large_values() {
     let folder = Folder::with(format!("faults.styles.heavy = 1\n{}{heavy}", service("map", "sound")));
     let bytes = |seed: u32| {
         let plan = folder.run(&format!("squall explain s.toml --seed {seed}"));
-        plan.shows(0, "c12 (42 operations)").text.split("sim.value_bytes ").nth(1)?.split(',').next()?.parse::<usize>().ok()
+        plan.shows(0, "c12 (42 operations)")
+            .text
+            .split("sim.value_bytes ")
+            .nth(1)?
+            .split(',')
+            .next()?
+            .parse::<usize>()
+            .ok()
     };
     let (seed, bytes) = (1..20).find_map(|seed| Some((seed, bytes(seed).filter(|bytes| *bytes > 16)?))).unwrap();
-    folder.run(&format!("squall replay s.toml --seed {seed} --trace text")).shows(0, &format!("\"{}\"", "a".repeat(bytes)));
+    folder
+        .run(&format!("squall replay s.toml --seed {seed} --trace text"))
+        .shows(0, &format!("\"{}\"", "a".repeat(bytes)));
 }
 
 #[test]

@@ -29,3 +29,20 @@ fn proc_lists_processes_by_their_numbers() {
     .run("squall run s.toml")
     .shows(0, "| sorted");
 }
+
+#[test]
+fn disk_error_excuses_an_abort_and_no_other_crash() {
+    let run = |signal: &str, end: &str| {
+        let command = format!("['sh', '-c', 'sleep 1; echo > data; sync data {end} kill -{signal} $$; exec sleep 99']");
+        Folder::with(format!(
+            "duration = '3s'\nfaults = {{ only = [], styles.storm = 1 }}\nnodes.db.command = {command}"
+        ))
+        .run(&format!(
+            "squall replay s.toml --seed 1 --trace text --with 'at {} fail the syncs of n1 for 500ms'",
+            if end == "||" { "0.6s" } else { "2s" }
+        ))
+    };
+    run("ABRT", "||").shows(0, "SIGABRT");
+    run("SEGV", "||").shows(1, "SIGSEGV");
+    run("ABRT", "&&").shows(1, "SIGABRT");
+}
