@@ -253,7 +253,8 @@ impl ScenarioFile {
             if description.clients.as_ref().is_some_and(|clients| clients.isolation.is_some()) {
                 builder = builder.knob_octaves(KEY_SET_INTERVALS, 1..=255);
             }
-            let of_operator = description.nodes.values().flat_map(|nodes| nodes.roles.goals()).chain(runbook.goals());
+            let of_operator =
+                description.nodes.values().flat_map(|nodes| nodes.roles.goals()).chain(runbook.goals_of_actions());
             for goal in description
                 .clients
                 .iter()
@@ -262,6 +263,10 @@ impl ScenarioFile {
                 .chain(of_operator)
             {
                 builder = builder.rare_goal(goal, GOAL_SEEDS);
+            }
+            // Only half of the seeds try a change, and faults prevent many.
+            for goal in sim::MEMBER_GOALS.into_iter().filter(|_| !runbook.operator.pools.is_empty()) {
+                builder = builder.rare_goal(goal, 4 * GOAL_SEEDS);
             }
             if let Some(model) = description.faults.crash_model() {
                 builder = builder.crash_model(model);

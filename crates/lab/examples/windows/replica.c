@@ -1,6 +1,6 @@
 // A replicated log with one of three planted bugs. Each one needs a crash within about one sync of a rare step.
 //
-// Usage: replica BUG NUMBER. Node 1 sends 50 entries a second to the nodes 2 and 3, and each node syncs each entry.
+// Usage: replica BUG NUMBER. Node 1 sends 5 entries a second to the nodes 2 and 3, and each node syncs each entry.
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -11,7 +11,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-enum { NODES = 3, PORT = 7000, SEGMENT_ENTRIES = 500, SNAPSHOT_GAP = 100, ELECTION_MS = 2000 };
+enum { NODES = 3, PORT = 7000, SEGMENT_ENTRIES = 50, SNAPSHOT_GAP = 10, ELECTION_MS = 2000 };
 
 // It has an entry, or else the term of a candidate.
 struct message { long from, boot, entry, term; };
@@ -95,7 +95,7 @@ static void append(long entry) {
     require(write(log_file, "x", 1) == 1, "a write has failed");
     fsync(log_file);
     printf("appended entry %ld\n", last = entry);
-    if (entry % 170 == 0) printf("statistics: %ld entries\n", entry);
+    if (entry % 17 == 0) printf("statistics: %ld entries\n", entry);
     if (entry % SEGMENT_ENTRIES == 0) rotate();
 }
 
@@ -120,7 +120,7 @@ int main(int count, char **words) {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(PORT)};
     require(bind(network = socket(AF_INET, SOCK_DGRAM, 0), (void *)&address, sizeof address) == 0, "the port is taken");
     for (;;) {
-        if (poll(&(struct pollfd){network, POLLIN, 0}, 1, own == 1 ? 20 : ELECTION_MS) != 0) receive();
+        if (poll(&(struct pollfd){network, POLLIN, 0}, 1, own == 1 ? 200 : ELECTION_MS) != 0) receive();
         else if (own == 1) append(last + 1), broadcast(last, 0);
         else campaign();
     }

@@ -9,7 +9,7 @@ mod tasks;
 
 use std::time::Duration;
 
-use sim::{MEMBER_GOALS, NodeId, Operator, Pool, Site};
+use sim::{NodeId, Operator, Pool, Site};
 
 #[cfg(feature = "cli")]
 pub(super) use self::tasks::FIRST_JOB;
@@ -101,11 +101,6 @@ impl Runbook {
         let actions = self.actions.iter().filter(move |action| action.group == group).map(|action| &action.command);
         actions
             .chain(self.changes_of(group).into_iter().flat_map(|changes| changes.join.iter().chain([&changes.leave])))
-    }
-
-    /// The coverage goals that each command succeeds.
-    pub(super) fn goals(&self) -> impl Iterator<Item = &'static str> {
-        self.goals_of_actions().chain(MEMBER_GOALS.into_iter().filter(|_| !self.operator.pools.is_empty()))
     }
 
     pub(super) fn goals_of_actions(&self) -> impl Iterator<Item = &'static str> {

@@ -1,5 +1,6 @@
 //! Faults that aim at what a server shows of its state: a role, a line of output, or the work of its operator.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use super::{Draw, MICROSECOND, MILLISECOND, SECOND};
@@ -22,8 +23,8 @@ const WEIGHTS: [(Fault, u64); 6] = [
 ];
 const LASTS_NS: RangeInclusive<u64> = 10 * MILLISECOND..=8 * SECOND;
 
-/// The number of faults at lines, in the half of the seeds that have any.
-const AT_LINES: RangeInclusive<u64> = 1..=3;
+/// The most faults at lines in a seed, besides those within commands. Most of them cost a restart.
+const AT_LINES_MAX: usize = 8;
 
 impl Draw<'_> {
     /// Gives a third of the timed faults of one node a role of its group as their target.
@@ -37,20 +38,23 @@ impl Draw<'_> {
         }
     }
 
-    /// Most of these count lines from the start or the end of a main fault, because a cluster then does what it seldom does.
+    /// A third of the seeds have these. They count lines from the start or the end of a main fault, because a cluster then does what it
+    /// seldom does. One counts from a random time, for the work that a server does by itself.
     pub(super) fn faults_at_lines(&self, main: &Plan) -> Vec<Item> {
         let mut stream = self.stream("swarm", "lines");
-        let is_on = self.plans.strikes_at_lines && self.style.is_some() && stream.chance(PPM / 2);
-        let count = if is_on { stream.between(&AT_LINES) as usize } else { 0 };
-        let edges: Vec<Time> =
+        if !self.plans.strikes_at_lines || self.style.is_none() || !stream.chance(PPM / 3) {
+            return Vec::new();
+        }
+        let edges: BTreeSet<Time> =
             main.outages().flat_map(|it| [it.start, it.end]).filter(|edge| *edge < main.heal.at_ns).collect();
-        let draw = |id| {
-            let edge = stream.one_of(&edges).filter(|_| stream.chance(PPM / 3 * 2));
-            let from = edge.unwrap_or_else(|| Time::from_nanos(stream.below(main.heal.at_ns.as_nanos())));
-            let when = rare_line(&mut stream, None, from, 31);
+        let mut starts = Vec::from_iter(edges);
+        stream.choose(&mut starts, AT_LINES_MAX);
+        starts.insert(0, Time::from_nanos(stream.below(main.heal.at_ns.as_nanos())));
+        let draw = |(id, from)| {
+            let when = rare_line(&mut stream, None, from, 15);
             self.aimed_fault(&mut stream, id, when, Target::Subject)
         };
-        ids::AT_LINES.take(count).filter_map(draw).collect()
+        ids::AT_LINES.zip(starts).take(AT_LINES_MAX).filter_map(draw).collect()
     }
 
     /// In half of the seeds, a fault follows half of the operator's items: after some time, disk requests or lines.
@@ -88,12 +92,11 @@ impl Draw<'_> {
     }
 }
 
-/// A line either reports what is done, or announces it. So half of the faults strike a little later.
+/// A line either reports what is done, or announces it. So most faults strike a little later.
 fn rare_line(stream: &mut Stream, node: Option<NodeId>, from_ns: Time, nth_max: u64) -> When {
-    let point = match stream.below(4) {
-        0 => Point::Effects(stream.octaves(&(1..=7)) as u32),
-        1 => Point::AfterNs(stream.octaves(&(100 * MICROSECOND..=100 * MILLISECOND))),
-        _ => Point::Effects(0),
+    let point = match stream.chance(PPM / 4) {
+        true => Point::AfterNs(stream.octaves(&(100 * MICROSECOND..=100 * MILLISECOND))),
+        false => Point::Effects(stream.octaves(&(0..=7)) as u32),
     };
     When::On { fact: label_of_line(None), node, from_ns, nth: stream.octaves(&(1..=nth_max)) as u32, point }
 }
