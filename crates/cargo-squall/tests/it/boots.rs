@@ -124,5 +124,5 @@ fn mremap_grows_mappings_from_before_and_after_a_snapshot() {
         "duration = '1s'\nshare_boots = true\nfaults = { only = [], styles.storm = 1 }\nnodes.db = { command = ['./pages', 'remap'], fail_on = 'Assertion' }",
     );
     folder.compile("pages", &[]);
-    folder.fuzz(4).shows(0, "passed");
+    folder.fuzz(4).shows(0, "no failure");
 }

@@ -16,7 +16,7 @@ members = { spares = 1, env.AS = 'newcomer', init = ['touch', 'admitted'], join 
 fn replay(scenario: &str, items: &[&str]) -> Ended {
     let folder = Folder::with(format!("{CALM}\n{scenario}"));
     let is_empty =
-        |seed: &u32| !folder.run(&format!("squall explain s.toml --seed {seed}")).shows(0, "").text.contains("    at ");
+        |seed: &u32| !folder.run(&format!("squall explain s.toml --seed {seed}")).shows(0, "").text.contains("\n    at ");
     let seed = (1..100).find(is_empty).expect("the operator rests in some seeds");
     let items: String = items.iter().map(|item| format!(" --with '{item}'")).collect();
     folder.run(&format!("squall replay s.toml --seed {seed} --trace text{items}"))
