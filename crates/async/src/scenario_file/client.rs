@@ -164,6 +164,8 @@ impl Client {
                 self.deadline = Some(dialogue.deadline);
                 order
             }
+            // The end of the script would cut an action short.
+            None if io.is_healed() && self.tasks.is_busy() => None,
             None if io.is_healed() => {
                 self.enter(self.clients.after_work(), io);
                 Some(Order::Restart("the faults have ended".into()))

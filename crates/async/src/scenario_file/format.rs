@@ -213,7 +213,7 @@ impl Description {
         })?;
         // A `duration` is a bound on the cost of a seed too.
         let is_heavy = |clients: &ClientSettings| {
-            clients.heavy.is_some() || (description.duration.is_none() && clients.has_pace())
+            clients.heavy.is_some() || (description.duration.is_none() && clients.accepts_any_pace())
         };
         if description.clients.as_ref().is_some_and(is_heavy) {
             description.faults.add_heavy_seeds();
@@ -286,9 +286,9 @@ impl Description {
         self.recover_within.map_or(RECOVER_WITHIN + timeouts, |bound| bound.0)
     }
 
-    /// The time that the operator may need after the heal: an action can hang, and so can the first try to leave and that to join.
+    /// The time that the operator may need after the heal: for an action, or for the three commands of a replacement.
     pub(super) fn time_for_operator(&self) -> Duration {
-        let changes = self.nodes.values().filter_map(|nodes| Some(2 * nodes.members.as_ref()?.timeout.0));
+        let changes = self.nodes.values().filter_map(|nodes| Some(3 * nodes.members.as_ref()?.timeout.0));
         self.actions.values().map(|action| action.timeout.0).chain(changes).max().unwrap_or_default()
     }
 
@@ -431,9 +431,9 @@ impl Nodes {
 }
 
 impl ClientSettings {
-    /// Whether the harness sets their pace.
-    fn has_pace(&self) -> bool {
-        self.model.is_some() || self.interval.is_some()
+    /// A file may have slowed the clients of a model for a quota. A script gets an `interval` only to follow its seed.
+    fn accepts_any_pace(&self) -> bool {
+        self.model.is_some() != self.interval.is_some()
     }
 
     fn interval_ms(&self) -> Option<RangeInclusive<u64>> {

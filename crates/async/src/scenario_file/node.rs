@@ -81,12 +81,12 @@ impl Servers {
         io: &Io<'_, Vocabulary>,
     ) -> (Setup, Option<Box<dyn Supervisor>>) {
         let (tasks, place) = (Tasks::new(&self.runbook, place), &view::of_program(place, io));
-        let is_joining = io.membership(io.id()) == Membership::Joining;
+
         // Only a new disk gets files, so it gets those of all commands.
         let setup = self.commands(group).fold(Setup::new(), |setup, command| command.install(setup, place));
         let (is_initialised, newcomer) = of_node(io, |node| {
             node.is_initialised &= !io.has_new_disk();
-            node.is_newcomer |= is_joining;
+            node.is_newcomer |= io.membership(io.id()) == Membership::Joining;
             (node.is_initialised, self.newcomer.as_ref().filter(|_| node.is_newcomer))
         });
         if must_wait(&self.awaited, io) {
@@ -94,9 +94,7 @@ impl Servers {
                 (node.is_waiting, node.missing) = (true, Some("waited for the groups of `after`".into()))
             });
             (setup, Some(Box::new(Waiting { awaited: self.awaited.clone(), deadline: Time::ZERO })))
-        } else if let Some(Newcomer { init: Some(init), timeout, .. }) =
-            newcomer.filter(|_| is_joining && !is_initialised)
-        {
+        } else if let Some(Newcomer { init: Some(init), timeout, .. }) = newcomer.filter(|_| !is_initialised) {
             if io.has_new_disk() {
                 of_node(io, |node| (node.is_waiting, node.missing) = (false, Some(NOT_ADMITTED.into())));
             }
@@ -141,7 +139,12 @@ impl Newcomer {
                 .into_iter()
                 .map(|program| with_env(".members.env", program))
                 .collect::<Result<_, _>>()?,
-            init: members.init.clone().map(|words| with_env(".members.init", nodes.program(words))).transpose()?,
+            init: members
+                .init
+                .clone()
+                .or_else(|| nodes.init.clone())
+                .map(|words| with_env(".members.init", nodes.program(words)))
+                .transpose()?,
             timeout: members.timeout.0,
         }))
     }

@@ -47,7 +47,9 @@ impl Exec {
         let context = context(program, scenarios)?;
         let (stored, scenario) = context.case_for_halt("exec", &self.which)?;
         let runs = Runs { scenario, watchdog: &context.watchdog };
-        let node = find(&self.node, &runs, &stored.case)?;
+        // A spare node boots later, but the run up to there can take long.
+        let find_at = |time| find(&self.node, &runs, &stored.case, time);
+        let node = find_at(Time::ZERO).or_else(|unknown| find_at(self.at).or(Err(unknown)))?;
 
         let visit = Arc::new(Visit { words: self.words, code: OnceLock::new() });
         let halt = Halt::new(self.at, Some((node, TIME_MAX)));
@@ -64,10 +66,10 @@ impl Exec {
 }
 
 /// Returns the process with a name or an id. Each node tells its name when it boots.
-fn find(name: &str, runs: &Runs<'_>, case: &Case) -> Result<NodeId, String> {
+fn find(name: &str, runs: &Runs<'_>, case: &Case, until: Time) -> Result<NodeId, String> {
     let mut names = NodeNames::default();
     let options = RunOptions { trace: Some(&mut |record: &Record| names.follow(record)), ..RunOptions::default() };
-    runs.run_halted(case, (Halt::new(Time::ZERO, None), None), options, None)?;
+    runs.run_halted(case, (Halt::new(until, None), None), options, None)?;
     let all = case.nodes.iter().copied().chain(case.workload.clients.iter().map(|client| client.id));
     all.clone().find(|id| id.to_string() == name || names.of(*id) == Some(name)).ok_or_else(|| {
         let known: Vec<String> = all.map(|id| names.of(id).map_or_else(|| id.to_string(), String::from)).collect();

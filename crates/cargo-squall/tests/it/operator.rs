@@ -14,22 +14,27 @@ members = { spares = 1, env.AS = 'newcomer', init = ['touch', 'admitted'], join 
 
 /// Replays a scenario with only these items. The trace has the output of all commands.
 fn replay(scenario: &str, items: &[&str]) -> Ended {
+    run("replay", "--trace text", scenario, items)
+}
+
+fn run(command: &str, options: &str, scenario: &str, items: &[&str]) -> Ended {
     let folder = Folder::with(format!("{CALM}\n{scenario}"));
-    let is_empty =
-        |seed: &u32| !folder.run(&format!("squall explain s.toml --seed {seed}")).shows(0, "").text.contains("\n    at ");
+    let is_empty = |seed: &u32| {
+        !folder.run(&format!("squall explain s.toml --seed {seed}")).shows(0, "").text.contains("\n    at ")
+    };
     let seed = (1..100).find(is_empty).expect("the operator rests in some seeds");
     let items: String = items.iter().map(|item| format!(" --with '{item}'")).collect();
-    folder.run(&format!("squall replay s.toml --seed {seed} --trace text{items}"))
+    folder.run(&format!("squall {command} s.toml --seed {seed}{items} {options}"))
 }
 
 #[test]
 fn action_runs_inside_its_node_or_on_the_machine_of_a_client() {
-    let action = "actions.say.command = ['sh', '-c', 'echo $WHO on {name}']";
+    let action = "actions.say.command = ['sh', '-c', 'sleep 2; echo $WHO on {name}']";
     replay(&format!("{action}\n{IDLE}\nenv.WHO = 'server'"), &["at 1s run say on n2"])
         .shows(0, "server on db2")
         .shows(0, "has run `say`");
     let clients = "[clients]\nscript = ['./service', 'bind', '0.0.0.0:1']\nenv.WHO = 'client'";
-    replay(&format!("{action}\nactions.say.on = 'clients'\n{IDLE}\n{clients}"), &["at 1s run say on c1"])
+    replay(&format!("{action}\nactions.say.on = 'clients'\n{IDLE}\n{clients}"), &["at 9s run say on c1"])
         .shows(0, "client on c1");
 }
 
@@ -109,6 +114,7 @@ fn members_join_with_an_empty_disk_and_lists_follow_them() {
         rest = rest.split_once(line).unwrap_or_else(|| panic!("no {line:?} in {rest}")).1;
     }
     ended.shows(0, "db1 sees db1,db2,db3 as founder").shows(0, "in db4").shows(0, "in db2");
+    run("exec", "--at 3s --node db4 -- ls", POOL, &["at 1s add n4"]).shows(0, "admitted");
 }
 
 #[test]
@@ -120,6 +126,9 @@ fn budget_follows_the_members() {
     assert_eq!(withheld(&["at 1s add n4", "at 3s add n5", "at 5s crash n1", "at 6s crash n2"]), 0);
     assert_eq!(withheld(&["at 1s crash n1", "at 2s replace n2"]), 1);
     replay(POOL, &["at 1s remove n1"]).shows(0, "too few members would be left");
+    for item in ["at 1s remove n1+n2", "at 1s add n4 for 2s"] {
+        assert!(replay(POOL, &[item]).text.contains("one process or role, and no duration"));
+    }
 }
 
 #[test]
@@ -218,4 +227,34 @@ fn mistakes_are_refused_when_the_file_is_read() {
         folder.write("s.toml", format!("{IDLE}\n{rest}"));
         folder.run("squall list s.toml").shows(64, message);
     }
+}
+
+#[test]
+fn each_new_disk_of_a_new_node_gets_an_init_that_may_fail_and_take_its_time() {
+    let init = "init = ['sh', '-c', 'test -z $AS || test -e tried || ! touch tried']\nsurvival";
+    let ended = replay(
+        &POOL.replace("init = ['touch', 'admitted'],", "").replace("survival", init),
+        &["at 1s add n4", "at 4s wipe n4 for 1s"],
+    );
+    assert_eq!(ended.shows(0, "").text.matches("as newcomer with tried\n").count(), 2);
+    let slow = "members = { spares = 1, init = ['sleep', 29], join = ['sleep', 29], leave = ['sleep', 29] }";
+    replay(&format!("{IDLE}\n{slow}"), &["at 9.9s replace n2"]).shows(0, "member_replaced");
+}
+
+#[test]
+fn no_fault_follows_an_action_into_a_group_without_faults() {
+    let folder = Folder::with(format!("actions.a = {{ command = ['true'], on = 'boss' }}\nfaults = {{ only = ['partition'], at_lines = false }}\n{IDLE}
+[nodes.mock]\ncommand = ['true']\nfaults = false\nroles.boss = 'x'"));
+    let plans = folder.run("for seed in $(seq 20); do squall explain s.toml --seed $seed; done");
+    assert!(!plans.shows(0, "cut off it").text.contains("cut off the boss") && !plans.text.contains("any node"));
+}
+
+#[test]
+fn model_has_heavy_seeds_unless_the_file_sets_its_pace_or_duration() {
+    let folder = Folder::with("");
+    let has_heavy = |without: &[&str]| {
+        folder.write("s.toml", without.iter().fold(service("map", "sound"), |text, key| text.replace(key, "#")));
+        folder.run("squall explain s.toml --seed 66").shows(0, "style:").text.contains("heavy")
+    };
+    assert!(has_heavy(&["duration", "interval"]) && !has_heavy(&["duration"]) && !has_heavy(&["interval"]));
 }

@@ -268,9 +268,12 @@ impl Item {
         let (action, Names { command, role }) = (self.action(), self.names());
         let has_target =
             if role.is_some() { self.target == Target::Subject } else { matches!(self.target, Target::Node(_)) };
-        action
-            .is_of_operator()
-            .then(|| self.cue() == Cue::Time && has_target && command.is_some() == (action == Action::Run))
+        action.is_of_operator().then(|| {
+            self.cue() == Cue::Time
+                && has_target
+                && self.lasts_ns.is_none()
+                && command.is_some() == (action == Action::Run)
+        })
     }
 }
 

@@ -209,6 +209,9 @@ impl Item {
         };
         match self.fits_operator().unwrap_or(fits) {
             true => None,
+            false if self.action().is_of_operator() => {
+                Some(format!("item {}: expected a time, one process or role, and no duration", self.id))
+            }
             false => Some(format!("item {}: {:?} of {:?} is not supported", self.id, self.fault, self.target)),
         }
     }

@@ -64,6 +64,8 @@ impl Tasks {
                 let (action, purpose) = (&self.runbook.actions[position], Purpose::Action(position));
                 let reason = if action.group != self.place.group {
                     "it belongs to other machines"
+                } else if !is_ready && io.id().is_client() {
+                    "its client does not run"
                 } else if !is_ready || !is_in_service(io) {
                     "the service is not ready"
                 } else if self.open.iter().any(|open| open.purpose == purpose) {
@@ -90,6 +92,10 @@ impl Tasks {
             self.plan(Purpose::Join, io.now(), io);
         }
         !has_command
+    }
+
+    pub(crate) fn is_busy(&self) -> bool {
+        !self.open.is_empty()
     }
 
     pub(crate) fn deadline(&self) -> Option<Time> {

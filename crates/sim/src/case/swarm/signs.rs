@@ -68,9 +68,18 @@ impl Draw<'_> {
             // A command can also make other nodes work.
             let own = if let Target::Node(node) = item.target { Some(node) } else { None };
             let (node, from) = (own.filter(|node| nodes.contains(node) && stream.chance(PPM / 3 * 2)), item.earliest());
+            // A partition would strike a spared node too.
+            let spared = &self.spec.faults.spared;
+            let node = if spared.is_empty() { node } else { node.or_else(|| stream.one_of(nodes)) };
+            let is_spared = |role: &str| {
+                self.spec.faults.operator.roles.iter().any(|(name, ids)| name == role && spared.contains(&ids[0]))
+            };
             let (when, target) = match stream.below(3) {
                 0 => {
-                    let (time, role) = (from.plus_nanos(stream.octaves(&(MILLISECOND..=SECOND))), item.names().role);
+                    let (time, role) = (
+                        from.plus_nanos(stream.octaves(&(MILLISECOND..=SECOND))),
+                        item.names().role.filter(|role| !is_spared(role)),
+                    );
                     let target = if role.is_some() {
                         Target::Subject
                     } else {

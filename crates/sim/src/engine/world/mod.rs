@@ -420,7 +420,7 @@ impl<S: Types> World<S> {
         if !observer.findings.is_empty() {
             observer.fail_by_findings(host.id);
         }
-        if matches!(self.state.phase, Phase::Liveness(_)) && self.checks.met() {
+        if matches!(self.state.phase, Phase::Liveness(_)) && self.checks.met() && !self.state.has_open_change() {
             self.state.phase = Phase::Over;
         }
     }

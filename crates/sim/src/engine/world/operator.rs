@@ -57,6 +57,11 @@ impl State {
         core
     }
 
+    /// Whether the run must go on. Between the halves of a replacement, the checks would take it for a removal.
+    pub(super) fn has_open_change(&self) -> bool {
+        self.faults.operator.pools.iter().any(|pool| self.is_changing(pool))
+    }
+
     fn in_service(&self, pool: &Pool) -> impl Iterator<Item = Slot> {
         pool.nodes.iter().filter_map(|id| self.slot(*id)).filter(|slot| self.membership(*slot) != Membership::Spare)
     }
@@ -168,9 +173,9 @@ impl dyn Shell {
                     .for_each(|goal| self.emit_reached(slot, goal));
             }
             Membership::Leaving => {
-                self.set_membership(slot, Membership::Spare);
                 self.emit_reached(slot, REMOVED);
                 self.wipe(slot);
+                self.set_membership(slot, Membership::Spare);
                 let host = &mut self.hosts[slot];
                 (host.state.is_machine, host.suffered, host.quick_exits) = (false, FaultKinds::NONE, 0);
                 if is_replaced {
@@ -179,6 +184,7 @@ impl dyn Shell {
             }
             Membership::Member | Membership::Spare => {}
         }
+        self.look_for_progress();
     }
 
     fn give_task(&mut self, slot: Slot, task: Task) {

@@ -126,7 +126,7 @@ impl dyn Shell {
 
     /// Ends the run once all demanded progress was made.
     pub(super) fn look_for_progress(&mut self) {
-        if matches!(self.phase, Phase::Liveness(_)) && self.met() {
+        if matches!(self.phase, Phase::Liveness(_)) && self.met() && !self.has_open_change() {
             self.phase = Phase::Over;
         }
     }
