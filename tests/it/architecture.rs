@@ -66,7 +66,19 @@ const RULES: [Rule; 22] = [
     Rule {
         name: "async",
         inside: &["binary", "campaign", "hosting", "oracle", "os", "sim"],
-        outside: Only(&["humantime", "postcard", "regex-lite", "serde", "serde_json", "tokio", "toml"]),
+        outside: Only(&[
+            "flate2",
+            "humantime",
+            "postcard",
+            "regex-lite",
+            "ruzstd",
+            "serde",
+            "serde_json",
+            "sha2",
+            "tar",
+            "tokio",
+            "toml",
+        ]),
     },
     // Only its tests use the engine, for their random numbers.
     Rule { name: "history", inside: &["campaign", "oracle", "sim"], outside: Anything },

@@ -74,6 +74,7 @@
 //! | [`storage`] | the crash test for key-value engines |
 //! | `builder` | programs, groups and versions, and the scenario that they make |
 //! | `host` | the engine's side of a program |
+//! | `image` | finds and unpacks container images |
 //! | `launch` | the real process of a boot, and its inputs |
 //! | `inspector` | answers the questions of nodes about their machine code |
 //! | `code` | the machine code of executables and its coverage, with the feature `breakpoints` |
@@ -90,6 +91,8 @@ mod checks;
 mod code;
 mod diagnostics;
 mod host;
+#[cfg(feature = "toml")]
+mod image;
 mod inspector;
 mod launch;
 mod place;

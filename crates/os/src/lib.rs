@@ -15,6 +15,7 @@
 //! | [`message`] | the messages between the engine and a node |
 //! | [`disk`] | the part of them that concerns files |
 //! | [`inputs`] | the part that concerns real files |
+//! | [`image`] | the form of an unpacked container image |
 //! | [`packet`] | the packets between two hosts |
 //! | [`choice`] | the behaviours among which Linux may choose |
 //! | [`schedule`] | the part of the messages that concerns the order of threads |
@@ -25,6 +26,7 @@
 pub mod choice;
 pub mod code;
 pub mod disk;
+pub mod image;
 pub mod inputs;
 pub mod message;
 pub mod packet;

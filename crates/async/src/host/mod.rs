@@ -73,6 +73,7 @@ pub struct Hosted {
     tap: Option<Arc<Tap>>,
     /// Whether it runs the command of `squall exec`.
     is_visited: bool,
+    has_image: bool,
 }
 
 impl Process for Hosted {
@@ -129,7 +130,7 @@ impl Process for Hosted {
             Signal::KillChild => Input::KillChild { random: io.draw("child") },
             Signal::Visit => {
                 self.is_visited = true;
-                visit::start(io)
+                visit::start(self.has_image, io)
             }
             Signal::Task => {
                 if let (Some(task), Some(supervision)) = (io.take_task(), &mut self.supervision) {
@@ -190,6 +191,7 @@ impl Hosted {
             contacts,
             tap: io.context().get(),
             is_visited: false,
+            has_image: container.image.is_some(),
         };
         hosted.show(Sight::Boot(io.incarnation()), io);
         let behaviour = choices::behaviour(io);
@@ -209,7 +211,7 @@ impl Hosted {
             has_full_vdso: io.find_knob(sim::FULL_VDSO) == Some(1),
             quotas: container.quotas(),
             user: container.user,
-            real: real_files::settings(is_executable, io),
+            real: real_files::settings(is_executable, container.image, io),
             disk: Mount { is_ext4: behaviour.is_ext4, ..Mount::default() },
             argument: encode(&briefing),
         };

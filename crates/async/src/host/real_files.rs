@@ -41,12 +41,18 @@ pub(crate) fn has_fixed_folder(io: &Io<'_, Vocabulary>) -> bool {
 }
 
 /// A linked program reports nothing: it shares its heap with the kernel, so a list would change its addresses.
-pub(super) fn settings(is_executable: bool, io: &Io<'_, Vocabulary>) -> RealSettings {
+pub(super) fn settings(is_executable: bool, image: Option<String>, io: &Io<'_, Vocabulary>) -> RealSettings {
+    // The digest of an image stands for all its files.
+    if image.is_some() {
+        return RealSettings { image, ..RealSettings::default() };
+    }
+
     let watch = io.context().get::<Watch>().filter(|_| has_fixed_folder(io));
     RealSettings {
         folders: watch.map(|watch| watch.tree.folders.clone()).unwrap_or_default(),
         reports_reads: is_executable && RealInputs::are_listed(),
         reports_writes: is_executable,
+        image: None,
     }
 }
 

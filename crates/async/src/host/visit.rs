@@ -14,9 +14,10 @@ use crate::vocabulary::Vocabulary;
 pub(super) const JOB: JobId = JobId(0);
 
 #[expect(clippy::disallowed_methods, reason = "users expect the program that their shell runs, as in a scenario file")]
-pub(super) fn start(io: &Io<'_, Vocabulary>) -> Input {
+pub(super) fn start(has_image: bool, io: &Io<'_, Vocabulary>) -> Input {
     let mut words = of_run(io).words.clone();
-    if !words[0].contains('/')
+    if !has_image
+        && !words[0].contains('/')
         && let Some(path) = find(words[0].as_ref(), &env::var_os("PATH").unwrap_or_default())
     {
         words[0] = path.display().to_string();

@@ -22,6 +22,8 @@ const NAME_BYTES_MAX: usize = 32;
 /// Each missing setting has its default.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Container {
+    /// The real folder of its unpacked image.
+    pub(crate) image: Option<String>,
     pub(crate) user: Option<String>,
     pub(crate) memory_bytes: Option<u64>,
     pub(crate) open_files: Option<u64>,

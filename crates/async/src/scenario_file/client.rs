@@ -10,7 +10,7 @@ use sim::{Io, Task, Time};
 
 use super::command::Command;
 use super::dialogue::{Dialogue, Rules};
-use super::format::{ClientSettings, Description, Program};
+use super::format::{Description, Program};
 use super::goals::Goals;
 use super::operator::{Runbook, Tasks};
 use super::progress::{self, POLL, Stage, of_client, state};
@@ -43,11 +43,12 @@ impl Clients {
         mut command: impl FnMut(&str, Program) -> Result<Command, String>,
     ) -> Result<Clients, String> {
         let Description { setup, check, clients, .. } = description;
+        let client = description.client().map(|program| command("clients", program)).transpose()?;
         let mut of = |key, words: Option<_>| words.map(|words| command(key, description.of_client(words))).transpose();
         Ok(Clients {
             setup: of("setup", setup.as_ref().map(|setup| &setup.command))?,
             setup_timeout: setup.as_ref().map_or(Duration::ZERO, |setup| setup.timeout.0),
-            client: of("clients", clients.as_ref().and_then(ClientSettings::words))?,
+            client,
             check: of("check", check.as_ref().map(|check| &check.command))?,
             rules: clients.as_ref().and_then(Rules::of),
             goals: description.goals.clone(),

@@ -11,10 +11,13 @@ use std::{env, fs, io};
 use serde::{Deserialize, Serialize};
 use sim::Io;
 
+use super::defaults;
 use super::format::{Description, Program};
 use super::neighbours::Neighbours;
 use super::template::SCRIPT_INTERVAL_MS;
+use super::values::Words;
 use crate::host::real_files::has_fixed_folder;
+use crate::image::Image;
 use crate::launch::fingerprints::{Copies, find, interpreter, start_of};
 use crate::launch::setup::{self, Setup};
 use crate::place::Place;
@@ -36,6 +39,8 @@ pub(super) struct Inputs {
     /// The path of each executable that stays where it is.
     executables: BTreeMap<String, PathBuf>,
     pub(super) neighbours: Neighbours,
+    /// By their names in the file.
+    pub(super) images: BTreeMap<String, Image>,
 }
 
 impl Inputs {
@@ -45,12 +50,32 @@ impl Inputs {
             folder: Some(folder),
             copies: BTreeMap::new(),
             executables: BTreeMap::new(),
+            images: BTreeMap::new(),
         }
     }
 
-    /// Copies the executables beside the scenario into the folder `bin` of a bundle.
+    /// Copies the images, and the executables beside the scenario, into the folder `bin` of a bundle.
     pub(super) fn copy_to(&self, bin: &Path) -> io::Result<()> {
+        self.images.values().try_for_each(|image| image.copy_to(bin))?;
         self.neighbours.copy_to(bin, &Vec::from_iter(self.executables.keys()), &Vec::from_iter(self.copies.keys()))
+    }
+
+    /// Uses the files that [`copy_to`](Self::copy_to) has put into a folder.
+    pub(super) fn prefer(&mut self, bin: &Path) -> Result<(), String> {
+        self.neighbours.prefer(bin);
+        self.images.iter_mut().try_for_each(|(name, image)| {
+            image.move_to(bin).map_err(|error| format!("the image {name:?} of the bundle: {error}"))
+        })
+    }
+
+    fn image(&mut self, name: &str) -> Result<&Image, String> {
+        if let Some(folder) = self.folder.as_ref().filter(|_| !self.images.contains_key(name)) {
+            self.images.insert(
+                name.to_owned(),
+                Image::open(name, folder).map_err(|error| format!("image {name:?}: {error}"))?,
+            );
+        }
+        Ok(&self.images[name])
     }
 
     /// Returns the real path of a word that stays within the folder.
@@ -133,6 +158,8 @@ pub(super) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
 
 pub(super) struct Command {
     program: Program,
+    words: Words,
+    working_folder: String,
     path: PathBuf,
     /// For an executable beside the scenario: its fixed path in a node, and the real file behind that.
     neighbour: Option<(PathBuf, PathBuf)>,
@@ -141,8 +168,9 @@ pub(super) struct Command {
 
 impl Command {
     /// Checks a program, and reads its files.
-    pub(super) fn new(program: Program, description: &Description, inputs: &mut Inputs) -> Result<Command, String> {
-        let Program { command, env, files, folders, .. } = &program;
+    pub(super) fn new(mut program: Program, description: &Description, inputs: &mut Inputs) -> Result<Command, String> {
+        let Program { command, entrypoint, env, files, folders, .. } = &program;
+        let arguments = entrypoint.iter().flatten().chain(command.iter().flat_map(|words| &words.arguments));
         let groups: Vec<&str> = description.nodes.keys().map(String::as_str).collect();
         let knobs: Vec<&str> = description
             .knobs
@@ -151,7 +179,7 @@ impl Command {
             .filter(|it| !it.starts_with("sim."))
             .chain(description.script_interval_ms().map(|_| SCRIPT_INTERVAL_MS))
             .collect();
-        let mut templates = command.arguments.iter().chain(env.values()).chain(files.values()).chain(folders);
+        let mut templates = arguments.clone().chain(env.values()).chain(files.values()).chain(folders);
         templates.find_map(|template| template.refusal(&groups, &knobs)).map_or(Ok(()), Err)?;
 
         let mut copies = BTreeMap::new();
@@ -162,6 +190,25 @@ impl Command {
                     format!("copy {name:?}: expected a file beside this one, or a folder with files")
                 })?);
         }
+        if let Some(name) = &program.image {
+            let script = command.iter().map(|words| words.executable.as_str()).filter(|word| word.contains(['/', '.']));
+            for word in arguments.filter_map(|word| word.plain()).chain(script) {
+                copies.extend(inputs.text(word)?.map(|content| (word.to_owned(), content)));
+            }
+            let (words, working_folder) = defaults::apply(inputs.image(name)?, &mut program)?;
+            return Ok(Command {
+                path: words.executable.clone().into(),
+                program,
+                words,
+                working_folder,
+                neighbour: None,
+                copies,
+            });
+        }
+        if entrypoint.iter().flatten().next().is_some() {
+            return Err("expected an `image` beside `entrypoint`".into());
+        }
+        let command = command.clone().ok_or("expected a `command`, or an `image`")?;
         let installed = inputs.executable(&command.executable)?;
         let script = installed.is_none().then_some(command.executable.as_str());
         for word in command.arguments.iter().filter_map(|word| word.plain()).chain(script) {
@@ -172,37 +219,59 @@ impl Command {
         let installed =
             installed.map(|path| neighbour.clone().filter(|_| !path.exists()).map_or(path, |(_, real)| real));
         let path = installed.unwrap_or_else(|| Path::new(FOLDER).join(&command.executable).components().collect());
-        Ok(Command { program, path, neighbour, copies })
+        Ok(Command { program, words: command, working_folder: FOLDER.into(), path, neighbour, copies })
     }
 
-    /// The real file that the process runs: for a script that is copied, its interpreter.
-    pub(super) fn executable(&self) -> PathBuf {
-        let script = self.copies.get(&self.program.command.executable).filter(|_| self.path.starts_with(FOLDER));
+    /// The real file that the process runs: for a script that is copied, its interpreter. That of an image is no real file.
+    pub(super) fn executable(&self) -> Option<PathBuf> {
+        let script = self.copies.get(&self.words.executable).filter(|_| self.path.starts_with(FOLDER));
         let real = self.neighbour.as_ref().map_or(&self.path, |(_, real)| real);
-        script.and_then(|content| interpreter(content)).unwrap_or_else(|| real.clone())
+        self.program
+            .image
+            .is_none()
+            .then(|| script.and_then(|content| interpreter(content)).unwrap_or_else(|| real.clone()))
     }
 
     /// Adds the files that the program needs.
-    pub(super) fn install(&self, setup: Setup, place: &Place) -> Setup {
+    pub(super) fn install(&self, mut setup: Setup, place: &Place) -> Setup {
         let Program { files, folders, .. } = &self.program;
-        let setup = folders.iter().fold(setup.current_dir(FOLDER).dir(FOLDER), |setup, it| setup.dir(it.fill(place)));
-        let setup = self.copies.iter().fold(setup, |setup, (name, content)| setup.file(name, content.as_slice()));
-        files.iter().fold(setup, |setup, (name, content)| setup.file(name, content.fill(place)))
+        // A machine that only waits has the image too.
+        match self.program.image {
+            Some(_) => setup.container = self.program.container.clone(),
+            None => setup = setup.dir(FOLDER),
+        }
+        let setup = folders.iter().fold(setup, |setup, it| setup.dir(it.fill(place)));
+        let setup = self
+            .copies
+            .iter()
+            .fold(setup, |setup, (name, content)| setup.file(self.in_folder(name), content.as_slice()));
+        files
+            .iter()
+            .fold(setup, |setup, (name, content)| setup.file(self.in_folder(name), content.fill(place)))
+            .current_dir(&self.working_folder)
     }
 
     /// Adds the executable, its arguments, variables, user and limits.
     pub(super) fn launch(&self, mut setup: Setup, place: &Place, io: &Io<'_, Vocabulary>) -> Setup {
-        let Program { command, env, container, .. } = &self.program;
+        let Program { env, container, .. } = &self.program;
         setup.executable = Some(self.path_in_node(io).to_owned());
         setup.container = container.clone();
         let variables = env.iter().map(|(name, value)| (name, value.fill(place)));
-        setup.args(command.arguments.iter().map(|word| word.fill(place))).envs(variables)
+        setup
+            .current_dir(&self.working_folder)
+            .args(self.words.arguments.iter().map(|word| word.fill(place)))
+            .envs(variables)
     }
 
     /// Returns the executable and its arguments, for a process beside the first one.
     pub(super) fn words(&self, place: &Place, io: &Io<'_, Vocabulary>) -> Vec<String> {
-        let arguments = self.program.command.arguments.iter().map(|word| word.fill(place));
+        let arguments = self.words.arguments.iter().map(|word| word.fill(place));
         [self.path_in_node(io).display().to_string()].into_iter().chain(arguments).collect()
+    }
+
+    /// The images of two versions can have different working folders.
+    fn in_folder(&self, name: &str) -> PathBuf {
+        Path::new(if self.program.image.is_some() { self.working_folder.as_str() } else { "" }).join(name)
     }
 
     fn path_in_node(&self, io: &Io<'_, Vocabulary>) -> &Path {

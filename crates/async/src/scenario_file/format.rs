@@ -68,7 +68,9 @@ pub(super) struct Description {
 pub(super) struct Nodes {
     #[serde(default = "one")]
     pub(super) count: Between<u16>,
-    command: Words,
+    command: Option<Words>,
+    image: Option<String>,
+    entrypoint: Option<Vec<Template>>,
     #[serde(default)]
     env: Texts,
     #[serde(default)]
@@ -113,13 +115,14 @@ pub(super) enum Processor {
     V4,
 }
 
-/// One version of a group. It differs from the group by its executable, or by its whole command.
+/// One version of a group. It differs from the group by its executable, its whole command, or its image.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Release {
     name: String,
     executable: Option<String>,
     command: Option<Words>,
+    image: Option<String>,
 }
 
 #[derive(Clone, Copy, Deserialize)]
@@ -138,6 +141,8 @@ pub(super) struct ClientSettings {
     command: Option<Words>,
     /// It has a key of its own: a client that has only lost its `model` would read no operation, exit, and pass.
     script: Option<Words>,
+    image: Option<String>,
+    entrypoint: Option<Vec<Template>>,
     #[serde(default)]
     env: Texts,
     #[serde(default)]
@@ -197,7 +202,11 @@ pub(super) type Texts = BTreeMap<String, Template>;
 
 /// What a process runs, and what it finds.
 pub(super) struct Program {
-    pub(super) command: Words,
+    /// None for that of the image.
+    pub(super) command: Option<Words>,
+    pub(super) image: Option<String>,
+    /// None for that of the image. Only a server or a client has one: other commands run as with `docker exec`.
+    pub(super) entrypoint: Option<Vec<Template>>,
     pub(super) env: Texts,
     pub(super) files: Texts,
     pub(super) folders: Vec<Template>,
@@ -347,7 +356,22 @@ impl Description {
     pub(super) fn of_client(&self, command: &Words) -> Program {
         let (env, files) = self.clients.as_ref().map(|it| (it.env.clone(), it.files.clone())).unwrap_or_default();
         let container = self.clients.as_ref().map(ClientSettings::container).unwrap_or_default();
-        Program { command: command.clone(), env, files, folders: Vec::new(), container }
+        let image = self.clients.as_ref().and_then(|clients| clients.image.clone());
+        Program {
+            command: Some(command.clone()),
+            image,
+            entrypoint: Some(Vec::new()),
+            env,
+            files,
+            folders: Vec::new(),
+            container,
+        }
+    }
+
+    /// Returns the program of the clients.
+    pub(super) fn client(&self) -> Option<Program> {
+        let clients = self.clients.as_ref()?;
+        Some(Program { entrypoint: clients.entrypoint.clone(), ..self.of_client(clients.words()?) })
     }
 }
 
@@ -375,18 +399,35 @@ impl Nodes {
     /// Returns the program of each version, or the only one.
     pub(super) fn programs(&self) -> Vec<Program> {
         let Nodes { command, versions, .. } = self;
-        let of_version = |release: &Release| {
-            let executable = release.executable.as_ref().unwrap_or(&command.executable).clone();
-            release.command.clone().unwrap_or(Words { executable, arguments: command.arguments.clone() })
+        let server = |command, image: &Option<String>| Program {
+            command,
+            image: image.clone().or_else(|| self.image.clone()),
+            entrypoint: self.entrypoint.clone(),
+            env: self.env.clone(),
+            files: self.files.clone(),
+            folders: self.folders.clone(),
+            container: self.container(),
         };
-        let commands = versions.iter().map(of_version).chain(versions.is_empty().then(|| command.clone()));
-        commands.map(|command| self.program(command)).collect()
+        let of_version = |release: &Release| {
+            let arguments = command.iter().flat_map(|words| words.arguments.clone()).collect();
+            let renamed = release.executable.clone().map(|executable| Words { executable, arguments });
+            server(release.command.clone().or(renamed).or_else(|| command.clone()), &release.image)
+        };
+        versions.iter().map(of_version).chain(versions.is_empty().then(|| server(command.clone(), &None))).collect()
     }
 
     /// Returns a command on the machine of a node.
     pub(super) fn program(&self, command: Words) -> Program {
         let (env, files, folders) = (self.env.clone(), self.files.clone(), self.folders.clone());
-        Program { command, env, files, folders, container: self.container() }
+        Program {
+            command: Some(command),
+            image: self.image.clone(),
+            entrypoint: Some(Vec::new()),
+            env,
+            files,
+            folders,
+            container: self.container(),
+        }
     }
 
     pub(super) fn is_spared(&self) -> bool {
@@ -410,7 +451,9 @@ impl Nodes {
     }
 
     fn refusal(&self) -> Option<String> {
-        if self.rollback.is_some() && self.versions.len() < 2 {
+        if self.image.is_none() && self.versions.iter().any(|release| release.image.is_some()) {
+            Some("expected an `image` of the group beside those of its versions".into())
+        } else if self.rollback.is_some() && self.versions.len() < 2 {
             Some("expected two or more `versions` beside `rollback`".into())
         } else if self.members.as_ref().is_some_and(|members| members.spares == 0) {
             Some("a join needs a spare node: expected `members.spares` of at least 1".into())

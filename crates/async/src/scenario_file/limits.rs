@@ -16,6 +16,7 @@ pub(super) struct Limits {
 impl Limits {
     pub(super) fn container(&self, user: Option<&User>) -> Container {
         Container {
+            image: None,
             user: user.map(|user| user.0.clone()),
             memory_bytes: self.memory.map(|size| size.0),
             open_files: self.open_files.map(|count| count.0),

@@ -32,6 +32,7 @@
 //! | `messages` | the receivers of the model `messages` |
 //! | `key_sets` | the keys of transactions over time |
 //! | `command` | an executable with its arguments and files |
+//! | `defaults` | what an image adds to a command |
 //! | `neighbours` | the executables beside the file, for nodes and for bundles |
 //! | `format`, `faults`, `heavy`, `limits`, `operations`, `values` | the keys of the file |
 //! | `readiness`, `order` | the keys `ready` and `after` |
@@ -44,6 +45,7 @@ mod client;
 mod command;
 #[cfg(feature = "cli")]
 mod commands;
+mod defaults;
 mod dialogue;
 mod faults;
 mod format;
@@ -187,7 +189,7 @@ impl ScenarioFile {
     pub fn unpack_in(packed: &[u8], bin: Option<&Path>) -> Result<ScenarioFile, Error> {
         let mut source: Source =
             postcard::from_bytes(packed).or(Err(Error("the packed scenario is damaged".into())))?;
-        bin.into_iter().for_each(|bin| source.inputs.neighbours.prefer(bin));
+        bin.into_iter().try_for_each(|bin| source.inputs.prefer(bin)).map_err(Error)?;
         ScenarioFile::parse(source).map_err(Error)
     }
 
@@ -286,7 +288,7 @@ impl ScenarioFile {
             .enumerate()
             .flat_map(|(group, servers)| servers.commands(group))
             .chain(clients.commands())
-            .map(Command::executable)
+            .filter_map(Command::executable)
             .collect();
 
         let clients = Arc::new(clients);
@@ -297,7 +299,13 @@ impl ScenarioFile {
         program.setups.supervised = Some(Supervised {
             start: Box::new(start),
             executables,
-            copies: source.inputs.copies,
+            // The name of its fingerprint puts the digest of an image into each case.
+            copies: source
+                .inputs
+                .copies
+                .into_iter()
+                .chain(source.inputs.images.into_values().map(|image| (image.digest, Vec::new())))
+                .collect(),
             folders: source.inputs.neighbours.folders,
         });
         program

@@ -105,6 +105,11 @@ impl Template {
             .into()
     }
 
+    /// A text whose braces mean nothing.
+    pub(super) fn literal(text: &str) -> Template {
+        Template(vec![Part::Text(text.to_owned())])
+    }
+
     /// Returns the text if it has no placeholder.
     pub(super) fn plain(&self) -> Option<&str> {
         if let [Part::Text(text)] = &self.0[..] { Some(text) } else { None }

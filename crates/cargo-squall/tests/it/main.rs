@@ -6,6 +6,7 @@ mod breakpoints;
 mod commands;
 mod coverage;
 mod folder;
+mod images;
 mod inputs;
 mod inspection;
 mod known;

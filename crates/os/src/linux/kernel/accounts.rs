@@ -1,4 +1,4 @@
-//! The users and groups of a node: three of its own, and the system accounts of the host.
+//! The users and groups of a node: three of its own, and the system accounts of the host. An image brings its own.
 //!
 //! A package creates its account, such as `postgres`, and its configuration names it. The people who use the host stay hidden.
 
@@ -16,6 +16,9 @@ pub fn users(files: &Files) -> String {
     );
     files.own_setting("passwd").unwrap_or_else(|| {
         let real = files.real_text("/etc/passwd");
+        if files.real.is_image() {
+            return real;
+        }
         system_rows(&real).fold(own, |text, row| format!("{text}{}:x:{}\n", row[0], row[2..].join(":")))
     })
 }
@@ -24,6 +27,9 @@ pub fn users(files: &Files) -> String {
 pub fn groups(files: &Files) -> String {
     files.own_setting("group").unwrap_or_else(|| {
         let (real, users) = (files.real_text("/etc/group"), users(files));
+        if files.real.is_image() {
+            return real;
+        }
         let is_known = |name: &&str| system_rows(&users).any(|user| user[0] == *name);
         system_rows(&real).fold(format!("root:x:0:\nuser:x:{USER_ID}:\nnogroup:x:65534:\n"), |text, row| {
             let members: Vec<&str> = row[3].split(',').filter(is_known).collect();
@@ -37,7 +43,7 @@ pub fn shadow(files: &Files) -> String {
     rows(&users(files)).map(|row| format!("{}:*:::::::\n", row[0])).collect()
 }
 
-/// Resolves `USER[:GROUP]`. A number needs no account, and then has the group of the same number.
+/// Resolves `USER[:GROUP]`. A number needs no account, and then has the group of the same number, or in an image 0, as in Docker.
 pub fn find(name: &str, files: &Files) -> Option<Owner> {
     let (user, group) = name.split_once(':').map_or((name, None), |(user, group)| (user, Some(group)));
     let field = |table: &str, key: &str, index: usize| {
@@ -45,7 +51,10 @@ pub fn find(name: &str, files: &Files) -> Option<Owner> {
         row.map_or(key, |row| row[index]).parse().ok().filter(|id| *id != u32::MAX)
     };
     let users = users(files);
-    let group = group.map_or_else(|| field(&users, user, 3), |group| field(&groups(files), group, 2))?;
+    let is_unknown = files.real.is_image() && rows(&users).all(|row| row[0] != user && row[2] != user);
+    let group = group
+        .or(is_unknown.then_some("0"))
+        .map_or_else(|| field(&users, user, 3), |group| field(&groups(files), group, 2))?;
     Some(Owner { user: field(&users, user, 2)?, group })
 }
 

@@ -43,6 +43,7 @@ pub fn run(
         // If an earlier process has removed the folder of the test, this one starts in the root.
         // A scenario file has a working folder of its own, and even a lookup of the real one would change the order of inodes.
         if boot.real.folders.is_empty()
+            && boot.real.image.is_none()
             && let Some(folder) = kernel.machine.files.find_folder(&heritage.folder)
         {
             kernel.enter(Folder::Own(folder));
@@ -76,7 +77,12 @@ pub fn run(
             if !has_user {
                 let limit =
                     format!("cannot start as the user {:?}, which does not exist", boot.user.unwrap_or_default());
-                give_up(limit, "choose `root`, a system account of this machine, or a number");
+                let accounts = if boot.real.image.is_some() {
+                    "an account of its image"
+                } else {
+                    "`root`, a system account of this machine"
+                };
+                give_up(limit, &format!("choose {accounts}, or a number"));
             }
             exit(Exit::failed(main(argument)));
         });

@@ -6,6 +6,7 @@
 //! |---|---|
 //! | here | the table of inodes, their attributes, and the errors of the disk |
 //! | `names` | lookups, listings, and changes of folders |
+//! | `image` | an image in place of the real machine |
 //! | `overlay`, `real_view` | the files of the real machine; their paths, and which ones the node uses |
 //! | `openings` | the names of open files |
 //! | `data` | reads, writes and lengths |
@@ -17,6 +18,7 @@
 pub mod data;
 pub mod encoding;
 pub mod host;
+mod image;
 pub mod inode;
 pub mod locks;
 mod memory;

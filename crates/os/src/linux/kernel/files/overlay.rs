@@ -50,6 +50,9 @@ impl Files {
 
     /// An ordinary first user owns all files, so a server needs no preparation. Under root, those of packages keep their owners.
     fn real_owner(&self, status: &libc::stat64) -> Owner {
+        if self.real.is_image() {
+            return Owner { user: status.st_uid, group: status.st_gid };
+        }
         let [user, group] = [status.st_uid, status.st_gid].map(|id| if SYSTEM_IDS.contains(&id) { id } else { 0 });
         if self.first_user.user == 0 { Owner { user, group } } else { self.first_user }
     }
@@ -60,7 +63,8 @@ impl Files {
         let unowned = self.inodes.iter().filter(|(_, inode)| inode.attributes.owner.is_none());
         for file in unowned.map(|(file, _)| *file).collect::<Vec<_>>() {
             // An initial file in `/tmp` must not close that folder for other users.
-            let path = self.inode(file).attributes.real.as_ref().filter(|_| first_user.user == 0);
+            let path =
+                self.inode(file).attributes.real.as_ref().filter(|_| first_user.user == 0 || self.real.is_image());
             let real = path.and_then(|path| self.real_inode(path.clone())).filter(Inode::is_folder);
             let attributes = &mut self.inode_mut(file).attributes;
             (attributes.mode, attributes.owner) =

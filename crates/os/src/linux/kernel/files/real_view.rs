@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::cell::RefCell;
 
 use super::host::{RealFile, RealFiles};
+use super::image::Image;
 use crate::inputs::{Access, RealSettings, from_scenario, real_path};
 use crate::linux::kernel::error::Error;
 
@@ -16,7 +17,17 @@ pub struct RealView {
 
 impl RealView {
     pub fn new(host: &'static dyn RealFiles, settings: RealSettings) -> RealView {
+        let host: &dyn RealFiles = match &settings.image {
+            // A process has one view.
+            Some(folder) => Box::leak(Box::new(Image::new(host, folder.clone()))),
+            None => host,
+        };
         RealView { host, settings, accesses: RefCell::default() }
+    }
+
+    /// An image has its own accounts, and each file keeps its owner.
+    pub fn is_image(&self) -> bool {
+        self.settings.image.is_some()
     }
 
     pub fn status(&self, path: &str) -> Option<libc::stat64> {

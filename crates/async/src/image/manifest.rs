@@ -1,0 +1,167 @@
+//! The images of an archive, and their configuration. The types have only the fields that matter here.
+
+use std::collections::BTreeMap;
+use std::io;
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::archive::Archive;
+use super::streams::{digest_of, expect_digest};
+
+const PLATFORM: &str = "linux/amd64";
+/// The annotations with the name of an image. If both are there, the second is only the tag.
+const NAMES: [&str; 2] = ["io.containerd.image.name", "org.opencontainers.image.ref.name"];
+
+/// An image in the table of contents of an archive.
+pub(super) struct Listed {
+    /// Its tags and digests.
+    pub(super) names: Vec<String>,
+    /// One image for another platform must not hide the others.
+    pub(super) manifest: io::Result<Manifest>,
+}
+
+/// The names of an image's files in its archive. `docker save` writes this form.
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct Manifest {
+    pub(super) config: String,
+    pub(super) layers: Vec<String>,
+    repo_tags: Option<Vec<String>>,
+}
+
+/// An index or a manifest of OCI.
+#[derive(Deserialize)]
+struct Document {
+    manifests: Option<Vec<Descriptor>>,
+    config: Option<Descriptor>,
+    layers: Option<Vec<Descriptor>>,
+}
+
+#[derive(Deserialize)]
+struct Descriptor {
+    digest: String,
+    platform: Option<Platform>,
+    annotations: Option<BTreeMap<String, String>>,
+}
+
+#[derive(Deserialize)]
+struct Platform {
+    os: String,
+    architecture: String,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Configuration {
+    #[serde(flatten)]
+    platform: Platform,
+    pub(super) config: Option<Defaults>,
+    pub(super) rootfs: Layers,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Layers {
+    /// The digest of each layer, without compression.
+    pub(super) diff_ids: Vec<String>,
+}
+
+/// How the program of an image starts.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub(crate) struct Defaults {
+    pub(crate) entrypoint: Option<Vec<String>>,
+    pub(crate) cmd: Option<Vec<String>>,
+    pub(crate) env: Option<Vec<String>>,
+    pub(crate) user: Option<String>,
+    pub(crate) working_dir: Option<String>,
+}
+
+/// A newer Docker writes both tables of contents, and only that of OCI has all platforms.
+pub(super) fn list(archive: &Archive) -> io::Result<Vec<Listed>> {
+    if archive.open("index.json").is_ok() {
+        let (_, index) = read::<Document>(archive, "index.json")?;
+        Ok(index.manifests.into_iter().flatten().map(|descriptor| descriptor.resolve(archive)).collect())
+    } else if archive.open("manifest.json").is_ok() {
+        let (_, manifests) = read::<Vec<Manifest>>(archive, "manifest.json")?;
+        Ok(manifests
+            .into_iter()
+            .map(|mut it| Listed { names: it.repo_tags.take().unwrap_or_default(), manifest: Ok(it) })
+            .collect())
+    } else {
+        Err(io::Error::other(
+            "expected a whole OCI layout or archive of `docker save`, with index.json or manifest.json",
+        ))
+    }
+}
+
+impl Descriptor {
+    fn resolve(self, archive: &Archive) -> Listed {
+        let mut names = Vec::from_iter(NAMES.iter().find_map(|key| self.annotations.as_ref()?.get(*key).cloned()));
+        Listed { manifest: self.follow(archive, &mut names), names }
+    }
+
+    /// Goes down to a manifest, and adds each digest on the way. Digests cannot form a cycle.
+    fn follow(mut self, archive: &Archive, names: &mut Vec<String>) -> io::Result<Manifest> {
+        loop {
+            names.push(self.digest.clone());
+            self.check()?;
+            let (digest, Document { manifests, config, layers }) = read(archive, &self.file())?;
+            expect_digest(&self.digest, &digest)?;
+            if let Some(config) = config {
+                return Ok(Manifest {
+                    config: config.file(),
+                    layers: layers.iter().flatten().map(Descriptor::file).collect(),
+                    repo_tags: None,
+                });
+            }
+            let best = manifests.into_iter().flatten().min_by_key(|descriptor| descriptor.check().is_err());
+            self = best.ok_or_else(|| io::Error::other("its index is empty"))?;
+        }
+    }
+
+    fn check(&self) -> io::Result<()> {
+        self.platform.as_ref().map_or(Ok(()), Platform::check)
+    }
+
+    fn file(&self) -> String {
+        format!("blobs/{}", self.digest.replace(':', "/"))
+    }
+}
+
+impl Platform {
+    fn check(&self) -> io::Result<()> {
+        match format!("{}/{}", self.os, self.architecture) {
+            own if own == PLATFORM => Ok(()),
+            other => {
+                Err(io::Error::other(format!("it is for {other}: expected an image with `--platform {PLATFORM}`")))
+            }
+        }
+    }
+}
+
+impl Manifest {
+    /// Returns the configuration, after its digest.
+    pub(super) fn configuration(&self, archive: &Archive) -> io::Result<(String, Configuration)> {
+        let (digest, configuration) = read::<Configuration>(archive, &self.config)?;
+        // The file is `HEX.json`, `sha256:HEX` or `blobs/sha256/HEX`, but some builders call it `config.json`.
+        if let Some(hex) = self.config.split(['/', ':', '.']).find(|part| part.len() == 64) {
+            expect_digest(&format!("sha256:{hex}"), &digest)?;
+        }
+        configuration.platform.check()?;
+        match (configuration.rootfs.diff_ids.len(), self.layers.len()) {
+            (expected, received) if expected == received => Ok((digest, configuration)),
+            (expected, received) => {
+                Err(io::Error::other(format!("expected {expected} layers; its manifest has {received}")))
+            }
+        }
+    }
+}
+
+/// Returns a document, after its digest.
+fn read<T: DeserializeOwned>(archive: &Archive, name: &str) -> io::Result<(String, T)> {
+    let bytes = archive.document(name)?;
+    Ok((
+        digest_of(&bytes),
+        serde_json::from_slice(&bytes).map_err(|error| io::Error::other(format!("{name}: {error}")))?,
+    ))
+}

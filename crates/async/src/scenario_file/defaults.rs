@@ -1,0 +1,37 @@
+//! Combines a program with the defaults of its image, by the rules of Docker.
+
+use super::format::Program;
+use super::template::Template;
+use super::values::Words;
+use crate::image::{Defaults, Image};
+
+/// Adds the files, the user and the variables of an image to a program. Returns its whole command, and its working folder.
+pub(super) fn apply(image: &Image, program: &mut Program) -> Result<(Words, String), String> {
+    let Defaults { entrypoint, cmd, env, user, working_dir } = &image.defaults;
+    program.container.image = Some(image.folder.clone());
+    let user = program
+        .container
+        .user
+        .get_or_insert_with(|| user.clone().filter(|user| !user.is_empty()).unwrap_or("0".into()));
+    // The last value of a variable counts.
+    let variables = env.iter().flatten().rev().filter_map(|variable| variable.split_once('='));
+    for (name, value) in variables.chain(image.home_of(user).map(|home| ("HOME", home))) {
+        program.env.entry(name.to_owned()).or_insert_with(|| Template::literal(value));
+    }
+
+    let literal =
+        |words: &Option<Vec<String>>| Vec::from_iter(words.iter().flatten().map(|word| Template::literal(word)));
+    let mut words = program.entrypoint.clone().unwrap_or_else(|| literal(entrypoint));
+    match &program.command {
+        Some(command) => {
+            words.extend([Template::literal(&command.executable)].into_iter().chain(command.arguments.clone()))
+        }
+        // The command of an image suits only its own entrypoint.
+        None if program.entrypoint.is_some() => {}
+        None => words.extend(literal(cmd)),
+    }
+    let first = words.first().ok_or("expected a `command`, because there is no entrypoint")?;
+    let executable = first.plain().ok_or("entrypoint: expected an executable first, without placeholders")?.to_owned();
+    let working_folder = format!("/{}", working_dir.as_deref().unwrap_or_default().trim_matches('/'));
+    Ok((Words { executable, arguments: words.split_off(1) }, working_folder))
+}
