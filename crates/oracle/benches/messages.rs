@@ -1,6 +1,6 @@
 //! Measures how the time of the checker `Messages` grows with the number of messages: `cargo bench -p squall-oracle`.
 
-#![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "a benchmark measures real time")]
+#![expect(clippy::disallowed_methods, reason = "a benchmark measures real time")]
 
 use std::time::{Duration, Instant};
 

@@ -50,7 +50,13 @@ impl Tree {
             tar::Archive::new(Checked { stream: decompressed(layer)?, hasher: Sha256::new(), allowed: &allowed });
         self.fresh.clear();
         for member in archive.entries()? {
-            let mut member = member?;
+            // The message of `tar` would quote binary data.
+            let mut member = member.map_err(|_| {
+                io::Error::other(format!(
+                    "it is damaged or cut off, or has a header of more than {} MiB",
+                    HEADER_BYTES_MAX >> 20
+                ))
+            })?;
             self.bytes =
                 self.bytes.checked_add(member.size()).filter(|bytes| *bytes <= BYTES_MAX).ok_or_else(too_large)?;
             allowed.set(member.size() + HEADER_BYTES_MAX);

@@ -17,9 +17,11 @@ mod manifest;
 mod sources;
 mod streams;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::{fs, io};
 
+use os::image::{Content, Entry, Listing, walk};
 use serde::{Deserialize, Serialize};
 
 use self::layers::Tree;
@@ -77,6 +79,30 @@ impl Image {
     pub(crate) fn home_of(&self, user: &str) -> Option<&str> {
         let (user, rows) = (user.split(':').next()?, self.passwd.lines().map(|line| Vec::from_iter(line.split(':'))));
         rows.filter(|row| row.len() > 5).find(|row| row[0] == user || row[2] == user).map(|row| row[5])
+    }
+
+    /// Returns an absolute path without links. Its end need not exist.
+    pub(crate) fn resolve(&self, path: &str) -> String {
+        let mut paths = BTreeMap::from([(0, String::new())]);
+        let found = walk(format!("{path}/").as_bytes(), |folder, name| {
+            let listing = fs::read(format!("{}/{folder}", self.folder))
+                .ok()
+                .and_then(|bytes| postcard::from_bytes::<Listing>(&bytes).ok());
+            let entry = listing
+                .and_then(|mut listing| listing.remove(name))
+                .filter(|entry| !matches!(entry.content, Content::File(..)));
+            // Any other name gets a folder without a listing.
+            let entry = entry.unwrap_or(Entry::folder(u32::MAX - paths.len() as u32));
+            if let Content::Folder(number) = entry.content {
+                paths.insert(number, format!("{}/{}", paths[&folder], String::from_utf8_lossy(name)));
+            }
+            Some(entry)
+        });
+        match found.map(|entry| entry.content) {
+            Some(Content::Folder(0)) => "/".into(),
+            Some(Content::Folder(number)) => paths[&number].clone(),
+            _ => path.to_owned(),
+        }
     }
 
     /// Copies the unpacked image into the folder `bin` of a bundle. Its workers then need no cache.

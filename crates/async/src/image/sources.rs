@@ -86,7 +86,8 @@ fn from_tool(name: &str) -> io::Result<PathBuf> {
         })
     };
     let id = |tool| output(tool, &["image", "inspect", "--format", "{{.Id}}", name]);
-    let save = |tool, id: String| cached(&id, &|path| output(tool, &["save", "--output", path, name]));
+    // With a name that has no tag, `save` would write all tags.
+    let save = |tool, id: String| cached(&id, &|path| output(tool, &["save", "--output", path, id.trim()]));
     let engines = ["docker", "podman"];
     if let Some((tool, id)) = engines.into_iter().find_map(|tool| Some((tool, id(tool).ok()?))) {
         return save(tool, id);
@@ -107,7 +108,16 @@ fn from_tool(name: &str) -> io::Result<PathBuf> {
 }
 
 fn output(tool: &str, arguments: &[&str]) -> io::Result<String> {
-    let output = Command::new(tool).args(arguments).stdin(Stdio::null()).output()?;
+    let child = Command::new(tool)
+        .args(arguments)
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()?;
+    if matches!(arguments[0], "pull" | "copy") {
+        eprintln!("sim: pulling an image with {tool}");
+    }
+    let output = child.wait_with_output()?;
     let [printed, errors] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
     match output.status.success() {
         true => Ok(printed.into_owned()),

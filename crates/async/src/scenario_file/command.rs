@@ -160,6 +160,7 @@ pub(super) struct Command {
     program: Program,
     words: Words,
     working_folder: String,
+    image: Option<Image>,
     path: PathBuf,
     /// For an executable beside the scenario: its fixed path in a node, and the real file behind that.
     neighbour: Option<(PathBuf, PathBuf)>,
@@ -170,7 +171,7 @@ impl Command {
     /// Checks a program, and reads its files.
     pub(super) fn new(mut program: Program, description: &Description, inputs: &mut Inputs) -> Result<Command, String> {
         let Program { command, entrypoint, env, files, folders, .. } = &program;
-        let arguments = entrypoint.iter().flatten().chain(command.iter().flat_map(|words| &words.arguments));
+        let arguments = entrypoint.iter().flatten().chain(command.iter().flat_map(|line| &line.0));
         let groups: Vec<&str> = description.nodes.keys().map(String::as_str).collect();
         let knobs: Vec<&str> = description
             .knobs
@@ -191,16 +192,17 @@ impl Command {
                 })?);
         }
         if let Some(name) = &program.image {
-            let script = command.iter().map(|words| words.executable.as_str()).filter(|word| word.contains(['/', '.']));
-            for word in arguments.filter_map(|word| word.plain()).chain(script) {
+            for word in arguments.filter_map(|word| word.plain()) {
                 copies.extend(inputs.text(word)?.map(|content| (word.to_owned(), content)));
             }
-            let (words, working_folder) = defaults::apply(inputs.image(name)?, &mut program)?;
+            let image = inputs.image(name)?.clone();
+            let (words, working_folder) = defaults::apply(&image, &mut program)?;
             return Ok(Command {
                 path: words.executable.clone().into(),
                 program,
                 words,
                 working_folder,
+                image: Some(image),
                 neighbour: None,
                 copies,
             });
@@ -208,7 +210,7 @@ impl Command {
         if entrypoint.iter().flatten().next().is_some() {
             return Err("expected an `image` beside `entrypoint`".into());
         }
-        let command = command.clone().ok_or("expected a `command`, or an `image`")?;
+        let command = Words::try_from(command.clone().ok_or("expected a `command`, or an `image`")?)?;
         let installed = inputs.executable(&command.executable)?;
         let script = installed.is_none().then_some(command.executable.as_str());
         for word in command.arguments.iter().filter_map(|word| word.plain()).chain(script) {
@@ -219,7 +221,7 @@ impl Command {
         let installed =
             installed.map(|path| neighbour.clone().filter(|_| !path.exists()).map_or(path, |(_, real)| real));
         let path = installed.unwrap_or_else(|| Path::new(FOLDER).join(&command.executable).components().collect());
-        Ok(Command { program, words: command, working_folder: FOLDER.into(), path, neighbour, copies })
+        Ok(Command { program, words: command, working_folder: FOLDER.into(), image: None, path, neighbour, copies })
     }
 
     /// The real file that the process runs: for a script that is copied, its interpreter. That of an image is no real file.
@@ -240,14 +242,12 @@ impl Command {
             Some(_) => setup.container = self.program.container.clone(),
             None => setup = setup.dir(FOLDER),
         }
-        let setup = folders.iter().fold(setup, |setup, it| setup.dir(it.fill(place)));
-        let setup = self
-            .copies
-            .iter()
-            .fold(setup, |setup, (name, content)| setup.file(self.in_folder(name), content.as_slice()));
+        let setup = folders.iter().fold(setup, |setup, it| setup.dir(self.on_disk(&it.fill(place))));
+        let setup =
+            self.copies.iter().fold(setup, |setup, (name, content)| setup.file(self.on_disk(name), content.as_slice()));
         files
             .iter()
-            .fold(setup, |setup, (name, content)| setup.file(self.in_folder(name), content.fill(place)))
+            .fold(setup, |setup, (name, content)| setup.file(self.on_disk(name), content.fill(place)))
             .current_dir(&self.working_folder)
     }
 
@@ -257,10 +257,7 @@ impl Command {
         setup.executable = Some(self.path_in_node(io).to_owned());
         setup.container = container.clone();
         let variables = env.iter().map(|(name, value)| (name, value.fill(place)));
-        setup
-            .current_dir(&self.working_folder)
-            .args(self.words.arguments.iter().map(|word| word.fill(place)))
-            .envs(variables)
+        setup.args(self.words.arguments.iter().map(|word| word.fill(place))).envs(variables)
     }
 
     /// Returns the executable and its arguments, for a process beside the first one.
@@ -269,9 +266,12 @@ impl Command {
         [self.path_in_node(io).display().to_string()].into_iter().chain(arguments).collect()
     }
 
-    /// The images of two versions can have different working folders.
-    fn in_folder(&self, name: &str) -> PathBuf {
-        Path::new(if self.program.image.is_some() { self.working_folder.as_str() } else { "" }).join(name)
+    /// An initial folder would hide a link of the image, such as `/var/run`, and part it from its target.
+    fn on_disk(&self, path: &str) -> String {
+        self.image.as_ref().map_or_else(
+            || path.to_owned(),
+            |image| image.resolve(&Path::new(&self.working_folder).join(path).to_string_lossy()),
+        )
     }
 
     fn path_in_node(&self, io: &Io<'_, Vocabulary>) -> &Path {

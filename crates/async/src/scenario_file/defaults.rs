@@ -2,7 +2,7 @@
 
 use super::format::Program;
 use super::template::Template;
-use super::values::Words;
+use super::values::{Line, Words};
 use crate::image::{Defaults, Image};
 
 /// Adds the files, the user and the variables of an image to a program. Returns its whole command, and its working folder.
@@ -22,16 +22,18 @@ pub(super) fn apply(image: &Image, program: &mut Program) -> Result<(Words, Stri
     let literal =
         |words: &Option<Vec<String>>| Vec::from_iter(words.iter().flatten().map(|word| Template::literal(word)));
     let mut words = program.entrypoint.clone().unwrap_or_else(|| literal(entrypoint));
-    match &program.command {
-        Some(command) => {
-            words.extend([Template::literal(&command.executable)].into_iter().chain(command.arguments.clone()))
-        }
-        // The command of an image suits only its own entrypoint.
-        None if program.entrypoint.is_some() => {}
-        None => words.extend(literal(cmd)),
+    // This is how Docker removes an entrypoint.
+    if words == [Template::literal("")] {
+        words.clear();
     }
-    let first = words.first().ok_or("expected a `command`, because there is no entrypoint")?;
-    let executable = first.plain().ok_or("entrypoint: expected an executable first, without placeholders")?.to_owned();
-    let working_folder = format!("/{}", working_dir.as_deref().unwrap_or_default().trim_matches('/'));
-    Ok((Words { executable, arguments: words.split_off(1) }, working_folder))
+    match &program.command {
+        Some(Line(command)) if !command.is_empty() => words.extend(command.clone()),
+        // The command of an image suits only its own entrypoint.
+        _ if program.entrypoint.is_some() => {}
+        _ => words.extend(literal(cmd)),
+    }
+    if words.is_empty() {
+        return Err("expected a `command`, because there is no entrypoint".into());
+    }
+    Ok((Line(words).try_into()?, image.resolve(working_dir.as_deref().unwrap_or_default())))
 }

@@ -19,7 +19,7 @@ use super::operations::{ACTIONS_MAX, ActionSettings, MemberSettings, Roles};
 use super::progress::Ledger;
 use super::readiness::Ready;
 use super::template::Template;
-use super::values::{Between, COUNT_MAX, Pattern, Span, Words, one, seconds};
+use super::values::{Between, COUNT_MAX, Line, Pattern, Span, Words, one, seconds};
 use super::workload::{Model, SCRIPT_STARTED, goal_of};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS, order};
 use crate::builder::version;
@@ -68,7 +68,7 @@ pub(super) struct Description {
 pub(super) struct Nodes {
     #[serde(default = "one")]
     pub(super) count: Between<u16>,
-    command: Option<Words>,
+    command: Option<Line>,
     image: Option<String>,
     entrypoint: Option<Vec<Template>>,
     #[serde(default)]
@@ -115,14 +115,13 @@ pub(super) enum Processor {
     V4,
 }
 
-/// One version of a group. It differs from the group by its executable, its whole command, or its image.
+/// One version of a group. It differs from the group by its executable, or by its whole command.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Release {
     name: String,
     executable: Option<String>,
-    command: Option<Words>,
-    image: Option<String>,
+    command: Option<Line>,
 }
 
 #[derive(Clone, Copy, Deserialize)]
@@ -138,9 +137,9 @@ enum Return {
 pub(super) struct ClientSettings {
     #[serde(default = "one")]
     count: Between<u16>,
-    command: Option<Words>,
+    command: Option<Line>,
     /// It has a key of its own: a client that has only lost its `model` would read no operation, exit, and pass.
-    script: Option<Words>,
+    script: Option<Line>,
     image: Option<String>,
     entrypoint: Option<Vec<Template>>,
     #[serde(default)]
@@ -203,7 +202,7 @@ pub(super) type Texts = BTreeMap<String, Template>;
 /// What a process runs, and what it finds.
 pub(super) struct Program {
     /// None for that of the image.
-    pub(super) command: Option<Words>,
+    pub(super) command: Option<Line>,
     pub(super) image: Option<String>,
     /// None for that of the image. Only a server or a client has one: other commands run as with `docker exec`.
     pub(super) entrypoint: Option<Vec<Template>>,
@@ -353,12 +352,14 @@ impl Description {
     }
 
     /// Returns a command on the machine of a client.
-    pub(super) fn of_client(&self, command: &Words) -> Program {
+    pub(super) fn of_client(&self, command: &(impl Into<Line> + Clone)) -> Program {
         let (env, files) = self.clients.as_ref().map(|it| (it.env.clone(), it.files.clone())).unwrap_or_default();
         let container = self.clients.as_ref().map(ClientSettings::container).unwrap_or_default();
-        let image = self.clients.as_ref().and_then(|clients| clients.image.clone());
+        // The image of a server mostly has its client too.
+        let of_nodes = || self.nodes.values().find_map(|nodes| nodes.image.clone());
+        let image = self.clients.as_ref().map_or_else(of_nodes, |clients| clients.image.clone());
         Program {
-            command: Some(command.clone()),
+            command: Some(command.clone().into()),
             image,
             entrypoint: Some(Vec::new()),
             env,
@@ -399,28 +400,25 @@ impl Nodes {
     /// Returns the program of each version, or the only one.
     pub(super) fn programs(&self) -> Vec<Program> {
         let Nodes { command, versions, .. } = self;
-        let server = |command, image: &Option<String>| Program {
-            command,
-            image: image.clone().or_else(|| self.image.clone()),
-            entrypoint: self.entrypoint.clone(),
-            env: self.env.clone(),
-            files: self.files.clone(),
-            folders: self.folders.clone(),
-            container: self.container(),
-        };
         let of_version = |release: &Release| {
-            let arguments = command.iter().flat_map(|words| words.arguments.clone()).collect();
-            let renamed = release.executable.clone().map(|executable| Words { executable, arguments });
-            server(release.command.clone().or(renamed).or_else(|| command.clone()), &release.image)
+            let arguments = command.iter().flat_map(|line| &line.0).skip(1).cloned();
+            let renamed = release
+                .executable
+                .as_ref()
+                .map(|name| Line([Template::literal(name)].into_iter().chain(arguments).collect()));
+            release.command.clone().or(renamed).or_else(|| command.clone())
         };
-        versions.iter().map(of_version).chain(versions.is_empty().then(|| server(command.clone(), &None))).collect()
+        let commands = versions.iter().map(of_version).chain(versions.is_empty().then(|| command.clone()));
+        commands
+            .map(|command| Program { command, entrypoint: self.entrypoint.clone(), ..self.program(Line::default()) })
+            .collect()
     }
 
     /// Returns a command on the machine of a node.
-    pub(super) fn program(&self, command: Words) -> Program {
+    pub(super) fn program(&self, command: impl Into<Line>) -> Program {
         let (env, files, folders) = (self.env.clone(), self.files.clone(), self.folders.clone());
         Program {
-            command: Some(command),
+            command: Some(command.into()),
             image: self.image.clone(),
             entrypoint: Some(Vec::new()),
             env,
@@ -451,9 +449,7 @@ impl Nodes {
     }
 
     fn refusal(&self) -> Option<String> {
-        if self.image.is_none() && self.versions.iter().any(|release| release.image.is_some()) {
-            Some("expected an `image` of the group beside those of its versions".into())
-        } else if self.rollback.is_some() && self.versions.len() < 2 {
+        if self.rollback.is_some() && self.versions.len() < 2 {
             Some("expected two or more `versions` beside `rollback`".into())
         } else if self.members.as_ref().is_some_and(|members| members.spares == 0) {
             Some("a join needs a spare node: expected `members.spares` of at least 1".into())
@@ -484,7 +480,7 @@ impl ClientSettings {
         self.interval.map(|Between(shortest, longest)| ms(shortest)..=ms(longest))
     }
 
-    pub(super) fn words(&self) -> Option<&Words> {
+    pub(super) fn words(&self) -> Option<&Line> {
         self.command.as_ref().or(self.script.as_ref())
     }
 
@@ -522,12 +518,8 @@ impl ClientSettings {
             );
         }
         let Some(model) = self.model else {
-            let mut texts = self
-                .script
-                .iter()
-                .flat_map(|words| &words.arguments)
-                .chain(self.env.values())
-                .chain(self.files.values());
+            let mut texts =
+                self.script.iter().flat_map(|line| &line.0).chain(self.env.values()).chain(self.files.values());
             if self.interval.is_some() && !texts.any(Template::has_interval) {
                 return Some(
                     "clients: expected a `model` beside `interval`, or a script that takes {interval_ms}".into(),

@@ -107,7 +107,7 @@ impl Template {
 
     /// A text whose braces mean nothing.
     pub(super) fn literal(text: &str) -> Template {
-        Template(vec![Part::Text(text.to_owned())])
+        Template(Vec::from_iter((!text.is_empty()).then(|| Part::Text(text.to_owned()))))
     }
 
     /// Returns the text if it has no placeholder.

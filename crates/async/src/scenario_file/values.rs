@@ -14,26 +14,45 @@ pub(super) const COUNT_MAX: u16 = 100;
 const SPAN: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_secs(86_400);
 
 /// A command: an executable and its arguments.
-#[derive(Clone)]
+#[derive(Clone, Deserialize)]
+#[serde(try_from = "Line")]
 pub(super) struct Words {
     pub(super) executable: String,
     pub(super) arguments: Vec<Template>,
 }
 
-impl<'de> Deserialize<'de> for Words {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Words, D::Error> {
+/// The words of a command that may follow an entrypoint, and then need no executable.
+#[derive(Clone, Default)]
+pub(super) struct Line(pub(super) Vec<Template>);
+
+impl<'de> Deserialize<'de> for Line {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Line, D::Error> {
         const EXPECTED: &str =
             "expected a list of words such as [\"server\", \"--port\", \"80\"], because no shell runs";
         let toml::Value::Array(words) = toml::Value::deserialize(deserializer)? else {
             return Err(D::Error::custom(EXPECTED));
         };
         let template = |word: &toml::Value| Template::try_from(word.clone());
-        let mut words: Vec<Template> =
-            words.iter().map(template).collect::<Result<_, _>>().map_err(D::Error::custom)?;
-        let executable = words.first().and_then(Template::plain).map(str::to_owned);
-        let executable =
-            executable.ok_or_else(|| D::Error::custom("expected an executable first, without placeholders"))?;
+        words.iter().map(template).collect::<Result<_, _>>().map(Line).map_err(D::Error::custom)
+    }
+}
+
+impl TryFrom<Line> for Words {
+    type Error = &'static str;
+
+    fn try_from(Line(mut words): Line) -> Result<Words, &'static str> {
+        let executable = words
+            .first()
+            .and_then(Template::plain)
+            .ok_or("expected an executable first, without placeholders")?
+            .to_owned();
         Ok(Words { executable, arguments: words.split_off(1) })
+    }
+}
+
+impl From<Words> for Line {
+    fn from(Words { executable, arguments }: Words) -> Line {
+        Line([Template::literal(&executable)].into_iter().chain(arguments).collect())
     }
 }
 

@@ -147,8 +147,8 @@ fn entrypoint_user_variables_and_working_folder_apply_as_in_docker() {
         .shows(0, "| {usual} as 4321:4321 in /srv with /srv 1 3")
         .shows(0, "confined");
     folder.run(&format!("{SQUALL} exec s.toml --seed 1 --at 1s --node db1 -- sh -c 'echo *'")).shows(0, "made start");
-    run(&folder, "image = 'db.tar'\nuser = 'root'\ncommand = ['--id', '{number}']")
-        .shows(0, "| --id 1 as 0:0 in /srv with /root");
+    run(&folder, "image = 'db.tar'\nuser = 'root'\ncommand = ['--id={number}']")
+        .shows(0, "| --id=1 as 0:0 in /srv with /root");
     run(&folder, "image = 'db.tar'\nentrypoint = ['./start', 'only']").shows(0, "| only as");
     folder.write("client.sh", "echo client in $PWD");
     run(&folder, "image = 'db.tar'\n[clients]\nimage = 'db.tar'\nentrypoint = []\nscript = ['sh', 'client.sh']")
@@ -156,13 +156,13 @@ fn entrypoint_user_variables_and_working_folder_apply_as_in_docker() {
 }
 
 #[test]
-fn upgrade_changes_the_image_and_keeps_the_disk() {
-    let folder = with_image(image(shell("echo old > /data"), &[]));
-    folder.write("new.tar", image(shell("read data < /data; echo new finds $data"), &[]));
-    folder.write("s.toml", format!("{CALM}\nnodes.db = {{ image = 'db.tar', versions = [{{ name = '1' }}, {{ name = '2', image = 'new.tar' }}] }}"));
-    folder
-        .run(&format!("for seed in 1 2; do {SQUALL} replay s.toml --seed $seed --trace text; done"))
-        .shows(0, "new finds old");
+fn initial_folders_follow_links_and_inherit_owners_and_accounts_can_change() {
+    let layer = archive(4321, [("run/db", Directory, ""), ("run/db/old", Regular, ""), ("var/run", Symlink, "../run")]);
+    let mut config = shell("echo new:x:7:7::/: >> /etc/passwd && echo $PWD $(stat -c '%U %a' db) db/*");
+    (config["WorkingDir"], config["Entrypoint"]) = ("/var/run".into(), json!([""]));
+    let keys =
+        "image = 'db.tar'\nfolders = ['/var/run/db']\nfiles.'db/new' = ''\n[check]\ncommand = ['stat', '/run/db/old']";
+    run(&with_image(image(config, &[&layer])), keys).shows(0, "| /run app 700 db/new\n").shows(0, "passed");
 }
 
 #[test]
@@ -249,6 +249,7 @@ fn bad_image_gets_one_line() {
         (saved(&sound, &[&archive(0, [("a", Regular, "2")])]), "layer 1: expected the digest sha256:"),
         (saved(&sound, &[huge.as_bytes()]), "expected at most 32 GiB"),
         (saved(&sound, &[&circle]), "too many links"),
+        (saved(&sound, &[&[255; 512]]), "layer 1: it is damaged"),
         (saved(&sound, &[]), "expected 1 layers"),
         (saved(&arm, &[]), "it is for linux/arm64"),
         (saved(&sound, &[&layer])[..2_000].into(), "is cut off"),

@@ -28,7 +28,7 @@ impl Files {
         let mut attributes = Attributes::new(REAL_INODES | hash >> 2, status.st_mode, 0);
         if attributes.is_folder() {
             // A program may create `/data` on each machine. The time of a folder changes with the work of other processes.
-            attributes.mode |= libc::S_IRWXU;
+            attributes.mode |= if self.real.is_image() { 0 } else { libc::S_IRWXU };
         } else {
             let time = (status.st_mtime, status.st_mtime_nsec as u32);
             (attributes.accessed, attributes.modified, attributes.changed, attributes.born) = (time, time, time, time);
@@ -65,7 +65,11 @@ impl Files {
             // An initial file in `/tmp` must not close that folder for other users.
             let path =
                 self.inode(file).attributes.real.as_ref().filter(|_| first_user.user == 0 || self.real.is_image());
-            let real = path.and_then(|path| self.real_inode(path.clone())).filter(Inode::is_folder);
+            // As a volume does, an empty folder takes the owner of the one that it hides. The entrypoint may become that user.
+            let (folder, name) = &self.inode(file).name;
+            let inherits = self.real.is_image() && first_user.user == 0 && self.inode(file).is_folder();
+            let path = path.cloned().or_else(|| inherits.then(|| self.real_path((*folder, name)))?);
+            let real = path.and_then(|path| self.real_inode(path)).filter(Inode::is_folder);
             let attributes = &mut self.inode_mut(file).attributes;
             (attributes.mode, attributes.owner) =
                 real.map_or((attributes.mode, Some(first_user)), |real| (real.attributes.mode, real.attributes.owner));

@@ -111,7 +111,11 @@ impl Spot {
     /// The path of a plain name, if it is that of a generated file.
     fn pseudo_path(&self, kernel: &Kernel) -> Option<String> {
         match &self.folder {
-            Folder::Own(folder) => kernel.machine.files.real_path((*folder, &self.name)).filter(|it| pseudo::owns(it)),
+            Folder::Own(folder) => kernel
+                .machine
+                .files
+                .real_path((*folder, &self.name))
+                .filter(|it| pseudo::owns(it, &kernel.machine.files)),
             Folder::Pseudo(path) => Some(format!("{path}/{}", self.name)),
         }
     }
@@ -161,7 +165,7 @@ pub fn pseudo_names(kernel: &mut Kernel, folder: &Folder) -> Vec<String> {
         Folder::Own(folder) => kernel.machine.files.inode(*folder).attributes.real.clone(),
         Folder::Pseudo(path) => Some(path.clone()),
     };
-    path.filter(|path| pseudo::has_names_in(path))
+    path.filter(|path| pseudo::has_names_in(path, &kernel.machine.files))
         .map_or(Vec::new(), |path| pseudo::names(&path, Walk::new(kernel).view()))
 }
 

@@ -2,8 +2,9 @@
 
 use super::{Entry, View};
 use crate::linux::kernel::accounts;
+use crate::linux::kernel::files::Files;
 
-pub const NAMES: [&str; 13] = [
+const NAMES: [&str; 13] = [
     "gai.conf",
     "group",
     "host.conf",
@@ -18,6 +19,13 @@ pub const NAMES: [&str; 13] = [
     "shadow",
     "timezone",
 ];
+
+/// An image has these as ordinary files, and its entrypoint may change them.
+const OF_IMAGE: [&str; 6] = ["group", "localtime", "machine-id", "passwd", "shadow", "timezone"];
+
+pub fn names(files: &Files) -> impl Iterator<Item = &'static str> {
+    NAMES.into_iter().filter(|name| !files.real.is_image() || !OF_IMAGE.contains(name))
+}
 
 pub fn find(name: &str, view: View<'_>) -> Option<Entry> {
     Some(match name {

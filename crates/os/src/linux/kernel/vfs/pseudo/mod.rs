@@ -19,6 +19,7 @@ use super::mounts::{self, below};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::credentials::READ;
 use crate::linux::kernel::device::Device;
+use crate::linux::kernel::files::Files;
 use crate::linux::kernel::identity::UPTIME_NS;
 use crate::linux::kernel::process::Process;
 
@@ -75,8 +76,9 @@ impl Entry {
 /// Whether an absolute, normalised path is that of a generated file, even if it does not exist.
 ///
 /// The folders `/etc` and `/dev` are on the disk, so that the node can have files there and in `/dev/shm`.
-pub fn owns(path: &str) -> bool {
-    (mounts::of(path).is_pseudo && path != "/dev") || below(path, "/etc").is_some_and(|name| etc::NAMES.contains(&name))
+pub fn owns(path: &str, files: &Files) -> bool {
+    (mounts::of(path).is_pseudo && path != "/dev")
+        || below(path, "/etc").is_some_and(|name| etc::names(files).any(|own| own == name))
 }
 
 /// Returns the process whose folder in `/proc` has a path, and the rest of the path.
@@ -104,15 +106,15 @@ pub fn lacking(path: &str) -> Option<&'static str> {
 }
 
 /// Whether a folder can have generated names. The path of the root is empty.
-pub fn has_names_in(folder: &str) -> bool {
-    matches!(folder, "" | "/dev" | "/etc") || owns(folder)
+pub fn has_names_in(folder: &str, files: &Files) -> bool {
+    matches!(folder, "" | "/dev" | "/etc") || owns(folder, files)
 }
 
 /// The generated names in a folder.
 pub fn names(folder: &str, view: View<'_>) -> Vec<String> {
     match find(folder, view) {
         Some(Entry::Directory(names)) => names,
-        _ if folder == "/etc" => etc::NAMES.map(String::from).into(),
+        _ if folder == "/etc" => etc::names(&view.kernel.machine.files).map(String::from).collect(),
         _ => names_in_table(folder).map(String::from).collect(),
     }
 }
@@ -123,7 +125,7 @@ fn names_in_table(folder: &str) -> impl Iterator<Item = &'static str> {
 
 /// Looks up a path that passes through no link.
 pub fn find(path: &str, view: View<'_>) -> Option<Entry> {
-    if !owns(path) {
+    if !owns(path, &view.kernel.machine.files) {
         return None;
     }
     if let Some((process, rest)) = owner(view.kernel, path) {
