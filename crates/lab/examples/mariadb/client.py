@@ -18,9 +18,7 @@ CONFLICTS = (1020, 1213)
 def connect() -> Any:
     level = "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"
     limits = {"connect_timeout": 2, "read_timeout": 2}
-    return pymysql.connect(
-        host=sys.argv[1], user="app", database="app", init_command=level, **limits
-    )
+    return pymysql.connect(host=sys.argv[1], user="app", database="app", init_command=level, **limits)
 
 
 def transact(session: Any, line: str) -> str:
@@ -32,9 +30,7 @@ def transact(session: Any, line: str) -> str:
         for verb, *numbers in map(str.split, line.split(";")):
             cursor.execute(READ if verb == "read" else APPEND, numbers)
             if verb == "read":
-                reads.append(
-                    [int(item) for (items,) in cursor for item in items.split(",")]
-                )
+                reads.append([int(item) for (items,) in cursor for item in items.split(",")])
             time.sleep(pause)
     except pymysql.Error as error:
         if error.args[0] not in CONFLICTS:

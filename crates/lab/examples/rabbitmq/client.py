@@ -8,11 +8,7 @@ from typing import Any
 import pika  # type: ignore[import-not-found]
 
 ADDRESSES = sys.argv[1].split(",")
-ERRORS = (
-    OSError,
-    pika.exceptions.AMQPError,
-    pika.adapters.utils.connection_workflow.AMQPConnectorException,
-)
+ERRORS = (OSError, pika.exceptions.AMQPError, pika.adapters.utils.connection_workflow.AMQPConnectorException)
 BATCH_MAX = 20
 
 
@@ -27,15 +23,11 @@ def create() -> None:
     # A queue gets replicas only on the nodes that have joined so far.
     channels = [connect(address) for address in ADDRESSES]
     for key in range(3):
-        channels[key % len(channels)].queue_declare(
-            f"q{key}", durable=True, arguments={"x-queue-type": "quorum"}
-        )
+        channels[key % len(channels)].queue_declare(f"q{key}", durable=True, arguments={"x-queue-type": "quorum"})
 
 
 def send(channel: Any, key: str, message: str) -> None:
-    channel.basic_publish(
-        "", f"q{key}", message, pika.BasicProperties(delivery_mode=2), mandatory=True
-    )
+    channel.basic_publish("", f"q{key}", message, pika.BasicProperties(delivery_mode=2), mandatory=True)
     print("ok", flush=True)
 
 
