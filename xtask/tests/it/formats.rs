@@ -25,7 +25,10 @@ fn scenario_files_of_the_lab_fit_their_schema() {
     let folders = entries(root().join("crates/lab/examples"))
         .filter(|path| path.is_dir())
         .chain([root().join("crates/lab/servers")]);
-    let files: Vec<_> = folders.flat_map(entries).filter(|file| file.extension() == Some("toml".as_ref())).collect();
+    let files: Vec<_> = folders
+        .flat_map(entries)
+        .filter(|file| file.extension() == Some("toml".as_ref()) && !file.ends_with(".ruff.toml"))
+        .collect();
     assert!(files.len() > 20, "{files:?}");
     let schema = Schema::named("scenario");
     for file in files {
