@@ -32,7 +32,7 @@ pub enum Action {
     ChangeVersion(VersionStep),
     /// Changes the salt of a domain. The cluster suffers nothing.
     Reseed(Domain, Hex),
-    /// Runs the [command](Names::command) of an operator.
+    /// Runs the [named](Names) command of an operator.
     Run,
     /// Begins a change of a group's members.
     ChangeMember(MemberStep),
