@@ -78,6 +78,7 @@ const RULES: [Rule; 22] = [
             "tar",
             "tokio",
             "toml",
+            "yaml-rust2",
         ]),
     },
     // Only its tests use the engine, for their random numbers.

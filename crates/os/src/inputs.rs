@@ -16,8 +16,8 @@ pub const SCENARIO_TOP: &str = "/.scenario";
 pub struct RealSettings {
     /// The real folders that show at [`SCENARIO_FOLDER`], without links. The first one that has a file counts.
     pub folders: Vec<String>,
-    /// The real folder of an [image](crate::image). Its files take the place of all others.
-    pub image: Option<String>,
+    /// The real folders of an [image](crate::image), whose files take the place of all others. The first one that has a number counts.
+    pub image: Option<Vec<String>>,
     /// Whether the node reports [`Access::Read`].
     pub reports_reads: bool,
     /// Whether it reports the other accesses.

@@ -45,6 +45,8 @@ pub struct Boot<'a> {
     pub has_full_vdso: bool,
     /// The user of the first process, as `USER[:GROUP]` with names or numbers. None is the default one.
     pub user: Option<String>,
+    /// What a container runtime adds.
+    pub runtime: Runtime,
     /// The limits that the scenario can set.
     pub quotas: Quotas,
     /// How it treats real files.
@@ -55,6 +57,28 @@ pub struct Boot<'a> {
     /// Bytes for the program.
     #[serde(with = "serde_bytes")]
     pub argument: Vec<u8>,
+}
+
+/// The settings of a container that only its kernel can carry out.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Runtime {
+    /// Further groups of the first process, as names or numbers.
+    pub groups: Vec<String>,
+    /// Whether an init process reaps the orphans.
+    pub has_init: bool,
+    /// Each comes after those above it.
+    pub mounts: Vec<MountPoint>,
+}
+
+/// A file or folder that acts as a file system of its own.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct MountPoint {
+    /// An absolute path without links.
+    pub path: String,
+    /// Whether changes fail with `EROFS`.
+    pub is_read_only: bool,
+    /// Whether each boot finds it empty.
+    pub is_tmpfs: bool,
 }
 
 /// The parts of a [`Boot`] that a running node can replace.
@@ -147,8 +171,8 @@ pub enum Input {
     },
     /// Text for stdin. What does not fit into the pipe is lost.
     Text(String),
-    /// The process receives `SIGTERM`.
-    Terminate,
+    /// The process receives its stop signal, mostly `SIGTERM`.
+    Terminate(i32),
     /// The process was stopped, and receives `SIGCONT`.
     Continue,
     /// The process ends, and its descriptors are closed. The machine goes on answering steps.

@@ -148,6 +148,8 @@ pub use case::spec::{Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec};
 #[doc(hidden)]
 pub use case::style::{HEAVY_INTERVAL_MS, HeavyLoad, VALUE_BYTES};
 pub use case::style::{PlanStyle, Plans};
+#[doc(hidden)]
+pub use case::template::{Prefix, TestCommand};
 pub use case::upgrades::{Rollback, VERSIONS_BEHIND};
 #[doc(hidden)]
 pub use case::upgrades::{VERSION_PREFIX, Versions};

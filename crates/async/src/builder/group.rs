@@ -132,20 +132,25 @@ impl Group {
 /// Panics without a group, if a group can be empty, or if its name is no host name or clashes with another one.
 #[track_caller]
 pub fn cluster(name: &str, groups: impl IntoIterator<Item = Group>) -> Program<(), EachGroup> {
-    let (mut sizes, mut mains, mut setups, mut budgets) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    let groups = Vec::from_iter(groups);
+    match Layout::new(groups.iter().map(|group| (group.name.clone(), group.count.clone())).collect()) {
+        Ok(layout) => cluster_in(layout, name, groups),
+        // Not in a closure: the panic would report its location in place of the caller's.
+        Err(problem) => panic!("scenario `{name}`: {problem}"),
+    }
+}
+
+/// Starts a scenario with the groups of a layout.
+#[track_caller]
+pub(crate) fn cluster_in(layout: Layout, name: &str, groups: Vec<Group>) -> Program<(), EachGroup> {
+    let (mut mains, mut setups, mut budgets) = (Vec::new(), Vec::new(), Vec::new());
     let mut releases = Vec::new();
-    for Group { name, count, mains: own, versions, rollback, setup, budget } in groups {
-        sizes.push((name, count));
+    for Group { mains: own, versions, rollback, setup, budget, .. } in groups {
         mains.push(own);
         releases.push((versions, rollback));
         setups.push(setup);
         budgets.push(budget);
     }
-    let layout = match Layout::new(sizes) {
-        Ok(layout) => layout,
-        // Not in a closure: the panic would report its location in place of the caller's.
-        Err(problem) => panic!("scenario `{name}`: {problem}"),
-    };
     let (nodes, survival) = (layout.nodes(), EachGroup::new(layout.clone(), budgets));
     let versions = releases.iter().enumerate().filter(|(_, (names, _))| !names.is_empty());
     let versions = versions.map(|(group, (names, rollback))| {

@@ -5,7 +5,7 @@
 
 use serde::Deserialize;
 use serde_json::Value;
-use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, Observed, content_hash};
+use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, OPERATOR_FACT, Observed, content_hash};
 
 use super::records::Splitter;
 use crate::diagnostics::ending::{give_up, shortened};
@@ -29,6 +29,10 @@ const RECORD_BYTES_MAX: usize = 1 << 20;
 #[derive(Deserialize)]
 struct Line {
     antithesis_assert: Option<Assertion>,
+    #[serde(default)]
+    antithesis_setup: Value,
+    /// The argument of `$ANTITHESIS_STOP_FAULTS`, in seconds.
+    squall_stop_faults: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -40,6 +44,8 @@ struct Assertion {
     /// Without it, the record only declares the assertion.
     hit: bool,
     must_hit: bool,
+    /// A script that writes to `sdk.jsonl` may leave it out.
+    #[serde(default)]
     location: Location,
     #[serde(default)]
     details: Value,
@@ -53,7 +59,8 @@ enum Kind {
     Reachability,
 }
 
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
+#[serde(default)]
 struct Location {
     file: String,
     begin_line: u32,
@@ -66,11 +73,16 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
-    /// Takes one write to the device.
-    pub(crate) fn hear(&mut self, text: &[u8], io: &mut Io<'_, Vocabulary>) {
+    /// Takes one write to the device. Returns whether it has reported `setup_complete`.
+    pub(crate) fn hear(&mut self, text: &[u8], io: &mut Io<'_, Vocabulary>) -> bool {
+        let mut is_set_up = false;
         for byte in text {
             match self.records.push(*byte).map(|record| serde_json::from_slice::<Line>(&record)) {
-                Some(Ok(line)) => line.antithesis_assert.into_iter().for_each(|assertion| assertion.report(io)),
+                Some(Ok(line)) => {
+                    line.antithesis_assert.into_iter().for_each(|assertion| assertion.report(io));
+                    line.squall_stop_faults.into_iter().for_each(|seconds| stop_faults(&seconds, io));
+                    is_set_up |= line.antithesis_setup["status"] == "complete";
+                }
                 Some(Err(error)) => refuse(&error.to_string()),
                 None => {}
             }
@@ -78,7 +90,17 @@ impl Reader {
         if self.records.size() > RECORD_BYTES_MAX {
             refuse("it does not end");
         }
+        is_set_up
     }
+}
+
+fn stop_faults(seconds: &str, io: &mut Io<'_, Vocabulary>) {
+    let (whole, fraction) = seconds.split_once('.').unwrap_or((seconds, ""));
+    let Ok(millis) = format!("{whole}{fraction:0<3.3}").parse::<u64>() else {
+        give_up(&shortened(format!("ran $ANTITHESIS_STOP_FAULTS with {seconds:?}")), "pass a number of seconds", "")
+    };
+    io.stop_faults(millis.try_into().unwrap_or(u32::MAX));
+    io.fact(Stated::new(OPERATOR_FACT, 0, Recorded::of_text(format!("stops the faults for {seconds}s"))));
 }
 
 fn refuse(error: &str) -> ! {

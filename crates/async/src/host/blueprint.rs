@@ -20,7 +20,7 @@ use crate::launch::runner::Runner;
 use crate::launch::setup::{Launch, Setup};
 use crate::place::{Call, Host, Place};
 use crate::vocabulary::Vocabulary;
-use crate::vocabulary::packet::address_of;
+use crate::vocabulary::addresses::Addresses;
 
 /// The ordinals of each boot of a client. A restarted one has no calls left, and must not reuse their ordinals for its final calls.
 const ORDINALS_PER_BOOT: u32 = 1 << 20;
@@ -71,6 +71,7 @@ pub(crate) struct Prepared {
     pub(crate) process: Runner,
     /// Each name with each of its addresses. The first one is the name of this host.
     pub(crate) hosts: Vec<(String, Ipv4Addr)>,
+    pub(crate) addresses: Addresses,
     pub(crate) briefing: Briefing,
     pub(crate) container: Container,
     pub(crate) is_executable: bool,
@@ -98,18 +99,19 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
         None => (blueprint.setup(io.id(), &place, io.context()), None),
     };
     let is_executable = setup.executable.is_some() || blueprint.is_executable(&place);
-    let setup = setup.split(program, &place.host().name, is_executable);
+    let hosts = blueprint.hosts(&place, io);
+    let setup = setup.split(program, &hosts[0].0, is_executable);
     let (launch, files, container) =
         setup.unwrap_or_else(|mistake| sim::not_simulated(&format!("has a set-up with {mistake}"), ""));
     if io.has_new_disk() {
         disk::install(&files, io);
     }
-    let ids = io.nodes().iter().filter(|_| layout.has_groups()).map(|id| (id.to_string(), address_of(*id)));
-    let hosts = place.names().map(|(name, host)| (name.to_owned(), host.address)).chain(ids).collect();
+    supervisor.iter().for_each(|supervisor| supervisor.on_mount(io));
     let counts_contacts = blueprint.has_executables && supervisor.as_ref().is_none_or(|it| it.counts_contacts());
     Prepared {
         process: Runner::new(blueprint.route.nursery(), container.memory_limit(is_executable), io.follows_boot_seed()),
         hosts,
+        addresses: layout.addresses.clone(),
         briefing: Briefing { place: blueprint.setups.supervised.is_none().then_some(place), launch },
         container,
         is_executable,
@@ -129,6 +131,16 @@ impl Blueprint {
 
     fn of(io: &Io<'_, Vocabulary>) -> Option<Arc<Blueprint>> {
         io.context().get().or_else(|| FIRST.lock().unwrap_or_else(PoisonError::into_inner).get(io.scenario()).cloned())
+    }
+
+    fn hosts(&self, place: &Place, io: &Io<'_, Vocabulary>) -> Vec<(String, Ipv4Addr)> {
+        let by_id = |id: &NodeId| (id.to_string(), self.layout.addresses.of(*id));
+        let Some(hosts) = &self.layout.hosts else {
+            let ids = io.nodes().iter().filter(|_| self.layout.has_groups()).map(by_id);
+            return place.names().map(|(name, host)| (name.to_owned(), host.address)).chain(ids).collect();
+        };
+        let of_client = || [by_id(&io.id())].into_iter().chain(hosts.of_clients.clone()).collect();
+        hosts.of_nodes.get(&io.id()).cloned().unwrap_or_else(of_client)
     }
 
     fn is_executable(&self, place: &Place) -> bool {
@@ -153,7 +165,7 @@ impl Blueprint {
             client,
             is_final: true,
         };
-        let host = |id: &NodeId| Host { name: self.layout.host_name(*id), address: address_of(*id) };
+        let host = |id: &NodeId| Host { name: self.layout.host_name(*id), address: self.layout.addresses.of(*id) };
         let members =
             |group| io.nodes().iter().filter(|id| self.layout.group_of(**id) == Some(group)).map(host).collect();
         let group = self.layout.group_of(io.id());

@@ -4,6 +4,7 @@ use os::packet::{Content, Datagram, Packet, Payload, Segment};
 use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Io, NodeId};
 
 use crate::vocabulary::Vocabulary;
+use crate::vocabulary::addresses::Addresses;
 use crate::vocabulary::wire::{self, Receivers};
 
 /// Watches the packets of one process.
@@ -23,13 +24,14 @@ impl Contacts {
         }
     }
 
-    pub(crate) fn on_send(&mut self, packet: &Packet, io: &mut Io<'_, Vocabulary>) {
+    pub(crate) fn on_send(&mut self, packet: &Packet, addresses: &Addresses, io: &mut Io<'_, Vocabulary>) {
         match packet {
             Packet::Datagram(Datagram { payload: Payload::Refusal, .. }) => self.has_datagram = false,
             Packet::Datagram(_) | Packet::Segment(_, Segment { content: Content::Open { .. }, .. })
                 if io.id().is_client() =>
             {
-                let is_for_a_node = matches!(wire::receivers(packet), Some(Receivers::One(id)) if !id.is_client());
+                let is_for_a_node =
+                    matches!(wire::receivers(packet, addresses), Some(Receivers::One(id)) if !id.is_client());
                 io.count(CLIENT_ATTEMPTS, is_for_a_node.into());
             }
             _ => {}

@@ -65,10 +65,7 @@ impl Disk {
             stored.iter().map(|stored| ROOM + stored.pages.iter().map(|(_, bytes)| bytes.len() + 8).sum::<usize>());
         let mut message = Vec::with_capacity(boot.argument.len() + room.sum::<usize>());
         let files = stored.into_iter().map(|Stored { attributes, entries, len, pages, .. }| File {
-            attributes: match attributes {
-                [] => Attributes::root(),
-                bytes => postcard::from_bytes(bytes).expect("an earlier boot has encoded them"),
-            },
+            attributes: decode(attributes),
             entries: entries.into_iter().map(|(name, file)| (name.to_owned(), ids[&file])).collect(),
             len,
             pages: pages.into_iter().map(|(page, bytes)| (page, bytes.into())).collect(),
@@ -125,7 +122,7 @@ impl Disk {
     }
 }
 
-fn kind(attributes: &Attributes) -> Kind {
+pub(crate) fn kind(attributes: &Attributes) -> Kind {
     match &attributes.target {
         Some(target) => Kind::Link(target.clone()),
         None if attributes.is_folder() => Kind::Folder,
@@ -134,7 +131,14 @@ fn kind(attributes: &Attributes) -> Kind {
     }
 }
 
-fn encode(attributes: &Attributes) -> Vec<u8> {
+pub(crate) fn decode(attributes: &[u8]) -> Attributes {
+    match attributes {
+        [] => Attributes::root(),
+        bytes => postcard::from_bytes(bytes).expect("an earlier boot has encoded them"),
+    }
+}
+
+pub(crate) fn encode(attributes: &Attributes) -> Vec<u8> {
     postcard::to_allocvec(attributes).expect("attributes are plain data")
 }
 

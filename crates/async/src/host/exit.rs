@@ -37,6 +37,8 @@ impl Ending {
 /// Remembers the signals and errors that excuse the end of one boot.
 #[derive(Default)]
 pub(super) struct ExitPolicy {
+    /// It takes the place of `SIGTERM`.
+    stop_signal: Option<i32>,
     has_got_sigterm: bool,
     pub(super) has_disk_failed: bool,
     /// Until then, the kill of a child excuses an exit.
@@ -44,6 +46,14 @@ pub(super) struct ExitPolicy {
 }
 
 impl ExitPolicy {
+    pub(super) fn new(stop_signal: Option<i32>) -> ExitPolicy {
+        ExitPolicy { stop_signal, ..ExitPolicy::default() }
+    }
+
+    pub(super) fn stop_signal(&self) -> i32 {
+        self.stop_signal.unwrap_or(SIGTERM)
+    }
+
     pub(super) fn on_signal(&mut self, signal: Signal, now: Time) {
         self.has_got_sigterm |= signal == Signal::Terminate;
         if signal == Signal::KillChild {
@@ -53,7 +63,7 @@ impl ExitPolicy {
 
     /// Whether the program may die of this signal, because the engine has sent it.
     pub(super) fn excuses_death_by(&self, signal: i32) -> bool {
-        signal == SIGTERM && self.has_got_sigterm
+        signal == self.stop_signal() && self.has_got_sigterm
     }
 
     /// Whether a server has given up after a disk error. PostgreSQL and InnoDB do that with `abort`.
@@ -64,7 +74,11 @@ impl ExitPolicy {
     /// Reports an exit to the engine. `ending` is its meaning unless the kill of a child excuses it.
     pub(super) fn stop(&self, exit: Exit, ending: Ending, io: &mut Io<'_, Vocabulary>) {
         let is_excused = self.may_give_up_until.is_some_and(|until| io.now() <= until || exit.code == CHILD_KILLED);
-        let ending = if is_excused { Ending::Planned } else { ending };
+        let ending = match ending {
+            _ if is_excused => Ending::Planned,
+            Ending::Undeclared if self.excuses_death_by(i32::from(exit.code) - 128) => Ending::Clean,
+            _ => ending,
+        };
         // The reason is a part of the digest and of the identity, and a note is not.
         if ending == Ending::Undeclared && self.has_got_sigterm {
             let code = exit.code;

@@ -21,7 +21,7 @@ pub(crate) mod blueprint;
 mod breakpoints;
 pub(crate) mod choices;
 mod contacts;
-mod disk;
+pub(crate) mod disk;
 pub(crate) mod exit;
 mod obstacles;
 pub(crate) mod real_files;
@@ -51,6 +51,7 @@ use crate::diagnostics::output::Printed;
 use crate::diagnostics::sanitizer::{Report, Scanner};
 use crate::record::{Stated, Told, interned};
 use crate::vocabulary::Vocabulary;
+use crate::vocabulary::addresses::Addresses;
 use crate::vocabulary::packet::Packet;
 use crate::vocabulary::wire::{self, Receivers};
 
@@ -59,6 +60,7 @@ use crate::vocabulary::wire::{self, Receivers};
 /// If only the program ends, that process goes on as its machine: it closes the sockets, and refuses new connections.
 pub struct Hosted {
     own: NodeId,
+    addresses: Addresses,
     transport: Transport,
     exit_policy: ExitPolicy,
     disk: Disk,
@@ -96,7 +98,7 @@ impl Process for Hosted {
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, io: &mut Io<'_, Vocabulary>) {
-        let packet = wire::incoming(from, self.own, packet);
+        let packet = wire::incoming(from, self.own, packet, &self.addresses);
         self.contacts.iter_mut().for_each(|contacts| contacts.on_receive(from, &packet, io));
         if !from.is_client() && contacts::has_data(&packet) {
             self.supervision.iter_mut().for_each(|supervision| supervision.on_data(io));
@@ -125,8 +127,11 @@ impl Process for Hosted {
 
     fn on_signal(&mut self, signal: Signal, io: &mut Io<'_, Vocabulary>) {
         self.exit_policy.on_signal(signal, io.now());
+        if matches!(signal, Signal::Terminate | Signal::KillChild) {
+            self.supervision.iter_mut().for_each(|it| it.supervisor.on_signal());
+        }
         let input = match signal {
-            Signal::Terminate => Input::Terminate,
+            Signal::Terminate => Input::Terminate(self.exit_policy.stop_signal()),
             Signal::KillChild => Input::KillChild { random: io.draw("child") },
             Signal::Visit => {
                 self.is_visited = true;
@@ -175,14 +180,16 @@ impl Process for Hosted {
 
 impl Hosted {
     fn start(started_ns: u64, remains: Option<Vec<u8>>, io: &mut Io<'_, Vocabulary>) -> Hosted {
-        let Prepared { process, hosts, briefing, container, is_executable, supervisor, contacts } = prepare(io);
+        let Prepared { process, hosts, addresses, briefing, container, is_executable, supervisor, contacts } =
+            prepare(io);
         choices::decide_failed_pages(io);
         io.set_finished(false);
         io.set_spared(supervisor.as_ref().is_some_and(|supervisor| supervisor.is_spared()));
         let mut hosted = Hosted {
             own: io.id(),
+            addresses,
             transport: Transport::new(process, started_ns, io),
-            exit_policy: ExitPolicy::default(),
+            exit_policy: ExitPolicy::new(container.stop_signal),
             disk: Disk::default(),
             printed: Printed::default(),
             scanner: is_executable.then(Scanner::default),
@@ -211,6 +218,7 @@ impl Hosted {
             has_full_vdso: io.find_knob(sim::FULL_VDSO) == Some(1),
             quotas: container.quotas(),
             user: container.user,
+            runtime: container.runtime,
             real: real_files::settings(is_executable, container.image, io),
             disk: Mount { is_ext4: behaviour.is_ext4, ..Mount::default() },
             argument: encode(&briefing),
@@ -361,7 +369,11 @@ impl Hosted {
                 self.supervision.iter_mut().for_each(|it| it.supervisor.on_port(address, io))
             }
             Output::Call(_) => {}
-            Output::Asserted(text) => self.assertions.hear(&text, io),
+            Output::Asserted(text) => {
+                if self.assertions.hear(&text, io) {
+                    self.supervision.iter_mut().for_each(|it| it.supervisor.on_setup(io));
+                }
+            }
             Output::Tell(message) => self.listen(&message, io),
             Output::Panicked(panic) => self.fail(panic, io),
             Output::Killed { signal } if self.exit_policy.excuses_death_by(signal) => {
@@ -395,11 +407,11 @@ impl Hosted {
     }
 
     fn send(&mut self, packet: os::packet::Packet, io: &mut Io<'_, Vocabulary>) {
-        self.contacts.iter_mut().for_each(|contacts| contacts.on_send(&packet, io));
+        self.contacts.iter_mut().for_each(|contacts| contacts.on_send(&packet, &self.addresses, io));
         if matches!(packet, os::packet::Packet::Datagram(_)) && contacts::has_data(&packet) {
             self.supervision.iter_mut().for_each(|supervision| supervision.on_data(io));
         }
-        match wire::outgoing(packet) {
+        match wire::outgoing(packet, &self.addresses) {
             Some((Receivers::One(receiver), packet)) => io.send(receiver, packet),
             Some((Receivers::All, packet)) => {
                 let others: Vec<NodeId> =

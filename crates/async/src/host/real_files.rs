@@ -41,7 +41,7 @@ pub(crate) fn has_fixed_folder(io: &Io<'_, Vocabulary>) -> bool {
 }
 
 /// A linked program reports nothing: it shares its heap with the kernel, so a list would change its addresses.
-pub(super) fn settings(is_executable: bool, image: Option<String>, io: &Io<'_, Vocabulary>) -> RealSettings {
+pub(super) fn settings(is_executable: bool, image: Option<Vec<String>>, io: &Io<'_, Vocabulary>) -> RealSettings {
     // The digest of an image stands for all its files.
     if image.is_some() {
         return RealSettings { image, ..RealSettings::default() };

@@ -46,6 +46,15 @@ pub(crate) trait Supervisor: Send + Sync {
         false
     }
 
+    /// Can read the disk, and add files, before the program starts.
+    fn on_mount(&self, _: &mut Io<'_, Vocabulary>) {}
+
+    /// Learns that a fault asks the program to stop, or kills one of its processes.
+    fn on_signal(&mut self) {}
+
+    /// Learns that a process has reported `setup_complete`.
+    fn on_setup(&mut self, _: &Io<'_, Vocabulary>) {}
+
     /// Receives a line that the program has printed, without its end.
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>);
 

@@ -120,7 +120,11 @@ impl Transport {
 
 /// Threads can starve until then. That is a fault, so the warm-up and a spared node have none.
 pub(super) fn until_heal_ns(io: &Io<'_, Vocabulary>) -> u64 {
-    if io.is_warming_up() || io.is_spared() { 0 } else { io.until_heal().min(HEAL_HORIZON).as_nanos() as u64 }
+    if io.is_warming_up() || io.is_spared() || io.is_quiet() {
+        0
+    } else {
+        io.until_heal().min(HEAL_HORIZON).as_nanos() as u64
+    }
 }
 
 pub(super) fn is_healed(io: &Io<'_, Vocabulary>) -> bool {

@@ -74,6 +74,22 @@ pub(crate) struct Defaults {
     pub(crate) env: Option<Vec<String>>,
     pub(crate) user: Option<String>,
     pub(crate) working_dir: Option<String>,
+    pub(crate) stop_signal: Option<String>,
+    pub(crate) healthcheck: Option<HealthCheck>,
+    pub(crate) volumes: Option<BTreeMap<String, Nothing>>,
+}
+
+/// The value in a set of Go.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Nothing {}
+
+/// Its times are nanoseconds. An empty command, and a time of 0, mean the default.
+#[derive(Clone, Default, PartialEq, Debug, Serialize, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+pub(crate) struct HealthCheck {
+    pub(crate) test: Vec<String>,
+    pub(crate) interval: u64,
+    pub(crate) timeout: u64,
 }
 
 /// A newer Docker writes both tables of contents, and only that of OCI has all platforms.

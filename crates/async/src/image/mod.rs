@@ -3,6 +3,7 @@
 //! | module | holds |
 //! |---|---|
 //! | here | an image, and its place in the cache |
+//! | `mounts` | an image with the mounts of a container on top |
 //! | `sources` | the archive for a path or a name |
 //! | `layers` | the tree of files that the layers build |
 //! | `manifest` | the images of an archive, and their configuration |
@@ -14,6 +15,7 @@ mod archive;
 mod cache;
 mod layers;
 mod manifest;
+mod mounts;
 mod sources;
 mod streams;
 
@@ -26,7 +28,8 @@ use serde::{Deserialize, Serialize};
 
 use self::layers::Tree;
 use self::manifest::Configuration;
-pub(crate) use self::manifest::Defaults;
+pub(crate) use self::manifest::{Defaults, HealthCheck};
+pub(crate) use self::mounts::Layer;
 
 /// The file of an unpacked image that has its [`Summary`].
 const SUMMARY: &str = "summary.json";
@@ -36,8 +39,8 @@ pub(crate) struct Image {
     /// The digest of its configuration, which has those of its layers. It does not depend on their compression.
     pub(crate) digest: String,
     pub(crate) defaults: Defaults,
-    /// The real folder with its files.
-    pub(crate) folder: String,
+    /// The real folders with its files. That of its mounts comes first.
+    pub(crate) folders: Vec<String>,
     passwd: String,
 }
 
@@ -71,26 +74,52 @@ impl Image {
             digest,
             defaults: config.unwrap_or_default(),
             passwd: summary(&folder)?.passwd,
-            folder: folder.display().to_string(),
+            folders: vec![folder.display().to_string()],
         })
     }
 
     /// Returns the home folder of `USER[:GROUP]`, which a container runtime puts into `HOME`.
     pub(crate) fn home_of(&self, user: &str) -> Option<&str> {
+        Some(self.account(user)?[5])
+    }
+
+    /// Returns the ids of `USER[:GROUP]`. In place of the name of a group it takes that of the account.
+    pub(crate) fn ids_of(&self, user: &str) -> [u32; 2] {
+        let id = |part: usize| {
+            user.split(':')
+                .nth(part)
+                .and_then(|id| id.parse().ok())
+                .or_else(|| self.account(user)?[2 + part].parse().ok())
+        };
+        [0, 1].map(|part| id(part).unwrap_or(0))
+    }
+
+    fn account(&self, user: &str) -> Option<Vec<&str>> {
         let (user, rows) = (user.split(':').next()?, self.passwd.lines().map(|line| Vec::from_iter(line.split(':'))));
-        rows.filter(|row| row.len() > 5).find(|row| row[0] == user || row[2] == user).map(|row| row[5])
+        rows.filter(|row| row.len() > 5).find(|row| row[0] == user || row[2] == user)
+    }
+
+    /// Returns the file at a path, after all links.
+    pub(crate) fn find(&self, path: &str) -> Option<Entry> {
+        walk(format!("{path}/").as_bytes(), |folder, name| self.listing(folder).remove(name))
+    }
+
+    /// Returns the names in a folder, or none for any other path.
+    pub(crate) fn list(&self, path: &str) -> Vec<String> {
+        let Some(Entry { content: Content::Folder(number), .. }) = self.find(path) else { return Vec::new() };
+        self.listing(number).keys().map(|name| String::from_utf8_lossy(name).into_owned()).collect()
+    }
+
+    fn listing(&self, number: u32) -> Listing {
+        let bytes = self.folders.iter().find_map(|folder| fs::read(format!("{folder}/{number}")).ok());
+        bytes.and_then(|bytes| postcard::from_bytes(&bytes).ok()).unwrap_or_default()
     }
 
     /// Returns an absolute path without links. Its end need not exist.
     pub(crate) fn resolve(&self, path: &str) -> String {
         let mut paths = BTreeMap::from([(0, String::new())]);
         let found = walk(format!("{path}/").as_bytes(), |folder, name| {
-            let listing = fs::read(format!("{}/{folder}", self.folder))
-                .ok()
-                .and_then(|bytes| postcard::from_bytes::<Listing>(&bytes).ok());
-            let entry = listing
-                .and_then(|mut listing| listing.remove(name))
-                .filter(|entry| !matches!(entry.content, Content::File(..)));
+            let entry = self.listing(folder).remove(name).filter(|entry| !matches!(entry.content, Content::File(..)));
             // Any other name gets a folder without a listing.
             let entry = entry.unwrap_or(Entry::folder(u32::MAX - paths.len() as u32));
             if let Content::Folder(number) = entry.content {
@@ -105,11 +134,11 @@ impl Image {
         }
     }
 
-    /// Copies the unpacked image into the folder `bin` of a bundle. Its workers then need no cache.
+    /// Copies the unpacked image into the folder `bin` of a bundle. Its workers then need no cache. One with mounts also needs its base.
     pub(crate) fn copy_to(&self, bin: &Path) -> io::Result<()> {
         let copy = bin.join(folder_name(&self.digest));
         fs::create_dir_all(&copy)?;
-        for file in fs::read_dir(&self.folder)? {
+        for file in fs::read_dir(&self.folders[0])? {
             let file = file?;
             fs::copy(file.path(), copy.join(file.file_name()))?;
         }
@@ -118,9 +147,11 @@ impl Image {
 
     /// Uses the result of [`copy_to`](Self::copy_to).
     pub(crate) fn move_to(&mut self, bin: &Path) -> io::Result<()> {
-        let copy = bin.join(folder_name(&self.digest));
-        self.folder = copy.display().to_string();
-        summary(&copy).map(drop)
+        self.folders.iter_mut().try_for_each(|folder| {
+            let copy = bin.join(Path::new(folder).file_name().unwrap_or_default());
+            *folder = copy.display().to_string();
+            summary(&copy).map(drop)
+        })
     }
 }
 

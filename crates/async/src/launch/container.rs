@@ -2,10 +2,10 @@
 
 use std::ops::RangeInclusive;
 
-use os::message::Quotas;
+use os::message::{Quotas, Runtime};
 
 /// The default for an executable.
-const MEMORY_DEFAULT_BYTES: u64 = 4 << 30;
+pub(crate) const MEMORY_DEFAULT_BYTES: u64 = 4 << 30;
 
 /// The simulated kernel needs a few MiB itself.
 const MEMORY_BYTES: RangeInclusive<u64> = 16 << 20..=16 << 40;
@@ -22,8 +22,10 @@ const NAME_BYTES_MAX: usize = 32;
 /// Each missing setting has its default.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Container {
-    /// The real folder of its unpacked image.
-    pub(crate) image: Option<String>,
+    /// The real folders of its unpacked image.
+    pub(crate) image: Option<Vec<String>>,
+    pub(crate) runtime: Runtime,
+    pub(crate) stop_signal: Option<i32>,
     pub(crate) user: Option<String>,
     pub(crate) memory_bytes: Option<u64>,
     pub(crate) open_files: Option<u64>,

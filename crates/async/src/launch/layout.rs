@@ -3,10 +3,14 @@
 //! Both depend on the id alone, so they stay when the shrinker removes other nodes. The first ids are the fewest members of each
 //! group, because the shrinker tries to keep just those. The groups then take turns for the other ids.
 
+use std::collections::BTreeMap;
 use std::fmt;
+use std::net::Ipv4Addr;
 use std::ops::RangeInclusive;
 
 use sim::NodeId;
+
+use crate::vocabulary::addresses::Addresses;
 
 /// The longest label of a host name, without the digits of a member.
 const NAME_BYTES_MAX: usize = 63 - 4;
@@ -17,6 +21,17 @@ pub(crate) struct Layout {
     groups: Vec<(String, RangeInclusive<u16>)>,
     /// The group of each node from `n1` on, and its number there.
     members: Vec<(usize, u16)>,
+    pub(crate) addresses: Addresses,
+    /// Only the services of a Compose file have them.
+    pub(crate) hosts: Option<Hosts>,
+}
+
+/// The names that each process can resolve, with their addresses.
+#[derive(Clone, Default)]
+pub(crate) struct Hosts {
+    /// The first name of a node is its own.
+    pub(crate) of_nodes: BTreeMap<NodeId, Vec<(String, Ipv4Addr)>>,
+    pub(crate) of_clients: Vec<(String, Ipv4Addr)>,
 }
 
 impl Layout {
@@ -27,6 +42,11 @@ impl Layout {
                 refusal(name, count).or_else(|| groups[..index].iter().find_map(|(other, _)| clash(name, other)));
             refusal.map_or(Ok(()), |expected| Err(format!("group {name:?}: expected {expected}")))?;
         }
+        Layout::with_any_names(groups)
+    }
+
+    /// Deals the ids, and leaves the names to the caller.
+    pub(crate) fn with_any_names(groups: Vec<(String, RangeInclusive<u16>)>) -> Result<Layout, String> {
         let most: usize = groups.iter().map(|(_, count)| usize::from(*count.end())).sum();
         if !(1..=usize::from(NodeId::NUMBER_MAX)).contains(&most) {
             return Err(format!("its groups have {most} nodes: expected 1 to {}", NodeId::NUMBER_MAX));
@@ -35,7 +55,7 @@ impl Layout {
         let mut members: Vec<(usize, u16)> =
             all.flat_map(|(group, (_, count))| (1..=*count.end()).map(move |number| (group, number))).collect();
         members.sort_by_key(|(group, number)| number.saturating_sub(*groups[*group].1.start()));
-        Ok(Layout { groups, members })
+        Ok(Layout { groups, members, ..Layout::default() })
     }
 
     pub(crate) fn has_groups(&self) -> bool {
@@ -62,9 +82,11 @@ impl Layout {
         (1..=*self.nodes().end()).map(NodeId::node).filter(move |id| self.group_of(*id) == Some(group))
     }
 
-    /// Returns a name such as `db2`, or the id of a process without a group.
+    /// Returns a name such as `db2`, or the id of a process without a group. A service without replicas has no number.
     pub(crate) fn host_name(&self, id: NodeId) -> String {
-        self.member(id).map_or_else(|| id.to_string(), |(group, number)| format!("{}{number}", self.groups[group].0))
+        let Some((group, number)) = self.member(id) else { return id.to_string() };
+        let (name, count) = &self.groups[group];
+        if self.hosts.is_some() && *count.end() == 1 { name.clone() } else { format!("{name}{number}") }
     }
 
     /// Returns why the nodes of a case do not fit, as a sentence without its subject. The shrinker knows only the fewest nodes of the

@@ -54,7 +54,9 @@ impl Changes {
     /// A crash can drop the actions of a node's last step. So a node has left only once the fact with its number is seen.
     pub(super) fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
         match observed.what {
-            Event::Fact(fact) if fact.label() == OPERATOR_FACT && fact.subject() > 0 => {
+            Event::Fact(fact)
+                if fact.label() == OPERATOR_FACT && (1..=NodeId::NUMBER_MAX.into()).contains(&fact.subject()) =>
+            {
                 let id = NodeId::node(fact.subject() as u16);
                 self.leaving.remove(&id);
                 self.left.insert(id);

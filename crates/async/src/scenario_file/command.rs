@@ -4,157 +4,23 @@
 //! path, and on each case that a campaign stores there.
 
 use std::collections::BTreeMap;
-use std::io::Read;
-use std::path::{Component, Path, PathBuf};
-use std::{env, fs, io};
+use std::path::{Path, PathBuf};
 
-use serde::{Deserialize, Serialize};
 use sim::Io;
 
 use super::defaults;
 use super::format::{Description, Program};
-use super::neighbours::Neighbours;
+use super::inputs::Inputs;
 use super::template::SCRIPT_INTERVAL_MS;
 use super::values::Words;
 use crate::host::real_files::has_fixed_folder;
 use crate::image::Image;
-use crate::launch::fingerprints::{Copies, find, interpreter, start_of};
-use crate::launch::setup::{self, Setup};
+use crate::launch::fingerprints::{Copies, interpreter};
+use crate::launch::setup::Setup;
 use crate::place::Place;
 use crate::vocabulary::Vocabulary;
 
 const FOLDER: &str = "/sim";
-
-/// Each first boot writes them to its disk.
-const COPY_BYTES_MAX: u64 = 16 << 20;
-const COPIES_MAX: usize = 1_000;
-
-/// The files beside a scenario file, as far as it names them.
-#[derive(Serialize, Deserialize)]
-pub(super) struct Inputs {
-    /// None once they are packed: another machine lacks the folder.
-    #[serde(skip)]
-    folder: Option<PathBuf>,
-    pub(super) copies: Copies,
-    /// The path of each executable that stays where it is.
-    executables: BTreeMap<String, PathBuf>,
-    pub(super) neighbours: Neighbours,
-    /// By their names in the file.
-    pub(super) images: BTreeMap<String, Image>,
-}
-
-impl Inputs {
-    pub(super) fn in_folder(folder: PathBuf) -> Inputs {
-        Inputs {
-            neighbours: Neighbours::of(&folder),
-            folder: Some(folder),
-            copies: BTreeMap::new(),
-            executables: BTreeMap::new(),
-            images: BTreeMap::new(),
-        }
-    }
-
-    /// Copies the images, and the executables beside the scenario, into the folder `bin` of a bundle.
-    pub(super) fn copy_to(&self, bin: &Path) -> io::Result<()> {
-        self.images.values().try_for_each(|image| image.copy_to(bin))?;
-        self.neighbours.copy_to(bin, &Vec::from_iter(self.executables.keys()), &Vec::from_iter(self.copies.keys()))
-    }
-
-    /// Uses the files that [`copy_to`](Self::copy_to) has put into a folder.
-    pub(super) fn prefer(&mut self, bin: &Path) -> Result<(), String> {
-        self.neighbours.prefer(bin);
-        self.images.iter_mut().try_for_each(|(name, image)| {
-            image.move_to(bin).map_err(|error| format!("the image {name:?} of the bundle: {error}"))
-        })
-    }
-
-    fn image(&mut self, name: &str) -> Result<&Image, String> {
-        if let Some(folder) = self.folder.as_ref().filter(|_| !self.images.contains_key(name)) {
-            self.images.insert(
-                name.to_owned(),
-                Image::open(name, folder).map_err(|error| format!("image {name:?}: {error}"))?,
-            );
-        }
-        Ok(&self.images[name])
-    }
-
-    /// Returns the real path of a word that stays within the folder.
-    fn below(&self, word: &str) -> Option<PathBuf> {
-        let is_below = |part| matches!(part, Component::Normal(_) | Component::CurDir);
-        self.folder.as_ref().filter(|_| Path::new(word).components().all(is_below)).map(|folder| folder.join(word))
-    }
-
-    /// Returns the text file that a word of a command names. In `--db data.db`, the rest of a run by hand must not become the initial state.
-    fn text(&mut self, word: &str) -> Result<Option<Vec<u8>>, String> {
-        if let Some(path) = self.below(word).filter(|path| path.is_file() && !start_of(path).contains(&0)) {
-            self.add(word, &path)?;
-        }
-        Ok(self.copies.get(word).cloned())
-    }
-
-    /// Returns the file with this name, or all files below the folder with it.
-    fn tree(&mut self, name: &str) -> Result<Copies, String> {
-        let mut names = vec![name.to_owned()];
-        while let Some((path, next)) = names.pop().and_then(|next| Some((self.below(&next)?, next))) {
-            if path.is_file() {
-                self.add(&next, &path)?;
-            } else if next == name || !path.is_symlink() {
-                let entries = fs::read_dir(&path).into_iter().flatten().flatten();
-                names.extend(entries.map(|entry| Path::new(&next).join(entry.file_name()).display().to_string()));
-            }
-        }
-        Ok(self
-            .copies
-            .iter()
-            .filter(|(path, _)| Path::new(path).starts_with(name))
-            .map(|(path, content)| (path.clone(), content.clone()))
-            .collect())
-    }
-
-    fn add(&mut self, name: &str, path: &Path) -> Result<(), String> {
-        let content = read(path, COPY_BYTES_MAX).map_err(|mistake| format!("{name:?}: {mistake}"))?;
-        self.copies.insert(name.to_owned(), content);
-        let bytes: usize = self.copies.values().map(Vec::len).sum();
-        if bytes as u64 > COPY_BYTES_MAX || self.copies.len() > COPIES_MAX {
-            return Err(format!(
-                "{name:?}: expected at most {COPIES_MAX} copied files, with {} MiB in all",
-                COPY_BYTES_MAX >> 20
-            ));
-        }
-        Ok(())
-    }
-
-    /// Returns the real path of a command's first word, or none for a script that is copied.
-    #[expect(
-        clippy::disallowed_methods,
-        reason = "users expect the program that their shell runs, and a case records its hash"
-    )]
-    fn executable(&mut self, word: &str) -> Result<Option<PathBuf>, String> {
-        let Some(folder) = &self.folder else { return Ok(self.executables.get(word).cloned()) };
-        let mut folders = env::var_os("PATH").unwrap_or_default();
-        folders.extend([":".as_ref(), std::ffi::OsStr::new(setup::PATH)]);
-        let name = if word.contains('/') { folder.join(word) } else { word.into() };
-        let path = find(&name, &folders).ok_or_else(|| match word.contains('/') {
-            true => format!("cannot run {word:?}: there is no such file"),
-            false => format!("cannot run {word:?}: it is in no folder of PATH; a file beside this one needs \"./\""),
-        })?;
-        if start_of(&path).starts_with(b"#!") && word.contains('/') && self.text(word)?.is_some() {
-            return Ok(None);
-        }
-        self.executables.insert(word.to_owned(), path.clone());
-        Ok(Some(path))
-    }
-}
-
-/// Reads a file that is no longer than `bytes_max`.
-pub(super) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
-    let mut content = Vec::new();
-    let read = fs::File::open(path).and_then(|file| file.take(bytes_max + 1).read_to_end(&mut content));
-    match read.map_err(|error| error.to_string())? as u64 > bytes_max {
-        true => Err(format!("expected at most {} MiB", bytes_max >> 20)),
-        false => Ok(content),
-    }
-}
 
 pub(super) struct Command {
     program: Program,
@@ -184,7 +50,7 @@ impl Command {
         templates.find_map(|template| template.refusal(&groups, &knobs)).map_or(Ok(()), Err)?;
 
         let mut copies = BTreeMap::new();
-        for name in &description.copy {
+        for name in description.copy.iter().filter(|_| program.gets_copies) {
             let files = Some(inputs.tree(name)?).filter(|files| !files.is_empty());
             copies
                 .extend(files.ok_or_else(|| {
@@ -192,11 +58,12 @@ impl Command {
                 })?);
         }
         if let Some(name) = &program.image {
-            for word in arguments.filter_map(|word| word.plain()) {
+            for word in arguments.filter_map(|word| word.plain()).filter(|_| program.gets_copies) {
                 copies.extend(inputs.text(word)?.map(|content| (word.to_owned(), content)));
             }
             let image = inputs.image(name)?.clone();
             let (words, working_folder) = defaults::apply(&image, &mut program)?;
+            program.container.refusal().map_or(Ok(()), Err)?;
             return Ok(Command {
                 path: words.executable.clone().into(),
                 program,

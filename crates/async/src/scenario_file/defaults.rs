@@ -7,8 +7,9 @@ use crate::image::{Defaults, Image};
 
 /// Adds the files, the user and the variables of an image to a program. Returns its whole command, and its working folder.
 pub(super) fn apply(image: &Image, program: &mut Program) -> Result<(Words, String), String> {
-    let Defaults { entrypoint, cmd, env, user, working_dir } = &image.defaults;
-    program.container.image = Some(image.folder.clone());
+    let Defaults { entrypoint, cmd, env, user, working_dir, stop_signal, .. } = &image.defaults;
+    program.container.image = Some(image.folders.clone());
+    program.container.stop_signal = stop_signal.as_deref().and_then(signal_of);
     let user = program
         .container
         .user
@@ -36,4 +37,23 @@ pub(super) fn apply(image: &Image, program: &mut Program) -> Result<(Words, Stri
         return Err("expected a `command`, because there is no entrypoint".into());
     }
     Ok((Line(words).try_into()?, image.resolve(working_dir.as_deref().unwrap_or_default())))
+}
+
+/// Returns the number of a signal that can ask a program to stop.
+pub(super) fn signal_of(name: &str) -> Option<i32> {
+    const SIGNALS: [(&str, i32); 9] = [
+        ("HUP", 1),
+        ("INT", 2),
+        ("QUIT", 3),
+        ("KILL", 9),
+        ("USR1", 10),
+        ("USR2", 12),
+        ("TERM", 15),
+        ("WINCH", 28),
+        ("PWR", 30),
+    ];
+    let name = name.to_uppercase();
+    SIGNALS.into_iter().find_map(|(own, number)| {
+        (name.trim_start_matches("SIG") == own || name.parse() == Ok(number)).then_some(number)
+    })
 }

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 use std::time::Duration;
 
 use oracle::isolation::Level;
 use oracle::messages::{Delivery, Messages};
 use serde::Deserialize;
-use sim::{Case, PlanStyle, Plans, Rollback};
+use sim::{Case, PlanStyle, Plans, Rollback, TestCommand};
 
 use super::faults::FaultSettings;
 use super::goals::{Goals, Name};
@@ -18,6 +19,7 @@ use super::load::OPERATIONS_MAX;
 use super::operations::{ACTIONS_MAX, ActionSettings, MemberSettings, Roles};
 use super::progress::Ledger;
 use super::readiness::Ready;
+use super::service::{Life, Service};
 use super::template::Template;
 use super::values::{Between, COUNT_MAX, Line, Pattern, Span, Words, one, seconds};
 use super::workload::{Model, SCRIPT_STARTED, goal_of};
@@ -61,6 +63,12 @@ pub(super) struct Description {
     pub(super) clients: Option<ClientSettings>,
     #[serde(default)]
     pub(super) actions: BTreeMap<Name, ActionSettings>,
+    /// The test commands of a Compose file, by their names.
+    #[serde(skip)]
+    pub(super) tests: BTreeMap<String, TestCommand>,
+    /// Whether the faults wait for `setup_complete`.
+    #[serde(skip)]
+    pub(super) awaits_setup: bool,
 }
 
 #[derive(Deserialize)]
@@ -68,22 +76,22 @@ pub(super) struct Description {
 pub(super) struct Nodes {
     #[serde(default = "one")]
     pub(super) count: Between<u16>,
-    command: Option<Line>,
-    image: Option<String>,
-    entrypoint: Option<Vec<Template>>,
+    pub(super) command: Option<Line>,
+    pub(super) image: Option<String>,
+    pub(super) entrypoint: Option<Vec<Template>>,
     #[serde(default)]
-    env: Texts,
+    pub(super) env: Texts,
     #[serde(default)]
     files: Texts,
     #[serde(default)]
     folders: Vec<Template>,
     user: Option<User>,
     #[serde(default)]
-    limits: Limits,
+    pub(super) limits: Limits,
     pub(super) init: Option<Words>,
     #[serde(default)]
     pub(super) after: Vec<String>,
-    faults: Option<bool>,
+    pub(super) faults: Option<bool>,
     pub(super) ready: Option<Ready>,
     pub(super) fail_on: Option<Pattern>,
     #[serde(default)]
@@ -98,6 +106,8 @@ pub(super) struct Nodes {
     #[serde(default)]
     pub(super) roles: Roles,
     pub(super) members: Option<MemberSettings>,
+    #[serde(skip)]
+    pub(super) service: Option<Arc<Service>>,
 }
 
 /// Each has its value of the knob.
@@ -210,30 +220,43 @@ pub(super) struct Program {
     pub(super) files: Texts,
     pub(super) folders: Vec<Template>,
     pub(super) container: Container,
+    /// Whether it gets copies of the files beside the scenario. A service has its mounts instead.
+    pub(super) gets_copies: bool,
 }
 
 impl Description {
     /// Returns the first mistake, with its line if it lies in one value.
     pub(super) fn parse(text: &str) -> Result<Description, String> {
-        let mut description: Description = toml::from_str(text).map_err(|error| {
+        let description: Description = toml::from_str(text).map_err(|error| {
             let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
             format!("line {}: {}", before.matches('\n').count() + 1, error.message().trim())
         })?;
+        description.checked()
+    }
+
+    /// Sets the defaults that depend on other keys, and returns the first mistake between keys.
+    pub(super) fn checked(mut self) -> Result<Description, String> {
         // A `duration` is a bound on the cost of a seed too.
         let is_heavy = |clients: &ClientSettings| {
-            clients.heavy.is_some() || (description.duration.is_none() && clients.accepts_any_pace())
+            clients.heavy.is_some() || (self.duration.is_none() && clients.accepts_any_pace())
         };
-        if description.clients.as_ref().is_some_and(is_heavy) {
-            description.faults.add_heavy_seeds();
+        if self.clients.as_ref().is_some_and(is_heavy) {
+            self.faults.add_heavy_seeds();
         }
         // The crash of a primary would fail the `pg_basebackup` of its replica.
-        if let Some((name, _)) = description.nodes.iter().find(|(_, it)| it.init.is_some() && !it.after.is_empty()) {
+        if let Some((name, _)) = self.nodes.iter().find(|(_, it)| it.init.is_some() && !it.after.is_empty()) {
             let refuse = |expected| {
                 format!("nodes.{name}: with `after`, its `init` must end before all faults: expected {expected}")
             };
-            description.faults.spare_the_start().map_err(refuse)?;
+            self.faults.spare_the_start().map_err(refuse)?;
         }
-        description.refusal().map_or(Ok(description), Err)
+        // An entrypoint runs `initdb` itself, and nobody can tell when that ends.
+        if self.nodes.values().any(|nodes| nodes.service.is_some()) {
+            self.faults
+                .spare_the_start()
+                .map_err(|expected| format!("services start without faults: expected {expected}"))?;
+        }
+        self.refusal().map_or(Ok(self), Err)
     }
 
     fn refusal(&self) -> Option<String> {
@@ -297,7 +320,9 @@ impl Description {
     /// The time that the operator may need after the heal: for an action, or for the three commands of a replacement.
     pub(super) fn time_for_operator(&self) -> Duration {
         let changes = self.nodes.values().filter_map(|nodes| Some(3 * nodes.members.as_ref()?.timeout.0));
-        self.actions.values().map(|action| action.timeout.0).chain(changes).max().unwrap_or_default()
+        // The last test command waits for the recovery, and for the others.
+        let tests = (!self.tests.is_empty()).then(|| self.recover_within());
+        self.actions.values().map(|action| action.timeout.0).chain(changes).chain(tests).max().unwrap_or_default()
     }
 
     /// Returns the further time for the check. It has more to read if long faults have made the run longer than the user expects.
@@ -366,6 +391,7 @@ impl Description {
             files,
             folders: Vec::new(),
             container,
+            gets_copies: true,
         }
     }
 
@@ -425,6 +451,7 @@ impl Nodes {
             files,
             folders,
             container: self.container(),
+            gets_copies: self.service.is_none(),
         }
     }
 
@@ -432,8 +459,13 @@ impl Nodes {
         self.faults == Some(false)
     }
 
+    pub(super) fn life(&self) -> Life {
+        self.service.as_ref().map_or(Life::Server, |service| service.life)
+    }
+
     fn container(&self) -> Container {
-        self.limits.container(self.user.as_ref())
+        let runtime = self.service.as_ref().map(|service| service.runtime.clone()).unwrap_or_default();
+        Container { runtime, ..self.limits.container(self.user.as_ref()) }
     }
 
     pub(super) fn version_names(&self) -> Vec<String> {

@@ -17,13 +17,14 @@ use crate::record::interned;
 use crate::vocabulary::Vocabulary;
 
 /// The properties that a program can violate, apart from its assertions.
-const PROPERTIES: [&str; 17] = [
+const PROPERTIES: [&str; 18] = [
     "linearizability",
     "isolation",
     "bank",
     "messages",
     "client",
     "check",
+    "command",
     "output",
     "init",
     "recovery",

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use toml::Value;
 
-use crate::launch::container::Container;
+use crate::launch::container::{Container, MEMORY_DEFAULT_BYTES};
 
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a table with `memory`, `open_files` or `watches`")]
@@ -16,12 +16,18 @@ pub(super) struct Limits {
 impl Limits {
     pub(super) fn container(&self, user: Option<&User>) -> Container {
         Container {
-            image: None,
             user: user.map(|user| user.0.clone()),
             memory_bytes: self.memory.map(|size| size.0),
             open_files: self.open_files.map(|count| count.0),
             watches: self.watches.map(|count| count.0),
+            ..Container::default()
         }
+    }
+
+    /// Takes the limits of a service as defaults. Ours for memory includes the simulated disk, so Docker's can only raise it.
+    pub(super) fn follow(&mut self, memory_bytes: Option<u64>, open_files: Option<u64>) {
+        self.memory = self.memory.or(memory_bytes.filter(|bytes| *bytes > MEMORY_DEFAULT_BYTES).map(Size));
+        self.open_files = self.open_files.or(open_files.map(Count));
     }
 }
 
@@ -71,7 +77,7 @@ fn text_of(value: Value) -> Option<String> {
     }
 }
 
-fn bytes_of(text: &str) -> Option<u64> {
+pub(super) fn bytes_of(text: &str) -> Option<u64> {
     let (number, unit) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
     let mut prefixes = (1..).zip(['k', 'm', 'g', 't']);
     let unit: u128 = match prefixes.find_map(|(power, prefix)| Some((power, unit.strip_prefix(prefix)?))) {

@@ -1,4 +1,4 @@
-//! Scenarios of executables from a TOML file, as the program `squall` runs them.
+//! Scenarios of executables from a TOML file or a Compose file, as the program `squall` runs them.
 //!
 //! ```no_run
 //! use squall_async::scenario_file::ScenarioFile;
@@ -16,13 +16,16 @@
 //! |---|---|
 //! | here | the file, and the scenario that it describes |
 //! | `commands` | `squall init` and `squall run` |
+//! | `compose` | the reader of Compose files |
 //! | `client` | the stages of a client's machine |
 //! | `dialogue` | the operations and answers of one client program |
 //! | `node` | the stages of a node |
 //! | `server` | the watch over a node's server |
-//! | `operator` | the commands of actions, joins and removals |
+//! | `operator` | actions, joins, removals and test commands |
 //! | `properties` | the checkers of a scenario |
 //! | `progress` | how far a run has come |
+//! | `turns` | the order of test commands |
+//! | `service`, `volumes` | what only the services of a Compose file have |
 //! | `changes` | the nodes that leave or have left |
 //! | `agenda` | when a client's next operation is due |
 //! | `load` | the planned times of operations |
@@ -32,6 +35,7 @@
 //! | `messages` | the receivers of the model `messages` |
 //! | `key_sets` | the keys of transactions over time |
 //! | `command` | an executable with its arguments and files |
+//! | `inputs` | the files, images and variables that a scenario names |
 //! | `defaults` | what an image adds to a command |
 //! | `neighbours` | the executables beside the file, for nodes and for bundles |
 //! | `format`, `faults`, `heavy`, `limits`, `operations`, `values` | the keys of the file |
@@ -45,12 +49,14 @@ mod client;
 mod command;
 #[cfg(feature = "cli")]
 mod commands;
+mod compose;
 mod defaults;
 mod dialogue;
 mod faults;
 mod format;
 mod goals;
 mod heavy;
+mod inputs;
 mod key_sets;
 mod known;
 mod limits;
@@ -65,9 +71,12 @@ mod progress;
 mod properties;
 mod readiness;
 mod server;
+mod service;
 mod template;
+mod turns;
 mod values;
 mod view;
+mod volumes;
 mod workload;
 
 use std::fmt;
@@ -79,13 +88,14 @@ use serde::{Deserialize, Serialize};
 use sim::{AllReturn, DurableMajority, Io, LivenessProperty, MajorityReturns, StaticMajority};
 
 use self::client::Clients;
-use self::command::{Command, Inputs};
+use self::command::Command;
 use self::format::{Budget, ClientSettings, Description};
+use self::inputs::Inputs;
 use self::node::Servers;
 use self::operator::Runbook;
 use self::progress::{RECOVERY, Recovered};
 use self::template::SCRIPT_INTERVAL_MS;
-use crate::builder::group::{Group, cluster};
+use crate::builder::group::{Group, cluster_in};
 use crate::builder::program::Main;
 use crate::builder::version::Version;
 use crate::host::Hosted;
@@ -103,8 +113,6 @@ const KEY_SET_INTERVALS: &str = "operations_per_key_set";
 /// The seeds within which a campaign must reach the goals of its clients and its output.
 const GOAL_SEEDS: u64 = 50;
 
-const FILE_BYTES_MAX: u64 = 1 << 20;
-
 /// A valid scenario file, with the files that it names.
 pub struct ScenarioFile {
     source: Source,
@@ -119,6 +127,7 @@ pub struct ScenarioFile {
 #[derive(Serialize, Deserialize)]
 struct Source {
     name: String,
+    file_name: String,
     text: String,
     inputs: Inputs,
 }
@@ -136,14 +145,12 @@ impl fmt::Display for Error {
 impl std::error::Error for Error {}
 
 impl ScenarioFile {
-    /// Reads a file. Its name, without `.toml`, is that of the scenario.
+    /// Reads a file. Its name, without the ending, is that of the scenario. With `.yaml` or `.yml` it is a Compose file.
     ///
     /// # Errors
     /// Returns the first mistake in the file, such as an unknown key or a missing executable.
     pub fn read(path: impl AsRef<Path>) -> Result<ScenarioFile, Error> {
-        let text = command::read(path.as_ref(), FILE_BYTES_MAX)
-            .and_then(|bytes| String::from_utf8(bytes).or(Err("expected UTF-8".into())));
-        ScenarioFile::of_text(path.as_ref(), text)
+        ScenarioFile::of_text(path.as_ref(), inputs::read_text(path.as_ref()))
     }
 
     fn of_text(path: &Path, text: Result<String, String>) -> Result<ScenarioFile, Error> {
@@ -156,7 +163,8 @@ impl ScenarioFile {
                 return Err("expected a file name of letters, digits, and inner `-`, `_`, `.` and spaces".into());
             }
             let inputs = Inputs::in_folder(path.parent().map(PathBuf::from).unwrap_or_default());
-            ScenarioFile::parse(Source { name, text, inputs })
+            let file_name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+            ScenarioFile::parse(Source { name, file_name, text, inputs })
         };
         read().map_err(|mistake: String| Error(format!("{}: {mistake}", path.display()).replace(char::is_control, " ")))
     }
@@ -164,6 +172,18 @@ impl ScenarioFile {
     /// The name of the scenario.
     pub fn name(&self) -> &str {
         &self.source.name
+    }
+
+    /// The name of its file.
+    #[doc(hidden)]
+    pub fn file_name(&self) -> &str {
+        &self.source.file_name
+    }
+
+    /// Whether a path has the ending of a Compose file.
+    #[doc(hidden)]
+    pub fn is_compose(path: &Path) -> bool {
+        path.extension().is_some_and(|end| end.eq_ignore_ascii_case("yaml") || end.eq_ignore_ascii_case("yml"))
     }
 
     /// Returns the file with all that it copies to the nodes, for another process of this same build.
@@ -194,9 +214,18 @@ impl ScenarioFile {
     }
 
     fn parse(mut source: Source) -> Result<ScenarioFile, String> {
+        if ScenarioFile::is_compose(source.file_name.as_ref()) {
+            let (description, layout) = compose::read(&source.text, &mut source.inputs)?;
+            return ScenarioFile::assemble(source, description, layout)
+                .map_err(|mistake| compose::in_own_terms(&mistake));
+        }
         let description = Description::parse(&source.text)?;
         let layout =
             Layout::new(description.nodes.iter().map(|(name, group)| (name.clone(), group.machines())).collect())?;
+        ScenarioFile::assemble(source, description, layout)
+    }
+
+    fn assemble(mut source: Source, description: Description, layout: Layout) -> Result<ScenarioFile, String> {
         let mut command = |key: &str, program| {
             Command::new(program, &description, &mut source.inputs).map_err(|mistake| format!("{key}: {mistake}"))
         };
@@ -234,55 +263,64 @@ impl ScenarioFile {
         let recovered = Recovered::new(
             description.nodes.len(),
             description.setup.is_some(),
+            description.awaits_setup,
             description.ledger(),
             runbook.operator.clone(),
         );
         let recovery =
             LivenessProperty::new(RECOVERY, description.recover_within() + description.time_for_operator(), recovered);
-        let mut program = cluster(&source.name, groups).plans(description.plans()).scenario(|mut builder| {
-            for (name, values) in &description.knobs {
-                builder = builder.knob(name, values.range());
-            }
-            if let Some(level) = description.processor {
-                builder = builder.knob(sim::PROCESSOR_LEVEL, level as u64..=level as u64);
-            }
-            if let Some(interval_ms) = description.interval_ms() {
-                builder = builder.knob_octaves(INTERVAL_MS, interval_ms);
-            }
-            if let Some(interval_ms) = description.script_interval_ms() {
-                builder = builder.knob_octaves(SCRIPT_INTERVAL_MS, interval_ms);
-            }
-            if description.clients.as_ref().is_some_and(|clients| clients.isolation.is_some()) {
-                builder = builder.knob_octaves(KEY_SET_INTERVALS, 1..=255);
-            }
-            let of_operator =
-                description.nodes.values().flat_map(|nodes| nodes.roles.goals()).chain(runbook.goals_of_actions());
-            for goal in description
-                .clients
-                .iter()
-                .flat_map(ClientSettings::goals)
-                .chain(description.goals.labels())
-                .chain(of_operator)
-            {
-                builder = builder.rare_goal(goal, GOAL_SEEDS);
-            }
-            // Only half of the seeds try a change, and faults prevent many.
-            for goal in sim::MEMBER_GOALS.into_iter().filter(|_| !runbook.operator.pools.is_empty()) {
-                builder = builder.rare_goal(goal, 4 * GOAL_SEEDS);
-            }
-            if let Some(model) = description.faults.crash_model() {
-                builder = builder.crash_model(model);
-            }
-            builder
-                .clients::<Hosted>(description.clients())
-                .operations(1..=1)
-                .arrange(load::plan)
-                .safety(description.duration())
-                .faults(description.faults.kinds().with_spared(spared).with_operator(runbook.operator.clone()))
-                .checks(properties::of(&description))
-                .checks(description.known.listener())
-                .checks(recovery.extended_by(description.time_for_check()))
-        });
+        let mut program =
+            cluster_in(layout, &source.name, groups.collect()).plans(description.plans()).scenario(|mut builder| {
+                for (name, values) in &description.knobs {
+                    builder = builder.knob(name, values.range());
+                }
+                if let Some(level) = description.processor {
+                    builder = builder.knob(sim::PROCESSOR_LEVEL, level as u64..=level as u64);
+                }
+                if let Some(interval_ms) = description.interval_ms() {
+                    builder = builder.knob_octaves(INTERVAL_MS, interval_ms);
+                }
+                if let Some(interval_ms) = description.script_interval_ms() {
+                    builder = builder.knob_octaves(SCRIPT_INTERVAL_MS, interval_ms);
+                }
+                if description.clients.as_ref().is_some_and(|clients| clients.isolation.is_some()) {
+                    builder = builder.knob_octaves(KEY_SET_INTERVALS, 1..=255);
+                }
+                let of_operator =
+                    description.nodes.values().flat_map(|nodes| nodes.roles.goals()).chain(runbook.goals_of_actions());
+                for goal in description
+                    .clients
+                    .iter()
+                    .flat_map(ClientSettings::goals)
+                    .chain(description.goals.labels())
+                    .chain(of_operator)
+                {
+                    builder = builder.rare_goal(goal, GOAL_SEEDS);
+                }
+                // A seed has one template, and one of its first and last commands.
+                for name in description.tests.keys() {
+                    builder = builder.rare_goal(
+                        operator::goal_of_test(name),
+                        GOAL_SEEDS * description.tests.len().div_ceil(4) as u64,
+                    );
+                }
+                // Only half of the seeds try a change, and faults prevent many.
+                for goal in sim::MEMBER_GOALS.into_iter().filter(|_| !runbook.operator.pools.is_empty()) {
+                    builder = builder.rare_goal(goal, 4 * GOAL_SEEDS);
+                }
+                if let Some(model) = description.faults.crash_model() {
+                    builder = builder.crash_model(model);
+                }
+                builder
+                    .clients::<Hosted>(description.clients())
+                    .operations(1..=1)
+                    .arrange(load::plan)
+                    .safety(description.duration())
+                    .faults(description.faults.kinds().with_spared(spared).with_operator(runbook.operator.clone()))
+                    .checks(properties::of(&description))
+                    .checks(description.known.listener())
+                    .checks(recovery.extended_by(description.time_for_check()))
+            });
         let executables = nodes
             .iter()
             .enumerate()

@@ -10,11 +10,12 @@ use sim::{Io, Membership, NodeId, Time};
 
 use super::command::Command;
 use super::format::{Description, Nodes, Program};
-use super::operator::{Runbook, Tasks};
-use super::progress::{self, POLL, of_node, state};
+use super::operator::{Runbook, Tasks, TestCommands};
+use super::progress::{self, POLL, READY, of_node, state};
 use super::properties::INIT;
-use super::readiness::{Probe, Ready};
+use super::readiness::{Pace, Probe, Ready};
 use super::server::Rules;
+use super::service::{Life, Service};
 use super::view;
 use crate::diagnostics::ending::after_line;
 use crate::host::exit::Ending;
@@ -31,12 +32,18 @@ pub(super) struct Servers {
     /// One for each version, or the only one.
     versions: Vec<Command>,
     init: Option<Command>,
-    probe: Option<Command>,
-    /// All nodes that the groups of `after` can have.
-    awaited: Vec<NodeId>,
+    probe: Option<(Command, Pace)>,
+    awaited: Awaited,
     rules: Rules,
     newcomer: Option<Newcomer>,
     runbook: Arc<Runbook>,
+}
+
+/// The nodes that must have been ready before a group starts, and those that only must have started.
+#[derive(Clone)]
+struct Awaited {
+    ready: Vec<NodeId>,
+    started: Vec<NodeId>,
 }
 
 /// The programs of a node that has come by a change of members.
@@ -55,13 +62,23 @@ impl Servers {
         runbook: &Arc<Runbook>,
         mut command: impl FnMut(&str, Program) -> Result<Command, String>,
     ) -> Result<Servers, String> {
-        let probe = if let Some(Ready::Command(words)) = &nodes.ready { Some(words) } else { None };
-        let earlier = description.nodes.keys().enumerate().filter(|(_, name)| nodes.after.contains(name));
+        let probe = if let Some(Ready::Command(words, pace)) = &nodes.ready {
+            Some((command(".ready.command", nodes.program(words.clone()))?, pace.clone()))
+        } else {
+            None
+        };
+        let members = |names: &[String]| {
+            let groups = description.nodes.keys().enumerate().filter(|(_, name)| names.contains(name));
+            groups.flat_map(|(group, _)| layout.members(group)).collect()
+        };
         Ok(Servers {
             versions: nodes.programs().into_iter().map(|program| command("", program)).collect::<Result<_, _>>()?,
             init: nodes.init.clone().map(|words| command(".init", nodes.program(words))).transpose()?,
-            probe: probe.map(|words| command(".ready.command", nodes.program(words.clone()))).transpose()?,
-            awaited: earlier.flat_map(|(group, _)| layout.members(group)).collect(),
+            probe,
+            awaited: Awaited {
+                ready: members(&nodes.after),
+                started: members(nodes.service.as_ref().map_or(&[], |it| &it.started)),
+            },
             rules: Rules::of(nodes, &description.goals),
             newcomer: Newcomer::of(nodes, command)?,
             runbook: Arc::clone(runbook),
@@ -71,7 +88,7 @@ impl Servers {
     pub(super) fn commands(&self, group: usize) -> impl Iterator<Item = &Command> {
         let of_operator =
             self.newcomer.iter().flat_map(|newcomer| &newcomer.init).chain(self.runbook.commands(Some(group)));
-        self.versions.iter().chain(&self.init).chain(&self.probe).chain(of_operator)
+        self.versions.iter().chain(&self.init).chain(self.probe.iter().map(|(command, _)| command)).chain(of_operator)
     }
 
     pub(super) fn boot(
@@ -89,7 +106,9 @@ impl Servers {
             node.is_newcomer |= io.membership(io.id()) == Membership::Joining;
             (node.is_initialised, self.newcomer.as_ref().filter(|_| node.is_newcomer))
         });
-        if must_wait(&self.awaited, io) {
+        if let Some(service) = self.rules.service.clone().filter(|_| of_node(io, |node| node.has_completed)) {
+            (setup, Some(Box::new(Completed { group, service, is_stated: false })))
+        } else if must_wait(&self.awaited, io) {
             of_node(io, |node| {
                 (node.is_waiting, node.missing) = (true, Some("waited for the groups of `after`".into()))
             });
@@ -113,11 +132,11 @@ impl Servers {
                 Some(Box::new(Initialising { rules: self.rules.clone(), last_line: None, try_until: None })),
             )
         } else {
-            let probe = self.probe.as_ref().map(|command| Probe::new(command.words(place, io)));
+            let probe = self.probe.as_ref().map(|(command, pace)| Probe::new(command.words(place, io), pace.clone()));
             let versions = newcomer.map_or(&self.versions, |newcomer| &newcomer.versions);
             (
                 versions[place.version_position()].launch(setup, place, io),
-                Some(self.rules.watch(group, probe, tasks, io)),
+                Some(self.rules.watch(group, probe, tasks, TestCommands::new(&self.runbook), io)),
             )
         }
     }
@@ -150,13 +169,17 @@ impl Newcomer {
     }
 }
 
-fn must_wait(awaited: &[NodeId], io: &Io<'_, Vocabulary>) -> bool {
-    progress::with(io, |progress| awaited.iter().any(|id| progress.is_starting(*id)))
+fn must_wait(Awaited { ready, started }: &Awaited, io: &Io<'_, Vocabulary>) -> bool {
+    // Docker needs time for each start. Without the wait, the order of names would decide whether a dependency is ahead.
+let is_early = !started.is_empty() && io.incarnation() == 1 && io.now() == Time::ZERO;
+is_early || progress::with(io, |progress| {
+        ready.iter().any(|id| progress.is_starting(*id)) || started.iter().any(|id| !progress.has_run(*id))
+    })
 }
 
 /// The supervisor of a machine without a program.
 struct Waiting {
-    awaited: Vec<NodeId>,
+    awaited: Awaited,
     deadline: Time,
 }
 
@@ -178,6 +201,40 @@ impl Supervisor for Waiting {
 
     fn deadline(&self) -> Option<Time> {
         Some(self.deadline)
+    }
+}
+
+/// The supervisor of a machine whose service has done its work. It counts as ready.
+struct Completed {
+    group: usize,
+    service: Arc<Service>,
+    is_stated: bool,
+}
+
+impl Supervisor for Completed {
+    fn is_spared(&self) -> bool {
+        true
+    }
+
+    fn on_mount(&self, io: &mut Io<'_, Vocabulary>) {
+        if self.service.life == Life::OneShot {
+            let mut volumes = progress::with(io, |progress| std::mem::take(&mut progress.volumes));
+            volumes.take(&self.service.volumes, io);
+            progress::with(io, |progress| progress.volumes = volumes);
+        }
+    }
+
+    fn on_line(&mut self, _: Stream, _: &str, _: &mut Io<'_, Vocabulary>) {}
+
+    fn on_exit(&mut self, _: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
+        Ending::Failed
+    }
+
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        if !std::mem::replace(&mut self.is_stated, true) {
+            state(READY, self.group as u64, format_args!("has completed"), io);
+        }
+        None
     }
 }
 

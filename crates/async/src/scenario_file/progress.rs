@@ -5,12 +5,14 @@ use std::time::Duration;
 
 use oracle::messages::Messages;
 use sim::{
-    Case, Checker, Event, Fact, Io, Liveness, NodeId, Observed, Operator, PlanEvent, ProcessEvent, RunContext,
-    RunState, Time, WarmUp,
+    Case, Checker, Event, Fact, Io, Liveness, NodeId, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent,
+    RunContext, RunState, Time, WarmUp,
 };
 
 use super::agenda::{Agenda, Next};
 use super::changes::Changes;
+use super::turns::{Phase, Turn, Turns};
+use super::volumes::Filled;
 
 use crate::record::{Recorded, Stated};
 use crate::vocabulary::Vocabulary;
@@ -18,11 +20,15 @@ use crate::vocabulary::Vocabulary;
 /// The label of the fact that a node is ready. Its subject is the position of the node's group.
 pub(super) const READY: &str = "ready";
 
+/// The subject of an operator's fact that a test command has ended, without the number of its turn.
+pub(super) const TURN_ENDED: u64 = 1 << 32;
 /// The name of the liveness property.
 pub(super) const RECOVERY: &str = "recovery";
 
 /// The time between two looks at the other processes.
 pub(super) const POLL: Duration = Duration::from_millis(50);
+const NO_SETUP: &str =
+    "no service reported `setup_complete`; if none will, set `setup_complete: false` under `x-squall`";
 
 #[derive(Clone, Default)]
 pub(super) struct Progress {
@@ -38,6 +44,10 @@ pub(super) struct Progress {
     /// The machines on which a command of the operator runs.
     pub(super) operating: BTreeSet<NodeId>,
     pub(super) changes: Changes,
+    pub(super) turns: Turns,
+    /// Whether the faults still wait for `setup_complete`.
+    pub(super) awaits_setup: bool,
+    pub(super) volumes: Filled,
     /// The healed nodes.
     core: Option<Vec<NodeId>>,
     heal_at: Time,
@@ -66,6 +76,11 @@ pub(super) struct Node {
     pub(super) is_initialised: bool,
     /// Whether it has come by a change of members.
     pub(super) is_newcomer: bool,
+    /// Whether its server has run, and whether that has exited for good.
+    pub(super) has_started: bool,
+    pub(super) has_completed: bool,
+    /// The exit after which a service restarts, as a sentence without its subject.
+    pub(super) last_exit: Option<String>,
     /// Whether it waits for other nodes.
     pub(super) is_waiting: bool,
     /// Why it is not ready, as a sentence without its subject.
@@ -178,7 +193,28 @@ impl Progress {
     fn missing_of_operator(&self) -> Option<String> {
         let busy =
             self.operating.iter().find(|id| id.is_client() || self.core.iter().flatten().any(|healed| healed == *id));
-        self.changes.missing().or_else(|| busy.map(|id| format!("an action on {id} did not end")))
+        let test = || Some(self.turns.open().find(|turn| !turn.prefix.is_last())?.missing().1);
+        self.changes.missing().or_else(test).or_else(|| busy.map(|id| format!("an action on {id} did not end")))
+    }
+
+    /// Returns the test command that a node must start now.
+    pub(super) fn start_turn(&mut self, node: NodeId) -> Option<Turn> {
+        let phase = if self.has_recovered() {
+            Phase::Recovered
+        } else if self.starting.is_empty() && self.is_set_up && !self.awaits_setup {
+            Phase::SetUp
+        } else {
+            Phase::Starting
+        };
+        self.turns.start(node, phase)
+    }
+
+    fn has_recovered(&self) -> bool {
+        self.is_at_rest() && self.clients.values().all(|it| it.stage == Stage::Done)
+    }
+
+    pub(super) fn has_run(&self, id: NodeId) -> bool {
+        self.nodes.get(&id).is_some_and(|node| node.has_started)
     }
 
     fn readiness(&self) -> WarmUp {
@@ -186,6 +222,12 @@ impl Progress {
         match (self.slowest(self.starting.iter()), self.clients.first_key_value()) {
             (Some(node), _) => WarmUp::Starting(node, self.never_ready(node)),
             (_, Some((id, machine))) if !self.is_set_up => WarmUp::Starting(*id, machine.missing(*id)),
+            _ if self.awaits_setup => WarmUp::Starting(NodeId::node(1), NO_SETUP.into()),
+            _ if let Some((node, missing)) = self.turns.first().map(Turn::missing) => WarmUp::Starting(node, missing),
+            _ if self.nodes.values().all(|node| node.has_completed) && !self.nodes.is_empty() => WarmUp::Starting(
+                NodeId::node(1),
+                "all services have exited; a server must stay in the foreground".into(),
+            ),
             _ if !self.has_answer && self.clients.values().any(may_get_answer) => WarmUp::Unanswered,
             _ => WarmUp::Complete,
         }
@@ -231,6 +273,7 @@ impl Machine {
 pub(super) struct Recovered {
     groups: usize,
     has_setup: bool,
+    awaits_setup: bool,
     ledger: Option<Ledger>,
     operator: Operator,
     /// Whether the run demands no recovery. The faults then begin even if a node, such as a standby, never gets ready.
@@ -239,8 +282,22 @@ pub(super) struct Recovered {
 }
 
 impl Recovered {
-    pub(super) fn new(groups: usize, has_setup: bool, ledger: Option<Ledger>, operator: Operator) -> Recovered {
-        Recovered { operator, groups, has_setup, ledger, is_optional: false, progress: RunState::default() }
+    pub(super) fn new(
+        groups: usize,
+        has_setup: bool,
+        awaits_setup: bool,
+        ledger: Option<Ledger>,
+        operator: Operator,
+    ) -> Recovered {
+        Recovered {
+            operator,
+            groups,
+            has_setup,
+            awaits_setup,
+            ledger,
+            is_optional: false,
+            progress: RunState::default(),
+        }
     }
 }
 
@@ -256,6 +313,8 @@ impl Liveness<Vocabulary> for Recovered {
             has_warm_up: case.warm_up().is_some(),
             heal_at: case.plan.heal.at_ns,
             is_set_up: !self.has_setup,
+            awaits_setup: self.awaits_setup,
+            turns: Turns::new(case, &self.operator),
             ledger: self.ledger.clone(),
             clients: case.workload.clients.iter().map(|load| (load.id, machine(load))).collect(),
             ..Progress::default()
@@ -283,21 +342,26 @@ impl Liveness<Vocabulary> for Recovered {
                 progress.starting.remove(&observed.node);
                 progress.ready.insert(observed.node);
             }
+            Event::Fact(fact) if fact.label() == OPERATOR_FACT && fact.subject() > TURN_ENDED => {
+                progress.turns.end((fact.subject() - TURN_ENDED) as u32)
+            }
             Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. }) => {
                 progress.ready.remove(&observed.node);
                 progress.spinning.remove(&observed.node);
                 progress.operating.remove(&observed.node);
+                progress.turns.lose(observed.node);
             }
-            Event::Plan(PlanEvent::Healed { core }) => progress.core = Some(core.clone()),
+            Event::Plan(PlanEvent::Healed { core }) => {
+                progress.core = Some(core.clone());
+                progress.turns.heal();
+            }
             _ => {}
         }
     }
 
     fn met(&self) -> bool {
         let progress = self.progress.lock();
-        progress.is_at_rest()
-            && progress.spinning.is_empty()
-            && progress.clients.values().all(|it| it.stage == Stage::Done)
+        progress.has_recovered() && progress.spinning.is_empty() && progress.turns.open().next().is_none()
     }
 
     fn missing(&self) -> String {
@@ -313,6 +377,7 @@ impl Liveness<Vocabulary> for Recovered {
         busy.map(|(id, machine)| machine.missing(*id))
             .or(spin)
             .or_else(|| progress.missing_of_operator())
+            .or_else(|| Some(progress.turns.open().next()?.missing().1))
             .unwrap_or_else(|| "the clients did not begin".into())
     }
 }

@@ -10,6 +10,7 @@ use sim::{
 };
 
 use super::format::{ClientSettings, Description};
+use super::service::Life;
 use super::workload::{BANK, Model};
 use crate::checks::linearizability::Linearizable;
 use crate::vocabulary::Vocabulary;
@@ -24,6 +25,7 @@ pub(super) struct Reported {
 pub(super) const OUTPUT: Reported = Reported { name: "output", broken: "forbidden_output" };
 pub(super) const INIT: Reported = Reported { name: "init", broken: "init_failed" };
 pub(super) const CLIENT: Reported = Reported { name: "client", broken: "client_failed" };
+pub(super) const COMMAND: Reported = Reported { name: "command", broken: "command_failed" };
 pub(super) const CHECK: Reported = Reported { name: "check", broken: "check_failed" };
 
 /// The label of the fact that a check has passed.
@@ -52,9 +54,19 @@ pub(super) fn of(description: &Description) -> Properties {
     let stated = |property: Reported| named(property.name, property);
     let of_clients =
         description.clients.as_ref().map(|clients| of_model(clients, description).unwrap_or_else(|| stated(CLIENT)));
-    let init = description.nodes.values().any(|nodes| nodes.init.is_some()).then(|| stated(INIT));
-    let all =
-        [of_clients, has_pattern.then(|| stated(OUTPUT)), description.check.as_ref().map(|_| stated(CHECK)), init];
+    let init = description
+        .nodes
+        .values()
+        .any(|nodes| nodes.init.is_some() || nodes.life() == Life::OneShot)
+        .then(|| stated(INIT));
+    let command = (!description.tests.is_empty()).then(|| stated(COMMAND));
+    let all = [
+        of_clients,
+        has_pattern.then(|| stated(OUTPUT)),
+        description.check.as_ref().map(|_| stated(CHECK)),
+        init,
+        command,
+    ];
     Properties(all.into_iter().flatten().collect())
 }
 

@@ -13,11 +13,31 @@ use crate::diagnostics::ending::after_line;
 use crate::diagnostics::streams::Streams;
 use crate::host::supervisor::Order;
 
-/// The pause between two probes is a quarter of the uptime, within these bounds. Each probe costs a process.
-const PAUSE: RangeInclusive<Duration> = Duration::from_millis(100)..=Duration::from_secs(2);
+/// A service without a health check is ready after this time. One in a crash loop never is.
+pub(super) const UPTIME: Duration = Duration::from_secs(1);
 
-/// A probe can hang, as on a connection to a node that has crashed.
-const TIMEOUT: Duration = Duration::from_secs(10);
+/// The times of a probe.
+#[derive(Clone)]
+pub(super) struct Pace {
+    key: &'static str,
+    /// The pause between two tries is a quarter of the uptime, within these bounds. Each try costs a process.
+    pause: RangeInclusive<Duration>,
+    /// A try can hang, as on a connection to a node that has crashed.
+    timeout: Duration,
+}
+
+impl Pace {
+    const USUAL: Pace = Pace {
+        key: "ready.command",
+        pause: Duration::from_millis(100)..=Duration::from_secs(2),
+        timeout: Duration::from_secs(10),
+    };
+
+    pub(super) fn of_health_check(interval: Duration, timeout: Duration) -> Pace {
+        let pause = interval.max(*Pace::USUAL.pause.start());
+        Pace { key: "healthcheck", pause: pause..=pause, timeout }
+    }
+}
 
 /// The sign that a node is ready.
 #[derive(Clone, Deserialize)]
@@ -25,7 +45,9 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) enum Ready {
     Line(Pattern),
     Port(u16),
-    Command(Words),
+    Command(Words, Pace),
+    Uptime,
+    Completion,
 }
 
 impl TryFrom<Value> for Ready {
@@ -39,7 +61,9 @@ impl TryFrom<Value> for Ready {
             let port = port.as_integer().and_then(|port| u16::try_from(port).ok()).filter(|port| *port > 0);
             Ok(Ready::Port(port.ok_or("expected a port from 1 to 65535, without quotes")?))
         } else if let Some(words) = only("command") {
-            Words::deserialize(words.clone()).map(Ready::Command).map_err(|error| error.message().to_owned())
+            Words::deserialize(words.clone())
+                .map(|words| Ready::Command(words, Pace::USUAL))
+                .map_err(|error| error.message().to_owned())
         } else {
             Err("expected a pattern, or else one of `ready.port` and `ready.command`".into())
         }
@@ -52,7 +76,9 @@ impl Ready {
         match self {
             Ready::Line(_) => "printed no line that matches `ready`".into(),
             Ready::Port(port) => format!("did not listen on port {port}"),
-            Ready::Command(_) => "did not pass its `ready.command`".into(),
+            Ready::Command(_, pace) => format!("did not pass its `{}`", pace.key),
+            Ready::Uptime => format!("did not stay up for {UPTIME:?}"),
+            Ready::Completion => "did not complete".into(),
         }
     }
 }
@@ -61,6 +87,7 @@ impl Ready {
 pub(super) struct Probe {
     /// The last try.
     job: Job,
+    pace: Pace,
     is_running: bool,
     begun: Streams,
     last_line: Option<String>,
@@ -69,18 +96,18 @@ pub(super) struct Probe {
 }
 
 impl Probe {
-    pub(super) fn new(words: Vec<String>) -> Probe {
-        let (job, deadline) = (Job { id: JobId(0), words }, Time::from_duration(*PAUSE.start()));
-        Probe { job, is_running: false, begun: Streams::default(), last_line: None, deadline }
+    pub(super) fn new(words: Vec<String>, pace: Pace) -> Probe {
+        let (job, deadline) = (Job { id: JobId(0), words }, Time::from_duration(*pace.pause.start()));
+        Probe { job, pace, is_running: false, begun: Streams::default(), last_line: None, deadline }
     }
 
     pub(super) fn act(&mut self, now: Time) -> Option<Order> {
         if now < self.deadline {
             return None;
         }
-        self.deadline = now + TIMEOUT;
+        self.deadline = now + self.pace.timeout;
         if std::mem::replace(&mut self.is_running, true) {
-            self.last_line = Some(format!("sim: killed after {TIMEOUT:?}"));
+            self.last_line = Some(format!("sim: killed after {:?}", self.pace.timeout));
             return Some(Order::KillJob(self.job.id));
         }
         self.job.id.0 += 1;
@@ -100,7 +127,7 @@ impl Probe {
             JobOutput::Exited(code) => {
                 self.begun.flush(|_, line| keep(line));
                 self.is_running = false;
-                self.deadline = now + (now.as_duration() / 4).clamp(*PAUSE.start(), *PAUSE.end());
+                self.deadline = now + (now.as_duration() / 4).clamp(*self.pace.pause.start(), *self.pace.pause.end());
                 Some(Err(format!("exited with {code}{}", after_line(self.last_line.take()))))
             }
         }

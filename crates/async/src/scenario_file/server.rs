@@ -1,6 +1,7 @@
 //! The watch over a node's server.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use os::message::{Exit, JobId, JobOutput, Stream};
 use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
@@ -9,12 +10,13 @@ use super::format::Nodes;
 use super::goals::Goals;
 use super::known;
 use super::operations::Roles;
-use super::operator::Tasks;
+use super::operator::{Tasks, TestCommands};
 use super::progress::{READY, is_in_service, of_node, state, with};
-use super::properties::OUTPUT;
-use super::readiness::{Probe, Ready};
+use super::properties::{INIT, OUTPUT};
+use super::readiness::{Probe, Ready, UPTIME};
+use super::service::{Life, Service};
 use super::values::Pattern;
-use crate::diagnostics::ending::shortened;
+use crate::diagnostics::ending::{after_line, shortened};
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::vocabulary::Vocabulary;
@@ -32,6 +34,8 @@ pub(super) struct Rules {
     roles: Roles,
     sigterm_code: u8,
     restart_codes: Vec<u8>,
+    life: Life,
+    pub(super) service: Option<Arc<Service>>,
 }
 
 impl Rules {
@@ -44,6 +48,8 @@ impl Rules {
             roles: nodes.roles.clone(),
             sigterm_code: nodes.sigterm_code,
             restart_codes: nodes.restart_codes.clone(),
+            life: nodes.life(),
+            service: nodes.service.clone(),
         }
     }
 
@@ -61,10 +67,23 @@ impl Rules {
         group: usize,
         probe: Option<Probe>,
         tasks: Tasks,
+        tests: TestCommands,
         io: &Io<'_, Vocabulary>,
     ) -> Box<dyn Supervisor> {
-        of_node(io, |node| (node.is_waiting, node.missing) = (false, self.ready.as_ref().map(Ready::missing)));
-        Box::new(Watch { rules: self.clone(), group, is_ready: false, probe, tasks })
+        of_node(io, |node| {
+            let exit = node.last_exit.take().map_or(String::new(), |exit| format!(" (it last {exit})"));
+            (node.is_waiting, node.missing) = (false, self.ready.as_ref().map(|ready| ready.missing() + &exit));
+        });
+        Box::new(Watch {
+            rules: self.clone(),
+            group,
+            is_ready: false,
+            probe,
+            tasks,
+            tests,
+            is_signalled: false,
+            last_line: None,
+        })
     }
 }
 
@@ -75,9 +94,19 @@ struct Watch {
     /// It ends once the node is ready.
     probe: Option<Probe>,
     tasks: Tasks,
+    tests: TestCommands,
+    /// Whether a fault may be the cause of its exit.
+    is_signalled: bool,
+    /// Only a service keeps it.
+    last_line: Option<String>,
 }
 
 impl Watch {
+    /// The time at which it is ready without any sign.
+    fn ready_at(&self) -> Option<Time> {
+        (!self.is_ready && matches!(self.rules.ready, Some(Ready::Uptime))).then(|| Time::from_duration(UPTIME))
+    }
+
     fn note_setback(&self, setback: &str, io: &Io<'_, Vocabulary>) {
         let missing = self.rules.ready.as_ref().map(|ready| format!("{} (it last {setback})", ready.missing()));
         of_node(io, |node| node.missing = missing);
@@ -100,6 +129,26 @@ impl Watch {
 }
 
 impl Supervisor for Watch {
+    fn gives_input(&self) -> bool {
+        self.rules.service.as_ref().is_some_and(|service| service.has_input)
+    }
+
+    fn on_mount(&self, io: &mut Io<'_, Vocabulary>) {
+        let is_first = !of_node(io, |node| std::mem::replace(&mut node.has_started, true));
+        if let Some(service) = self.rules.service.as_ref().filter(|_| is_first) {
+            with(io, |progress| progress.volumes.clone()).give(&service.volumes, io);
+        }
+    }
+
+    fn on_signal(&mut self) {
+        self.is_signalled = true;
+        self.tests.disturb();
+    }
+
+    fn on_setup(&mut self, io: &Io<'_, Vocabulary>) {
+        with(io, |progress| progress.awaits_setup = false);
+    }
+
     fn is_spared(&self) -> bool {
         self.rules.is_spared
     }
@@ -111,6 +160,9 @@ impl Supervisor for Watch {
         }
         self.rules.judge(line, io);
         self.rules.roles.hear(line, io);
+        if self.rules.service.is_some() && !line.trim().is_empty() {
+            line.clone_into(self.last_line.get_or_insert_default());
+        }
         if !self.rules.is_spared {
             io.printed(|| template(line));
         }
@@ -134,6 +186,7 @@ impl Supervisor for Watch {
     }
 
     fn on_job(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
+        self.tests.hear(job, output, io);
         if self.tasks.hear(job, output, io) {
             self.enter_service(io);
         }
@@ -145,7 +198,9 @@ impl Supervisor for Watch {
     }
 
     fn on_task(&mut self, task: Task, io: &mut Io<'_, Vocabulary>) {
-        self.tasks.take(task, self.is_ready, io);
+        if !self.tests.take(task, io) {
+            self.tasks.take(task, self.is_ready, io);
+        }
     }
 
     fn on_spin(&mut self, place: Option<String>, io: &Io<'_, Vocabulary>) {
@@ -155,8 +210,19 @@ impl Supervisor for Watch {
         });
     }
 
-    fn on_exit(&mut self, exit: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
-        if self.rules.restart_codes.contains(&exit.code) {
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+        let ending = format!("{}{}", exit.reason, after_line(self.last_line.take()));
+        if exit.code == 0 && self.rules.life != Life::Server && !self.is_signalled {
+            of_node(io, |node| node.has_completed = true);
+            Ending::Planned
+        } else if self.rules.restart_codes.contains(&exit.code) {
+            if self.rules.service.is_some() {
+                self.note_setback(&ending, io);
+                of_node(io, |node| node.last_exit = Some(ending));
+            }
+            Ending::Planned
+        } else if self.rules.life == Life::OneShot {
+            state(INIT.broken, 0, format_args!("had to complete, but {ending}"), io);
             Ending::Planned
         } else if exit.code == self.rules.sigterm_code || exit.is_clean() {
             Ending::Clean
@@ -166,14 +232,20 @@ impl Supervisor for Watch {
     }
 
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
-        if !self.is_ready && self.rules.ready.is_none() {
+        if (!self.is_ready && self.rules.ready.is_none()) || self.ready_at().is_some_and(|time| time <= io.now()) {
             self.become_ready(io);
         }
-        self.tasks.act(io).or_else(|| self.probe.as_mut()?.act(io.now()))
+        self.tasks.act(io).or_else(|| self.tests.act(self.is_ready, io)).or_else(|| self.probe.as_mut()?.act(io.now()))
     }
 
     fn deadline(&self) -> Option<Time> {
-        self.probe.iter().map(|probe| probe.deadline).chain(self.tasks.deadline()).min()
+        self.probe
+            .iter()
+            .map(|probe| probe.deadline)
+            .chain(self.tasks.deadline())
+            .chain(self.tests.deadline)
+            .chain(self.ready_at())
+            .min()
     }
 }
 

@@ -4,8 +4,10 @@
 //! |---|---|
 //! | here | the protocol |
 //! | `wire` | the translation of packets for a node |
+//! | `addresses` | the address of each process |
 //! | `packet` | the packets of the simulated network |
 
+pub(crate) mod addresses;
 pub(crate) mod packet;
 pub(crate) mod wire;
 

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use os::packet::{self as inner, HOPS, Payload, WINDOW, host_of, is_broadcast, v6_of};
 use sim::NodeId;
 
-use super::packet::{Bytes, Connection, Content, Packet, Segment, address_of, process_at};
+use super::addresses::Addresses;
+use super::packet::{Bytes, Connection, Content, Packet, Segment};
 
 /// The processes that a packet is for.
 pub(crate) enum Receivers {
@@ -16,7 +17,7 @@ pub(crate) enum Receivers {
 }
 
 /// Returns the processes that a packet of a kernel is for, unless none can have its address.
-pub(crate) fn receivers(packet: &inner::Packet) -> Option<Receivers> {
+pub(crate) fn receivers(packet: &inner::Packet, addresses: &Addresses) -> Option<Receivers> {
     let host = match packet {
         inner::Packet::Segment(host, _) => *host,
         inner::Packet::Datagram(datagram) => match datagram.to.ip() {
@@ -24,12 +25,12 @@ pub(crate) fn receivers(packet: &inner::Packet) -> Option<Receivers> {
             to => host_of(to)?,
         },
     };
-    process_at(host).map(Receivers::One)
+    addresses.owner(host).map(Receivers::One)
 }
 
 /// Returns a packet of a kernel for the network, unless no process can have its address.
-pub(crate) fn outgoing(packet: inner::Packet) -> Option<(Receivers, Packet)> {
-    let receivers = receivers(&packet)?;
+pub(crate) fn outgoing(packet: inner::Packet, addresses: &Addresses) -> Option<(Receivers, Packet)> {
+    let receivers = receivers(&packet, addresses)?;
     let inner::Segment { connection, from_opener, number, mut expects, acceptor, content } = match packet {
         inner::Packet::Segment(_, segment) => segment,
         inner::Packet::Datagram(datagram) => {
@@ -58,14 +59,14 @@ pub(crate) fn outgoing(packet: inner::Packet) -> Option<(Receivers, Packet)> {
         inner::Content::Reset => Content::Reset,
     };
     let inner::Connection { opener, boot, number: serial, port } = connection;
-    let connection = Connection { opener: process_at(opener)?, boot, number: serial, port };
+    let connection = Connection { opener: addresses.owner(opener)?, boot, number: serial, port };
     let segment = Segment { connection, from_opener, number, expects, acceptor, content };
     Some((receivers, Packet::Segment(segment)))
 }
 
 /// Returns a packet of the network for the kernel of its receiver.
-pub(crate) fn incoming(sender: NodeId, receiver: NodeId, packet: Packet) -> inner::Packet {
-    let (sender, own) = (address_of(sender), address_of(receiver));
+pub(crate) fn incoming(sender: NodeId, receiver: NodeId, packet: Packet, addresses: &Addresses) -> inner::Packet {
+    let (sender, own) = (addresses.of(sender), addresses.of(receiver));
     let Segment { connection, from_opener, number, mut expects, acceptor, content } = match (packet.decoded(), packet) {
         (Some(mut datagram), _) => {
             if datagram.to.ip().is_unspecified() {
@@ -99,6 +100,6 @@ pub(crate) fn incoming(sender: NodeId, receiver: NodeId, packet: Packet) -> inne
         Content::Reset => inner::Content::Reset,
     };
     let Connection { opener, boot, number: serial, port } = connection;
-    let connection = inner::Connection { opener: address_of(opener), boot, number: serial, port };
+    let connection = inner::Connection { opener: addresses.of(opener), boot, number: serial, port };
     inner::Packet::Segment(sender, inner::Segment { connection, from_opener, number, expects, acceptor, content })
 }

@@ -18,8 +18,7 @@ const FILE: &str = "SIM_FILE";
 /// The scenario of a bundle, beside its program `sim`.
 const PACKED: &str = "scenario";
 
-const HELP: &str =
-    "Each command but `init` and `history` also needs a scenario file, as in `squall fuzz etcd.toml --time 5m`.";
+const HELP: &str = "Each command but `init` and `history` also needs a scenario file, as in `squall fuzz etcd.toml --time 5m`, or a Compose file.";
 
 /// The commands that only this program has.
 #[derive(Parser)]
@@ -71,7 +70,13 @@ fn run(mut arguments: Vec<OsString>) -> Result<ExitCode, String> {
     } else {
         &arguments
     };
-    let path = searched.iter().position(is_file).map(|position| PathBuf::from(arguments.remove(position)));
+    // A released command line can have a scenario file and some other YAML file.
+    let compose = || searched.iter().position(|word| ScenarioFile::is_compose(word.as_ref()));
+    let path = searched
+        .iter()
+        .position(is_file)
+        .or_else(|| compose().filter(|_| env::vars_os().all(|(name, _)| name != FILE)))
+        .map(|position| PathBuf::from(arguments.remove(position)));
     let own = match parse(&arguments) {
         Ok(Some(Own::Init { file, words })) => {
             eprintln!("{}", ScenarioFile::init(file, words).map_err(|error| error.to_string())?);
@@ -157,7 +162,7 @@ fn scenario_file() -> Result<(ScenarioFile, PathBuf), String> {
     let packed = packed.ok_or("expected a scenario file, as in `squall fuzz etcd.toml`")?;
     let file = ScenarioFile::unpack_in(&packed, bundled.as_deref().and_then(Path::parent))
         .map_err(|error| error.to_string())?;
-    let path = format!("{}.toml", file.name());
+    let path = file.file_name().to_owned();
     Ok((file, path.into()))
 }
 

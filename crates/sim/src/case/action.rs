@@ -142,7 +142,7 @@ impl<'a> Names<'a> {
     }
 
     fn decode(label: &'a str) -> Option<Names<'a>> {
-        let (command, role) = label.strip_prefix(NAMES_PREFIX)?.split_once('@')?;
+        let (command, role) = label.strip_prefix(NAMES_PREFIX)?.rsplit_once('@')?;
         Some(Names { command: unless_empty(command), role: unless_empty(role) })
     }
 }

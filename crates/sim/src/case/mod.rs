@@ -16,6 +16,7 @@ pub(crate) mod spec;
 mod stream;
 pub(crate) mod style;
 pub(crate) mod swarm;
+pub(crate) mod template;
 pub(crate) mod upgrades;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,7 +2,9 @@
 
 use crate::case::action::{Action, MemberStep, Names};
 use crate::case::plan::{Item, Plan, Target};
-use crate::vocabulary::{NodeId, Time};
+use crate::case::stream::Stream;
+use crate::case::template::{Prefix, TestCommand};
+use crate::vocabulary::{NodeId, Seed, Time};
 
 /// The label of the facts that tell the result of a command. A causal trace shows them.
 pub const OPERATOR_FACT: &str = "operator";
@@ -33,6 +35,8 @@ pub enum Site {
     OneOf(Vec<NodeId>),
     /// On the node with this role.
     Role(String),
+    /// On a node that has this test command.
+    Test(TestCommand),
 }
 
 /// A group with spare nodes.
@@ -83,10 +87,15 @@ impl Pool {
 }
 
 impl Site {
+    /// The test command, if this is the site of one.
+    pub fn test(&self) -> Option<&TestCommand> {
+        if let Site::Test(test) = self { Some(test) } else { None }
+    }
+
     /// Returns the item that runs a command here. `choose` selects among processes.
     pub(super) fn item(&self, command: &str, time: Time, choose: impl FnOnce(&[NodeId]) -> NodeId) -> Item {
         let (role, target) = match self {
-            Site::OneOf(ids) => (None, Target::Node(choose(ids))),
+            Site::OneOf(ids) | Site::Test(TestCommand { nodes: ids, .. }) => (None, Target::Node(choose(ids))),
             Site::Role(role) => (Some(role.as_str()), Target::Subject),
         };
         Action::Run.item(Names::new(Some(command), role).at(time), target, None)
@@ -99,12 +108,40 @@ impl Operator {
         self.pools.iter().flat_map(|pool| pool.split(nodes).1).collect()
     }
 
-    /// Replaces the items of a plan: each command runs once, and then each group changes a member.
-    pub fn rehearse(&self, plan: &mut Plan, nodes: &[NodeId]) {
-        let gap_ns = plan.heal.at_ns.as_nanos() / (self.commands.len() as u64 + 2);
+    /// Returns the test command that an item runs, with its position.
+    pub fn test_of(&self, item: &Item) -> Option<(usize, &TestCommand)> {
+        let position = self.position_of(item.names().command?)?;
+        Some((position, self.commands[position].1.test()?))
+    }
+
+    /// Draws test commands that one run can have together, in the order of their prefixes.
+    pub(super) fn select_tests(&self, seed: Seed) -> Vec<(usize, Prefix)> {
+        let mut stream = Stream::new(seed, "template", "selection");
+        let tests = self.commands.iter().enumerate().filter_map(|(position, (_, site))| Some((position, site.test()?)));
+        // A template with more commands has more to explore.
+        let Some((_, chosen)) = stream.one_of(&Vec::from_iter(tests.clone())) else { return Vec::new() };
+        let mut own = Vec::from_iter(
+            tests.filter(|(_, test)| test.template == chosen.template).map(|(at, test)| (at, test.prefix)),
+        );
+        let kinds: [fn(Prefix) -> bool; 3] = [|prefix| prefix == Prefix::First, Prefix::is_driver, Prefix::is_last];
+        let drawn @ [_, driver, _] = kinds.map(|is_kind| stream.weighted(&own, |(_, prefix)| is_kind(prefix).into()));
+        own.retain(|command| match command.1 {
+            Prefix::Anytime => true,
+            Prefix::Parallel | Prefix::Serial => !matches!(driver, Some((_, Prefix::Singleton))),
+            _ => drawn.contains(&Some(*command)),
+        });
+        own.sort_by_key(|(_, prefix)| *prefix);
+        own
+    }
+
+    /// Replaces the items of a plan: each command runs once, and then each group changes a member. The seed selects among test commands.
+    pub fn rehearse(&self, plan: &mut Plan, nodes: &[NodeId], seed: Seed) {
+        let tests = self.select_tests(seed).into_iter().map(|(position, _)| &self.commands[position]);
+        let commands = Vec::from_iter(self.commands.iter().filter(|(_, site)| site.test().is_none()).chain(tests));
+        let gap_ns = plan.heal.at_ns.as_nanos() / (commands.len() as u64 + 2);
         let time = |position: usize| Time::from_nanos((position as u64 + 1) * gap_ns);
         plan.items.clear();
-        for (position, (command, site)) in self.commands.iter().enumerate() {
+        for (position, (command, site)) in commands.iter().enumerate() {
             plan.add(site.item(command, time(position), |ids| ids[0]));
         }
         for (members, spares) in self.pools.iter().map(|pool| pool.split(nodes)) {
@@ -112,7 +149,7 @@ impl Operator {
             let (step, node) =
                 members.get(2).map_or((MemberStep::Add, spares[0]), |third| (MemberStep::Replace, *third));
             plan.add(Action::ChangeMember(step).item(
-                Names::default().at(time(self.commands.len())),
+                Names::default().at(time(commands.len())),
                 Target::Node(node),
                 None,
             ));

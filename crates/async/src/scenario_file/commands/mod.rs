@@ -23,13 +23,15 @@ use crate::host::tap::Tap;
 impl ScenarioFile {
     /// Runs a seed with a warm-up, and without faults, upgrades and optional choices of Linux. The operator does everything once.
     fn run_calmly(mut self, seed: Seed, tap: Tap, trace: &mut dyn FnMut(&Record)) -> Outcome {
-        let shortest = Span(*self.description.duration().start());
+        // Without a `duration`, each test command gets as long as a whole run would take.
+        let periods = self.description.duration.map_or(1 + self.description.tests.len() as u32, |_| 1);
+        let shortest = Span(*self.description.duration().start() * periods);
         (self.description.faults, self.description.duration) =
             (FaultSettings::none(), Some(Between(shortest, shortest)));
         let operator = self.runbook.operator.clone();
         let scenario = self.build().with_constant(Arc::new(tap));
         let mut case = scenario.spec().expand(seed, &Expansion { without: FaultKind::ALL.to_vec() });
-        operator.rehearse(&mut case.plan, &case.nodes);
+        operator.rehearse(&mut case.plan, &case.nodes, seed);
         for choice in scenario.spec().knobs.iter().filter(|knob| knob.name.starts_with(CHOICE_PREFIX)) {
             case.knobs.insert(choice.name.clone(), *choice.values.start());
         }

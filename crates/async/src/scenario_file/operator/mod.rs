@@ -3,14 +3,19 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the commands of a file, and what the engine knows of them |
-//! | `tasks` | the commands that run beside the program of one boot |
+//! | `commands` | the test commands of one boot |
+//! | `tasks` | its actions, joins and removals |
+//! | `transcript` | the output of a job |
 
+mod commands;
 mod tasks;
+mod transcript;
 
 use std::time::Duration;
 
 use sim::{NodeId, Operator, Pool, Site};
 
+pub(super) use self::commands::TestCommands;
 #[cfg(feature = "cli")]
 pub(super) use self::tasks::FIRST_JOB;
 pub(super) use self::tasks::Tasks;
@@ -31,6 +36,8 @@ pub(super) struct Runbook {
     /// One for each group.
     changes: Vec<Option<Changes>>,
     goals: Goals,
+    /// The time that test commands get after the heal, if there are any.
+    patience: Option<Duration>,
     pub(super) operator: Operator,
 }
 
@@ -93,7 +100,9 @@ impl Runbook {
             });
             operator.commands.push((name.clone(), site));
         }
-        Ok(Runbook { actions, changes, goals: description.goals.clone(), operator })
+        operator.commands.extend(description.tests.iter().map(|(name, test)| (name.clone(), Site::Test(test.clone()))));
+        let patience = (!description.tests.is_empty()).then(|| description.recover_within());
+        Ok(Runbook { actions, patience, changes, goals: description.goals.clone(), operator })
     }
 
     /// Returns the commands for the machines of a group, or else for those of the clients.
@@ -116,6 +125,11 @@ impl Action {
     fn goal(&self) -> &'static str {
         interned(&format!("action:{}", self.name))
     }
+}
+
+/// Returns the coverage goal that a test command succeeds.
+pub(super) fn goal_of_test(name: &str) -> &'static str {
+    interned(&format!("command:{name}"))
 }
 
 /// Resolves the key `on`. A file with one group can leave it out.

@@ -7,8 +7,7 @@ use os::message::{Job, JobId, JobOutput};
 use sim::{Io, NodeId, OPERATOR_FACT, Task, Time};
 
 use super::Runbook;
-use crate::diagnostics::ending::after_line;
-use crate::diagnostics::streams::Streams;
+use super::transcript::Transcript;
 use crate::host::supervisor::Order;
 use crate::place::Place;
 use crate::scenario_file::progress::{self, is_in_service, state};
@@ -41,8 +40,7 @@ struct Open {
     purpose: Purpose,
     job: JobId,
     stage: Stage,
-    begun: Streams,
-    last_line: Option<String>,
+    transcript: Transcript,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -61,7 +59,10 @@ impl Tasks {
     pub(crate) fn take(&mut self, task: Task, is_ready: bool, io: &mut Io<'_, Vocabulary>) {
         match task {
             Task::Run(position) => {
-                let (action, purpose) = (&self.runbook.actions[position], Purpose::Action(position));
+                // An edited plan can give a test command to a client.
+                let (Some(action), purpose) = (self.runbook.actions.get(position), Purpose::Action(position)) else {
+                    return;
+                };
                 let reason = if action.group != self.place.group {
                     "it belongs to other machines"
                 } else if !is_ready && io.id().is_client() {
@@ -117,29 +118,14 @@ impl Tasks {
     /// Takes the output of any job. Returns whether this node has just joined.
     pub(crate) fn hear(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) -> bool {
         let Some(position) = self.open.iter().position(|open| open.job == job) else { return false };
-        let Open { begun, last_line, .. } = &mut self.open[position];
-        let mut on_line = |line: &str| {
-            io.note(line);
-            self.runbook.goals.hear(line, io);
-            if !line.trim().is_empty() {
-                *last_line = Some(line.to_owned());
-            }
-        };
-        let code = match output {
-            JobOutput::Print(stream, text) => {
-                begun.split(*stream, text, on_line);
-                return false;
-            }
-            JobOutput::Exited(code) => *code,
-        };
-        begun.flush(|_, line| on_line(line));
-        let Open { purpose, stage, last_line, .. } = self.open.remove(position);
+        let Some(code) = self.open[position].transcript.hear(output, &self.runbook.goals, io) else { return false };
+        let Open { purpose, stage, transcript, .. } = self.open.remove(position);
         self.publish(io);
         let ending =
             if stage == Stage::Killed { "ran for its whole `timeout`".into() } else { format!("exited with {code}") };
         match code {
             0 => self.succeed(purpose, io),
-            _ => self.fail(purpose, &(ending + &after_line(last_line)), io),
+            _ => self.fail(purpose, &(ending + &transcript.after_line()), io),
         }
         code == 0 && purpose == Purpose::Join
     }
@@ -149,8 +135,7 @@ impl Tasks {
             purpose,
             job: self.next_job,
             stage: Stage::StartsAt(start),
-            begun: Streams::default(),
-            last_line: None,
+            transcript: Transcript::default(),
         });
         self.next_job.0 += 1;
         self.publish(io);

@@ -148,7 +148,12 @@ pub fn access(path: Result<Path, Error>, wanted: c_int, flags: c_int) -> Result<
         if flags & libc::AT_EACCESS == 0 {
             kernel.process.credentials = own.as_real();
         }
-        let status = path.and_then(|path| path.find(kernel, flags)).and_then(|found| status::of(kernel, &found));
+        let status = path.and_then(|path| path.find(kernel, flags)).and_then(|found| {
+            if let Found::Own(file) = found {
+                kernel.machine.files.inode(file).check_mount(wanted as u32)?;
+            }
+            status::of(kernel, &found)
+        });
         let (who, status) = (std::mem::replace(&mut kernel.process.credentials, own), status?);
         who.permit(status.st_mode, Owner { user: status.st_uid, group: status.st_gid }, wanted as u32)
     })

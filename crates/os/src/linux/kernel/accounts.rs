@@ -58,6 +58,11 @@ pub fn find(name: &str, files: &Files) -> Option<Owner> {
     Some(Owner { user: field(&users, user, 2)?, group })
 }
 
+/// Resolves the name or the number of a group.
+pub fn find_group(name: &str, files: &Files) -> Option<u32> {
+    Some(find(&format!("0:{name}"), files)?.group)
+}
+
 /// The groups that list a user as their member, sorted.
 pub fn groups_of(user: &str, files: &Files) -> Vec<u32> {
     let groups = groups(files);

@@ -18,6 +18,9 @@ use super::process::{Command, Process, ProcessId};
 use crate::disk::FileId;
 use crate::message::Quota;
 
+/// The exit signal of an orphan that `docker run --init` would reap. It leaves no zombie.
+const TO_INIT: c_int = -1;
+
 /// Beyond so many living processes, `fork` fails as at the limit of a control group.
 pub const PROCESSES_MAX: usize = 128;
 
@@ -169,9 +172,10 @@ impl Kernel {
         self.semaphores.undo(ties.id, self.machine.base.time);
         self.wake_for_semaphores();
         let reaper = self.reaper(ties.parent);
+        let exit_signal = if self.has_init && reaper == PROCESS_ID { TO_INIT } else { libc::SIGCHLD };
         let mut farewells = Vec::new();
         for orphan in self.others.iter_mut().filter(|other| other.ties.parent == ties.id) {
-            (orphan.ties.parent, orphan.exit_signal) = (reaper, libc::SIGCHLD);
+            (orphan.ties.parent, orphan.exit_signal) = (reaper, exit_signal);
             let wanted = orphan.settings.get(&libc::PR_SET_PDEATHSIG).filter(|signal| (1..=64).contains(*signal));
             farewells.extend(wanted.map(|signal| (orphan.ties.id, self.process.signal(*signal, BY_KILL))));
         }
@@ -179,7 +183,7 @@ impl Kernel {
         let unburied: Vec<Zombie> =
             self.zombies.extract_if(.., |zombie| zombie.process.ties.parent == ties.id).collect();
         for mut zombie in unburied {
-            (zombie.process.ties.parent, zombie.process.exit_signal) = (reaper, libc::SIGCHLD);
+            (zombie.process.ties.parent, zombie.process.exit_signal) = (reaper, exit_signal);
             self.report(zombie);
         }
         self.report(Zombie { process: self.process.shell(), name, death });
@@ -210,6 +214,7 @@ impl Kernel {
         parent.threads.wake(Awaited::Child);
         let stays =
             signal.number != libc::SIGCHLD || (action.handler != libc::SIG_IGN && !action.has(libc::SA_NOCLDWAIT));
+        let stays = stays && signal.number != TO_INIT;
         self.zombies.extend(stays.then_some(zombie));
         self.machine.announce_end(ties.id, READABLE | when(!stays, CLOSED));
         if (1..=SIGNAL_MAX).contains(&signal.number) {

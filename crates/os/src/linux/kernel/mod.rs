@@ -80,7 +80,7 @@ use self::scheduler::Scheduler;
 use self::semaphores::Semaphores;
 use crate::choice::Choice;
 use crate::code::Breakpoints;
-use crate::message::{Behaviour, Boot, Input, JobOutput, Output, Patient, Pause, Quotas, Step, Stream, Time};
+use crate::message::{Behaviour, Boot, Input, JobOutput, Output, Patient, Pause, Quotas, Runtime, Step, Stream, Time};
 
 /// The operating system of one node.
 pub struct Kernel {
@@ -92,8 +92,9 @@ pub struct Kernel {
     pub segments: Segments,
     pub semaphores: Semaphores,
     pub quotas: Quotas,
-    /// Whether the first process has got `SIGTERM` from outside.
-    is_terminating: bool,
+    /// The signal by which the first process was asked to stop.
+    stop_signal: Option<i32>,
+    has_init: bool,
     hooks: Hooks,
     /// Only an executable has them.
     jobs: Option<Box<Jobs>>,
@@ -183,7 +184,8 @@ impl Kernel {
             segments: Segments::default(),
             semaphores: Semaphores::default(),
             quotas: boot.quotas,
-            is_terminating: false,
+            stop_signal: None,
+            has_init: boot.runtime.has_init,
             hooks,
             jobs: None,
             traces_calls: boot.traces_calls,
@@ -233,14 +235,21 @@ impl Kernel {
     }
 
     /// Gives the first process its user, and the files their owners. Returns false if the user does not exist.
-    pub fn log_in(&mut self, name: Option<&str>) -> bool {
+    pub fn log_in(&mut self, name: Option<&str>, runtime: &Runtime) -> bool {
         let default = self.process.credentials.effective();
         let user = name.map_or(Some(default), |name| accounts::find(name, &self.machine.files));
         self.process.credentials = Credentials::of(user.unwrap_or(default));
         self.process.credentials.groups =
             name.map(|name| accounts::groups_of(name, &self.machine.files)).unwrap_or_default();
+        let added =
+            Vec::from_iter(runtime.groups.iter().filter_map(|name| accounts::find_group(name, &self.machine.files)));
+        let groups = &mut self.process.credentials.groups;
+        groups.extend(&added);
+        groups.sort_unstable();
+        groups.dedup();
         self.machine.files.assign_to(user.unwrap_or(default));
-        user.is_some()
+        self.machine.files.attach(&runtime.mounts, &mut self.machine.base);
+        user.is_some() && added.len() == runtime.groups.len()
     }
 
     /// Carries out what follows from the last changes: packets to this host arrive, and waiters wake up.
@@ -478,7 +487,7 @@ impl Kernel {
 
     fn take_input(&mut self, input: Input) {
         let from_outside = |number| Signal::new(number, BY_KILL);
-        let ends_at_once = |first: &mut Process| first.signals.ends_process(libc::SIGTERM, &first.threads);
+
         match input {
             Input::Packet(packet) => self.machine.take_packet(packet),
             Input::Synced { ticket, error } => {
@@ -490,13 +499,17 @@ impl Kernel {
                     pipe.offer(text.as_bytes().chunks(pipe::PAGE_LEN), base);
                 }
             }
-            Input::Terminate if self.find_process(PROCESS_ID).is_some_and(ends_at_once) => {
-                self.output(Output::Killed { signal: libc::SIGTERM });
+            Input::Terminate(signal)
+                if self
+                    .find_process(PROCESS_ID)
+                    .is_some_and(|first| first.signals.ends_process(signal, &first.threads)) =>
+            {
+                self.output(Output::Killed { signal });
                 self.end_process();
             }
-            Input::Terminate => {
-                self.is_terminating = true;
-                self.signal(PROCESS_ID, from_outside(libc::SIGTERM));
+            Input::Terminate(signal) => {
+                self.stop_signal = Some(signal);
+                self.signal(PROCESS_ID, from_outside(signal));
             }
             Input::Continue => {
                 for process in once(&mut self.process).chain(&mut self.others) {

@@ -78,7 +78,7 @@ impl Kernel {
     /// Linux makes no exception. But `abort` would then end in a misleading `SIGSEGV`, and a server that raises `SIGTERM` again
     /// after its shutdown would run on.
     fn spares_first(&self, number: c_int) -> bool {
-        let ends_itself = CRASHES & bit(number) != 0 || (number == libc::SIGTERM && self.is_terminating);
+        let ends_itself = CRASHES & bit(number) != 0 || self.stop_signal == Some(number);
         self.process.command.is_some() && !(self.process.ties.id == PROCESS_ID && ends_itself)
     }
 

@@ -37,7 +37,7 @@ pub fn run(
     let heritage = real_files::heritage();
     // SAFETY: no other thread exists.
     unsafe { install(Kernel::boot(&mut boot, &real_files::Host, Hooks { linked_command, peek: spaces::peek })) };
-    let has_user = with(|kernel| kernel.log_in(boot.user.as_deref()));
+    let has_user = with(|kernel| kernel.log_in(boot.user.as_deref(), &boot.runtime));
     with(|kernel| {
         mappings::set_active(Rc::clone(&kernel.process.space));
         // If an earlier process has removed the folder of the test, this one starts in the root.
@@ -75,8 +75,10 @@ pub fn run(
                 give_up(limit, "use a kernel and a container that allow filters of seccomp");
             }
             if !has_user {
-                let limit =
-                    format!("cannot start as the user {:?}, which does not exist", boot.user.unwrap_or_default());
+                let limit = match (boot.user.unwrap_or_default(), &boot.runtime.groups[..]) {
+                    (user, []) => format!("cannot start as the user {user:?}, which does not exist"),
+                    (user, groups) => format!("cannot start as {user:?} in {groups:?}: one of them does not exist"),
+                };
                 let accounts = if boot.real.image.is_some() {
                     "an account of its image"
                 } else {

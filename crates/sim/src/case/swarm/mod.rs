@@ -10,6 +10,7 @@
 //! | `long`, `timeline` | a few long faults, and their times |
 //! | `heavy` | much load while one node is away |
 //! | `operator` | commands, and changes of members |
+//! | `template` | test commands |
 //! | `aimed` | faults that wait for a disk request |
 //! | `signs` | faults that aim at a role, at a line of output, or into the work of the operator |
 //! | `targets` | the struck nodes, and the shapes of partitions |
@@ -22,6 +23,7 @@ mod operator;
 mod short;
 mod signs;
 mod targets;
+mod template;
 mod timeline;
 
 use std::collections::BTreeSet;

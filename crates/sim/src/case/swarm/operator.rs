@@ -65,7 +65,8 @@ impl Draw<'_> {
         faults: &Plan,
     ) -> Vec<Item> {
         let (mut plan, heal_ns) = (Plan { heal: faults.heal.clone(), items: Vec::new() }, faults.heal.at_ns.as_nanos());
-        for (command, site) in &self.spec.faults.operator.commands {
+        self.test_commands(faults).into_iter().for_each(|item| _ = plan.add(item));
+        for (command, site) in self.spec.faults.operator.commands.iter().filter(|(_, site)| site.test().is_none()) {
             let mut stream = self.stream("command", command);
             for _ in 0..if stream.chance(OFF_PPM) { 0 } else { stream.octaves(&RUNS) } {
                 plan.add(site.item(command, Time::from_nanos(stream.below(heal_ns)), |ids| {

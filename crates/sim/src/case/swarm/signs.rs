@@ -25,6 +25,8 @@ const LASTS_NS: RangeInclusive<u64> = 10 * MILLISECOND..=8 * SECOND;
 
 /// The most faults at lines in a seed, besides those within commands. Most of them cost a restart.
 const AT_LINES_MAX: usize = 8;
+/// With more test commands, a seed gets no more interruptions.
+const TESTS_MAX: u64 = 8;
 
 impl Draw<'_> {
     /// Gives a third of the timed faults of one node a role of its group as their target.
@@ -61,8 +63,13 @@ impl Draw<'_> {
     pub(super) fn interruptions(&self, of_operator: &[Item], nodes: &[NodeId]) -> Vec<Item> {
         let mut stream = self.stream("swarm", "interruptions");
         let is_on = stream.chance(PPM / 2);
+        // A seed can have dozens of test commands.
+        let tests = of_operator.iter().filter_map(|item| self.spec.faults.operator.test_of(item)).count() as u64;
         let draw = |(id, item): (u32, &Item)| {
             if !is_on || stream.chance(PPM / 2) {
+                return None;
+            }
+            if tests > TESTS_MAX && stream.below(tests) >= TESTS_MAX {
                 return None;
             }
             // A command can also make other nodes work.

@@ -54,6 +54,8 @@ pub(crate) enum Rare {
     Line(String),
     /// This node has joined or left.
     Changed(NodeId),
+    /// No fault may be in force for this many milliseconds.
+    Quiet(u32),
 }
 
 /// An action that only a [`FileSystem`](crate::file_system::FileSystem) has.

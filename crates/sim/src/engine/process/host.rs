@@ -121,6 +121,8 @@ pub(crate) struct Cluster {
     /// The moment from which the times of the plan count. During the warm-up there is none, and the heal is at the end of time.
     pub(crate) origin: Option<Time>,
     pub(crate) heal_at: Time,
+    /// The end of the present period without faults that a process has asked for.
+    pub(crate) quiet_until: Option<Time>,
     /// The nodes that are no members.
     pub(crate) outsiders: BTreeMap<NodeId, Membership>,
     /// Whether any plan item waits for a line.

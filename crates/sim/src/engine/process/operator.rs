@@ -22,6 +22,16 @@ impl<P: Protocol> Io<'_, P> {
         self.effects.list.push(Effect::Rare(Box::new(Rare::Changed(id))));
     }
 
+    /// Ends the faults in force, and withholds those of the next milliseconds.
+    pub fn stop_faults(&mut self, millis: u32) {
+        self.effects.list.push(Effect::Rare(Box::new(Rare::Quiet(millis))));
+    }
+
+    /// Whether a process has [stopped the faults](Self::stop_faults).
+    pub fn is_quiet(&self) -> bool {
+        self.cluster.quiet_until.is_some()
+    }
+
     /// Gives this process a role, in place of its last one.
     pub fn set_role(&mut self, role: &'static str) {
         self.host.role = Some((role, self.clock.1));

@@ -23,7 +23,7 @@ pub(super) fn request_of<P: Protocol>(effect: &Effect<P>) -> Option<(Request, Op
             Rare::Names { request, .. } => Some((*request, Some(Moment::Rename))),
             Rare::Files(FileEffect::Punch { request, .. }) => Some((*request, Some(Moment::Write))),
             Rare::Files(FileEffect::Failed(request, _)) => Some((*request, None)),
-            Rare::Files(_) | Rare::Note(_) | Rare::Stop(_) | Rare::Line(_) | Rare::Changed(_) => None,
+            Rare::Files(_) | Rare::Note(_) | Rare::Stop(_) | Rare::Line(_) | Rare::Changed(_) | Rare::Quiet(_) => None,
         },
         _ => None,
     }

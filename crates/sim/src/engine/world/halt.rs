@@ -20,6 +20,8 @@ impl Due {
                 | Due::Remove(..)
                 | Due::Changed(_)
                 | Due::WarmUp(_)
+                | Due::Quiet(_)
+                | Due::QuietEnds
                 | Due::Heal
                 | Due::Demand
         )

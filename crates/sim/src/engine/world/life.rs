@@ -93,6 +93,7 @@ impl dyn Shell {
             // The world has counted it.
             Rare::Line(_) => {}
             // A boot or a death must not begin between two effects.
+            Rare::Quiet(millis) => self.schedule_after(0, Due::Quiet(millis)),
             Rare::Changed(id) => {
                 self.slot(id).into_iter().for_each(|slot| self.schedule_after(0, Due::Changed(slot as u16)))
             }

@@ -21,6 +21,7 @@
 //! | | | `aim` | plan items that wait for a disk request |
 //! | | | `lines` | plan items that wait for a line of output |
 //! | | | `operator` | roles, commands, and changes of members |
+//! | | | `quiet` | periods without faults |
 //! | | | `signal` | graceful stops, and the signal after a pause |
 //! | | | `versions` | upgrades and rollbacks |
 //! | | | `halt` | a run that stops at a moment, for a look into it |
@@ -36,6 +37,7 @@ mod links;
 mod machine;
 mod message;
 mod operator;
+mod quiet;
 mod shell;
 mod signal;
 mod start;
@@ -202,6 +204,9 @@ enum Due {
     Remove(u16, u32),
     /// A node has joined or left.
     Changed(u16),
+    /// A period without faults begins, with its milliseconds.
+    Quiet(u32),
+    QuietEnds,
     Heal,
     Demand,
     Halt,
@@ -444,6 +449,8 @@ impl dyn Shell {
             Due::WarmUp(unanswered) => self.warm_up(unanswered),
             Due::Remove(slot, departure) => self.keep_removing(slot as Slot, departure),
             Due::Changed(slot) => self.end_change(slot as Slot),
+            Due::Quiet(millis) => self.begin_quiet(millis),
+            Due::QuietEnds => self.end_quiet(),
             Due::Heal => self.heal(),
             Due::Demand => self.demand(),
             Due::Halt => self.halt(),

@@ -15,7 +15,7 @@ use crate::case::plan::{Item, When};
 use crate::case::{Network, boot_seed};
 use crate::event::{Event, PlanEvent, WARMED_UP};
 use crate::judge::check::{Class, Violation, WarmUp};
-use crate::vocabulary::{Chance, Mixer, Salts, Seed, Time};
+use crate::vocabulary::{Mixer, Salts, Seed, Time};
 
 /// The time between two looks at a cluster that warms up. It also keeps the origin in its place when shrinking changes a latency.
 const POLL_NS: u64 = 100_000_000;
@@ -101,9 +101,8 @@ impl State {
             self.network.forget_fates();
         }
         self.tuning = Tuning::of(&self.case);
-        self.network.disturb(&self.case.network);
-        self.disk_chances.delay = Chance::from_ppm(self.case.disks.delay_ppm);
         self.start_plan(waits_for_warm_up);
+        self.resume_chances();
     }
 }
 

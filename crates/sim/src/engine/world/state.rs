@@ -70,6 +70,7 @@ impl State {
                     .into_iter()
                     .map(|id| (id, Membership::Spare))
                     .collect(),
+                quiet_until: None,
                 awaits_lines: case.plan.items.iter().any(|item| matches!(item.cue(), Cue::Line(_))),
                 context,
             }),

@@ -203,6 +203,7 @@ impl dyn Shell {
         let mut slots = self.targets(item, subject);
         // At its end, this item restarts or resumes only the processes it struck. The others belong to another item.
         let objection = step.and_then(|step| slots.iter().find_map(|slot| self.objection(step, *slot)));
+        let objection = objection.or(self.is_quiet().then_some("a process has stopped the faults"));
         slots.retain(|slot| objection.is_none() && self.can_strike(kind, *slot));
         slots.sort_unstable();
         slots.dedup();

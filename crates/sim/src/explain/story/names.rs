@@ -23,7 +23,7 @@ impl NodeNames {
         // A program can print such a line too, and a name becomes that of a file.
         let is_host_name = |name: &&str| {
             (1..=NAME_BYTES_MAX).contains(&name.len())
-                && name.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'-')
+                && name.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_.".contains(&it))
         };
         if let Some(name) = text.strip_prefix(&format!("sim: {node} is ")).filter(is_host_name) {
             self.0.insert(node, name.to_owned());

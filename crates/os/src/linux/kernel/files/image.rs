@@ -12,7 +12,7 @@ const IS_CACHED: &str = "the cache keeps an image while it runs";
 
 pub struct Image {
     host: &'static dyn RealFiles,
-    folder: String,
+    folders: Vec<String>,
     /// The status of any real file. Only `unsafe` code can create a blank one.
     status: libc::stat64,
     /// A boot reads only the listings that it needs.
@@ -20,8 +20,8 @@ pub struct Image {
 }
 
 impl Image {
-    pub fn new(host: &'static dyn RealFiles, folder: String) -> Image {
-        Image { host, status: host.status("/").expect("the host has a root"), folder, listings: RefCell::default() }
+    pub fn new(host: &'static dyn RealFiles, folders: Vec<String>) -> Image {
+        Image { host, status: host.status("/").expect("the host has a root"), folders, listings: RefCell::default() }
     }
 
     fn find(&self, path: &str) -> Option<Entry> {
@@ -41,7 +41,7 @@ impl Image {
     }
 
     fn open_number(&self, number: u32) -> Result<Box<dyn RealFile>, Error> {
-        self.host.open(&format!("{}/{number}", self.folder))
+        self.folders.iter().find_map(|folder| self.host.open(&format!("{folder}/{number}")).ok()).ok_or(ENOENT)
     }
 }
 

@@ -8,8 +8,15 @@ use super::host::{Mirror, RealFile};
 use super::openings::Opening;
 use super::pages::{PAGE_LEN, Pages};
 use crate::disk::{Attributes, DiskError, Entry, FileId, Owner};
-use crate::linux::kernel::credentials::Credentials;
-use crate::linux::kernel::error::Error;
+use crate::linux::kernel::credentials::{Credentials, WRITE};
+use crate::linux::kernel::error::{EROFS, Error};
+
+/// The mount that has a file.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub struct Mounted {
+    pub number: u8,
+    pub is_read_only: bool,
+}
 
 pub struct Inode {
     pub attributes: Attributes,
@@ -29,6 +36,7 @@ pub struct Inode {
     pub holders: u32,
     /// Whether it is on the simulated disk. A real file gets there with its first change.
     pub is_stored: bool,
+    pub mount: Mounted,
     /// Whether it has been open for writing.
     pub may_change: bool,
     /// Whether it may get a name although it has none, as after `O_TMPFILE`.
@@ -59,6 +67,7 @@ impl Inode {
             links: 0,
             holders: 0,
             is_stored,
+            mount: Mounted::default(),
             may_change: false,
             is_linkable: false,
             is_emptied: false,
@@ -87,7 +96,15 @@ impl Inode {
     }
 
     pub fn permit(&self, who: &Credentials, needed: u32) -> Result<(), Error> {
+        self.check_mount(needed)?;
         who.permit(self.attributes.mode, self.owner(), needed)
+    }
+
+    /// Fails for a write on a read-only mount. One to a pipe or a socket changes no file.
+    pub fn check_mount(&self, needed: u32) -> Result<(), Error> {
+        let is_refused =
+            self.mount.is_read_only && needed & WRITE != 0 && !matches!(self.kind(), libc::S_IFIFO | libc::S_IFSOCK);
+        if is_refused { Err(EROFS) } else { Ok(()) }
     }
 
     pub fn len(&self) -> u64 {

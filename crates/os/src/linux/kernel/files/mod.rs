@@ -6,6 +6,7 @@
 //! |---|---|
 //! | here | the table of inodes, their attributes, and the errors of the disk |
 //! | `names` | lookups, listings, and changes of folders |
+//! | `mounts` | the mount points of a container |
 //! | `image` | an image in place of the real machine |
 //! | `overlay`, `real_view` | the files of the real machine; their paths, and which ones the node uses |
 //! | `openings` | the names of open files |
@@ -22,6 +23,7 @@ mod image;
 pub mod inode;
 pub mod locks;
 mod memory;
+mod mounts;
 mod names;
 pub mod openings;
 mod overlay;
@@ -40,7 +42,7 @@ use self::pages::Pages;
 use self::real_view::RealView;
 use self::watches::Watches;
 use super::base::{Base, Id};
-use super::credentials::{Capability, Credentials};
+use super::credentials::{Capability, Credentials, WRITE};
 use super::error::{EIO, ENOSPC, Error};
 use crate::choice::Choice;
 use crate::disk::{Attributes, DiskError, DiskOutput, File, FileId, Mount, Owner, ROOT, Timestamp, timestamp};
@@ -202,10 +204,11 @@ impl Files {
             owner.group = folder.owner().group;
             mode |= if mode & libc::S_IFMT == libc::S_IFDIR { libc::S_ISGID } else { 0 };
         }
+        let mount = folder.mount;
         self.last_inode += 1;
         let attributes =
             Attributes { target, owner: Some(owner), ..Attributes::new(self.last_inode, mode, base.time.wall_ns) };
-        let file = self.add(Inode::new(attributes.clone(), true));
+        let file = self.add(Inode { mount, ..Inode::new(attributes.clone(), true) });
         disk(base, DiskOutput::Create(file, attributes.into()));
         file
     }
@@ -269,6 +272,7 @@ impl Files {
 
     /// Changes the attributes of a file, and notes the time of that.
     pub fn change(&mut self, file: FileId, base: &mut Base, change: impl FnOnce(&mut Inode)) -> Result<(), Error> {
+        self.inode(file).check_mount(WRITE)?;
         self.store(file, base)?;
         change(self.inode_mut(file));
         self.note_change(file, base);

@@ -11,7 +11,7 @@ use crate::linux::kernel::base::Base;
 use crate::linux::kernel::base::events::when;
 use crate::linux::kernel::credentials::{Credentials, SEARCH, WRITE};
 use crate::linux::kernel::error::{
-    EEXIST, EINVAL, EISDIR, ENAMETOOLONG, ENOENT, ENOTDIR, ENOTEMPTY, EPERM, EXDEV, Error,
+    EBUSY, EEXIST, EINVAL, EISDIR, ENAMETOOLONG, ENOENT, ENOTDIR, ENOTEMPTY, EPERM, EXDEV, Error,
 };
 
 const NAME_MAX: usize = 255;
@@ -48,7 +48,7 @@ impl Files {
             Some(file) => Ok(Some(file).filter(|file| !self.inode(*file).is_whiteout())),
             None => {
                 let Some(inode) = self.visible_path(at).and_then(|path| self.real_inode(path)) else { return Ok(None) };
-                let file = self.add(inode);
+                let file = self.add(Inode { mount: self.inode(folder).mount, ..inode });
                 self.enter(at, file);
                 Ok(Some(file))
             }
@@ -146,6 +146,7 @@ impl Files {
             _ if is_guarded && ![folder, file].iter().any(|it| who.owns(self.inode(*it).owner())) => Err(EPERM),
             (true, false) => Err(ENOTDIR),
             (false, true) => Err(EISDIR),
+            _ if self.inode(file).mount != self.inode(folder).mount => Err(EBUSY),
             _ => Ok(()),
         }
     }
@@ -231,7 +232,7 @@ impl Files {
         self.may_change(at.0, who)?;
         match self.inode(file) {
             inode if inode.is_folder() => return Err(EPERM),
-            inode if inode.seals.is_some() => return Err(EXDEV),
+            inode if inode.seals.is_some() || inode.mount != self.inode(at.0).mount => return Err(EXDEV),
             inode if inode.links == 0 && !inode.is_linkable => return Err(ENOENT),
             _ => self.store(file, base)?,
         }
@@ -285,7 +286,7 @@ impl Files {
         names.iter().for_each(|name| self.discard((top, name), base));
     }
 
-    fn discard(&mut self, (folder, name): At<'_>, base: &mut Base) {
+    pub(super) fn discard(&mut self, (folder, name): At<'_>, base: &mut Base) {
         let file = self.inode_mut(folder).entries.remove(name).expect("the folder has listed it");
         let names: Vec<String> = self.inode(file).entries.keys().cloned().collect();
         names.iter().for_each(|name| self.discard((file, name), base));
@@ -314,6 +315,9 @@ impl Files {
         who: &Credentials,
         base: &mut Base,
     ) -> Result<(), Error> {
+        if self.inode(from.0).mount != self.inode(to.0).mount {
+            return Err(EXDEV);
+        }
         let (file, other) = (self.lookup(from)?.ok_or(ENOENT)?, self.lookup(to)?);
         let swaps = flags & libc::RENAME_EXCHANGE != 0;
         match other {

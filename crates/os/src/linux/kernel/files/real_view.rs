@@ -19,7 +19,7 @@ impl RealView {
     pub fn new(host: &'static dyn RealFiles, settings: RealSettings) -> RealView {
         let host: &dyn RealFiles = match &settings.image {
             // A process has one view.
-            Some(folder) => Box::leak(Box::new(Image::new(host, folder.clone()))),
+            Some(folders) => Box::leak(Box::new(Image::new(host, folders.clone()))),
             None => host,
         };
         RealView { host, settings, accesses: RefCell::default() }

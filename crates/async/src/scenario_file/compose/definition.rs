@@ -1,0 +1,263 @@
+//! The keys of one service.
+
+use std::collections::BTreeMap;
+
+use super::mounts::{Declarations, Mount};
+use super::network::{Attachment, Networks};
+use super::variables::{PROJECT, Values, Variables};
+use super::words;
+use super::yaml::{Keys, Node, Position, Value};
+use crate::image::HealthCheck;
+use crate::scenario_file::defaults::signal_of;
+use crate::scenario_file::limits::bytes_of;
+use crate::scenario_file::values::COUNT_MAX;
+
+/// These keys are about the real machine, its share for a container, or the tools of Docker.
+const MEANINGLESS: &str = "attach blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period \
+    cpu_rt_runtime cpu_shares cpus cpuset develop isolation logging mem_reservation mem_swappiness memswap_limit \
+    oom_kill_disable oom_score_adj pull_policy pull_refresh_after shm_size stop_grace_period storage_opt";
+
+/// A service as its file describes it. Its image has the defaults.
+pub(super) struct Definition {
+    pub(super) at: Position,
+    pub(super) image: String,
+    pub(super) image_at: Position,
+    pub(super) has_build: bool,
+    pub(super) replicas: u16,
+    pub(super) command: Option<Vec<String>>,
+    pub(super) entrypoint: Option<Vec<String>>,
+    /// A variable without a value removes that of the image.
+    pub(super) environment: BTreeMap<String, Option<String>>,
+    pub(super) user: Option<String>,
+    pub(super) groups: Vec<String>,
+    pub(super) working_dir: Option<String>,
+    pub(super) stop_signal: Option<String>,
+    pub(super) has_init: bool,
+    pub(super) has_input: bool,
+    pub(super) has_ports: bool,
+    pub(super) is_read_only: bool,
+    pub(super) memory_bytes: Option<u64>,
+    pub(super) open_files: Option<u64>,
+    pub(super) restart: Restart,
+    pub(super) health: Option<HealthCheck>,
+    pub(super) dependencies: BTreeMap<String, Dependency>,
+    pub(super) mounts: Vec<Mount>,
+    pub(super) attachment: Attachment,
+    /// The names of its labels and annotations that have a value.
+    pub(super) labels: Vec<String>,
+    /// Its `x-squall`.
+    pub(super) settings: Node,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Restart {
+    Never,
+    OnFailure,
+    Always,
+}
+
+pub(super) struct Dependency {
+    pub(super) at: Position,
+    pub(super) condition: Condition,
+    pub(super) is_required: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Condition {
+    Started,
+    Healthy,
+    Completed,
+}
+
+impl Definition {
+    /// Returns none for a service that `docker compose up` would not start.
+    pub(super) fn read(
+        name: &str,
+        node: Node,
+        declarations: &Declarations,
+        networks: &Networks,
+        variables: &mut Variables<'_>,
+    ) -> Result<Option<Definition>, String> {
+        let (at, mut keys) = (node.at.clone(), node.keys()?);
+        let mut settings = keys.take("x-squall").keys()?;
+        settings.take("ignore").texts()?.iter().for_each(|key| _ = keys.take(key));
+        let mut deploy = keys.take("deploy").keys()?;
+        let count = |node: Node| {
+            node.read(&format!("0 to {COUNT_MAX}"), |text| text.parse().ok().filter(|count| *count <= COUNT_MAX))
+        };
+        let replicas = count(keys.take("scale"))?.or(count(deploy.take("replicas"))?).unwrap_or(1);
+        if replicas == 0 || !is_active(&keys.take("profiles").texts()?, variables) {
+            return Ok(None);
+        }
+        refuse_other_files(&keys.take("extends"))?;
+        keys.take("platform").read("linux/amd64", |name| {
+            (name == "linux" || name.contains("amd64") || name.contains("x86_64")).then_some(())
+        })?;
+        let (image, has_build) = (keys.take("image"), !keys.take("build").is_null());
+        let built = has_build.then(|| format!("{}-{name}", variables.get(PROJECT).unwrap_or_default()));
+        let attachment = networks.attach(name, &mut keys)?;
+        let labels = [keys.take("labels").pairs(&['='])?, keys.take("annotations").pairs(&['='])?].concat();
+        let definition = Definition {
+            image: image.optional_text()?.or(built).ok_or_else(|| at.refuse("expected an `image` or a `build`"))?,
+            image_at: image.at,
+            has_build,
+            replicas,
+            command: command(keys.take("command"))?,
+            entrypoint: command(keys.take("entrypoint"))?,
+            environment: environment(&mut keys, variables)?,
+            user: keys
+                .take("user")
+                .optional_text()?
+                .map(|user| user.trim_end_matches(':').to_owned())
+                .filter(|user| !user.is_empty()),
+            groups: keys.take("group_add").texts()?,
+            working_dir: keys.take("working_dir").optional_text()?.filter(|path| !path.is_empty()),
+            stop_signal: keys
+                .take("stop_signal")
+                .read("a signal such as SIGINT", |name| signal_of(name).map(|_| name.to_owned()))?,
+            has_init: keys.take("init").is_on()?,
+            has_input: keys.take("stdin_open").is_on()? | keys.take("tty").is_on()?,
+            has_ports: keys.take("ports").one_or_more().len() + keys.take("expose").one_or_more().len() > 0,
+            is_read_only: keys.take("read_only").is_on()?,
+            memory_bytes: size(&keys.take("mem_limit"))?
+                .or(size(&deploy.take("resources").keys()?.take("limits").keys()?.take("memory"))?),
+            open_files: open_files(keys.take("ulimits").keys()?)?,
+            restart: restart(&keys.take("restart"), deploy.take("restart_policy"))?,
+            health: health(keys.take("healthcheck"))?,
+            dependencies: dependencies(keys.take("depends_on"), &attachment)?,
+            mounts: declarations.mounts_of(&mut keys, variables)?,
+            attachment,
+            labels: labels
+                .into_iter()
+                .filter(|(_, value)| value.text().is_ok_and(|text| !text.is_empty()))
+                .map(|(name, _)| name)
+                .collect(),
+            settings: settings.rest(),
+            at,
+        };
+        deploy.finish("endpoint_mode labels mode placement rollback_config update_config")?;
+        keys.finish(MEANINGLESS).map_err(|mistake| {
+            format!("{mistake}; to run without it, list it under `x-squall.ignore` of the service")
+        })?;
+        Ok(Some(definition))
+    }
+
+    pub(super) fn awaits(&self, name: &str, condition: Condition) -> bool {
+        self.dependencies.get(name).is_some_and(|dependency| dependency.condition == condition)
+    }
+}
+
+pub(super) fn refuse_other_files(node: &Node) -> Result<(), String> {
+    if node.is_null() {
+        Ok(())
+    } else {
+        Err(node.at.refuse("this key is not supported: use the output of `docker compose config`"))
+    }
+}
+
+fn is_active(profiles: &[String], variables: &mut Variables<'_>) -> bool {
+    let is_own = |active: &str| active == "*" || profiles.iter().any(|own| own == active.trim());
+    profiles.is_empty() || variables.get("COMPOSE_PROFILES").is_some_and(|active| active.split(',').any(is_own))
+}
+
+fn command(node: Node) -> Result<Option<Vec<String>>, String> {
+    if let Value::List(_) = node.value {
+        node.texts().map(Some)
+    } else {
+        node.read("quotes and parentheses in pairs", words::split)
+    }
+}
+
+fn environment(keys: &mut Keys, variables: &mut Variables<'_>) -> Result<BTreeMap<String, Option<String>>, String> {
+    let mut own = BTreeMap::new();
+    for (name, node) in keys.take("environment").pairs(&['='])? {
+        if name.is_empty() || name.contains(['=', '\0']) {
+            return Err(node.at.refuse("expected the name of a variable"));
+        }
+        own.insert(name.clone(), node.optional_text()?.or_else(|| variables.get(&name)));
+    }
+    // A file can refer to these.
+    let mut values = Values::from_iter(own.clone().into_iter().filter_map(|(name, value)| Some((name, value?))));
+    for node in keys.take("env_file").one_or_more() {
+        let (at, mut keys) = (node.at.clone(), node.keys_or("path")?);
+        let (path, is_required) = (keys.take("path").text()?, keys.take("required").flag()? != Some(false));
+        keys.finish("")?;
+        if !variables.read_file(&path, &mut values).map_err(|mistake| at.refuse(mistake))? && is_required {
+            return Err(at.refuse(format!("there is no file {path:?}")));
+        }
+    }
+    Ok(values.into_iter().map(|(name, value)| (name, Some(value))).chain(own).collect())
+}
+
+/// For Docker, each unit is binary.
+fn size(node: &Node) -> Result<Option<u64>, String> {
+    node.read("a size such as 512m", |text| bytes_of(text.to_lowercase().trim_end_matches('b')))
+}
+
+fn open_files(mut ulimits: Keys) -> Result<Option<u64>, String> {
+    let count = ulimits.take("nofile").keys_or("hard")?.take("hard").number::<i64>()?;
+    ulimits
+        .finish("core memlock nproc")
+        .and(Ok(count.map(|count| u64::try_from(count).unwrap_or(u64::MAX).min(1 << 20))))
+}
+
+fn restart(own: &Node, of_deploy: Node) -> Result<Restart, String> {
+    let read = |node: &Node| {
+        node.read("no, always, on-failure or unless-stopped", |text| match text.split(':').next()? {
+            "" | "no" | "none" => Some(Restart::Never),
+            "on-failure" => Some(Restart::OnFailure),
+            "always" | "any" | "unless-stopped" => Some(Restart::Always),
+            _ => None,
+        })
+    };
+    Ok(read(&of_deploy.keys()?.take("condition"))?.or(read(own)?).unwrap_or(Restart::Never))
+}
+
+fn health(node: Node) -> Result<Option<HealthCheck>, String> {
+    if node.is_null() {
+        return Ok(None);
+    }
+    let mut keys = node.keys()?;
+    let (is_off, node) = (keys.take("disable").is_on()?, keys.take("test"));
+    let test = match node.text() {
+        _ if is_off => vec!["NONE".into()],
+        Ok(line) => vec!["CMD-SHELL".into(), line],
+        Err(_) => node.clone().texts()?,
+    };
+    if !matches!(Vec::from_iter(test.iter().map(String::as_str))[..], [] | ["NONE", ..] | ["CMD" | "CMD-SHELL", _, ..])
+    {
+        return Err(node.at.refuse("expected NONE, or CMD or CMD-SHELL and a command"));
+    }
+    let mut nanos = |key| {
+        keys.take(key)
+            .read("a time such as 1m30s", |text| humantime::parse_duration(text).ok()?.as_nanos().try_into().ok())
+    };
+    let check =
+        HealthCheck { test, interval: nanos("interval")?.unwrap_or(0), timeout: nanos("timeout")?.unwrap_or(0) };
+    keys.finish("retries start_interval start_period").and(Ok(Some(check)))
+}
+
+fn dependencies(node: Node, attachment: &Attachment) -> Result<BTreeMap<String, Dependency>, String> {
+    let links = Vec::from_iter(
+        attachment.links.iter().map(|(_, other)| (other.clone(), Node { at: node.at.clone(), value: Value::Null })),
+    );
+    let read = |(name, node): (String, Node)| {
+        let (at, mut keys) = (node.at.clone(), node.keys()?);
+        let condition = keys
+            .take("condition")
+            .read("service_started, service_healthy or service_completed_successfully", condition)?;
+        let is_required = keys.take("required").flag()? != Some(false);
+        keys.finish("restart")
+            .and(Ok((name, Dependency { at, condition: condition.unwrap_or(Condition::Started), is_required })))
+    };
+    links.into_iter().chain(node.pairs(&[])?).map(read).collect()
+}
+
+pub(super) fn condition(text: &str) -> Option<Condition> {
+    match text {
+        "service_started" => Some(Condition::Started),
+        "service_healthy" => Some(Condition::Healthy),
+        "service_completed_successfully" => Some(Condition::Completed),
+        _ => None,
+    }
+}

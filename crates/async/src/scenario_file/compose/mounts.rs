@@ -1,0 +1,227 @@
+//! The keys `volumes`, `tmpfs`, `configs` and `secrets`.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::Path;
+
+use super::variables::Variables;
+use super::yaml::{Keys, Node, Position, Value};
+
+/// The kernel tells mounts apart by one byte.
+pub(super) const MOUNTS_MAX: usize = 250;
+/// The simulated Linux makes these up.
+const GENERATED: [&str; 7] =
+    ["/dev", "/proc", "/sys", "/etc/hostname", "/etc/hosts", "/etc/nsswitch.conf", "/etc/resolv.conf"];
+
+#[derive(Clone)]
+pub(super) struct Mount {
+    pub(super) at: Position,
+    pub(super) source: Source,
+    pub(super) target: String,
+    pub(super) is_read_only: bool,
+}
+
+#[derive(Clone, PartialEq, Debug)]
+pub(super) enum Source {
+    /// An absolute path of this machine.
+    Bind {
+        path: String,
+        may_be_missing: bool,
+    },
+    /// `copies` tells whether the image fills it.
+    Volume {
+        name: Option<String>,
+        copies: bool,
+    },
+    Tmpfs {
+        permissions: u32,
+    },
+    Text {
+        text: String,
+        permissions: u32,
+        owner: [u32; 2],
+    },
+}
+
+/// The top-level keys to which mounts refer.
+pub(super) struct Declarations {
+    volumes: BTreeMap<String, Node>,
+    configs: BTreeMap<String, Node>,
+    secrets: BTreeMap<String, Node>,
+}
+
+impl Declarations {
+    pub(super) fn take(top: &mut Keys) -> Result<Declarations, String> {
+        let [volumes, configs, secrets] = ["volumes", "configs", "secrets"].map(|key| top.take(key).entries());
+        Ok(Declarations { volumes: volumes?, configs: configs?, secrets: secrets? })
+    }
+
+    pub(super) fn mounts_of(&self, service: &mut Keys, variables: &mut Variables<'_>) -> Result<Vec<Mount>, String> {
+        let mut mounts = BTreeMap::new();
+        for key in ["volumes", "tmpfs", "configs", "secrets"] {
+            for node in service.take(key).one_or_more() {
+                let at = node.at.clone();
+                let (source, target, is_read_only) = match key {
+                    "volumes" if node.text().is_ok() => self.short_volume(&node, variables)?,
+                    "volumes" => self.long_volume(node.keys()?, variables)?,
+                    "tmpfs" => tmpfs(&node.text()?),
+                    "configs" => file(node, &self.configs, "/", variables)?,
+                    _ => file(node, &self.secrets, "/run/secrets", variables)?,
+                };
+                match &*absolute("/", &target) {
+                    "/dev/shm" if matches!(source, Source::Tmpfs { .. }) => {}
+                    _ if !target.starts_with('/') => {
+                        return Err(at.refuse(format!("expected an absolute target; received {target:?}")));
+                    }
+                    target if target == "/" || GENERATED.iter().any(|tree| Path::new(target).starts_with(tree)) => {
+                        return Err(at.refuse(format!("a mount at {target} is not supported")));
+                    }
+                    target => {
+                        _ = mounts
+                            .insert(target.to_owned(), Mount { at, source, target: target.to_owned(), is_read_only })
+                    }
+                }
+            }
+        }
+        Ok(mounts.into_values().collect())
+    }
+
+    fn short_volume(&self, node: &Node, variables: &mut Variables<'_>) -> Result<(Source, String, bool), String> {
+        let text = node.text()?;
+        let parts = Vec::from_iter(text.split(':'));
+        let has = |option| parts.get(2).is_some_and(|options| options.split(',').any(|it| it == option));
+        let (source, target) = match parts[..] {
+            [target] => (Source::Volume { name: None, copies: true }, target),
+            [path, target] | [path, target, _] if path.starts_with(['.', '/', '~']) => {
+                (bind(path, true, &node.at, variables)?, target)
+            }
+            [name, target] | [name, target, _] => (self.volume(Some(name), !has("nocopy"), &node.at)?, target),
+            _ => return Err(node.at.refuse(format!("expected SOURCE:TARGET[:OPTIONS]; received {text:?}"))),
+        };
+        Ok((source, target.to_owned(), has("ro")))
+    }
+
+    fn long_volume(&self, mut keys: Keys, variables: &mut Variables<'_>) -> Result<(Source, String, bool), String> {
+        let (kind, source) = (keys.take("type"), keys.take("source"));
+        let options = keys.take(&kind.text()?);
+        let (has_options, mut options) = (!options.is_null(), options.keys()?);
+        let source = match &*kind.text()? {
+            // `docker compose config` writes `bind: {}` for the short form.
+            "bind" => bind(
+                &source.text()?,
+                options.take("create_host_path").flag()?.unwrap_or(has_options),
+                &source.at,
+                variables,
+            )?,
+            "volume" => {
+                self.volume(source.optional_text()?.as_deref(), !options.take("nocopy").is_on()?, &source.at)?
+            }
+            "tmpfs" => Source::Tmpfs { permissions: permissions(&options.take("mode"))?.unwrap_or(0o1777) },
+            _ => return Err(kind.at.refuse("expected bind, volume or tmpfs")),
+        };
+        options.finish("labels propagation recursive selinux size")?;
+        let mount = (source, keys.take("target").text()?, keys.take("read_only").is_on()?);
+        keys.finish("consistency").and(Ok(mount))
+    }
+
+    fn volume(&self, name: Option<&str>, copies: bool, at: &Position) -> Result<Source, String> {
+        let Some(name) = name else { return Ok(Source::Volume { name: None, copies }) };
+        let mut keys = declared(name, &self.volumes, at)?;
+        keys.take("driver").read("the driver `local`", |driver| (driver == "local").then_some(()))?;
+        let name = keys.take("name").optional_text()?.unwrap_or(name.to_owned());
+        keys.finish("labels").and(Ok(Source::Volume { name: Some(name), copies }))
+    }
+}
+
+fn declared(name: &str, all: &BTreeMap<String, Node>, at: &Position) -> Result<Keys, String> {
+    let mut keys =
+        all.get(name).ok_or_else(|| at.refuse(format!("the top level does not declare {name:?}")))?.clone().keys()?;
+    let external = keys.take("external");
+    if external.is_on() == Ok(false) {
+        Ok(keys)
+    } else {
+        Err(external.at.refuse("only Docker has its content: use a bind mount"))
+    }
+}
+
+fn bind(path: &str, may_be_missing: bool, at: &Position, variables: &mut Variables<'_>) -> Result<Source, String> {
+    let path = path
+        .strip_prefix('~')
+        .map_or(path.to_owned(), |rest| format!("{}/{rest}", variables.get("HOME").unwrap_or_default()));
+    let path = absolute(&variables.inputs.origin, &path);
+    if path == "/"
+        || path.ends_with(".sock")
+        || ["/dev", "/proc", "/sys"].iter().any(|tree| Path::new(&path).starts_with(tree))
+    {
+        return Err(at.refuse(format!("a run cannot use {path} of this machine")));
+    }
+    Ok(Source::Bind { path, may_be_missing })
+}
+
+fn tmpfs(text: &str) -> (Source, String, bool) {
+    let (target, options) = text.split_once(':').unwrap_or((text, ""));
+    (Source::Tmpfs { permissions: 0o1777 }, target.to_owned(), options.split(',').any(|option| option == "ro"))
+}
+
+/// Reads a config or a secret. As in Docker, its mode and owner do not apply to a real file.
+fn file(
+    node: Node,
+    all: &BTreeMap<String, Node>,
+    folder: &str,
+    variables: &mut Variables<'_>,
+) -> Result<(Source, String, bool), String> {
+    let (at, mut keys) = (node.at.clone(), node.keys_or("source")?);
+    let name = keys.take("source").text()?;
+    let mut declared = declared(&name, all, &at)?;
+    let target = absolute(folder, &keys.take("target").optional_text()?.unwrap_or(name));
+    let owner = [keys.take("uid").number()?.unwrap_or(0), keys.take("gid").number()?.unwrap_or(0)];
+    let permissions = permissions(&keys.take("mode"))?.unwrap_or(0o444);
+    let variable = declared.take("environment").read("a variable that is set", |name| variables.get(name))?;
+    let source = match declared.take("content").optional_text()?.or(variable) {
+        Some(text) => Source::Text { text, permissions, owner },
+        None => bind(&declared.take("file").text()?, false, &at, variables)?,
+    };
+    let is_read_only = matches!(source, Source::Bind { .. });
+    keys.finish("").and(declared.finish("labels name")).and(Ok((source, target, is_read_only)))
+}
+
+/// A number without quotes has become decimal.
+fn permissions(node: &Node) -> Result<Option<u32>, String> {
+    let radix = if matches!(node.value, Value::Quoted(_)) { 8 } else { 10 };
+    node.read("a mode such as 0440", |text| u32::from_str_radix(text, radix).ok().filter(|mode| *mode <= 0o7777))
+}
+
+/// Joins two paths, and removes `.` and `..`.
+pub(super) fn absolute(folder: &str, path: &str) -> String {
+    let mut names = Vec::new();
+    for name in folder.split('/').filter(|_| !path.starts_with('/')).chain(path.split('/')) {
+        match name {
+            "" | "." => {}
+            ".." => _ = names.pop(),
+            name => names.push(name),
+        }
+    }
+    format!("/{}", names.join("/"))
+}
+
+impl Source {
+    /// The path by which other services can mount it. That of a volume is its name.
+    pub(super) fn shared_path(&self) -> Option<&str> {
+        match self {
+            Source::Bind { path, .. } | Source::Volume { name: Some(path), .. } => Some(path),
+            _ => None,
+        }
+    }
+
+    pub(super) fn overlaps(&self, other: &Source) -> bool {
+        let paths = self.shared_path().map(Path::new).zip(other.shared_path().map(Path::new));
+        paths.is_some_and(|(one, other)| one.starts_with(other) || other.starts_with(one))
+    }
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let kind = if matches!(self, Source::Bind { .. }) { "bind mount" } else { "volume" };
+        write!(f, "the {kind} {:?}", self.shared_path().unwrap_or_default())
+    }
+}

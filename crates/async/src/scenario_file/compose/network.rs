@@ -1,0 +1,171 @@
+//! The names and addresses of services. All are on one simulated network, and the networks of the file decide which names resolve.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::Ipv4Addr;
+use std::ops::Range;
+use std::sync::Arc;
+
+use sim::NodeId;
+
+use super::yaml::{Keys, Node, Position};
+use crate::launch::layout::{Hosts, Layout};
+use crate::scenario_file::values::COUNT_MAX;
+use crate::vocabulary::addresses::Addresses;
+use crate::vocabulary::packet::address_of;
+
+const DEFAULT: &str = "default";
+/// For a process whose usual address a service has taken.
+const SPARE: Range<u32> = 0x0a02_0001..0x0a03_0000;
+const NAME: &str = "a host name of at most 63 letters, digits, `-`, `_` and `.`";
+
+/// The declared networks, each with the addresses of its subnet.
+pub(super) struct Networks(BTreeMap<String, Range<u32>>);
+
+/// How a service appears on the network.
+pub(super) struct Attachment {
+    at: Position,
+    pub(super) hostname: Option<String>,
+    pub(super) address: Option<Ipv4Addr>,
+    /// Its names in each of its networks.
+    pub(super) names: BTreeMap<String, Vec<String>>,
+    /// Further names that only it resolves: for other services, and for addresses.
+    pub(super) links: Vec<(String, String)>,
+    extra_hosts: Vec<(String, Ipv4Addr)>,
+}
+
+impl Networks {
+    pub(super) fn read(node: Node) -> Result<Networks, String> {
+        let mut networks = BTreeMap::from([(DEFAULT.to_owned(), 0..0)]);
+        for (name, network) in node.entries()? {
+            let (mut keys, mut subnet) = (network.keys()?, None);
+            keys.take("driver")
+                .read("bridge or overlay", |driver| matches!(driver, "bridge" | "overlay").then_some(()))?;
+            for pool in keys.take("ipam").keys()?.take("config").one_or_more() {
+                let addresses = pool.keys()?.take("subnet").read("a subnet such as 10.5.0.0/16", hosts_of)?;
+                subnet = subnet.or(addresses.filter(|addresses| !addresses.is_empty()));
+            }
+            keys.finish("attachable driver_opts enable_ipv6 external internal labels name")?;
+            networks.insert(name, subnet.unwrap_or_default());
+        }
+        Ok(Networks(networks))
+    }
+
+    pub(super) fn attach(&self, name: &str, service: &mut Keys) -> Result<Attachment, String> {
+        let hostname = service.take("hostname").read(NAME, host_name)?;
+        let own = [Some(name.to_owned()), service.take("container_name").read(NAME, host_name)?, hostname.clone()];
+        let networks = service.take("networks");
+        let (mut at, mut address, mut names) = (networks.at.clone(), None, BTreeMap::new());
+        let mut networks = networks.pairs(&[])?;
+        if networks.is_empty() {
+            networks.push((DEFAULT.into(), Node::default()));
+        }
+        for (network, node) in networks {
+            if !self.0.contains_key(&network) {
+                return Err(node.at.refuse(format!("the top level does not declare {network:?}")));
+            }
+            let mut keys = node.keys()?;
+            let fixed = keys.take("ipv4_address");
+            if let Some(own) = fixed.read("the address of a host", |text| text.parse().ok().filter(is_unicast))? {
+                at = fixed.at;
+                if address.replace(own).is_some() {
+                    return Err(at.refuse("a second fixed address is not supported"));
+                }
+            }
+            let aliases = keys.take("aliases").one_or_more().into_iter().map(|alias| alias.read(NAME, host_name));
+            names.insert(
+                network,
+                own.clone()
+                    .map(Ok)
+                    .into_iter()
+                    .chain(aliases)
+                    .filter_map(Result::transpose)
+                    .collect::<Result<_, _>>()?,
+            );
+            keys.finish("gw_priority priority")?;
+        }
+        let link = |(other, alias): (String, Node)| Ok((alias.read(NAME, host_name)?.unwrap_or(other.clone()), other));
+        let links = service.take("links").pairs(&[':'])?.into_iter().map(link).collect::<Result<_, String>>()?;
+        let mut extra_hosts = Vec::new();
+        for (name, node) in service.take("extra_hosts").pairs(&['=', ':'])? {
+            let name = host_name(&name).ok_or_else(|| node.at.refuse(format!("expected {NAME}")))?;
+            extra_hosts.extend(node.read("an IPv4 address", |text| text.parse().ok())?.map(|address| (name, address)));
+        }
+        Ok(Attachment { at, hostname, address, names, links, extra_hosts })
+    }
+
+    /// Gives the nodes their addresses and names. There is one service for each group.
+    pub(super) fn connect(&self, services: &[&Attachment], layout: &mut Layout) -> Result<(), String> {
+        let nodes = Vec::from_iter(
+            services.iter().enumerate().flat_map(|(group, it)| layout.members(group).map(move |id| (id, *it))),
+        );
+        (layout.addresses, layout.hosts) = (self.addresses(&nodes)?, Some(Hosts::default()));
+        let visible = |viewer: Option<&Attachment>| {
+            let mut hosts = BTreeSet::new();
+            for (id, service) in &nodes {
+                for (_, names) in
+                    service.names.iter().filter(|(network, _)| viewer.is_none_or(|it| it.names.contains_key(*network)))
+                {
+                    let links = viewer.iter().flat_map(|it| &it.links).filter(|(_, other)| *other == names[0]);
+                    let names =
+                        names.iter().chain(links.map(|(alias, _)| alias)).cloned().chain([layout.host_name(*id)]);
+                    hosts.extend(names.map(|name| (name, layout.addresses.of(*id))));
+                }
+            }
+            hosts
+        };
+        let of_node = |(id, service): &(NodeId, &Attachment)| {
+            let own = (service.hostname.clone().unwrap_or_else(|| layout.host_name(*id)), layout.addresses.of(*id));
+            let first = Vec::from_iter([own].into_iter().chain(service.extra_hosts.clone()));
+            // In Docker these are in `/etc/hosts`, which comes before DNS.
+            let others = Vec::from_iter(
+                visible(Some(service)).into_iter().filter(|(name, _)| first.iter().all(|it| it.0 != *name)),
+            );
+            (*id, [first, others].concat())
+        };
+        layout.hosts =
+            Some(Hosts { of_nodes: nodes.iter().map(of_node).collect(), of_clients: Vec::from_iter(visible(None)) });
+        Ok(())
+    }
+
+    fn addresses(&self, nodes: &[(NodeId, &Attachment)]) -> Result<Addresses, String> {
+        let mut owners = BTreeMap::new();
+        for (id, service) in nodes {
+            if let Some(address) = service.address.filter(|address| owners.insert(*address, *id).is_some()) {
+                return Err(service.at.refuse(format!("two containers have the address {address}")));
+            }
+        }
+        let subnet = |service: &Attachment| {
+            service.names.keys().map(|network| self.0[network].clone()).find(|it| !it.is_empty())
+        };
+        let others = nodes.iter().filter(|(_, it)| it.address.is_none()).map(|(id, service)| (*id, subnet(service)));
+        for (id, subnet) in others.chain((1..=COUNT_MAX).map(|number| (NodeId::client(number), None))) {
+            let mut wanted =
+                subnet.into_iter().flatten().chain([address_of(id).to_bits()]).chain(SPARE).map(Ipv4Addr::from_bits);
+            owners.insert(wanted.find(|address| !owners.contains_key(address)).expect("there are few processes"), id);
+        }
+        let moved = owners.into_iter().filter(|(address, id)| *address != address_of(*id));
+        Ok(Addresses(Arc::new(moved.map(|(address, id)| (id, address)).collect())))
+    }
+}
+
+pub(super) fn host_name(text: &str) -> Option<String> {
+    let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
+    (is_plain && (1..=63).contains(&text.len())).then(|| text.to_owned())
+}
+
+fn is_unicast(address: &Ipv4Addr) -> bool {
+    !matches!(address.octets(), [0 | 127 | 224..=255, ..] | [10, 255, 255, 255])
+}
+
+/// The first address of a subnet is that of its gateway. One of IPv6 has none for us.
+fn hosts_of(subnet: &str) -> Option<Range<u32>> {
+    if subnet.contains(':') {
+        return Some(0..0);
+    }
+    let (address, bits) = subnet.split_once('/')?;
+    let (address, mask) = (
+        address.parse().ok().filter(is_unicast)?,
+        u32::MAX >> bits.parse().ok().filter(|bits: &u8| (8..32).contains(bits))?,
+    );
+    Some((address.to_bits() & !mask) + 2..address.to_bits() | mask)
+}

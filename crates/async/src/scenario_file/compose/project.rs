@@ -1,0 +1,120 @@
+//! A whole Compose file, and the rules between its services. Nothing here needs an image.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::definition::{Condition, Definition, refuse_other_files};
+use super::mounts::{Declarations, absolute};
+use super::network::{Networks, host_name};
+use super::variables::{PROJECT, Variables};
+use super::yaml::{self, Node};
+use crate::scenario_file::inputs::Inputs;
+use crate::scenario_file::values::COUNT_MAX;
+
+pub(super) struct Project {
+    pub(super) services: BTreeMap<String, Definition>,
+    /// Each service comes after those on which it depends.
+    pub(super) order: Vec<String>,
+    pub(super) networks: Networks,
+    /// Its `x-squall`.
+    pub(super) settings: Node,
+}
+
+impl Project {
+    pub(super) fn read(text: &str, inputs: &mut Inputs) -> Result<Project, String> {
+        let mut variables = Variables::new(inputs)?;
+        let name = project_name(text, &mut variables)?;
+        variables.defaults.entry(PROJECT.into()).or_insert(name);
+        let mut top = yaml::parse(text, &mut |text| variables.substitute(text))?.keys()?;
+        refuse_other_files(&top.take("include"))?;
+        let (declarations, networks) = (Declarations::take(&mut top)?, Networks::read(top.take("networks"))?);
+        let (listed, settings) = (top.take("services"), top.take("x-squall"));
+        top.finish("name version")?;
+        let (at, mut services) = (listed.at.clone(), BTreeMap::new());
+        for (name, node) in listed.entries()? {
+            host_name(&name)
+                .ok_or_else(|| node.at.refuse("expected a name of at most 63 letters, digits, `-`, `_` and `.`"))?;
+            services
+                .extend(Definition::read(&name, node, &declarations, &networks, &mut variables)?.map(|it| (name, it)));
+        }
+        let containers: usize = services.values().map(|service| usize::from(service.replicas)).sum();
+        if !(1..=COUNT_MAX.into()).contains(&containers) {
+            return Err(at.refuse(format!(
+                "expected 1 to {COUNT_MAX} containers in the active profiles; received {containers}"
+            )));
+        }
+        let names = BTreeSet::from_iter(services.keys().cloned());
+        for service in services.values_mut() {
+            service.dependencies.retain(|name, dependency| dependency.is_required || names.contains(name));
+            if let Some((name, dependency)) = service.dependencies.iter().find(|(name, _)| !names.contains(*name)) {
+                return Err(dependency
+                    .at
+                    .refuse(format!("expected one of the active services {names:?}; received {name:?}")));
+            }
+        }
+        Ok(Project { order: order(&services)?, services, networks, settings })
+    }
+
+    /// Whether any service waits for this state of another one.
+    pub(super) fn awaits(&self, name: &str, condition: Condition) -> bool {
+        self.services.values().any(|service| service.awaits(name, condition))
+    }
+
+    /// Each container has a disk of its own, so it would not see the writes of one that runs at the same time.
+    pub(super) fn refuse_shared_mounts(&self) -> Result<(), String> {
+        let mut completed = BTreeMap::<&String, BTreeSet<&String>>::new();
+        let mut earlier = Vec::new();
+        for (name, service) in self.order.iter().map(|name| (name, &self.services[name])) {
+            let mut before =
+                BTreeSet::from_iter(service.dependencies.keys().flat_map(|other| completed[other].clone()));
+            before.extend(service.dependencies.keys().filter(|other| service.awaits(other, Condition::Completed)));
+            let own = service.mounts.iter().map(|mount| (name, mount));
+            for mount in &service.mounts {
+                let replicas = own.clone().filter(|_| service.replicas > 1);
+                let mut others = earlier.iter().copied().chain(replicas).filter(|(other, _)| !before.contains(other));
+                if let Some((other, _)) =
+                    others.find(|(_, it)| !(it.is_read_only && mount.is_read_only) && it.source.overlaps(&mount.source))
+                {
+                    let other = if other == name { "its replicas" } else { other };
+                    return Err(mount.at.refuse(format!(
+"{name} shares {} with {other} while they run, which is not supported: make it read-only in both, or give each its own",
+mount.source)));
+                }
+            }
+            earlier.extend(own);
+            completed.insert(name, before);
+        }
+        Ok(())
+    }
+}
+
+/// The other values of the file can refer to it.
+fn project_name(text: &str, variables: &mut Variables<'_>) -> Result<String, String> {
+    let node = yaml::parse(text, &mut |text| Ok(text.to_owned()))?.keys()?.take("name");
+    let name = match node.optional_text()? {
+        Some(name) => variables.substitute(&name).map_err(|mistake| node.at.refuse(mistake))?,
+        None => absolute("/", &variables.inputs.origin).rsplit('/').next().unwrap_or_default().to_owned(),
+    };
+    let name =
+        name.to_lowercase().replace(|letter: char| !letter.is_ascii_alphanumeric() && !"-_".contains(letter), "");
+    Ok(name.trim_start_matches(['-', '_']).to_owned())
+}
+
+fn order(services: &BTreeMap<String, Definition>) -> Result<Vec<String>, String> {
+    let (mut left, mut order) = (BTreeSet::from_iter(services.keys()), Vec::new());
+    while let Some(mut name) = left.first().copied() {
+        let mut path = vec![name.as_str()];
+        while let Some((other, dependency)) = services[name].dependencies.iter().find(|(other, _)| left.contains(other))
+        {
+            if path.contains(&other.as_str()) {
+                return Err(dependency
+                    .at
+                    .refuse(format!("the start order is circular: {} after {other}", path.join(" after "))));
+            }
+            path.push(other);
+            name = other;
+        }
+        left.remove(name);
+        order.push(name.clone());
+    }
+    Ok(order)
+}

@@ -1,0 +1,294 @@
+//! YAML as a tree in which each value knows its key and its line. Aliases and merge keys are resolved.
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::str::{Chars, FromStr};
+
+use yaml_rust2::parser::{Event, Parser};
+use yaml_rust2::scanner::TScalarStyle;
+
+/// The limit for a file with all its aliases expanded.
+const EXPANDED_BYTES_MAX: usize = 8 << 20;
+/// What each value counts, besides its text.
+const NODE_BYTES: usize = 64;
+const DEPTH_MAX: usize = 32;
+
+#[derive(Clone, Default)]
+pub(super) struct Node {
+    pub(super) at: Position,
+    pub(super) value: Value,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Position {
+    line: usize,
+    /// For example `services.db.image`.
+    key: String,
+}
+
+#[derive(Clone, Default)]
+pub(super) enum Value {
+    #[default]
+    Null,
+    /// A scalar without quotes.
+    Plain(String),
+    Quoted(String),
+    List(Vec<Node>),
+    Map(BTreeMap<String, Node>),
+}
+
+/// The keys of a mapping that nobody has read yet.
+pub(super) struct Keys {
+    at: Position,
+    left: BTreeMap<String, Node>,
+}
+
+struct Reader<'a> {
+    parser: Parser<Chars<'a>>,
+    /// Each with its expanded size.
+    anchors: BTreeMap<usize, (Value, usize)>,
+    bytes: usize,
+}
+
+/// Reads one document. `substitute` replaces the variables of a text.
+pub(super) fn parse(text: &str, substitute: &mut impl FnMut(&str) -> Result<String, String>) -> Result<Node, String> {
+    // The parser would take it for the end of the file.
+    if text.contains('\0') {
+        return Err("expected UTF-8 without NUL".into());
+    }
+    let mut reader = Reader {
+        parser: Parser::new_from_str(text.trim_start_matches('\u{feff}')),
+        anchors: BTreeMap::new(),
+        bytes: 0,
+    };
+    let mut root = reader.next(0)?.unwrap_or_default();
+    while let Some(next) = reader.next(0)? {
+        if !next.is_null() {
+            return Err(next.at.refuse("expected one document; `docker compose config` merges several"));
+        }
+    }
+    root.complete(0, substitute)?;
+    Ok(root)
+}
+
+impl Reader<'_> {
+    /// Returns none at the end of a list, a mapping or the file.
+    fn next(&mut self, depth: usize) -> Result<Option<Node>, String> {
+        let (event, mark) =
+            self.parser.next_token().map_err(|error| format!("line {}: {}", error.marker().line(), error.info()))?;
+        let (at, before) = (Position { line: mark.line(), key: String::new() }, self.bytes);
+        at.check_depth(depth)?;
+        self.bytes += NODE_BYTES;
+        let (value, anchor) = match event {
+            Event::Nothing | Event::StreamStart | Event::DocumentStart | Event::DocumentEnd => return self.next(depth),
+            Event::StreamEnd | Event::SequenceEnd | Event::MappingEnd => return Ok(None),
+            Event::Scalar(.., Some(tag)) | Event::SequenceStart(_, Some(tag)) | Event::MappingStart(_, Some(tag))
+                if !matches!(&*tag.suffix, "str" | "merge" | "override") =>
+            {
+                return Err(at.refuse(format!("the tag `{}` is not supported", tag.suffix)));
+            }
+            Event::Alias(anchor) => {
+                let (value, bytes) = self.anchors.get(&anchor).ok_or_else(|| at.refuse("an anchor contains itself"))?;
+                self.bytes += bytes;
+                (value.clone(), 0)
+            }
+            Event::Scalar(text, style, anchor, tag) => {
+                self.bytes += text.len();
+                (if style == TScalarStyle::Plain && tag.is_none() { plain(text) } else { Value::Quoted(text) }, anchor)
+            }
+            Event::SequenceStart(anchor, _) => (
+                Value::List(std::iter::from_fn(|| self.next(depth + 1).transpose()).collect::<Result<_, _>>()?),
+                anchor,
+            ),
+            Event::MappingStart(anchor, _) => (Value::Map(self.mapping(depth + 1)?), anchor),
+        };
+        if self.bytes > EXPANDED_BYTES_MAX {
+            return Err(
+                at.refuse(format!("expected at most {} MiB with all aliases expanded", EXPANDED_BYTES_MAX >> 20))
+            );
+        }
+        self.anchors.extend((anchor != 0).then(|| (anchor, (value.clone(), self.bytes - before))));
+        Ok(Some(Node { at, value }))
+    }
+
+    fn mapping(&mut self, depth: usize) -> Result<BTreeMap<String, Node>, String> {
+        let mut entries = BTreeMap::new();
+        while let Some(key) = self.next(depth)? {
+            let (name, value) = (key.text()?, self.next(depth)?.unwrap_or_default().value);
+            if entries.insert(name.clone(), Node { at: key.at.clone(), value }).is_some() {
+                return Err(key.at.refuse(format!("the key `{name}` appears twice")));
+            }
+        }
+        for merged in entries.remove("<<").unwrap_or_default().one_or_more() {
+            merged.entries()?.into_iter().for_each(|(name, node)| _ = entries.entry(name).or_insert(node));
+        }
+        Ok(entries)
+    }
+}
+
+/// Compose parses a number, and prints it again: a program gets `1.1` for `1.10`, and `493` for `0755`.
+fn plain(text: String) -> Value {
+    match &*text {
+        "" | "~" | "null" | "Null" | "NULL" => Value::Null,
+        "True" | "TRUE" | "False" | "FALSE" => Value::Plain(text.to_lowercase()),
+        _ if text.starts_with('_') => Value::Plain(text),
+        _ => Value::Plain(number(&text.replace('_', "")).unwrap_or(text)),
+    }
+}
+
+fn number(text: &str) -> Option<String> {
+    let in_radix = |(prefix, radix)| {
+        let digits = text.strip_prefix(prefix).filter(|digits| radix == 10 || !digits.starts_with(['+', '-']))?;
+        i128::from_str_radix(digits, radix).ok()
+    };
+    if let Some(integer) = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8), ("", 10)].into_iter().find_map(in_radix) {
+        return Some(integer.to_string());
+    }
+    let float: f64 = text.parse().ok()?;
+    let scientific = format!("{float:e}");
+    let (digits, exponent) = scientific.split_once('e')?;
+    let exponent: i32 = exponent.parse().ok()?;
+    Some(if (-4..6).contains(&exponent) { float.to_string() } else { format!("{digits}e{exponent:+03}") })
+}
+
+impl Position {
+    /// Returns the line for a mistake here.
+    pub(super) fn refuse(&self, mistake: impl Display) -> String {
+        format!("line {}: {}{}{mistake}", self.line.max(1), self.key, if self.key.is_empty() { "" } else { ": " })
+    }
+
+    fn below(&self, name: &str) -> String {
+        format!("{}{}{name:.64}", self.key, if self.key.is_empty() { "" } else { "." })
+    }
+
+    fn check_depth(&self, depth: usize) -> Result<(), String> {
+        if depth > DEPTH_MAX { Err(self.refuse(format!("expected at most {DEPTH_MAX} levels"))) } else { Ok(()) }
+    }
+}
+
+impl Node {
+    /// Gives each value its key, and replaces its variables.
+    fn complete(
+        &mut self,
+        depth: usize,
+        substitute: &mut impl FnMut(&str) -> Result<String, String>,
+    ) -> Result<(), String> {
+        self.at.check_depth(depth)?;
+        let children: Vec<(String, &mut Node)> = match &mut self.value {
+            Value::Null => Vec::new(),
+            Value::Plain(text) | Value::Quoted(text) => {
+                *text = substitute(text).map_err(|mistake| self.at.refuse(mistake))?;
+                Vec::new()
+            }
+            Value::List(nodes) => nodes.iter_mut().map(|node| (self.at.key.clone(), node)).collect(),
+            Value::Map(entries) => entries.iter_mut().map(|(name, node)| (self.at.below(name), node)).collect(),
+        };
+        children.into_iter().try_for_each(|(key, child)| {
+            child.at.key = key;
+            child.complete(depth + 1, substitute)
+        })
+    }
+
+    pub(super) fn is_null(&self) -> bool {
+        matches!(self.value, Value::Null)
+    }
+
+    pub(super) fn text(&self) -> Result<String, String> {
+        match &self.value {
+            Value::Plain(text) | Value::Quoted(text) => Ok(text.clone()),
+            _ => Err(self.at.refuse("expected a text")),
+        }
+    }
+
+    pub(super) fn optional_text(&self) -> Result<Option<String>, String> {
+        (!self.is_null()).then(|| self.text()).transpose()
+    }
+
+    /// Reads a scalar, unless it is missing.
+    pub(super) fn read<T>(&self, expected: &str, read: impl FnOnce(&str) -> Option<T>) -> Result<Option<T>, String> {
+        let refuse = |text: &str| self.at.refuse(format!("expected {expected}; received {text:?}"));
+        self.optional_text()?.map(|text| read(&text).ok_or_else(|| refuse(&text))).transpose()
+    }
+
+    pub(super) fn number<T: FromStr>(&self) -> Result<Option<T>, String> {
+        self.read("a number", |text| text.parse().ok())
+    }
+
+    pub(super) fn flag(&self) -> Result<Option<bool>, String> {
+        self.read("true or false", |text| match &*text.to_lowercase() {
+            "true" | "y" | "yes" | "on" => Some(true),
+            "false" | "n" | "no" | "off" => Some(false),
+            _ => None,
+        })
+    }
+
+    pub(super) fn is_on(&self) -> Result<bool, String> {
+        Ok(self.flag()? == Some(true))
+    }
+
+    pub(super) fn one_or_more(self) -> Vec<Node> {
+        match self.value {
+            Value::Null => Vec::new(),
+            Value::List(nodes) => nodes,
+            _ => vec![self],
+        }
+    }
+
+    pub(super) fn texts(self) -> Result<Vec<String>, String> {
+        self.one_or_more().iter().map(Node::text).collect()
+    }
+
+    pub(super) fn entries(self) -> Result<BTreeMap<String, Node>, String> {
+        match self.value {
+            Value::Null => Ok(BTreeMap::new()),
+            Value::Map(entries) => Ok(entries),
+            _ => Err(self.at.refuse("expected a mapping")),
+        }
+    }
+
+    /// Reads a mapping, or a list of `NAME` and `NAME=VALUE`.
+    pub(super) fn pairs(self, separators: &[char]) -> Result<Vec<(String, Node)>, String> {
+        let Value::List(nodes) = self.value else { return Ok(Vec::from_iter(self.entries()?)) };
+        let split = |node: Node| {
+            let text = node.text()?;
+            let (name, value) = text
+                .split_once(separators)
+                .map_or((&*text, Value::Null), |(name, value)| (name, Value::Quoted(value.into())));
+            Ok((name.to_owned(), Node { value, ..node }))
+        };
+        nodes.into_iter().map(split).collect()
+    }
+
+    pub(super) fn keys(self) -> Result<Keys, String> {
+        Ok(Keys { at: self.at.clone(), left: self.entries()? })
+    }
+
+    /// Reads a mapping, or a scalar that is short for one of its keys.
+    pub(super) fn keys_or(self, key: &str) -> Result<Keys, String> {
+        if self.text().is_ok() {
+            Ok(Keys { at: self.at.clone(), left: [(key.to_owned(), self)].into() })
+        } else {
+            self.keys()
+        }
+    }
+}
+
+impl Keys {
+    /// A missing key has the value null.
+    pub(super) fn take(&mut self, name: &str) -> Node {
+        self.left
+            .remove(name)
+            .unwrap_or_else(|| Node { at: Position { key: self.at.below(name), ..self.at }, value: Value::Null })
+    }
+
+    pub(super) fn rest(self) -> Node {
+        Node { at: self.at, value: Value::Map(self.left) }
+    }
+
+    /// Refuses the keys that are left, apart from extensions and the words of `meaningless`.
+    pub(super) fn finish(self, meaningless: &str) -> Result<(), String> {
+        let matters = |name: &str| !name.starts_with("x-") && meaningless.split_whitespace().all(|word| word != name);
+        let Some((_, node)) = self.left.iter().find(|(name, _)| matters(name)) else { return Ok(()) };
+        Err(node.at.refuse("this key is unknown or not supported"))
+    }
+}

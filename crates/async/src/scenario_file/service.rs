@@ -1,0 +1,26 @@
+//! What a service of a Compose file has beyond the keys of a group.
+
+use os::message::Runtime;
+
+use super::volumes::Volume;
+
+pub(super) struct Service {
+    pub(super) life: Life,
+    /// The groups that must have started before it. They need not be ready.
+    pub(super) started: Vec<String>,
+    /// Whether its stdin stays open.
+    pub(super) has_input: bool,
+    pub(super) runtime: Runtime,
+    pub(super) volumes: Vec<Volume>,
+}
+
+/// What it means if the program exits with 0, without a fault.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Life {
+    /// It is a failure, unless the program may restart.
+    Server,
+    /// It has done its work, and stays down.
+    MayComplete,
+    /// The same, and others wait for that.
+    OneShot,
+}

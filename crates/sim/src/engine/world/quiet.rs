@@ -1,0 +1,46 @@
+//! Periods without faults. A test asks for one to check a recovery in mid-run.
+
+use std::sync::Arc;
+
+use super::{Due, Phase, Shell, State};
+use crate::vocabulary::Chance;
+
+impl State {
+    pub(super) fn is_quiet(&self) -> bool {
+        self.cluster.quiet_until.is_some()
+    }
+
+    pub(super) fn end_quiet(&mut self) {
+        if self.cluster.quiet_until == Some(self.now()) {
+            Arc::make_mut(&mut self.cluster).quiet_until = None;
+            self.resume_chances();
+        }
+    }
+
+    /// Turns on the faults by chance, unless the warm-up, a quiet period or the heal rules them out.
+    pub(super) fn resume_chances(&mut self) {
+        if self.phase == Phase::Safety && self.cluster.origin.is_some() && !self.is_quiet() {
+            self.network.disturb(&self.case.network);
+            self.disk_chances.delay = Chance::from_ppm(self.case.disks.delay_ppm);
+        }
+    }
+}
+
+impl dyn Shell {
+    /// Ends each fault before its time. Overlapping periods merge.
+    pub(super) fn begin_quiet(&mut self, millis: u32) {
+        let end = self.now().plus_nanos(u64::from(millis) * 1_000_000);
+        if self.phase != Phase::Safety || Some(end) <= self.cluster.quiet_until {
+            return;
+        }
+        Arc::make_mut(&mut self.cluster).quiet_until = Some(end);
+        self.schedule(end, Due::QuietEnds);
+        for index in 0..self.items.len() {
+            if self.case.plan.items[index].fault.lasts() && !self.items[index].struck.is_empty() {
+                self.item_ends(index);
+            }
+        }
+        self.network.calm();
+        self.disk_chances.calm();
+    }
+}
