@@ -1,0 +1,32 @@
+"""The database and the queue."""
+
+import time
+from typing import Any
+
+import psycopg2
+import redis
+
+queue = redis.Redis("queue", socket_timeout=5, decode_responses=True)
+
+
+class Database:
+    """A connection that survives a restart of the database."""
+
+    connection: Any = None
+
+    def run(self, statement: str, *values: object) -> list[Any]:
+        """Commits a statement, and returns its rows."""
+        while True:
+            try:
+                if not self.connection or self.connection.closed:
+                    self.connection = psycopg2.connect("keepalives_idle=5 keepalives_interval=1")
+                with self.connection.cursor() as cursor:
+                    cursor.execute(statement, values)
+                    rows = list(cursor) if cursor.description else []
+                self.connection.commit()
+                return rows
+            except psycopg2.Error as error:
+                if self.connection and not self.connection.closed:
+                    raise
+                print(f"retrying {values}: {str(error).splitlines()[0]}", flush=True)
+                time.sleep(1)

@@ -1,0 +1,2 @@
+s/order_id text NOT NULL/& UNIQUE/
+s/VALUES (%s, 999)/& ON CONFLICT DO NOTHING/

@@ -1,0 +1,6 @@
+#!/usr/bin/env python3
+from antithesis.assertions import always
+from helper_office import lost
+
+numbers = lost()
+always(not numbers, "kept tickets stay valid", {"lost": numbers})

@@ -1,0 +1,4 @@
+#!/usr/bin/env python3
+from helper_office import exchange
+
+exchange()
