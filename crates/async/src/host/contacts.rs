@@ -51,3 +51,8 @@ pub(crate) fn has_data(packet: &Packet) -> bool {
             | Packet::Datagram(Datagram { payload: Payload::Bytes(_), .. })
     )
 }
+
+/// Whether a packet carries bytes from the side that has accepted its connection.
+pub(crate) fn is_answer(packet: &Packet) -> bool {
+    matches!(packet, Packet::Segment(_, Segment { content: Content::Bytes(_), from_opener: false, .. }))
+}

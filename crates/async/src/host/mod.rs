@@ -76,6 +76,8 @@ pub struct Hosted {
     /// Whether it runs the command of `squall exec`.
     is_visited: bool,
     has_image: bool,
+    /// Whether a sync has ended since its last answer.
+    has_synced: bool,
 }
 
 impl Process for Hosted {
@@ -121,6 +123,7 @@ impl Process for Hosted {
 
     fn on_disk(&mut self, request: Request, result: Result<(), sim::DiskError>, io: &mut Io<'_, Vocabulary>) {
         self.exit_policy.has_disk_failed |= result.is_err();
+        self.has_synced = true;
         let synced = self.disk.synced(request, result);
         self.run(Some(synced), io);
     }
@@ -198,6 +201,7 @@ impl Hosted {
             contacts,
             tap: io.context().get(),
             is_visited: false,
+            has_synced: false,
             has_image: container.image.is_some(),
         };
         hosted.show(Sight::Boot(io.incarnation()), io);
@@ -410,6 +414,9 @@ impl Hosted {
         self.contacts.iter_mut().for_each(|contacts| contacts.on_send(&packet, &self.addresses, io));
         if matches!(packet, os::packet::Packet::Datagram(_)) && contacts::has_data(&packet) {
             self.supervision.iter_mut().for_each(|supervision| supervision.on_data(io));
+        }
+        if contacts::is_answer(&packet) {
+            io.answers(std::mem::take(&mut self.has_synced));
         }
         match wire::outgoing(packet, &self.addresses) {
             Some((Receivers::One(receiver), packet)) => io.send(receiver, packet),

@@ -20,6 +20,7 @@ pub(super) struct FaultSettings {
     crash_model: Option<FileSystem>,
     styles: Option<Styles>,
     at_lines: Option<bool>,
+    pub(super) at_answers: Option<bool>,
     max_restarts: Option<u32>,
 }
 
@@ -67,6 +68,7 @@ impl FaultSettings {
             .into_iter()
             .fold(self.styles.unwrap_or_default().0, Plans::max_restarts)
             .with_faults_at_lines(self.at_lines != Some(false))
+            .with_faults_at_answers(self.at_answers == Some(true))
     }
 
     /// Makes a few seeds heavy, unless the file has weights of its own.

@@ -171,10 +171,11 @@ impl Newcomer {
 
 fn must_wait(Awaited { ready, started }: &Awaited, io: &Io<'_, Vocabulary>) -> bool {
     // Docker needs time for each start. Without the wait, the order of names would decide whether a dependency is ahead.
-let is_early = !started.is_empty() && io.incarnation() == 1 && io.now() == Time::ZERO;
-is_early || progress::with(io, |progress| {
-        ready.iter().any(|id| progress.is_starting(*id)) || started.iter().any(|id| !progress.has_run(*id))
-    })
+    let is_early = !started.is_empty() && io.incarnation() == 1 && io.now() == Time::ZERO;
+    is_early
+        || progress::with(io, |progress| {
+            ready.iter().any(|id| progress.is_starting(*id)) || started.iter().any(|id| !progress.has_run(*id))
+        })
 }
 
 /// The supervisor of a machine without a program.

@@ -20,6 +20,8 @@ pub(super) const COMMANDS: RangeInclusive<u32> = 11_001..=11_500;
 pub(super) const ADDITIONS: RangeInclusive<u32> = 11_501..=11_600;
 pub(super) const REMOVALS: RangeInclusive<u32> = 11_601..=11_700;
 pub(super) const REPLACEMENTS: RangeInclusive<u32> = 11_701..=11_800;
+/// Faults that wait for an answer.
+pub(super) const AT_ANSWERS: RangeInclusive<u32> = 11_801..=11_820;
 // The ids up to 12,000 are free for further actions.
 pub(super) const UPGRADES: RangeInclusive<u32> = 12_001..=16_000;
 pub(super) const ROLLBACKS: RangeInclusive<u32> = 16_001..=20_000;

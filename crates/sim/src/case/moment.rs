@@ -1,4 +1,4 @@
-//! The dangerous moments of a disk. A plan item waits for one by its reserved label, as it waits for a fact.
+//! The dangerous moments of a disk or a server. A plan item waits for one by its reserved label, as it waits for a fact.
 
 use std::fmt;
 
@@ -20,7 +20,7 @@ pub const ON_RENAME: &str = "sim.rename";
 /// The label for [`When::On`](crate::When::On) of the first disk request of a process that has restarted.
 pub const ON_RECOVERY: &str = "sim.recovery";
 
-/// A kind of disk request that a plan item can wait for.
+/// A kind of disk request or answer that a plan item can wait for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Moment {
     Write,
@@ -29,13 +29,25 @@ pub(crate) enum Moment {
     Sync,
     Rename,
     Recovery,
+    /// Data on a connection that the node has accepted.
+    Answer,
+    /// The first answer after a sync.
+    SyncedAnswer,
 }
 
 impl Moment {
     pub(crate) fn labelled(label: &str) -> Option<Moment> {
-        [Moment::Write, Moment::Resize, Moment::Sync, Moment::Rename, Moment::Recovery]
-            .into_iter()
-            .find(|it| it.label() == label)
+        [
+            Moment::Write,
+            Moment::Resize,
+            Moment::Sync,
+            Moment::Rename,
+            Moment::Recovery,
+            Moment::Answer,
+            Moment::SyncedAnswer,
+        ]
+        .into_iter()
+        .find(|it| it.label() == label)
     }
 
     pub(crate) fn label(self) -> &'static str {
@@ -45,6 +57,8 @@ impl Moment {
             Moment::Sync => ON_SYNC,
             Moment::Rename => ON_RENAME,
             Moment::Recovery => ON_RECOVERY,
+            Moment::Answer => "sim.answer",
+            Moment::SyncedAnswer => "sim.synced_answer",
         }
     }
 
@@ -68,6 +82,8 @@ impl Moment {
             Moment::Sync => "sync",
             Moment::Rename => "rename or removal",
             Moment::Recovery => "recovery",
+            Moment::Answer => "answer",
+            Moment::SyncedAnswer => "synced answer",
         };
         write_ordinal(f, nth, noun, node)
     }

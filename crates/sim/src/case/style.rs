@@ -94,6 +94,7 @@ pub struct Plans {
     pub(super) pauses_clients: bool,
     pub(super) is_open_ended: bool,
     pub(super) strikes_at_lines: bool,
+    pub(super) strikes_at_answers: bool,
     pub(super) heavy: Option<HeavyLoad>,
 }
 
@@ -115,6 +116,7 @@ impl Plans {
             pauses_clients: false,
             is_open_ended: false,
             strikes_at_lines: false,
+            strikes_at_answers: false,
             heavy: None,
         }
     }
@@ -169,6 +171,12 @@ impl Plans {
     #[doc(hidden)] // Scenario files set it.
     pub fn with_faults_at_lines(self, strikes_at_lines: bool) -> Plans {
         Plans { strikes_at_lines, ..self }
+    }
+
+    /// Sets whether some faults strike just before an [answer](crate::Io::answers).
+    #[doc(hidden)] // Scenario files set it.
+    pub fn with_faults_at_answers(self, strikes_at_answers: bool) -> Plans {
+        Plans { strikes_at_answers, ..self }
     }
 
     /// Sets the load of heavy seeds.

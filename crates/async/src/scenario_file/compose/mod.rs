@@ -79,6 +79,7 @@ pub(super) fn read(text: &str, inputs: &mut Inputs) -> Result<(Description, Layo
     for (name, service) in &project.services {
         description.nodes.insert(name.clone(), settings::read(&service.settings, &SERVICE_KEYS, toml::Table::new())?);
     }
+    description.faults.at_answers.get_or_insert(true);
     let layout = layout(&project, *description.clients().end())?;
 
     let systems = files::of(&project, inputs)?;

@@ -12,7 +12,7 @@
 //! | `operator` | commands, and changes of members |
 //! | `template` | test commands |
 //! | `aimed` | faults that wait for a disk request |
-//! | `signs` | faults that aim at a role, at a line of output, or into the work of the operator |
+//! | `signs` | faults that aim at a role, at a line of output, at an answer, or into the work of the operator |
 //! | `targets` | the struck nodes, and the shapes of partitions |
 
 mod aimed;
@@ -342,7 +342,8 @@ impl<'a> Draw<'a> {
                 self.faults_at_lines(&main)
                     .into_iter()
                     .chain(self.interruptions(&of_operator, nodes))
-                    .chain(of_operator),
+                    .chain(of_operator)
+                    .chain(self.faults_at_answers(nodes, &main)),
             );
         }
         if let Some(most) = self.plans.restarts_max {

@@ -1,8 +1,9 @@
-//! Faults that aim at what a server shows of its state: a role, a line of output, or the work of its operator.
+//! Faults that aim at what a server shows of its state: a role, a line of output, an answer, or the work of its operator.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
+use super::targets::members;
 use super::{Draw, MICROSECOND, MILLISECOND, SECOND};
 use crate::case::action::{Action, Aim, Names, label_of_line};
 use crate::case::fault::Fault;
@@ -25,6 +26,9 @@ const LASTS_NS: RangeInclusive<u64> = 10 * MILLISECOND..=8 * SECOND;
 
 /// The most faults at lines in a seed, besides those within commands. Most of them cost a restart.
 const AT_LINES_MAX: usize = 8;
+const AT_ANSWERS_MAX: usize = 4;
+/// TCP repeats an answer after a partition, unless its receiver has given up.
+const CUT_NS: RangeInclusive<u64> = 2 * SECOND..=30 * SECOND;
 /// With more test commands, a seed gets no more interruptions.
 const TESTS_MAX: u64 = 8;
 
@@ -57,6 +61,29 @@ impl Draw<'_> {
             self.aimed_fault(&mut stream, id, when, Target::Subject)
         };
         ids::AT_LINES.zip(starts).take(AT_LINES_MAX).filter_map(draw).collect()
+    }
+
+    /// In half of the seeds, some nodes carry out a request, and its sender does not learn of it. A fault at a random time seldom hits
+    /// that millisecond, and all retries depend on it.
+    pub(super) fn faults_at_answers(&self, nodes: &[NodeId], main: &Plan) -> Vec<Item> {
+        let mut stream = self.stream("swarm", "answers");
+        if !self.plans.strikes_at_answers || self.style.is_none() || stream.chance(PPM / 2) {
+            return Vec::new();
+        }
+        let nodes = members(&mut stream, nodes, AT_ANSWERS_MAX);
+        let draw = |(id, node)| {
+            let (moment, nth_max) =
+                if stream.chance(PPM / 2) { (Moment::SyncedAnswer, 3) } else { (Moment::Answer, 15) };
+            let (from_ns, nth) =
+                (Time::from_nanos(stream.below(main.heal.at_ns.as_nanos())), stream.octaves(&(1..=nth_max)) as u32);
+            let when =
+                When::On { fact: moment.label().into(), node: Some(node), from_ns, nth, point: Point::Effects(0) };
+            let (down_ns, cut_ns) = (stream.octaves(&LASTS_NS), stream.octaves(&CUT_NS));
+            let fault = self.one_fault(&mut stream, &[(Fault::Crash, 1), (Fault::Partition, 1)])?;
+            let lasts_ns = if fault == Fault::Partition { cut_ns } else { down_ns };
+            Some(Item { id, ..Action::Inject(fault).item(when, Target::Subject, Some(lasts_ns)) })
+        };
+        ids::AT_ANSWERS.zip(nodes).filter_map(draw).collect()
     }
 
     /// In half of the seeds, a fault follows half of the operator's items: after some time, disk requests or lines.

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use crate::case::moment::Moment;
 use crate::engine::disk::{Edit, File, Stamp};
 use crate::event::NameChange;
 use crate::vocabulary::{DiskError, NodeId, OperationId, Protocol, Request};
@@ -52,6 +53,8 @@ pub(crate) enum Rare {
     Stop(String),
     /// The template of a printed line.
     Line(String),
+    /// The next message is an answer.
+    Answer(Moment),
     /// This node has joined or left.
     Changed(NodeId),
     /// No fault may be in force for this many milliseconds.
@@ -113,17 +116,6 @@ impl<P: Protocol> Effect<P> {
             | Effect::Invoke(..)
             | Effect::Respond(..)
             | Effect::Reached(_) => false,
-        }
-    }
-
-    #[inline]
-    pub(crate) fn line(&self) -> Option<&str> {
-        if let Effect::Rare(rare) = self
-            && let Rare::Line(template) = &**rare
-        {
-            Some(template)
-        } else {
-            None
         }
     }
 

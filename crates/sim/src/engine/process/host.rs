@@ -125,8 +125,8 @@ pub(crate) struct Cluster {
     pub(crate) quiet_until: Option<Time>,
     /// The nodes that are no members.
     pub(crate) outsiders: BTreeMap<NodeId, Membership>,
-    /// Whether any plan item waits for a line.
-    pub(crate) awaits_lines: bool,
+    /// Whether any plan item waits for a line or an answer.
+    pub(crate) awaits_output: bool,
     /// As a field of `Io`, it would cost each call of a process a store.
     pub(crate) context: RunContext,
 }

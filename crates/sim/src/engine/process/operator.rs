@@ -2,6 +2,7 @@
 
 use super::effects::{Effect, Rare};
 use super::io::Io;
+use crate::case::moment::Moment;
 use crate::case::operator::{Membership, Task};
 use crate::vocabulary::{NodeId, Protocol};
 
@@ -37,10 +38,19 @@ impl<P: Protocol> Io<'_, P> {
         self.host.role = Some((role, self.clock.1));
     }
 
+    /// Reports that the next message is an answer, so that a plan item can strike before it. `is_synced` tells whether it is the first
+    /// one after a sync.
+    pub fn answers(&mut self, is_synced: bool) {
+        if self.cluster.awaits_output {
+            let moment = if is_synced { Moment::SyncedAnswer } else { Moment::Answer };
+            self.effects.list.push(Effect::Rare(Box::new(Rare::Answer(moment))));
+        }
+    }
+
     /// Reports a line of output, so that a plan item can strike behind it. Most runs never ask for its template.
     pub fn printed(&mut self, template: impl FnOnce() -> String) {
         let template =
-            (self.cluster.awaits_lines && !self.healed).then(template).filter(|template| !template.is_empty());
+            (self.cluster.awaits_output && !self.healed).then(template).filter(|template| !template.is_empty());
         self.effects.list.extend(template.map(|template| Effect::Rare(Box::new(Rare::Line(template)))));
     }
 }

@@ -1,4 +1,4 @@
-//! Plan items that wait for a disk request.
+//! Plan items that wait for a disk request, or for an answer.
 //!
 //! An item first counts the requests of its [`Moment`]. One of them sets it off. If its point is a number of effects, it then follows
 //! that process, also through later steps, and counts all its disk requests. It is never due if the process ends before.
@@ -23,7 +23,13 @@ pub(super) fn request_of<P: Protocol>(effect: &Effect<P>) -> Option<(Request, Op
             Rare::Names { request, .. } => Some((*request, Some(Moment::Rename))),
             Rare::Files(FileEffect::Punch { request, .. }) => Some((*request, Some(Moment::Write))),
             Rare::Files(FileEffect::Failed(request, _)) => Some((*request, None)),
-            Rare::Files(_) | Rare::Note(_) | Rare::Stop(_) | Rare::Line(_) | Rare::Changed(_) | Rare::Quiet(_) => None,
+            Rare::Files(_)
+            | Rare::Note(_)
+            | Rare::Stop(_)
+            | Rare::Line(_)
+            | Rare::Answer(_)
+            | Rare::Changed(_)
+            | Rare::Quiet(_) => None,
         },
         _ => None,
     }
@@ -108,6 +114,23 @@ impl State {
         }
         if is_any_set_off {
             self.set_off_aims(slot, request.incarnation, due);
+        }
+    }
+
+    /// Counts a line or an answer. Adds the items that strike before the next action to `due`.
+    pub(super) fn count_output(&mut self, slot: Slot, effect: &Rare, due: &mut Vec<usize>) {
+        match effect {
+            Rare::Line(template) => self.count_line(slot, template, due),
+            Rare::Answer(moment) if slot < self.cluster.nodes.len() => {
+                let now = self.now();
+                for aim in
+                    self.aims.waiting.iter_mut().filter(|aim| aim.from <= now && aim.slot.is_none_or(|own| own == slot))
+                {
+                    aim.left -= u32::from([*moment, Moment::Answer].contains(&aim.moment));
+                }
+                self.set_off_aims(slot, self.hosts[slot].state.incarnation, due);
+            }
+            _ => {}
         }
     }
 

@@ -13,6 +13,7 @@ use super::{Due, Host, Input, Pending, Phase, PlainEvent, Queued, Slot, State, S
 use crate::case::action::Cue;
 use crate::case::fault::{FaultKind, FaultKinds, Harm};
 use crate::case::knobs::{ENGINE_KNOBS, Knobs, UNSYNCED_KEPT_PPM};
+use crate::case::moment::Moment;
 use crate::case::operator::Membership;
 use crate::case::plan::ItemOutcome;
 use crate::case::spec::{FINISH_NS, Spec};
@@ -71,7 +72,9 @@ impl State {
                     .map(|id| (id, Membership::Spare))
                     .collect(),
                 quiet_until: None,
-                awaits_lines: case.plan.items.iter().any(|item| matches!(item.cue(), Cue::Line(_))),
+                awaits_output: case.plan.items.iter().any(|item| {
+                    matches!(item.cue(), Cue::Line(_) | Cue::Request(Moment::Answer | Moment::SyncedAnswer))
+                }),
                 context,
             }),
             tuning: Tuning::of(&case),

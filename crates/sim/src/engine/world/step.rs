@@ -220,8 +220,8 @@ impl<S: Types> World<S> {
             let goes_on = host.service == Service::Up || (host.state.is_suspended && effect.message().is_some());
             // A fact describes the process's memory, and that had changed before the fault struck.
             if (states_facts && matches!(effect, Effect::Fact(_))) || (!gone && goes_on) {
-                if let Some(template) = effect.line() {
-                    self.state.count_line(slot, template, &mut aimed);
+                if let Effect::Rare(rare) = &effect {
+                    self.state.count_output(slot, rare, &mut aimed);
                 }
                 self.carry_out(slot, effect);
                 if let Some((request, _)) = request {

@@ -81,7 +81,7 @@ impl<S: Types> World<S> {
             _ => false,
         };
         effects.iter().any(is_awaited)
-            || self.state.cluster.awaits_lines
+            || self.state.cluster.awaits_output
             || (self.state.aims.from <= self.state.now() && effects.iter().any(|effect| request_of(effect).is_some()))
     }
 
