@@ -12,10 +12,12 @@ use crate::folder::{Ended, Folder};
 
 const CALM: &str = "duration = '1s'\nfaults = { only = [], styles.storm = 1 }";
 /// It keeps the real `docker` away.
-const SQUALL: &str = "HOME=$PWD PATH=$PWD/tools \"$0\"";
+pub const SQUALL: &str = "HOME=$PWD PATH=$PWD/tools \"$0\"";
 
-static BASE: LazyLock<Vec<u8>> = LazyLock::new(|| {
-    let programs = ["/bin/sh", "/bin/sleep", "/usr/bin/stat"];
+static BASE: LazyLock<Vec<u8>> = LazyLock::new(|| layer_with(&["/bin/sh", "/bin/sleep", "/usr/bin/stat"]));
+
+/// Returns a layer with these programs of this machine, and two accounts.
+pub fn layer_with(programs: &[&str]) -> Vec<u8> {
     let libraries = String::from_utf8(Command::new("ldd").args(programs).output().unwrap().stdout).unwrap();
     let paths = std::collections::BTreeSet::from_iter(
         libraries.split([' ', '\t', '\n', ':']).filter(|word| word.starts_with('/')),
@@ -25,10 +27,13 @@ static BASE: LazyLock<Vec<u8>> = LazyLock::new(|| {
         0,
         files.chain([("etc/passwd", Regular, "root:x:0:0::/root:/bin/sh\napp:x:4321:4321::/srv:/bin/sh\n".into())]),
     )
-});
+}
 
 /// Each member has a path, a kind, and its content or target. The library would refuse to write some of these paths.
-fn archive(owner: u64, members: impl IntoIterator<Item = (impl AsRef<[u8]>, EntryType, impl AsRef<[u8]>)>) -> Vec<u8> {
+pub fn archive(
+    owner: u64,
+    members: impl IntoIterator<Item = (impl AsRef<[u8]>, EntryType, impl AsRef<[u8]>)>,
+) -> Vec<u8> {
     let mut builder = tar::Builder::new(Vec::new());
     for (path, kind, data) in members {
         let (mut header, path) = (tar::Header::new_gnu(), path.as_ref());
@@ -67,7 +72,7 @@ fn saved(configuration: &Value, layers: &[&[u8]]) -> Vec<u8> {
     archive(0, layers.chain([(config, Regular, text.into()), ("./manifest.json".into(), Regular, manifest.into())]))
 }
 
-fn image(config: Value, layers: &[&[u8]]) -> Vec<u8> {
+pub fn image(config: Value, layers: &[&[u8]]) -> Vec<u8> {
     let layers = [&[&BASE[..]], layers].concat();
     saved(&configuration(&config, &layers), &layers)
 }

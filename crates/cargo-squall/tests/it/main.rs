@@ -4,6 +4,7 @@
 mod boots;
 mod breakpoints;
 mod commands;
+mod compose;
 mod coverage;
 mod folder;
 mod images;
@@ -25,4 +26,5 @@ mod sanitizers;
 mod scenarios;
 mod schema;
 mod starts;
+mod templates;
 mod writeback;

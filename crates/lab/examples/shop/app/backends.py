@@ -3,8 +3,8 @@
 import time
 from typing import Any
 
-import psycopg2
-import redis
+import psycopg2  # type: ignore[import-untyped]
+import redis  # type: ignore[import-not-found]
 
 queue = redis.Redis("queue", socket_timeout=5, decode_responses=True)
 
@@ -19,7 +19,9 @@ class Database:
         while True:
             try:
                 if not self.connection or self.connection.closed:
-                    self.connection = psycopg2.connect("keepalives_idle=5 keepalives_interval=1")
+                    self.connection = psycopg2.connect(
+                        "keepalives_idle=5 keepalives_interval=1"
+                    )
                 with self.connection.cursor() as cursor:
                     cursor.execute(statement, values)
                     rows = list(cursor) if cursor.description else []

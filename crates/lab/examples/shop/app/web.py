@@ -2,7 +2,7 @@
 
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-import redis
+import redis  # type: ignore[import-not-found]
 from backends import Database, queue
 
 

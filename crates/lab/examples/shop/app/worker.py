@@ -2,7 +2,7 @@
 
 import time
 
-import redis
+import redis  # type: ignore[import-not-found]
 from backends import Database, queue
 
 CHARGE = "INSERT INTO charges (order_id, cents) VALUES (%s, 999)"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-from antithesis.assertions import always
+from antithesis.assertions import always  # type: ignore[import-not-found]
 from helper_office import lost
 
 numbers = lost()

@@ -5,7 +5,7 @@ import socket
 import time
 from pathlib import Path
 
-from antithesis.assertions import always
+from antithesis.assertions import always  # type: ignore[import-not-found]
 
 # It has a file for each ticket that a customer has kept.
 KEPT = Path("/tmp/kept")

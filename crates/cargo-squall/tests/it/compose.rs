@@ -1,0 +1,288 @@
+//! Compose files. Their image has a few programs of this machine.
+
+use std::sync::LazyLock;
+
+use serde_json::json;
+use tar::EntryType::{Directory, Regular};
+
+use crate::folder::{Ended, Folder};
+use crate::images::{SQUALL, archive, image, layer_with};
+
+static IMAGE: LazyLock<Vec<u8>> = LazyLock::new(|| {
+    let config = json!({
+    "Entrypoint": ["sh", "-c"],
+    "Cmd": ["exec sleep 9999"],
+    "Env": ["KEPT=1", "REMOVED=1"],
+    "Healthcheck": {"Test": ["CMD", "stat", "/healthy"], "Interval": 1_000_000_000},
+    });
+    let files = archive(4321, [("srv", Directory, ""), ("srv/gone", Regular, ""), ("srv/kept", Regular, "")]);
+    image(config, &[&layer_with(&["/bin/ln", "/bin/mkdir", "/bin/rm"]), &files])
+});
+
+/// Returns a folder with this file, and the image `db`.
+pub fn project(text: &str) -> Folder {
+    let folder = Folder::with("");
+    folder.run("mkdir images").shows(0, "");
+    folder.write("images/db.tar", &*IMAGE);
+    folder.write("c.yaml", text);
+    folder
+}
+
+pub fn squall(folder: &Folder, arguments: &str) -> Ended {
+    folder.run(&format!("{SQUALL} c.yaml {arguments}"))
+}
+
+/// Returns the time at which `squall run` has shown a line, in seconds.
+fn time_of(ended: &Ended, end: &str) -> u64 {
+    let line = ended.shows(0, end).text.lines().find(|line| line.ends_with(end)).unwrap();
+    line.trim().split('.').next().unwrap().parse().unwrap()
+}
+
+#[test]
+fn keys_and_variables_reach_the_program() {
+    let folder = project(
+        r#"
+services:
+  Web_1:
+    image: db
+    hostname: web.example
+    user: app
+    group_add: [7]
+    working_dir: /new
+    environment: [REMOVED, A=$A, B=$B]
+    ulimits: { nofile: 99 }
+    stdin_open: true
+    configs: [{ source: text, gid: 7, mode: 0040 }]
+    command: ["read text < /text; echo {name} $$HOSTNAME $$HOME $$PWD $$KEPT$$REMOVED $$A $$B $$text $(ulimit -n); read _"]
+configs: { text: { content: inline } }"#,
+    );
+    folder.write(".env", "A=file\r\nB=file\r\n");
+    folder
+        .run(&format!("B=shell {SQUALL} run c.yaml"))
+        .shows(0, "Web_1 | {name} web.example /srv /new 1 file shell inline 99\n");
+    squall(&folder, "exec --seed 1 --at 500ms --node Web_1 -- sh -c 'echo in $PWD'").shows(0, "in /new");
+}
+
+#[test]
+fn services_wait_for_their_conditions() {
+    let folder = project(
+        r#"
+services:
+  slow: { image: db, command: ["sleep 2.5; : > /healthy; sleep 999"] }
+  early: { image: db, command: [echo started], depends_on: [slow] }
+  job:
+    image: db
+    restart: on-failure
+    command: ["test -e /tried || { : > /tried; exit 2; }; echo healthy; sleep 2"]
+    depends_on: { slow: { condition: service_healthy } }
+  late: { image: db, command: [echo completed], depends_on: { job: { condition: service_completed_successfully } } }"#,
+    );
+    let ended = squall(&folder, "run");
+    assert_eq!(
+        ["| started", "| healthy", "| completed"].map(|line| time_of(&ended, line)),
+        [0, 3, 5],
+        "{}",
+        ended.text
+    );
+    assert_eq!(ended.text.matches("| completed").count(), 1);
+}
+
+#[test]
+fn exit_fails_unless_the_file_expects_it() {
+    let folder = project("");
+    let waits = "b: { image: db, depends_on: { a: { condition: service_completed_successfully } } }";
+    for (keys, other, code, part) in [
+        ("command: [exit 0]", "", 2, "all services have exited"),
+        ("command: [exit 0], ports: [80]", "b: { image: db }", 1, "sim::stopped"),
+        ("command: [sleep 2; exit 1]", "", 1, "sim::stopped"),
+        ("command: [sleep 2; exit 1], restart: always", "", 0, "all properties hold"),
+        ("command: [sleep 2; exit 101], restart: always", "", 1, "sim::stopped"),
+        ("command: [echo no config; exit 1], restart: always", "", 2, "did not stay up for 1s (it last called exit(1)"),
+        ("command: [exit 3]", waits, 1, "c::init"),
+        ("healthcheck: { test: exit 1 }", "", 2, "did not pass its `healthcheck`"),
+    ] {
+        folder.write(
+            "c.yaml",
+            format!("x-squall: {{ recover_within: 3s }}\nservices:\n  a: {{ image: db, {keys} }}\n  {other}"),
+        );
+        squall(&folder, "run").shows(code, part);
+    }
+}
+
+#[test]
+fn one_shot_services_hand_on_volumes_and_bind_mounts() {
+    let folder = project(
+        r#"
+services:
+  first:
+    image: db
+    volumes: [data:/srv, ./real:/real]
+    command: ["cd /srv; rm gone; mkdir sub; echo 1 > sub/new; ln -s sub/new link; : > temporary; echo changed > /real/part/file"]
+  second:
+    image: db
+    volumes: [data:/data]
+    command: ["rm /data/temporary; echo 2 >> /data/link"]
+    depends_on: { first: { condition: service_completed_successfully } }
+  server:
+    image: db
+    working_dir: /v
+    volumes: ["data:/v:ro", ./real/part:/part, ./c.yaml:/v/sub/inner]
+    command: ["read text < /part/file; echo * sub/* $(stat -Lc '%U %s' . link) $$text /part/*; rm sub/new; sleep 999"]
+    depends_on: { second: { condition: service_completed_successfully } }
+volumes: { data: }"#,
+    );
+    folder.run("mkdir -p real/part; echo real | tee real/part/file real/part/other").shows(0, "");
+    squall(&folder, "run")
+        .shows(0, "| kept link sub sub/inner sub/new app 4096 root 4 changed /part/file /part/other\n")
+        .shows(0, "'sub/new': Read-only file system");
+    assert_eq!(folder.run("cat real/part/file").text, "real\n");
+}
+
+#[test]
+fn mounts_have_boundaries_and_a_restart_empties_a_tmpfs() {
+    let folder = project(
+        r#"
+services:
+  a:
+    image: db
+    read_only: true
+    restart: always
+    init: true
+    tmpfs: /t
+    volumes: [/v, /t/in/kept]
+    command:
+      - |
+        test -e /v/f && { (sleep 1 &); sleep 2; echo /t/* /t/in/*/* /proc/[0-9]*; sleep 999; }
+        test -w /bin || mkdir /new; rm -r /t/in; : > /v/f > /t/f > /t/in/kept/f; ln /v/f /t/link"#,
+    );
+    let ended = squall(&folder, "run");
+    for part in [
+        "Read-only file system",
+        "Device or resource busy",
+        "Invalid cross-device link",
+        "| /t/in /t/in/kept/f /proc/1\n",
+    ] {
+        ended.shows(0, part);
+    }
+}
+
+#[test]
+fn names_follow_the_networks() {
+    let folder = project(
+        r#"
+services:
+  a:
+    image: db
+    command: ["echo $(while read line; do echo $$line; done < /etc/hosts)"]
+    extra_hosts: ["outside:192.0.2.1"]
+    links: ["b:link"]
+    networks: { front: { ipv4_address: 172.20.0.2 } }
+  b: { image: db, container_name: box, networks: { front: { aliases: [alias] }, default: { aliases: [hidden] } } }
+  c: { image: db }
+  d: { image: db, scale: 2, networks: [front] }
+networks: { front: { ipam: { config: [{ subnet: 172.20.0.0/24 }] } } }"#,
+    );
+    let hosts = "loopback @2 a 192.0.2.1 outside @3 alias @3 b @3 box @4 d @5 d @4 d1 @5 d2 @3 link\n";
+    squall(&folder, "run").shows(0, &hosts.replace('@', "172.20.0."));
+}
+
+#[test]
+fn clients_reach_a_service_at_its_fixed_address() {
+    // The first client has this address otherwise.
+    let folder = project(
+        r#"
+services:
+  db:
+    image: ./rust.tar
+    command: /service serve register sound
+    volumes: [./service:/service]
+    networks: { default: { ipv4_address: 10.1.0.1 } }
+x-squall:
+  duration: 1s
+  clients: { command: [./service, forward, 10.1.0.1], model: register, interval: 100ms }"#,
+    );
+    folder.run("ldd service | grep -o '/[^ ]*' | xargs tar chf layer.tar").shows(0, "");
+    folder.write("rust.tar", image(json!({}), &[&std::fs::read(folder.0.join("layer.tar")).unwrap()]));
+    squall(&folder, "run").shows(0, "0 rejected, 0 unknown");
+}
+
+#[test]
+fn graceful_stop_sends_the_stop_signal_and_spares_excluded_services() {
+    let folder = project(
+        r#"
+services:
+  a: { image: db, stop_signal: SIGUSR1, command: ["test -e /stopped && echo back; trap ': > /stopped; exit 0' USR1; sleep 999 & wait"] }
+  b: { image: db, command: [mkdir /once && sleep 999], labels: [com.antithesis.exclude_from_faults=stop] }
+x-squall:
+  goals: { back: ^back }
+  faults: { only: [stop], max_restarts: 3 }
+  knobs: { sim.os.sigterm_ppm: 1000000, sim.os.kill_child_ppm: 0 }"#,
+    );
+    squall(&folder, "replay --seed 1 --trace text").shows(0, "back");
+    squall(&folder, "fuzz --base 1 --seeds 4 --jobs 1").shows(0, "");
+}
+
+#[test]
+fn bundle_carries_mounts_and_variables_and_a_case_records_them() {
+    let folder = project(
+        "services: { a: { image: db, command: [\"sh /m/${NAME:?}\"], volumes: [./m:/m] } }\nx-squall: { faults: { max_restarts: 2 } }",
+    );
+    folder.run("mkdir m; echo 'echo 1 >> /m/log; sleep 9999' > m/start; echo NAME=start > .env").shows(0, "");
+    for arguments in [
+        "campaign scripts --seeds 4 --shards 2 --dir b",
+        "fuzz --seeds 4 --night 7 --json one.json",
+        "replay --seed 1 --save case.json",
+    ] {
+        squall(&folder, arguments).shows(0, "");
+    }
+    let replay = |before: &str| folder.run(&format!("{before} {SQUALL} replay c.yaml case.json"));
+    assert!(!replay("touch m/start; chmod g+w m/start; mkdir m/.git;").shows(0, "").text.contains("other versions"));
+    replay("NAME=./start").shows(0, "other versions of [\"services.a\"]");
+    replay("echo >> m/start;").shows(0, "other versions of [\"sha256:");
+    folder.run("rm -r .cache .env images m c.yaml; mv b c; c/shard 7 1 && c/shard 7 2 && c/merge 7").shows(0, "");
+    let digests = |file: &str| folder.run(&format!("grep -h '\"digest\"' {file}")).shows(0, "digest").text.clone();
+    assert_eq!(digests("c/nights/7/report.json"), digests("one.json"));
+}
+
+#[test]
+fn mistake_gets_one_line_with_its_key() {
+    let folder = project("services: { a: { image: db, privileged: true, x-squall: { ignore: [privileged] } } }");
+    squall(&folder, "list").shows(0, "");
+    let aliases: String = (0..30).map(|n| format!("\nx-{n}: &a{} [*a{n}, *a{n}]", n + 1)).collect();
+    for (rest, message) in [
+        ("privileged: true", "line 4: services.a.privileged: this key is unknown or not supported"),
+        ("image: x", "line 4: the key `image` appears twice"),
+        ("user: ${U:?who}", "line 4: services.a.user: expected a value for the variable U: who"),
+        ("user: ${U", "expected a `}`"),
+        ("command: a 'b", "line 4: services.a.command: expected quotes"),
+        ("platform: linux/arm64", "expected linux/amd64"),
+        ("extends: b", "use the output of `docker compose config`"),
+        ("depends_on: [a]", "line 4: services.a.depends_on: the start order is circular"),
+        ("depends_on: [b]", "expected one of the active services"),
+        ("env_file: none", "there is no file"),
+        ("volumes: [v:/v]", "does not declare \"v\""),
+        ("volumes: [v:/v]\nvolumes: { v: { external: true } }", "line 5: volumes.v.external"),
+        ("volumes: [{ type: bind, source: none, target: /v }]", "No such file"),
+        ("volumes: [./own.sock:/s]", "a run cannot use"),
+        (
+            "volumes: [v:/v]\n  b: { image: db, volumes: ['v:/v:ro'] }\nvolumes: { v: }",
+            "line 5: services.b.volumes: b shares the volume \"v\" with a",
+        ),
+        ("volumes: [./d:/v]\n  b: { image: db, volumes: [./e/../d/sub:/v] }", "b shares the bind mount"),
+        ("volumes: [./d:/v]\n    scale: 2", "with its replicas"),
+        ("networks: { default: { ipv4_address: 10.9.0.1 } }\n    scale: 2", "two containers have the address"),
+        ("x-squall: { count: 2 }", "line 4: services.a.x-squall.count: unknown key"),
+        ("\nx-squall:\n  faults:\n    only: [rain]", "line 7: x-squall.faults.only: "),
+        ("\nx-squall: { faults: { with: [wipe] } }", "expected no fault `wipe`"),
+        ("\n  b: { build: . }", "run `docker compose build` first"),
+        ("\n---\nservices: {}", "expected one document"),
+        ("user: [", "line 5: "),
+        ("user: &a [*a]", "an anchor contains itself"),
+        (&format!("user: {}{}", "[".repeat(99), "]".repeat(99)), "at most 32 levels"),
+        (&format!("user: &a0 x{aliases}"), "at most 8 MiB"),
+        (&"#".repeat(1 << 20), "at most 1 MiB"),
+    ] {
+        folder.write("c.yaml", format!("services:\n  a:\n    image: db\n    {rest}\n"));
+        assert_eq!(squall(&folder, "list").shows(64, message).text.lines().count(), 1);
+    }
+}
