@@ -15,6 +15,11 @@ if [ -d ../shared/data/histories ]; then
     export SQUALL_HISTORIES
 fi
 
+if [ -d ../shared/data/compose ]; then
+    SQUALL_COMPOSE_FILES=$(cd ../shared/data/compose && pwd)
+    export SQUALL_COMPOSE_FILES
+fi
+
 step() { printf '\n== %s  (at %s s)\n' "$*" "$SECONDS"; "$@"; }
 fail() { printf 'ci: %s\n' "$*" >&2; exit 1; }
 

@@ -69,6 +69,7 @@ const RULES: [Rule; 22] = [
         outside: Only(&[
             "flate2",
             "humantime",
+            "libyaml-safer",
             "postcard",
             "regex-lite",
             "ruzstd",
@@ -78,7 +79,6 @@ const RULES: [Rule; 22] = [
             "tar",
             "tokio",
             "toml",
-            "yaml-rust2",
         ]),
     },
     // Only its tests use the engine, for their random numbers.

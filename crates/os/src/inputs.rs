@@ -1,5 +1,6 @@
 //! What a node and the engine tell each other about real files.
 
+use std::net::Ipv4Addr;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -10,6 +11,15 @@ pub const SCENARIO_FOLDER: &str = "/.scenario/_/_/_/_";
 
 /// The highest of these folders.
 pub const SCENARIO_TOP: &str = "/.scenario";
+
+/// The text of `/etc/resolv.conf`: the default of the C library. Some resolvers refuse a file without a server.
+pub const RESOLVER_FILE: &str = "nameserver 127.0.0.1\n";
+
+/// Returns the text of `/etc/hosts`. A node with an image gets both as initial files, because an entrypoint may change them.
+pub fn hosts_file(hosts: &[(String, Ipv4Addr)]) -> String {
+    let lines: String = hosts.iter().map(|(name, address)| format!("{address}\t{name}\n")).collect();
+    format!("127.0.0.1\tlocalhost\n::1\tip6-localhost ip6-loopback\n{lines}")
+}
 
 /// How a node treats real files.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]

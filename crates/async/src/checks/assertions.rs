@@ -45,8 +45,7 @@ struct Assertion {
     hit: bool,
     must_hit: bool,
     /// A script that writes to `sdk.jsonl` may leave it out.
-    #[serde(default)]
-    location: Location,
+    location: Option<Location>,
     #[serde(default)]
     details: Value,
 }
@@ -121,7 +120,8 @@ impl Assertion {
             io.count(name, u64::from(self.hit && is_met));
         }
         if self.hit && is_broken {
-            let Assertion { display_type, message, location: Location { file, begin_line }, details, .. } = self;
+            let Assertion { display_type, message, location, details, .. } = self;
+            let Location { file, begin_line } = location.unwrap_or_default();
             let has_details = !details.is_null() && details.as_object().is_none_or(|details| !details.is_empty());
             let details = if has_details { format!(", with {details}") } else { String::new() };
             let text = format!("broke the assertion {display_type}({message:?}) at {file}:{begin_line}{details}");

@@ -7,6 +7,7 @@ use std::panic::{self, AssertUnwindSafe};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::Scenario;
+use os::inputs::{RESOLVER_FILE, hosts_file};
 use serde::{Deserialize, Serialize};
 use sim::{Io, NodeId, OperationId, RunContext};
 
@@ -17,7 +18,7 @@ use crate::launch::container::Container;
 use crate::launch::layout::Layout;
 use crate::launch::nurseries::Route;
 use crate::launch::runner::Runner;
-use crate::launch::setup::{Launch, Setup};
+use crate::launch::setup::{Initial, Launch, Setup};
 use crate::place::{Call, Host, Place};
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::addresses::Addresses;
@@ -101,9 +102,14 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
     let is_executable = setup.executable.is_some() || blueprint.is_executable(&place);
     let hosts = blueprint.hosts(&place, io);
     let setup = setup.split(program, &hosts[0].0, is_executable);
-    let (launch, files, container) =
+    let (launch, mut files, container) =
         setup.unwrap_or_else(|mistake| sim::not_simulated(&format!("has a set-up with {mistake}"), ""));
     if io.has_new_disk() {
+        if container.image.is_some() {
+            for (path, text) in [("/etc/hosts", hosts_file(&hosts)), ("/etc/resolv.conf", RESOLVER_FILE.into())] {
+                files.entry(path.into()).or_insert(Initial::File(text.into()));
+            }
+        }
         disk::install(&files, io);
     }
     supervisor.iter().for_each(|supervisor| supervisor.on_mount(io));

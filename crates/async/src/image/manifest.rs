@@ -76,6 +76,7 @@ pub(crate) struct Defaults {
     pub(crate) working_dir: Option<String>,
     pub(crate) stop_signal: Option<String>,
     pub(crate) healthcheck: Option<HealthCheck>,
+    pub(crate) exposed_ports: Option<BTreeMap<String, Nothing>>,
     pub(crate) volumes: Option<BTreeMap<String, Nothing>>,
 }
 
@@ -90,6 +91,7 @@ pub(crate) struct HealthCheck {
     pub(crate) test: Vec<String>,
     pub(crate) interval: u64,
     pub(crate) timeout: u64,
+    pub(crate) start_period: u64,
 }
 
 /// A newer Docker writes both tables of contents, and only that of OCI has all platforms.

@@ -21,6 +21,7 @@ use super::progress::Ledger;
 use super::readiness::Ready;
 use super::service::{Life, Service};
 use super::template::Template;
+use super::turns::TurnRules;
 use super::values::{Between, COUNT_MAX, Line, Pattern, Span, Words, one, seconds};
 use super::workload::{Model, SCRIPT_STARTED, goal_of};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS, order};
@@ -44,7 +45,7 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(600);
 pub(super) struct Description {
     pub(super) duration: Option<Between<Span>>,
     longest_timeout: Option<Span>,
-    recover_within: Option<Span>,
+    pub(super) recover_within: Option<Span>,
     share_boots: Option<bool>,
     pub(super) processor: Option<Processor>,
     pub(super) setup: Option<SetupSettings>,
@@ -66,9 +67,8 @@ pub(super) struct Description {
     /// The test commands of a Compose file, by their names.
     #[serde(skip)]
     pub(super) tests: BTreeMap<String, TestCommand>,
-    /// Whether the faults wait for `setup_complete`.
     #[serde(skip)]
-    pub(super) awaits_setup: bool,
+    pub(super) turn_rules: TurnRules,
 }
 
 #[derive(Deserialize)]

@@ -34,6 +34,8 @@ pub(super) struct Inputs {
     /// The variables of that machine that a Compose file uses, and its files with further ones.
     variables: BTreeMap<String, String>,
     settings: BTreeMap<String, String>,
+    /// The real paths of its bind mounts.
+    links: BTreeMap<String, String>,
     warnings: BTreeSet<String>,
 }
 
@@ -44,6 +46,7 @@ impl Inputs {
             origin: folder.display().to_string(),
             variables: BTreeMap::new(),
             settings: BTreeMap::new(),
+            links: BTreeMap::new(),
             warnings: BTreeSet::new(),
             folder: Some(folder),
             copies: BTreeMap::new(),
@@ -88,6 +91,29 @@ impl Inputs {
             self.settings.insert(name.to_owned(), read_text(&path)?);
         }
         Ok(self.settings.get(name).cloned())
+    }
+
+    /// Resolves the links of an absolute path, as far as it exists.
+    pub(super) fn without_links(&mut self, path: String) -> String {
+        let resolve =
+            |start: &Path| Some(fs::canonicalize(start).ok()?.join(Path::new(&path).strip_prefix(start).ok()?));
+        if let Some(real) = self.folder.as_ref().and_then(|_| Path::new(&path).ancestors().find_map(resolve)) {
+            self.links.insert(path.clone(), real.components().as_path().display().to_string());
+        }
+        self.links.get(&path).cloned().unwrap_or(path)
+    }
+
+    pub(super) fn has_file(&self, name: &str) -> bool {
+        self.below(name).is_some_and(|path| path.is_file())
+    }
+
+    /// Returns all that a case must record, by the names that a warning shows.
+    pub(super) fn fingerprints(&self) -> Copies {
+        let of_image = |(key, image): (&String, &Image)| match image.folders.len() {
+            1 => (image.digest.clone(), Vec::new()),
+            _ => (key.clone(), image.digest.clone().into()),
+        };
+        self.copies.clone().into_iter().chain(self.images.iter().map(of_image)).collect()
     }
 
     /// Prints each warning once.

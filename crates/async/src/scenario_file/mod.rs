@@ -215,7 +215,7 @@ impl ScenarioFile {
 
     fn parse(mut source: Source) -> Result<ScenarioFile, String> {
         if ScenarioFile::is_compose(source.file_name.as_ref()) {
-            let (description, layout) = compose::read(&source.text, &mut source.inputs)?;
+            let (description, layout) = compose::read(&source.name, &source.text, &mut source.inputs)?;
             return ScenarioFile::assemble(source, description, layout)
                 .map_err(|mistake| compose::in_own_terms(&mistake));
         }
@@ -263,7 +263,7 @@ impl ScenarioFile {
         let recovered = Recovered::new(
             description.nodes.len(),
             description.setup.is_some(),
-            description.awaits_setup,
+            description.turn_rules,
             description.ledger(),
             runbook.operator.clone(),
         );
@@ -337,13 +337,7 @@ impl ScenarioFile {
         program.setups.supervised = Some(Supervised {
             start: Box::new(start),
             executables,
-            // The name of its fingerprint puts the digest of an image into each case.
-            copies: source
-                .inputs
-                .copies
-                .into_iter()
-                .chain(source.inputs.images.into_values().map(|image| (image.digest, Vec::new())))
-                .collect(),
+            copies: source.inputs.fingerprints(),
             folders: source.inputs.neighbours.folders,
         });
         program

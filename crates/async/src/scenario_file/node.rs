@@ -79,7 +79,7 @@ impl Servers {
                 ready: members(&nodes.after),
                 started: members(nodes.service.as_ref().map_or(&[], |it| &it.started)),
             },
-            rules: Rules::of(nodes, &description.goals),
+            rules: Rules::of(nodes, description),
             newcomer: Newcomer::of(nodes, command)?,
             runbook: Arc::clone(runbook),
         })

@@ -11,7 +11,7 @@ use sim::{
 
 use super::agenda::{Agenda, Next};
 use super::changes::Changes;
-use super::turns::{Phase, Turn, Turns};
+use super::turns::{Phase, Turn, TurnRules, Turns};
 use super::volumes::Filled;
 
 use crate::record::{Recorded, Stated};
@@ -81,6 +81,11 @@ pub(super) struct Node {
     pub(super) has_completed: bool,
     /// The exit after which a service restarts, as a sentence without its subject.
     pub(super) last_exit: Option<String>,
+    /// The uptime that shows that such a service is in no crash loop.
+    pub(super) probation: Duration,
+    pub(super) must_complete: bool,
+    /// Whether it must pass its health check again after the heal.
+    pub(super) is_checked_again: bool,
     /// Whether it waits for other nodes.
     pub(super) is_waiting: bool,
     /// Why it is not ready, as a sentence without its subject.
@@ -194,7 +199,17 @@ impl Progress {
         let busy =
             self.operating.iter().find(|id| id.is_client() || self.core.iter().flatten().any(|healed| healed == *id));
         let test = || Some(self.turns.open().find(|turn| !turn.prefix.is_last())?.missing().1);
-        self.changes.missing().or_else(test).or_else(|| busy.map(|id| format!("an action on {id} did not end")))
+        let workload = || {
+            self.nodes
+                .iter()
+                .find(|(_, node)| node.must_complete && !node.has_completed)
+                .map(|(id, _)| format!("{id} did not complete"))
+        };
+        self.changes
+            .missing()
+            .or_else(test)
+            .or_else(workload)
+            .or_else(|| busy.map(|id| format!("an action on {id} did not end")))
     }
 
     /// Returns the test command that a node must start now.
@@ -223,7 +238,9 @@ impl Progress {
             (Some(node), _) => WarmUp::Starting(node, self.never_ready(node)),
             (_, Some((id, machine))) if !self.is_set_up => WarmUp::Starting(*id, machine.missing(*id)),
             _ if self.awaits_setup => WarmUp::Starting(NodeId::node(1), NO_SETUP.into()),
-            _ if let Some((node, missing)) = self.turns.first().map(Turn::missing) => WarmUp::Starting(node, missing),
+            _ if let Some((node, missing)) = self.turns.first().map(Turn::missing) => {
+                WarmUp::Starting(node, missing + "; `recover_within` allows more time")
+            }
             _ if self.nodes.values().all(|node| node.has_completed) && !self.nodes.is_empty() => WarmUp::Starting(
                 NodeId::node(1),
                 "all services have exited; a server must stay in the foreground".into(),
@@ -273,7 +290,7 @@ impl Machine {
 pub(super) struct Recovered {
     groups: usize,
     has_setup: bool,
-    awaits_setup: bool,
+    rules: TurnRules,
     ledger: Option<Ledger>,
     operator: Operator,
     /// Whether the run demands no recovery. The faults then begin even if a node, such as a standby, never gets ready.
@@ -285,19 +302,11 @@ impl Recovered {
     pub(super) fn new(
         groups: usize,
         has_setup: bool,
-        awaits_setup: bool,
+        rules: TurnRules,
         ledger: Option<Ledger>,
         operator: Operator,
     ) -> Recovered {
-        Recovered {
-            operator,
-            groups,
-            has_setup,
-            awaits_setup,
-            ledger,
-            is_optional: false,
-            progress: RunState::default(),
-        }
+        Recovered { operator, groups, has_setup, rules, ledger, is_optional: false, progress: RunState::default() }
     }
 }
 
@@ -313,8 +322,8 @@ impl Liveness<Vocabulary> for Recovered {
             has_warm_up: case.warm_up().is_some(),
             heal_at: case.plan.heal.at_ns,
             is_set_up: !self.has_setup,
-            awaits_setup: self.awaits_setup,
-            turns: Turns::new(case, &self.operator),
+            awaits_setup: self.rules.awaits_setup,
+            turns: Turns::new(case, &self.operator, self.rules.is_rehearsal),
             ledger: self.ledger.clone(),
             clients: case.workload.clients.iter().map(|load| (load.id, machine(load))).collect(),
             ..Progress::default()
@@ -354,6 +363,8 @@ impl Liveness<Vocabulary> for Recovered {
             Event::Plan(PlanEvent::Healed { core }) => {
                 progress.core = Some(core.clone());
                 progress.turns.heal();
+                let Progress { ready, nodes, .. } = &mut *progress;
+                ready.retain(|id| nodes.get(id).is_none_or(|node| !node.is_checked_again));
             }
             _ => {}
         }

@@ -77,7 +77,7 @@ impl Ready {
             Ready::Line(_) => "printed no line that matches `ready`".into(),
             Ready::Port(port) => format!("did not listen on port {port}"),
             Ready::Command(_, pace) => format!("did not pass its `{}`", pace.key),
-            Ready::Uptime => format!("did not stay up for {UPTIME:?}"),
+            Ready::Uptime => "did not stay up".into(),
             Ready::Completion => "did not complete".into(),
         }
     }
@@ -123,7 +123,10 @@ impl Probe {
                 self.begun.split(*stream, text, keep);
                 None
             }
-            JobOutput::Exited(0) => Some(Ok(())),
+            JobOutput::Exited(0) => {
+                (self.is_running, self.deadline) = (false, now);
+                Some(Ok(()))
+            }
             JobOutput::Exited(code) => {
                 self.begun.flush(|_, line| keep(line));
                 self.is_running = false;

@@ -2,16 +2,17 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use os::message::{Exit, JobId, JobOutput, Stream};
 use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
-use super::format::Nodes;
+use super::format::{Description, Nodes};
 use super::goals::Goals;
 use super::known;
 use super::operations::Roles;
 use super::operator::{Tasks, TestCommands};
-use super::progress::{READY, is_in_service, of_node, state, with};
+use super::progress::{POLL, READY, is_in_service, of_node, state, with};
 use super::properties::{INIT, OUTPUT};
 use super::readiness::{Probe, Ready, UPTIME};
 use super::service::{Life, Service};
@@ -35,16 +36,18 @@ pub(super) struct Rules {
     sigterm_code: u8,
     restart_codes: Vec<u8>,
     life: Life,
+    probation_max: Duration,
     pub(super) service: Option<Arc<Service>>,
 }
 
 impl Rules {
-    pub(super) fn of(nodes: &Nodes, goals: &Goals) -> Rules {
+    pub(super) fn of(nodes: &Nodes, description: &Description) -> Rules {
         Rules {
             ready: nodes.ready.clone(),
             is_spared: nodes.is_spared(),
             fail_on: nodes.fail_on.clone(),
-            goals: goals.clone(),
+            goals: description.goals.clone(),
+            probation_max: description.recover_within() / 2,
             roles: nodes.roles.clone(),
             sigterm_code: nodes.sigterm_code,
             restart_codes: nodes.restart_codes.clone(),
@@ -70,9 +73,12 @@ impl Rules {
         tests: TestCommands,
         io: &Io<'_, Vocabulary>,
     ) -> Box<dyn Supervisor> {
-        of_node(io, |node| {
+        let uptime = of_node(io, |node| {
             let exit = node.last_exit.take().map_or(String::new(), |exit| format!(" (it last {exit})"));
             (node.is_waiting, node.missing) = (false, self.ready.as_ref().map(|ready| ready.missing() + &exit));
+            (node.must_complete, node.is_checked_again) =
+                (self.life == Life::MustComplete, self.service.is_some() && probe.is_some());
+            node.probation.max(UPTIME)
         });
         Box::new(Watch {
             rules: self.clone(),
@@ -81,6 +87,8 @@ impl Rules {
             probe,
             tasks,
             tests,
+            uptime,
+            resting: None,
             is_signalled: false,
             last_line: None,
         })
@@ -95,6 +103,10 @@ struct Watch {
     probe: Option<Probe>,
     tasks: Tasks,
     tests: TestCommands,
+    /// The health check of a service until the heal, and the next look for that.
+    resting: Option<(Probe, Time)>,
+    /// For [`Ready::Uptime`].
+    uptime: Duration,
     /// Whether a fault may be the cause of its exit.
     is_signalled: bool,
     /// Only a service keeps it.
@@ -104,7 +116,7 @@ struct Watch {
 impl Watch {
     /// The time at which it is ready without any sign.
     fn ready_at(&self) -> Option<Time> {
-        (!self.is_ready && matches!(self.rules.ready, Some(Ready::Uptime))).then(|| Time::from_duration(UPTIME))
+        (!self.is_ready && matches!(self.rules.ready, Some(Ready::Uptime))).then(|| Time::from_duration(self.uptime))
     }
 
     fn note_setback(&self, setback: &str, io: &Io<'_, Vocabulary>) {
@@ -113,7 +125,14 @@ impl Watch {
     }
 
     fn become_ready(&mut self, io: &mut Io<'_, Vocabulary>) {
-        (self.is_ready, self.probe) = (true, None);
+        self.is_ready = true;
+        // A pool of connections can stay broken after the fault of another service.
+        self.resting = self
+            .probe
+            .take()
+            .filter(|_| self.rules.service.is_some() && !io.is_healed())
+            .map(|probe| (probe, io.now()));
+        of_node(io, |node| node.probation = Duration::ZERO);
         if io.membership(io.id()) != Membership::Joining || self.tasks.join(io) {
             self.enter_service(io);
         }
@@ -213,12 +232,17 @@ impl Supervisor for Watch {
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
         let ending = format!("{}{}", exit.reason, after_line(self.last_line.take()));
         if exit.code == 0 && self.rules.life != Life::Server && !self.is_signalled {
-            of_node(io, |node| node.has_completed = true);
+            of_node(io, |node| (node.has_completed, node.is_checked_again) = (true, false));
             Ending::Planned
         } else if self.rules.restart_codes.contains(&exit.code) {
             if self.rules.service.is_some() {
                 self.note_setback(&ending, io);
-                of_node(io, |node| node.last_exit = Some(ending));
+                // A program can try for some seconds before it gives up.
+                let has_failed = exit.code != 0 && !self.is_signalled;
+                let probation = has_failed.then(|| (2 * io.now().as_duration()).min(self.rules.probation_max));
+                of_node(io, |node| {
+                    (node.last_exit, node.probation) = (Some(ending), probation.unwrap_or(node.probation))
+                });
             }
             Ending::Planned
         } else if self.rules.life == Life::OneShot {
@@ -235,6 +259,10 @@ impl Supervisor for Watch {
         if (!self.is_ready && self.rules.ready.is_none()) || self.ready_at().is_some_and(|time| time <= io.now()) {
             self.become_ready(io);
         }
+        if let Some((probe, _)) = self.resting.take_if(|_| io.is_healed()) {
+            self.probe = Some(probe);
+        }
+        self.resting.iter_mut().for_each(|(_, look)| *look = io.now() + io.until_heal().clamp(POLL, UPTIME));
         self.tasks.act(io).or_else(|| self.tests.act(self.is_ready, io)).or_else(|| self.probe.as_mut()?.act(io.now()))
     }
 
@@ -245,6 +273,7 @@ impl Supervisor for Watch {
             .chain(self.tasks.deadline())
             .chain(self.tests.deadline)
             .chain(self.ready_at())
+            .chain(self.resting.as_ref().map(|(_, look)| *look))
             .min()
     }
 }

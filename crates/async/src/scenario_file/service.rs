@@ -21,6 +21,8 @@ pub(super) enum Life {
     Server,
     /// It has done its work, and stays down.
     MayComplete,
+    /// The same, and the run waits for that.
+    MustComplete,
     /// The same, and others wait for that.
     OneShot,
 }

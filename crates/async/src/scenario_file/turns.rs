@@ -30,8 +30,19 @@ pub(super) enum Phase {
     Recovered,
 }
 
+#[derive(Clone, Copy, Default)]
+pub(super) struct TurnRules {
+    /// Whether the commands and the faults wait for `setup_complete`.
+    pub(super) awaits_setup: bool,
+    /// Whether each command gets its turn and its time, as `squall run` promises.
+    pub(super) is_rehearsal: bool,
+}
+
 #[derive(Clone, Default)]
 pub(super) struct Turns {
+    is_rehearsal: bool,
+    /// The item of the last command is lost if its node is down. The heal then asks for it.
+    planned_last: Option<Turn>,
     template: String,
     has_drivers: bool,
     count: u32,
@@ -49,14 +60,22 @@ pub(super) struct Turns {
 
 impl Turns {
     /// The first item selects the template. One `first_` command runs even if the shrinker has removed its item.
-    pub(super) fn new(case: &Case, operator: &Operator) -> Turns {
+    pub(super) fn new(case: &Case, operator: &Operator, is_rehearsal: bool) -> Turns {
         let planned = case.plan.items.iter().filter_map(|item| operator.test_of(item));
         let Some((_, chosen)) = planned.clone().next() else { return Turns::default() };
         let all =
             operator.commands.iter().enumerate().filter_map(|(position, (_, site))| Some((position, site.test()?)));
+        let last = planned.clone().find(|(_, test)| test.prefix.is_last());
+        let planned_last = last.map(|(position, test)| Turn {
+            number: 0,
+            name: interned(&operator.commands[position].0),
+            prefix: test.prefix,
+            node: test.nodes[0],
+        });
         let mut own = planned.chain(all).filter(|(_, test)| test.template == chosen.template);
         let has_drivers = own.clone().any(|(_, test)| test.prefix.is_driver());
-        let mut turns = Turns { template: chosen.template.clone(), has_drivers, ..Turns::default() };
+        let mut turns =
+            Turns { template: chosen.template.clone(), has_drivers, planned_last, is_rehearsal, ..Turns::default() };
         if let Some((position, test)) = own.find(|(_, test)| test.prefix == Prefix::First) {
             turns.enqueue(&operator.commands[position].0, Prefix::First, test.nodes[0]);
         }
@@ -74,7 +93,7 @@ impl Turns {
             Prefix::Finally if self.is_cut_short => return Err("a command did not end by itself"),
             _ if prefix.is_last() => {
                 self.last = Some(prefix);
-                self.waiting.clear();
+                self.drop_waiting();
             }
             _ if prefix.is_driver()
                 && self.driver.is_some_and(|first| [first, prefix].contains(&Prefix::Singleton)) =>
@@ -134,12 +153,19 @@ impl Turns {
     }
 
     pub(super) fn heal(&mut self) {
-        self.waiting.retain(Turn::is_alone);
+        self.drop_waiting();
+        if let Some(Turn { name, prefix, node, .. }) = self.planned_last {
+            _ = self.ask(name, prefix, node);
+        }
+    }
+
+    fn drop_waiting(&mut self) {
+        self.waiting.retain(|turn| turn.is_alone() || self.is_rehearsal);
     }
 
     /// Whether the running commands must give way to an `eventually_` command.
     pub(super) fn are_cancelled(&self) -> bool {
-        self.last == Some(Prefix::Eventually)
+        self.last == Some(Prefix::Eventually) && !self.is_rehearsal
     }
 
     pub(super) fn involves(&self, node: NodeId) -> bool {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use os::disk::Attributes;
+use os::disk::{Attributes, Owner};
 use sim::Io;
 use sim::file_system::{ROOT, Stored};
 
@@ -27,6 +27,8 @@ pub(super) struct Volume {
     pub(super) target: String,
     /// The targets of the other mounts within it.
     pub(super) inner: Vec<String>,
+    /// A bind mount belongs to the user of each service, unless a program has chosen another owner.
+    pub(super) owner: Option<Owner>,
 }
 
 /// The changed files, by the names from their source on. The name of a whiteout has a slash, so a path would not do.
@@ -39,7 +41,7 @@ impl Filled {
         let disk = io.file_system();
         let stored = BTreeMap::from_iter(disk.surviving().into_iter().map(|stored| (stored.file, stored)));
         self.0.retain(|key, _| volumes.iter().all(|volume| !key.starts_with(&names(&volume.source))));
-        for Volume { source, target, inner } in volumes {
+        for Volume { source, target, inner, owner } in volumes {
             let top = target.split('/').skip(1).try_fold(ROOT, |folder, name| disk.find(folder, name));
             let mut left = Vec::from_iter(top.map(|top| (top, names(source), target.clone())));
             while let Some((file, key, path)) = left.pop() {
@@ -49,7 +51,9 @@ impl Filled {
                     .iter()
                     .map(|(name, file)| (*file, [&key[..], &[name.to_string()]].concat(), format!("{path}/{name}")));
                 left.extend(entries.filter(|(.., path)| !inner.contains(path)));
-                self.0.insert(key, (moved(decode(file.attributes), target, source), content(file, &path).into()));
+                let mut attributes = moved(decode(file.attributes), target, source);
+                attributes.owner.take_if(|own| Some(*own) == *owner);
+                self.0.insert(key, (attributes, content(file, &path).into()));
             }
         }
     }
@@ -58,7 +62,7 @@ impl Filled {
     pub(super) fn give(&self, volumes: &[Volume], io: &mut Io<'_, Vocabulary>) {
         let (wall_ns, mut inodes, mut disk) = (io.wall().as_nanos(), FIRST_INODE.., io.file_system());
         let mut next_inode = || inodes.next().expect("the range has no end");
-        for Volume { source, target, inner } in volumes {
+        for Volume { source, target, inner, owner } in volumes {
             let top = names(source);
             for (below, (attributes, bytes)) in
                 self.0.iter().filter_map(|(key, file)| Some((key.strip_prefix(&top[..])?, file)))
@@ -78,7 +82,11 @@ impl Filled {
                         disk.install(folder, &names[end], kind(&through), encode(&through), &[])
                     });
                 }
-                let mut attributes = Attributes { inode: next_inode(), ..moved(attributes.clone(), source, target) };
+                let mut attributes = Attributes {
+                    inode: next_inode(),
+                    owner: attributes.owner.or(*owner),
+                    ..moved(attributes.clone(), source, target)
+                };
                 // A new folder would hide the mounts within it.
                 if attributes.is_folder() && inner.iter().any(|inner| Path::new(inner).starts_with(&path)) {
                     attributes.real = Some(path);

@@ -13,7 +13,7 @@ services:
     image: ${COMPOSE_PROJECT_NAME}:${S_UNSET:-${S_PLAIN}}
     command: [
       "a",
-      "b",
+      "b"
     ]
     environment:
       C: own
@@ -21,7 +21,11 @@ services:
       NUMBERS: 1.10
       OCTAL: 0755
       NOT_OCTAL: 089
-      HEX: 0x1F
+      HEX: 0X1F
+      NEGATIVE:	-010
+      LONG: 123456789012345678901234
+      LINES: "a
+      b"# A comment.
       GROUPED: 1_000
       LARGE: 1234567.5
       SMALL: 0.00001
@@ -37,8 +41,8 @@ services:
       VARIABLES: "${S_UNSET:-{a}}b $ $1 $$S_PLAIN $S_PLAIN.${S_EMPTY-x}.${S_EMPTY:-x}.${S_EMPTY+y}.${S_EMPTY:+y}.${S_PLAIN:?no}"
   lists:
     image: x
-    env_file: [.env, { path: missing.env, required: false }]
-    environment: [S_EMPTY=own, E=, "F=a=b"]
+    env_file: [.env, own.env, { path: missing.env, required: false }]
+    environment: [S_EMPTY=own, E=, S_OWN=own, "F=a=b"]
     links: ["words:other"]
     depends_on: { scalars: { condition: service_completed_successfully } }
     volumes: [/a/b:/x/, /anonymous, "data:/data:ro,z", { type: bind, source: /c, target: /y, read_only: true }]

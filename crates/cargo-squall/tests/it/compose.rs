@@ -95,15 +95,19 @@ fn exit_fails_unless_the_file_expects_it() {
         ("command: [exit 0]", "", 2, "all services have exited"),
         ("command: [exit 0], ports: [80]", "b: { image: db }", 1, "sim::stopped"),
         ("command: [sleep 2; exit 1]", "", 1, "sim::stopped"),
-        ("command: [sleep 2; exit 1], restart: always", "", 0, "all properties hold"),
+        ("command: [mkdir /once && exit 1; sleep 99], deploy: { restart_policy: {} }", "", 0, "all properties hold"),
+        ("command: [sleep 2; exit 1], restart: always", "", 2, "did not stay up"),
+        ("command: [sleep 9; exit 1], x-squall: { completes: true }", "", 1, "sim::stopped"),
+        ("x-squall: { completes: true }", "", 2, "n1 did not complete"),
+        ("command: [mkdir /healthy; sleep 3; rm -r /healthy; sleep 99], healthcheck: {}", "", 2, "c::recovery"),
         ("command: [sleep 2; exit 101], restart: always", "", 1, "sim::stopped"),
-        ("command: [echo no config; exit 1], restart: always", "", 2, "did not stay up for 1s (it last called exit(1)"),
+        ("command: [echo no config; exit 1], restart: always", "", 2, "did not stay up (it last called exit(1)"),
         ("command: [exit 3]", waits, 1, "c::init"),
         ("healthcheck: { test: exit 1 }", "", 2, "did not pass its `healthcheck`"),
     ] {
         folder.write(
             "c.yaml",
-            format!("x-squall: {{ recover_within: 3s }}\nservices:\n  a: {{ image: db, {keys} }}\n  {other}"),
+            format!("x-squall: {{ recover_within: 8s }}\nservices:\n  a: {{ image: db, {keys} }}\n  {other}"),
         );
         squall(&folder, "run").shows(code, part);
     }
@@ -126,8 +130,9 @@ services:
   server:
     image: db
     working_dir: /v
+    user: app
     volumes: ["data:/v:ro", ./real/part:/part, ./c.yaml:/v/sub/inner]
-    command: ["read text < /part/file; echo * sub/* $(stat -Lc '%U %s' . link) $$text /part/*; rm sub/new; sleep 999"]
+    command: ["read text < /part/file; echo * sub/* $(stat -Lc '%U %s' . link) $$text /part/*; mkdir /part/own && rm sub/new; sleep 999"]
     depends_on: { second: { condition: service_completed_successfully } }
 volumes: { data: }"#,
     );
@@ -148,11 +153,11 @@ services:
     read_only: true
     restart: always
     init: true
-    tmpfs: /t
+    tmpfs: /t:mode=750,uid=7
     volumes: [/v, /t/in/kept]
     command:
       - |
-        test -e /v/f && { (sleep 1 &); sleep 2; echo /t/* /t/in/*/* /proc/[0-9]*; sleep 999; }
+        test -e /v/f && { (sleep 1 &); sleep 2; echo /t/* /t/in/*/* /proc/[0-9]*; stat -c %a:%u /t; sleep 999; }
         test -w /bin || mkdir /new; rm -r /t/in; : > /v/f > /t/f > /t/in/kept/f; ln /v/f /t/link"#,
     );
     let ended = squall(&folder, "run");
@@ -160,6 +165,7 @@ services:
         "Read-only file system",
         "Device or resource busy",
         "Invalid cross-device link",
+        "750:7",
         "| /t/in /t/in/kept/f /proc/1\n",
     ] {
         ended.shows(0, part);
@@ -238,7 +244,7 @@ fn bundle_carries_mounts_and_variables_and_a_case_records_them() {
     let replay = |before: &str| folder.run(&format!("{before} {SQUALL} replay c.yaml case.json"));
     assert!(!replay("touch m/start; chmod g+w m/start; mkdir m/.git;").shows(0, "").text.contains("other versions"));
     replay("NAME=./start").shows(0, "other versions of [\"services.a\"]");
-    replay("echo >> m/start;").shows(0, "other versions of [\"sha256:");
+    replay("echo >> m/start;").shows(0, "other versions of [\"mounts of a\"]");
     folder.run("rm -r .cache .env images m c.yaml; mv b c; c/shard 7 1 && c/shard 7 2 && c/merge 7").shows(0, "");
     let digests = |file: &str| folder.run(&format!("grep -h '\"digest\"' {file}")).shows(0, "digest").text.clone();
     assert_eq!(digests("c/nights/7/report.json"), digests("one.json"));
@@ -248,6 +254,7 @@ fn bundle_carries_mounts_and_variables_and_a_case_records_them() {
 fn mistake_gets_one_line_with_its_key() {
     let folder = project("services: { a: { image: db, privileged: true, x-squall: { ignore: [privileged] } } }");
     squall(&folder, "list").shows(0, "");
+    folder.run("mkdir d; ln -s d link");
     let aliases: String = (0..30).map(|n| format!("\nx-{n}: &a{} [*a{n}, *a{n}]", n + 1)).collect();
     for (rest, message) in [
         ("privileged: true", "line 4: services.a.privileged: this key is unknown or not supported"),
@@ -268,7 +275,7 @@ fn mistake_gets_one_line_with_its_key() {
             "volumes: [v:/v]\n  b: { image: db, volumes: ['v:/v:ro'] }\nvolumes: { v: }",
             "line 5: services.b.volumes: b shares the volume \"v\" with a",
         ),
-        ("volumes: [./d:/v]\n  b: { image: db, volumes: [./e/../d/sub:/v] }", "b shares the bind mount"),
+        ("volumes: [./d:/v]\n  b: { image: db, volumes: [./e/../link/sub:/v] }", "b shares the bind mount"),
         ("volumes: [./d:/v]\n    scale: 2", "with its replicas"),
         ("networks: { default: { ipv4_address: 10.9.0.1 } }\n    scale: 2", "two containers have the address"),
         ("x-squall: { count: 2 }", "line 4: services.a.x-squall.count: unknown key"),
@@ -277,7 +284,7 @@ fn mistake_gets_one_line_with_its_key() {
         ("\n  b: { build: . }", "run `docker compose build` first"),
         ("\n---\nservices: {}", "expected one document"),
         ("user: [", "line 5: "),
-        ("user: &a [*a]", "an anchor contains itself"),
+        ("user: &a [*a]", "expected a whole anchor `a`"),
         (&format!("user: {}{}", "[".repeat(99), "]".repeat(99)), "at most 32 levels"),
         (&format!("user: &a0 x{aliases}"), "at most 8 MiB"),
         (&"#".repeat(1 << 20), "at most 1 MiB"),
@@ -285,4 +292,24 @@ fn mistake_gets_one_line_with_its_key() {
         folder.write("c.yaml", format!("services:\n  a:\n    image: db\n    {rest}\n"));
         assert_eq!(squall(&folder, "list").shows(64, message).text.lines().count(), 1);
     }
+}
+
+#[test]
+fn harmless_values_are_accepted_and_a_start_period_counts() {
+    let folder = project(
+        r#"
+services:
+  a:
+    image: db
+    privileged: false
+    hostname: $UNSET
+    extra_hosts: ["host.docker.internal:host-gateway"]
+    volumes: [/dev/null:/srv/kept]
+    depends_on: [b]
+    command: [sleep 80; mkdir /healthy; sleep 99]
+    healthcheck: { start_period: 2m, interval: 5s }
+  b: { image: db, scale: 0 }"#,
+    );
+    folder.write("c.override.yml", "");
+    squall(&folder, "run").shows(0, "c.override.yml is not read").shows(0, "the variable UNSET is not set");
 }

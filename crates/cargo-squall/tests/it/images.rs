@@ -266,3 +266,13 @@ fn bad_image_gets_one_line() {
         assert_eq!(ended.shows(64, message).text.lines().filter(|line| !line.contains("unpacking")).count(), 1);
     }
 }
+
+#[test]
+fn entrypoint_can_add_hosts_and_the_path_skips_plain_files() {
+    let folder = with_image(image(
+        shell("echo 10.9.9.9 added >> /etc/hosts; while read _ name; do echo -n $name,; done < /etc/hosts; echo"),
+        &[],
+    ));
+    run(&folder, "image = 'db.tar'\nfiles.'/sbin/sh' = 'text'\nready.command = ['sh', '-c', ':']")
+        .shows(0, "db1,db,n1,added,");
+}

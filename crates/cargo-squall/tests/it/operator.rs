@@ -266,7 +266,8 @@ fn fault_at_an_answer_keeps_the_write_and_loses_its_acknowledgement() {
 faults = { only = ['crash'], at_answers = true, styles.long = 1 }
 nodes.db = { command = ['./service', 'serve', 'counter', 'sound'], ready = '^listening$' }
 setup.command = ['./service', 'ask', '10.0.0.1', 'add 1000']
-clients.script = ['./service', 'add', '10.0.0.1']"#,
+clients.script = ['./service', 'add', '10.0.0.1']
+"#,
     );
     let is_aimed = |seed: &u32| {
         folder.run(&format!("squall explain s.toml --seed {seed}")).shows(0, "").text.contains("synced answer of n1")

@@ -16,7 +16,7 @@ use crate::diagnostics::streams::Streams;
 use crate::host::tap::{Sight, Tap};
 use crate::launch::layout::Layout;
 use crate::scenario_file::ScenarioFile;
-use crate::scenario_file::operator::FIRST_JOB;
+use crate::scenario_file::operator::{CANCELLED, FIRST_JOB};
 use crate::scenario_file::progress::READY;
 use crate::scenario_file::properties::CHECK_PASSED;
 
@@ -235,6 +235,9 @@ impl Summary {
             None if tries > 0 && contacts == 0 => (Exit::Missed, "no client has reached a node".into()),
             None if self.actions.iter().any(|goal| reached(goal) == 0) => {
                 (Exit::Missed, "an action did not succeed".into())
+            }
+            None if reached(CANCELLED) > 0 => {
+                (Exit::Missed, "a test command did not end within `recover_within`".into())
             }
             None => (Exit::Clean, "all properties hold".into()),
         };

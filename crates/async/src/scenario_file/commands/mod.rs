@@ -23,9 +23,8 @@ use crate::host::tap::Tap;
 impl ScenarioFile {
     /// Runs a seed with a warm-up, and without faults, upgrades and optional choices of Linux. The operator does everything once.
     fn run_calmly(mut self, seed: Seed, tap: Tap, trace: &mut dyn FnMut(&Record)) -> Outcome {
-        // Without a `duration`, each test command gets as long as a whole run would take.
-        let periods = self.description.duration.map_or(1 + self.description.tests.len() as u32, |_| 1);
-        let shortest = Span(*self.description.duration().start() * periods);
+        self.description.turn_rules.is_rehearsal = true;
+        let shortest = Span(*self.description.duration().start());
         (self.description.faults, self.description.duration) =
             (FaultSettings::none(), Some(Between(shortest, shortest)));
         let operator = self.runbook.operator.clone();

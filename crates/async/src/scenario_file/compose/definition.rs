@@ -45,7 +45,9 @@ pub(super) struct Definition {
     pub(super) attachment: Attachment,
     /// The names of its labels and annotations that have a value.
     pub(super) labels: Vec<String>,
-    /// Its `x-squall`.
+    /// Whether a run waits for its exit.
+    pub(super) completes: bool,
+    /// The rest of its `x-squall`.
     pub(super) settings: Node,
 }
 
@@ -70,7 +72,7 @@ pub(super) enum Condition {
 }
 
 impl Definition {
-    /// Returns none for a service that `docker compose up` would not start.
+    /// Returns none for a service outside of the active profiles.
     pub(super) fn read(
         name: &str,
         node: Node,
@@ -86,11 +88,11 @@ impl Definition {
             node.read(&format!("0 to {COUNT_MAX}"), |text| text.parse().ok().filter(|count| *count <= COUNT_MAX))
         };
         let replicas = count(keys.take("scale"))?.or(count(deploy.take("replicas"))?).unwrap_or(1);
-        if replicas == 0 || !is_active(&keys.take("profiles").texts()?, variables) {
+        if !is_active(&keys.take("profiles").texts()?, variables) {
             return Ok(None);
         }
         refuse_other_files(&keys.take("extends"))?;
-        keys.take("platform").read("linux/amd64", |name| {
+        keys.take("platform").unless_empty().read("linux/amd64", |name| {
             (name == "linux" || name.contains("amd64") || name.contains("x86_64")).then_some(())
         })?;
         let (image, has_build) = (keys.take("image"), !keys.take("build").is_null());
@@ -132,6 +134,7 @@ impl Definition {
                 .filter(|(_, value)| value.text().is_ok_and(|text| !text.is_empty()))
                 .map(|(name, _)| name)
                 .collect(),
+            completes: settings.take("completes").is_on()?,
             settings: settings.rest(),
             at,
         };
@@ -176,8 +179,11 @@ fn environment(keys: &mut Keys, variables: &mut Variables<'_>) -> Result<BTreeMa
         }
         own.insert(name.clone(), node.optional_text()?.or_else(|| variables.get(&name)));
     }
-    // A file can refer to these.
-    let mut values = Values::from_iter(own.clone().into_iter().filter_map(|(name, value)| Some((name, value?))));
+    // A file can refer to these, even if it sets them too.
+    let mut values = Values::new();
+    let known = Values::from_iter(own.clone().into_iter().filter_map(|(name, value)| Some((name, value?))));
+    let outer = variables.defaults.clone();
+    variables.defaults = known.into_iter().chain(outer.clone()).collect();
     for node in keys.take("env_file").one_or_more() {
         let (at, mut keys) = (node.at.clone(), node.keys_or("path")?);
         let (path, is_required) = (keys.take("path").text()?, keys.take("required").flag()? != Some(false));
@@ -186,6 +192,7 @@ fn environment(keys: &mut Keys, variables: &mut Variables<'_>) -> Result<BTreeMa
             return Err(at.refuse(format!("there is no file {path:?}")));
         }
     }
+    variables.defaults = outer;
     Ok(values.into_iter().map(|(name, value)| (name, Some(value))).chain(own).collect())
 }
 
@@ -197,7 +204,7 @@ fn size(node: &Node) -> Result<Option<u64>, String> {
 fn open_files(mut ulimits: Keys) -> Result<Option<u64>, String> {
     let count = ulimits.take("nofile").keys_or("hard")?.take("hard").number::<i64>()?;
     ulimits
-        .finish("core memlock nproc")
+        .finish("core memlock nproc stack")
         .and(Ok(count.map(|count| u64::try_from(count).unwrap_or(u64::MAX).min(1 << 20))))
 }
 
@@ -210,7 +217,8 @@ fn restart(own: &Node, of_deploy: Node) -> Result<Restart, String> {
             _ => None,
         })
     };
-    Ok(read(&of_deploy.keys()?.take("condition"))?.or(read(own)?).unwrap_or(Restart::Never))
+    let default = (!of_deploy.is_null()).then_some(Restart::Always);
+    Ok(read(&of_deploy.keys()?.take("condition"))?.or(read(own)?).or(default).unwrap_or(Restart::Never))
 }
 
 fn health(node: Node) -> Result<Option<HealthCheck>, String> {
@@ -232,9 +240,13 @@ fn health(node: Node) -> Result<Option<HealthCheck>, String> {
         keys.take(key)
             .read("a time such as 1m30s", |text| humantime::parse_duration(text).ok()?.as_nanos().try_into().ok())
     };
-    let check =
-        HealthCheck { test, interval: nanos("interval")?.unwrap_or(0), timeout: nanos("timeout")?.unwrap_or(0) };
-    keys.finish("retries start_interval start_period").and(Ok(Some(check)))
+    let check = HealthCheck {
+        test,
+        interval: nanos("interval")?.unwrap_or(0),
+        timeout: nanos("timeout")?.unwrap_or(0),
+        start_period: nanos("start_period")?.unwrap_or(0),
+    };
+    keys.finish("retries start_interval").and(Ok(Some(check)))
 }
 
 fn dependencies(node: Node, attachment: &Attachment) -> Result<BTreeMap<String, Dependency>, String> {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::{fs, io};
 
+use os::disk::Owner;
 use os::image::{Content, Entry};
 use os::message::MountPoint;
 
@@ -39,7 +40,7 @@ pub(super) fn of(project: &Project, inputs: &mut Inputs) -> Result<Vec<FileSyste
     let origins = origins(project, &bases);
     let archives = fs::canonicalize(&inputs.origin).unwrap_or_default().join("images");
     let assemble = |(name, service): (&String, &Definition)| {
-        let (key, base) = (format!("the service {name}"), &bases[name]);
+        let (key, base) = (format!("mounts of {name}"), &bases[name]);
         let mounts = mounts(service, base)?;
         // A bundle has it already.
         if !inputs.images.contains_key(&key) {
@@ -124,7 +125,7 @@ fn mounted(
                     None => layer.folder(0o755, [0; 2]),
                 }
             }
-            Source::Tmpfs { permissions } => layer.folder(*permissions, [0; 2]),
+            Source::Tmpfs { permissions, owner } => layer.folder(*permissions, *owner),
             Source::Text { text, permissions, owner } => Entry { owner: *owner, ..layer.text(text, *permissions) },
         };
         layer.mount(target, entry).map_err(|error| at.refuse(error))?;
@@ -155,7 +156,9 @@ impl FileSystem {
             let targets = self.mounts.iter().map(|inner| inner.target.clone());
             let inner =
                 targets.filter(|inner| *inner != mount.target && Path::new(inner).starts_with(&mount.target)).collect();
-            Some(Volume { source: mount.source.shared_path()?.to_owned(), target: mount.target.clone(), inner })
+            let [user, group] = self.image.ids_of(self.image.defaults.user.as_deref().unwrap_or_default());
+            let owner = matches!(mount.source, Source::Bind { .. }).then_some(Owner { user, group });
+            Some(Volume { owner, source: mount.source.shared_path()?.to_owned(), target: mount.target.clone(), inner })
         };
         self.mounts.iter().filter_map(volume).collect()
     }

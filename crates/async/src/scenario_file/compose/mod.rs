@@ -38,7 +38,7 @@ use super::inputs::Inputs;
 use super::readiness::{Pace, Ready};
 use super::service::{Life, Service};
 use super::template::Template;
-use super::values::{Between, Line, Words};
+use super::values::{Between, Line, Span, Words};
 use crate::image::Image;
 use crate::launch::layout::Layout;
 
@@ -61,15 +61,21 @@ const TOP_KEYS: [&str; 16] = [
     "share_boots",
     "templates",
 ];
-const SERVICE_KEYS: [&str; 8] =
-    ["fail_on", "faults", "ignore", "limits", "ready", "restart_codes", "roles", "sigterm_code"];
+const SERVICE_KEYS: [&str; 9] =
+    ["completes", "fail_on", "faults", "ignore", "limits", "ready", "restart_codes", "roles", "sigterm_code"];
 /// No restart policy excuses these exit codes: a panic of Go or Rust, and the fatal signals that a shell passes on.
 const CRASHES: [u8; 8] = [2, 101, 132, 133, 134, 135, 136, 139];
 /// With Docker's default of 30 s, a chain of three services would not start within the warm-up.
 const INTERVAL_MAX: Duration = Duration::from_secs(5);
+const START_PERIODS_MAX: Duration = Duration::from_secs(3_600);
 const HEALTH_DEFAULT: Duration = Duration::from_secs(30);
 
-pub(super) fn read(text: &str, inputs: &mut Inputs) -> Result<(Description, Layout), String> {
+pub(super) fn read(stem: &str, text: &str, inputs: &mut Inputs) -> Result<(Description, Layout), String> {
+    if let Some(name) =
+        ["yaml", "yml"].map(|end| format!("{stem}.override.{end}")).into_iter().find(|name| inputs.has_file(name))
+    {
+        inputs.warn(format!("{name} is not read; `docker compose config` merges both files"));
+    }
     let project = Project::read(text, inputs)?;
     project.refuse_shared_mounts()?;
     let mut keys = project.settings.clone().keys()?;
@@ -79,6 +85,12 @@ pub(super) fn read(text: &str, inputs: &mut Inputs) -> Result<(Description, Layo
     for (name, service) in &project.services {
         description.nodes.insert(name.clone(), settings::read(&service.settings, &SERVICE_KEYS, toml::Table::new())?);
     }
+    let start_periods = project
+        .services
+        .values()
+        .filter_map(|service| Some(Duration::from_nanos(service.health.as_ref()?.start_period)));
+    let recover_within = description.recover_within() + start_periods.sum::<Duration>().min(START_PERIODS_MAX);
+    description.recover_within.get_or_insert(Span(recover_within));
     description.faults.at_answers.get_or_insert(true);
     let layout = layout(&project, *description.clients().end())?;
 
@@ -109,7 +121,7 @@ pub(super) fn read(text: &str, inputs: &mut Inputs) -> Result<(Description, Layo
             .filter(|(name, _)| drivers.contains(name))
             .for_each(|(_, nodes)| _ = nodes.faults.get_or_insert(false));
     }
-    (description.awaits_setup, description.tests) = (awaits_setup.unwrap_or(!tests.is_empty()), tests);
+    (description.turn_rules.awaits_setup, description.tests) = (awaits_setup.unwrap_or(!tests.is_empty()), tests);
     Ok((description.checked().map_err(|mistake| in_own_terms(&mistake))?, layout))
 }
 
@@ -156,11 +168,13 @@ fn describe(
     if is_awaited && ready.is_none() {
         return Err(service.at.refuse("another service waits until it is healthy: expected a `healthcheck`"));
     }
+    // A migration often has the image of its database, with another command.
+    let has_ports = service.has_ports
+        || (files.image.defaults.exposed_ports.is_some() && service.command.is_none() && service.entrypoint.is_none());
     let life = match project.awaits(name, Condition::Completed) {
         true => Life::OneShot,
-        false if ready.is_some() || has_tests || service.has_ports || service.restart == Restart::Always => {
-            Life::Server
-        }
+        false if service.completes => Life::MustComplete,
+        false if ready.is_some() || has_tests || has_ports || service.restart == Restart::Always => Life::Server,
         false => Life::MayComplete,
     };
     nodes.ready = Some(if life == Life::OneShot { Ready::Completion } else { ready.unwrap_or(Ready::Uptime) });

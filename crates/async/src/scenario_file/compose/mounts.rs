@@ -35,6 +35,7 @@ pub(super) enum Source {
     },
     Tmpfs {
         permissions: u32,
+        owner: [u32; 2],
     },
     Text {
         text: String,
@@ -116,7 +117,9 @@ impl Declarations {
             "volume" => {
                 self.volume(source.optional_text()?.as_deref(), !options.take("nocopy").is_on()?, &source.at)?
             }
-            "tmpfs" => Source::Tmpfs { permissions: permissions(&options.take("mode"))?.unwrap_or(0o1777) },
+            "tmpfs" => {
+                Source::Tmpfs { permissions: permissions(&options.take("mode"))?.unwrap_or(0o1777), owner: [0; 2] }
+            }
             _ => return Err(kind.at.refuse("expected bind, volume or tmpfs")),
         };
         options.finish("labels propagation recursive selinux size")?;
@@ -149,6 +152,11 @@ fn bind(path: &str, may_be_missing: bool, at: &Position, variables: &mut Variabl
         .strip_prefix('~')
         .map_or(path.to_owned(), |rest| format!("{}/{rest}", variables.get("HOME").unwrap_or_default()));
     let path = absolute(&variables.inputs.origin, &path);
+    // This is the usual way to hide a file of an image.
+    if path == "/dev/null" {
+        return Ok(Source::Text { text: String::new(), permissions: 0o666, owner: [0; 2] });
+    }
+    let path = variables.inputs.without_links(path);
     if path == "/"
         || path.ends_with(".sock")
         || ["/dev", "/proc", "/sys"].iter().any(|tree| Path::new(&path).starts_with(tree))
@@ -160,7 +168,11 @@ fn bind(path: &str, may_be_missing: bool, at: &Position, variables: &mut Variabl
 
 fn tmpfs(text: &str) -> (Source, String, bool) {
     let (target, options) = text.split_once(':').unwrap_or((text, ""));
-    (Source::Tmpfs { permissions: 0o1777 }, target.to_owned(), options.split(',').any(|option| option == "ro"))
+    let number =
+        |key, radix| options.split(',').find_map(|option| u32::from_str_radix(option.strip_prefix(key)?, radix).ok());
+    let (permissions, owner) =
+        (number("mode=", 8).unwrap_or(0o1777) & 0o7777, ["uid=", "gid="].map(|key| number(key, 10).unwrap_or(0)));
+    (Source::Tmpfs { permissions, owner }, target.to_owned(), options.split(',').any(|option| option == "ro"))
 }
 
 /// Reads a config or a secret. As in Docker, its mode and owner do not apply to a real file.

@@ -16,6 +16,8 @@ use crate::vocabulary::packet::address_of;
 const DEFAULT: &str = "default";
 /// For a process whose usual address a service has taken.
 const SPARE: Range<u32> = 0x0a02_0001..0x0a03_0000;
+/// The real machine is out of reach, so it gets an address that nobody has.
+const GATEWAY: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 254);
 const NAME: &str = "a host name of at most 63 letters, digits, `-`, `_` and `.`";
 
 /// The declared networks, each with the addresses of its subnet.
@@ -44,6 +46,7 @@ impl Networks {
                 let addresses = pool.keys()?.take("subnet").read("a subnet such as 10.5.0.0/16", hosts_of)?;
                 subnet = subnet.or(addresses.filter(|addresses| !addresses.is_empty()));
             }
+            keys.take("enable_ipv4").read("true", |text| (text == "true").then_some(()))?;
             keys.finish("attachable driver_opts enable_ipv6 external internal labels name")?;
             networks.insert(name, subnet.unwrap_or_default());
         }
@@ -51,8 +54,12 @@ impl Networks {
     }
 
     pub(super) fn attach(&self, name: &str, service: &mut Keys) -> Result<Attachment, String> {
-        let hostname = service.take("hostname").read(NAME, host_name)?;
-        let own = [Some(name.to_owned()), service.take("container_name").read(NAME, host_name)?, hostname.clone()];
+        let hostname = service.take("hostname").unless_empty().read(NAME, host_name)?;
+        let own = [
+            Some(name.to_owned()),
+            service.take("container_name").unless_empty().read(NAME, host_name)?,
+            hostname.clone(),
+        ];
         let networks = service.take("networks");
         let (mut at, mut address, mut names) = (networks.at.clone(), None, BTreeMap::new());
         let mut networks = networks.pairs(&[])?;
@@ -88,7 +95,10 @@ impl Networks {
         let mut extra_hosts = Vec::new();
         for (name, node) in service.take("extra_hosts").pairs(&['=', ':'])? {
             let name = host_name(&name).ok_or_else(|| node.at.refuse(format!("expected {NAME}")))?;
-            extra_hosts.extend(node.read("an IPv4 address", |text| text.parse().ok())?.map(|address| (name, address)));
+            extra_hosts.extend(
+                node.read("an IPv4 address", |text| text.parse().ok().or((text == "host-gateway").then_some(GATEWAY)))?
+                    .map(|address| (name, address)),
+            );
         }
         Ok(Attachment { at, hostname, address, names, links, extra_hosts })
     }

@@ -42,9 +42,12 @@ impl Project {
                 "expected 1 to {COUNT_MAX} containers in the active profiles; received {containers}"
             )));
         }
+        let absent = BTreeMap::from_iter(services.extract_if(.., |_, service| service.replicas == 0));
         let names = BTreeSet::from_iter(services.keys().cloned());
         for service in services.values_mut() {
-            service.dependencies.retain(|name, dependency| dependency.is_required || names.contains(name));
+            service.dependencies.retain(|name, dependency| {
+                (dependency.is_required && !absent.contains_key(name)) || names.contains(name)
+            });
             if let Some((name, dependency)) = service.dependencies.iter().find(|(name, _)| !names.contains(*name)) {
                 return Err(dependency
                     .at

@@ -99,3 +99,12 @@ fn public_files_read_as_in_docker() {
     accepted.sort();
     assert_eq!(accepted, ["nats-exercise", "nats-raft-suite", "turso"]);
 }
+
+#[test]
+fn file_that_is_cut_anywhere_is_read_or_refused_with_a_line() {
+    let text = include_str!("../../../tests/compose/compose.yaml");
+    for end in 0..text.len() {
+        let mistake = super::yaml::parse(&text[..end], &mut |text| Ok(text.into())).err();
+        assert!(mistake.is_none_or(|mistake| mistake.starts_with("line ")), "{end}");
+    }
+}

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
-use std::str::{Chars, FromStr};
+use std::str::FromStr;
 
-use yaml_rust2::parser::{Event, Parser};
-use yaml_rust2::scanner::TScalarStyle;
+use libyaml_safer::{EventData, Parser, ScalarStyle};
 
 /// The limit for a file with all its aliases expanded.
 const EXPANDED_BYTES_MAX: usize = 8 << 20;
@@ -44,23 +43,16 @@ pub(super) struct Keys {
 }
 
 struct Reader<'a> {
-    parser: Parser<Chars<'a>>,
+    parser: Parser<&'a [u8]>,
     /// Each with its expanded size.
-    anchors: BTreeMap<usize, (Value, usize)>,
+    anchors: BTreeMap<String, (Value, usize)>,
     bytes: usize,
 }
 
 /// Reads one document. `substitute` replaces the variables of a text.
 pub(super) fn parse(text: &str, substitute: &mut impl FnMut(&str) -> Result<String, String>) -> Result<Node, String> {
-    // The parser would take it for the end of the file.
-    if text.contains('\0') {
-        return Err("expected UTF-8 without NUL".into());
-    }
-    let mut reader = Reader {
-        parser: Parser::new_from_str(text.trim_start_matches('\u{feff}')),
-        anchors: BTreeMap::new(),
-        bytes: 0,
-    };
+    let mut reader = Reader { parser: Parser::new(), anchors: BTreeMap::new(), bytes: 0 };
+    reader.parser.set_input(text.trim_start_matches('\u{feff}').as_bytes());
     let mut root = reader.next(0)?.unwrap_or_default();
     while let Some(next) = reader.next(0)? {
         if !next.is_null() {
@@ -74,40 +66,49 @@ pub(super) fn parse(text: &str, substitute: &mut impl FnMut(&str) -> Result<Stri
 impl Reader<'_> {
     /// Returns none at the end of a list, a mapping or the file.
     fn next(&mut self, depth: usize) -> Result<Option<Node>, String> {
-        let (event, mark) =
-            self.parser.next_token().map_err(|error| format!("line {}: {}", error.marker().line(), error.info()))?;
-        let (at, before) = (Position { line: mark.line(), key: String::new() }, self.bytes);
+        let event = self.parser.parse().map_err(|error| {
+            let line = error.problem_mark().map_or(String::new(), |mark| format!("line {}: ", mark.line + 1));
+            format!("{line}{} {}", error.problem(), error.context().unwrap_or("in YAML"))
+        })?;
+        let (at, before) = (Position { line: event.start_mark.line as usize + 1, key: String::new() }, self.bytes);
         at.check_depth(depth)?;
         self.bytes += NODE_BYTES;
-        let (value, anchor) = match event {
-            Event::Nothing | Event::StreamStart | Event::DocumentStart | Event::DocumentEnd => return self.next(depth),
-            Event::StreamEnd | Event::SequenceEnd | Event::MappingEnd => return Ok(None),
-            Event::Scalar(.., Some(tag)) | Event::SequenceStart(_, Some(tag)) | Event::MappingStart(_, Some(tag))
-                if !matches!(&*tag.suffix, "str" | "merge" | "override") =>
+        let (value, anchor) = match event.data {
+            EventData::StreamStart { .. } | EventData::DocumentStart { .. } | EventData::DocumentEnd { .. } => {
+                return self.next(depth);
+            }
+            EventData::StreamEnd | EventData::SequenceEnd | EventData::MappingEnd => return Ok(None),
+            EventData::Scalar { tag: Some(tag), .. }
+            | EventData::SequenceStart { tag: Some(tag), .. }
+            | EventData::MappingStart { tag: Some(tag), .. }
+                if !matches!(tag.trim_start_matches("tag:yaml.org,2002:"), "str" | "merge" | "!override") =>
             {
-                return Err(at.refuse(format!("the tag `{}` is not supported", tag.suffix)));
+                return Err(at.refuse(format!("the tag `{tag}` is not supported")));
             }
-            Event::Alias(anchor) => {
-                let (value, bytes) = self.anchors.get(&anchor).ok_or_else(|| at.refuse("an anchor contains itself"))?;
+            EventData::Alias { anchor } => {
+                let (value, bytes) = self
+                    .anchors
+                    .get(&anchor)
+                    .ok_or_else(|| at.refuse(format!("expected a whole anchor `{anchor}` above")))?;
                 self.bytes += bytes;
-                (value.clone(), 0)
+                (value.clone(), None)
             }
-            Event::Scalar(text, style, anchor, tag) => {
-                self.bytes += text.len();
-                (if style == TScalarStyle::Plain && tag.is_none() { plain(text) } else { Value::Quoted(text) }, anchor)
+            EventData::Scalar { value, style, anchor, tag, .. } => {
+                self.bytes += value.len();
+                (if style == ScalarStyle::Plain && tag.is_none() { plain(value) } else { Value::Quoted(value) }, anchor)
             }
-            Event::SequenceStart(anchor, _) => (
+            EventData::SequenceStart { anchor, .. } => (
                 Value::List(std::iter::from_fn(|| self.next(depth + 1).transpose()).collect::<Result<_, _>>()?),
                 anchor,
             ),
-            Event::MappingStart(anchor, _) => (Value::Map(self.mapping(depth + 1)?), anchor),
+            EventData::MappingStart { anchor, .. } => (Value::Map(self.mapping(depth + 1)?), anchor),
         };
         if self.bytes > EXPANDED_BYTES_MAX {
             return Err(
                 at.refuse(format!("expected at most {} MiB with all aliases expanded", EXPANDED_BYTES_MAX >> 20))
             );
         }
-        self.anchors.extend((anchor != 0).then(|| (anchor, (value.clone(), self.bytes - before))));
+        self.anchors.extend(anchor.map(|anchor| (anchor, (value.clone(), self.bytes - before))));
         Ok(Some(Node { at, value }))
     }
 
@@ -132,14 +133,16 @@ fn plain(text: String) -> Value {
         "" | "~" | "null" | "Null" | "NULL" => Value::Null,
         "True" | "TRUE" | "False" | "FALSE" => Value::Plain(text.to_lowercase()),
         _ if text.starts_with('_') => Value::Plain(text),
-        _ => Value::Plain(number(&text.replace('_', "")).unwrap_or(text)),
+        _ => Value::Plain(number(&text.replace('_', "").to_lowercase()).unwrap_or(text)),
     }
 }
 
 fn number(text: &str) -> Option<String> {
+    let (sign, unsigned) =
+        text.strip_prefix('-').map_or((1, text.strip_prefix('+').unwrap_or(text)), |rest| (-1, rest));
     let in_radix = |(prefix, radix)| {
-        let digits = text.strip_prefix(prefix).filter(|digits| radix == 10 || !digits.starts_with(['+', '-']))?;
-        i128::from_str_radix(digits, radix).ok()
+        let digits = unsigned.strip_prefix(prefix).filter(|digits| !digits.starts_with('+'))?;
+        Some(sign * i128::from(u64::from_str_radix(digits, radix).ok()?))
     };
     if let Some(integer) = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8), ("", 10)].into_iter().find_map(in_radix) {
         return Some(integer.to_string());
@@ -208,6 +211,19 @@ impl Node {
     pub(super) fn read<T>(&self, expected: &str, read: impl FnOnce(&str) -> Option<T>) -> Result<Option<T>, String> {
         let refuse = |text: &str| self.at.refuse(format!("expected {expected}; received {text:?}"));
         self.optional_text()?.map(|text| read(&text).ok_or_else(|| refuse(&text))).transpose()
+    }
+
+    /// Takes an empty text, as from a variable that is not set, for a missing value.
+    pub(super) fn unless_empty(self) -> Node {
+        if self.text().is_ok_and(|text| text.is_empty()) { Node { value: Value::Null, ..self } } else { self }
+    }
+
+    /// Whether a key with this value asks for nothing.
+    fn is_off(&self) -> bool {
+        match &self.value {
+            Value::List(nodes) => nodes.is_empty(),
+            _ => self.text().is_ok_and(|text| text.is_empty() || text == "false"),
+        }
     }
 
     pub(super) fn number<T: FromStr>(&self) -> Result<Option<T>, String> {
@@ -288,7 +304,9 @@ impl Keys {
     /// Refuses the keys that are left, apart from extensions and the words of `meaningless`.
     pub(super) fn finish(self, meaningless: &str) -> Result<(), String> {
         let matters = |name: &str| !name.starts_with("x-") && meaningless.split_whitespace().all(|word| word != name);
-        let Some((_, node)) = self.left.iter().find(|(name, _)| matters(name)) else { return Ok(()) };
+        let Some((_, node)) = self.left.iter().find(|(name, node)| matters(name) && !node.is_off()) else {
+            return Ok(());
+        };
         Err(node.at.refuse("this key is unknown or not supported"))
     }
 }

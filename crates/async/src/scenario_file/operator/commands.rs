@@ -8,7 +8,7 @@ use sim::{Io, OPERATOR_FACT, Task, Time};
 
 use super::tasks::FIRST_JOB;
 use super::transcript::Transcript;
-use super::{Runbook, goal_of_test};
+use super::{CANCELLED, Runbook, goal_of_test};
 use crate::host::supervisor::Order;
 use crate::scenario_file::progress::{self, POLL, TURN_ENDED, state};
 use crate::scenario_file::properties::COMMAND;
@@ -70,6 +70,7 @@ impl TestCommands {
             self.jobs.iter_mut().find(|(_, job)| (are_cancelled || is_late) && !job.is_killed && !job.turn.is_alone())
         {
             job.is_killed = true;
+            io.count(CANCELLED, 1);
             return Some(Order::KillJob(*id));
         }
         let turn = is_ready.then(|| progress::with(io, |progress| progress.start_turn(io.id())))??;

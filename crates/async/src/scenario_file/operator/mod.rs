@@ -27,6 +27,8 @@ use super::values::Words;
 use crate::launch::layout::Layout;
 use crate::record::interned;
 
+/// Counts the test commands that the harness has killed.
+pub(super) const CANCELLED: &str = "command_cancelled";
 /// The value of `on` for the machine of a client.
 const CLIENTS: &str = "clients";
 

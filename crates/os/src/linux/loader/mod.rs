@@ -40,6 +40,7 @@ mod stepping;
 mod threads;
 mod vdso;
 
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use self::elf::Refusal;
@@ -92,5 +93,10 @@ fn find(program: &Path, variables: &[Vec<u8>]) -> Result<PathBuf, Refusal> {
     if program.as_os_str().as_encoded_bytes().contains(&b'/') {
         return Ok(program.to_owned());
     }
-    search_path(variables, |folder| Some(Path::new(folder).join(program)).filter(|path| path.is_file()))
+    let with_mode = |bits: u32| {
+        let fits = |path: &PathBuf| path.metadata().is_ok_and(|status| status.is_file() && status.mode() & bits != 0);
+        search_path(variables, |folder| Some(Path::new(folder).join(program)).filter(fits))
+    };
+    // The second search keeps a program that has lost its mode in an archive.
+    with_mode(0o111).or_else(|_| with_mode(u32::MAX))
 }

@@ -1,6 +1,7 @@
 //! The files of `/etc` that describe the host. The C library resolves names and users through these alone.
 
 use super::{Entry, View};
+use crate::inputs::{RESOLVER_FILE, hosts_file};
 use crate::linux::kernel::accounts;
 use crate::linux::kernel::files::Files;
 
@@ -21,7 +22,8 @@ const NAMES: [&str; 13] = [
 ];
 
 /// An image has these as ordinary files, and its entrypoint may change them.
-const OF_IMAGE: [&str; 6] = ["group", "localtime", "machine-id", "passwd", "shadow", "timezone"];
+const OF_IMAGE: [&str; 8] =
+    ["group", "hosts", "localtime", "machine-id", "passwd", "resolv.conf", "shadow", "timezone"];
 
 pub fn names(files: &Files) -> impl Iterator<Item = &'static str> {
     NAMES.into_iter().filter(|name| !files.real.is_image() || !OF_IMAGE.contains(name))
@@ -33,7 +35,7 @@ pub fn find(name: &str, view: View<'_>) -> Option<Entry> {
         "group" => Entry::file(accounts::groups(&view.kernel.machine.files)),
         "host.conf" => Entry::file("multi on\n"),
         "hostname" => Entry::file(hostname(view)),
-        "hosts" => Entry::file(hosts(view)),
+        "hosts" => Entry::file(hosts_file(&view.kernel.machine.hosts)),
         "localtime" => Entry::file(utc()),
         // It differs between hosts, and outlasts a restart.
         "machine-id" => Entry::file(format!("{:5>24}{:08x}\n", "", view.own_host().1.to_bits())),
@@ -43,8 +45,7 @@ pub fn find(name: &str, view: View<'_>) -> Option<Entry> {
             Entry::file(databases.map(|database| format!("{database}: files\n")).concat())
         }
         "passwd" => Entry::file(accounts::users(&view.kernel.machine.files)),
-        // The default of the C library. Some resolvers refuse a file without a server.
-        "resolv.conf" => Entry::file("nameserver 127.0.0.1\n"),
+        "resolv.conf" => Entry::file(RESOLVER_FILE),
         "shadow" => Entry::file(accounts::shadow(&view.kernel.machine.files)),
         "timezone" => Entry::file("Etc/UTC\n"),
         _ => return None,
@@ -53,12 +54,6 @@ pub fn find(name: &str, view: View<'_>) -> Option<Entry> {
 
 pub fn hostname(view: View<'_>) -> String {
     format!("{}\n", view.own_host().0)
-}
-
-fn hosts(view: View<'_>) -> String {
-    let lines: String =
-        view.kernel.machine.hosts.iter().map(|(name, address)| format!("{address}\t{name}\n")).collect();
-    format!("127.0.0.1\tlocalhost\n::1\tip6-localhost ip6-loopback\n{lines}")
 }
 
 /// A zone in version 2 of TZif: one type of local time, and no transition.
