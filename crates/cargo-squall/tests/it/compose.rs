@@ -283,6 +283,8 @@ fn mistake_gets_one_line_with_its_key() {
         ("\nx-squall: { faults: { with: [wipe] } }", "expected no fault `wipe`"),
         ("\n  b: { build: . }", "run `docker compose build` first"),
         ("\n---\nservices: {}", "expected one document"),
+        ("command: [test, !, x]", "line 4: the tag `!`"),
+        ("command: [!!str, x]", "expected a value behind the tag"),
         ("user: [", "line 5: "),
         ("user: &a [*a]", "expected a whole anchor `a`"),
         (&format!("user: {}{}", "[".repeat(99), "]".repeat(99)), "at most 32 levels"),

@@ -267,6 +267,7 @@ faults = { only = ['crash'], at_answers = true, styles.long = 1 }
 nodes.db = { command = ['./service', 'serve', 'counter', 'sound'], ready = '^listening$' }
 setup.command = ['./service', 'ask', '10.0.0.1', 'add 1000']
 clients.script = ['./service', 'add', '10.0.0.1']
+check.command = ['./service', 'check', '10.0.0.1']
 "#,
     );
     let is_aimed = |seed: &u32| {
@@ -274,11 +275,15 @@ clients.script = ['./service', 'add', '10.0.0.1']
     };
     let seed = (1..100).find(is_aimed).expect("a quarter of the seeds have it");
     folder.run(&format!("squall replay s.toml --seed {seed} --save case.json")).shows(0, "");
-    let mut case: serde_json::Value = serde_json::from_str(&folder.run("cat case.json").text).unwrap();
-    case["plan"]["items"].as_array_mut().unwrap().retain(|item| item.to_string().contains("sim.synced_answer"));
-    folder.write("case.json", case.to_string());
-    folder.run("echo \"check.command = ['./service', 'check', '10.0.0.1']\" >> s.toml");
-    let text = folder.run("squall replay s.toml case.json --trace text").shows(0, "found Some").text.clone();
+    let case: serde_json::Value = serde_json::from_str(&folder.run("cat case.json").text).unwrap();
+    let others =
+        case["plan"]["items"].as_array().unwrap().iter().filter(|item| !item.to_string().contains("sim.synced_answer"));
+    let options: String = others.map(|item| format!(" --without-item {}", item["id"])).collect();
+    let text = folder
+        .run(&format!("squall replay s.toml --seed {seed}{options} --trace text"))
+        .shows(0, "found Some")
+        .text
+        .clone();
     let added: u32 = text.split_once(", found").unwrap().0.rsplit(' ').next().unwrap().parse().unwrap();
     assert!(text.contains(&format!("found Some({})", 1_000 + added + 1)), "{text}");
 }

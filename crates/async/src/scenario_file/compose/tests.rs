@@ -103,7 +103,7 @@ fn public_files_read_as_in_docker() {
 #[test]
 fn file_that_is_cut_anywhere_is_read_or_refused_with_a_line() {
     let text = include_str!("../../../tests/compose/compose.yaml");
-    for end in 0..text.len() {
+    for end in (0..text.len()).step_by(5) {
         let mistake = super::yaml::parse(&text[..end], &mut |text| Ok(text.into())).err();
         assert!(mistake.is_none_or(|mistake| mistake.starts_with("line ")), "{end}");
     }

@@ -5,6 +5,7 @@ use std::fmt::Display;
 use std::str::FromStr;
 
 use libyaml_safer::{EventData, Parser, ScalarStyle};
+use regex_lite::Regex;
 
 /// The limit for a file with all its aliases expanded.
 const EXPANDED_BYTES_MAX: usize = 8 << 20;
@@ -51,15 +52,22 @@ struct Reader<'a> {
 
 /// Reads one document. `substitute` replaces the variables of a text.
 pub(super) fn parse(text: &str, substitute: &mut impl FnMut(&str) -> Result<String, String>) -> Result<Node, String> {
+    // The parser panics at a block scalar without a line break, and at a tag just before a comma. With a space there, we refuse the tag.
+    let text = format!("{}\n", text.strip_suffix('\n').unwrap_or(text));
+    document(&Regex::new(r"(![^\s,]*),").expect("the pattern is valid").replace_all(&text, "$1 ,"))?;
+    let mut root = document(&text)?;
+    root.complete(0, substitute).and(Ok(root))
+}
+
+fn document(text: &str) -> Result<Node, String> {
     let mut reader = Reader { parser: Parser::new(), anchors: BTreeMap::new(), bytes: 0 };
     reader.parser.set_input(text.trim_start_matches('\u{feff}').as_bytes());
-    let mut root = reader.next(0)?.unwrap_or_default();
+    let root = reader.next(0)?.unwrap_or_default();
     while let Some(next) = reader.next(0)? {
         if !next.is_null() {
             return Err(next.at.refuse("expected one document; `docker compose config` merges several"));
         }
     }
-    root.complete(0, substitute)?;
     Ok(root)
 }
 
@@ -84,6 +92,9 @@ impl Reader<'_> {
                 if !matches!(tag.trim_start_matches("tag:yaml.org,2002:"), "str" | "merge" | "!override") =>
             {
                 return Err(at.refuse(format!("the tag `{tag}` is not supported")));
+            }
+            EventData::Scalar { tag: Some(_), value, style: ScalarStyle::Plain, .. } if value.is_empty() => {
+                return Err(at.refuse("expected a value behind the tag"));
             }
             EventData::Alias { anchor } => {
                 let (value, bytes) = self

@@ -3,7 +3,7 @@
 use super::elf::Refusal;
 use super::entry;
 use super::processes::{Program, search_path};
-use crate::linux::kernel::error::{EACCES, ENOENT};
+use crate::linux::kernel::error::ENOENT;
 use crate::linux::kernel::jobs::CANNOT_RUN;
 use crate::linux::kernel::machine::Sink;
 use crate::linux::kernel::process::threads::ThreadId;
@@ -53,7 +53,5 @@ fn find(words: &[String]) -> Result<Program, Refusal> {
         return open(name.clone());
     }
     let in_folder = |folder: &str| Some(open(format!("{folder}/{name}")));
-    search_path(&variables, |folder| {
-        in_folder(folder).filter(|it| !matches!(it, Err(Refusal { error: ENOENT | EACCES, .. })))
-    })?
+    search_path(&variables, |folder| in_folder(folder).filter(|it| !matches!(it, Err(Refusal { error: ENOENT, .. }))))?
 }
