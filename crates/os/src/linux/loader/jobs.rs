@@ -53,5 +53,9 @@ fn find(words: &[String]) -> Result<Program, Refusal> {
         return open(name.clone());
     }
     let in_folder = |folder: &str| Some(open(format!("{folder}/{name}")));
+    // A file that cannot run must not hide a later program.
+    if let Ok(program) = search_path(&variables, |folder| in_folder(folder)?.ok()) {
+        return Ok(program);
+    }
     search_path(&variables, |folder| in_folder(folder).filter(|it| !matches!(it, Err(Refusal { error: ENOENT, .. }))))?
 }
