@@ -151,6 +151,11 @@ pub(super) fn until_next_phase(io: &Io<'_, Vocabulary>) -> Duration {
     if io.is_warming_up() { POLL } else { io.until_heal().max(Duration::from_nanos(1)) }
 }
 
+/// Returns the time at which a node looks for the heal. Its clock can be wrong, so one deadline would not do.
+pub(super) fn next_look(io: &Io<'_, Vocabulary>) -> Time {
+    io.now() + io.until_heal().clamp(POLL, Duration::from_secs(1))
+}
+
 /// Whether the warm-up is over, or a cold start has come as far.
 pub(super) fn is_in_service(io: &Io<'_, Vocabulary>) -> bool {
     with(io, |progress| match progress.has_warm_up {
@@ -240,6 +245,9 @@ impl Progress {
             _ if self.awaits_setup => WarmUp::Starting(NodeId::node(1), NO_SETUP.into()),
             _ if let Some((node, missing)) = self.turns.first().map(Turn::missing) => {
                 WarmUp::Starting(node, missing + "; `recover_within` allows more time")
+            }
+            _ if let Some((id, _)) = self.nodes.iter().find(|(_, node)| node.must_complete && node.has_completed) => {
+                WarmUp::Starting(*id, format!("{id} completed before the faults began; let it repeat its work"))
             }
             _ if self.nodes.values().all(|node| node.has_completed) && !self.nodes.is_empty() => WarmUp::Starting(
                 NodeId::node(1),

@@ -12,7 +12,7 @@ use super::goals::Goals;
 use super::known;
 use super::operations::Roles;
 use super::operator::{Tasks, TestCommands};
-use super::progress::{POLL, READY, is_in_service, of_node, state, with};
+use super::progress::{READY, is_in_service, next_look, of_node, state, with};
 use super::properties::{INIT, OUTPUT};
 use super::readiness::{Probe, Ready, UPTIME};
 use super::service::{Life, Service};
@@ -78,7 +78,7 @@ impl Rules {
             (node.is_waiting, node.missing) = (false, self.ready.as_ref().map(|ready| ready.missing() + &exit));
             (node.must_complete, node.is_checked_again) =
                 (self.life == Life::MustComplete, self.service.is_some() && probe.is_some());
-            node.probation.max(UPTIME)
+            node.probation
         });
         Box::new(Watch {
             rules: self.clone(),
@@ -105,7 +105,7 @@ struct Watch {
     tests: TestCommands,
     /// The health check of a service until the heal, and the next look for that.
     resting: Option<(Probe, Time)>,
-    /// For [`Ready::Uptime`].
+    /// A service that has failed is not ready before this.
     uptime: Duration,
     /// Whether a fault may be the cause of its exit.
     is_signalled: bool,
@@ -116,7 +116,8 @@ struct Watch {
 impl Watch {
     /// The time at which it is ready without any sign.
     fn ready_at(&self) -> Option<Time> {
-        (!self.is_ready && matches!(self.rules.ready, Some(Ready::Uptime))).then(|| Time::from_duration(self.uptime))
+        (!self.is_ready && matches!(self.rules.ready, Some(Ready::Uptime)))
+            .then(|| Time::from_duration(self.uptime.max(UPTIME)))
     }
 
     fn note_setback(&self, setback: &str, io: &Io<'_, Vocabulary>) {
@@ -210,6 +211,9 @@ impl Supervisor for Watch {
             self.enter_service(io);
         }
         match self.probe.as_mut().and_then(|probe| probe.hear(job, output, io.now())) {
+            Some(Ok(())) if io.now().as_duration() < self.uptime => {
+                self.probe.iter_mut().for_each(|probe| probe.deadline = Time::from_duration(self.uptime))
+            }
             Some(Ok(())) => self.become_ready(io),
             Some(Err(ending)) => self.note_setback(&ending, io),
             None => {}
@@ -231,8 +235,9 @@ impl Supervisor for Watch {
 
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
         let ending = format!("{}{}", exit.reason, after_line(self.last_line.take()));
-        if exit.code == 0 && self.rules.life != Life::Server && !self.is_signalled {
-            of_node(io, |node| (node.has_completed, node.is_checked_again) = (true, false));
+        if exit.code == 0 && self.rules.life != Life::Server {
+            // After a fault it starts again.
+            of_node(io, |node| (node.has_completed, node.is_checked_again) = (!self.is_signalled, false));
             Ending::Planned
         } else if self.rules.restart_codes.contains(&exit.code) {
             if self.rules.service.is_some() {
@@ -262,7 +267,7 @@ impl Supervisor for Watch {
         if let Some((probe, _)) = self.resting.take_if(|_| io.is_healed()) {
             self.probe = Some(probe);
         }
-        self.resting.iter_mut().for_each(|(_, look)| *look = io.now() + io.until_heal().clamp(POLL, UPTIME));
+        self.resting.iter_mut().for_each(|(_, look)| *look = next_look(io));
         self.tasks.act(io).or_else(|| self.tests.act(self.is_ready, io)).or_else(|| self.probe.as_mut()?.act(io.now()))
     }
 

@@ -154,7 +154,7 @@ impl Turns {
 
     pub(super) fn heal(&mut self) {
         self.drop_waiting();
-        if let Some(Turn { name, prefix, node, .. }) = self.planned_last {
+        if let Some(Turn { name, prefix, node, .. }) = self.planned_last.take() {
             _ = self.ask(name, prefix, node);
         }
     }
@@ -166,6 +166,11 @@ impl Turns {
     /// Whether the running commands must give way to an `eventually_` command.
     pub(super) fn are_cancelled(&self) -> bool {
         self.last == Some(Prefix::Eventually) && !self.is_rehearsal
+    }
+
+    /// Whether the heal can give a node a command.
+    pub(super) fn may_involve(&self, node: NodeId) -> bool {
+        self.planned_last.is_some_and(|turn| turn.node == node)
     }
 
     pub(super) fn involves(&self, node: NodeId) -> bool {

@@ -56,7 +56,7 @@ services:
     command: ["read text < /text; echo {name} $$HOSTNAME $$HOME $$PWD $$KEPT$$REMOVED $$A $$B $$text $(ulimit -n); read _"]
 configs: { text: { content: inline } }"#,
     );
-    folder.write(".env", "A=file\r\nB=file\r\n");
+    folder.write(".env", "# Old line ends.\rA=file\rB=file\r");
     folder
         .run(&format!("B=shell {SQUALL} run c.yaml"))
         .shows(0, "Web_1 | {name} web.example /srv /new 1 file shell inline 99\n");
@@ -97,7 +97,9 @@ fn exit_fails_unless_the_file_expects_it() {
         ("command: [sleep 2; exit 1]", "", 1, "sim::stopped"),
         ("command: [mkdir /once && exit 1; sleep 99], deploy: { restart_policy: {} }", "", 0, "all properties hold"),
         ("command: [sleep 2; exit 1], restart: always", "", 2, "did not stay up"),
-        ("command: [sleep 9; exit 1], x-squall: { completes: true }", "", 1, "sim::stopped"),
+        ("command: [sleep 9; exit 1], restart: always, x-squall: { completes: true }", "", 1, "sim::stopped"),
+        ("command: [exit 0], x-squall: { completes: true }", "b: { image: db }", 2, "before the faults began"),
+        ("command: [': > /healthy; sleep 2; exit 1'], restart: always, healthcheck: {}", "", 2, "c::recovery"),
         ("x-squall: { completes: true }", "", 2, "n1 did not complete"),
         ("command: [mkdir /healthy; sleep 3; rm -r /healthy; sleep 99], healthcheck: {}", "", 2, "c::recovery"),
         ("command: [sleep 2; exit 101], restart: always", "", 1, "sim::stopped"),
@@ -314,4 +316,15 @@ services:
     );
     folder.write("c.override.yml", "");
     squall(&folder, "run").shows(0, "c.override.yml is not read").shows(0, "the variable UNSET is not set");
+}
+
+#[test]
+fn workload_that_has_lost_a_child_starts_again() {
+    let folder = project(
+        r#"
+services: { a: { image: db, command: [sleep 5; sleep 5; exit 0], x-squall: { completes: true } } }
+x-squall: { faults: { only: [stop], max_restarts: 0 }, knobs: { sim.os.kill_child_ppm: 1000000 } }"#,
+    );
+    let ended = squall(&folder, "replay --seed 1 --with 'at 1s stop n1 for 1s' --trace text");
+    assert_eq!(ended.shows(0, "has completed").text.matches("called exit(0)").count(), 2, "{}", ended.text);
 }

@@ -107,6 +107,7 @@ fn eventually_kills_the_commands_and_finally_needs_their_own_end() {
         "setup +p +a +e -e"
     );
     assert_eq!(marks(&folder, &[driver, "4s crash n2 for 9s", eventually]), "setup +p +e -e");
+    assert_eq!(marks(&folder, &[driver, "4s crash n2 for 2s", eventually]), "setup +p +e -e");
     assert_eq!(marks(&folder, &[endless, eventually]), "setup +a");
     assert_eq!(marks(&folder, &[driver, finally]), "setup +p -p +z -z");
     assert_eq!(marks(&folder, &[driver, endless, finally]), "setup +p +a -p");
@@ -180,5 +181,5 @@ fn run_gives_each_command_its_turn() {
     let folder = with(&[("a/t/parallel_driver_p", "sleep 12"), ("b/t/serial_driver_s", ""), ("b/t/eventually_e", "")]);
     squall(&folder, "run").shows(0, "mark -p").shows(0, "mark -s").shows(0, "mark -e");
     folder.write("b/t/serial_driver_s", "#!/bin/sh\nsleep 999");
-    squall(&folder, "run").shows(4, "a test command did not end");
+    squall(&folder, "run").shows(4, "the test commands did not all end");
 }

@@ -237,7 +237,7 @@ impl Summary {
                 (Exit::Missed, "an action did not succeed".into())
             }
             None if reached(CANCELLED) > 0 => {
-                (Exit::Missed, "a test command did not end within `recover_within`".into())
+                (Exit::Missed, "the test commands did not all end within `recover_within`".into())
             }
             None => (Exit::Clean, "all properties hold".into()),
         };

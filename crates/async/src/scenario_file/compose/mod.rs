@@ -183,7 +183,8 @@ fn describe(
     } else {
         nodes.faults.or(antithesis::is_excluded(service).then_some(false))
     };
-    if service.restart != Restart::Never {
+    // A second try would hide a failed test.
+    if service.restart != Restart::Never && life != Life::MustComplete {
         let lowest = u8::from(service.restart == Restart::OnFailure);
         nodes.restart_codes.extend((lowest..=u8::MAX).filter(|code| life == Life::OneShot || !CRASHES.contains(code)));
     }

@@ -39,6 +39,8 @@ impl Variables<'_> {
         let Some(text) = self.inputs.settings(name).map_err(|mistake| format!("{name}: {mistake}"))? else {
             return Ok(false);
         };
+        // With such line ends, a first comment would hide all variables.
+        let text = if text.contains('\n') { text } else { text.replace('\r', "\n") };
         let mut rest = text.trim_start_matches('\u{feff}').trim_start();
         while !rest.is_empty() {
             let with_line = |mistake| {

@@ -63,8 +63,11 @@ impl TestCommands {
         let patience = self.runbook.patience?;
         let (is_involved, are_cancelled) =
             progress::with(io, |it| (it.turns.involves(io.id()), it.turns.are_cancelled()));
-        self.deadline = is_involved.then(|| io.now() + POLL);
-        self.deadline?;
+        if !is_involved {
+            self.deadline = progress::with(io, |it| it.turns.may_involve(io.id())).then(|| progress::next_look(io));
+            return None;
+        }
+        self.deadline = Some(io.now() + POLL);
         let is_late = io.is_healed() && *self.patient_until.get_or_insert(io.now() + patience) <= io.now();
         if let Some((id, job)) =
             self.jobs.iter_mut().find(|(_, job)| (are_cancelled || is_late) && !job.is_killed && !job.turn.is_alone())
