@@ -117,6 +117,11 @@ impl Attributes {
     }
 }
 
+/// The name of the entry that hides the real file of a name. It stands apart, so that a rename stays one change.
+pub fn whiteout(name: &str) -> String {
+    format!("{name}/removed")
+}
+
 pub(crate) fn timestamp(wall_ns: u64) -> Timestamp {
     ((wall_ns / 1_000_000_000) as i64, (wall_ns % 1_000_000_000) as u32)
 }

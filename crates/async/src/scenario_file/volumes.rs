@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use os::disk::{Attributes, Owner};
+use os::disk::{Attributes, Owner, whiteout};
 use sim::Io;
 use sim::file_system::{ROOT, Stored};
 
@@ -58,14 +58,27 @@ impl Filled {
         }
     }
 
+    /// Whether an initial file is gone, by itself or with a folder above it.
+    fn has_removed(&self, key: &[String]) -> bool {
+        let hides = |end: usize| {
+            let whiteout = [&key[..end], &[whiteout(&key[end])]].concat();
+            Some(self.0.get(&key[..end])?.0.real.is_none() || self.0.contains_key(&whiteout))
+        };
+        !self.0.contains_key(key) && (1..key.len()).rev().find_map(hides) == Some(true)
+    }
+
     /// Writes the disk of a service that has not started yet.
     pub(super) fn give(&self, volumes: &[Volume], io: &mut Io<'_, Vocabulary>) {
         let (wall_ns, mut inodes, mut disk) = (io.wall().as_nanos(), FIRST_INODE.., io.file_system());
         let mut next_inode = || inodes.next().expect("the range has no end");
         for Volume { source, target, inner, owner } in volumes {
             let top = names(source);
+            // Docker creates a missing folder.
+            let empty =
+                self.has_removed(&top).then(|| (Attributes::new(0, Attributes::FOLDER, wall_ns), Arc::default()));
+            let files = self.0.iter().chain(empty.iter().map(|file| (&top, file)));
             for (below, (attributes, bytes)) in
-                self.0.iter().filter_map(|(key, file)| Some((key.strip_prefix(&top[..])?, file)))
+                files.filter_map(|(key, file)| Some((key.strip_prefix(&top[..])?, file)))
             {
                 let names = [&names(target), below].concat();
                 let path = names.join("/");

@@ -123,7 +123,7 @@ services:
   first:
     image: db
     volumes: [data:/srv, ./real:/real]
-    command: ["cd /srv; rm gone; mkdir sub; echo 1 > sub/new; ln -s sub/new link; : > temporary; echo changed > /real/part/file"]
+    command: ["cd /srv; rm -r gone /real/old; mkdir sub; echo 1 > sub/new; ln -s sub/new link; : > temporary; echo changed > /real/part/file"]
   second:
     image: db
     volumes: [data:/data]
@@ -133,14 +133,14 @@ services:
     image: db
     working_dir: /v
     user: app
-    volumes: ["data:/v:ro", ./real/part:/part, ./c.yaml:/v/sub/inner]
-    command: ["read text < /part/file; echo * sub/* $(stat -Lc '%U %s' . link) $$text /part/*; mkdir /part/own && rm sub/new; sleep 999"]
+    volumes: ["data:/v:ro", ./real/part:/part, ./real/old/sub:/old, ./c.yaml:/v/sub/inner]
+    command: ["read text < /part/file; echo * sub/* $(stat -Lc '%U %s' . link) $$text /part/* /old/*; mkdir /part/own && rm sub/new; sleep 999"]
     depends_on: { second: { condition: service_completed_successfully } }
 volumes: { data: }"#,
     );
-    folder.run("mkdir -p real/part; echo real | tee real/part/file real/part/other").shows(0, "");
+    folder.run("mkdir -p real/part real/old/sub/stale; echo real | tee real/part/file real/part/other").shows(0, "");
     squall(&folder, "run")
-        .shows(0, "| kept link sub sub/inner sub/new app 4096 root 4 changed /part/file /part/other\n")
+        .shows(0, "| kept link sub sub/inner sub/new app 4096 root 4 changed /part/file /part/other /old/*\n")
         .shows(0, "'sub/new': Read-only file system");
     assert_eq!(folder.run("cat real/part/file").text, "real\n");
 }

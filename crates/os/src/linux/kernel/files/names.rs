@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::encoding::path_bytes;
 use super::inode::Inode;
 use super::{Files, Folder, Need, disk};
-use crate::disk::{Attributes, DiskOutput, Entry, FileId, ROOT};
+use crate::disk::{Attributes, DiskOutput, Entry, FileId, ROOT, whiteout};
 use crate::inputs::Access;
 use crate::linux::kernel::base::Base;
 use crate::linux::kernel::base::events::when;
@@ -18,11 +18,6 @@ const NAME_MAX: usize = 255;
 
 /// A folder, and a name in it other than `.` and `..`.
 type At<'a> = (FileId, &'a str);
-
-/// The name of the entry that hides the real file of a name. It stands apart, so that a rename stays one change.
-fn whiteout(name: &str) -> String {
-    format!("{name}/removed")
-}
 
 impl Files {
     pub fn folder_path(&self, folder: &Folder) -> String {
