@@ -11,23 +11,28 @@ use crate::program::Desk;
 const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/released");
 
 /// The folder with the cases of each release. A table of the same name has their results.
-const CASES: [&str; 2] = ["cases", "42ff58bf/cases"];
+const CASES: [&str; 3] = ["cases", "42ff58bf/cases", "51900de0/cases"];
 
-/// Its programs need Python, so `.ci/slow servers` runs it.
-const PYTHON_CASE: &str = "42ff58bf/counter/case.json";
+/// Their programs need Python or BusyBox, so `.ci/slow released` runs them.
+const HOSTED_CASES: [&str; 4] = [
+    "42ff58bf/counter/case.json",
+    "51900de0/compose/case.json",
+    "51900de0/counter/case.json",
+    "51900de0/counter/items.json",
+];
 
 /// Its scenario is in the async tutorial, so the test of that tutorial runs it.
 const TUTORIAL_CASE: &str = "votes.json";
 
 #[test]
 fn cases_run_without_a_migration_and_keep_their_exit_codes_and_digests() {
-    assert_eq!(CASES.map(replay_all), [10, 8]);
+    assert_eq!(CASES.map(replay_all), [10, 8, 5]);
 }
 
 #[test]
 fn cases_lose_no_field_when_they_are_read_and_written() {
     let paths = |folder| case_names(folder).into_iter().map(move |name| format!("{folder}/{name}"));
-    for name in CASES.into_iter().flat_map(paths).chain([PYTHON_CASE.to_owned()]) {
+    for name in CASES.into_iter().flat_map(paths).chain(HOSTED_CASES.map(str::to_owned)) {
         let text = read(&name);
         let case: StoredCase = serde_json::from_str(&text).unwrap_or_else(|error| panic!("{name}: {error}"));
         let released: Value = serde_json::from_str(&text).expect("a case is JSON");

@@ -1,26 +1,38 @@
-//! The scenario files and the report in `tests/released/42ff58bf`. What needs Python is in `.ci/slow servers`.
+//! The scenario files, Compose files and reports in `tests/released`. What needs Python or BusyBox is in `.ci/slow released`.
 
 use std::fs;
 
-use crate::folder::{Folder, SQUALL, service};
+use crate::compose::project;
+use crate::folder::{Folder, service};
+use crate::images::SQUALL;
 
-const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/released/42ff58bf");
+const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/released");
 
 #[test]
 fn each_released_key_and_value_is_accepted() {
-    let folder = Folder::with("");
-    let files: Vec<_> = fs::read_dir(format!("{RELEASED}/scenarios")).expect("a folder of the repository").collect();
-    assert_eq!(files.len(), 13);
-    for file in files {
-        let path = file.expect("an entry can be read").path();
-        let output = folder.command(SQUALL).arg("list").arg(&path).output().expect("the program starts");
-        assert!(output.status.success(), "{}: {output:?}", path.display());
-    }
+    assert_eq!(["42ff58bf", "51900de0"].map(list_all), [13, 11]);
 }
 
 #[test]
 fn a_released_report_opens_as_the_previous_one() {
     let folder = Folder::with(service("counter", "sound"));
-    folder.write("old.json", fs::read(format!("{RELEASED}/counter/report.json")).expect("a file of the repository"));
-    folder.run("squall fuzz s.toml --base 1 --seeds 2 --previous old.json").shows(0, "passed");
+    for release in ["42ff58bf", "51900de0"] {
+        let report = fs::read(format!("{RELEASED}/{release}/counter/report.json"));
+        folder.write("old.json", report.expect("a file of the repository"));
+        folder.run("squall fuzz s.toml --base 1 --seeds 1 --previous old.json").shows(0, "passed");
+    }
+}
+
+/// Opens each scenario of a release beside the image `db`, and returns their number.
+fn list_all(release: &str) -> usize {
+    let folder = project("");
+    let files = fs::read_dir(format!("{RELEASED}/{release}/scenarios")).expect("a folder of the repository");
+    let files = Vec::from_iter(files.map(|file| file.expect("an entry can be read")));
+    for file in &files {
+        fs::copy(file.path(), folder.0.join(file.file_name())).expect("the folder is writable");
+    }
+    for file in &files {
+        folder.run(&format!("{SQUALL} list {}", file.file_name().display())).shows(0, "");
+    }
+    files.len()
 }

@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 use rustdoc_types::{Attribute, Generics, Id, Impl, Item, ItemEnum, StructKind, Trait, VariantKind};
 
 use crate::names::{Export, Key, Names, features, name};
-use crate::promise::Promise;
+use crate::promise::{EXEMPT, Promise};
 use crate::signature::{Printer, joined};
 use crate::workspace::{Package, Workspace};
 
@@ -37,8 +37,8 @@ pub fn promises(workspace: &Workspace, released_types: &BTreeSet<&str>) -> BTree
     for (key, item) in names.items() {
         match (&item.inner, names.types.get(&key)) {
             (ItemEnum::Impl(block), _) => list.implementation(key, item, block),
-            (_, Some(path)) => list.declaration(key, item, path),
-            (_, None) => {}
+            (_, Some(path)) if !path.starts_with(EXEMPT) => list.declaration(key, item, path),
+            _ => {}
         }
     }
     list.promises
@@ -207,7 +207,12 @@ impl<'a> List<'a> {
         let (own_type, printer) = (outer.ty(&block.for_), outer.implementing(&block.for_));
         let conditions = &printer.conditions(&block.generics) | &features(item);
         let members = self.children(key, &block.items);
-        let Some(implemented) = block.trait_.as_ref().map(|path| printer.path(path)) else {
+        let implemented = block.trait_.as_ref().map(|path| printer.path(path));
+        // No program can use it without naming something that is exempt.
+        if implemented.iter().chain([&own_type]).any(|name| name.contains(EXEMPT)) {
+            return;
+        }
+        let Some(implemented) = implemented else {
             for member in members {
                 self.value(&printer, member, &format!("{own_type}::{}", name(member)), &conditions | &features(member));
             }

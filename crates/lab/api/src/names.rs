@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rustdoc_types::{Attribute, Crate, Id, Item, ItemEnum, ItemKind};
 
 use crate::promise::EXEMPT;
-use crate::workspace::EXEMPT_LIBRARIES;
+use crate::workspace::{EXEMPT_LIBRARIES, EXEMPT_MODULE};
 
 /// An item in the JSON of one library.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,7 +27,7 @@ pub struct Names<'a> {
     libraries: &'a BTreeMap<String, Crate>,
     /// One library refers to an item of another one by the path of its definition, which may be private.
     definitions: BTreeMap<(&'a [String], Namespace), Key<'a>>,
-    /// All public paths.
+    /// All public paths, except those through an exempt module.
     pub exports: Vec<(String, Export<'a>)>,
     /// The one name under which the list knows each type and trait.
     pub types: BTreeMap<Key<'a>, String>,
@@ -55,9 +55,15 @@ impl<'a> Names<'a> {
             let root = Export { key: Key { library, id: json.root }, features: BTreeSet::new() };
             names.walk(library.clone(), root, &mut Vec::new());
         }
+        let is_internal = |path: &str| path.split("::").any(|part| part == EXEMPT_MODULE);
+        let internal: BTreeSet<Key<'a>> =
+            names.exports.extract_if(.., |(path, _)| is_internal(path)).map(|(_, export)| export.key).collect();
         for (key, item) in names.items().filter(|(_, item)| is_type(item)) {
             // A signature can hand out a type that has no public path. Rustdoc leaves out its methods.
-            let unnamed = format!("{}::_::{}", key.library, name(item));
+            let unnamed = match internal.contains(&key) {
+                true => format!("{EXEMPT}{}::{EXEMPT_MODULE}::{}", key.library, name(item)),
+                false => format!("{}::_::{}", key.library, name(item)),
+            };
             let paths = names.exports.iter().filter(|(_, export)| export.key == key).map(|(path, _)| path);
             let best = paths.chain([&unnamed]).min_by_key(|&path| {
                 let is_abroad = path.split("::").next() != Some(key.library);

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-/// The mark of a type that comes from the exempt library.
+/// The mark of a type that comes from an exempt library or module.
 pub const EXEMPT: &str = "exempt::";
 
 /// Something on which a program may rely, such as `impl<T0> clone::Clone for sim::Timers<T0> if T0: clone::Clone`.
@@ -57,7 +57,7 @@ pub fn refusals(
             refusals.push(format!("new, and needs #[non_exhaustive]: {name}"));
         }
         if promise.to_string().contains(EXEMPT) {
-            refusals.push(format!("exposes a library that may change: {promise}"));
+            refusals.push(format!("exposes a type that may change: {promise}"));
         }
     }
     refusals

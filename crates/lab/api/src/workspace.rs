@@ -11,6 +11,9 @@ use serde::Deserialize;
 /// The only published libraries that may change freely.
 pub const EXEMPT_LIBRARIES: [&str; 2] = ["binary", "os"];
 
+/// A module with this name may change freely, in any library.
+pub const EXEMPT_MODULE: &str = "internal";
+
 pub struct Workspace {
     pub packages: Vec<Package>,
     /// The libraries of the packages by their names, with all features and with hidden items.

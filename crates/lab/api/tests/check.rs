@@ -37,6 +37,14 @@ pub struct World { state: u8 }
 impl World { pub fn new() -> Self { loop {} } }
 pub trait Process { fn boot(&self); fn tick(&self) {} }
 pub trait Checker { fn observe(&self); }
+pub mod internal {
+    pub struct Probe { pub depth: u8 }
+    impl Probe { pub fn read(&self) {} }
+    pub trait Peek {}
+    impl Peek for crate::Case {}
+    pub fn poke() {}
+    pub use crate::Spec as Raw;
+}
 --- facade/Cargo.toml
 package = { name = "facade", version = "0.1.0", edition = "2024" }
 dependencies = { engine = { path = "../engine" } }
@@ -76,6 +84,11 @@ fn changes_that_no_program_notices_are_accepted() {
                  pub fn stop() {}",
             ),
             ("pub fn serve() {}", ""),
+            ("pub depth: u8", "pub width: u8"),
+            ("pub fn read(&self) {}", ""),
+            ("impl Peek for crate::Case {}", "pub enum Open { One }"),
+            ("pub fn poke() {}", ""),
+            ("pub use crate::Spec as Raw;", ""),
             ("pub fn tool() {}", ""),
         ],
     );
@@ -169,11 +182,18 @@ fn new_items_that_could_never_change_are_refused() {
     let expected = [
         "new, and needs #[non_exhaustive]: engine::Open",
         "new, and needs #[non_exhaustive]: engine::Unit",
-        "exposes a library that may change: fn engine::raw(exempt::os)",
-        "exposes a library that may change: fn facade::raw(exempt::os)",
+        "exposes a type that may change: fn engine::raw(exempt::os)",
+        "exposes a type that may change: fn facade::raw(exempt::os)",
         "new, and needs #[non_exhaustive]: engine::Mode",
     ];
     assert_eq!(refusals_after("new", &[("pub fn stop", &format!("{added} pub fn stop"))]), expected);
+}
+
+#[test]
+fn internal_type_that_reaches_the_interface_is_refused() {
+    let added = "impl Case { #[doc(hidden)] pub fn probe(_: internal::Probe) {} } pub struct Spec";
+    let expected = ["exposes a type that may change: fn engine::Case::probe(exempt::engine::internal::Probe)"];
+    assert_eq!(refusals_after("internal", &[("pub struct Spec", added)]), expected);
 }
 
 #[test]
