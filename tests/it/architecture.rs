@@ -42,7 +42,7 @@ const RULES: [Rule; 22] = [
     // Only the tests of the node know the harness.
     Rule { name: "node", inside: &["async", "oracle", "scenarios", "sim", "store", "wal"], outside: Anything },
     // The engine knows no system under test, and has no dependency that could make two runs differ.
-    Rule { name: "sim", inside: &[], outside: Only(&["chacha20", "serde"]) },
+    Rule { name: "sim", inside: &[], outside: Only(&["rand_chacha", "serde"]) },
     // Checkers work for any implementation, so they know no core.
     Rule { name: "oracle", inside: &["sim"], outside: Only(&["serde"]) },
     // All adapters share this crate, so it knows no core. The checksum is for records on disk. The loggers are
