@@ -56,11 +56,11 @@ const RULES: [Rule; 22] = [
     // The simulated operating system knows no engine, so that the engine needs no `unsafe` code. Only its tests use
     // `async`: cargo would refuse the cycle otherwise.
     Rule { name: "os", inside: &["async"], outside: Only(&["libc", "postcard", "serde", "serde_bytes"]) },
-    // It only reads files.
+    // It only reads files, and caches its results.
     Rule {
         name: "binary",
         inside: &[],
-        outside: Only(&["cpp_demangle", "gimli", "iced-x86", "object", "rustc-demangle", "twox-hash"]),
+        outside: Only(&["cpp_demangle", "gimli", "iced-x86", "object", "postcard", "rustc-demangle", "serde", "twox-hash"]),
     },
     // Only this crate and the tests of users know a runtime.
     Rule {

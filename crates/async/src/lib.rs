@@ -83,6 +83,7 @@
 //! | `place` | what a program knows about the cluster |
 //! | `record` | facts and operations that a program records |
 //! | `diagnostics` | a program's output, errors and backtraces |
+//! | `user_cache` | the folder for unpacked images and analysed executables |
 
 // A digest includes the type name of each recorded value. So moving `place`, `record` or `storage::step` would change digests.
 mod builder;
@@ -100,6 +101,8 @@ mod record;
 #[cfg(feature = "toml")]
 pub mod scenario_file;
 pub mod storage;
+#[cfg(feature = "breakpoints")]
+mod user_cache;
 mod vocabulary;
 
 pub use builder::budgets::EachGroup;

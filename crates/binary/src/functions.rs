@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use gimli::{BaseAddresses, CieOrFde, EhFrame, EhFrameHdr, LittleEndian, UnwindSection};
+use serde::Serialize;
 
 use crate::elf::Elf;
 use crate::go;
@@ -14,6 +15,7 @@ const GO_RUNTIME: [&[u8]; 3] = [b"runtime.", b"runtime/", b"internal/runtime"];
 /// V8 copies these functions to another address, where a breakpoint would be unknown.
 const V8_BUILTINS: &[u8] = b"Builtins_";
 
+#[derive(Serialize)]
 pub struct Function {
     pub offsets: Range<u32>,
     pub is_preemptible: bool,

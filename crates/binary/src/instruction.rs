@@ -1,6 +1,7 @@
 //! The kinds of instructions.
 
 use iced_x86::{Instruction as Decoded, Mnemonic, OpKind, Register};
+use serde::{Deserialize, Serialize};
 
 /// The prefix `lock`. Older versions of glibc jump over it while a program has one thread.
 pub const LOCK: u8 = 0xf0;
@@ -8,7 +9,7 @@ pub const LOCK: u8 = 0xf0;
 const SYSCALL: [u8; 2] = [0x0f, 0x05];
 
 /// An instruction whose result depends on the processor.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Instruction {
     /// `cpuid`.
     Cpuid,

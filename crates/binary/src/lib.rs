@@ -4,7 +4,7 @@
 //!
 //! ```no_run
 //! let file = std::fs::File::open("/usr/bin/etcd").expect("etcd is installed");
-//! let binary = binary::Binary::read(file).expect("an x86-64 ELF file");
+//! let binary = binary::Binary::read(file, None).expect("an x86-64 ELF file");
 //! for site in binary.emulated() {
 //!     println!("{:?} in {:?}", site.instruction, binary.function_at(site.offset));
 //! }
@@ -18,6 +18,7 @@
 //! |---|---|
 //! | `source_map` | the functions and source lines that blocks belong to |
 //! | `detour` | a copy of the first instructions of a loop that can run elsewhere |
+//! | `cache` | the sites of files that an earlier process has analysed |
 //! | `sites` | the places where a breakpoint is useful and safe |
 //! | `instruction` | the kinds of instructions |
 //! | `functions` | the parts of a file that are known to be code |
@@ -26,6 +27,7 @@
 //! | `go` | Go's table of functions and lines |
 //! | `elf` | segments, sections and symbols |
 
+mod cache;
 mod detour;
 mod dwarf;
 mod elf;
@@ -37,6 +39,8 @@ mod sites;
 mod source_map;
 
 use std::fs::File;
+use std::ops::Range;
+use std::path::Path;
 use std::sync::OnceLock;
 
 pub use detour::Detour;
@@ -58,13 +62,15 @@ pub struct Binary {
 
 impl Binary {
     /// Analyses a file, or returns `None` if it is no x86-64 ELF file. The file stays open, and keeps its position.
-    pub fn read(file: File) -> Option<Self> {
-        Self::analyse(Elf::parse(Content::File(file))?)
+    ///
+    /// `cache` is a folder for the analyses of all processes. It never changes the result.
+    pub fn read(file: File, cache: Option<&Path>) -> Option<Self> {
+        Self::analyse(Elf::parse(Content::File(file))?, cache)
     }
 
     /// Analyses the content of a file that may change later.
-    pub fn parse(bytes: Vec<u8>) -> Option<Self> {
-        Self::analyse(Elf::parse(Content::Memory(bytes))?)
+    pub fn parse(bytes: Vec<u8>, cache: Option<&Path>) -> Option<Self> {
+        Self::analyse(Elf::parse(Content::Memory(bytes))?, cache)
     }
 
     /// A hash of the executable segments. Stored cases depend on it.
@@ -120,16 +126,22 @@ impl Binary {
         self.names.get_or_init(|| Names::read(&self.elf, None))
     }
 
-    fn analyse(elf: Elf) -> Option<Self> {
+    fn analyse(elf: Elf, cache: Option<&Path>) -> Option<Self> {
         let go = go::Table::find(&elf);
         let is_go = go.is_some();
         let functions = functions::find(&elf, go);
-        let (mut identity, mut sites) = (0, Sites::default());
-        for segment in elf.code() {
-            let code = elf.bytes(segment.start.into(), segment.len() as u64)?;
-            identity = twox_hash::XxHash64::oneshot(identity, &code);
-            sites.add_segment(segment.start, &code, &functions);
-        }
+        let read = |segment: Range<u32>| Some((segment.start, elf.bytes(segment.start.into(), segment.len() as u64)?));
+        let segments: Vec<(u32, Vec<u8>)> = elf.code().map(read).collect::<Option<_>>()?;
+        let identity = segments.iter().fold(0, |hash, (_, code)| twox_hash::XxHash64::oneshot(hash, code));
+        let find = || Sites::find(&segments, &functions);
+        let sites = match cache {
+            // A hash of the whole file would also read its gigabytes of debug information.
+            Some(folder) => {
+                let starts = Vec::from_iter(segments.iter().map(|(start, _)| start));
+                cache::sites(folder, &(identity, starts, &functions), find)
+            }
+            None => find(),
+        };
         Some(Self { elf, identity, is_go, sites, names: OnceLock::new() })
     }
 }

@@ -6,6 +6,7 @@
 use std::ops::Range;
 
 use iced_x86::{Decoder, DecoderOptions, Mnemonic, Register};
+use serde::{Deserialize, Serialize};
 
 use crate::functions::Function;
 use crate::instruction::{self, Flow, Instruction, LOCK};
@@ -19,7 +20,7 @@ pub fn offset_of(&[a, b, c, d, _]: &Site) -> u32 {
 }
 
 /// The place of an instruction whose result depends on the processor.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Emulated {
     /// Its offset.
     pub offset: u32,
@@ -32,7 +33,7 @@ pub struct Emulated {
 }
 
 /// Each list is sorted.
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub struct Sites {
     pub emulated: Vec<Emulated>,
     pub switches: Vec<Site>,
@@ -83,16 +84,21 @@ struct Segment<'a> {
 }
 
 impl Sites {
-    pub fn add_segment(&mut self, offset: u32, code: &[u8], functions: &[Function]) {
-        let mut segment = Segment { offset, code, marks: vec![0; code.len()] };
-        let offsets = offset..offset + code.len() as u32;
-        let inside = functions.iter().filter(|function| offsets.contains(&function.offsets.start));
-        let bodies: Vec<Body> = inside.filter_map(|function| segment.decode(function)).collect();
-        for body in bodies {
-            if let Some(end) = segment.end_of_code(&body) {
-                self.add_function(&segment, &body, end);
+    /// Each segment has its offset and its code.
+    pub fn find(segments: &[(u32, Vec<u8>)], functions: &[Function]) -> Sites {
+        let mut sites = Sites::default();
+        for (offset, code) in segments {
+            let mut segment = Segment { offset: *offset, code, marks: vec![0; code.len()] };
+            let offsets = *offset..offset + code.len() as u32;
+            let inside = functions.iter().filter(|function| offsets.contains(&function.offsets.start));
+            let bodies: Vec<Body> = inside.filter_map(|function| segment.decode(function)).collect();
+            for body in bodies {
+                if let Some(end) = segment.end_of_code(&body) {
+                    sites.add_function(&segment, &body, end);
+                }
             }
         }
+        sites
     }
 
     /// The indices of the blocks that have any of these bytes.

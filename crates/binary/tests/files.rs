@@ -1,7 +1,8 @@
 //! Files from the assembler and the C compiler.
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
-use std::path::Path;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fs, process, thread};
 
@@ -25,7 +26,7 @@ fn function(name: &str, code: &str) -> (Binary, u32) {
     let bytes =
         build("s", &format!(".ascii \"MARK\"; .type {name},@function; {name}: {code}; .size {name},.-{name}"), &[]);
     let start = bytes.windows(4).position(|window| window == b"MARK").expect("the mark") + 4;
-    (Binary::parse(bytes).expect("an ELF file"), start as u32)
+    (Binary::parse(bytes, None).expect("an ELF file"), start as u32)
 }
 
 #[test]
@@ -103,7 +104,7 @@ const SOURCE: &str = "\nint twice(int x) {\n  return 2 * x;\n}";
 #[test]
 fn lines_come_from_plain_and_compressed_tables() {
     for flags in [["-gdwarf-4", "-gz=none"], ["-gdwarf-5", "-gz"]] {
-        let map = Binary::parse(build("c", SOURCE, &flags)).expect("an ELF file").source_map();
+        let map = Binary::parse(build("c", SOURCE, &flags), None).expect("an ELF file").source_map();
         assert_eq!(map.lines.iter().map(|line| line.number).collect::<Vec<_>>(), [2, 3, 4]);
         assert!(map.files[0].starts_with(env!("CARGO_TARGET_TMPDIR")), "{:?}", map.files);
     }
@@ -115,8 +116,58 @@ fn no_damaged_byte_causes_a_panic() {
     for at in 0..bytes.len() {
         let damaged = |patch: &[u8]| [&bytes[..at], patch, bytes.get(at + patch.len()..).unwrap_or_default()].concat();
         let files = [bytes[..at].to_vec(), damaged(&[0]), damaged(&[0x7f]), damaged(&[0xff; 8])];
-        for binary in files.into_iter().filter_map(Binary::parse) {
+        for binary in files.into_iter().filter_map(|bytes| Binary::parse(bytes, None)) {
             _ = (binary.source_map(), binary.detour(at as u32), binary.function_at(at as u32));
         }
     }
+}
+
+/// All that a run learns of a file.
+fn analysis(bytes: &[u8], cache: Option<&Path>) -> String {
+    let binary = Binary::parse(bytes.to_vec(), cache).expect("an ELF file");
+    let detours = Vec::from_iter(binary.blocks().iter().map(|site| Some(binary.detour(offset_of(site))?.code)));
+    let lines = Vec::from_iter(binary.source_map().lines.into_iter().map(|line| line.blocks));
+    format!("{:?}", (binary.identity(), binary.emulated(), binary.switches(), binary.blocks(), detours, lines))
+}
+
+fn empty_cache(name: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+    _ = fs::remove_dir_all(&folder);
+    folder
+}
+
+fn entries(cache: &Path) -> Vec<PathBuf> {
+    fs::read_dir(cache).expect("a cache").map(|entry| entry.expect("an entry").path()).collect()
+}
+
+const LOOP: &str = r#"void spin(int (*more)()) { while (more()) __asm__("cpuid"); }"#;
+
+#[test]
+fn a_damaged_entry_of_the_cache_is_replaced_and_a_whole_one_is_used() {
+    let (bytes, cache) = (build("c", LOOP, &["-g"]), empty_cache("damaged-cache"));
+    let expected = analysis(&bytes, None);
+    assert_eq!(analysis(&bytes, Some(&cache)), expected);
+    let [entry] = &entries(&cache)[..] else { panic!("expected one entry") };
+    let (whole, inode) = (fs::read(entry).unwrap(), entry.metadata().unwrap().ino());
+    assert_eq!((analysis(&bytes, Some(&cache)), entry.metadata().unwrap().ino()), (expected.clone(), inode));
+    for at in 0..whole.len() {
+        let mut flipped = whole.clone();
+        flipped[at] ^= 1;
+        for damaged in [&whole[..at], &flipped] {
+            fs::write(entry, damaged).unwrap();
+            assert_eq!((&analysis(&bytes, Some(&cache)), &fs::read(entry).unwrap()), (&expected, &whole));
+        }
+    }
+}
+
+#[test]
+fn files_share_no_entry_if_their_code_or_their_symbols_differ() {
+    let cache = empty_cache("shared-cache");
+    let files = [("f", "cpuid"), ("f", "pause"), ("Builtins_f", "pause")]
+        .map(|(name, code)| build("s", &format!(".type {name},@function; {name}: {code}; .size {name},2"), &[]));
+    let agree = || files.iter().all(|bytes| analysis(bytes, Some(&cache)) == analysis(bytes, None));
+    assert!(agree());
+    let [one, other, _] = &entries(&cache)[..] else { panic!("expected three entries") };
+    fs::copy(one, other).unwrap();
+    assert!(agree());
 }

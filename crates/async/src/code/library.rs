@@ -1,4 +1,4 @@
-//! The analysed files. All runs of a process share them, because an analysis may take seconds.
+//! The analysed files. All runs of a process share them, because an analysis may take seconds. Later processes find it on disk.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use binary::Binary;
 
 use super::lock;
+use crate::user_cache;
 
 /// An executable or a shared library.
 pub(crate) struct Known {
@@ -31,12 +32,13 @@ static FILES: Mutex<BTreeMap<Key, Slot>> = Mutex::new(BTreeMap::new());
 
 /// Returns the analysis of a file, unless it is no x86-64 ELF file. `name` is its path as the guest sees it.
 pub(crate) fn open(name: &str, file: File) -> Option<Arc<Known>> {
+    let folder = user_cache::folder("sites");
     if let Some(key) = inode(&file) {
-        return cached(key, name, || Binary::read(file));
+        return cached(key, name, || Binary::read(file, folder.as_deref()));
     }
     // A file of the simulated disk is a new `memfd` at each boot, and its node may overwrite it.
     let (bytes, hash) = binary::content_of(file)?;
-    cached(Key::Content(hash), name, || Binary::parse(bytes))
+    cached(Key::Content(hash), name, || Binary::parse(bytes, folder.as_deref()))
 }
 
 /// Returns a file that [`open`] has analysed.

@@ -1,11 +1,13 @@
-//! The cache of the user. An entry appears whole or not at all, whichever process is killed or runs at the same time.
+//! The cache of images. An entry appears whole or not at all, whichever process is killed or runs at the same time.
 
 use std::fs::{self, File};
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{env, io};
+
+use crate::user_cache;
 
 /// A new form of its entries needs a new number.
-const FOLDER: &str = "squall/images-1";
+const FOLDER: &str = "images-1";
 
 /// Returns the path of an entry. Unless that `is_whole`, `create` first makes a file or a folder at another path.
 pub(super) fn entry(
@@ -13,7 +15,8 @@ pub(super) fn entry(
     is_whole: impl Fn(&Path) -> bool,
     create: impl FnOnce(&Path) -> io::Result<()>,
 ) -> io::Result<PathBuf> {
-    let cache = folder()?;
+    let cache = user_cache::folder(FOLDER)
+        .ok_or_else(|| io::Error::other("expected an absolute path for the cache in XDG_CACHE_HOME or HOME"))?;
     let [path, partial, lock] = ["", ".partial", ".lock"].map(|end| cache.join(format!("{name}{end}")));
     if is_whole(&path) {
         return Ok(path);
@@ -28,15 +31,6 @@ pub(super) fn entry(
         create(&partial).and_then(|()| fs::rename(&partial, &path)).inspect_err(|_| remove(&partial))?;
     }
     Ok(path)
-}
-
-#[expect(clippy::disallowed_methods, reason = "the place of the cache changes no run")]
-fn folder() -> io::Result<PathBuf> {
-    let absolute = |name| env::var(name).ok().map(PathBuf::from).filter(|path| path.is_absolute());
-    let cache = absolute("XDG_CACHE_HOME").or_else(|| Some(absolute("HOME")?.join(".cache")));
-    Ok(cache
-        .ok_or_else(|| io::Error::other("expected an absolute path for the cache in XDG_CACHE_HOME or HOME"))?
-        .join(FOLDER))
 }
 
 /// A failure shows when the path is created again.
