@@ -25,7 +25,7 @@ enum Outside {
 
 use Outside::{Anything, Only};
 
-const RULES: [Rule; 22] = [
+const RULES: [Rule; 23] = [
     // A core needs no dependency, so it can run anywhere. `serde` is optional.
     Rule { name: "raft", inside: &[], outside: Only(&["serde"]) },
     Rule { name: "paxos", inside: &[], outside: Only(&["serde"]) },
@@ -40,7 +40,11 @@ const RULES: [Rule; 22] = [
     // The store composes the cores, and encodes its own records.
     Rule { name: "store", inside: &["raft", "ring", "sessions"], outside: Only(&["postcard", "serde"]) },
     // Only the tests of the node know the harness.
-    Rule { name: "node", inside: &["async", "oracle", "scenarios", "sim", "store", "wal"], outside: Anything },
+    Rule {
+        name: "node",
+        inside: &["async", "campaign", "oracle", "scenarios", "sim", "store", "wal"],
+        outside: Anything,
+    },
     // The engine knows no system under test, and has no dependency that could make two runs differ.
     Rule { name: "sim", inside: &[], outside: Only(&["rand_chacha", "serde"]) },
     // Checkers work for any implementation, so they know no core.
@@ -53,14 +57,22 @@ const RULES: [Rule; 22] = [
         outside: Only(&["crc32c", "log", "slog", "tracing-subscriber"]),
     },
     Rule { name: "campaign", inside: &["oracle", "sim"], outside: Anything },
-    // The simulated operating system knows no engine, so that the engine needs no `unsafe` code. Only its tests use
-    // `async`: cargo would refuse the cycle otherwise.
-    Rule { name: "os", inside: &["async"], outside: Only(&["libc", "postcard", "serde", "serde_bytes"]) },
+    // The simulated operating system knows no engine, so that the engine needs no `unsafe` code.
+    Rule { name: "os", inside: &[], outside: Only(&["libc", "postcard", "serde", "serde_bytes"]) },
     // It only reads files, and caches its results.
     Rule {
         name: "binary",
         inside: &[],
-        outside: Only(&["cpp_demangle", "gimli", "iced-x86", "object", "postcard", "rustc-demangle", "serde", "twox-hash"]),
+        outside: Only(&[
+            "cpp_demangle",
+            "gimli",
+            "iced-x86",
+            "object",
+            "postcard",
+            "rustc-demangle",
+            "serde",
+            "twox-hash",
+        ]),
     },
     // Only this crate and the tests of users know a runtime.
     Rule {
@@ -102,22 +114,24 @@ const RULES: [Rule; 22] = [
     },
     Rule {
         name: "tests",
-        inside: &["campaign", "hosting", "oracle", "raft", "ring", "scenarios", "sim", "wal"],
+        inside: &["campaign", "effort", "hosting", "oracle", "raft", "ring", "scenarios", "sim", "wal"],
         outside: Anything,
     },
+    Rule { name: "effort", inside: &[], outside: Only(&[]) },
 ];
 
 #[test]
 fn crates_have_only_allowed_dependencies() {
     let packages = packages();
     let members: BTreeSet<&str> = packages.iter().map(name).collect();
-    for package in &packages {
+    // A package of tests has only dependencies for tests, and nothing depends on it.
+    for package in packages.iter().filter(|package| !name(package).ends_with("-tests")) {
         let rule = RULES.iter().find(|rule| rule.name == name(package));
         let rule = rule.unwrap_or_else(|| panic!("{} has no rule: add it to this test", name(package)));
         for dependency in package["dependencies"].as_array().expect("a list") {
             let is_for_tests = dependency["kind"] == "dev";
             let allowed = match (members.contains(name(dependency)), &rule.outside) {
-                (true, _) => rule.inside.contains(&name(dependency)),
+                (true, _) => rule.inside.contains(&name(dependency)) || is_for_tests && name(dependency) == "effort",
                 (false, Only(outside)) => is_for_tests || outside.contains(&name(dependency)),
                 (false, Anything) => true,
             };

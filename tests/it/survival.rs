@@ -2,6 +2,7 @@
 
 use std::sync::atomic::AtomicBool;
 
+use campaign::internal::boxed;
 use campaign::{Base, Campaign, FailureClass, HealthCheck, Report, STEP_LIMIT, Watchdog};
 use scenarios::raft::{self, Log};
 use sim::{Damage, NodeDamage, NodeId, Permission, Recoverable, Service, StaticMajority, Strike, Survival};
@@ -12,7 +13,7 @@ const SEEDS: u64 = 400;
 fn campaign(survival: impl Survival<Log>) -> Report {
     let base = Base::parse("1").expect("a number");
     let campaign = Campaign { keep_going: true, ..Campaign::new(base, SEEDS) };
-    let raft = raft::scenario().survival(survival).build();
+    let raft = raft::build(boxed(raft::scenario().survival(survival)));
     let report = campaign.run(&raft, &Watchdog::new(STEP_LIMIT), &AtomicBool::new(false), &|_| {});
     assert_eq!((report.seeds, &report.undecided), (SEEDS, &None));
     report

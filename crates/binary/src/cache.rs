@@ -42,7 +42,9 @@ fn store(path: &Path, key: u64, sites: &Sites) -> io::Result<()> {
     let mut bytes = postcard::to_allocvec(sites).expect("sites are plain data");
     bytes.extend(XxHash64::oneshot(key, &bytes).to_le_bytes());
     let partial = path.with_extension(process::id().to_string());
-    fs::write(&partial, bytes).and_then(|()| fs::rename(&partial, path)).inspect_err(|_| drop(fs::remove_file(&partial)))
+    fs::write(&partial, bytes)
+        .and_then(|()| fs::rename(&partial, path))
+        .inspect_err(|_| drop(fs::remove_file(&partial)))
 }
 
 /// Keeps the newest files that fit into the limit.

@@ -92,6 +92,7 @@
 //! |---|---|
 //! | `check` | `check()` for tests; `cargo squall` can hand it a command |
 //! | `cli` | feature `cli`: the commands |
+//! | `internal` | names for the other crates of Squall, which any version may change |
 //! | `pipeline` | the way of `check()`, `fuzz` and `merge` through stored cases, fresh seeds and their failures |
 //! | `corpus` | the stored cases |
 //! | `view` | a page that shows one run |
@@ -117,6 +118,8 @@ mod corpus;
 mod environment;
 mod export;
 mod halt;
+#[doc(hidden)]
+pub mod internal;
 mod logs;
 mod pipeline;
 mod quantity;

@@ -36,16 +36,19 @@ pub mod zab;
 /// Returns every scenario of this repository, in the order of lists and campaigns.
 #[cfg(feature = "registry")]
 pub fn registry() -> Vec<campaign::Scenario> {
+    use campaign::internal::boxed;
+
+    // Boxed scenarios with the same processes share one copy of the engine.
     vec![
         raft::scenario().build(),
         raft::partial::scenario().build(),
-        raft::members::scenario().build(),
+        boxed(raft::members::scenario()).build(),
         raft::bursts().build(),
         paxos::scenario().build(),
         zab::scenario().build(),
-        kv::scenario().build(),
-        kv::leases().build(),
-        kv::members().build(),
+        boxed(kv::scenario()).build(),
+        boxed(kv::leases()).build(),
+        boxed(kv::members()).build(),
         kv::on::<paxos::Adapter>("kv/paxos").about("kv on Multi-Paxos, with reads in the log").build(),
         kv::on::<zab::Adapter>("kv/zab").about("kv on Zab, with reads in the log").build(),
         ring::wide().build(),

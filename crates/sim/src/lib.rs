@@ -108,6 +108,7 @@
 //!
 //! | module | holds |
 //! |---|---|
+//! | `internal` | names for the other crates of Squall, which any version may change |
 //! | `explain` | from a failing run to its cause: the story, and the shrinker |
 //! | `engine` | a run: the world and its event queue, network, disks, clocks, and the processes it hosts |
 //! | `judge` | checkers, the state that they share with processes, and the budget of faults that a system survives |
@@ -121,6 +122,8 @@ mod case;
 mod engine;
 mod event;
 mod explain;
+#[doc(hidden)]
+pub mod internal;
 mod judge;
 mod vocabulary;
 

@@ -19,7 +19,7 @@ fn run(raft: &Scenario, case: &Case) -> Outcome {
 
 /// Runs 500 seeds of `raft` with these faults. Returns the violated properties with their number of seeds.
 fn violations(faults: Faults) -> BTreeMap<String, u32> {
-    let raft = raft::scenario().faults(faults).build();
+    let raft = raft::build(raft::scenario().faults(faults));
     let mut violations = BTreeMap::new();
     for seed in 0..500 {
         let case = raft.spec().expand(Hex(seed), &Expansion::default());
@@ -94,7 +94,8 @@ fn node_refuses_to_serve_after_bit_rot() {
 fn equal_election_timeouts_violate_liveness() {
     let latency = Duration::from_millis(1);
     let equal = raft::scenario().nodes(3..=7).knob("election_spread_ms", 0..=0).faults(Faults::none());
-    let equal = equal.knob("election_delay_ms", 0..=0).latency(latency..=latency).operations(2_000..=2_000).build();
+    let equal =
+        raft::build(equal.knob("election_delay_ms", 0..=0).latency(latency..=latency).operations(2_000..=2_000));
     for seed in 0..10 {
         let case = equal.spec().expand(Hex(seed), &Expansion::default());
         let outcome = run(&equal, &case);

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use campaign::Builder;
+use campaign::internal::{BoxedBuilder, boxed};
 use oracle::consensus::LogFact;
-use scenarios::raft::partial::{self, Electable, Topology};
-use scenarios::raft::{Client, Log, Node};
+use scenarios::raft::partial::{self, Topology};
+use scenarios::raft::{self, Client, Log, Node};
 use sim::{
-    Case, Checks, End, Event, Expansion, Fault, FaultKind, Hex, Item, Liveness, NodeId, Observed, Outcome, PlanEvent,
-    Point, RunOptions, Target, Time, When, mix,
+    Case, End, Event, Expansion, Fault, FaultKind, Hex, Item, Liveness, NodeId, Observed, Outcome, PlanEvent, Point,
+    RunOptions, Target, Time, When, mix,
 };
 
 use crate::registered;
@@ -63,7 +63,7 @@ impl Liveness<Log> for Watch {
 }
 
 /// `raft/partial` with optional PreVote and CheckQuorum, but the same properties.
-fn optional() -> Builder<Node, Client, impl Checks<Log>, Electable> {
+fn optional() -> BoxedBuilder<Node, Client> {
     let partial = partial::scenario().nodes(5..=5).clients::<Client>(1..=1).operations(2_000..=2_000);
     partial.knob("pre_vote", 0..=1).knob("check_quorum", 0..=1)
 }
@@ -136,7 +136,7 @@ type Options = [u64; 2];
 
 fn case_of(seed: u64, [pre_vote, check_quorum]: Options, items: Vec<Item>) -> Case {
     let without = Expansion { without: FaultKind::ALL.to_vec() };
-    let mut case = optional().build().spec().expand(Hex(seed), &without);
+    let mut case = raft::build(optional()).spec().expand(Hex(seed), &without);
     let knobs = [
         ("election_timeout_ms", 150),
         ("election_spread_ms", 150),
@@ -167,7 +167,7 @@ fn case_of(seed: u64, [pre_vote, check_quorum]: Options, items: Vec<Item>) -> Ca
 fn run(case: &Case) -> (Outcome, Seen) {
     let seen = Seen::default();
     let watch = Watch { seen: seen.clone(), healed: false };
-    let watched = optional().liveness("window", WINDOW, watch).build();
+    let watched = raft::build(boxed(optional().liveness("window", WINDOW, watch)));
     let outcome = watched.run(case, &mut RunOptions::default()).expect("the case fits");
     let signature = outcome.violation().map(|violation| violation.signature.as_str());
     assert!(matches!(signature, None | Some("raft::window")), "seed {}: {:?}", case.seed, outcome.end);
@@ -226,7 +226,7 @@ fn few_runs_are_unrecoverable() {
 /// With PreVote alone, a leader without a quorum stays leader and prevents the election of another node.
 #[test]
 fn missing_progress_is_a_failure_if_a_node_could_be_elected() {
-    let promising = optional().build();
+    let promising = raft::build(optional());
     for seed in 0..SEEDS {
         let (all, _) = run(&case_of(seed, [1, 0], Left::All.items(NodeId::node(1), seed)));
         let leader = all.subjects[0].expect("a run without faults elects a leader");

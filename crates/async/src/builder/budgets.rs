@@ -2,10 +2,14 @@
 
 use std::sync::Arc;
 
+use sim::internal::BoxedSurvival;
 use sim::{Case, Damage, Event, NodeId, Observed, Permission, Recoverable, Strike, Survival};
 
 use crate::launch::layout::Layout;
 use crate::vocabulary::Vocabulary;
+
+/// The budget of one group.
+pub(crate) type Budget = BoxedSurvival<Vocabulary>;
 
 /// The survival budget of a [`cluster`](crate::cluster): each group has [its own](crate::Group::survival), which sees only the nodes
 /// of this group. It also sees the events of the clients and of the plan.
@@ -14,11 +18,11 @@ use crate::vocabulary::Vocabulary;
 #[derive(Clone)]
 pub struct EachGroup {
     layout: Arc<Layout>,
-    budgets: Vec<Box<dyn Budget>>,
+    budgets: Vec<Budget>,
 }
 
 impl EachGroup {
-    pub(crate) fn new(layout: Layout, budgets: Vec<Box<dyn Budget>>) -> EachGroup {
+    pub(crate) fn new(layout: Layout, budgets: Vec<Budget>) -> EachGroup {
         EachGroup { layout: Arc::new(layout), budgets }
     }
 
@@ -27,11 +31,11 @@ impl EachGroup {
     }
 
     /// Returns the position and the budget of each group, with the damage to its nodes.
-    fn parts(&self, damage: &Damage) -> impl Iterator<Item = (usize, &dyn Budget, Damage)> {
+    fn parts(&self, damage: &Damage) -> impl Iterator<Item = (usize, &Budget, Damage)> {
         self.budgets.iter().enumerate().map(move |(group, budget)| {
             let mut part = damage.clone();
             part.nodes.retain(|node| self.layout.group_of(node.id) == Some(group));
-            (group, &**budget, part)
+            (group, budget, part)
         })
     }
 }
@@ -80,50 +84,5 @@ impl Survival<Vocabulary> for EachGroup {
             Recoverable::Yes => 2,
         });
         worst.expect("a cluster has a group")
-    }
-}
-
-/// [`Survival`] as a trait object.
-pub(crate) trait Budget: Send + Sync {
-    fn boxed(&self) -> Box<dyn Budget>;
-    fn begin(&mut self, case: &Case);
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>);
-    fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission;
-    fn core(&self, damage: &Damage, draw: u64) -> Vec<NodeId>;
-    fn recoverable(&self, damage: &Damage) -> Recoverable;
-}
-
-impl Clone for Box<dyn Budget> {
-    fn clone(&self) -> Self {
-        self.boxed()
-    }
-}
-
-/// Turns a [`Survival`] into a [`Budget`].
-pub(crate) struct Boxed<V>(pub(crate) V);
-
-impl<V: Survival<Vocabulary>> Budget for Boxed<V> {
-    fn boxed(&self) -> Box<dyn Budget> {
-        Box::new(Boxed(self.0.clone()))
-    }
-
-    fn begin(&mut self, case: &Case) {
-        self.0.begin(case);
-    }
-
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
-        self.0.observe(observed);
-    }
-
-    fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission {
-        self.0.allows(damage, strike)
-    }
-
-    fn core(&self, damage: &Damage, draw: u64) -> Vec<NodeId> {
-        self.0.core(damage, draw)
-    }
-
-    fn recoverable(&self, damage: &Damage) -> Recoverable {
-        self.0.recoverable(damage)
     }
 }

@@ -6,7 +6,7 @@ use std::process::Termination;
 
 use sim::{AllReturn, Rollback, StaticMajority, Survival, VERSION_PREFIX, Versions};
 
-use super::budgets::{Boxed, Budget, EachGroup};
+use super::budgets::{Budget, EachGroup};
 use super::program::{Main, Program, block_on, main_of_node};
 use super::version::{self, Version};
 use crate::host::blueprint::SetupOf;
@@ -28,7 +28,7 @@ pub struct Group {
     versions: Vec<String>,
     rollback: Rollback,
     setup: Option<SetupOf>,
-    budget: Box<dyn Budget>,
+    budget: Budget,
 }
 
 impl Group {
@@ -83,7 +83,7 @@ impl Group {
     }
 
     pub(crate) fn with_main(name: &str, count: RangeInclusive<u16>, main: Main) -> Group {
-        let (mains, budget) = (vec![main], Box::new(Boxed(StaticMajority)));
+        let (mains, budget) = (vec![main], Budget::new(StaticMajority));
         Group {
             name: name.to_owned(),
             count,
@@ -110,7 +110,7 @@ impl Group {
     /// By default a majority of them stays up, so a group of one or two nodes never crashes. With [`AllReturn`](sim::AllReturn), all
     /// may crash at once. That suits a proxy without state.
     pub fn survival(self, survival: impl Survival<Vocabulary>) -> Group {
-        Group { budget: Box::new(Boxed(survival)), ..self }
+        Group { budget: Budget::new(survival), ..self }
     }
 }
 

@@ -8,6 +8,7 @@ use std::process::Termination;
 use std::thread;
 use std::time::Duration;
 
+use campaign::internal::boxed;
 use campaign::{Builder, Scenario};
 use oracle::bank::{Balanced, Bank};
 use oracle::isolation::{Isolation, Level};
@@ -15,6 +16,7 @@ use oracle::linearizability::Model;
 use os::message::Exit;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use sim::internal::{BoxedChecks, BoxedSurvival};
 use sim::{
     CRASH_MODEL, Checker, Checks, CrashModel, FaultKind, Liveness, LivenessProperty, Plans, Property, StaticMajority,
     Survival, THREAD_SCHEDULE, ThreadSchedule,
@@ -278,6 +280,23 @@ where
     /// [ignored property](Builder::ignore_property) or a [choice](sim::CHOICE_PREFIX) does not exist.
     #[track_caller]
     pub fn build(self) -> Scenario {
+        self.scenario(boxed).build_boxed()
+    }
+
+    /// Builds the scenario and [checks](Scenario::check) it. On other platforms than Linux on x86-64, it only prints a line.
+    ///
+    /// # Panics
+    /// Panics if the check fails.
+    #[track_caller]
+    pub fn check(self) {
+        self.scenario(boxed).check_boxed();
+    }
+}
+
+// Nothing here is generic, so the engine is compiled in this crate and not in each test.
+impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
+    #[track_caller]
+    fn build_boxed(self) -> Scenario {
         let Program { builder, layout, setups, mains, plans } = self;
         let has_executables = setups.supervised.is_some() || mains.executables().next().is_some();
         let is_executable = |main: &Main| matches!(main, Main::Executable(_));
@@ -310,14 +329,10 @@ where
         Blueprint { layout, setups, knobs, has_executables, are_executables, route: Route::here(name) }.attach(scenario)
     }
 
-    /// Builds the scenario and [checks](Scenario::check) it. On other platforms than Linux on x86-64, it only prints a line.
-    ///
-    /// # Panics
-    /// Panics if the check fails.
     #[track_caller]
-    pub fn check(self) {
+    fn check_boxed(self) {
         let layout = self.layout.clone();
-        let scenario = self.build();
+        let scenario = self.build_boxed();
         if !os::IS_SUPPORTED {
             let name = scenario.name();
             let command = "docker run -v .:/src -w /src rust cargo test";

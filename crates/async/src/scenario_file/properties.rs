@@ -1,13 +1,12 @@
-//! The checkers of a scenario. A file selects them at run time, and the engine is compiled once for all files.
+//! The checkers of a scenario. A file selects them at run time.
 
 use std::collections::BTreeMap;
 
 use oracle::bank::Balanced;
 use oracle::isolation::Isolation;
 use oracle::linearizability::{Counter, Lock, Map, Queue, Register, Set};
-use sim::{
-    Case, Checker, Checks, Evaluated, Event, Extent, Fact, Finding, Flaw, Judgement, Observed, PlanEvent, Property,
-};
+use sim::internal::BoxedChecks;
+use sim::{Case, Checker, Checks, Evaluated, Event, Fact, Finding, Flaw, Judgement, Observed, PlanEvent, Property};
 
 use super::format::{ClientSettings, Description};
 use super::service::Life;
@@ -47,7 +46,7 @@ impl Checker<Vocabulary> for Reported {
 }
 
 #[derive(Clone)]
-pub(super) struct Properties(Vec<Property<Box<dyn AnyChecker>>>);
+pub(super) struct Properties(Vec<BoxedChecks<Vocabulary>>);
 
 pub(super) fn of(description: &Description) -> Properties {
     let has_pattern = description.nodes.values().any(|nodes| nodes.fail_on.is_some());
@@ -70,7 +69,7 @@ pub(super) fn of(description: &Description) -> Properties {
     Properties(all.into_iter().flatten().collect())
 }
 
-fn of_model(clients: &ClientSettings, description: &Description) -> Option<Property<Box<dyn AnyChecker>>> {
+fn of_model(clients: &ClientSettings, description: &Description) -> Option<BoxedChecks<Vocabulary>> {
     const NAME: &str = "linearizability";
     Some(match clients.model? {
         Model::Register => named(NAME, Linearizable::<Register<u64>>::default()),
@@ -87,8 +86,8 @@ fn of_model(clients: &ClientSettings, description: &Description) -> Option<Prope
     })
 }
 
-fn named(name: &'static str, checker: impl Checker<Vocabulary>) -> Property<Box<dyn AnyChecker>> {
-    Property::new(name, Box::new(Boxed(checker)))
+fn named(name: &'static str, checker: impl Checker<Vocabulary>) -> BoxedChecks<Vocabulary> {
+    BoxedChecks::new(Property::new(name, checker))
 }
 
 impl Checks<Vocabulary> for Properties {
@@ -106,62 +105,5 @@ impl Checks<Vocabulary> for Properties {
 
     fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
         self.0.iter().for_each(|property| property.reached(goals));
-    }
-}
-
-/// [`Checker`] as a trait object.
-trait AnyChecker: Send + Sync {
-    fn boxed(&self) -> Box<dyn AnyChecker>;
-    fn begin(&mut self, case: &Case);
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) -> Judgement;
-    fn extent(&self) -> Extent;
-    fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>);
-}
-
-struct Boxed<C>(C);
-
-impl<C: Checker<Vocabulary>> AnyChecker for Boxed<C> {
-    fn boxed(&self) -> Box<dyn AnyChecker> {
-        Box::new(Boxed(self.0.clone()))
-    }
-
-    fn begin(&mut self, case: &Case) {
-        self.0.begin(case);
-    }
-
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) -> Judgement {
-        self.0.observe(observed)
-    }
-
-    fn extent(&self) -> Extent {
-        self.0.extent()
-    }
-
-    fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>) {
-        self.0.add_counts(counts);
-    }
-}
-
-impl Clone for Box<dyn AnyChecker> {
-    fn clone(&self) -> Self {
-        (**self).boxed()
-    }
-}
-
-impl Checker<Vocabulary> for Box<dyn AnyChecker> {
-    fn begin(&mut self, case: &Case) {
-        (**self).begin(case);
-    }
-
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) -> Judgement {
-        (**self).observe(observed)
-    }
-
-    fn extent(&self) -> Extent {
-        (**self).extent()
-    }
-
-    fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>) {
-        (**self).add_counts(counts);
     }
 }

@@ -20,7 +20,7 @@ pub fn scratch(name: &str) -> PathBuf {
 /// Compiles a guest. A node may be running the last build, so the new one replaces it by a rename.
 pub fn guest(name: &str, flags: &[&str]) -> PathBuf {
     let (path, new) = (scratch(name), scratch(&format!("{name}.{}", process::id())));
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/it/guests/{name}.c"));
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("it/guests/{name}.c"));
     let mut cc = Command::new("cc");
     let status = cc.args(["-O1", "-Wall", "-Wextra"]).args(flags).arg(source).arg("-o").arg(&new).status();
     assert!(status.expect("a C compiler").success());

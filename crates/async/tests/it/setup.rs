@@ -498,7 +498,7 @@ fn failure_is_shrunk_within_the_ranges_of_the_groups() {
 
 #[test]
 fn empty_folder_hides_a_real_one() {
-    const TESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests");
+    const TESTS: &str = env!("CARGO_MANIFEST_DIR");
     let main = async |_| {
         let names =
             |path: String| fs::read_dir(path).unwrap().map(|entry| entry.unwrap().file_name()).collect::<Vec<_>>();

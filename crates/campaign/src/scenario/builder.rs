@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use oracle::bank::{Balanced, Bank, Banking};
 use oracle::isolation::{Isolation, Level, Transactional};
+use sim::internal::{BoxedChecks, BoxedSurvival};
 use sim::{
     CRASH_MODEL, Case, Checker, Checks, CrashModel, Evaluated, FaultKind, Faults, Idle, Knob, Limits, Liveness,
     LivenessProperty, MessageOf, Payload, Plans, Process, Property, RunContext, Spec, StaticMajority, Survival, System,
@@ -14,6 +15,7 @@ use sim::{
 
 use super::expectations::{CoverageGoal, Exemption, Expectations, HealthCheck};
 use super::{Run, Scenario, named};
+use crate::environment::DEFAULT_SEEDS;
 
 /// Builds a [`Scenario`]; [`scenario`] creates it. The types are nodes `N`, clients `C`, checks `K` and survival budget
 /// `V`.
@@ -25,12 +27,15 @@ where
     about: &'static str,
     expected: Expectations,
     keep_going: bool,
+    default_seeds: u64,
     room: Room,
 }
 
 /// The room for clients to work, and the versions of the nodes. It reaches the `Spec` last, so that the order of the builder's methods does not matter.
 struct Room {
     has_bursts: bool,
+    /// Whether the scenario has replaced the default budget.
+    has_lone_restarts: bool,
     versions: Vec<Versions>,
     finish_within: Duration,
 }
@@ -43,8 +48,38 @@ const FINISH_WITHIN: Duration = Duration::from_secs(10);
 pub fn scenario<N: Process>(name: &str) -> Builder<N, Idle<N::Protocol>, ()> {
     let spec = Spec { clients: 0..=0, channels: MessageOf::<N>::CHANNELS, ..Spec::new(name) };
     let system = System { spec, checks: (), survival: StaticMajority };
-    let room = Room { has_bursts: false, versions: Vec::new(), finish_within: FINISH_WITHIN };
-    Builder { system, about: "", expected: Expectations::default(), keep_going: false, room }
+    let room = Room { has_bursts: false, has_lone_restarts: false, versions: Vec::new(), finish_within: FINISH_WITHIN };
+    Builder {
+        system,
+        about: "",
+        expected: Expectations::default(),
+        keep_going: false,
+        default_seeds: DEFAULT_SEEDS,
+        room,
+    }
+}
+
+/// The result of [`boxed`].
+pub type BoxedBuilder<N, C> =
+    Builder<N, C, BoxedChecks<<N as Process>::Protocol>, BoxedSurvival<<N as Process>::Protocol>>;
+
+/// Hides the types of the checks and the budget. So all scenarios with these processes share one copy of the engine.
+pub fn boxed<N, C, K, V>(builder: Builder<N, C, K, V>) -> BoxedBuilder<N, C>
+where
+    N: Process,
+    C: Process<Protocol = N::Protocol>,
+    K: Checks<N::Protocol>,
+    V: Survival<N::Protocol>,
+{
+    builder.with(|checks, survival| (BoxedChecks::new(checks), BoxedSurvival::new(survival)))
+}
+
+/// Sets the number of fresh seeds of `check()` without `SIM_SEEDS`. With fewer than [`DEFAULT_SEEDS`], a missing goal adds none.
+pub fn default_seeds<N, C, K, V>(builder: Builder<N, C, K, V>, default_seeds: u64) -> Builder<N, C, K, V>
+where
+    (N, C, K, V): Types,
+{
+    Builder { default_seeds, ..builder }
 }
 
 impl<N, C, K, V> Builder<N, C, K, V>
@@ -287,7 +322,8 @@ where
     /// up, so crashes and pauses never strike in a system of one or two nodes.
     #[must_use]
     pub fn survival<W: Survival<N::Protocol>>(self, survival: W) -> Builder<N, C, K, W> {
-        self.with(|checks, _| (checks, survival))
+        let has_lone_restarts = TypeId::of::<W>() != TypeId::of::<StaticMajority>();
+        Builder { room: Room { has_lone_restarts, ..self.room }, ..self }.with(|checks, _| (checks, survival))
     }
 
     /// Returns the finished scenario, for example for a registry.
@@ -296,8 +332,8 @@ where
     /// Panics if an [ignored property](Self::ignore_property) does not exist.
     #[track_caller]
     pub fn build(self) -> Scenario {
-        let Builder { mut system, about, expected, keep_going, room } = self;
-        room.apply(&mut system.spec, TypeId::of::<V>() != TypeId::of::<StaticMajority>());
+        let Builder { mut system, about, expected, keep_going, default_seeds, room } = self;
+        room.apply(&mut system.spec);
         system.spec.faults = system.spec.faults.with_sequential_nodes(N::IS_SEQUENTIAL);
         let signature = |evaluated: &Evaluated| format!("{}::{}", system.spec.suite(), evaluated.property);
         let signatures: Vec<String> = system.properties().iter().map(signature).collect();
@@ -313,6 +349,7 @@ where
             about,
             expected,
             keep_going,
+            default_seeds,
             spec,
             signatures,
             context: RunContext::default(),
@@ -338,16 +375,17 @@ where
         L: Checks<N::Protocol>,
         W: Survival<N::Protocol>,
     {
-        let Builder { system: System { spec, checks, survival }, about, expected, keep_going, room } = self;
+        let Builder { system: System { spec, checks, survival }, about, expected, keep_going, default_seeds, room } =
+            self;
         let (checks, survival) = change(checks, survival);
-        Builder { system: System { spec, checks, survival }, about, expected, keep_going, room }
+        Builder { system: System { spec, checks, survival }, about, expected, keep_going, default_seeds, room }
     }
 }
 
 impl Room {
-    fn apply(self, spec: &mut Spec, has_lone_restarts: bool) {
+    fn apply(self, spec: &mut Spec) {
         let faults = spec.faults.clone().with_bursts(self.has_bursts).with_versions(self.versions);
-        spec.faults = faults.with_lone_restarts(has_lone_restarts);
+        spec.faults = faults.with_lone_restarts(self.has_lone_restarts);
         if *spec.clients.end() > 0 {
             spec.knobs.push(Knob::finish_within(self.finish_within));
         }

@@ -6,7 +6,7 @@
 //! | `builder` | the scenario builder |
 //! | `expectations` | coverage goals, health checks and expected failures |
 
-mod builder;
+pub(crate) mod builder;
 mod expectations;
 #[cfg(test)]
 pub(crate) mod silence;
@@ -28,6 +28,8 @@ pub struct Scenario {
     /// The requirements for campaigns.
     pub expected: Expectations,
     keep_going: bool,
+    /// The number of fresh seeds of `check()` without `SIM_SEEDS`.
+    pub(crate) default_seeds: u64,
     spec: Spec,
     signatures: Vec<String>,
     context: RunContext,

@@ -12,7 +12,7 @@ use crate::folder::{Ended, Folder};
 
 const CALM: &str = "duration = '1s'\nfaults = { only = [], styles.storm = 1 }";
 /// It keeps the real `docker` away.
-pub const SQUALL: &str = "HOME=$PWD PATH=$PWD/tools \"$0\"";
+pub const SQUALL: &str = "XDG_CACHE_HOME= HOME=$PWD PATH=$PWD/tools \"$0\"";
 
 static BASE: LazyLock<Vec<u8>> = LazyLock::new(|| layer_with(&["/bin/sh", "/bin/sleep", "/usr/bin/stat"]));
 

@@ -4,6 +4,9 @@ mod translated;
 
 use std::time::Duration;
 
+use campaign::DEFAULT_SEEDS;
+use campaign::internal::default_seeds;
+use effort::effort;
 use node::{Contact, Founder, HttpClient, Node, Settings, Tuning};
 use oracle::linearizability::Answer;
 use scenarios::store::{Losses, Noticed, PARTITIONS, checks, final_read, operation, plan_losses};
@@ -30,7 +33,7 @@ fn simulated_nodes_keep_the_properties_of_the_store() {
         .survival(Translated(Losses::default()))
         .liveness("final_reads", Duration::from_secs(240), AllEnded::default())
         .scenario(|scenario| {
-            scenario
+            default_seeds(scenario, effort(4, DEFAULT_SEEDS))
                 .safety(Duration::from_secs(3)..=Duration::from_secs(10))
                 .knob("zones", ZONES.into()..=ZONES.into())
                 .faults(Faults::swarm().with(FaultKind::IoError).with(FaultKind::NoSpace))

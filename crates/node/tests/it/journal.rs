@@ -4,6 +4,9 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use campaign::DEFAULT_SEEDS;
+use campaign::internal::default_seeds;
+use effort::effort;
 use sim::CrashModel;
 use squall_async::storage::{self, Batch, KeyValue, Result};
 use wal::files::{FileLog, Opened};
@@ -15,7 +18,7 @@ fn journal_does_not_build_on_pages_that_a_failed_sync_left_in_the_cache() {
         // `wal` needs lost bytes to read as zeros.
         .crash_model(CrashModel::Ext4)
         .scenario(|scenario| {
-            scenario
+            default_seeds(scenario, effort(20, DEFAULT_SEEDS))
                 .knob("sim.os.failed_pages_ppm", 1_000_000..=1_000_000)
                 .knob("value_bytes", 16..=2_000)
                 .knob("batch_keys", 1..=4)

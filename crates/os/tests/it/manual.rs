@@ -5,7 +5,8 @@ use std::fs;
 
 /// The rows of the table below a heading of the limitations, each as its cells.
 fn table(heading: &str) -> Vec<Vec<String>> {
-    let text = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/limitations.md")).unwrap();
+    let text =
+        fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/reference/limitations.md")).unwrap();
     let section = text.lines().skip_while(|line| !line.starts_with('#') || !line.ends_with(heading));
     let rows = section.skip_while(|line| !line.starts_with('|')).take_while(|line| line.starts_with('|')).skip(2);
     rows.map(|row| row.trim_matches('|').split('|').map(|cell| cell.trim().to_owned()).collect()).collect()

@@ -23,7 +23,8 @@ mod settings;
 
 use std::time::Duration;
 
-use campaign::Builder;
+use campaign::internal::{BoxedBuilder, boxed};
+use campaign::{Builder, Scenario};
 use oracle::consensus::{self, Backtracking, CompactionBounds, DeclaredLimits, Integrity, Replicated, SnapshotContent};
 use sim::{Case, Checks, DurableMajority, Process, Property, Steady};
 
@@ -60,8 +61,14 @@ fn quiet_interval(case: &Case) -> Duration {
 }
 
 /// Returns the scenario `raft`.
-pub fn scenario() -> Builder<Node, Client, impl Checks<Log>, DurableMajority> {
-    scenario_on::<Node>()
+pub fn scenario() -> BoxedBuilder<Node, Client> {
+    boxed(scenario_on::<Node>())
+}
+
+/// Finishes a variation of these scenarios with the engine of this crate. A test would compile an unoptimised one.
+#[inline(never)]
+pub fn build(builder: BoxedBuilder<Node, Client>) -> Scenario {
+    builder.build()
 }
 
 /// Returns `raft` with other nodes, such as a variation of [`Node`].
@@ -70,8 +77,8 @@ pub fn scenario_on<N: Process<Protocol = Log>>() -> Builder<N, Client, impl Chec
 }
 
 /// Returns the scenario `raft/bursts`.
-pub fn bursts() -> Builder<Node, Client, impl Checks<Log>, DurableMajority> {
-    judged::<Node>("raft/bursts")
+pub fn bursts() -> BoxedBuilder<Node, Client> {
+    boxed(judged::<Node>("raft/bursts"))
         .about(
             "raft with group commit: a leader collects proposals while its disk is busy, and passes them as one input",
         )

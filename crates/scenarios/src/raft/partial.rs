@@ -5,11 +5,12 @@
 //! and CheckQuorum are both on, and together they promise progress while some node can be elected ([`Electable`]).
 //! `docs/systems/partial-connectivity.md` compares the same topologies without these extensions.
 
-use campaign::{Builder, HealthCheck};
+use campaign::HealthCheck;
+use campaign::internal::{BoxedBuilder, boxed};
 use oracle::consensus::{self, Entry, LogFact, Progress};
 use sim::{
-    Case, Checks, Damage, DurableMajority, Event, Fault, FaultKind, Item, NodeId, Observed, Permission, Plan,
-    ProcessEvent, Recoverable, Strike, Survival, Target, Time, When, mix, sample,
+    Case, Damage, DurableMajority, Event, Fault, FaultKind, Item, NodeId, Observed, Permission, Plan, ProcessEvent,
+    Recoverable, Strike, Survival, Target, Time, When, mix, sample,
 };
 
 use super::{Client, Log, Node, PROGRESS_BOUND};
@@ -79,9 +80,9 @@ impl Topology {
 }
 
 /// Returns the scenario `raft/partial`.
-pub fn scenario() -> Builder<Node, Client, impl Checks<Log>, Electable> {
-    let raft = super::cluster::<Node, Client>("raft/partial");
-    raft.about("raft with PreVote and CheckQuorum; some links between nodes break forever")
+pub fn scenario() -> BoxedBuilder<Node, Client> {
+    let raft = super::cluster::<Node, Client>("raft/partial")
+        .about("raft with PreVote and CheckQuorum; some links between nodes break forever")
         .nodes(3..=5)
         .knob("pre_vote", 1..=1)
         .knob("check_quorum", 1..=1)
@@ -96,7 +97,8 @@ pub fn scenario() -> Builder<Node, Client, impl Checks<Log>, Electable> {
         // A node without a link to the leader cannot catch up.
         .liveness("liveness", PROGRESS_BOUND, Progress::of_clients())
         .checks(consensus::raft_safety())
-        .checker("no_disruption", consensus::NoDisruption::default())
+        .checker("no_disruption", consensus::NoDisruption::default());
+    boxed(raft)
 }
 
 fn break_links(case: &mut Case) {

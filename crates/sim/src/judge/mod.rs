@@ -1,5 +1,6 @@
 //! The properties of a run, its context, and its survival budget.
 
+pub(crate) mod boxed;
 pub(crate) mod check;
 pub(crate) mod context;
 pub(crate) mod labels;

@@ -222,7 +222,7 @@ fn names_and_attributes_survive_a_crash() {
 
 #[test]
 fn changes_of_real_files_survive_a_boot() {
-    const TESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests");
+    const TESTS: &str = env!("CARGO_MANIFEST_DIR");
     let first = || {
         fs::remove_file(format!("{TESTS}/it/main.rs")).unwrap();
         fs::rename(format!("{TESTS}/it"), format!("{TESTS}/moved")).unwrap();
@@ -238,8 +238,8 @@ fn changes_of_real_files_survive_a_boot() {
 fn a_real_file_is_copied_at_its_first_write_and_not_before() {
     const FILES: [&str; 3] = [
         concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml"),
-        concat!(env!("CARGO_MANIFEST_DIR"), "/src/lib.rs"),
-        concat!(env!("CARGO_MANIFEST_DIR"), "/src/disk.rs"),
+        concat!(env!("CARGO_MANIFEST_DIR"), "/it/main.rs"),
+        concat!(env!("CARGO_MANIFEST_DIR"), "/it/node.rs"),
     ];
     let first = || {
         let [written, mapped, untouched] = FILES.map(open);
@@ -420,10 +420,10 @@ fn addresses_of_maps_are_used_again() {
 #[test]
 fn replacement_of_a_real_file_by_a_real_one_is_atomic() {
     const MANIFEST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml");
-    const LIBRARY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/lib.rs");
-    let first = || fs::rename(MANIFEST, LIBRARY).unwrap();
+    const SOURCE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/it/main.rs");
+    let first = || fs::rename(MANIFEST, SOURCE).unwrap();
     let second = || {
-        let has_moved = fs::read(LIBRARY).unwrap().starts_with(b"[package]");
+        let has_moved = fs::read_to_string(SOURCE).unwrap().contains("[package]");
         assert_eq!(fs::exists(MANIFEST).unwrap(), !has_moved);
         println!("{has_moved}");
     };
