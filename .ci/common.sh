@@ -46,18 +46,27 @@ has_recorded_digests() {
         fail "digests have changed. If they must, name the change in CHANGELOG.md, and copy $out/digests.txt to .ci"
 }
 
+# Sets `cpu` to the seconds of CPU time of all finished commands. In a subshell, `times` would count from 0.
+read_cpu() {
+    times > "$out/times.$$"
+    cpu=$(awk -F '[m ]' 'NR == 2 { printf "%d", $1 * 60 + $2 + $3 * 60 + $4 }' "$out/times.$$")
+    rm "$out/times.$$"
+}
+
 # Runs the stages in the arguments, or all of `stages`, and prints their times.
 run_stages() {
-    local name began times=()
+    local name began cpu cpu_before times=()
     for name in "$@"; do
         [[ " ${stages[*]} " = *" $name "* ]] || { echo "ci: expected one of ${stages[*]}; received \`$name\`" >&2; exit 64; }
     done
     [ "$#" -gt 0 ] || set -- "${stages[@]}"
+    read_cpu
     for name in "$@"; do
-        began=$SECONDS
+        began=$SECONDS cpu_before=$cpu
         "stage_$name"
-        times+=("$name" "$((SECONDS - began))")
+        read_cpu
+        times+=("$name" "$((SECONDS - began))" "$((cpu - cpu_before))")
     done
-    printf '\n'
-    printf '%-14s %5s s\n' "${times[@]}" total "$SECONDS"
+    printf '\n%-14s %7s %7s\n' stage wall CPU
+    printf '%-14s %5s s %5s s\n' "${times[@]}" total "$SECONDS" "$cpu"
 }

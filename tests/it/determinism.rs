@@ -1,6 +1,8 @@
 //! Two processes compute the same digests. Runs must not depend on addresses, environment variables, or the order of a
 //! `HashMap`, because these differ between processes.
 
+use effort::effort;
+
 use crate::program::{Ended, command};
 
 #[test]
@@ -10,7 +12,7 @@ fn two_processes_compute_the_same_digests() {
         assert_eq!(one, other);
     }
     let scenarios = scenarios::registry();
-    let expected = scenarios.iter().filter(|scenario| !scenario.expected.must_diverge()).count() * 50;
+    let expected = scenarios.iter().filter(|scenario| !scenario.expected.must_diverge()).count() * effort(5, 50);
     assert_eq!((first.lines().count(), second.lines().count()), (expected, expected));
 }
 

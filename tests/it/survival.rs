@@ -4,18 +4,21 @@ use std::sync::atomic::AtomicBool;
 
 use campaign::internal::boxed;
 use campaign::{Base, Campaign, FailureClass, HealthCheck, Report, STEP_LIMIT, Watchdog};
+use effort::effort;
 use scenarios::raft::{self, Log};
 use sim::{Damage, NodeDamage, NodeId, Permission, Recoverable, Service, StaticMajority, Strike, Survival};
 
-const SEEDS: u64 = 400;
+fn seeds() -> u64 {
+    effort(100, 400)
+}
 
 /// Runs a campaign of `raft` with this budget.
 fn campaign(survival: impl Survival<Log>) -> Report {
     let base = Base::parse("1").expect("a number");
-    let campaign = Campaign { keep_going: true, ..Campaign::new(base, SEEDS) };
+    let campaign = Campaign { keep_going: true, ..Campaign::new(base, seeds()) };
     let raft = raft::build(boxed(raft::scenario().survival(survival)));
     let report = campaign.run(&raft, &Watchdog::new(STEP_LIMIT), &AtomicBool::new(false), &|_| {});
-    assert_eq!((report.seeds, &report.undecided), (SEEDS, &None));
+    assert_eq!((report.seeds, &report.undecided), (seeds(), &None));
     report
 }
 
@@ -104,7 +107,7 @@ impl Survival<Log> for Unguarded {
 fn every_run_recovers_with_the_right_budget() {
     let report = campaign(StaticMajority);
     assert_eq!((results(&report), is_contradictory(&report)), ((Vec::new(), 0), false));
-    assert_eq!(report.recoveries["liveness"].runs, SEEDS);
+    assert_eq!(report.recoveries["liveness"].runs, seeds());
 }
 
 /// The budget demands progress from too few nodes, and they make none. `recoverable` has the same mistake, so the runs

@@ -30,11 +30,11 @@ fn replace(bundled: &Path) -> io::Result<()> {
     }
     eprintln!("sim: building the fully optimised program for the bundle");
     let mut cargo = Command::new("cargo");
-    cargo.args(["build", "--release", "--locked", "--package", "xtask", "--target-dir"]).arg(target);
+    cargo.args(["build", "--profile=full", "--locked", "--package", "xtask", "--target-dir"]).arg(target);
     if !cargo.current_dir(env!("CARGO_MANIFEST_DIR")).status()?.success() {
         return Err(io::Error::other("the release build failed"));
     }
-    fs::copy(target.join("release").join("xtask").with_extension(env::consts::EXE_EXTENSION), bundled).map(drop)
+    fs::copy(target.join("full").join("xtask").with_extension(env::consts::EXE_EXTENSION), bundled).map(drop)
 }
 
 /// Returns the value of `--dir`, or its default.

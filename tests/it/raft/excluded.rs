@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use campaign::Scenario;
+use effort::effort;
 use scenarios::raft;
 use sim::{
     Case, Class, End, Expansion, Fault, FaultClass, FaultKind, Faults, Hex, Item, Outcome, RunOptions, Target, Time,
@@ -17,11 +18,11 @@ fn run(raft: &Scenario, case: &Case) -> Outcome {
     raft.run(case, &mut RunOptions::default()).expect("the case fits")
 }
 
-/// Runs 500 seeds of `raft` with these faults. Returns the violated properties with their number of seeds.
+/// Runs seeds of `raft` with these faults. Returns the violated properties with their number of seeds.
 fn violations(faults: Faults) -> BTreeMap<String, u32> {
     let raft = raft::build(raft::scenario().faults(faults));
     let mut violations = BTreeMap::new();
-    for seed in 0..500 {
+    for seed in 0..effort(150, 500) {
         let case = raft.spec().expand(Hex(seed), &Expansion::default());
         if let Some(violation) = run(&raft, &case).violation() {
             *violations.entry(violation.signature.clone()).or_default() += 1;

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use campaign::internal::{BoxedBuilder, boxed};
+use effort::effort;
 use oracle::consensus::LogFact;
 use scenarios::raft::partial::{self, Topology};
 use scenarios::raft::{self, Client, Log, Node};
@@ -193,9 +194,9 @@ fn cell(left: Left, options: Options) -> String {
     format!("{}, {} new{stuck}", median(&answered), median(&elected))
 }
 
-fn table() -> String {
+fn table(lefts: &[(&str, Left)]) -> String {
     let mut table = String::from("| left | neither | PreVote | CheckQuorum | both |\n|---|---|---|---|---|\n");
-    for (name, left) in LEFTS {
+    for &(name, left) in lefts {
         let cells = [[0, 0], [1, 0], [0, 1], [1, 1]].map(|options| cell(left, options));
         writeln!(table, "| {name} | {} |", cells.join(" | ")).expect("a string takes everything");
     }
@@ -205,7 +206,7 @@ fn table() -> String {
 #[test]
 fn table_in_the_document_is_up_to_date() {
     let document = include_str!("../../../docs/systems/partial-connectivity.md");
-    let table = table();
+    let table = table(effort(&LEFTS[..1], &LEFTS));
     assert!(document.contains(&table), "docs/systems/partial-connectivity.md should have this table:\n\n{table}");
 }
 

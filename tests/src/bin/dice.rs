@@ -1,11 +1,12 @@
 //! The command line with the scenario `dice`. The variable `BUGS` lists its bugs, such as `one two`. Each fails in one seed of 100, and `boot` in all.
-//! So does `noise`, with markup and 5 MB of text. `DICE` renames the scenario, and `YEARS` sets its length.
+//! So does `noise`, with markup and up to 5 MB of text. `DICE` renames the scenario, and `YEARS` sets its length.
 //! `KEEP_GOING` makes it keep going. Without arguments, it runs `check()`.
 
 use std::env;
 use std::process::ExitCode;
 use std::time::Duration;
 
+use effort::effort;
 use scenarios::canary::{Election, Message};
 use sim::{Faults, Io, NodeId, Process, Refusal, Time};
 
@@ -32,7 +33,12 @@ impl Process for Thrower {
     fn boot(io: &mut Io<'_, Election>) -> Result<Thrower, Refusal> {
         let bugs = env::var("BUGS").unwrap_or_default();
         assert!(!bugs.contains("boot"), "the die showed boot");
-        assert!(!bugs.contains("noise"), "{}\n{}the cause", tests::MARKUP, "<&\"\x01> long\n".repeat(500_000));
+        assert!(
+            !bugs.contains("noise"),
+            "{}\n{}the cause",
+            tests::MARKUP,
+            "<&\"\x01> long\n".repeat(effort(40_000, 500_000))
+        );
         if let Some(face) = ["one", "two", "three"].get((io.draw("face") % 100) as usize) {
             assert!(!bugs.contains(face), "the die showed {face}");
         }

@@ -1,7 +1,9 @@
 //! The files of the commands fit the schemas in `docs/schemas`.
 
+use std::collections::BTreeMap;
 use std::fs;
 
+use effort::effort;
 use serde_json::{Value, json};
 use tests::program::{Desk, root};
 
@@ -67,7 +69,14 @@ fn each_line_of_a_trace_fits_its_schema() {
         let ended = xtask(&desk, &["replay", "--scenario", scenario, "--seed=3", "--trace=jsonl"]);
         let lines: Vec<Value> = ended.stdout.lines().map(parsed).collect();
         assert!(lines.len() > 1_000, "{ended:?}");
-        lines.iter().for_each(|line| schema.accept(line));
+        let mut seen = BTreeMap::new();
+        for line in &lines {
+            let of_its_kind = seen.entry(line["what"].as_str()).or_insert(0);
+            *of_its_kind += 1;
+            if *of_its_kind <= effort(20, usize::MAX) {
+                schema.accept(line);
+            }
+        }
         schema.refuse(&lines[0], |heading| heading["format"] = json!(2));
         schema.refuse(&lines[1], |event| event["what"] = json!("exploded"));
     }

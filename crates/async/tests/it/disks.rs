@@ -99,7 +99,7 @@ pub fn with_counting_clients(server: Program) -> Program<impl Checks<Vocabulary>
 
 #[test]
 fn synced_counter_forgets_nothing() {
-    counter("synced_counter", Answers::Durable).check();
+    counter("synced_counter", Answers::Durable).scenario(crate::run::briefly).check();
 }
 
 #[test]

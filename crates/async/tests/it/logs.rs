@@ -5,10 +5,12 @@ use std::io::{self, Read, Write};
 use std::net::TcpListener;
 use std::time::Duration;
 
-use sim::{CrashModel, FaultKind};
-use squall_async::blocking_program;
+use campaign::internal::default_seeds;
+use sim::{Checks, CrashModel, FaultKind, Survival};
+use squall_async::{Program, Vocabulary, blocking_program};
 
 use crate::disks::with_counting_clients;
+use crate::run::briefly;
 
 const ALL_FOLDERS: &[&str] = &["/data/wal", "/data", "/"];
 
@@ -57,12 +59,21 @@ fn serve(synced: &[&str], stump: Stump) -> io::Result<()> {
     Ok(())
 }
 
+/// A search ends with its first failure, so its many seeds cost nothing. With 200, a fresh base can miss the half record.
+#[track_caller]
+fn check(program: Program<impl Checks<Vocabulary>, impl Survival<Vocabulary>>, failure: Option<&'static str>) {
+    match failure {
+        Some(signature) => program.scenario(|builder| default_seeds(builder, 2_000).must_fail(signature)).check(),
+        None => program.scenario(briefly).check(),
+    }
+}
+
 #[track_caller]
 fn check_folders(name: &str, synced: &'static [&str], model: Option<CrashModel>, is_found: bool) {
     let program = with_counting_clients(blocking_program(name, move |_| serve(synced, Stump::IsCut)));
     let program = if let Some(model) = model { program.crash_model(model) } else { program };
     let signature = &*format!("{name}::linearizability").leak();
-    program.scenario(|builder| builder.must_fail(is_found.then_some(signature))).check();
+    check(program, is_found.then_some(signature));
 }
 
 #[test]
@@ -85,10 +96,10 @@ fn default_model_demands_a_sync_of_some_folder() {
 
 #[track_caller]
 fn check_stump(name: &str, stump: Stump, fault: FaultKind, failure: Option<&'static str>) {
-    with_counting_clients(blocking_program(name, move |_| serve(ALL_FOLDERS, stump)))
+    let program = with_counting_clients(blocking_program(name, move |_| serve(ALL_FOLDERS, stump)))
         .crash_model(CrashModel::Posix)
-        .scenario(|builder| builder.faults(sim::Faults::swarm().with(fault)).must_fail(failure))
-        .check();
+        .scenario(|builder| builder.faults(sim::Faults::swarm().with(fault)));
+    check(program, failure);
 }
 
 #[test]

@@ -36,6 +36,7 @@ fn datagrams_reach_all_nodes_under_faults() {
         }
     })
     .scenario(|builder| builder.goals(&["heartbeat"]))
+    .scenario(crate::run::briefly)
     .check();
 }
 
@@ -88,6 +89,7 @@ fn streams_lose_and_repeat_nothing_under_faults() {
     })
     .survival(AllReturn)
     .scenario(|builder| builder.goals(&["finished", "reset", "closed", "timeout"]))
+    .scenario(crate::run::briefly)
     .check();
 }
 
@@ -112,6 +114,7 @@ fn kept_alive_connection_notices_a_restart() {
     .nodes(2..=2)
     .survival(AllReturn)
     .scenario(|builder| builder.goals(&["noticed"]))
+    .scenario(crate::run::briefly)
     .check();
 }
 

@@ -27,6 +27,7 @@ fn each_boot_has_its_own_statics() {
     })
     .survival(AllReturn)
     .scenario(|builder| builder.goals(&["restarted"]).allow(HealthCheck::NothingHappened))
+    .scenario(crate::run::briefly)
     .check();
 }
 

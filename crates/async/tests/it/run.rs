@@ -3,10 +3,13 @@
 use std::thread;
 use std::time::Duration;
 
+use campaign::DEFAULT_SEEDS;
+use campaign::internal::default_seeds;
+use effort::effort;
 use sim::{
     Case, Checks, End, Expansion, FaultKind, Faults, Hex, Outcome, Record, RunOptions, Survival, TracedEvent, Violation,
 };
-use squall_async::{Program, Scenario, Vocabulary, blocking_program};
+use squall_async::{Builder, Hosted, Program, Scenario, Vocabulary, blocking_program};
 
 /// The result of one run.
 pub struct Run {
@@ -29,6 +32,13 @@ impl Run {
     pub fn assert_passed(&self) {
         assert_eq!(self.outcome.end, End::Passed, "{:#?}", self.lines);
     }
+}
+
+/// Lets `check` run fewer seeds in the short form of a test. A program that must fail needs them all.
+pub fn briefly<K: Checks<Vocabulary>, V: Survival<Vocabulary>>(
+    builder: Builder<Hosted, Hosted, K, V>,
+) -> Builder<Hosted, Hosted, K, V> {
+    default_seeds(builder, effort(20, DEFAULT_SEEDS))
 }
 
 /// Runs a program without faults.

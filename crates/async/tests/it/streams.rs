@@ -170,7 +170,7 @@ fn check(name: &str, ends: Ends, without: &[FaultKind]) {
         .operations(3..=3)
         .survival(AllReturn)
         .scenario(|builder| builder.safety(HOUR / 3_600..=HOUR / 1_800).finish_within(2 * HOUR).goals(&["received"]));
-    without.iter().fold(program, |program, kind| program.without(*kind)).check();
+    without.iter().fold(program, |program, kind| program.without(*kind)).scenario(crate::run::briefly).check();
 }
 
 #[test]

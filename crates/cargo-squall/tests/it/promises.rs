@@ -1,5 +1,7 @@
 //! Upgrades and assertions, from the command line.
 
+use effort::effort;
+
 use crate::folder::Folder;
 
 /// Only the last version has a command of its own.
@@ -19,7 +21,7 @@ fn with_versions(new: &str) -> Folder {
 fn a_bug_of_an_upgrade_shrinks_to_one_upgrade() {
     let folder = with_versions("test -e format && exit 3");
     folder.run("squall fuzz s.toml --base 1 --seeds 20 --without stop").shows(0, "");
-    for base in 1..=4 {
+    for base in 1..=effort(1, 4) {
         let found = folder.run(&format!("squall fuzz s.toml --base {base} --seeds 20 --jobs 1 --out {base}"));
         found.shows(1, "boots again in version 2.0").shows(1, " 1.0 -> 2.0");
         assert!(found.after("plan:").contains(" upgrade n") && !found.after("plan:").contains('·'), "{}", found.text);

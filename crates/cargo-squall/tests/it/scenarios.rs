@@ -1,5 +1,7 @@
 //! What a scenario file can demand.
 
+use effort::effort;
+
 use crate::folder::{Folder, service};
 
 const SCRIPTS: &str = r#"duration = "2s"
@@ -17,7 +19,7 @@ fn each_model_accepts_a_sound_server_and_refuses_a_flawed_one() {
             "bank" => ("bank", ""),
             _ => ("linearizability", ""),
         };
-        Folder::with(service(model, "sound") + level).fuzz(8).shows(0, "2 of 2 properties were evaluated");
+        Folder::with(service(model, "sound") + level).fuzz(effort(2, 8)).shows(0, "2 of 2 properties were evaluated");
         Folder::with(service(model, "flawed") + level).fuzz(200).shows(1, &format!("FAILED s  s::{property} "));
     }
 }

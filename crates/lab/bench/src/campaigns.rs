@@ -134,6 +134,9 @@ impl Program {
     fn build(sources: &Path) -> Result<Program, String> {
         let mut cargo = Command::new("cargo");
         cargo.args(["build", "--release", "--locked", "--package", "xtask", "--target-dir", "target"]);
+        // These are the settings of the profile `full`, which older commits lack.
+        let full = [("OPT_LEVEL", "3"), ("LTO", "thin"), ("CODEGEN_UNITS", "1"), ("DEBUG", "line-tables-only")];
+        cargo.envs(full.map(|(name, value)| (format!("CARGO_PROFILE_RELEASE_{name}"), value)));
         shell::run(cargo.current_dir(sources)).map(|()| Program::within(sources))
     }
 

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use effort::effort;
 use sim::mix;
 
 use super::*;
@@ -195,10 +196,14 @@ fn is_all_read(calls: &[Call]) -> bool {
     })
 }
 
+fn histories() -> u64 {
+    effort(4_000, 40_000)
+}
+
 /// Returns how often each anomaly was confirmed, and how many histories were `valid` or had an anomaly that was `missed`.
 fn compare(has_registers: bool) -> BTreeMap<String, u32> {
     let mut counts = BTreeMap::new();
-    for seed in 0..40_000 {
+    for seed in 0..histories() {
         let calls = Sloppy { seed, draws: 0, past: vec![Data::new()], has_registers }.history(seed % 4 > 0);
         for level in Level::ALL.iter().copied() {
             let is_valid = has_order(level, &calls, &mut Vec::new(), &mut vec![Data::new()]);

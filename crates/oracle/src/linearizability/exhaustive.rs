@@ -2,6 +2,8 @@
 
 use std::fmt::Debug;
 
+use effort::effort;
+
 use super::model::{counter, lock, map, queue, register, set};
 use super::timeouts::{Draws, judges_timeouts};
 use super::{Answer, Contradiction, Counter, History, Lock, Map, Model, Queue, Register, Set, Verdict};
@@ -134,16 +136,16 @@ fn assert_explains<M: Model>(calls: &[Call<M>], found: &Contradiction<M, usize>,
     }
 }
 
-/// Compares 2,000 histories. Some must be linearizable, and some not.
+/// Compares random histories. Some must be linearizable, and some not.
 fn agrees<M: Model>(operation: impl Fn(&mut Draws) -> M::Operation) {
-    const SEEDS: u64 = 2_000;
+    let seeds = effort(300, 2_000);
     let is_refused = |seed: &u64| {
         let mut draws = Draws { seed: *seed, count: 0 };
         let calls = random::<M>(&mut draws, &operation);
         compare(&calls, &mut draws)
     };
-    let refused = (0..SEEDS).filter(is_refused).count() as u64;
-    assert!((SEEDS / 10..SEEDS * 9 / 10).contains(&refused), "{refused} of {SEEDS} histories were refused");
+    let refused = (0..seeds).filter(is_refused).count() as u64;
+    assert!((seeds / 10..seeds * 9 / 10).contains(&refused), "{refused} of {seeds} histories were refused");
     judges_timeouts::<M>(&operation);
 }
 

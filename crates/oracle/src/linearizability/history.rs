@@ -334,11 +334,12 @@ mod tests {
     #[test]
     fn a_stale_read_after_very_many_writes_is_explained() {
         let mut history = History::<Register<u64>, ()>::default();
-        assert!((0..100_000).all(|id| call(&mut history, id, register::Operation::Write(id), Output::Done)));
-        history.invoke(100_000, register::Operation::Read, ());
-        let stale = history.answer(100_000, Answer::Returned(Output::Found(Some(5))), ());
+        let count = effort::effort(5_000, 100_000);
+        assert!((0..count).all(|id| call(&mut history, id, register::Operation::Write(id), Output::Done)));
+        history.invoke(count, register::Operation::Read, ());
+        let stale = history.answer(count, Answer::Returned(Output::Found(Some(5))), ());
         assert!(
-            matches!(stale, Verdict::Contradiction(Some(found)) if found.possible == [Output::Found(Some(99_999))])
+            matches!(stale, Verdict::Contradiction(Some(found)) if found.possible == [Output::Found(Some(count - 1))])
         );
     }
 

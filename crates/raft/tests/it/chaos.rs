@@ -3,11 +3,11 @@
 //! [`Cluster`] checks the safety properties after every step. These tests also require that the schedules reach
 //! dangerous situations, and that the cluster recovers afterwards.
 
+use effort::effort;
 use raft::{Members, NodeId, Role, Status};
 
 use crate::cluster::{Cluster, Counts};
 
-const SEEDS: u64 = 200;
 const STEPS: u32 = 10_000;
 
 #[test]
@@ -22,7 +22,8 @@ fn a_cluster_with_pre_vote_and_check_quorum_does_too() {
 
 fn check_schedules(cluster: fn(u64) -> Cluster) {
     let mut total = Counts::default();
-    for seed in 0..SEEDS {
+    let seeds = effort(40, 200);
+    for seed in 0..seeds {
         let voter_count = [3, 5, 1, 4][usize::try_from(seed % 4).expect("small")];
         let counts = run(seed, voter_count, cluster(voter_count)).counts;
         total.elections += counts.elections;
@@ -39,12 +40,12 @@ fn check_schedules(cluster: fn(u64) -> Cluster) {
     }
     let Counts { elections, commits, truncations, rejections, torn_writes, restarts, .. } = total;
     println!("{total:?}");
-    assert!(elections > 4 * SEEDS && commits > 100 * SEEDS, "{total:?}");
-    assert!(truncations > SEEDS && rejections > 10 * SEEDS, "{total:?}");
-    assert!(torn_writes > SEEDS / 4 && restarts > SEEDS, "{total:?}");
-    assert!(total.reads > 10 * SEEDS && total.transfers > SEEDS, "{total:?}");
-    assert!(total.compactions > 10 * SEEDS && total.restored > SEEDS / 2, "{total:?}");
-    assert!(total.changes > 10 * SEEDS, "{total:?}");
+    assert!(elections > 4 * seeds && commits > 100 * seeds, "{total:?}");
+    assert!(truncations > seeds && rejections > 10 * seeds, "{total:?}");
+    assert!(torn_writes > seeds / 4 && restarts > seeds, "{total:?}");
+    assert!(total.reads > 10 * seeds && total.transfers > seeds, "{total:?}");
+    assert!(total.compactions > 10 * seeds && total.restored > seeds / 2, "{total:?}");
+    assert!(total.changes > 10 * seeds, "{total:?}");
 }
 
 #[test]

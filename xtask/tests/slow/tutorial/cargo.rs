@@ -18,7 +18,10 @@ lto = "off"
 
 [profile.dev.package]
 "*".incremental = false
-squall-campaign.opt-level = 0
+clap_builder.opt-level = 0
+squall-campaign = { opt-level = 0, debug = false }
+squall-oracle = { debug = false, debug-assertions = false }
+squall-sim = { debug = false, debug-assertions = false }
 "#;
 
 /// Returns a lock file with all dependencies of the projects, and downloads them. The projects then work without a registry.

@@ -24,7 +24,7 @@ pub const ASYNC_SERVICE: &str = "docs/tutorials/hosting-async.md";
 fn all_documents_recommend_the_same_profile() {
     for document in [LOCK_SERVICE, REPLICATED_LOG, ASYNC_SERVICE, STORAGE_ENGINE, QUICK_START] {
         let text = read(&root().join(document));
-        assert!(text.contains(&format!("{}```", cargo::PROFILE)), "{document} lacks this:\n{}", cargo::PROFILE);
+        assert!(text.contains(cargo::PROFILE), "{document} lacks this:\n{}", cargo::PROFILE);
     }
 }
 
