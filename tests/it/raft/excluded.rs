@@ -20,9 +20,13 @@ fn run(raft: &Scenario, case: &Case) -> Outcome {
 
 /// Runs seeds of `raft` with these faults. Returns the violated properties with their number of seeds.
 fn violations(faults: Faults) -> BTreeMap<String, u32> {
+    violations_in(effort(150, 500), faults)
+}
+
+fn violations_in(seeds: u64, faults: Faults) -> BTreeMap<String, u32> {
     let raft = raft::build(raft::scenario().faults(faults));
     let mut violations = BTreeMap::new();
-    for seed in 0..effort(150, 500) {
+    for seed in 0..seeds {
         let case = raft.spec().expand(Hex(seed), &Expansion::default());
         if let Some(violation) = run(&raft, &case).violation() {
             *violations.entry(violation.signature.clone()).or_default() += 1;
@@ -57,7 +61,7 @@ fn lost_and_misdirected_writes_lose_acknowledged_entries() {
 /// An earlier version of the last sector forms a valid log without its end.
 #[test]
 fn stale_reads_can_shorten_the_log() {
-    let violations = violations(crashes_and(FaultKind::StaleRead));
+    let violations = violations_in(500, crashes_and(FaultKind::StaleRead));
     let shortened = ["raft::durable_survives", "raft::term_monotonic"];
     assert!(shortened.iter().all(|signature| violations.contains_key(*signature)), "{violations:?}");
 }

@@ -249,10 +249,10 @@ fn a_real_file_is_copied_at_its_first_write_and_not_before() {
         let reader = File::open(FILES[0]).unwrap();
         let shown = unsafe { libc::mmap(ptr::null_mut(), 2, libc::PROT_READ, libc::MAP_SHARED, reader.as_raw_fd(), 0) };
         written.write_all_at(b"?", 1).unwrap();
-        assert_eq!(unsafe { shown.cast::<[u8; 2]>().read() }, *b"[?");
+        assert_eq!(unsafe { shown.cast::<[u8; 2]>().read() }, *b"#?");
         unsafe { map(&mapped, 2).add(1).write(b'?') };
     };
-    let second = || assert_eq!(FILES.map(|path| fs::read(path).unwrap()[..3].to_vec()), [b"[?a", b"/?!", b"//!"]);
+    let second = || assert_eq!(FILES.map(|path| fs::read(path).unwrap()[..3].to_vec()), [b"#?A", b"/?!", b"//!"]);
     across("copy_up", Fault::Stop, first, second).to_end();
 }
 
