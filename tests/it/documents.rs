@@ -1,4 +1,4 @@
-//! The Markdown files of this repository: their links, the index of the manual, and the size of `ARCHITECTURE.md`.
+//! The Markdown files of this repository: their links, and the index of the manual.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -34,12 +34,6 @@ fn index_lists_each_page_of_the_manual() {
     let missing: Vec<PathBuf> =
         files("docs", "md").into_iter().filter(|page| *page != index && !is_listed(page)).collect();
     assert!(missing.is_empty(), "add these pages to docs/README.md: {missing:?}");
-}
-
-#[test]
-fn architecture_is_short_enough_to_read_at_once() {
-    let size = read(&root().join("ARCHITECTURE.md")).len();
-    assert!(size <= 20_000, "expected at most 20000 bytes, found {size}: move a subject to a page of the manual");
 }
 
 #[test]

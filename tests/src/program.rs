@@ -31,7 +31,7 @@ pub fn command(program: impl AsRef<OsStr>) -> Command {
     for (name, _) in env::vars_os() {
         let text = name.to_string_lossy();
         let steers = text.starts_with("SIM_") || text.starts_with("CARGO_") && text != "CARGO_HOME";
-        if steers || ["CI", "RUSTFLAGS", "RUST_BACKTRACE"].contains(&&*text) {
+        if steers || ["CI", "RUSTC_BOOTSTRAP", "RUSTFLAGS", "RUST_BACKTRACE"].contains(&&*text) {
             command.env_remove(name);
         }
     }

@@ -37,7 +37,7 @@ impl Process for Thrower {
             !bugs.contains("noise"),
             "{}\n{}the cause",
             tests::MARKUP,
-            "<&\"\x01> long\n".repeat(effort(40_000, 500_000))
+            "<&\"\x01> long\n".repeat(effort(100_000, 500_000))
         );
         if let Some(face) = ["one", "two", "three"].get((io.draw("face") % 100) as usize) {
             assert!(!bugs.contains(face), "the die showed {face}");

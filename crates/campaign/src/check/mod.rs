@@ -14,7 +14,7 @@ use sim::{Checks, End, Expansion, Process, Seed, Survival};
 use self::printer::Test;
 use crate::environment::cores::Cores;
 use crate::environment::settings::{ShrinkVariables, export_folder};
-use crate::environment::{Base, DEFAULT_SEEDS, Only, Place, STEP_LIMIT, Settings, Watchdog, has_seed_count};
+use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog, has_seed_count};
 use crate::export::{Export, ExportError};
 use crate::pipeline::groups::Group;
 use crate::pipeline::previous::Previous;
@@ -110,10 +110,9 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
     // A state machine may read thread-locals of its test, or share statics with another run. A hosted program has its own processes.
     let is_hosted = scenario.spec().knobs.iter().any(|knob| knob.name == sim::THREAD_SCHEDULE);
     let seeds = if has_seed_count() { settings.seeds } else { scenario.default_seeds };
-    let seeks_goals = !has_seed_count() && seeds >= DEFAULT_SEEDS;
     let pipeline = &Pipeline {
         idle_cores: (is_hosted && ShrinkVariables::from_env().jobs.is_none()).then(Cores::of_process),
-        rules: Rules::Test { shrinks_stored: settings.shrink.is_some(), seeks_goals },
+        rules: Rules::Test { shrinks_stored: settings.shrink.is_some(), seeks_goals: !has_seed_count() },
         printer: test,
         place,
         watchdog: &Watchdog::new(STEP_LIMIT),

@@ -74,7 +74,7 @@ where
     builder.with(|checks, survival| (BoxedChecks::new(checks), BoxedSurvival::new(survival)))
 }
 
-/// Sets the number of fresh seeds of `check()` without `SIM_SEEDS`. With fewer than [`DEFAULT_SEEDS`], a missing goal adds none.
+/// Sets the number of fresh seeds of `check()` without `SIM_SEEDS`. A missing goal still adds more.
 pub fn default_seeds<N, C, K, V>(builder: Builder<N, C, K, V>, default_seeds: u64) -> Builder<N, C, K, V>
 where
     (N, C, K, V): Types,

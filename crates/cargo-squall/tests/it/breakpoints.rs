@@ -125,3 +125,25 @@ fn spin_loop_with_long_rounds_and_pushf_gives_way() {
     trace(&folder, 1).shows(0, "done");
     folder.run("grep -c sim.learned.spin case.json").shows(0, "1");
 }
+
+#[test]
+fn no_state_of_the_cache_changes_a_run() {
+    let folder = machine();
+    describe(&folder, "", "'race'");
+    let replay = |cache: &str, output: &str| {
+        format!(
+            "XDG_CACHE_HOME={cache} squall replay s.toml --scenario s --seed 1 --trace text > {output} 2> /dev/null"
+        )
+    };
+    let agrees = |cache: &str| format!("{}; cmp expected received", replay(cache, "received"));
+    // Without this variable and `HOME`, there is no cache.
+    folder.run(&format!("{}; grep -c . expected", replay("", "expected"))).shows(0, "");
+    let at_once = format!("{} & {}; wait", replay("$PWD/cache", "first"), replay("$PWD/cache", "second"));
+    folder
+        .run(&format!("{at_once}; cmp expected first && cmp expected second && ls cache/squall/sites/*"))
+        .shows(0, "");
+    folder.run(&agrees("$PWD/cache")).shows(0, "");
+    folder.run(&format!("truncate --size -9 cache/squall/sites/*; {}", agrees("$PWD/cache"))).shows(0, "");
+    // Not even root can write there.
+    folder.run(&agrees("/proc")).shows(0, "");
+}
