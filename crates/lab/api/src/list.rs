@@ -208,8 +208,8 @@ impl<'a> List<'a> {
         let conditions = &printer.conditions(&block.generics) | &features(item);
         let members = self.children(key, &block.items);
         let implemented = block.trait_.as_ref().map(|path| printer.path(path));
-        // No program can use it without naming something that is exempt.
-        if implemented.iter().chain([&own_type]).any(|name| name.contains(EXEMPT)) {
+        // No program can use it without naming something that is exempt, or a private trait.
+        if implemented.iter().chain([&own_type]).any(|name| name.contains(EXEMPT)) || own_type.contains("<dyn _>") {
             return;
         }
         let Some(implemented) = implemented else {
