@@ -70,7 +70,9 @@ fn two_shards_of_a_bundle_equal_one_process() {
 fn no_process_outlives_an_interruption_or_a_kill() {
     for signal in ["INT", "KILL"] {
         let folder = Folder::with(service("map", "sound"));
-        let mut campaign = folder.command(SQUALL);
+        // A background job of a shell ignores SIGINT. A signal before the campaign's handler would then let it run for two minutes.
+        let mut campaign = folder.command("env");
+        campaign.args(["--default-signal=INT", SQUALL]);
         campaign.args(["fuzz", "s.toml", "--time", "2m", "--jobs", "1"]).stdout(Stdio::null()).stderr(Stdio::null());
         let mut campaign = campaign.spawn().expect("the program starts");
         // The campaign, its fork server, and at least one node.
