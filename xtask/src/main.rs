@@ -59,7 +59,7 @@ const COMMANDS: [Command; 9] = [
     },
     Command {
         name: "compare",
-        purpose: "Measure Raft, Multi-Paxos, Zab and omnipaxos side by side, and write docs/results/comparison.md",
+        purpose: "Measure Raft, Multi-Paxos, Zab and omnipaxos side by side, and write docs/systems/comparison.md",
         run: |arguments| run_in_lab("comparison", "release", &arguments),
     },
     Command {

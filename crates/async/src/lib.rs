@@ -24,7 +24,7 @@
 //! .check();
 //! ```
 //!
-//! The tutorial `docs/tutorials/hosting-async.md` tests a service with clients and a disk. The guide `docs/guides/services.md` gives
+//! The tutorial `docs/tutorials/hosting-async.md` tests a service with clients and a disk. The guide `docs/guides/rust/services.md` gives
 //! programs their arguments and files, and runs different ones side by side.
 //!
 //! # Names by task

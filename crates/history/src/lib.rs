@@ -1,6 +1,6 @@
 //! The command `history` judges recorded operations of clients, from Jepsen, Maelstrom, Porcupine or your own test.
 //!
-//! `docs/guides/recorded-histories.md` describes the files. The checkers are those of [`oracle`].
+//! `docs/guides/checking/recorded-histories.md` describes the files. The checkers are those of [`oracle`].
 //!
 //! ```
 //! use campaign::cli::Exit;

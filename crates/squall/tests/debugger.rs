@@ -1,6 +1,6 @@
 //! A debugger stops a run before an event, and shows the process that the event concerns.
 //!
-//! It needs the build of `docs/guides/debugging.md`.
+//! It needs the build of `docs/guides/failures/debugging.md`.
 
 use std::time::Duration;
 

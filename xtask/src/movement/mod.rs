@@ -30,7 +30,7 @@ const GROWTHS: [Growth; 4] =
 #[derive(Parser, Debug)]
 #[command(name = "cargo xtask movement", max_term_width = 100)]
 struct Arguments {
-    /// Folder for the document and its picture [default: `docs/results` and `docs/images` of this repository]
+    /// Folder for the document and its picture [default: `docs/systems` and `docs/images` of this repository]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }
@@ -46,7 +46,7 @@ pub fn main(arguments: impl Iterator<Item = OsString>) -> ExitCode {
         Ok(Arguments { out: Some(folder) }) => (folder, report::DOCUMENT.to_owned(), ""),
         Ok(Arguments { out: None }) => {
             let docs = PathBuf::from(env!("CARGO_MANIFEST_DIR")).with_file_name("docs");
-            (docs, format!("results/{}", report::DOCUMENT), "../")
+            (docs, format!("systems/{}", report::DOCUMENT), "../")
         }
         Err(ended) => return ended.into(),
     };

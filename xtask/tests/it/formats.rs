@@ -22,11 +22,9 @@ impl Schema {
 }
 
 #[test]
-fn scenario_files_of_the_lab_fit_their_schema() {
+fn scenario_files_of_the_examples_fit_their_schema() {
     let entries = |folder| fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    let folders = entries(root().join("crates/lab/examples"))
-        .filter(|path| path.is_dir())
-        .chain([root().join("crates/lab/servers")]);
+    let folders = entries(root().join("examples")).filter(|path| path.is_dir());
     let files: Vec<_> = folders
         .flat_map(entries)
         .filter(|file| file.extension() == Some("toml".as_ref()) && !file.ends_with(".ruff.toml"))
@@ -85,7 +83,7 @@ fn each_line_of_a_trace_fits_its_schema() {
 #[test]
 fn documented_history_is_judged_and_fits_its_schema() {
     let desk = Desk::new("formats/history");
-    let document = fs::read_to_string(root().join("docs/guides/recorded-histories.md")).expect("a document");
+    let document = fs::read_to_string(root().join("docs/guides/checking/recorded-histories.md")).expect("a document");
     let example = document.split("```json\n").nth(1).and_then(|rest| rest.split("```").next()).expect("an example");
     let history = format!("{{\"format\": 1}}\n{example}");
     desk.write("history.jsonl", &history);

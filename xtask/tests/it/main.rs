@@ -5,7 +5,7 @@
 //! | `formats` | files of the commands, and the schemas in `docs/schemas` |
 //! | `help` | the list of commands |
 //! | `history` | recorded histories of clients |
-//! | `movement` | the comparison of hashes in `docs/results/key-movement.md` |
+//! | `movement` | the comparison of hashes in `docs/systems/key-movement.md` |
 //! | `mutants` | the repository's mutants, and the command on a small workspace |
 //! | `released` | the history of release 0.1.0 |
 

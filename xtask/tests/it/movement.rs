@@ -10,7 +10,7 @@ fn document_and_picture_are_up_to_date() {
     let ended = xtask(&desk, &["movement", "--out", "new"]);
     assert_eq!(ended.exit, Some(0), "{ended:?}");
     let advice = "run `cargo xtask movement`";
-    let document = include_str!("../../../docs/results/key-movement.md");
+    let document = include_str!("../../../docs/systems/key-movement.md");
     assert!(document.contains("](../images/key-movement.svg)"), "{advice}");
     assert_eq!(desk.read("new/key-movement.md"), document.replace("](../images/", "](images/"), "{advice}");
     assert_eq!(

@@ -65,7 +65,7 @@ impl Group {
     /// ```
     ///
     /// If the group can have fewer than three nodes, its default [budget](Self::survival) is [`AllReturn`]. The guide
-    /// `docs/guides/upgrades.md` has the details.
+    /// `docs/guides/servers/upgrades.md` has the details.
     ///
     /// # Panics
     /// Panics without a version, or unless their names are distinct, and have 1 to 40 letters, digits, `.`, `_`, `+` and `-`.
@@ -126,7 +126,7 @@ impl Group {
 /// ```
 ///
 /// Plans and reports name nodes by their ids. The fewest nodes of each group come first, and the groups then take turns. So here `db`
-/// has `n1` to `n3` and in some seeds `n6` and `n7`, and `proxy` has `n4` and `n5`. The guide `docs/guides/services.md` has the details.
+/// has `n1` to `n3` and in some seeds `n6` and `n7`, and `proxy` has `n4` and `n5`. The guide `docs/guides/rust/services.md` has the details.
 ///
 /// # Panics
 /// Panics without a group, if a group can be empty, or if its name is no host name or clashes with another one.

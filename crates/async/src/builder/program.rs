@@ -87,7 +87,7 @@ pub fn blocking_program<T: Termination>(name: &str, main: impl Fn(Place) -> T + 
 
 /// Starts a scenario whose nodes run an executable as it is, in any language. A name without a slash is searched in the `PATH` of the node.
 ///
-/// The [set-up](Program::setup) gives it its arguments. It must be built for x86-64. The guide `docs/guides/executables.md` has the
+/// The [set-up](Program::setup) gives it its arguments. It must be built for x86-64. The guide `docs/guides/servers/executables.md` has the
 /// details.
 pub fn executable(name: &str, path: impl Into<PathBuf>) -> Program {
     Program::new(name, Layout::default(), vec![vec![Main::Executable(path.into())]], Vec::new())

@@ -1,4 +1,4 @@
-//! Raft, Multi-Paxos, Zab and omnipaxos in one set of experiments. The result is `docs/results/comparison.md`.
+//! Raft, Multi-Paxos, Zab and omnipaxos in one set of experiments. The result is `docs/systems/comparison.md`.
 //!
 //! # Map
 //!

@@ -15,7 +15,7 @@ struct Arguments {
     /// Source of the seeds: 0x…, decimal, or a commit hash
     #[arg(long, value_name = "S", default_value = DEFAULT_BASE, value_parser = Base::parse)]
     base: Base,
-    /// Folder for the document and its charts [default: `docs/results` and `docs/images` of this repository]
+    /// Folder for the document and its charts [default: `docs/systems` and `docs/images` of this repository]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }

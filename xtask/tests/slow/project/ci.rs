@@ -1,4 +1,4 @@
-//! The examples in `docs/guides/ci.md`.
+//! The examples in `docs/guides/ci/continuous-integration.md`.
 
 use yaml_rust2::{Yaml, YamlLoader};
 
@@ -79,7 +79,7 @@ fn job_installs_the_revision_or_the_path_that_the_project_uses() {
 }
 
 fn examples() -> Vec<Yaml> {
-    let document = read(&root().join("docs/guides/ci.md"));
+    let document = read(&root().join("docs/guides/ci/continuous-integration.md"));
     document.split("```yaml\n").skip(1).filter_map(|rest| rest.split("\n```").next()).map(parsed).collect()
 }
 

@@ -49,7 +49,7 @@ pub(crate) fn measure(before: Option<&str>, Effort { events, rounds }: Effort) -
 
 /// Copies an example, and returns its scenario file.
 fn example(name: &str) -> Result<PathBuf, String> {
-    let (from, to) = (shell::root().join("crates/lab/examples").join(name), shell::empty_folder(name)?);
+    let (from, to) = (shell::root().join("examples").join(name), shell::empty_folder(name)?);
     for entry in fs::read_dir(from).into_iter().flatten().flatten().filter(|entry| entry.path().is_file()) {
         shell::write(&to.join(entry.file_name()), &shell::read(&entry.path())?)?;
     }
@@ -59,7 +59,7 @@ fn example(name: &str) -> Result<PathBuf, String> {
 
 /// The first two seeds of a campaign boot, and the next two resume. The first one also analyses the executables.
 fn boot_row(name: &str, squall: &Squall, rounds: u32) -> Result<Row, String> {
-    let text = shell::read(&shell::root().join(format!("crates/lab/servers/{}.toml", name.to_lowercase())))?;
+    let text = shell::read(&shell::root().join(format!("examples/servers/{}.toml", name.to_lowercase())))?;
     let (_, nodes) = text.split_once("[nodes.").ok_or_else(|| format!("the scenario of {name} has no nodes"))?;
     let file = shell::empty_folder("boot")?.join("boot.toml");
     shell::write(&file, &format!("{NO_PREEMPTION}{ONLY_BOOT}[nodes.{nodes}"))?;

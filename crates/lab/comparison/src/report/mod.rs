@@ -18,7 +18,7 @@ pub(crate) use self::figure::{Figure, percentile};
 pub(crate) use self::rows::{Rows, table};
 
 /// The path of the document below `docs`.
-pub(crate) const DOCUMENT: &str = "results/comparison.md";
+pub(crate) const DOCUMENT: &str = "systems/comparison.md";
 
 /// The results of all experiments.
 pub struct Report {
@@ -118,7 +118,7 @@ mod tests {
             [files[0].0.as_str(), &files[1].0, files[1].1.split(['(', ')']).nth(1).expect("a link")].map(str::to_owned)
         };
         let chart = "images/comparison-cost.svg";
-        assert_eq!(places(&report), [chart, "results/comparison.md", "../images/comparison-cost.svg"]);
+        assert_eq!(places(&report), [chart, "systems/comparison.md", "../images/comparison-cost.svg"]);
         assert_eq!(places(&report.standalone()), [chart, "comparison.md", chart]);
     }
 }
