@@ -16,67 +16,17 @@
 //! |---|---|
 //! | here | the file, and the scenario that it describes |
 //! | `commands` | `squall init` and `squall run` |
-//! | `compose` | the reader of Compose files |
-//! | `client` | the stages of a client's machine |
-//! | `dialogue` | the operations and answers of one client program |
-//! | `node` | the stages of a node |
-//! | `server` | the watch over a node's server |
-//! | `operator` | actions, joins, removals and test commands |
-//! | `properties` | the checkers of a scenario |
-//! | `progress` | how far a run has come |
-//! | `turns` | the order of test commands |
-//! | `service`, `volumes` | what only the services of a Compose file have |
-//! | `changes` | the nodes that leave or have left |
-//! | `agenda` | when a client's next operation is due |
-//! | `load` | the planned times of operations |
-//! | `goals` | patterns of output as coverage goals |
-//! | `known` | the failures that a file accepts |
-//! | `workload` | the operations of each model, as lines |
-//! | `messages` | the receivers of the model `messages` |
-//! | `key_sets` | the keys of transactions over time |
-//! | `command` | an executable with its arguments and files |
-//! | `inputs` | the files, images and variables that a scenario names |
-//! | `defaults` | what an image adds to a command |
-//! | `neighbours` | the executables beside the file, for nodes and for bundles |
-//! | `format`, `faults`, `heavy`, `limits`, `operations`, `values` | the keys of the file |
-//! | `readiness`, `order` | the keys `ready` and `after` |
-//! | `view` | the values of placeholders that depend on the run |
-//! | `template` | texts with placeholders |
+//! | `toml`, `compose` | the two readers |
+//! | `supervise` | the supervisors of nodes and clients, and the state of a run |
+//! | `workload` | the operations of clients with a model |
+//! | `model` | what both readers produce |
 
-mod agenda;
-mod changes;
-mod client;
-mod command;
 #[cfg(feature = "cli")]
 mod commands;
 mod compose;
-mod defaults;
-mod dialogue;
-mod faults;
-mod format;
-mod goals;
-mod heavy;
-mod inputs;
-mod key_sets;
-mod known;
-mod limits;
-mod load;
-mod messages;
-mod neighbours;
-mod node;
-mod operations;
-mod operator;
-mod order;
-mod progress;
-mod properties;
-mod readiness;
-mod server;
-mod service;
-mod template;
-mod turns;
-mod values;
-mod view;
-mod volumes;
+mod model;
+mod supervise;
+mod toml;
 mod workload;
 
 use std::fmt;
@@ -87,14 +37,16 @@ use campaign::Scenario;
 use serde::{Deserialize, Serialize};
 use sim::{AllReturn, DurableMajority, Io, LivenessProperty, MajorityReturns, StaticMajority};
 
-use self::client::Clients;
-use self::command::Command;
-use self::format::{Budget, ClientSettings, Description};
-use self::inputs::Inputs;
-use self::node::Servers;
-use self::operator::Runbook;
-use self::progress::{RECOVERY, Recovered};
-use self::template::SCRIPT_INTERVAL_MS;
+use self::model::command::Command;
+use self::model::inputs::{self, Inputs};
+use self::model::template::SCRIPT_INTERVAL_MS;
+use self::supervise::client::Clients;
+use self::supervise::node::Servers;
+use self::supervise::operator::{self, Runbook};
+use self::supervise::progress::{RECOVERY, Recovered};
+use self::supervise::properties;
+use self::toml::format::{Budget, ClientSettings, Description};
+use self::workload::load;
 use crate::builder::group::{Group, cluster_in};
 use crate::builder::program::Main;
 use crate::builder::version::Version;
@@ -338,7 +290,7 @@ impl ScenarioFile {
             start: Box::new(start),
             executables,
             copies: source.inputs.fingerprints(),
-            folders: source.inputs.neighbours.folders,
+            folders: source.inputs.local_files.folders,
         });
         program
             .build()

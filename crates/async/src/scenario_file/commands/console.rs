@@ -16,9 +16,9 @@ use crate::diagnostics::streams::Streams;
 use crate::host::tap::{Sight, Tap};
 use crate::launch::layout::Layout;
 use crate::scenario_file::ScenarioFile;
-use crate::scenario_file::operator::{CANCELLED, FIRST_JOB};
-use crate::scenario_file::progress::READY;
-use crate::scenario_file::properties::CHECK_PASSED;
+use crate::scenario_file::supervise::operator::{CANCELLED, FIRST_JOB};
+use crate::scenario_file::supervise::progress::READY;
+use crate::scenario_file::supervise::properties::CHECK_PASSED;
 
 /// A JVM has dozens of threads.
 const THREADS_MAX: usize = 12;

@@ -11,7 +11,7 @@ use campaign::plain;
 use super::survey::{EPHEMERAL, PATIENCE, Survey};
 use crate::host::real_files::WITHOUT_DATA;
 use crate::launch::layout::Layout;
-use crate::scenario_file::template::Template;
+use crate::scenario_file::model::template::Template;
 use crate::scenario_file::{Error, ScenarioFile};
 
 const CLIENT: &str = include_str!("client.sh");

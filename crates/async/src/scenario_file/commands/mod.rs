@@ -16,9 +16,9 @@ use std::sync::Arc;
 use sim::{CHOICE_PREFIX, Expansion, FaultKind, Outcome, Record, RunOptions, Seed};
 
 use super::ScenarioFile;
-use super::faults::FaultSettings;
-use super::values::{Between, Span};
 use crate::host::tap::Tap;
+use crate::scenario_file::toml::faults::FaultSettings;
+use crate::scenario_file::toml::values::{Between, Span};
 
 impl ScenarioFile {
     /// Runs a seed with a warm-up, and without faults, upgrades and optional choices of Linux. The operator does everything once.

@@ -11,9 +11,9 @@ use super::yaml::Node;
 use crate::checks::assertions::{DEVICE, VARIABLE};
 use crate::image::{Image, Layer};
 use crate::launch::layout::Layout;
-use crate::scenario_file::format::Texts;
-use crate::scenario_file::template::Template;
-use crate::scenario_file::turns::TEMPLATES;
+use crate::scenario_file::model::template::Template;
+use crate::scenario_file::supervise::turns::TEMPLATES;
+use crate::scenario_file::toml::format::Texts;
 
 pub(super) const OUTPUT: &str = "/.squall/output";
 const STOP_FAULTS: &str = "/.squall/stop_faults";

@@ -8,9 +8,9 @@ use super::variables::{PROJECT, Values, Variables};
 use super::words;
 use super::yaml::{Keys, Node, Position, Value};
 use crate::image::HealthCheck;
-use crate::scenario_file::defaults::signal_of;
-use crate::scenario_file::limits::bytes_of;
-use crate::scenario_file::values::COUNT_MAX;
+use crate::scenario_file::model::defaults::signal_of;
+use crate::scenario_file::toml::limits::bytes_of;
+use crate::scenario_file::toml::values::COUNT_MAX;
 
 /// These keys are about the real machine, its share for a container, or the tools of Docker.
 const MEANINGLESS: &str = "attach blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period \

@@ -13,8 +13,8 @@ use super::definition::Definition;
 use super::mounts::{MOUNTS_MAX, Mount, Source};
 use super::project::Project;
 use crate::image::{Image, Layer};
-use crate::scenario_file::inputs::Inputs;
-use crate::scenario_file::volumes::Volume;
+use crate::scenario_file::model::inputs::Inputs;
+use crate::scenario_file::supervise::volumes::Volume;
 
 pub(super) struct FileSystem {
     /// The key of its image among the inputs.

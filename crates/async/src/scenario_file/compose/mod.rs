@@ -33,14 +33,14 @@ use sim::{NodeId, TestCommand};
 use self::definition::{Condition, Definition, Restart};
 use self::files::FileSystem;
 use self::project::Project;
-use super::format::{Description, Nodes};
-use super::inputs::Inputs;
-use super::readiness::{Pace, Ready};
-use super::service::{Life, Service};
-use super::template::Template;
-use super::values::{Between, Line, Span, Words};
 use crate::image::Image;
 use crate::launch::layout::Layout;
+use crate::scenario_file::model::inputs::Inputs;
+use crate::scenario_file::model::readiness::{Pace, Ready};
+use crate::scenario_file::model::service::{Life, Service};
+use crate::scenario_file::model::template::Template;
+use crate::scenario_file::toml::format::{Description, Nodes};
+use crate::scenario_file::toml::values::{Between, Line, Span, Words};
 
 /// The keys of `x-squall` at the top, and in a service.
 const TOP_KEYS: [&str; 16] = [

@@ -9,7 +9,7 @@ use sim::NodeId;
 
 use super::yaml::{Keys, Node, Position};
 use crate::launch::layout::{Hosts, Layout};
-use crate::scenario_file::values::COUNT_MAX;
+use crate::scenario_file::toml::values::COUNT_MAX;
 use crate::vocabulary::addresses::Addresses;
 use crate::vocabulary::packet::address_of;
 

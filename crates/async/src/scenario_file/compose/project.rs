@@ -7,8 +7,8 @@ use super::mounts::{Declarations, absolute};
 use super::network::{Networks, host_name};
 use super::variables::{PROJECT, Variables};
 use super::yaml::{self, Node};
-use crate::scenario_file::inputs::Inputs;
-use crate::scenario_file::values::COUNT_MAX;
+use crate::scenario_file::model::inputs::Inputs;
+use crate::scenario_file::toml::values::COUNT_MAX;
 
 pub(super) struct Project {
     pub(super) services: BTreeMap<String, Definition>,

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::definition::{Definition, condition};
 use super::project::Project;
-use crate::scenario_file::inputs::Inputs;
+use crate::scenario_file::model::inputs::Inputs;
 
 fn compare(path: &Path, config: &str) -> Project {
     let project =

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::scenario_file::inputs::Inputs;
+use crate::scenario_file::model::inputs::Inputs;
 
 /// The variable with the name of the project.
 pub(super) const PROJECT: &str = "COMPOSE_PROJECT_NAME";

@@ -1,0 +1,206 @@
+//! All that a scenario reads from its machine, apart from installed files. A bundle carries it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::Read;
+use std::path::{Component, Path, PathBuf};
+use std::{env, fs, io};
+
+use serde::{Deserialize, Serialize};
+
+use super::local_files::LocalFiles;
+use crate::image::Image;
+use crate::launch::fingerprints::{Copies, find, start_of};
+use crate::launch::{nurseries, setup};
+
+const TEXT_BYTES_MAX: u64 = 1 << 20;
+/// Each first boot writes them to its disk.
+const COPY_BYTES_MAX: u64 = 16 << 20;
+const COPIES_MAX: usize = 1_000;
+
+/// The files beside a scenario file, as far as it names them.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Inputs {
+    /// None once they are packed: another machine lacks the folder.
+    #[serde(skip)]
+    folder: Option<PathBuf>,
+    pub(crate) copies: Copies,
+    /// The path of each executable that stays where it is.
+    executables: BTreeMap<String, PathBuf>,
+    pub(crate) local_files: LocalFiles,
+    /// By their names in the file.
+    pub(crate) images: BTreeMap<String, Image>,
+    /// The absolute path of the folder on the machine that has read the scenario.
+    pub(crate) origin: String,
+    /// The variables of that machine that a Compose file uses, and its files with further ones.
+    variables: BTreeMap<String, String>,
+    settings: BTreeMap<String, String>,
+    /// The real paths of its bind mounts.
+    links: BTreeMap<String, String>,
+    warnings: BTreeSet<String>,
+}
+
+impl Inputs {
+    pub(crate) fn in_folder(folder: PathBuf) -> Inputs {
+        Inputs {
+            local_files: LocalFiles::of(&folder),
+            origin: folder.display().to_string(),
+            variables: BTreeMap::new(),
+            settings: BTreeMap::new(),
+            links: BTreeMap::new(),
+            warnings: BTreeSet::new(),
+            folder: Some(folder),
+            copies: BTreeMap::new(),
+            executables: BTreeMap::new(),
+            images: BTreeMap::new(),
+        }
+    }
+
+    /// Copies the images, and the executables beside the scenario, into the folder `bin` of a bundle.
+    pub(crate) fn copy_to(&self, bin: &Path) -> io::Result<()> {
+        self.images.values().try_for_each(|image| image.copy_to(bin))?;
+        self.local_files.copy_to(bin, &Vec::from_iter(self.executables.keys()), &Vec::from_iter(self.copies.keys()))
+    }
+
+    /// Uses the files that [`copy_to`](Self::copy_to) has put into a folder.
+    pub(crate) fn prefer(&mut self, bin: &Path) -> Result<(), String> {
+        self.local_files.prefer(bin);
+        self.images.iter_mut().try_for_each(|(name, image)| {
+            image.move_to(bin).map_err(|error| format!("the image {name:?} of the bundle: {error}"))
+        })
+    }
+
+    pub(crate) fn image(&mut self, name: &str) -> Result<&Image, String> {
+        if let Some(folder) = self.folder.as_ref().filter(|_| !self.images.contains_key(name)) {
+            self.images.insert(
+                name.to_owned(),
+                Image::open(name, folder).map_err(|error| format!("image {name:?}: {error}"))?,
+            );
+        }
+        Ok(&self.images[name])
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "Compose defines it, and a case records a hash of the result")]
+    pub(crate) fn variable(&mut self, name: &str) -> Option<String> {
+        self.variables.extend(self.folder.as_ref().and_then(|_| Some((name.to_owned(), env::var(name).ok()?))));
+        self.variables.get(name).cloned()
+    }
+
+    /// Returns a file of variables, if it exists. A virtual environment of Python can have the name `.env` too.
+    pub(crate) fn settings(&mut self, name: &str) -> Result<Option<String>, String> {
+        if let Some(path) = self.folder.as_ref().map(|folder| folder.join(name)).filter(|path| path.is_file()) {
+            self.settings.insert(name.to_owned(), read_text(&path)?);
+        }
+        Ok(self.settings.get(name).cloned())
+    }
+
+    /// Resolves the links of an absolute path, as far as it exists.
+    pub(crate) fn without_links(&mut self, path: String) -> String {
+        let resolve =
+            |start: &Path| Some(fs::canonicalize(start).ok()?.join(Path::new(&path).strip_prefix(start).ok()?));
+        if let Some(real) = self.folder.as_ref().and_then(|_| Path::new(&path).ancestors().find_map(resolve)) {
+            self.links.insert(path.clone(), real.components().as_path().display().to_string());
+        }
+        self.links.get(&path).cloned().unwrap_or(path)
+    }
+
+    pub(crate) fn has_file(&self, name: &str) -> bool {
+        self.below(name).is_some_and(|path| path.is_file())
+    }
+
+    /// Returns all that a case must record, by the names that a warning shows.
+    pub(crate) fn fingerprints(&self) -> Copies {
+        let of_image = |(key, image): (&String, &Image)| match image.folders.len() {
+            1 => (image.digest.clone(), Vec::new()),
+            _ => (key.clone(), image.digest.clone().into()),
+        };
+        self.copies.clone().into_iter().chain(self.images.iter().map(of_image)).collect()
+    }
+
+    /// Prints each warning once.
+    pub(crate) fn warn(&mut self, warning: String) {
+        if self.warnings.insert(warning.clone()) && nurseries::program_of_copy().is_none() {
+            eprintln!("sim: {warning}");
+        }
+    }
+
+    /// Returns the real path of a word that stays within the folder.
+    fn below(&self, word: &str) -> Option<PathBuf> {
+        let is_below = |part| matches!(part, Component::Normal(_) | Component::CurDir);
+        self.folder.as_ref().filter(|_| Path::new(word).components().all(is_below)).map(|folder| folder.join(word))
+    }
+
+    /// Returns the text file that a word of a command names. In `--db data.db`, the rest of a run by hand must not become the initial state.
+    pub(crate) fn text(&mut self, word: &str) -> Result<Option<Vec<u8>>, String> {
+        if let Some(path) = self.below(word).filter(|path| path.is_file() && !start_of(path).contains(&0)) {
+            self.add(word, &path)?;
+        }
+        Ok(self.copies.get(word).cloned())
+    }
+
+    /// Returns the file with this name, or all files below the folder with it.
+    pub(crate) fn tree(&mut self, name: &str) -> Result<Copies, String> {
+        let mut names = vec![name.to_owned()];
+        while let Some((path, next)) = names.pop().and_then(|next| Some((self.below(&next)?, next))) {
+            if path.is_file() {
+                self.add(&next, &path)?;
+            } else if next == name || !path.is_symlink() {
+                let entries = fs::read_dir(&path).into_iter().flatten().flatten();
+                names.extend(entries.map(|entry| Path::new(&next).join(entry.file_name()).display().to_string()));
+            }
+        }
+        Ok(self
+            .copies
+            .iter()
+            .filter(|(path, _)| Path::new(path).starts_with(name))
+            .map(|(path, content)| (path.clone(), content.clone()))
+            .collect())
+    }
+
+    fn add(&mut self, name: &str, path: &Path) -> Result<(), String> {
+        let content = read(path, COPY_BYTES_MAX).map_err(|mistake| format!("{name:?}: {mistake}"))?;
+        self.copies.insert(name.to_owned(), content);
+        let bytes: usize = self.copies.values().map(Vec::len).sum();
+        if bytes as u64 > COPY_BYTES_MAX || self.copies.len() > COPIES_MAX {
+            return Err(format!(
+                "{name:?}: expected at most {COPIES_MAX} copied files, with {} MiB in all",
+                COPY_BYTES_MAX >> 20
+            ));
+        }
+        Ok(())
+    }
+
+    /// Returns the real path of a command's first word, or none for a script that is copied.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "users expect the program that their shell runs, and a case records its hash"
+    )]
+    pub(crate) fn executable(&mut self, word: &str) -> Result<Option<PathBuf>, String> {
+        let Some(folder) = &self.folder else { return Ok(self.executables.get(word).cloned()) };
+        let mut folders = env::var_os("PATH").unwrap_or_default();
+        folders.extend([":".as_ref(), std::ffi::OsStr::new(setup::PATH)]);
+        let name = if word.contains('/') { folder.join(word) } else { word.into() };
+        let path = find(&name, &folders).ok_or_else(|| match word.contains('/') {
+            true => format!("cannot run {word:?}: there is no such file"),
+            false => format!("cannot run {word:?}: it is in no folder of PATH; a file beside this one needs \"./\""),
+        })?;
+        if start_of(&path).starts_with(b"#!") && word.contains('/') && self.text(word)?.is_some() {
+            return Ok(None);
+        }
+        self.executables.insert(word.to_owned(), path.clone());
+        Ok(Some(path))
+    }
+}
+
+pub(crate) fn read_text(path: &Path) -> Result<String, String> {
+    String::from_utf8(read(path, TEXT_BYTES_MAX)?).or(Err("expected UTF-8".into()))
+}
+
+/// Reads a file that is no longer than `bytes_max`.
+fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
+    let mut content = Vec::new();
+    let read = fs::File::open(path).and_then(|file| file.take(bytes_max + 1).read_to_end(&mut content));
+    match read.map_err(|error| error.to_string())? as u64 > bytes_max {
+        true => Err(format!("expected at most {} MiB", bytes_max >> 20)),
+        false => Ok(content),
+    }
+}

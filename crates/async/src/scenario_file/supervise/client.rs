@@ -1,0 +1,273 @@
+//! The stages of a client's machine: it waits for the nodes, runs the set-up, the client and the check.
+//!
+//! A process runs one executable, so each stage is a boot of its own. The disk stays.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use os::message::{Exit, JobId, JobOutput, Stream};
+use sim::{Io, Task, Time};
+
+use super::dialogue::{Dialogue, Rules};
+use super::operator::{Runbook, Tasks};
+use super::progress::{self, POLL, Stage, of_client, state};
+use super::properties::{CHECK, CHECK_PASSED, CLIENT};
+use super::view;
+use crate::diagnostics::ending::after_line;
+use crate::host::exit::Ending;
+use crate::host::supervisor::{Order, Supervisor};
+use crate::launch::setup::Setup;
+use crate::place::Place;
+use crate::scenario_file::model::command::Command;
+use crate::scenario_file::model::goals::Goals;
+use crate::scenario_file::toml::format::{Description, Program};
+use crate::scenario_file::workload::SCRIPT_STARTED;
+use crate::vocabulary::Vocabulary;
+
+/// The programs of the clients' machines.
+pub(crate) struct Clients {
+    setup: Option<Command>,
+    setup_timeout: Duration,
+    client: Option<Command>,
+    check: Option<Command>,
+    rules: Option<Rules>,
+    goals: Goals,
+    runbook: Arc<Runbook>,
+}
+
+impl Clients {
+    /// `command` checks the program of a key.
+    pub(crate) fn new(
+        description: &Description,
+        runbook: &Arc<Runbook>,
+        mut command: impl FnMut(&str, Program) -> Result<Command, String>,
+    ) -> Result<Clients, String> {
+        let Description { setup, check, clients, .. } = description;
+        let client = description.client().map(|program| command("clients", program)).transpose()?;
+        let mut of = |key, words: Option<_>| words.map(|words| command(key, description.of_client(words))).transpose();
+        Ok(Clients {
+            setup: of("setup", setup.as_ref().map(|setup| &setup.command))?,
+            setup_timeout: setup.as_ref().map_or(Duration::ZERO, |setup| setup.timeout.0),
+            client,
+            check: of("check", check.as_ref().map(|check| &check.command))?,
+            rules: clients.as_ref().and_then(Rules::of),
+            goals: description.goals.clone(),
+            runbook: Arc::clone(runbook),
+        })
+    }
+
+    pub(crate) fn commands(&self) -> impl Iterator<Item = &Command> {
+        [&self.setup, &self.client, &self.check].into_iter().flatten().chain(self.runbook.commands(None))
+    }
+
+    pub(crate) fn boot(
+        self: &Arc<Self>,
+        place: &Place,
+        io: &Io<'_, Vocabulary>,
+    ) -> (Setup, Option<Box<dyn Supervisor>>) {
+        let stage = of_client(io, |machine| {
+            // Only the first boot has calls.
+            machine.agenda.ordinals.extend(place.calls.iter().map(|call| call.ordinal));
+            machine.stage
+        });
+        let command = match stage {
+            Stage::SettingUp => self.setup.as_ref(),
+            Stage::Working => self.client.as_ref(),
+            Stage::Checking => self.check.as_ref(),
+            Stage::Waiting | Stage::Resting | Stage::Done => None,
+        };
+        let whole = view::of_program(place, io);
+        // Only the first boot installs files.
+        let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, &whole));
+        let own = if stage == Stage::Working { whole } else { view::of_operator(place, io) };
+        let setup = command.into_iter().fold(setup, |setup, command| command.launch(setup, &own, io));
+        let dialogue = self.rules.clone().filter(|_| stage == Stage::Working).map(Dialogue::new);
+        (
+            setup,
+            Some(Box::new(Client {
+                clients: self.clone(),
+                stage,
+                dialogue,
+                tasks: Tasks::new(&self.runbook, place),
+                has_begun: false,
+                last_line: None,
+                deadline: None,
+            })),
+        )
+    }
+
+    fn after_work(&self) -> Stage {
+        if self.check.is_some() { Stage::Resting } else { Stage::Done }
+    }
+}
+
+/// The supervisor for one boot.
+struct Client {
+    clients: Arc<Clients>,
+    stage: Stage,
+    dialogue: Option<Dialogue>,
+    tasks: Tasks,
+    has_begun: bool,
+    last_line: Option<String>,
+    deadline: Option<Time>,
+}
+
+impl Client {
+    fn enter(&mut self, stage: Stage, io: &mut Io<'_, Vocabulary>) {
+        self.stage = stage;
+        of_client(io, |machine| (machine.stage, machine.setback) = (stage, None));
+        if stage == Stage::Done {
+            state("finished", 0, format_args!("has finished"), io);
+        }
+    }
+
+    fn start(&mut self, stage: Stage, what: &str, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        self.enter(stage, io);
+        Some(Order::Restart(format!("the {what} starts")))
+    }
+
+    fn begin_script(&mut self, io: &mut Io<'_, Vocabulary>) {
+        if !std::mem::replace(&mut self.has_begun, true) && !io.is_healed() {
+            state(SCRIPT_STARTED, 0, format_args!("starts its script"), io);
+        }
+    }
+
+    fn poll(&mut self, io: &Io<'_, Vocabulary>) -> Option<Order> {
+        self.deadline = Some(io.now() + POLL);
+        None
+    }
+
+    /// Describes the end of a program, as a sentence without its subject.
+    fn describe(&self, exit: &Exit) -> String {
+        format!("{}{}", exit.reason, after_line(self.last_line.clone()))
+    }
+
+    fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        match progress::with(io, |progress| (progress.has_started(), progress.is_set_up)) {
+            (true, false) if io.id() == io.clients()[0] => self.start(Stage::SettingUp, "set-up", io),
+            (true, true) if self.clients.client.is_some() => self.start(Stage::Working, "client", io),
+            (true, true) => {
+                self.enter(self.clients.after_work(), io);
+                self.act(io)
+            }
+            _ => self.poll(io),
+        }
+    }
+
+    fn work(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        match &mut self.dialogue {
+            Some(dialogue) if dialogue.is_over(io) => {
+                self.enter(self.clients.after_work(), io);
+                self.act(io)
+            }
+            Some(dialogue) => {
+                let order = dialogue.act(io);
+                self.deadline = Some(dialogue.deadline);
+                order
+            }
+            // The end of the script would cut an action short.
+            None if io.is_healed() && self.tasks.is_busy() => None,
+            None if io.is_healed() => {
+                self.enter(self.clients.after_work(), io);
+                Some(Order::Restart("the faults have ended".into()))
+            }
+            None => {
+                self.begin_script(io);
+                self.deadline = Some(io.now() + progress::until_next_phase(io));
+                None
+            }
+        }
+    }
+}
+
+impl Supervisor for Client {
+    fn gives_input(&self) -> bool {
+        self.dialogue.is_some()
+    }
+
+    fn counts_contacts(&self) -> bool {
+        self.stage == Stage::Working
+    }
+
+    fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
+        self.clients.goals.hear(line, io);
+        match &mut self.dialogue {
+            _ if line.trim().is_empty() => {}
+            Some(dialogue) if stream == Stream::Stdout => dialogue.hear(line, io),
+            _ => self.last_line = Some(line.to_owned()),
+        }
+    }
+
+    fn on_data(&mut self, io: &Io<'_, Vocabulary>) {
+        if self.stage == Stage::Working && self.dialogue.is_none() {
+            progress::with(io, |progress| progress.has_answer = true);
+        }
+    }
+
+    fn on_job(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
+        self.tasks.hear(job, output, io);
+    }
+
+    fn on_task(&mut self, task: Task, io: &mut Io<'_, Vocabulary>) {
+        self.tasks.take(task, self.stage == Stage::Working, io);
+    }
+
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+        let ending = self.describe(exit);
+        match (self.stage, exit.code) {
+            _ if self.dialogue.is_some() => return Ending::Failed,
+            (Stage::SettingUp, 0) => {
+                progress::with(io, |progress| progress.is_set_up = true);
+                state("set_up", 0, format_args!("has set the service up"), io);
+                self.enter(if self.clients.client.is_some() { Stage::Working } else { Stage::Waiting }, io);
+            }
+            // The service may not serve yet, and after a cold start faults strike too.
+            (Stage::SettingUp, _) => of_client(io, |machine| machine.setback = Some(ending)),
+            (Stage::Working, code) => {
+                self.begin_script(io);
+                if code != 0 {
+                    state(CLIENT.broken, 0, format_args!("ran its script, which {ending}"), io);
+                }
+                self.enter(self.clients.after_work(), io);
+            }
+            (Stage::Checking, code) => {
+                let label = if code == 0 { CHECK_PASSED } else { CHECK.broken };
+                state(label, 0, format_args!("ran the check, which {ending}"), io);
+                self.enter(Stage::Done, io);
+            }
+            (Stage::Waiting | Stage::Resting | Stage::Done, _) => return Ending::Failed,
+        }
+        Ending::Planned
+    }
+
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        // The property `recovery` lets the run wait.
+        io.set_finished(true);
+        if let Some(order) = self.tasks.act(io) {
+            return Some(order);
+        }
+        self.deadline = None;
+        match self.stage {
+            Stage::Waiting => self.wait(io),
+            Stage::SettingUp if io.now().as_duration() >= self.clients.setup_timeout => {
+                let what = format!("ran for its whole `timeout` of {:?}", self.clients.setup_timeout);
+                of_client(io, |machine| machine.setback = Some(what.clone()));
+                Some(Order::Restart(format!("the set-up {what}")))
+            }
+            Stage::SettingUp => {
+                self.deadline = Some(Time::from_duration(self.clients.setup_timeout));
+                None
+            }
+            Stage::Working => self.work(io),
+            Stage::Resting if progress::with(io, |progress| progress.is_at_rest()) => {
+                self.start(Stage::Checking, "check", io)
+            }
+            Stage::Resting => self.poll(io),
+            Stage::Checking | Stage::Done => None,
+        }
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        self.deadline.into_iter().chain(self.tasks.deadline()).min()
+    }
+}

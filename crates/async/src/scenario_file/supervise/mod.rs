@@ -1,0 +1,29 @@
+//! The supervisors of nodes and clients, and the state of a run that they share.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `client` | the stages of a client's machine |
+//! | `dialogue` | the operations and answers of one client program |
+//! | `node` | the stages of a node |
+//! | `server` | the watch over a node's server |
+//! | `probe` | the command that tells whether a node is ready |
+//! | `operator` | actions, joins, removals and test commands |
+//! | `properties` | the checkers of a scenario |
+//! | `progress` | how far a run has come |
+//! | `turns` | the order of test commands |
+//! | `volumes` | the files that a one-shot service hands on |
+//! | `changes` | the nodes that leave or have left |
+//! | `view` | the values of placeholders that depend on the run |
+
+mod changes;
+pub(super) mod client;
+mod dialogue;
+pub(super) mod node;
+pub(super) mod operator;
+mod probe;
+pub(super) mod progress;
+pub(super) mod properties;
+mod server;
+pub(super) mod turns;
+pub(super) mod view;
+pub(super) mod volumes;

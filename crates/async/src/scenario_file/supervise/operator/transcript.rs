@@ -1,0 +1,43 @@
+//! The output of a job.
+
+use os::message::JobOutput;
+use sim::Io;
+
+use crate::diagnostics::ending::after_line;
+use crate::diagnostics::streams::Streams;
+use crate::scenario_file::model::goals::Goals;
+use crate::vocabulary::Vocabulary;
+
+#[derive(Default)]
+pub(super) struct Transcript {
+    begun: Streams,
+    last_line: Option<String>,
+}
+
+impl Transcript {
+    /// Passes each line on to the trace and the goals. Returns the exit code at the end.
+    pub(super) fn hear(&mut self, output: &JobOutput, goals: &Goals, io: &mut Io<'_, Vocabulary>) -> Option<u8> {
+        let mut on_line = |line: &str| {
+            io.note(line);
+            goals.hear(line, io);
+            if !line.trim().is_empty() {
+                self.last_line = Some(line.to_owned());
+            }
+        };
+        match output {
+            JobOutput::Print(stream, text) => {
+                self.begun.split(*stream, text, on_line);
+                None
+            }
+            JobOutput::Exited(code) => {
+                self.begun.flush(|_, line| on_line(line));
+                Some(*code)
+            }
+        }
+    }
+
+    /// Quotes the last line, for the end of a sentence.
+    pub(super) fn after_line(self) -> String {
+        after_line(self.last_line)
+    }
+}

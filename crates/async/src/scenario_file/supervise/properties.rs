@@ -1,0 +1,109 @@
+//! The checkers of a scenario. A file selects them at run time.
+
+use std::collections::BTreeMap;
+
+use oracle::bank::Balanced;
+use oracle::isolation::Isolation;
+use oracle::linearizability::{Counter, Lock, Map, Queue, Register, Set};
+use sim::internal::BoxedChecks;
+use sim::{Case, Checker, Checks, Evaluated, Event, Fact, Finding, Flaw, Judgement, Observed, PlanEvent, Property};
+
+use crate::checks::linearizability::Linearizable;
+use crate::scenario_file::model::service::Life;
+use crate::scenario_file::toml::format::{ClientSettings, Description};
+use crate::scenario_file::workload::{BANK, Model};
+use crate::vocabulary::Vocabulary;
+
+/// A property that a supervisor judges. It states a fact with the label `broken` for a violation.
+#[derive(Clone, Copy)]
+pub(crate) struct Reported {
+    name: &'static str,
+    pub(crate) broken: &'static str,
+}
+
+pub(crate) const OUTPUT: Reported = Reported { name: "output", broken: "forbidden_output" };
+pub(crate) const INIT: Reported = Reported { name: "init", broken: "init_failed" };
+pub(crate) const CLIENT: Reported = Reported { name: "client", broken: "client_failed" };
+pub(crate) const COMMAND: Reported = Reported { name: "command", broken: "command_failed" };
+pub(crate) const CHECK: Reported = Reported { name: "check", broken: "check_failed" };
+
+/// The label of the fact that a check has passed.
+pub(crate) const CHECK_PASSED: &str = "check_passed";
+
+impl Checker<Vocabulary> for Reported {
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) -> Judgement {
+        let is_check = self.name == CHECK.name;
+        match observed.what {
+            Event::Fact(fact) if fact.label() == self.broken => Judgement::holds_if(false, || Flaw {
+                explanation: format!("{} {fact:?}", observed.node),
+                witnesses: vec![observed.witness(fact.subject())],
+            }),
+            Event::Fact(fact) if is_check && fact.label() == CHECK_PASSED => Judgement::Holds,
+            Event::Plan(PlanEvent::Healed { .. }) if !is_check => Judgement::Holds,
+            _ => Judgement::Irrelevant,
+        }
+    }
+}
+
+#[derive(Clone)]
+pub(crate) struct Properties(Vec<BoxedChecks<Vocabulary>>);
+
+pub(crate) fn of(description: &Description) -> Properties {
+    let has_pattern = description.nodes.values().any(|nodes| nodes.fail_on.is_some());
+    let stated = |property: Reported| named(property.name, property);
+    let of_clients =
+        description.clients.as_ref().map(|clients| of_model(clients, description).unwrap_or_else(|| stated(CLIENT)));
+    let init = description
+        .nodes
+        .values()
+        .any(|nodes| nodes.init.is_some() || nodes.life() == Life::OneShot)
+        .then(|| stated(INIT));
+    let command = (!description.tests.is_empty()).then(|| stated(COMMAND));
+    let all = [
+        of_clients,
+        has_pattern.then(|| stated(OUTPUT)),
+        description.check.as_ref().map(|_| stated(CHECK)),
+        init,
+        command,
+    ];
+    Properties(all.into_iter().flatten().collect())
+}
+
+fn of_model(clients: &ClientSettings, description: &Description) -> Option<BoxedChecks<Vocabulary>> {
+    const NAME: &str = "linearizability";
+    Some(match clients.model? {
+        Model::Register => named(NAME, Linearizable::<Register<u64>>::default()),
+        Model::Map => named(NAME, Linearizable::<Map>::default()),
+        Model::Counter => named(NAME, Linearizable::<Counter>::default()),
+        Model::Set => named(NAME, Linearizable::<Set<u64>>::default()),
+        Model::Queue => named(NAME, Linearizable::<Queue<u64>>::default()),
+        Model::Lock => named(NAME, Linearizable::<Lock<u64>>::default()),
+        Model::ListAppend | Model::Registers => {
+            named("isolation", Isolation::new(clients.isolation.expect("the file demands a level").level()))
+        }
+        Model::Messages => named("messages", description.ledger().expect("the file demands a delivery").messages),
+        Model::Bank => named("bank", Balanced::new(BANK)),
+    })
+}
+
+fn named(name: &'static str, checker: impl Checker<Vocabulary>) -> BoxedChecks<Vocabulary> {
+    BoxedChecks::new(Property::new(name, checker))
+}
+
+impl Checks<Vocabulary> for Properties {
+    fn begin(&mut self, case: &Case) {
+        self.0.iter_mut().for_each(|property| property.begin(case));
+    }
+
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<Finding>) {
+        self.0.iter_mut().for_each(|property| property.observe(observed, found));
+    }
+
+    fn properties(&self, properties: &mut Vec<Evaluated>) {
+        self.0.iter().for_each(|property| property.properties(properties));
+    }
+
+    fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
+        self.0.iter().for_each(|property| property.reached(goals));
+    }
+}

@@ -1,0 +1,289 @@
+//! The watch over a node's server.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use os::message::{Exit, JobId, JobOutput, Stream};
+use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
+
+use super::operator::{Tasks, TestCommands};
+use super::probe::Probe;
+use super::progress::{READY, is_in_service, next_look, of_node, state, with};
+use super::properties::{INIT, OUTPUT};
+use crate::diagnostics::ending::{after_line, shortened};
+use crate::host::exit::Ending;
+use crate::host::supervisor::{Order, Supervisor};
+use crate::scenario_file::model::goals::Goals;
+use crate::scenario_file::model::known;
+use crate::scenario_file::model::readiness::{Ready, UPTIME};
+use crate::scenario_file::model::service::{Life, Service};
+use crate::scenario_file::toml::format::{Description, Nodes};
+use crate::scenario_file::toml::operations::Roles;
+use crate::scenario_file::toml::values::Pattern;
+use crate::vocabulary::Vocabulary;
+
+/// A plan prints the template of a line, so it keeps only this many characters.
+const TEMPLATE_CHARACTERS_MAX: usize = 100;
+
+/// What matters in the output and the end of a node.
+#[derive(Clone)]
+pub(crate) struct Rules {
+    ready: Option<Ready>,
+    is_spared: bool,
+    fail_on: Option<Pattern>,
+    goals: Goals,
+    roles: Roles,
+    sigterm_code: u8,
+    restart_codes: Vec<u8>,
+    life: Life,
+    probation_max: Duration,
+    pub(crate) service: Option<Arc<Service>>,
+}
+
+impl Rules {
+    pub(crate) fn of(nodes: &Nodes, description: &Description) -> Rules {
+        Rules {
+            ready: nodes.ready.clone(),
+            is_spared: nodes.is_spared(),
+            fail_on: nodes.fail_on.clone(),
+            goals: description.goals.clone(),
+            probation_max: description.recover_within() / 2,
+            roles: nodes.roles.clone(),
+            sigterm_code: nodes.sigterm_code,
+            restart_codes: nodes.restart_codes.clone(),
+            life: nodes.life(),
+            service: nodes.service.clone(),
+        }
+    }
+
+    /// Takes a line of the server or of `init`.
+    pub(crate) fn judge(&self, line: &str, io: &mut Io<'_, Vocabulary>) {
+        known::hear(line, io);
+        if self.fail_on.as_ref().is_some_and(|pattern| pattern.0.is_match(line)) {
+            state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
+        }
+    }
+
+    /// Returns the supervisor for one boot of a node.
+    pub(crate) fn watch(
+        &self,
+        group: usize,
+        probe: Option<Probe>,
+        tasks: Tasks,
+        tests: TestCommands,
+        io: &Io<'_, Vocabulary>,
+    ) -> Box<dyn Supervisor> {
+        let uptime = of_node(io, |node| {
+            let exit = node.last_exit.take().map_or(String::new(), |exit| format!(" (it last {exit})"));
+            (node.is_waiting, node.missing) = (false, self.ready.as_ref().map(|ready| ready.missing() + &exit));
+            (node.must_complete, node.is_checked_again) =
+                (self.life == Life::MustComplete, self.service.is_some() && probe.is_some());
+            node.probation
+        });
+        Box::new(Watch {
+            rules: self.clone(),
+            group,
+            is_ready: false,
+            probe,
+            tasks,
+            tests,
+            uptime,
+            resting: None,
+            is_signalled: false,
+            last_line: None,
+        })
+    }
+}
+
+struct Watch {
+    rules: Rules,
+    group: usize,
+    is_ready: bool,
+    /// It ends once the node is ready.
+    probe: Option<Probe>,
+    tasks: Tasks,
+    tests: TestCommands,
+    /// The health check of a service until the heal, and the next look for that.
+    resting: Option<(Probe, Time)>,
+    /// A service that has failed is not ready before this.
+    uptime: Duration,
+    /// Whether a fault may be the cause of its exit.
+    is_signalled: bool,
+    /// Only a service keeps it.
+    last_line: Option<String>,
+}
+
+impl Watch {
+    /// The time at which it is ready without any sign.
+    fn ready_at(&self) -> Option<Time> {
+        (!self.is_ready && matches!(self.rules.ready, Some(Ready::Uptime)))
+            .then(|| Time::from_duration(self.uptime.max(UPTIME)))
+    }
+
+    fn note_setback(&self, setback: &str, io: &Io<'_, Vocabulary>) {
+        let missing = self.rules.ready.as_ref().map(|ready| format!("{} (it last {setback})", ready.missing()));
+        of_node(io, |node| node.missing = missing);
+    }
+
+    fn become_ready(&mut self, io: &mut Io<'_, Vocabulary>) {
+        self.is_ready = true;
+        // A pool of connections can stay broken after the fault of another service.
+        self.resting = self
+            .probe
+            .take()
+            .filter(|_| self.rules.service.is_some() && !io.is_healed())
+            .map(|probe| (probe, io.now()));
+        of_node(io, |node| node.probation = Duration::ZERO);
+        if io.membership(io.id()) != Membership::Joining || self.tasks.join(io) {
+            self.enter_service(io);
+        }
+    }
+
+    fn enter_service(&self, io: &mut Io<'_, Vocabulary>) {
+        if io.membership(io.id()) == Membership::Joining {
+            state(OPERATOR_FACT, 0, format_args!("has joined its group"), io);
+            io.end_change(io.id());
+        }
+        state(READY, self.group as u64, format_args!("is ready"), io);
+    }
+}
+
+impl Supervisor for Watch {
+    fn gives_input(&self) -> bool {
+        self.rules.service.as_ref().is_some_and(|service| service.has_input)
+    }
+
+    fn on_mount(&self, io: &mut Io<'_, Vocabulary>) {
+        let is_first = !of_node(io, |node| std::mem::replace(&mut node.has_started, true));
+        if let Some(service) = self.rules.service.as_ref().filter(|_| is_first) {
+            with(io, |progress| progress.volumes.clone()).give(&service.volumes, io);
+        }
+    }
+
+    fn on_signal(&mut self) {
+        self.is_signalled = true;
+        self.tests.disturb();
+    }
+
+    fn on_setup(&mut self, io: &Io<'_, Vocabulary>) {
+        with(io, |progress| progress.awaits_setup = false);
+    }
+
+    fn is_spared(&self) -> bool {
+        self.rules.is_spared
+    }
+
+    fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
+        // The first election would reach a goal such as "a new leader" in each seed.
+        if is_in_service(io) {
+            self.rules.goals.hear(line, io);
+        }
+        self.rules.judge(line, io);
+        self.rules.roles.hear(line, io);
+        if self.rules.service.is_some() && !line.trim().is_empty() {
+            line.clone_into(self.last_line.get_or_insert_default());
+        }
+        if !self.rules.is_spared {
+            io.printed(|| template(line));
+        }
+        if !self.is_ready && matches!(&self.rules.ready, Some(Ready::Line(pattern)) if pattern.0.is_match(line)) {
+            self.become_ready(io);
+        }
+    }
+
+    fn on_port(&mut self, address: SocketAddr, io: &mut Io<'_, Vocabulary>) {
+        let port = address.port();
+        match self.rules.ready {
+            _ if self.is_ready => {}
+            // Some start scripts first run a private server there.
+            Some(Ready::Port(wanted)) if wanted == port && address.ip().is_loopback() => {
+                self.note_setback("opened it only on loopback", io)
+            }
+            Some(Ready::Port(wanted)) if wanted == port => self.become_ready(io),
+            Some(Ready::Port(_)) => self.note_setback(&format!("opened port {port}"), io),
+            _ => {}
+        }
+    }
+
+    fn on_job(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
+        self.tests.hear(job, output, io);
+        if self.tasks.hear(job, output, io) {
+            self.enter_service(io);
+        }
+        match self.probe.as_mut().and_then(|probe| probe.hear(job, output, io.now())) {
+            Some(Ok(())) if io.now().as_duration() < self.uptime => {
+                self.probe.iter_mut().for_each(|probe| probe.deadline = Time::from_duration(self.uptime))
+            }
+            Some(Ok(())) => self.become_ready(io),
+            Some(Err(ending)) => self.note_setback(&ending, io),
+            None => {}
+        }
+    }
+
+    fn on_task(&mut self, task: Task, io: &mut Io<'_, Vocabulary>) {
+        if !self.tests.take(task, io) {
+            self.tasks.take(task, self.is_ready, io);
+        }
+    }
+
+    fn on_spin(&mut self, place: Option<String>, io: &Io<'_, Vocabulary>) {
+        with(io, |progress| match place {
+            Some(place) => progress.spinning.insert(io.id(), place),
+            None => progress.spinning.remove(&io.id()),
+        });
+    }
+
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+        let ending = format!("{}{}", exit.reason, after_line(self.last_line.take()));
+        if exit.code == 0 && self.rules.life != Life::Server {
+            // After a fault it starts again.
+            of_node(io, |node| (node.has_completed, node.is_checked_again) = (!self.is_signalled, false));
+            Ending::Planned
+        } else if self.rules.restart_codes.contains(&exit.code) {
+            if self.rules.service.is_some() {
+                self.note_setback(&ending, io);
+                // A program can try for some seconds before it gives up.
+                let has_failed = exit.code != 0 && !self.is_signalled;
+                let probation = has_failed.then(|| (2 * io.now().as_duration()).min(self.rules.probation_max));
+                of_node(io, |node| {
+                    (node.last_exit, node.probation) = (Some(ending), probation.unwrap_or(node.probation))
+                });
+            }
+            Ending::Planned
+        } else if self.rules.life == Life::OneShot {
+            state(INIT.broken, 0, format_args!("had to complete, but {ending}"), io);
+            Ending::Planned
+        } else if exit.code == self.rules.sigterm_code || exit.is_clean() {
+            Ending::Clean
+        } else {
+            Ending::Undeclared
+        }
+    }
+
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        if (!self.is_ready && self.rules.ready.is_none()) || self.ready_at().is_some_and(|time| time <= io.now()) {
+            self.become_ready(io);
+        }
+        if let Some((probe, _)) = self.resting.take_if(|_| io.is_healed()) {
+            self.probe = Some(probe);
+        }
+        self.resting.iter_mut().for_each(|(_, look)| *look = next_look(io));
+        self.tasks.act(io).or_else(|| self.tests.act(self.is_ready, io)).or_else(|| self.probe.as_mut()?.act(io.now()))
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        self.probe
+            .iter()
+            .map(|probe| probe.deadline)
+            .chain(self.tasks.deadline())
+            .chain(self.tests.deadline)
+            .chain(self.ready_at())
+            .chain(self.resting.as_ref().map(|(_, look)| *look))
+            .min()
+    }
+}
+
+fn template(line: &str) -> String {
+    campaign::line_template(line).chars().take(TEMPLATE_CHARACTERS_MAX).collect()
+}

@@ -1,0 +1,42 @@
+//! The cluster as the placeholders of a command describe it.
+//!
+//! A list in the configuration of a cluster must have only its members. But a client or a proxy that runs for the whole seed must know
+//! the spare nodes too, because they may replace all others.
+
+use sim::{HEAVY_INTERVAL_MS, Io, Membership, VALUE_BYTES};
+
+use crate::place::{Host, Place};
+use crate::scenario_file::model::template::SCRIPT_INTERVAL_MS;
+use crate::scenario_file::toml::heavy::VALUE_BYTES_MAX;
+use crate::vocabulary::Vocabulary;
+use crate::vocabulary::packet::address_of;
+
+/// For a server or a client: only its own group lacks the spare nodes.
+pub(crate) fn of_program(place: &Place, io: &Io<'_, Vocabulary>) -> Place {
+    of(place, |group| place.group == Some(group), io)
+}
+
+/// For a short command: no group has them.
+pub(crate) fn of_operator(place: &Place, io: &Io<'_, Vocabulary>) -> Place {
+    of(place, |_| true, io)
+}
+
+/// The size of the values of this seed.
+pub(crate) fn value_bytes(io: &Io<'_, Vocabulary>) -> u64 {
+    io.find_knob(VALUE_BYTES).unwrap_or(1).clamp(1, VALUE_BYTES_MAX)
+}
+
+fn of(place: &Place, hides_spares: impl Fn(usize) -> bool, io: &Io<'_, Vocabulary>) -> Place {
+    let is_spare = |host: &Host| {
+        io.nodes().iter().any(|id| address_of(*id) == host.address && io.membership(*id) == Membership::Spare)
+    };
+    let mut place = place.clone();
+    for (group, (_, hosts)) in place.groups.iter_mut().enumerate() {
+        hosts.retain(|host| !hides_spares(group) || !is_spare(host));
+    }
+    for (_, interval_ms) in place.knobs.iter_mut().filter(|(name, _)| name == SCRIPT_INTERVAL_MS) {
+        *interval_ms = io.find_knob(HEAVY_INTERVAL_MS).unwrap_or(*interval_ms);
+    }
+    place.knobs.push((VALUE_BYTES.to_owned(), value_bytes(io)));
+    place
+}

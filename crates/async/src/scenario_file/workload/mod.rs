@@ -1,0 +1,326 @@
+//! The operations of each model, and their answers, as lines.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `agenda` | when a client's next operation is due |
+//! | `load` | the planned times of operations |
+//! | `messages` | the receivers of the model `messages` |
+//! | `key_sets` | the keys of transactions over time |
+
+pub(super) mod agenda;
+mod key_sets;
+pub(super) mod load;
+mod messages;
+
+use std::collections::BTreeSet;
+use std::fmt::Debug;
+
+use hosting::{Generator, KEYS};
+use oracle::Draw;
+use oracle::bank::{self, Bank};
+use oracle::isolation::{Access, Reads, Transaction};
+use oracle::linearizability::model::{counter, lock, map, queue, register, set};
+use oracle::linearizability::{Answer, Counter, Lock, Map, Output, Queue, Register, Set};
+use oracle::messages as broker;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use sim::{Io, OperationId};
+
+use crate::record::{Recorded, interned};
+use crate::scenario_file::supervise::view;
+use crate::vocabulary::Vocabulary;
+
+/// The accounts 0 to 4 begin with 100 each.
+pub(crate) const BANK: Bank = Bank::new(5, 100);
+
+/// The coverage goal that a script runs before the heal.
+pub(crate) const SCRIPT_STARTED: &str = "script_started";
+
+/// Returns the coverage goal that an operation succeeds before the heal. Without it, a client that rejects each write would pass.
+pub(crate) fn goal_of(verb: &str) -> &'static str {
+    interned(&format!("ok_{}", verb.replace('-', "_")))
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Model {
+    Register,
+    Map,
+    Counter,
+    Set,
+    Queue,
+    Lock,
+    ListAppend,
+    Registers,
+    Bank,
+    Messages,
+}
+
+/// What a final read has left of its part.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Rest {
+    Nothing,
+    /// The next read will get more.
+    Ready,
+    /// The service needs time.
+    Pending,
+}
+
+/// An operation that waits for its answer.
+pub(crate) struct Request {
+    pub(crate) line: String,
+    pub(crate) operation: Recorded,
+    /// An example of a good answer.
+    pub(crate) example: &'static str,
+    record: Box<Record>,
+}
+
+/// Turns an answer into a reply for the checker. An output is JSON, and there is no reply if it has another form.
+type Record = dyn Fn(Answer<&str>) -> Option<Recorded> + Send + Sync;
+
+impl Model {
+    pub(crate) fn has_transactions(self) -> bool {
+        matches!(self, Model::ListAppend | Model::Registers)
+    }
+
+    /// The first words of its operations.
+    pub(crate) fn verbs(self) -> &'static [&'static str] {
+        match self {
+            Model::Register => &["read", "write", "swap"],
+            Model::Map => &["get", "put", "append", "swap", "delete"],
+            Model::Counter => &["read", "add", "add-and-read"],
+            Model::Set => &["read", "has", "add", "remove"],
+            Model::Queue => &["push", "pop"],
+            Model::Lock => &["acquire", "release"],
+            Model::ListAppend => &["read", "append"],
+            Model::Registers => &["read", "write"],
+            Model::Messages => &["send", "receive"],
+            Model::Bank => &["read", "transfer"],
+        }
+    }
+
+    /// The operations that a server may lack. The others are enough to write and to read.
+    pub(crate) fn optional_verbs(self) -> &'static [&'static str] {
+        match self {
+            Model::Register => &["swap"],
+            Model::Map => &["put", "append", "swap", "delete"],
+            Model::Counter => &["add", "add-and-read"],
+            Model::Set => &["has", "remove"],
+            _ => &[],
+        }
+    }
+
+    /// The number of operations that read all data after the heal. The ordinal of each one, modulo this number, selects its part.
+    pub(crate) fn final_reads(self, io: &Io<'_, Vocabulary>) -> u32 {
+        match self {
+            Model::Map => KEYS.len() as u32,
+            Model::ListAppend | Model::Registers => key_sets::final_reads(io),
+            Model::Messages => messages::own_keys(io).len() as u32,
+            _ => 1,
+        }
+    }
+
+    pub(crate) fn rest(self, id: OperationId, reply: &Recorded, io: &Io<'_, Vocabulary>) -> Rest {
+        match self {
+            _ if !reply.is_returned() => Rest::Pending,
+            Model::Queue if reply.read() != Some(Answer::Returned(Output::<u64>::Found(None))) => Rest::Ready,
+            Model::Messages if !messages::is_empty(reply) => Rest::Ready,
+            Model::Messages if messages::is_awaited(id, io) => Rest::Pending,
+            _ => Rest::Nothing,
+        }
+    }
+
+    pub(crate) fn draw(self, id: OperationId, io: &Io<'_, Vocabulary>) -> Option<Request> {
+        Some(match self {
+            Model::Register => of_register(Register::operation(id, io)),
+            Model::Map => of_map(enlarged(Map::operation(id, io), view::value_bytes(io) as usize)),
+            Model::Counter => of_counter(Counter::operation(id, io)),
+            Model::Set => of_set(Set::operation(id, io)),
+            Model::Queue => of_queue(Queue::operation(id, io)),
+            Model::Lock => of_lock(Lock::operation(id, io)),
+            Model::ListAppend => of_transaction::<Vec<u64>>(
+                key_sets::moved(Transaction::list_append(Draw::of(id, io)), id, io),
+                "ok [[1, 2], []]",
+            ),
+            Model::Registers => of_transaction::<Option<u64>>(
+                key_sets::moved(Transaction::registers(Draw::of(id, io)), id, io),
+                "ok [1, null]",
+            ),
+            Model::Bank => of_bank(BANK.operation(Draw::of(id, io))),
+            Model::Messages => of_messages(messages::draw(id, io)?),
+        })
+    }
+}
+
+/// The output that an operation has, with an example for a value.
+enum Form {
+    Done,
+    Held,
+    Found(&'static str),
+}
+
+fn of_register(operation: register::Operation<u64>) -> Request {
+    let (line, form) = match operation {
+        register::Operation::Read => ("read".into(), Form::Found("ok 3")),
+        register::Operation::Write(value) => (format!("write {value}"), Form::Done),
+        register::Operation::Swap { from, to } => (format!("swap {from} {to}"), Form::Held),
+    };
+    Request::of_form::<u64>(&operation, line, form)
+}
+
+/// Repeats the one letter of each value.
+fn enlarged(mut operation: map::Operation, bytes: usize) -> map::Operation {
+    match &mut operation.action {
+        map::Action::Put(text) => *text = text.repeat(bytes),
+        map::Action::Swap { from, to } => (*from, *to) = (from.repeat(bytes), to.repeat(bytes)),
+        _ => {}
+    }
+    operation
+}
+
+fn of_map(operation: map::Operation) -> Request {
+    let key = &operation.key;
+    let (line, form) = match &operation.action {
+        map::Action::Get => (format!("get {key}"), Form::Found("ok \"text\"")),
+        map::Action::Put(text) => (format!("put {key} {text}"), Form::Done),
+        map::Action::Append(text) => (format!("append {key} {text}"), Form::Done),
+        map::Action::Delete => (format!("delete {key}"), Form::Done),
+        map::Action::Swap { from, to } => (format!("swap {key} {from} {to}"), Form::Held),
+    };
+    Request::of_form::<String>(&operation, line, form)
+}
+
+fn of_counter(operation: counter::Operation) -> Request {
+    let (line, form) = match operation {
+        counter::Operation::Read => ("read".into(), Form::Found("ok 3")),
+        counter::Operation::Add(amount) => (format!("add {amount}"), Form::Done),
+        counter::Operation::AddAndRead(amount) => (format!("add-and-read {amount}"), Form::Found("ok 3")),
+    };
+    Request::of_form::<i64>(&operation, line, form)
+}
+
+fn of_set(operation: set::Operation<u64>) -> Request {
+    let (line, form) = match operation {
+        set::Operation::Read => ("read".into(), Form::Found("ok [1, 2]")),
+        set::Operation::Has(element) => (format!("has {element}"), Form::Held),
+        set::Operation::Add(element) => (format!("add {element}"), Form::Done),
+        set::Operation::Remove(element) => (format!("remove {element}"), Form::Done),
+    };
+    Request::of_form::<BTreeSet<u64>>(&operation, line, form)
+}
+
+fn of_queue(operation: queue::Operation<u64>) -> Request {
+    let (line, form) = match operation {
+        queue::Operation::Push(element) => (format!("push {element}"), Form::Done),
+        queue::Operation::Pop => ("pop".into(), Form::Found("ok 3")),
+    };
+    Request::of_form::<u64>(&operation, line, form)
+}
+
+fn of_lock(operation: lock::Operation<u64>) -> Request {
+    let line = match operation {
+        lock::Operation::Acquire(owner) => format!("acquire {owner}"),
+        lock::Operation::Release(owner) => format!("release {owner}"),
+    };
+    Request::of_form::<u64>(&operation, line, Form::Held)
+}
+
+fn of_bank(operation: bank::Operation) -> Request {
+    let (line, form) = match operation {
+        bank::Operation::Transfer { from, to, amount } => (format!("transfer {from} {to} {amount}"), Form::Held),
+        _ => ("read".into(), Form::Found("ok [100, 100, 100, 100, 100]")),
+    };
+    Request::of_form::<Vec<i64>>(&operation, line, form)
+}
+
+fn of_messages(operation: broker::Operation) -> Request {
+    match operation {
+        broker::Operation::Send { key, message } => {
+            Request::new(&operation, format!("send {key} {message}"), "ok", |json| {
+                json.is_empty().then_some(broker::Output::Sent)
+            })
+        }
+        broker::Operation::Receive { key } => {
+            Request::new(&operation, format!("receive {key}"), "ok [100001, 200001]", |json| {
+                serde_json::from_str(json).ok().map(broker::Output::Received)
+            })
+        }
+        _ => unreachable!("the workload only sends and receives"),
+    }
+}
+
+/// `R` is the result of one read.
+fn of_transaction<R>(transaction: Transaction, example: &'static str) -> Request
+where
+    R: DeserializeOwned + IntoIterator<Item = u64>,
+{
+    let words = transaction.accesses.iter().map(|access| match access {
+        Access::Append { key, value } => format!("append {key} {value}"),
+        Access::Write { key, value } => format!("write {key} {value}"),
+        _ => format!("read {}", access.key()),
+    });
+    let count = transaction.accesses.iter().filter(|access| matches!(access, Access::Read { .. })).count();
+    Request::new(&transaction, words.collect::<Vec<_>>().join("; "), example, move |json| {
+        let reads: Vec<R> = if json.is_empty() { Vec::new() } else { serde_json::from_str(json).ok()? };
+        (reads.len() == count).then(|| reads.into_iter().map(Vec::from_iter).collect::<Reads>())
+    })
+}
+
+impl Request {
+    fn new<O: Serialize + Debug>(
+        operation: &(impl Serialize + Debug),
+        line: String,
+        example: &'static str,
+        parse: impl Fn(&str) -> Option<O> + Send + Sync + 'static,
+    ) -> Request {
+        let record = move |answer: Answer<&str>| {
+            Some(Recorded::new(&match answer {
+                Answer::Returned(json) => Answer::Returned(parse(json)?),
+                Answer::Unknown => Answer::Unknown,
+                Answer::Rejected => Answer::Rejected,
+            }))
+        };
+        Request { line, operation: Recorded::new(operation), example, record: Box::new(record) }
+    }
+
+    fn of_form<V>(operation: &(impl Serialize + Debug), line: String, form: Form) -> Request
+    where
+        V: Serialize + DeserializeOwned + Debug,
+    {
+        let example = match form {
+            Form::Done => "ok",
+            Form::Held => "ok true",
+            Form::Found(example) => example,
+        };
+        Request::new(operation, line, example, move |json| match form {
+            Form::Done => json.is_empty().then_some(Output::<V>::Done),
+            Form::Held => serde_json::from_str(json).ok().map(Output::Held),
+            Form::Found(_) => serde_json::from_str(json).ok().map(Output::Found),
+        })
+    }
+
+    pub(crate) fn verb(&self) -> &str {
+        self.line.split(' ').next().unwrap_or_default()
+    }
+
+    pub(crate) fn is_read(&self) -> bool {
+        self.line
+            .split("; ")
+            .all(|access| ["read", "get", "has", "receive"].iter().any(|verb| access.starts_with(verb)))
+    }
+
+    /// Returns the reply in a line of the client, or none if the line is no answer to this operation.
+    pub(crate) fn reply(&self, line: &str) -> Option<Recorded> {
+        let (word, rest) = line.trim().split_once(' ').unwrap_or((line.trim(), ""));
+        (self.record)(match word {
+            "ok" => Answer::Returned(rest.trim_start()),
+            "rejected" => Answer::Rejected,
+            "unknown" => Answer::Unknown,
+            _ => return None,
+        })
+    }
+
+    pub(crate) fn unknown(&self) -> Recorded {
+        (self.record)(Answer::Unknown).expect("only an output has a form")
+    }
+}
