@@ -10,7 +10,7 @@ use sim::{Io, Membership, NodeId, Time};
 
 use super::operator::{Runbook, Tasks, TestCommands};
 use super::probe::Probe;
-use super::progress::{self, POLL, READY, of_node, state};
+use super::progress::{self, NodeStage, POLL, READY, of_node, state};
 use super::properties::INIT;
 use super::server::Rules;
 use super::view;
@@ -107,16 +107,15 @@ impl Servers {
             node.is_newcomer |= io.membership(io.id()) == Membership::Joining;
             (node.is_initialised, self.newcomer.as_ref().filter(|_| node.is_newcomer))
         });
-        if let Some(service) = self.rules.service.clone().filter(|_| of_node(io, |node| node.has_completed)) {
+        if let Some(service) = self.rules.service.clone().filter(|_| of_node(io, |node| node.has_completed())) {
             (setup, Some(Box::new(Completed { group, service, is_stated: false })))
         } else if must_wait(&self.awaited, io) {
-            of_node(io, |node| {
-                (node.is_waiting, node.missing) = (true, Some("waited for the groups of `after`".into()))
-            });
+            of_node(io, |node| node.missing = Some("waited for the groups of `after`".into()));
             (setup, Some(Box::new(Waiting { awaited: self.awaited.clone(), deadline: Time::ZERO })))
         } else if let Some(Newcomer { init: Some(init), timeout, .. }) = newcomer.filter(|_| !is_initialised) {
-            if io.has_new_disk() {
-                of_node(io, |node| (node.is_waiting, node.missing) = (false, Some(NOT_ADMITTED.into())));
+            // A later try keeps the setback of the one before.
+            if io.has_new_disk() || of_node(io, |node| node.stage == NodeStage::Waiting) {
+                of_node(io, |node| node.initialise(NOT_ADMITTED));
             }
             (
                 init.launch(setup, place, io),
@@ -127,7 +126,7 @@ impl Servers {
                 })),
             )
         } else if let Some(init) = self.init.as_ref().filter(|_| !is_initialised) {
-            of_node(io, |node| (node.is_waiting, node.missing) = (false, Some("did not finish its `init`".into())));
+            of_node(io, |node| node.initialise("did not finish its `init`"));
             (
                 init.launch(setup, place, io),
                 Some(Box::new(Initialising { rules: self.rules.clone(), last_line: None, try_until: None })),

@@ -9,7 +9,7 @@ use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
 use super::operator::{Tasks, TestCommands};
 use super::probe::Probe;
-use super::progress::{READY, is_in_service, next_look, of_node, state, with};
+use super::progress::{NodeStage, READY, is_in_service, next_look, of_node, state, with};
 use super::properties::{INIT, OUTPUT};
 use crate::diagnostics::ending::{after_line, shortened};
 use crate::host::exit::Ending;
@@ -74,16 +74,18 @@ impl Rules {
         tests: TestCommands,
         io: &Io<'_, Vocabulary>,
     ) -> Box<dyn Supervisor> {
-        let uptime = of_node(io, |node| {
+        let (uptime, is_first_boot) = of_node(io, |node| {
             let exit = node.last_exit.take().map_or(String::new(), |exit| format!(" (it last {exit})"));
-            (node.is_waiting, node.missing) = (false, self.ready.as_ref().map(|ready| ready.missing() + &exit));
-            (node.must_complete, node.is_checked_again) =
-                (self.life == Life::MustComplete, self.service.is_some() && probe.is_some());
-            node.probation
+            node.missing = self.ready.as_ref().map(|ready| ready.missing() + &exit);
+            let is_first_boot = !node.has_started();
+            let is_checked_again = self.service.is_some() && probe.is_some();
+            node.stage = NodeStage::Started { life: self.life, is_checked_again };
+            (node.probation, is_first_boot)
         });
         Box::new(Watch {
             rules: self.clone(),
             group,
+            is_first_boot,
             is_ready: false,
             probe,
             tasks,
@@ -99,6 +101,7 @@ impl Rules {
 struct Watch {
     rules: Rules,
     group: usize,
+    is_first_boot: bool,
     is_ready: bool,
     /// It ends once the node is ready.
     probe: Option<Probe>,
@@ -155,8 +158,7 @@ impl Supervisor for Watch {
     }
 
     fn on_mount(&self, io: &mut Io<'_, Vocabulary>) {
-        let is_first = !of_node(io, |node| std::mem::replace(&mut node.has_started, true));
-        if let Some(service) = self.rules.service.as_ref().filter(|_| is_first) {
+        if let Some(service) = self.rules.service.as_ref().filter(|_| self.is_first_boot) {
             with(io, |progress| progress.volumes.clone()).give(&service.volumes, io);
         }
     }
@@ -237,8 +239,12 @@ impl Supervisor for Watch {
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
         let ending = format!("{}{}", exit.reason, after_line(self.last_line.take()));
         if exit.code == 0 && self.rules.life != Life::Server {
-            // After a fault it starts again.
-            of_node(io, |node| (node.has_completed, node.is_checked_again) = (!self.is_signalled, false));
+            let stage = match self.is_signalled {
+                // After a fault it starts again.
+                true => NodeStage::Started { life: self.rules.life, is_checked_again: false },
+                false => NodeStage::Completed(self.rules.life),
+            };
+            of_node(io, |node| node.stage = stage);
             Ending::Planned
         } else if self.rules.restart_codes.contains(&exit.code) {
             if self.rules.service.is_some() {

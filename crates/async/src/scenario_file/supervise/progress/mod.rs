@@ -1,20 +1,24 @@
 //! How far a run has come. The supervisors of its processes share this, as the control node of a real test would know it.
 
+mod client;
+mod node;
+mod recovered;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use oracle::messages::Messages;
-use sim::{
-    Case, Checker, Event, Fact, Io, Liveness, NodeId, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent,
-    RunContext, RunState, Time, WarmUp,
-};
+use sim::{Io, NodeId, Time, WarmUp};
 
+pub(crate) use self::client::{Machine, Stage};
+pub(crate) use self::node::{Node, NodeStage};
+pub(crate) use self::recovered::Recovered;
 use super::changes::Changes;
-use super::turns::{Phase, Turn, TurnRules, Turns};
+use super::turns::{Phase, Turn, Turns};
 use super::volumes::Filled;
-use crate::scenario_file::workload::agenda::{Agenda, Next};
-
 use crate::record::{Recorded, Stated};
+use crate::scenario_file::model::service::Life;
+use crate::scenario_file::workload::agenda::Next;
 use crate::vocabulary::Vocabulary;
 
 /// The label of the fact that a node is ready. Its subject is the position of the node's group.
@@ -32,9 +36,8 @@ const NO_SETUP: &str =
 
 #[derive(Clone, Default)]
 pub(crate) struct Progress {
-    groups: usize,
-    /// The groups of which a node has been ready.
-    started: BTreeSet<u64>,
+    /// The groups of which no node has been ready so far.
+    starting_groups: BTreeSet<u64>,
     /// The nodes that are ready now.
     ready: BTreeSet<NodeId>,
     /// The nodes that have not been ready so far.
@@ -67,56 +70,6 @@ pub(crate) struct Progress {
 pub(crate) struct Ledger {
     pub(crate) messages: Messages,
     pub(crate) is_ordered: bool,
-}
-
-/// What outlasts the programs of a node.
-#[derive(Clone, Default)]
-pub(crate) struct Node {
-    /// Whether `init` has prepared its present disk.
-    pub(crate) is_initialised: bool,
-    /// Whether it has come by a change of members.
-    pub(crate) is_newcomer: bool,
-    /// Whether its server has run, and whether that has exited for good.
-    pub(crate) has_started: bool,
-    pub(crate) has_completed: bool,
-    /// The exit after which a service restarts, as a sentence without its subject.
-    pub(crate) last_exit: Option<String>,
-    /// The uptime that shows that such a service is in no crash loop.
-    pub(crate) probation: Duration,
-    pub(crate) must_complete: bool,
-    /// Whether it must pass its health check again after the heal.
-    pub(crate) is_checked_again: bool,
-    /// Whether it waits for other nodes.
-    pub(crate) is_waiting: bool,
-    /// Why it is not ready, as a sentence without its subject.
-    pub(crate) missing: Option<String>,
-}
-
-/// What outlasts the programs of a client.
-#[derive(Clone, Default)]
-pub(crate) struct Machine {
-    pub(crate) stage: Stage,
-    pub(crate) agenda: Agenda,
-    /// Whether it has no operation left for the warm-up.
-    has_given_up: bool,
-    /// The operations after the heal, and those of them that have read their part.
-    pub(crate) final_tries: u32,
-    pub(crate) final_reads: u32,
-    /// The last thing that went wrong, as a sentence without its subject.
-    pub(crate) setback: Option<String>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
-pub(crate) enum Stage {
-    /// For the nodes, or for the set-up on another machine.
-    #[default]
-    Waiting,
-    SettingUp,
-    Working,
-    /// Until the check can begin.
-    Resting,
-    Checking,
-    Done,
 }
 
 /// Reads or changes the progress of this run. The action must not call this again.
@@ -189,7 +142,7 @@ pub(crate) fn state(label: &str, subject: u64, sentence: std::fmt::Arguments<'_>
 
 impl Progress {
     pub(crate) fn has_started(&self) -> bool {
-        self.started.len() == self.groups
+        self.starting_groups.is_empty()
     }
 
     /// Whether the healed nodes are ready, and the operator and all clients have done their work.
@@ -207,7 +160,7 @@ impl Progress {
         let workload = || {
             self.nodes
                 .iter()
-                .find(|(_, node)| node.must_complete && !node.has_completed)
+                .find(|(_, node)| matches!(node.stage, NodeStage::Started { life: Life::MustComplete, .. }))
                 .map(|(id, _)| format!("{id} did not complete"))
         };
         self.changes
@@ -234,7 +187,7 @@ impl Progress {
     }
 
     pub(crate) fn has_run(&self, id: NodeId) -> bool {
-        self.nodes.get(&id).is_some_and(|node| node.has_started)
+        self.nodes.get(&id).is_some_and(Node::has_started)
     }
 
     fn readiness(&self) -> WarmUp {
@@ -246,10 +199,12 @@ impl Progress {
             _ if let Some((node, missing)) = self.turns.first().map(Turn::missing) => {
                 WarmUp::Starting(node, missing + "; `recover_within` allows more time")
             }
-            _ if let Some((id, _)) = self.nodes.iter().find(|(_, node)| node.must_complete && node.has_completed) => {
+            _ if let Some((id, _)) =
+                self.nodes.iter().find(|(_, node)| node.stage == NodeStage::Completed(Life::MustComplete)) =>
+            {
                 WarmUp::Starting(*id, format!("{id} completed before the faults began; let it repeat its work"))
             }
-            _ if self.nodes.values().all(|node| node.has_completed) && !self.nodes.is_empty() => WarmUp::Starting(
+            _ if self.nodes.values().all(Node::has_completed) && !self.nodes.is_empty() => WarmUp::Starting(
                 NodeId::node(1),
                 "all services have exited; a server must stay in the foreground".into(),
             ),
@@ -268,7 +223,7 @@ impl Progress {
 
     /// Returns the first of these nodes that does not just wait for another one.
     fn slowest<'a>(&self, nodes: impl Iterator<Item = &'a NodeId>) -> Option<NodeId> {
-        nodes.copied().min_by_key(|id| self.nodes.get(id).is_some_and(|node| node.is_waiting))
+        nodes.copied().min_by_key(|id| self.nodes.get(id).is_some_and(|node| node.stage == NodeStage::Waiting))
     }
 
     fn never_ready(&self, id: NodeId) -> String {
@@ -278,125 +233,5 @@ impl Progress {
     /// Whether a node has never been ready, and still must be. One outside of the healed core may stay down.
     pub(crate) fn is_starting(&self, id: NodeId) -> bool {
         self.starting.contains(&id) && self.core.as_ref().is_none_or(|core| core.contains(&id))
-    }
-}
-
-impl Machine {
-    /// Says what the client has failed to do.
-    fn missing(&self, id: NodeId) -> String {
-        let setback = self.setback.as_ref().map_or(String::new(), |setback| format!(" (it last {setback})"));
-        match self.stage {
-            Stage::Waiting | Stage::SettingUp => format!("the set-up on {id}{setback} did not succeed"),
-            Stage::Working => format!("{id}{setback} got no answers to its final reads"),
-            _ => format!("the check on {id} did not end"),
-        }
-    }
-}
-
-/// Demands that the healed nodes are ready, and that each client comes to its end.
-#[derive(Clone)]
-pub(crate) struct Recovered {
-    groups: usize,
-    has_setup: bool,
-    rules: TurnRules,
-    ledger: Option<Ledger>,
-    operator: Operator,
-    /// Whether the run demands no recovery. The faults then begin even if a node, such as a standby, never gets ready.
-    is_optional: bool,
-    progress: RunState<Progress>,
-}
-
-impl Recovered {
-    pub(crate) fn new(
-        groups: usize,
-        has_setup: bool,
-        rules: TurnRules,
-        ledger: Option<Ledger>,
-        operator: Operator,
-    ) -> Recovered {
-        Recovered { operator, groups, has_setup, rules, ledger, is_optional: false, progress: RunState::default() }
-    }
-}
-
-impl Liveness<Vocabulary> for Recovered {
-    fn begin(&mut self, case: &Case) {
-        self.is_optional =
-            case.unbounded || case.ignored_properties.contains(&format!("{}::{RECOVERY}", case.scenario));
-        let machine = |load| Machine { agenda: Agenda::new(case, load), ..Machine::default() };
-        let spares = self.operator.spares(&case.nodes);
-        *self.progress.lock() = Progress {
-            groups: self.groups,
-            starting: case.nodes.iter().copied().filter(|id| !spares.contains(id)).collect(),
-            has_warm_up: case.warm_up().is_some(),
-            heal_at: case.plan.heal.at_ns,
-            is_set_up: !self.has_setup,
-            awaits_setup: self.rules.awaits_setup,
-            turns: Turns::new(case, &self.operator, self.rules.is_rehearsal),
-            ledger: self.ledger.clone(),
-            clients: case.workload.clients.iter().map(|load| (load.id, machine(load))).collect(),
-            ..Progress::default()
-        };
-    }
-
-    fn share_state(&self, context: &mut RunContext) {
-        context.share(&self.progress);
-    }
-
-    /// Lets the faults wait for all nodes, for the set-up, and for a first answer.
-    fn readiness(&self) -> WarmUp {
-        let stage = self.progress.lock().readiness();
-        if self.is_optional { stage.max(WarmUp::Unanswered) } else { stage }
-    }
-
-    /// A crash can drop the actions of a node's last step. So a node is ready only once its fact is seen.
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
-        let mut progress = self.progress.lock();
-        progress.ledger.iter_mut().for_each(|ledger| _ = ledger.messages.observe(observed));
-        progress.changes.observe(observed);
-        match observed.what {
-            Event::Fact(fact) if fact.label() == READY => {
-                progress.started.insert(fact.subject());
-                progress.starting.remove(&observed.node);
-                progress.ready.insert(observed.node);
-            }
-            Event::Fact(fact) if fact.label() == OPERATOR_FACT && fact.subject() > TURN_ENDED => {
-                progress.turns.end((fact.subject() - TURN_ENDED) as u32)
-            }
-            Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. }) => {
-                progress.ready.remove(&observed.node);
-                progress.spinning.remove(&observed.node);
-                progress.operating.remove(&observed.node);
-                progress.turns.lose(observed.node);
-            }
-            Event::Plan(PlanEvent::Healed { core }) => {
-                progress.core = Some(core.clone());
-                progress.turns.heal();
-                let Progress { ready, nodes, .. } = &mut *progress;
-                ready.retain(|id| nodes.get(id).is_none_or(|node| !node.is_checked_again));
-            }
-            _ => {}
-        }
-    }
-
-    fn met(&self) -> bool {
-        let progress = self.progress.lock();
-        progress.has_recovered() && progress.spinning.is_empty() && progress.turns.open().next().is_none()
-    }
-
-    fn missing(&self) -> String {
-        let progress = self.progress.lock();
-        if let Some(node) = progress.unready() {
-            return progress.never_ready(node);
-        }
-        // Those that wait or rest depend on the others.
-        let is_busy = |stage| [Stage::SettingUp, Stage::Working, Stage::Checking].contains(&stage);
-        let busy = progress.clients.iter().find(|(_, it)| is_busy(it.stage));
-        let spin =
-            progress.spinning.first_key_value().map(|(id, place)| format!("{id} did not leave its loop in {place}"));
-        busy.map(|(id, machine)| machine.missing(*id))
-            .or(spin)
-            .or_else(|| progress.missing_of_operator())
-            .or_else(|| Some(progress.turns.open().next()?.missing().1))
-            .unwrap_or_else(|| "the clients did not begin".into())
     }
 }

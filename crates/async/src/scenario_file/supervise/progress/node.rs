@@ -1,0 +1,56 @@
+//! How far a node has come.
+
+use std::time::Duration;
+
+use crate::scenario_file::model::service::Life;
+
+/// What outlasts the programs of a node.
+#[derive(Clone, Default)]
+pub(crate) struct Node {
+    pub(crate) stage: NodeStage,
+    /// Whether `init` has prepared its present disk.
+    pub(crate) is_initialised: bool,
+    /// Whether it has come by a change of members.
+    pub(crate) is_newcomer: bool,
+    /// The exit after which a service restarts, as a sentence without its subject.
+    pub(crate) last_exit: Option<String>,
+    /// The uptime that shows that such a service is in no crash loop.
+    pub(crate) probation: Duration,
+    /// Why it is not ready, as a sentence without its subject.
+    pub(crate) missing: Option<String>,
+}
+
+/// A node never goes back to an earlier stage: after a wipe it runs `init` again, but stays `Started` for those that depend on it.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum NodeStage {
+    /// For its first boot, or for other nodes.
+    #[default]
+    Waiting,
+    Initialising,
+    /// Its server has run.
+    Started {
+        life: Life,
+        /// Whether it must pass its health check again after the heal.
+        is_checked_again: bool,
+    },
+    /// Its server has exited for good.
+    Completed(Life),
+}
+
+impl Node {
+    /// Notes a boot of `init`.
+    pub(crate) fn initialise(&mut self, missing: &str) {
+        if !self.has_started() {
+            self.stage = NodeStage::Initialising;
+        }
+        self.missing = Some(missing.into());
+    }
+
+    pub(crate) fn has_started(&self) -> bool {
+        matches!(self.stage, NodeStage::Started { .. } | NodeStage::Completed(_))
+    }
+
+    pub(crate) fn has_completed(&self) -> bool {
+        matches!(self.stage, NodeStage::Completed(_))
+    }
+}

@@ -1,0 +1,121 @@
+//! The liveness property of a scenario file. It owns the progress of a run, and keeps it up to date with the events.
+
+use sim::{
+    Case, Checker, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, RunContext,
+    RunState, WarmUp,
+};
+
+use super::{Ledger, Machine, Node, NodeStage, Progress, READY, RECOVERY, Stage, TURN_ENDED};
+use crate::scenario_file::supervise::turns::{TurnRules, Turns};
+use crate::scenario_file::workload::agenda::Agenda;
+use crate::vocabulary::Vocabulary;
+
+/// Demands that the healed nodes are ready, and that each client comes to its end.
+#[derive(Clone)]
+pub(crate) struct Recovered {
+    groups: usize,
+    has_setup: bool,
+    rules: TurnRules,
+    ledger: Option<Ledger>,
+    operator: Operator,
+    /// Whether the run demands no recovery. The faults then begin even if a node, such as a standby, never gets ready.
+    is_optional: bool,
+    progress: RunState<Progress>,
+}
+
+impl Recovered {
+    pub(crate) fn new(
+        groups: usize,
+        has_setup: bool,
+        rules: TurnRules,
+        ledger: Option<Ledger>,
+        operator: Operator,
+    ) -> Recovered {
+        Recovered { operator, groups, has_setup, rules, ledger, is_optional: false, progress: RunState::default() }
+    }
+}
+
+impl Liveness<Vocabulary> for Recovered {
+    fn begin(&mut self, case: &Case) {
+        self.is_optional =
+            case.unbounded || case.ignored_properties.contains(&format!("{}::{RECOVERY}", case.scenario));
+        let machine = |load| Machine { agenda: Agenda::new(case, load), ..Machine::default() };
+        let spares = self.operator.spares(&case.nodes);
+        *self.progress.lock() = Progress {
+            starting_groups: (0..self.groups as u64).collect(),
+            starting: case.nodes.iter().copied().filter(|id| !spares.contains(id)).collect(),
+            has_warm_up: case.warm_up().is_some(),
+            heal_at: case.plan.heal.at_ns,
+            is_set_up: !self.has_setup,
+            awaits_setup: self.rules.awaits_setup,
+            turns: Turns::new(case, &self.operator, self.rules.is_rehearsal),
+            ledger: self.ledger.clone(),
+            clients: case.workload.clients.iter().map(|load| (load.id, machine(load))).collect(),
+            ..Progress::default()
+        };
+    }
+
+    fn share_state(&self, context: &mut RunContext) {
+        context.share(&self.progress);
+    }
+
+    /// Lets the faults wait for all nodes, for the set-up, and for a first answer.
+    fn readiness(&self) -> WarmUp {
+        let stage = self.progress.lock().readiness();
+        if self.is_optional { stage.max(WarmUp::Unanswered) } else { stage }
+    }
+
+    /// A crash can drop the actions of a node's last step. So a node is ready only once its fact is seen.
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
+        let mut progress = self.progress.lock();
+        progress.ledger.iter_mut().for_each(|ledger| _ = ledger.messages.observe(observed));
+        progress.changes.observe(observed);
+        match observed.what {
+            Event::Fact(fact) if fact.label() == READY => {
+                progress.starting_groups.remove(&fact.subject());
+                progress.starting.remove(&observed.node);
+                progress.ready.insert(observed.node);
+            }
+            Event::Fact(fact) if fact.label() == OPERATOR_FACT && fact.subject() > TURN_ENDED => {
+                progress.turns.end((fact.subject() - TURN_ENDED) as u32)
+            }
+            Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. }) => {
+                progress.ready.remove(&observed.node);
+                progress.spinning.remove(&observed.node);
+                progress.operating.remove(&observed.node);
+                progress.turns.lose(observed.node);
+            }
+            Event::Plan(PlanEvent::Healed { core }) => {
+                progress.core = Some(core.clone());
+                progress.turns.heal();
+                let Progress { ready, nodes, .. } = &mut *progress;
+                let is_checked_again =
+                    |node: &Node| matches!(node.stage, NodeStage::Started { is_checked_again: true, .. });
+                ready.retain(|id| !nodes.get(id).is_some_and(is_checked_again));
+            }
+            _ => {}
+        }
+    }
+
+    fn met(&self) -> bool {
+        let progress = self.progress.lock();
+        progress.has_recovered() && progress.spinning.is_empty() && progress.turns.open().next().is_none()
+    }
+
+    fn missing(&self) -> String {
+        let progress = self.progress.lock();
+        if let Some(node) = progress.unready() {
+            return progress.never_ready(node);
+        }
+        // Those that wait or rest depend on the others.
+        let is_busy = |stage| [Stage::SettingUp, Stage::Working, Stage::Checking].contains(&stage);
+        let busy = progress.clients.iter().find(|(_, it)| is_busy(it.stage));
+        let spin =
+            progress.spinning.first_key_value().map(|(id, place)| format!("{id} did not leave its loop in {place}"));
+        busy.map(|(id, machine)| machine.missing(*id))
+            .or(spin)
+            .or_else(|| progress.missing_of_operator())
+            .or_else(|| Some(progress.turns.open().next()?.missing().1))
+            .unwrap_or_else(|| "the clients did not begin".into())
+    }
+}
