@@ -27,7 +27,7 @@ use crate::checks::assertions::Assertions;
 use crate::checks::linearizability::Linearizable;
 use crate::diagnostics::ending::failure_of;
 use crate::host::Hosted;
-use crate::host::blueprint::{Blueprint, Briefing, SetupOf, Setups};
+use crate::host::blueprint::{Blueprint, BootArguments, SetupOf, Setups};
 use crate::host::choices;
 use crate::host::real_files;
 use crate::launch::fingerprints::Fingerprints;
@@ -358,13 +358,13 @@ impl Mains {
     }
 
     fn serve(self) {
-        os::serve(Box::new(|briefing| {
-            self.run(postcard::from_bytes(&briefing).expect("the engine sends a `Briefing`"))
+        os::serve(Box::new(|boot_arguments| {
+            self.run(postcard::from_bytes(&boot_arguments).expect("the engine sends `BootArguments`"))
         }));
     }
 
     /// Runs the program of this process to its end. Returns only if it cannot start, with the reason.
-    fn run(self, Briefing { place, mut launch }: Briefing) -> String {
+    fn run(self, BootArguments { place, mut launch }: BootArguments) -> String {
         os::watch_panics(self.allowed_panics, || {
             let of_node = |place: &Place| self.nodes.get(place.group.unwrap_or(0))?.get(place.version_position());
             let main = match &place {
@@ -374,8 +374,8 @@ impl Mains {
             };
             let main = main.expect("two different scenarios of one test need different names");
             let replaced = launch.executable.take().map(|path| Main::Executable(path.into()));
-            if let Err(reason) = launch.carry_out() {
-                return reason;
+            if let Err(error) = launch.carry_out() {
+                return error.to_string();
             }
             os::exit(match replaced.as_ref().unwrap_or(main) {
                 Main::Linked(function) => function(place.expect("a process without a place is idle")),

@@ -61,7 +61,7 @@ static FIRST: Mutex<BTreeMap<String, Arc<Blueprint>>> = Mutex::new(BTreeMap::new
 
 /// The message of the engine to a program that starts.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Briefing {
+pub(crate) struct BootArguments {
     /// A supervised process has none. Its operations differ between the seeds that share a boot.
     pub(crate) place: Option<Place>,
     pub(crate) launch: Launch,
@@ -73,7 +73,7 @@ pub(crate) struct Prepared {
     /// Each name with each of its addresses. The first one is the name of this host.
     pub(crate) hosts: Vec<(String, Ipv4Addr)>,
     pub(crate) addresses: Addresses,
-    pub(crate) briefing: Briefing,
+    pub(crate) boot_arguments: BootArguments,
     pub(crate) container: Container,
     pub(crate) is_executable: bool,
     pub(crate) supervisor: Option<Box<dyn Supervisor>>,
@@ -118,7 +118,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
         process: Runner::new(blueprint.route.nursery(), container.memory_limit(is_executable), io.follows_boot_seed()),
         hosts,
         addresses: layout.addresses.clone(),
-        briefing: Briefing { place: blueprint.setups.supervised.is_none().then_some(place), launch },
+        boot_arguments: BootArguments { place: blueprint.setups.supervised.is_none().then_some(place), launch },
         container,
         is_executable,
         supervisor,

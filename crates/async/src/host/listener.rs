@@ -6,15 +6,18 @@ use sim::{Io, NodeId, Time};
 use crate::vocabulary::Vocabulary;
 
 /// A constant of a scenario. It does not change a run, but it may [end](sim::halt()) it.
-pub(crate) struct Tap {
+pub(crate) struct OutputListener {
     pub(crate) traces_calls: bool,
     pub(crate) watch: Box<Watch>,
 }
 
-type Watch = dyn Fn(NodeId, Time, Sight<'_>) + Send + Sync;
+type Watch = dyn Fn(NodeId, Time, OutputEvent<'_>) + Send + Sync;
 
-#[cfg_attr(not(all(feature = "toml", feature = "cli")), expect(dead_code, reason = "only scenario files have taps"))]
-pub(crate) enum Sight<'a> {
+#[cfg_attr(
+    not(all(feature = "toml", feature = "cli")),
+    expect(dead_code, reason = "only scenario files have listeners")
+)]
+pub(crate) enum OutputEvent<'a> {
     /// The number of a boot. Another first boot means that the run has started again.
     Boot(u32),
     /// Text for stdin.
@@ -24,8 +27,8 @@ pub(crate) enum Sight<'a> {
     Write(&'a str, bool),
 }
 
-impl Tap {
-    pub(super) fn show(&self, sight: Sight<'_>, io: &Io<'_, Vocabulary>) {
-        (self.watch)(io.id(), io.run_time(), sight);
+impl OutputListener {
+    pub(super) fn show(&self, event: OutputEvent<'_>, io: &Io<'_, Vocabulary>) {
+        (self.watch)(io.id(), io.run_time(), event);
     }
 }

@@ -6,7 +6,7 @@
 //! | `blueprint` | what the engine needs to boot the processes of a scenario |
 //! | `supervisor` | the engine's side of a program's input and output |
 //! | `visit` | the command of `squall exec` |
-//! | `tap` | shows the programs to a command while they run |
+//! | `listener` | shows the programs to a command while they run |
 //! | `exit` | which ends of a program are failures |
 //! | `transport` | the messages to and from its process |
 //! | `disk` | the files of a program on the disk of the engine |
@@ -23,10 +23,10 @@ pub(crate) mod choices;
 mod contacts;
 pub(crate) mod disk;
 pub(crate) mod exit;
+pub(crate) mod listener;
 mod obstacles;
 pub(crate) mod real_files;
 pub(crate) mod supervisor;
-pub(crate) mod tap;
 mod threads;
 mod transport;
 mod visit;
@@ -42,8 +42,8 @@ use self::blueprint::{Prepared, prepare};
 use self::contacts::Contacts;
 use self::disk::Disk;
 use self::exit::{Ending, ExitPolicy};
+use self::listener::{OutputEvent, OutputListener};
 use self::supervisor::{Order, Supervision};
-use self::tap::{Sight, Tap};
 use self::transport::{Transport, encode, is_healed, until_heal_ns};
 use crate::checks::assertions;
 use crate::diagnostics::ending::{frames_of_program, give_up, shortened};
@@ -72,7 +72,7 @@ pub struct Hosted {
     supervision: Option<Supervision>,
     /// Only a scenario with executables counts them.
     contacts: Option<Contacts>,
-    tap: Option<Arc<Tap>>,
+    listener: Option<Arc<OutputListener>>,
     /// Whether it runs the command of `squall exec`.
     is_visited: bool,
     has_image: bool,
@@ -183,7 +183,7 @@ impl Process for Hosted {
 
 impl Hosted {
     fn start(started_ns: u64, remains: Option<Vec<u8>>, io: &mut Io<'_, Vocabulary>) -> Hosted {
-        let Prepared { process, hosts, addresses, briefing, container, is_executable, supervisor, contacts } =
+        let Prepared { process, hosts, addresses, boot_arguments, container, is_executable, supervisor, contacts } =
             prepare(io);
         choices::decide_failed_pages(io);
         io.set_finished(false);
@@ -199,12 +199,12 @@ impl Hosted {
             assertions: assertions::Reader::default(),
             supervision: supervisor.map(Supervision::new),
             contacts,
-            tap: io.context().get(),
+            listener: io.context().get(),
             is_visited: false,
             has_synced: false,
             has_image: container.image.is_some(),
         };
-        hosted.show(Sight::Boot(io.incarnation()), io);
+        hosted.show(OutputEvent::Boot(io.incarnation()), io);
         let behaviour = choices::behaviour(io);
         let boot = Boot {
             seed: behaviour.seed,
@@ -218,14 +218,14 @@ impl Hosted {
             is_healed: is_healed(io),
             remains,
             has_input: hosted.supervision.as_ref().is_some_and(Supervision::gives_input),
-            traces_calls: hosted.tap.as_ref().is_some_and(|tap| tap.traces_calls),
+            traces_calls: hosted.listener.as_ref().is_some_and(|listener| listener.traces_calls),
             has_full_vdso: io.find_knob(sim::FULL_VDSO) == Some(1),
             quotas: container.quotas(),
             user: container.user,
             runtime: container.runtime,
             real: real_files::settings(is_executable, container.image, io),
             disk: Mount { is_ext4: behaviour.is_ext4, ..Mount::default() },
-            argument: encode(&briefing),
+            argument: encode(&boot_arguments),
         };
         let (disk, message) = Disk::boot(boot, io);
         hosted.disk = disk;
@@ -241,9 +241,9 @@ impl Hosted {
         self.supervise(io);
     }
 
-    fn show(&self, sight: Sight<'_>, io: &Io<'_, Vocabulary>) {
-        if let Some(tap) = &self.tap {
-            tap.show(sight, io);
+    fn show(&self, event: OutputEvent<'_>, io: &Io<'_, Vocabulary>) {
+        if let Some(listener) = &self.listener {
+            listener.show(event, io);
         }
     }
 
@@ -253,7 +253,7 @@ impl Hosted {
         }
         match self.supervision.as_mut().and_then(|supervision| supervision.act(io)) {
             Some(Order::Write(text)) => {
-                self.show(Sight::Input(&text), io);
+                self.show(OutputEvent::Input(&text), io);
                 self.run(Some(Input::Text(text)), io);
             }
             Some(Order::StartJob(job)) => self.run(Some(Input::StartJob(job)), io),
@@ -342,7 +342,7 @@ impl Hosted {
     }
 
     fn carry_out(&mut self, output: Output, io: &mut Io<'_, Vocabulary>) {
-        self.show(Sight::Output(&output), io);
+        self.show(OutputEvent::Output(&output), io);
         if matches!(
             output,
             Output::Exited(_) | Output::Killed { .. } | Output::Unsupported { .. } | Output::Deadlocked { .. }

@@ -9,7 +9,7 @@ use campaign::{RealInputs, Scenario};
 use os::inputs::{Access, RealSettings};
 use sim::{FIXED_FOLDER, Io};
 
-use super::tap::{Sight, Tap};
+use super::listener::{OutputEvent, OutputListener};
 use crate::launch::inputs::RealTree;
 use crate::vocabulary::Vocabulary;
 
@@ -67,8 +67,8 @@ pub(super) fn take(access: Access, io: &Io<'_, Vocabulary>) {
     let has_no_data =
         || WITHOUT_DATA.into_iter().any(is_below) || watch.tree.is_shared(folder) || watch.tree.list(folder).is_empty();
     let is_harmless = || HARMLESS.iter().any(|part| path.contains(part));
-    if let Some(tap) = io.context().get::<Tap>().filter(|_| !is_harmless()) {
-        return tap.show(Sight::Write(&path, !is_new || !has_no_data()), io);
+    if let Some(listener) = io.context().get::<OutputListener>().filter(|_| !is_harmless()) {
+        return listener.show(OutputEvent::Write(&path, !is_new || !has_no_data()), io);
     }
     let mut warned = watch.warned.lock().unwrap_or_else(PoisonError::into_inner);
     let is_known = warned.len() == WARNINGS_MAX || warned.iter().any(|known| is_below(known));

@@ -34,22 +34,43 @@ pub(crate) struct Hosts {
     pub(crate) of_clients: Vec<(String, Ipv4Addr)>,
 }
 
+/// Why some groups form no cluster.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum LayoutError {
+    #[error("group {name:?}: {problem}")]
+    Group { name: String, problem: GroupError },
+    #[error("its groups have {0} nodes: expected 1 to {max}", max = NodeId::NUMBER_MAX)]
+    Size(usize),
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum GroupError {
+    #[error("expected a host name: a small letter, then small letters, digits and inner `-`, {NAME_BYTES_MAX} at most")]
+    NoHostName,
+    #[error("expected another name, because `localhost`, `n1`, `n2`, … and `c1`, `c2`, … are taken")]
+    ReservedName,
+    #[error("expected at least one node, received {0:?}")]
+    Empty(RangeInclusive<u16>),
+    /// The eleventh node of `db` and the first of `db1` would both be `db11`.
+    #[error("expected a name that differs from {0:?} by more than digits at the end")]
+    Clash(String),
+}
+
 impl Layout {
-    /// Deals the ids to groups with these names and numbers of nodes. An error is one line.
-    pub(crate) fn new(groups: Vec<(String, RangeInclusive<u16>)>) -> Result<Layout, String> {
+    /// Deals the ids to groups with these names and numbers of nodes.
+    pub(crate) fn new(groups: Vec<(String, RangeInclusive<u16>)>) -> Result<Layout, LayoutError> {
         for (index, (name, count)) in groups.iter().enumerate() {
-            let refusal =
-                refusal(name, count).or_else(|| groups[..index].iter().find_map(|(other, _)| clash(name, other)));
-            refusal.map_or(Ok(()), |expected| Err(format!("group {name:?}: expected {expected}")))?;
+            check_group(name, count, &groups[..index])
+                .map_err(|problem| LayoutError::Group { name: name.clone(), problem })?;
         }
         Layout::with_any_names(groups)
     }
 
     /// Deals the ids, and leaves the names to the caller.
-    pub(crate) fn with_any_names(groups: Vec<(String, RangeInclusive<u16>)>) -> Result<Layout, String> {
+    pub(crate) fn with_any_names(groups: Vec<(String, RangeInclusive<u16>)>) -> Result<Layout, LayoutError> {
         let most: usize = groups.iter().map(|(_, count)| usize::from(*count.end())).sum();
         if !(1..=usize::from(NodeId::NUMBER_MAX)).contains(&most) {
-            return Err(format!("its groups have {most} nodes: expected 1 to {}", NodeId::NUMBER_MAX));
+            return Err(LayoutError::Size(most));
         }
         let all = groups.iter().enumerate();
         let mut members: Vec<(usize, u16)> =
@@ -116,25 +137,27 @@ impl fmt::Display for Layout {
     }
 }
 
-fn refusal(name: &str, count: &RangeInclusive<u16>) -> Option<String> {
+fn check_group(
+    name: &str,
+    count: &RangeInclusive<u16>,
+    earlier: &[(String, RangeInclusive<u16>)],
+) -> Result<(), GroupError> {
     let is_host_name = name.starts_with(|first: char| first.is_ascii_lowercase())
         && name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'))
         && !name.ends_with('-')
         && name.len() <= NAME_BYTES_MAX;
+    let clash = earlier.iter().find(|(other, _)| is_numbered(name, other) || is_numbered(other, name));
     if !is_host_name {
-        Some(format!("a host name: a small letter, then small letters, digits and inner `-`, {NAME_BYTES_MAX} at most"))
+        Err(GroupError::NoHostName)
     } else if name == "localhost" || is_numbered(name, "n") || is_numbered(name, "c") {
-        Some("another name, because `localhost`, `n1`, `n2`, … and `c1`, `c2`, … are taken".into())
+        Err(GroupError::ReservedName)
     } else if count.is_empty() || *count.start() == 0 {
-        Some(format!("at least one node, received {count:?}"))
+        Err(GroupError::Empty(count.clone()))
+    } else if let Some((other, _)) = clash {
+        Err(GroupError::Clash(other.clone()))
     } else {
-        None
+        Ok(())
     }
-}
-
-fn clash(name: &str, other: &str) -> Option<String> {
-    (is_numbered(name, other) || is_numbered(other, name))
-        .then(|| format!("a name that differs from {other:?} by more than digits at the end"))
 }
 
 /// Whether a name is the stem, with any digits behind it.

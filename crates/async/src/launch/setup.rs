@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::{CString, OsStr, OsString};
+use std::io;
 use std::path::{Component, Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -154,19 +155,19 @@ impl Setup {
         self
     }
 
-    /// Checks the set-up, and splits it into the parts for the process, the disk and the kernel. An error is the end of a sentence.
+    /// Checks the set-up, and splits it into the parts for the process, the disk and the kernel.
     pub(crate) fn split(
         self,
         program: &str,
         host: &str,
         is_executable: bool,
-    ) -> Result<(Launch, Files, Container), String> {
+    ) -> Result<(Launch, Files, Container), SetupError> {
         let Setup { arguments, variables, current_dir, files, executable, container } = self;
         if let Some(refusal) = container.refusal() {
-            return Err(format!("a bad value of {refusal}"));
+            return Err(SetupError::Container(refusal));
         }
         if arguments.len() > os::ARGUMENTS_MAX {
-            return Err(format!("{} arguments: expected at most {}", arguments.len(), os::ARGUMENTS_MAX));
+            return Err(SetupError::TooManyArguments(arguments.len()));
         }
         let arguments = [OsString::from(program)].into_iter().chain(arguments);
         let defaults = [("HOME", "/"), ("HOSTNAME", host), ("PATH", PATH), ("TZ", "UTC"), (VARIABLE, DEVICE)];
@@ -191,6 +192,39 @@ impl Setup {
     }
 }
 
+/// A mistake in a set-up. Its text continues "has a set-up with".
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SetupError {
+    #[error("a bad value of {0}")]
+    Container(String),
+    #[error("{0} arguments: expected at most {max}", max = os::ARGUMENTS_MAX)]
+    TooManyArguments(usize),
+    #[error("the {what} {text:?}: expected no NUL")]
+    Nul { what: &'static str, text: OsString },
+    #[error("the variable {0:?}: expected a name that is not empty and has no `=`")]
+    VariableName(OsString),
+    #[error("the working folder {0:?}: expected an absolute path")]
+    RelativeWorkingFolder(PathBuf),
+    #[error("the path {path:?}: expected {expected}")]
+    Path { path: PathBuf, expected: &'static str },
+    #[error("{0} files and folders: expected at most {FILES_MAX}")]
+    TooManyFiles(usize),
+    #[error("the file {0:?}: expected no slash at the end; `dir` creates a folder")]
+    TrailingSlash(PathBuf),
+    #[error("the file {path:?} of {bytes} bytes: expected at most 1 GiB")]
+    FileTooLarge { path: PathBuf, bytes: usize },
+    #[error("the path {path:?}: expected a folder at {file:?}, which is a file")]
+    BelowFile { path: String, file: String },
+}
+
+/// Its text follows the name of the node.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot enter its working folder {folder:?}: {error}")]
+pub(crate) struct EnterError {
+    folder: String,
+    error: io::Error,
+}
+
 /// The initial files, by their absolute paths. That of a folder ends with a slash.
 pub(crate) type Files = BTreeMap<String, Initial>;
 
@@ -212,38 +246,38 @@ pub(crate) struct Launch {
 }
 
 impl Launch {
-    /// Prepares this process for its program. An error is a sentence without its subject.
-    pub(crate) fn carry_out(self) -> Result<(), String> {
+    /// Prepares this process for its program.
+    pub(crate) fn carry_out(self) -> Result<(), EnterError> {
         os::start_with(self.arguments, self.defaults, self.variables);
         let Some(folder) = self.current_dir else { return Ok(()) };
         // An earlier boot may have removed the folder, or may have had another one.
         let entered = std::fs::create_dir_all(&folder).and_then(|()| std::env::set_current_dir(&folder));
-        entered.map_err(|error| format!("cannot enter its working folder {folder:?}: {error}"))
+        entered.map_err(|error| EnterError { folder, error })
     }
 }
 
-fn text(what: &str, text: &OsStr) -> Result<CString, String> {
-    CString::new(text.as_encoded_bytes()).map_err(|_| format!("the {what} {text:?}: expected no NUL"))
+fn text(what: &'static str, text: &OsStr) -> Result<CString, SetupError> {
+    CString::new(text.as_encoded_bytes()).map_err(|_| SetupError::Nul { what, text: text.into() })
 }
 
-fn variable((name, value): &(impl AsRef<OsStr>, impl AsRef<OsStr>)) -> Result<CString, String> {
+fn variable((name, value): &(impl AsRef<OsStr>, impl AsRef<OsStr>)) -> Result<CString, SetupError> {
     let name = name.as_ref();
     if name.is_empty() || name.as_encoded_bytes().contains(&b'=') {
-        return Err(format!("the variable {name:?}: expected a name that is not empty and has no `=`"));
+        return Err(SetupError::VariableName(name.into()));
     }
     text("variable", &[name, value.as_ref()].join(OsStr::new("=")))
 }
 
-fn working_folder(path: &Path) -> Result<String, String> {
+fn working_folder(path: &Path) -> Result<String, SetupError> {
     if !path.has_root() {
-        return Err(format!("the working folder {path:?}: expected an absolute path"));
+        return Err(SetupError::RelativeWorkingFolder(path.into()));
     }
     absolute(path, None)
 }
 
 /// Returns the one name that the simulated disk has for a path.
-fn absolute(path: &Path, current_dir: Option<&str>) -> Result<String, String> {
-    let refused = |expected: &str| Err(format!("the path {path:?}: expected {expected}"));
+fn absolute(path: &Path, current_dir: Option<&str>) -> Result<String, SetupError> {
+    let refused = |expected| Err(SetupError::Path { path: path.into(), expected });
     let whole: PathBuf = Path::new(current_dir.unwrap_or_default()).join(path).components().collect();
     match whole.to_str() {
         None => refused("UTF-8"),
@@ -257,9 +291,9 @@ fn absolute(path: &Path, current_dir: Option<&str>) -> Result<String, String> {
     }
 }
 
-fn named(entries: Vec<(PathBuf, Option<Vec<u8>>)>, current_dir: Option<&str>) -> Result<Files, String> {
+fn named(entries: Vec<(PathBuf, Option<Vec<u8>>)>, current_dir: Option<&str>) -> Result<Files, SetupError> {
     if entries.len() > FILES_MAX {
-        return Err(format!("{} files and folders: expected at most {FILES_MAX}", entries.len()));
+        return Err(SetupError::TooManyFiles(entries.len()));
     }
     let working = current_dir.filter(|folder| *folder != "/");
     let mut files = Files::from_iter(working.map(|folder| (format!("{folder}/"), Initial::WorkingFolder)));
@@ -267,10 +301,10 @@ fn named(entries: Vec<(PathBuf, Option<Vec<u8>>)>, current_dir: Option<&str>) ->
         let name = absolute(&path, current_dir)?;
         match content {
             Some(_) if name == "/" || path.as_os_str().as_encoded_bytes().ends_with(b"/") => {
-                return Err(format!("the file {path:?}: expected no slash at the end; `dir` creates a folder"));
+                return Err(SetupError::TrailingSlash(path));
             }
             Some(bytes) if bytes.len() > FILE_BYTES_MAX => {
-                return Err(format!("the file {path:?} of {} bytes: expected at most 1 GiB", bytes.len()));
+                return Err(SetupError::FileTooLarge { path, bytes: bytes.len() });
             }
             Some(bytes) => drop(files.insert(name, Initial::File(bytes))),
             // The invented machine has files in both.
@@ -281,7 +315,7 @@ fn named(entries: Vec<(PathBuf, Option<Vec<u8>>)>, current_dir: Option<&str>) ->
     for name in files.keys() {
         let mut folders = name.match_indices('/').map(|(end, _)| &name[..end]);
         if let Some(file) = folders.find(|folder| files.contains_key(*folder)) {
-            return Err(format!("the path {name:?}: expected a folder at {file:?}, which is a file"));
+            return Err(SetupError::BelowFile { path: name.clone(), file: file.into() });
         }
     }
     Ok(files)

@@ -173,7 +173,8 @@ impl ScenarioFile {
         }
         let description = Description::parse(&source.text)?;
         let layout =
-            Layout::new(description.nodes.iter().map(|(name, group)| (name.clone(), group.machines())).collect())?;
+            Layout::new(description.nodes.iter().map(|(name, group)| (name.clone(), group.machines())).collect())
+                .map_err(|error| error.to_string())?;
         ScenarioFile::assemble(source, description, layout)
     }
 

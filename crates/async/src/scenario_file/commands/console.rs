@@ -13,7 +13,7 @@ use sim::{
 };
 
 use crate::diagnostics::streams::Streams;
-use crate::host::tap::{Sight, Tap};
+use crate::host::listener::{OutputEvent, OutputListener};
 use crate::launch::layout::Layout;
 use crate::scenario_file::ScenarioFile;
 use crate::scenario_file::supervise::operator::{CANCELLED, FIRST_JOB};
@@ -30,16 +30,17 @@ impl ScenarioFile {
         let has_model = self.description.interval_ms().is_some();
         let console = Arc::new(Mutex::new(Console::new(self.layout.clone())));
         let shared = Arc::clone(&console);
-        let watch = move |id, time, sight: Sight<'_>| {
-            shared.lock().unwrap_or_else(PoisonError::into_inner).show(id, time, sight)
+        let watch = move |id, time, event: OutputEvent<'_>| {
+            shared.lock().unwrap_or_else(PoisonError::into_inner).show(id, time, event)
         };
         let mut summary = Summary {
             layout: self.layout.clone(),
             actions: self.runbook.goals_of_actions().collect(),
             ..Summary::default()
         };
-        let outcome =
-            self.run_calmly(seed, Tap { traces_calls, watch: Box::new(watch) }, &mut |record| summary.observe(record));
+        let outcome = self.run_calmly(seed, OutputListener { traces_calls, watch: Box::new(watch) }, &mut |record| {
+            summary.observe(record)
+        });
         let mut console = console.lock().unwrap_or_else(PoisonError::into_inner);
         console.flush_all(outcome.time);
         if outcome.violation().is_some_and(|violation| violation.signature == HALTED) {
@@ -77,15 +78,15 @@ impl Console {
         }
     }
 
-    fn show(&mut self, id: NodeId, time: Time, sight: Sight<'_>) {
-        match sight {
-            Sight::Boot(1) if self.begun.contains_key(&id) => {
+    fn show(&mut self, id: NodeId, time: Time, event: OutputEvent<'_>) {
+        match event {
+            OutputEvent::Boot(1) if self.begun.contains_key(&id) => {
                 eprintln!("sim: the run starts again, because it has found a spin loop");
                 (self.begun, self.answers) = ([(id, Streams::default())].into(), BTreeMap::new());
             }
-            Sight::Boot(_) => self.flush(id, time),
-            Sight::Input(text) => self.print(id, time, '<', text.trim_end()),
-            Sight::Output(Output::Print(stream, text)) => {
+            OutputEvent::Boot(_) => self.flush(id, time),
+            OutputEvent::Input(text) => self.print(id, time, '<', text.trim_end()),
+            OutputEvent::Output(Output::Print(stream, text)) => {
                 let mut begun = self.begun.remove(&id).unwrap_or_default();
                 begun.split(*stream, text, |line| {
                     if id.is_client() && *stream == Stream::Stdout {
@@ -96,7 +97,7 @@ impl Console {
                 });
                 self.begun.insert(id, begun);
             }
-            Sight::Output(Output::Job(job, output)) if *job >= FIRST_JOB => {
+            OutputEvent::Output(Output::Job(job, output)) if *job >= FIRST_JOB => {
                 let mut begun = self.of_jobs.remove(&(id, *job)).unwrap_or_default();
                 match output {
                     JobOutput::Print(stream, text) => {
@@ -106,12 +107,12 @@ impl Console {
                 }
                 self.of_jobs.insert((id, *job), begun);
             }
-            Sight::Output(Output::Call(call)) => self.print(id, time, ':', &describe(call)),
-            Sight::Output(Output::Exited(exit)) => {
+            OutputEvent::Output(Output::Call(call)) => self.print(id, time, ':', &describe(call)),
+            OutputEvent::Output(Output::Exited(exit)) => {
                 self.flush(id, time);
                 self.print(id, time, '-', &exit.reason);
             }
-            Sight::Write(path, true) if !std::mem::replace(&mut self.has_warned, true) => {
+            OutputEvent::Write(path, true) if !std::mem::replace(&mut self.has_warned, true) => {
                 self.print(
                     id,
                     time,
@@ -119,7 +120,7 @@ impl Console {
                     &format!("writes among real files, at {path:?}: hide that folder with the key `folders`"),
                 );
             }
-            Sight::Output(_) | Sight::Write(..) => {}
+            OutputEvent::Output(_) | OutputEvent::Write(..) => {}
         }
         if self.is_closed {
             sim::halt();

@@ -16,19 +16,19 @@ use std::sync::Arc;
 use sim::{CHOICE_PREFIX, Expansion, FaultKind, Outcome, Record, RunOptions, Seed};
 
 use super::ScenarioFile;
-use crate::host::tap::Tap;
+use crate::host::listener::OutputListener;
 use crate::scenario_file::toml::faults::FaultSettings;
 use crate::scenario_file::toml::values::{Between, Span};
 
 impl ScenarioFile {
     /// Runs a seed with a warm-up, and without faults, upgrades and optional choices of Linux. The operator does everything once.
-    fn run_calmly(mut self, seed: Seed, tap: Tap, trace: &mut dyn FnMut(&Record)) -> Outcome {
+    fn run_calmly(mut self, seed: Seed, listener: OutputListener, trace: &mut dyn FnMut(&Record)) -> Outcome {
         self.description.turn_rules.is_rehearsal = true;
         let shortest = Span(*self.description.duration().start());
         (self.description.faults, self.description.duration) =
             (FaultSettings::none(), Some(Between(shortest, shortest)));
         let operator = self.runbook.operator.clone();
-        let scenario = self.build().with_constant(Arc::new(tap));
+        let scenario = self.build().with_constant(Arc::new(listener));
         let mut case = scenario.spec().expand(seed, &Expansion { without: FaultKind::ALL.to_vec() });
         operator.rehearse(&mut case.plan, &case.nodes, seed);
         for choice in scenario.spec().knobs.iter().filter(|knob| knob.name.starts_with(CHOICE_PREFIX)) {

@@ -12,7 +12,7 @@ use sim::{HALTED, Hex, Time};
 
 use crate::diagnostics::ending::after_line;
 use crate::diagnostics::streams::Streams;
-use crate::host::tap::{Sight, Tap};
+use crate::host::listener::{OutputEvent, OutputListener};
 use crate::scenario_file::ScenarioFile;
 
 /// The time for the first port.
@@ -48,9 +48,11 @@ impl Survey {
     pub(super) fn of(file: ScenarioFile) -> Survey {
         let survey = Arc::new(Mutex::new(Survey::default()));
         let shared = Arc::clone(&survey);
-        let watch =
-            move |_, time, sight: Sight<'_>| shared.lock().unwrap_or_else(PoisonError::into_inner).note(time, sight);
-        let outcome = file.run_calmly(Hex(1), Tap { traces_calls: true, watch: Box::new(watch) }, &mut |_| ());
+        let watch = move |_, time, event: OutputEvent<'_>| {
+            shared.lock().unwrap_or_else(PoisonError::into_inner).note(time, event)
+        };
+        let outcome =
+            file.run_calmly(Hex(1), OutputListener { traces_calls: true, watch: Box::new(watch) }, &mut |_| ());
         let mut survey = mem::take(&mut *survey.lock().unwrap_or_else(PoisonError::into_inner));
         survey.begun.flush(|_, line| survey.last_line = Some(line.to_owned()));
         let violation = outcome.violation().filter(|violation| violation.signature != HALTED);
@@ -60,37 +62,39 @@ impl Survey {
         Survey { failure: failure.map(|failure| failure + &after_line(survey.last_line.take())), ..survey }
     }
 
-    fn note(&mut self, time: Time, sight: Sight<'_>) {
-        match sight {
-            Sight::Boot(_) => *self = Survey::default(),
-            Sight::Write(path, true) => {
+    fn note(&mut self, time: Time, event: OutputEvent<'_>) {
+        match event {
+            OutputEvent::Boot(_) => *self = Survey::default(),
+            OutputEvent::Write(path, true) => {
                 self.real_data.extend(path.rsplit_once('/').map(|(folder, _)| folder.to_owned()))
             }
-            Sight::Write(path, false) => _ = self.created.insert(path.to_owned()),
-            Sight::Output(Output::Print(stream, text)) => self.begun.split(*stream, text, |line| {
+            OutputEvent::Write(path, false) => _ = self.created.insert(path.to_owned()),
+            OutputEvent::Output(Output::Print(stream, text)) => self.begun.split(*stream, text, |line| {
                 if !line.trim().is_empty() {
                     self.last_line = Some(line.to_owned());
                 }
             }),
             // A resolver binds such a port too.
-            Sight::Output(Output::Listening { address, is_tcp }) if *is_tcp || !EPHEMERAL.contains(&address.port()) => {
+            OutputEvent::Output(Output::Listening { address, is_tcp })
+                if *is_tcp || !EPHEMERAL.contains(&address.port()) =>
+            {
                 self.sockets.push((*address, *is_tcp));
                 self.ends_at = Some(time + AFTERMATH);
             }
-            Sight::Output(Output::Call(call)) if matches!(&call.result, Some(Err(error)) if error == "ENOENT") => {
+            OutputEvent::Output(Output::Call(call)) if matches!(&call.result, Some(Err(error)) if error == "ENOENT") => {
                 self.missing.extend(call.path.clone());
                 self.missing_folders.extend(call.path.clone().filter(|_| call.text.starts_with("chdir(")));
             }
-            Sight::Output(Output::Call(call))
+            OutputEvent::Output(Output::Call(call))
                 if call.text.starts_with("mkdir") && matches!(call.result, Some(Ok(_))) =>
             {
                 self.created.extend(call.path.clone().filter(|path| path.starts_with('/')));
             }
-            Sight::Output(Output::Exited(exit)) => {
+            OutputEvent::Output(Output::Exited(exit)) => {
                 let rule = if exit.code == 0 { "must stay in the foreground, but " } else { "" };
                 self.failure = Some(format!("{rule}{}", exit.reason));
             }
-            Sight::Output(_) | Sight::Input(_) => {}
+            OutputEvent::Output(_) | OutputEvent::Input(_) => {}
         }
         if self.ends_at.is_some_and(|end| end <= time) {
             sim::halt();

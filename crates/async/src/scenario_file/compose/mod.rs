@@ -133,7 +133,8 @@ pub(super) fn in_own_terms(mistake: &str) -> String {
 fn layout(project: &Project, clients: u16) -> Result<Layout, String> {
     let mut layout = Layout::with_any_names(
         project.services.iter().map(|(name, it)| (name.clone(), it.replicas..=it.replicas)).collect(),
-    )?;
+    )
+    .map_err(|error| error.to_string())?;
     project
         .networks
         .connect(&Vec::from_iter(project.services.values().map(|service| &service.attachment)), &mut layout)?;
