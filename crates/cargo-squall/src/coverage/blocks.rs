@@ -62,7 +62,7 @@ impl Blocks {
         let mut sources: BTreeMap<&str, Option<String>> = BTreeMap::new();
         for Block { start, end, has_run } in self.ranges()? {
             for (address, ..) in dwarf.find_location_range(start, end)? {
-                // Inlined code also counts for the lines that call it.
+                // Inlined code also counts for the lines that call it. The line tables, which `binary` reads, lack these.
                 let mut frames = dwarf.find_frames(address.max(start))?;
                 while let Some(frame) = frames.next()? {
                     let Some((source, line)) = frame.location.and_then(|it| it.file.zip(it.line)) else { continue };

@@ -7,7 +7,7 @@ use serde::{Serialize, Serializer};
 use sim::{Hex, Shrunk, Size};
 
 use super::super::args::Handling;
-use super::super::results::Results;
+use super::super::results::{self, Results};
 use super::super::{Exit, shell_line};
 use super::Fuzzed;
 use super::terminal::message;
@@ -39,20 +39,13 @@ struct Document<'a> {
     exit: u8,
     /// The exit code if all failures were known.
     exit_otherwise: u8,
-    problems: Vec<ProblemDocument<'a>>,
+    problems: Vec<results::Problem>,
     scenarios: Vec<ScenarioDocument<'a>>,
     /// The stored cases that should pass.
     stored_cases: Vec<StoredCaseDocument<'a>>,
     /// Only the file has it, because it has megabytes.
     #[serde(flatten)]
     coverage: Option<&'a CodeCoverage>,
-}
-
-#[derive(Serialize)]
-struct ProblemDocument<'a> {
-    scenario: &'a str,
-    exit: u8,
-    message: String,
 }
 
 #[derive(Serialize)]
@@ -256,6 +249,8 @@ impl Fuzzed<'_> {
         Ok(())
     }
 
+    /// Reads the report as `cargo squall` reads that of a test, so both print the same summary. [`Results`] accepts each release, and
+    /// keeps unknown fields in sorted order, so it cannot write this file.
     pub(super) fn results(&self, exit: Exit) -> Result<Results, Error> {
         Ok(serde_json::from_slice(self.json(exit, None)?.as_bytes())
             .expect("the results have the fields of the document"))
@@ -279,8 +274,7 @@ impl Fuzzed<'_> {
         let Findings { stored, scenarios, problems } = &self.findings;
         let should_pass = stored.iter().filter(|stored| stored.should_pass || stored.failure.is_some());
         let idle = self.idleness().into_iter().flat_map(|message| {
-            let exit = Exit::Incomplete as u8;
-            self.selected.iter().map(move |it| ProblemDocument { scenario: it.name(), exit, message: message.clone() })
+            self.selected.iter().map(move |it| results::Problem::new(it.name(), Exit::Incomplete, message.clone()))
         });
         Document {
             format: FORMAT,
@@ -307,9 +301,8 @@ impl Fuzzed<'_> {
         StoredCaseDocument { scenario, case: path, failure: failure.as_ref().map(failure_document), fixed }
     }
 
-    fn problem<'a>(&self, problem: &'a Problem) -> ProblemDocument<'a> {
-        let (exit, message) = (Exit::of_problem(problem) as u8, message(problem, &self.context.place));
-        ProblemDocument { scenario: &problem.scenario, exit, message }
+    fn problem(&self, problem: &Problem) -> results::Problem {
+        results::Problem::new(&problem.scenario, Exit::of_problem(problem), message(problem, &self.context.place))
     }
 
     fn scenario<'a>(&self, result: &'a ScenarioResult<'_>) -> ScenarioDocument<'a> {

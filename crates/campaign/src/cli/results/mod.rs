@@ -181,12 +181,12 @@ impl Results {
     fn without_results(scenario: &str, ended: &Result<Exit, String>) -> Results {
         let (exit, message) = match ended {
             // Hosted code can call `exit(0)`.
-            Ok(Exit::Clean) => (Exit::Bug as u8, "the test ended without results".to_owned()),
-            Ok(exit) => (*exit as u8, format!("no results, exit code {}", *exit as u8)),
-            Err(line) => (Exit::Bug as u8, line.clone()),
+            Ok(Exit::Clean) => (Exit::Bug, "the test ended without results".to_owned()),
+            Ok(exit) => (*exit, format!("no results, exit code {}", *exit as u8)),
+            Err(line) => (Exit::Bug, line.clone()),
         };
-        let problem = Problem { scenario: scenario.to_owned(), exit, message, on_merge_base: None };
-        Results { exit, exit_otherwise: exit, problems: vec![problem], ..Results::default() }
+        let problem = Problem::new(scenario, exit, message);
+        Results { exit: problem.exit, exit_otherwise: problem.exit, problems: vec![problem], ..Results::default() }
     }
 
     /// Returns all failures, each with its scenario.
@@ -265,6 +265,10 @@ impl Results {
 }
 
 impl Problem {
+    pub(super) fn new(scenario: &str, exit: Exit, message: String) -> Problem {
+        Problem { scenario: scenario.to_owned(), exit: exit as u8, message, on_merge_base: None }
+    }
+
     fn counts(&self) -> bool {
         self.on_merge_base != Some(Verdict::Fails)
     }
