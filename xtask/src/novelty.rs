@@ -1,21 +1,19 @@
 //! The command `novelty` compares the predicted chance of a new behaviour with the observed one.
 
-use std::ffi::OsString;
 use std::io::{self, Write};
 use std::num::NonZeroU64;
 use std::process::ExitCode;
 
 use campaign::cli::Exit;
 use campaign::{Base, Behaviours, Scenario};
-use clap::Parser;
+use clap::Args;
 use sim::{Expansion, RunOptions};
 
-use crate::arguments::{self, print_status};
+use crate::print_status;
 
 /// Compare the predicted chance of a new behaviour with its rate in further seeds
-#[derive(Parser, Debug)]
-#[command(name = "cargo xtask novelty", max_term_width = 100)]
-struct Arguments {
+#[derive(Args, Debug)]
+pub(crate) struct Arguments {
     /// Name of the scenario
     scenario: String,
     /// Sizes of the campaigns that predict
@@ -37,12 +35,8 @@ struct Prediction {
 
 const HEADER: &str = "| seeds | predicted | observed | predicted / observed |\n|--:|--:|--:|--:|";
 
-/// Runs `novelty` with the arguments after its name.
-pub fn main(registry: &[Scenario], arguments: impl Iterator<Item = OsString>) -> ExitCode {
-    let arguments = match arguments::read::<Arguments>(arguments) {
-        Ok(arguments) => arguments,
-        Err(ended) => return ended.into(),
-    };
+/// Runs `novelty`.
+pub(crate) fn main(registry: &[Scenario], arguments: Arguments) -> ExitCode {
     let Some(scenario) = registry.iter().find(|scenario| scenario.name() == arguments.scenario) else {
         print_status(&format!("no scenario is called `{}` (see `list`)", arguments.scenario));
         return Exit::Usage.into();

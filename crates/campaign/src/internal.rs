@@ -1,3 +1,10 @@
 //! Names for the other crates of Squall. Any version may change them.
 
 pub use crate::scenario::builder::{BoxedBuilder, boxed, default_seeds};
+
+/// The parts from which a program builds its command line.
+#[cfg(feature = "cli")]
+pub mod cli {
+    pub use crate::cli::args::Command;
+    pub use crate::cli::tree::{assert_examples, examples, parse, refuse, with_examples};
+}

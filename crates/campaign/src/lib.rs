@@ -90,9 +90,9 @@
 //!
 //! | module | holds |
 //! |---|---|
+//! | `internal` | names for the other crates of Squall, which any version may change |
 //! | `check` | `check()` for tests; `cargo squall` can hand it a command |
 //! | `cli` | feature `cli`: the commands |
-//! | `internal` | names for the other crates of Squall, which any version may change |
 //! | `pipeline` | the way of `check()`, `fuzz` and `merge` through stored cases, fresh seeds and their failures |
 //! | `corpus` | the stored cases |
 //! | `view` | a page that shows one run |

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-use campaign::cli::{BUNDLE, Exit};
+use campaign::cli::Exit;
 use serde::{Deserialize, Serialize};
 
-use crate::options::value_of;
 use crate::project::{Program, Project};
 use crate::session::Session;
 use crate::test::{Output, Test};
@@ -31,12 +30,10 @@ struct Listed {
     file: PathBuf,
 }
 
-/// Runs the command `campaign` in one test, and adds the programs to its bundle.
-pub fn write(session: &Session, arguments: &[String]) -> Result<Exit, String> {
+/// Runs the command `campaign` in one test, and adds the programs to their folder in its bundle.
+pub fn write(session: &Session, arguments: &[String], programs: Option<PathBuf>) -> Result<Exit, String> {
     let exit = session.run(session.concerned(arguments)?[0], arguments, 1, Output::Shown)?;
-    let programs = Path::new(&value_of(arguments, "--dir").unwrap_or(BUNDLE.to_owned())).join("bin");
-    // The command has emptied the folder, unless it wrote only a workflow.
-    if exit == Exit::Clean && fs::read_dir(&programs).is_ok_and(|mut entries| entries.next().is_none()) {
+    if let Some(programs) = programs.filter(|_| exit == Exit::Clean) {
         copy(session, &programs).map_err(|error| format!("{}: {error}", programs.display()))?;
     }
     Ok(exit)

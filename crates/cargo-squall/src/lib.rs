@@ -9,6 +9,8 @@
 //!
 //! | module | content |
 //! |---|---|
+//! | `reference` | the test that generates the reference of commands |
+//! | `squall` | the program `squall`, for scenario files |
 //! | `merge_base` | the comparison with the merge base |
 //! | `bundle` | the programs that `campaign` ships to a cluster |
 //! | `coverage` | the lines that a campaign has run |
@@ -17,7 +19,9 @@
 //! | `test` | one test with a command |
 //! | `project` | the test programs of a project |
 //! | `users` | the packages with simulations |
-//! | `options` | options that concern all tests |
+//! | `line` | the clap tree of `cargo squall` |
+//! | `words` | a parsed command as words, for a test |
+//! | `options` | the options for cargo |
 //! | `instrument` | the build with probes |
 //! | `fake` | shell scripts in place of test programs, for this crate's tests |
 
@@ -27,32 +31,49 @@ mod coverage;
 mod fake;
 mod finding;
 mod instrument;
+mod line;
 mod merge_base;
 mod options;
 mod project;
+#[cfg(test)]
+mod reference;
 mod session;
+mod squall;
 mod test;
 mod users;
+mod words;
 
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::ffi::OsString;
 use std::io::{self, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::Ordering;
 use std::{env, fs};
 
 use campaign::Base;
 use campaign::cli::results::Results;
-use campaign::cli::{Exit, interruption, refusal};
+use campaign::cli::{Exit, interruption, writable};
+use campaign::internal::cli::{self, Command};
 
 use self::coverage::{Blocks, Coverage};
-use self::options::{CargoOptions, FuzzOptions};
+use self::line::Line;
+use self::options::CargoOptions;
 use self::session::Session;
 use self::test::{Output, Test};
+use self::words::Words;
+
+/// Names for the programs of this package. Any version may change them.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::squall::main as squall;
+}
 
 /// The exit code that ends `git bisect run`.
 const ENDS_BISECTION: u8 = 128;
+
+/// The options of `fuzz` and `merge` with files that this program writes, for all tests together.
+const REPORTS: [&str; 4] = ["json", "junit", "markdown", "coverage"];
 
 /// Runs the program with the arguments of the process.
 pub fn main() -> ExitCode {
@@ -64,92 +85,78 @@ pub fn main() -> ExitCode {
     }
     // `cargo squall fuzz` starts this program with the arguments `squall fuzz`.
     arguments.next_if(|word| word == "squall");
-    // It needs no project.
-    if arguments.next_if(|word| word == "history").is_some() {
-        return history::main("cargo squall", arguments).into();
-    }
-    let arguments: Result<Vec<String>, _> = arguments.map(OsString::into_string).collect();
-    let Ok(arguments) = arguments else {
-        eprintln!("squall: expected arguments in UTF-8");
-        return Exit::Usage.into();
-    };
+    let arguments: Vec<OsString> = arguments.collect();
     if let Some(exit) = project::record(&arguments) {
         return exit;
     }
-    let has = |name: &str| arguments.iter().any(|argument| argument == name);
-    if has("--version") || has("-V") {
-        println!("cargo-squall {}", env!("CARGO_PKG_VERSION"));
-        ExitCode::SUCCESS
-    } else if has("--help") || has("-h") {
-        let lists_commands = arguments[0].starts_with('-');
-        let exit = campaign::cli::main("cargo squall", &[], arguments.into_iter().map(Into::into));
-        if lists_commands {
-            drop(writeln!(io::stdout(), "\nIn any folder:\n  history   {}", history::PURPOSE));
+    let (mut cargo, arguments) = match CargoOptions::split(arguments) {
+        Ok(parts) => parts,
+        Err(line) => return refuse(line).into(),
+    };
+    // The build can take minutes, so look for mistakes first.
+    let (command, words) = match Line::parse(arguments.clone()) {
+        Ok((Line { command: line::Command::History(history), .. }, _)) => return history.run().into(),
+        Ok((Line { command: line::Command::Common(command), instrument }, words)) => {
+            let has_instrumented_input = || command.inputs().iter().any(|file| instrument::is_needed_by(file));
+            cargo.instruments = instrument || words.has("coverage") || has_instrumented_input();
+            (command, words)
         }
-        drop(writeln!(io::stdout(), "{}", options::HELP));
-        exit
-    } else if has("--bisect") {
-        bisect(arguments)
-    } else {
-        run_or_refuse(arguments).into()
-    }
+        // Even a line that clap refuses must not mark a commit as bad.
+        Err(error) if error.use_stderr() && arguments.iter().any(|word| word == "--bisect") => {
+            return bisect(&arguments, || cli::refuse(&error));
+        }
+        Err(error) => return cli::refuse(&error).into(),
+    };
+    let run = || run(&command, &words, &cargo).unwrap_or_else(refuse);
+    if words.has("bisect") { bisect(command.inputs(), run) } else { run().into() }
+}
+
+fn refuse(line: String) -> Exit {
+    eprintln!("squall: {line}");
+    Exit::Usage
 }
 
 /// Runs a case for `git bisect`, which would take most exit codes for a failure.
-fn bisect(arguments: Vec<String>) -> ExitCode {
-    if !arguments.iter().any(|argument| Path::new(argument).is_file()) {
+fn bisect(files: &[impl AsRef<Path>], run: impl FnOnce() -> Exit) -> ExitCode {
+    if !files.iter().any(|file| file.as_ref().is_file()) {
         eprintln!(
             "squall: --bisect: expected the file of a case; keep it outside of the repository, because older commits lack it"
         );
         return ExitCode::from(ENDS_BISECTION);
     }
-    match run_or_refuse(arguments) {
+    match run() {
         exit @ (Exit::Clean | Exit::Safety) => exit.into(),
         _ => Exit::Untestable.into(),
     }
 }
 
-fn run_or_refuse(arguments: Vec<String>) -> Exit {
-    run(arguments).unwrap_or_else(|line| {
-        eprintln!("squall: {line}");
-        Exit::Usage
-    })
-}
-
-fn run(arguments: Vec<String>) -> Result<Exit, String> {
-    let (cargo, arguments) = CargoOptions::split(arguments)?;
-    let is_fuzz = arguments.first().is_some_and(|command| command == "fuzz" || command == "merge");
-    let (fuzzing, arguments) =
-        if is_fuzz { FuzzOptions::split(arguments)? } else { (FuzzOptions::default(), arguments) };
-    // The build can take minutes, so look for mistakes first.
-    if let Some(exit) = refusal("cargo squall", arguments.iter().map(Into::into)) {
-        return Ok(exit);
+fn run(command: &Command, words: &Words, cargo: &CargoOptions) -> Result<Exit, String> {
+    if !words.is_utf8() {
+        return Err("expected arguments in UTF-8".into());
     }
-    fuzzing.check_files()?;
-    if has(&arguments, "--coverage") {
+    for option in REPORTS {
+        words.value(option).map_or(Ok(()), |file| writable(&format!("--{option}"), file))?;
+    }
+    if matches!(command, Command::Campaign(_)) && words.has("coverage") {
         return Err("--coverage: the bundle of a project has no sources; use `fuzz --shard` and `merge`".into());
     }
-    if fuzzing.against.is_some()
-        && (arguments[0] == "merge" || has(&arguments, "--shard") || has(&arguments, "--previous"))
-    {
-        return Err("--against: expected a campaign without shards and without --previous".into());
-    }
     let session = match bundle::shipped()? {
-        Some(_) if fuzzing.coverage.is_some() => return Err("--coverage: expected a project, and not a bundle".into()),
+        Some(_) if words.has("coverage") => return Err("--coverage: expected a project, and not a bundle".into()),
         Some(session) if cargo.instruments && !session.is_instrumented() => {
             return Err(format!("expected a bundle of `cargo squall {} campaign`", instrument::OPTION));
         }
         Some(session) => session,
-        None => Session::start(cargo.directory(), &cargo.variables()?, &cargo)?,
+        None => Session::start(cargo.directory(), &cargo.variables()?, cargo)?,
     };
-    let exit = match arguments.first().map(String::as_str) {
-        Some("fuzz" | "merge") => return fuzz(&session, arguments, &fuzzing, &cargo),
-        Some("campaign") => bundle::write(&session, &arguments)?,
-        Some("list") if arguments.iter().any(|argument| argument == "--json") => list_json(&session, &arguments)?,
-        Some("corpus") => run_all(&session, &arguments)?.and(print_unclaimed(&session, &cargo)?),
+    let arguments = words.to_vec();
+    let exit = match command {
+        Command::Fuzz(_) | Command::Merge(_) => return fuzz(&session, command, words, cargo),
+        Command::Campaign(_) => bundle::write(&session, &arguments, command.bundled_programs())?,
+        Command::List(_) if words.has("json") => list_json(&session, &arguments)?,
+        Command::Corpus(_) => run_all(&session, &arguments)?.and(print_unclaimed(&session, cargo)?),
         _ => run_all(&session, &arguments)?,
     };
-    Ok(if session.missed_by(&arguments).is_empty() { exit } else { exit.and(Exit::Incomplete) })
+    Ok(if session.missed_by(command).is_empty() { exit } else { exit.and(Exit::Incomplete) })
 }
 
 /// Runs a command in all tests that it concerns, and combines the results.
@@ -198,31 +205,26 @@ fn list_json(session: &Session, arguments: &[String]) -> Result<Exit, String> {
     Ok(Exit::Clean)
 }
 
-fn fuzz(
-    session: &Session,
-    mut arguments: Vec<String>,
-    options: &FuzzOptions,
-    cargo: &CargoOptions,
-) -> Result<Exit, String> {
-    let tests = session.concerned(&arguments)?;
+fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOptions) -> Result<Exit, String> {
+    let mut words = typed.clone().without(&REPORTS).without(&["against"]);
+    let tests = session.concerned(&words.to_vec())?;
     print_unclaimed(session, cargo)?;
-    let against = options.against.as_ref();
-    let commit = against.map(|revision| merge_base::find(revision, &session.project)).transpose()?;
-    if arguments[0] == "fuzz" && !["--base", "--night", "--shard"].iter().any(|name| has(&arguments, name)) {
+    let against = typed.value("against").map(Path::to_string_lossy);
+    let commit = against.map(|revision| merge_base::find(&revision, &session.project)).transpose()?;
+    let is_merge = matches!(command, Command::Merge(_));
+    if !is_merge && !["base", "night", "shard"].iter().any(|option| words.has(option)) {
         let base = Base::from_os().to_string();
         // A test that dies does not print it.
         eprintln!("squall: the seeds have the base {base}");
-        arguments.extend(["--base".to_owned(), base]);
+        words = words.with("base", base);
     }
     // An old failure must not hide a new one.
-    if commit.is_some() && !has(&arguments, "--keep-going") {
-        arguments.push("--keep-going".to_owned());
+    if commit.is_some() {
+        words = words.with_flag("keep-going");
     }
-    let out = options.out.iter().map(|out| format!("--out={out}"));
-    let here: Vec<String> = arguments.iter().cloned().chain(out).collect();
     let mut report = Results::default();
-    let (is_merge, scratch) = (arguments[0] == "merge", &session.project.scratch);
-    let coverage = options.coverage.as_ref().map(|_| coverage_of_shards(&arguments)).transpose()?;
+    let scratch = &session.project.scratch;
+    let coverage = typed.has("coverage").then(|| coverage_of_shards(command.inputs())).transpose()?;
     let mut blocks: BTreeMap<&Path, Blocks> = BTreeMap::new();
     for test in tests.iter().filter(|_| coverage.is_some() && !is_merge) {
         if let Entry::Vacant(entry) = blocks.entry(&test.program.path) {
@@ -232,22 +234,19 @@ fn fuzz(
     run_each(&tests, |test| {
         let mut test = test.clone();
         test.program.variables.extend(blocks.get(test.program.path.as_path()).map(Blocks::variable));
-        session.fuzz(&test, &here, tests.len(), Output::Shown, &mut report)
+        session.fuzz(&test, &words, tests.len(), Output::Shown, &mut report)
     });
     if session.is_instrumented() {
         report.insert(instrument::FIELD, true.into());
     }
-    for name in session.missed_by(&arguments) {
+    for name in session.missed_by(command) {
         report.add(name, &Ok(Exit::Incomplete), Path::new(""), &session.project.root);
     }
-    let is_verbose = has(&arguments, "--verbose");
+    let is_verbose = words.has("verbose");
     if let Some(commit) = &commit {
         // Nobody sees the output of the merge base, and its release may lack the option.
-        arguments.retain(|argument| argument != "--verbose");
-        if !has(&arguments, "--no-shrink") {
-            arguments.push("--no-shrink".to_owned());
-        }
-        merge_base::compare(&mut report, session, commit, cargo, &arguments);
+        let words = words.without(&["verbose"]).with_flag("no-shrink");
+        merge_base::compare(&mut report, session, commit, cargo, &words);
         report.excuse();
     }
     // Ctrl-C between two tests is in no file of theirs.
@@ -260,7 +259,7 @@ fn fuzz(
         let below_tables = if report.exit() == Exit::Clean { "" } else { "\n" };
         drop(write!(io::stdout(), "{below_tables}{}", report.summary()));
     }
-    if let (Some(coverage), Some(file)) = (coverage.filter(|_| has_run), &options.coverage)
+    if let (Some(coverage), Some(file)) = (coverage.filter(|_| has_run), typed.value("coverage"))
         && let Err(line) =
             write_coverage(coverage, blocks.values(), file, &session.project.root, is_verbose, &mut report)
     {
@@ -268,8 +267,8 @@ fn fuzz(
         eprintln!("squall: {line}");
         report.exit = if report.exit() == Exit::Clean { Exit::Usage as u8 } else { report.exit };
     }
-    report.write(options.json.as_deref(), options.junit.as_deref(), options.markdown.as_deref())?;
-    let is_cut_short = has(&arguments, "--shard") && interruption().load(Ordering::Relaxed);
+    report.write(typed.value("json"), typed.value("junit"), typed.value("markdown"))?;
+    let is_cut_short = typed.has("shard") && interruption().load(Ordering::Relaxed);
     Ok(if is_cut_short { Exit::Interrupted } else { report.exit() })
 }
 
@@ -289,23 +288,28 @@ fn write_coverage<'a>(
 }
 
 /// Adds up the coverage in the files of `merge`. That of `fuzz` begins empty.
-fn coverage_of_shards(arguments: &[String]) -> Result<Coverage, String> {
-    let is_shard =
-        |pair: &&[String]| arguments[0] == "merge" && pair[0] != "--previous" && Path::new(&pair[1]).is_file();
-    arguments.windows(2).filter(is_shard).try_fold(Coverage::default(), |mut all, pair| {
-        all.add(Coverage::of_shard(pair[1].as_ref())?);
+fn coverage_of_shards(files: &[PathBuf]) -> Result<Coverage, String> {
+    // The merge reports a missing file.
+    files.iter().filter(|file| file.is_file()).try_fold(Coverage::default(), |mut all, file| {
+        all.add(Coverage::of_shard(file)?);
         Ok(all)
     })
-}
-
-fn has(arguments: &[String], name: &str) -> bool {
-    arguments.iter().any(|word| word.split('=').next() == Some(name))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::fake::Fake;
+
+    #[test]
+    fn report_in_a_missing_folder_is_refused_before_the_build() {
+        let arguments = ["fuzz", "--markdown", "no/such/folder/a.md"].map(OsString::from);
+        let Ok((Line { command: line::Command::Common(command), .. }, words)) = Line::parse(arguments.into()) else {
+            panic!("expected a common command");
+        };
+        let expected = "--markdown no/such/folder/a.md: expected a file in an existing directory";
+        assert_eq!(run(&command, &words, &CargoOptions::default()), Err(expected.to_owned()));
+    }
 
     #[test]
     fn interruption_between_two_tests_is_no_success() {

@@ -9,6 +9,7 @@ use crate::options::CargoOptions;
 use crate::project::Project;
 use crate::session::Session;
 use crate::test::Output;
+use crate::words::Words;
 use campaign::cli::results::{Problem, Results, Verdict};
 
 /// Returns the merge base of `HEAD` and a revision.
@@ -21,7 +22,7 @@ pub fn find(revision: &str, project: &Project) -> Result<String, String> {
 }
 
 /// Runs the new failures on the merge base too, and prints the differences. Their `campaign` has these arguments.
-pub fn compare(report: &mut Results, session: &Session, commit: &str, options: &CargoOptions, campaign: &[String]) {
+pub fn compare(report: &mut Results, session: &Session, commit: &str, options: &CargoOptions, campaign: &Words) {
     // Most changes pass. They need no build of the merge base.
     if report.problems.is_empty() && !report.failures().any(|(_, failure)| failure.counts()) {
         return;
@@ -53,17 +54,16 @@ fn judge_cases(report: &mut Results, base: &Session, root: &Path) {
 
 /// Looks for the unknown failures and the problems in the same seeds. An older commit can refuse a case, for example because of a
 /// new knob.
-fn repeat_campaigns(report: &mut Results, base: &Session, campaign: &[String]) {
+fn repeat_campaigns(report: &mut Results, base: &Session, campaign: &Words) {
     let is_unknown = |verdict: Option<Verdict>| verdict == Some(Verdict::Unknown);
     let unknown = report.failures().filter(|(_, failure)| is_unknown(failure.on_merge_base));
     let mut scenarios: BTreeSet<String> = unknown.map(|(scenario, _)| scenario.to_owned()).collect();
     scenarios.extend(report.problems.iter().map(|problem| problem.scenario.clone()));
-    let out = base.project.scratch.join("cases").display().to_string();
-    let arguments = [campaign, &["--out".to_owned(), out]].concat();
+    let words = campaign.clone().with("out", base.project.scratch.join("cases"));
     let mut seen = Results::default();
     for test in scenarios.iter().filter_map(|scenario| base.test(scenario)) {
         // Without results, the failures stay unknown.
-        let _ = base.fuzz(test, &arguments, scenarios.len(), Output::Hidden, &mut seen);
+        let _ = base.fuzz(test, &words, scenarios.len(), Output::Hidden, &mut seen);
     }
     for (scenario, failure) in report.failures().filter(|(_, failure)| is_unknown(failure.on_merge_base)) {
         if seen.failures().any(|(other, seen)| other == scenario && seen.is_like(failure)) {
@@ -157,7 +157,7 @@ mod tests {
     /// Returns the verdict of a fake merge base. It refuses the case, and ends its campaign with these commands.
     fn verdict(name: &str, campaign: &str) -> [Option<Verdict>; 2] {
         let commands = format!(
-            "file=$(order | sed 's/.*\"--json\",\"\\([^\"]*\\).*/\\1/')\ncase \"$(order)\" in\n\
+            "file=$(order | sed 's/.*\"--json=\\([^\"]*\\).*/\\1/')\ncase \"$(order)\" in\n\
              *Find*) printf 'lock\\tholds\\n' >> \"$(order | cut -d '\"' -f 4)\" ;;\n\
              *--signature=sim::panic*--identity=a.rs:*) exit 125 ;;\n*--bisect*) exit 1 ;;\n*) {campaign} ;;\nesac"
         );
@@ -166,7 +166,7 @@ mod tests {
         let mut found: Results = serde_json::from_str(&report()).expect("a report");
         found.failures().for_each(|(_, failure)| failure.on_merge_base = Some(Verdict::Unknown));
         judge_cases(&mut found, &base, Path::new("/"));
-        repeat_campaigns(&mut found, &base, &["fuzz".to_owned()]);
+        repeat_campaigns(&mut found, &base, &Words::new("fuzz"));
         let failure = found.failures().next().and_then(|(_, failure)| failure.on_merge_base);
         [failure, found.problems[0].on_merge_base]
     }

@@ -1,20 +1,12 @@
-//! The options that no single test can handle.
+//! The options before the command, which go to cargo.
 
 use std::env;
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use campaign::cli::{shell_quoted, writable};
+use campaign::cli::shell_quoted;
 
 use crate::instrument;
-
-/// The help for options that only this program has.
-pub const HELP: &str = "
-Only for `cargo squall`:
-  -p, --package NAME         Use only the tests of this package; can be repeated
-  --release, --features F…   Options before the command go to `cargo test`
-  --instrument               Build with probes, so that threads also switch between system calls
-  fuzz --coverage FILE       Write the lines that have run as LCOV; implies --instrument
-  fuzz --against REV         Report failures that the merge base with REV has too, but exit with 0";
 
 /// Environment variables for cargo.
 pub type Variables = Vec<(&'static str, PathBuf)>;
@@ -37,6 +29,9 @@ pub struct CargoOptions {
     /// All of these options, as the user typed them.
     typed: Vec<String>,
 }
+
+/// The options of this program that may stand among those of cargo.
+const OWN: [&str; 5] = [instrument::OPTION, "-h", "--help", "-V", "--version"];
 
 /// The options of `cargo test` with a value after a space.
 const WITH_VALUE: [&str; 19] = [
@@ -86,17 +81,21 @@ pub fn selects_targets(options: &[String]) -> bool {
 }
 
 impl CargoOptions {
-    /// Splits the arguments into these options and the command with its own.
-    pub fn split(arguments: Vec<String>) -> Result<(CargoOptions, Vec<String>), String> {
-        let instruments = needs_probes(&arguments);
-        let typed = instruments.then(|| instrument::OPTION.to_owned()).into_iter().collect();
-        let mut options = CargoOptions { instruments, typed, ..CargoOptions::default() };
-        let mut arguments = arguments.into_iter().filter(|argument| argument != instrument::OPTION).peekable();
-        while let Some(option) = arguments.next_if(|argument| argument.starts_with('-')) {
+    /// Takes these options from the start of the arguments, and returns the rest. Clap would refuse those of a newer cargo.
+    pub fn split(arguments: Vec<OsString>) -> Result<(CargoOptions, Vec<OsString>), String> {
+        let text = |word: OsString| word.into_string().map_err(|_| "expected arguments in UTF-8");
+        let (mut options, mut rest) = (CargoOptions::default(), Vec::new());
+        let mut arguments = arguments.into_iter().peekable();
+        while let Some(option) = arguments.next_if(|argument| argument.as_encoded_bytes().starts_with(b"-")) {
+            let option = text(option)?;
+            if OWN.contains(&option.as_str()) {
+                rest.push(option.into());
+                continue;
+            }
             let mut words = vec![option.clone()];
             let (name, mut value) = parted(&option);
             if value.is_none() && WITH_VALUE.contains(&name) {
-                value = Some(arguments.next().ok_or_else(|| format!("{name}: expected a value"))?);
+                value = Some(text(arguments.next().ok_or_else(|| format!("{name}: expected a value"))?)?);
                 words.extend(value.clone());
             }
             options.typed.extend(words.iter().cloned());
@@ -110,7 +109,8 @@ impl CargoOptions {
                 _ => options.others.extend(words),
             }
         }
-        Ok((options, arguments.collect()))
+        rest.extend(arguments);
+        Ok((options, rest))
     }
 
     /// Returns the directory of the project. Cargo starts there, because the merge base needs a manifest of its own.
@@ -132,24 +132,17 @@ impl CargoOptions {
         self.packages.is_empty() && !selects_targets(&self.others) && !self.others.iter().any(leaves_out)
     }
 
+    /// Whether the options name the target platform.
+    pub fn has_target(&self) -> bool {
+        self.others.iter().any(|option| parted(option).0 == "--target")
+    }
+
     /// Returns the command that starts this program with the same options, for printed hints.
     pub fn program(&self) -> String {
         let typed = self.typed.iter().map(|word| shell_quoted(Path::new(word)));
-        ["cargo".to_owned(), "squall".to_owned()].into_iter().chain(typed).collect::<Vec<_>>().join(" ")
+        let start = ["cargo squall"].into_iter().chain(self.instruments.then_some(instrument::OPTION));
+        start.map(str::to_owned).chain(typed).collect::<Vec<_>>().join(" ")
     }
-}
-
-/// Whether an option or an input needs the instrumented build. A report that the command only writes or compares does not.
-fn needs_probes(arguments: &[String]) -> bool {
-    let is_input = |pair: &&[String]| !["--json", "--previous", "--save"].contains(&pair[0].as_str());
-    arguments.iter().any(|argument| argument == instrument::OPTION || parted(argument).0 == "--coverage")
-        || arguments.windows(2).filter(is_input).any(|pair| instrument::is_needed_by(pair[1].as_ref()))
-}
-
-/// Returns the value of an option, in either form.
-pub fn value_of(arguments: &[String], option: &str) -> Option<String> {
-    let position = arguments.iter().position(|argument| parted(argument).0 == option)?;
-    parted(&arguments[position]).1.or_else(|| arguments.get(position + 1).cloned())
 }
 
 /// Splits `--name=value`.
@@ -163,66 +156,12 @@ fn parted(argument: &str) -> (&str, Option<String>) {
     argument.split_once('=').map_or((argument, None), |(name, value)| (name, Some(value.to_owned())))
 }
 
-/// The options of `fuzz` and `merge` that concern all tests together.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct FuzzOptions {
-    /// `--against REV`: failures that the merge base has too do not count.
-    pub against: Option<String>,
-    /// `--out DIR`: the folder for new cases. Those of the merge base go elsewhere.
-    pub out: Option<String>,
-    /// `--json FILE`.
-    pub json: Option<PathBuf>,
-    /// `--junit FILE`.
-    pub junit: Option<PathBuf>,
-    /// `--markdown FILE`.
-    pub markdown: Option<PathBuf>,
-    /// `--coverage FILE`.
-    pub coverage: Option<PathBuf>,
-}
-
-impl FuzzOptions {
-    /// Splits the arguments of `fuzz` into these options and all others.
-    pub fn split(arguments: Vec<String>) -> Result<(FuzzOptions, Vec<String>), String> {
-        let mut options = FuzzOptions::default();
-        let mut others = Vec::new();
-        let mut arguments = arguments.into_iter();
-        while let Some(argument) = arguments.next() {
-            let (name, value) = parted(&argument);
-            if !["--against", "--out", "--json", "--junit", "--markdown", "--coverage"].contains(&name) {
-                others.push(argument);
-                continue;
-            }
-            let value = value.or_else(|| arguments.next()).ok_or_else(|| format!("{name}: expected a value"))?;
-            match name {
-                "--against" => options.against = Some(value),
-                "--out" => options.out = Some(value),
-                "--json" => options.json = Some(value.into()),
-                "--junit" => options.junit = Some(value.into()),
-                "--coverage" => options.coverage = Some(value.into()),
-                _ => options.markdown = Some(value.into()),
-            }
-        }
-        Ok((options, others))
-    }
-
-    /// Checks before the campaign whether its reports can be written.
-    pub fn check_files(&self) -> Result<(), String> {
-        let files = [
-            ("--json", &self.json),
-            ("--junit", &self.junit),
-            ("--markdown", &self.markdown),
-            ("--coverage", &self.coverage),
-        ];
-        files.into_iter().try_for_each(|(option, file)| file.as_ref().map_or(Ok(()), |file| writable(option, file)))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn words(line: &str) -> Vec<String> {
-        line.split(' ').map(str::to_owned).collect()
+    fn words(line: &str) -> Vec<OsString> {
+        line.split(' ').map(OsString::from).collect()
     }
 
     #[test]
@@ -244,7 +183,7 @@ mod tests {
 
     #[test]
     fn merge_base_uses_neither_the_manifest_nor_the_target_directory_of_the_project() {
-        let line = ["--manifest-path", "my lock/Cargo.toml", "--target-dir=/built", "list"].map(str::to_owned);
+        let line = ["--manifest-path", "my lock/Cargo.toml", "--target-dir=/built", "list"].map(OsString::from);
         let (options, _) = CargoOptions::split(line.into()).expect("valid");
         assert_eq!((options.directory(), options.others.len()), (Path::new("my lock"), 0));
         assert_eq!(options.variables(), Ok(vec![("CARGO_TARGET_DIR", "/built".into())]));
@@ -254,18 +193,10 @@ mod tests {
     }
 
     #[test]
-    fn options_for_all_tests_are_separated() {
-        let line = words("fuzz --junit=a.xml raft --against main");
-        let (options, others) = FuzzOptions::split(line).expect("valid");
-        assert_eq!(others, ["fuzz", "raft"]);
-        assert_eq!((options.against.as_deref(), options.junit), (Some("main"), Some("a.xml".into())));
-        assert_eq!(FuzzOptions::split(words("fuzz --json")).expect_err("no value"), "--json: expected a value");
-    }
-
-    #[test]
-    fn report_in_a_missing_folder_is_refused() {
-        let (options, _) = FuzzOptions::split(words("fuzz --markdown no/such/folder/a.md")).expect("valid");
-        let expected = "--markdown no/such/folder/a.md: expected a file in an existing directory";
-        assert_eq!(options.check_files(), Err(expected.to_owned()));
+    fn own_options_may_stand_among_those_of_cargo() {
+        let (mut options, rest) = CargoOptions::split(words("--timings --instrument -p list list")).expect("valid");
+        assert_eq!(rest, ["--instrument", "list"]);
+        options.instruments = true;
+        assert_eq!(options.program(), "cargo squall --instrument --timings -p list");
     }
 }

@@ -1,6 +1,7 @@
 //! The packages of a project that use simulations, and their test programs.
 
 use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::fs::OpenOptions;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -10,7 +11,7 @@ use std::{env, fs, io, process};
 use serde::Deserialize;
 
 use crate::instrument::{self, Build};
-use crate::options::{CargoOptions, Variables, selects_targets, value_of};
+use crate::options::{CargoOptions, Variables, selects_targets};
 use crate::users::{Package, Target, users};
 
 /// A project with its test programs.
@@ -77,7 +78,7 @@ impl Project {
         let scratch = target_directory.join("squall");
         let build = options.instruments.then(|| Build::prepare(&scratch, directory, &version)).transpose()?;
         let cargo_test = || {
-            let (mut test, lacks_target) = (cargo(), value_of(&options.others, "--target").is_none());
+            let (mut test, lacks_target) = (cargo(), !options.has_target());
             test.arg("test").args(&options.others);
             build.iter().try_for_each(|build| build.apply(&mut test, lacks_target.then_some(host))).and(Ok(test))
         };
@@ -133,8 +134,8 @@ fn started(
 }
 
 /// Writes the variables of this process to a file, if cargo started it in place of a test program.
-pub fn record(arguments: &[String]) -> Option<ExitCode> {
-    let [RECORDS, file, program, ..] = arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] else {
+pub fn record(arguments: &[OsString]) -> Option<ExitCode> {
+    let [RECORDS, file, program, ..] = arguments.iter().map_while(|word| word.to_str()).collect::<Vec<_>>()[..] else {
         return None;
     };
     let variables =

@@ -5,11 +5,13 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, process};
 
 use campaign::cli::{Exit, Handover, Request};
+use campaign::internal::cli::Command;
 
 use crate::finding;
 use crate::options::{CargoOptions, Variables};
 use crate::project::Project;
 use crate::test::{Output, Test};
+use crate::words::Words;
 use campaign::cli::results::{Failure, Results, Verdict};
 
 /// A built project with its tests.
@@ -70,14 +72,12 @@ impl Session {
     }
 
     /// Returns what a command would leave out. It has all that it needs if it names its scenarios without a glob.
-    pub fn missed_by(&self, arguments: &[String]) -> &[String] {
-        // In `--out lock`, the name of a scenario is only that of a folder.
-        let is_name = |pair: &[String]| !pair[0].starts_with('-') && self.test(&pair[1]).is_some();
-        let names_some = arguments.windows(2).any(is_name);
-        let has_glob = arguments.iter().any(|word| word.contains(['*', '?']));
-        match arguments[0].as_str() {
-            "corpus" => &self.left_out,
-            "fuzz" | "twin" | "campaign" if has_glob || !names_some => &self.left_out,
+    pub fn missed_by(&self, command: &Command) -> &[String] {
+        let names = command.scenarios();
+        let is_exact = !names.is_empty() && names.iter().all(|name| self.test(name).is_some());
+        match command {
+            Command::Corpus(_) => &self.left_out,
+            Command::Fuzz(_) | Command::Twin(_) | Command::Campaign(_) if !is_exact => &self.left_out,
             _ => &[],
         }
     }
@@ -91,13 +91,13 @@ impl Session {
     pub fn fuzz(
         &self,
         test: &Test,
-        arguments: &[String],
+        words: &Words,
         sharing: usize,
         output: Output<'_>,
         report: &mut Results,
     ) -> Result<Exit, String> {
         let file = self.project.scratch.join(format!("report-{}.json", process::id()));
-        let arguments = [arguments, &["--json".to_owned(), file.display().to_string()]].concat();
+        let arguments = words.clone().with("json", &file).to_vec();
         let exit = self.run(test, &arguments, sharing, output);
         report.add(&test.scenario, &exit, &file, &self.project.root);
         // Without results there is no file.

@@ -10,7 +10,7 @@ use clap::Parser;
 
 use crate::event::Error;
 use crate::judge::judge;
-use crate::options::Options;
+use crate::options::{Options, PAGE};
 use crate::report::Finding;
 use crate::{page, read};
 
@@ -19,40 +19,44 @@ pub const PURPOSE: &str = "Judge recorded operations of clients for linearizabil
 
 /// Judge recorded operations of clients for linearizability or isolation
 ///
-/// A file is a history of Jepsen, Maelstrom or Porcupine in EDN, JSON or text, a whole jepsen.log, or JSON lines of your own. The exit code
-/// is 0 if all histories are valid, 1 if one is not, 5 if one cannot be decided, and 64 if one cannot be read.
+/// A file is a history of Jepsen, Maelstrom or Porcupine in EDN, JSON or text, a whole jepsen.log,
+/// or JSON lines of your own. The exit code is 0 if all histories are valid, 1 if one is not,
+/// 5 if one cannot be decided, and 64 if one cannot be read.
 #[derive(Parser, Debug)]
-#[command(max_term_width = 100)]
-struct Arguments {
+#[command(verbatim_doc_comment)]
+pub struct Arguments {
     /// The files; `-` is standard input
     #[arg(value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
     #[command(flatten)]
     options: Options,
     /// File for the page [default: FILE.html]
-    #[arg(long, value_name = "FILE", requires = "view")]
+    #[arg(long, value_name = "FILE", requires = "view", help_heading = PAGE)]
     out: Option<PathBuf>,
     /// Only write the page
-    #[arg(long, requires = "view")]
+    #[arg(long, requires = "view", help_heading = PAGE)]
     no_open: bool,
 }
 
 /// Runs `history` with the arguments after its name. `program` is the command before it, such as `cargo squall`.
 pub fn main(program: &str, arguments: impl Iterator<Item = OsString>) -> Exit {
-    let arguments: Arguments = match parse_or_refuse(&format!("{program} history"), arguments) {
-        Ok(arguments) => arguments,
-        Err(exit) => return exit,
-    };
-    if arguments.out.is_some() && arguments.files.len() > 1 {
-        eprintln!("sim: --out: expected one history, received {}", arguments.files.len());
-        return Exit::Usage;
+    parse_or_refuse(&format!("{program} history"), arguments).map_or_else(|exit| exit, |it: Arguments| it.run())
+}
+
+impl Arguments {
+    /// Judges the files, and prints the results.
+    pub fn run(&self) -> Exit {
+        if self.out.is_some() && self.files.len() > 1 {
+            eprintln!("sim: --out: expected one history, received {}", self.files.len());
+            return Exit::Usage;
+        }
+        self.files.iter().fold(Exit::Clean, |exit, file| {
+            exit.and(report(file, self).unwrap_or_else(|error| {
+                print(io::stderr(), &format!("sim: {}: {error}", file.display()));
+                Exit::Usage
+            }))
+        })
     }
-    arguments.files.iter().fold(Exit::Clean, |exit, file| {
-        exit.and(report(file, &arguments).unwrap_or_else(|error| {
-            print(io::stderr(), &format!("sim: {}: {error}", file.display()));
-            Exit::Usage
-        }))
-    })
 }
 
 /// Judges a file, and prints the result.

@@ -42,3 +42,12 @@ mod tests;
 mod transactions;
 
 pub use command::{PURPOSE, main};
+
+/// Names for the other crates of Squall. Any version may change them.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::command::Arguments;
+
+    /// The example in the help of the command.
+    pub const EXAMPLE: &str = "history store/latest/history.edn --model register";
+}

@@ -9,6 +9,8 @@ use serde_json::Value;
 
 use crate::read::whole_value;
 
+pub(crate) const PAGE: &str = "Page of a violation";
+
 #[derive(Args, Clone, Debug, Default)]
 pub(crate) struct Options {
     /// The object that the clients used [default: the one that fits the operations]
@@ -27,7 +29,7 @@ pub(crate) struct Options {
     #[arg(long)]
     pub(crate) nil_is_unknown: bool,
     /// Draw a violation as a page, and open it
-    #[arg(long)]
+    #[arg(long, help_heading = PAGE)]
     pub(crate) view: bool,
 }
 

@@ -15,7 +15,6 @@ mod counters;
 mod other;
 mod rates;
 
-use std::ffi::OsString;
 use std::io::{self, Write};
 use std::num::NonZeroU64;
 use std::path::PathBuf;
@@ -24,18 +23,17 @@ use std::{fs, thread};
 
 use campaign::cli::Exit;
 use campaign::{Base, Scenario, StoredCase};
-use clap::Parser;
+use clap::Args;
 use sim::{Case, Expansion};
 
 use self::counters::Counters;
 use self::other::Other;
 use self::rates::Comparison;
-use crate::arguments::{self, print_status};
+use crate::print_status;
 
 /// Run the same cases on another commit, and compare elections, messages and answers.
-#[derive(Parser, Debug)]
-#[command(name = "cargo xtask against", max_term_width = 100)]
-struct Arguments {
+#[derive(Args, Debug)]
+pub(crate) struct Arguments {
     /// The other commit
     #[arg(value_name = "COMMIT", required_unless_present = "cases")]
     commit: Option<String>,
@@ -53,17 +51,13 @@ struct Arguments {
     cases: Option<PathBuf>,
 }
 
-/// Runs `against` with the arguments after its name.
+/// Runs `against`.
 ///
 /// | exit code | meaning |
 /// |---|---|
 /// | 0 | the comparison is complete, with or without differences |
 /// | 64 | the command line is invalid, or the other commit cannot be compared |
-pub fn main(scenarios: &[Scenario], arguments: impl Iterator<Item = OsString>) -> ExitCode {
-    let arguments = match arguments::read::<Arguments>(arguments) {
-        Ok(arguments) => arguments,
-        Err(ended) => return ended.into(),
-    };
+pub(crate) fn main(scenarios: &[Scenario], arguments: Arguments) -> ExitCode {
     let done = match &arguments.cases {
         Some(file) => run_cases(scenarios, file),
         None => compare(scenarios, &arguments),

@@ -8,8 +8,8 @@ use campaign::StoredCase;
 use sim::Case;
 
 use super::counters::Counters;
-use crate::arguments::print_status;
 use crate::builder::{self, BuildError};
+use crate::print_status;
 
 /// The program of the other commit.
 pub(super) struct Other {

@@ -10,23 +10,23 @@
 mod trial;
 mod trouble;
 
-use std::ffi::OsString;
 use std::io::{self, Write};
 use std::process::ExitCode;
 use std::time::Duration;
 
 use campaign::Scenario;
 use campaign::cli::Exit;
-use clap::Parser;
+use clap::Args;
 
 use self::trial::{Service, Trial};
 use self::trouble::TROUBLES;
-use crate::arguments::{self, print_status};
+use crate::print_status;
 
-/// Measure the service of the simulated store during each kind of fault. docs/results/store-results.md explains the table.
-#[derive(Parser, Debug)]
-#[command(name = "cargo xtask availability", max_term_width = 100)]
-struct Arguments {
+/// Measure the service of the simulated store during each kind of fault
+///
+/// docs/results/store-results.md explains the table.
+#[derive(Args, Debug)]
+pub(crate) struct Arguments {
     /// Number of runs for each fault
     #[arg(long, value_name = "N", default_value_t = 9, value_parser = clap::value_parser!(u64).range(1..))]
     seeds: u64,
@@ -37,15 +37,11 @@ const OBJECTIVE: Duration = Duration::from_secs(1);
 
 const HEADER: &str = "| fault | details | within 1 s | recovery | worst | repair |\n|---|---|--:|--:|--:|--:|";
 
-/// Runs `availability` with the arguments after its name. The exit code is 1 if a run violates a property.
+/// Runs `availability`. The exit code is 1 if a run violates a property.
 ///
 /// # Panics
 /// If the registry lacks the scenario `store`.
-pub fn main(registry: &[Scenario], arguments: impl Iterator<Item = OsString>) -> ExitCode {
-    let seeds = match arguments::read::<Arguments>(arguments) {
-        Ok(Arguments { seeds }) => seeds,
-        Err(ended) => return ended.into(),
-    };
+pub(crate) fn main(registry: &[Scenario], Arguments { seeds }: Arguments) -> ExitCode {
     match print_table(registry.iter().find(|scenario| scenario.name() == "store").expect("it is registered"), seeds) {
         Ok(()) => Exit::Clean.into(),
         Err(violation) => {

@@ -10,45 +10,42 @@
 mod method;
 mod report;
 
-use std::ffi::OsString;
 use std::fs;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use campaign::cli::Exit;
 use campaign::file;
-use clap::Parser;
+use clap::Args;
 
 use self::method::Growth;
 use self::report::Report;
-use crate::arguments::{self, print_status};
+use crate::print_status;
 
 const GROWTHS: [Growth; 4] =
     [Growth { from: 4, to: 5 }, Growth { from: 10, to: 11 }, Growth { from: 10, to: 12 }, Growth { from: 8, to: 16 }];
 
 /// Count the keys that move when a cluster grows, with a plain hash and with consistent hashes.
-#[derive(Parser, Debug)]
-#[command(name = "cargo xtask movement", max_term_width = 100)]
-struct Arguments {
+#[derive(Args, Debug)]
+pub(crate) struct Arguments {
     /// Folder for the document and its picture [default: `docs/systems` and `docs/images` of this repository]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }
 
-/// Runs `movement` with the arguments after its name.
+/// Runs `movement`.
 ///
 /// | exit code | meaning |
 /// |---|---|
 /// | 0 | both files are written |
 /// | 64 | the command line is invalid, or the folder is not writable |
-pub fn main(arguments: impl Iterator<Item = OsString>) -> ExitCode {
-    let (folder, document, to_root) = match arguments::read::<Arguments>(arguments) {
-        Ok(Arguments { out: Some(folder) }) => (folder, report::DOCUMENT.to_owned(), ""),
-        Ok(Arguments { out: None }) => {
+pub(crate) fn main(arguments: Arguments) -> ExitCode {
+    let (folder, document, to_root) = match arguments.out {
+        Some(folder) => (folder, report::DOCUMENT.to_owned(), ""),
+        None => {
             let docs = PathBuf::from(env!("CARGO_MANIFEST_DIR")).with_file_name("docs");
             (docs, format!("systems/{}", report::DOCUMENT), "../")
         }
-        Err(ended) => return ended.into(),
     };
     let report = Report::measure(&GROWTHS);
     for (name, text) in [(document.as_str(), report.document(to_root)), (report::PICTURE, report.picture())] {

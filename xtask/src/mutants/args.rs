@@ -11,8 +11,7 @@ pub(super) const EVENTS: u64 = 20_000_000;
 
 /// Plant known bugs in a copy of the sources, and measure how fast campaigns find each one.
 #[derive(Parser, Debug)]
-#[command(name = "cargo xtask mutants", max_term_width = 100)]
-pub(super) struct Arguments {
+pub(crate) struct Arguments {
     /// Mutants as ID or SUITE/ID, with `*` as wildcard; `control` runs the sources without a mutant [default: all]
     #[arg(value_name = "NAME")]
     pub(super) names: Vec<String>,

@@ -36,7 +36,6 @@ mod sources;
 mod summary;
 mod table;
 
-use std::ffi::OsString;
 use std::fs;
 use std::io::{self, Write};
 use std::path::Path;
@@ -47,7 +46,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use campaign::cli::{Exit, interruption};
 use campaign::{Scenario, file};
 
-use self::args::Arguments;
+pub(crate) use self::args::Arguments;
 use self::cache::Cache;
 pub use self::catalogue::{CONTROL, Catalogue};
 use self::control::Control;
@@ -57,10 +56,10 @@ pub use self::mutant::Mutant;
 use self::place::Place;
 use self::sample::{Outcome, Reviews, Tried};
 use self::sources::Sources;
-use crate::arguments::{self, print_status};
 use crate::builder::{self, BuildError};
+use crate::print_status;
 
-/// Runs `mutants` with the arguments after its name. It measures each selected mutant, unless there is a result for the
+/// Runs `mutants`. It measures each selected mutant, unless there is a result for the
 /// same sources.
 ///
 /// | exit code | meaning |
@@ -72,11 +71,7 @@ use crate::builder::{self, BuildError};
 /// | 130 | the command was interrupted |
 ///
 /// With `--run`, the command decides the exit code.
-pub fn main(scenarios: &[Scenario], arguments: impl Iterator<Item = OsString>) -> ExitCode {
-    let arguments = match arguments::read::<Arguments>(arguments) {
-        Ok(arguments) => arguments,
-        Err(ended) => return ended.into(),
-    };
+pub(crate) fn main(scenarios: &[Scenario], arguments: Arguments) -> ExitCode {
     match run(scenarios, &arguments) {
         Ok(exit) => exit.into(),
         Err(line) => {

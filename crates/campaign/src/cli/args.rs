@@ -1,4 +1,6 @@
-//! The arguments of the command line.
+//! The commands that all programs have, and their arguments.
+//!
+//! Help shows each heading where its first option is, so the order of the fields matters.
 
 use std::num::{NonZeroU32, NonZeroU64, NonZeroUsize};
 use std::path::PathBuf;
@@ -13,72 +15,117 @@ use crate::environment::{Base, parse_seed};
 use crate::runner::Shard;
 use crate::scenario::HealthCheck;
 
+const LIMITS: &str = "Limits";
+const SEEDS: &str = "Seeds";
+const CHECKS: &str = "Faults and checks";
+const FAILURES: &str = "Failures";
+const REPORTS: &str = "Reports";
+const JOBS: &str = "Jobs";
+const SEED: &str = "A seed in place of a case";
+const CHANGES: &str = "Changes to the case";
+
 /// Deterministic simulation testing: run many seeds and replay failures
 #[derive(Parser, Debug)]
-#[command(disable_help_subcommand = true, max_term_width = 100)]
-pub(super) struct CommandLine {
-    #[command(subcommand)]
-    pub(super) command: Command,
-}
-
-#[derive(Subcommand, Debug)]
-pub(super) enum Command {
-    /// Run the stored cases, then fresh seeds, of all or selected scenarios
+pub enum Command {
+    /// Search for failures: run the stored cases, then fresh seeds
     Fuzz(Fuzz),
-    /// Combine the files of `fuzz --shard` into the report of the whole campaign
-    Merge(Merge),
-    /// Write jobs that run a campaign in shards, on Slurm, Kubernetes or GitHub Actions
-    Campaign(Jobs),
-    /// Run one stored case or seed
+    /// Run one stored case or seed, and print its result
     Replay(Replay),
-    /// Write a page that shows one run, and open it
+    /// Show one run as a page in the browser
     View(View),
     /// Find the moment at which a failure became likely
     Why(Why),
     /// Search for a smaller case with the same failure
     Shrink(Shrink),
-    /// Print the case of a seed without running it
+    /// Print the nodes, knobs and faults of a seed without running it
     Explain(Explain),
-    /// Run each seed in two processes and print the first difference
-    Twin(Twin),
-    /// Print the scenarios with their properties, goals, knobs and fault classes
+    /// Print the properties, goals, knobs and fault classes of each scenario
     List(List),
-    /// Maintain the stored cases
+    /// Check determinism: run each seed in two processes, and print the first difference
+    Twin(Twin),
+    /// Check, list, update or prune the stored cases
     #[command(subcommand)]
     Corpus(Corpus),
+    /// Write jobs that run `fuzz` in shards, on Slurm, Kubernetes or GitHub Actions
+    Campaign(Jobs),
+    /// Combine the files of `fuzz --shard` into one report
+    Merge(Merge),
     /// One of the two processes of `twin`
     #[command(hide = true)]
     TwinSide(TwinSeeds),
 }
 
+impl Command {
+    /// Returns the names and globs of scenarios on the line.
+    pub fn scenarios(&self) -> &[String] {
+        match self {
+            Command::Fuzz(Fuzz { definition, .. }) | Command::Campaign(Jobs { definition, .. }) => {
+                &definition.scenarios
+            }
+            Command::Twin(twin) => &twin.scenarios,
+            Command::Explain(explain) => explain.scenario.as_slice(),
+            _ => self.which_case().map_or(&[], |which| which.scenario.as_slice()),
+        }
+    }
+
+    /// Returns the stored case or the files of shards that the command runs.
+    pub fn inputs(&self) -> &[PathBuf] {
+        match self {
+            Command::Merge(merge) => &merge.files,
+            _ => self.which_case().map_or(&[], |which| which.case.as_slice()),
+        }
+    }
+
+    /// Returns the folder for the programs of the bundle that the command writes. A workflow for GitHub has none.
+    pub fn bundled_programs(&self) -> Option<PathBuf> {
+        match self {
+            Command::Campaign(jobs) if jobs.engine != Engine::Github => Some(jobs.dir.join("bin")),
+            _ => None,
+        }
+    }
+
+    pub(super) fn which_case(&self) -> Option<&WhichCase> {
+        match self {
+            Command::Replay(Replay { which, .. })
+            | Command::View(View { which, .. })
+            | Command::Why(Why { which, .. })
+            | Command::Shrink(Shrink { which, .. }) => Some(which),
+            _ => None,
+        }
+    }
+}
+
+/// The arguments of `fuzz`.
 #[derive(Args, Debug)]
-pub(super) struct Fuzz {
+pub struct Fuzz {
+    /// Time in total, such as 5m [default: 30s, or none with --seeds or --events]
+    #[arg(long, value_name = "DURATION", value_parser = duration, help_heading = LIMITS)]
+    pub(super) time: Option<Duration>,
     #[command(flatten)]
     pub(super) definition: Definition,
-    /// Run range K of the seeds of the base; two ranges share no seed
-    #[arg(long, value_name = "K")]
-    pub(super) night: Option<u32>,
-    /// Number of events for each scenario; the last seed may exceed it [default: no limit]
-    #[arg(long, value_name = "N", value_parser = count::<NonZeroU64>)]
+    /// Number of events for each scenario; the last seed may exceed it
+    #[arg(long, value_name = "N", value_parser = count::<NonZeroU64>, help_heading = LIMITS)]
     pub(super) events: Option<NonZeroU64>,
-    /// Time for all scenarios together [default: 30s, or no limit with --seeds or --events]
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
-    pub(super) time: Option<Duration>,
-    /// Run only part I of N of the seeds, counted from 1, and no stored case; `merge` combines the files of --json
-    #[arg(long, value_name = "I/N", value_parser = shard, conflicts_with_all = ["time", "events", "guided", "previous"])]
-    pub(super) shard: Option<Shard>,
-    /// Go on from runs that reached new combinations of states and events
-    #[arg(long, conflicts_with = "previous")]
-    pub(super) guided: bool,
     /// Continue after a failure; --shard and --previous always do
-    #[arg(long)]
+    #[arg(long, help_heading = LIMITS)]
     pub(super) keep_going: bool,
+    /// Number of a nightly run; two nights of one base share no seed
+    #[arg(long, value_name = "K", help_heading = SEEDS)]
+    pub(super) night: Option<u32>,
+    /// Run one part of the seeds, such as 2/4, and no stored case; see `merge`
+    #[arg(long, value_name = "I/N", value_parser = shard, help_heading = SEEDS)]
+    #[arg(conflicts_with_all = ["time", "events", "guided", "previous"])]
+    pub(super) shard: Option<Shard>,
+    /// Branch from runs that reached new combinations of states and events
+    #[arg(long, conflicts_with = "previous", help_heading = SEEDS)]
+    pub(super) guided: bool,
     #[command(flatten)]
     pub(super) handling: Handling,
 }
 
+/// The arguments of `merge`.
 #[derive(Args, Debug)]
-pub(super) struct Merge {
+pub struct Merge {
     /// Files of `fuzz --shard I/N --json FILE`, in any order
     #[arg(value_name = "FILE", required = true)]
     pub(super) files: Vec<PathBuf>,
@@ -86,23 +133,26 @@ pub(super) struct Merge {
     pub(super) handling: Handling,
 }
 
+/// The arguments of `campaign`.
 #[derive(Args, Debug)]
-pub(super) struct Jobs {
+pub struct Jobs {
+    /// slurm, kubernetes, github, or scripts for any other engine
+    #[arg(hide_possible_values = true)]
     pub(super) engine: Engine,
-    #[command(flatten)]
-    pub(super) definition: Definition,
-    /// Number of shards
-    #[arg(long, value_name = "N", value_parser = count::<NonZeroU64>, requires = "seeds")]
+    /// Number of shards; each one is a job
+    #[arg(long, value_name = "N", value_parser = count::<NonZeroU64>, requires = "seeds", help_heading = JOBS)]
     pub(super) shards: NonZeroU64,
     /// Folder for the program, the scripts and the results
-    #[arg(long, value_name = "DIR", default_value = BUNDLE)]
+    #[arg(long, value_name = "DIR", default_value = BUNDLE, help_heading = JOBS)]
     pub(super) dir: PathBuf,
-    /// For Kubernetes: name of the container image, in a registry that the cluster can read
-    #[arg(long, value_name = "NAME", required_if_eq("engine", "kubernetes"))]
+    /// For Kubernetes: the container image, in a registry that the cluster can read
+    #[arg(long, value_name = "NAME", required_if_eq("engine", "kubernetes"), help_heading = JOBS)]
     pub(super) image: Option<String>,
-    /// For a scenario file: measure the code coverage of each night, and write it as LCOV to report.info
-    #[arg(long)]
+    /// Write the code coverage of executables as LCOV to report.info, each night
+    #[arg(long, help_heading = JOBS)]
     pub(super) coverage: bool,
+    #[command(flatten)]
+    pub(super) definition: Definition,
 }
 
 /// The default folder of the command `campaign`.
@@ -120,35 +170,37 @@ pub(super) enum Engine {
     Scripts,
 }
 
-// The options that all shards of a campaign and their merge share. Clap would show a doc comment as the help of the command.
+/// The options that all shards of a campaign and their merge share.
 #[derive(Args, Clone, Debug)]
 pub(super) struct Definition {
-    /// Names of scenarios; `*` matches any text. Scenarios with an expected failure need their exact name
+    /// Names of scenarios; `*` matches any text [default: all without an expected failure]
     #[arg(value_name = "GLOB")]
     pub(super) scenarios: Vec<String>,
-    /// Number of seeds for each scenario [default: no limit]
-    #[arg(long, value_name = "N", value_parser = count::<NonZeroU64>)]
+    /// Number of seeds for each scenario
+    #[arg(long, value_name = "N", value_parser = count::<NonZeroU64>, help_heading = LIMITS)]
     pub(super) seeds: Option<NonZeroU64>,
-    /// Source of the seeds: 0x…, decimal, or a commit hash [default: random, or 0 for a night]
-    #[arg(long, value_name = "S", value_parser = Base::parse)]
+    /// A number or a commit hash that selects the seeds [default: random; 0 for a night]
+    #[arg(long, value_name = "S", value_parser = Base::parse, help_heading = SEEDS)]
     pub(super) base: Option<Base>,
-    /// Store failing cases without shrinking them
-    #[arg(long)]
-    pub(super) no_shrink: bool,
-    /// Exclude these fault kinds
+    /// Leave out these fault kinds, such as crash,partition
     #[arg(long, value_name = "KIND", value_parser = fault_kind, num_args = 1.., value_delimiter = ',')]
+    #[arg(help_heading = CHECKS)]
     pub(super) without: Vec<FaultKind>,
-    /// Exit with 4 after a missed goal, an outdated exemption, or a failed health check
-    #[arg(long)]
-    pub(super) deny_miss: bool,
-    /// Accept the findings of these health checks
-    #[arg(long, value_name = "NAME", value_parser = health_check, num_args = 1.., value_delimiter = ',')]
-    pub(super) allow: Vec<HealthCheck>,
-    /// Ignore the survival budget, and check only safety
-    #[arg(long)]
+    /// Inject more faults than the system must survive, and check only safety
+    #[arg(long, help_heading = CHECKS)]
     pub(super) unbounded: bool,
-    #[command(flatten)]
+    #[command(flatten, next_help_heading = CHECKS)]
     pub(super) ignored: Ignored,
+    /// Exit with 4 after a missed goal, outdated exemption or failed health check
+    #[arg(long, help_heading = CHECKS)]
+    pub(super) deny_miss: bool,
+    /// Accept these failed health checks, such as no_fault_fired
+    #[arg(long, value_name = "NAME", value_parser = health_check, num_args = 1.., value_delimiter = ',')]
+    #[arg(help_heading = CHECKS)]
+    pub(super) allow: Vec<HealthCheck>,
+    /// Store failing cases without shrinking them
+    #[arg(long, help_heading = FAILURES)]
+    pub(super) no_shrink: bool,
 }
 
 impl Definition {
@@ -181,45 +233,45 @@ impl Definition {
     }
 }
 
-// The options of `fuzz` and `merge` for the handling of the results.
+/// The options of `fuzz` and `merge` for the handling of the results.
 #[derive(Args, Debug)]
 pub(super) struct Handling {
-    /// Print the tables of faults, facts, recovery times and goals for each scenario
-    #[arg(long)]
-    pub(super) verbose: bool,
     /// Number of threads [default: one for each core]
-    #[arg(long, value_name = "J", value_parser = count::<NonZeroUsize>)]
+    #[arg(long, value_name = "J", value_parser = count::<NonZeroUsize>, help_heading = LIMITS)]
     pub(super) jobs: Option<NonZeroUsize>,
     /// Time for shrinking all failures together [default: 10s]
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    #[arg(long, value_name = "DURATION", value_parser = duration, help_heading = FAILURES)]
     pub(super) shrink_time: Option<Duration>,
-    /// JSON file of the last campaign, to tell new, known and fixed failures apart
-    #[arg(long, value_name = "FILE")]
-    pub(super) previous: Option<PathBuf>,
-    /// Write the results as JSON to this file
-    #[arg(long, value_name = "FILE")]
-    pub(super) json: Option<PathBuf>,
-    /// Write the results as JUnit XML to this file
-    #[arg(long, value_name = "FILE")]
-    pub(super) junit: Option<PathBuf>,
-    /// Write the results as Markdown to this file
-    #[arg(long, value_name = "FILE")]
-    pub(super) markdown: Option<PathBuf>,
-    /// Write the lines that have run as LCOV to this file, and name functions that no seed has entered
-    #[arg(long, value_name = "FILE")]
-    pub(super) coverage: Option<PathBuf>,
-    /// Write a report with a page for each failure to this folder
-    #[arg(long, value_name = "DIR")]
-    pub(super) html: Option<PathBuf>,
     /// Folder for new cases [default: sim-seeds, or target/sim/cases for a shard]
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help_heading = FAILURES)]
     pub(super) out: Option<PathBuf>,
+    /// File of an earlier --json, to tell new, known and fixed failures apart
+    #[arg(long, value_name = "FILE", help_heading = FAILURES)]
+    pub(super) previous: Option<PathBuf>,
+    /// Print the tables of faults, facts, recovery times and goals
+    #[arg(long, help_heading = REPORTS)]
+    pub(super) verbose: bool,
+    /// Write a report with a page for each failure
+    #[arg(long, value_name = "DIR", help_heading = REPORTS)]
+    pub(super) html: Option<PathBuf>,
+    /// Write the results as JSON
+    #[arg(long, value_name = "FILE", help_heading = REPORTS)]
+    pub(super) json: Option<PathBuf>,
+    /// Write the results as JUnit XML
+    #[arg(long, value_name = "FILE", help_heading = REPORTS)]
+    pub(super) junit: Option<PathBuf>,
+    /// Write the results as Markdown
+    #[arg(long, value_name = "FILE", help_heading = REPORTS)]
+    pub(super) markdown: Option<PathBuf>,
+    /// Write the lines that have run as LCOV, and name functions that never ran
+    #[arg(long, value_name = "FILE", help_heading = REPORTS)]
+    pub(super) coverage: Option<PathBuf>,
 }
 
 /// Properties whose violations do not end a run.
 #[derive(Args, Clone, Debug)]
-pub(super) struct Ignored {
-    /// Ignore violations of this property, such as raft::log_matching; can be repeated
+pub struct Ignored {
+    /// Ignore violations of these properties; `list` has their names
     #[arg(long = "ignore-property", value_name = "NAME", value_delimiter = ',')]
     pub(super) properties: Vec<String>,
 }
@@ -227,44 +279,44 @@ pub(super) struct Ignored {
 /// A case, given by its file or its seed.
 #[derive(Args, Debug)]
 pub(super) struct WhichCase {
-    /// File of a stored case
+    /// File of a stored case, such as one that `fuzz` has written to sim-seeds
     #[arg(value_name = "CASE", conflicts_with_all = ["scenario", "seed"])]
     pub(super) case: Option<PathBuf>,
-    /// Name of a scenario, if there are several; needs --seed
-    #[arg(long, value_name = "S", requires = "seed")]
-    pub(super) scenario: Option<String>,
-    /// Seed: 0x… or decimal
-    #[arg(long, value_name = "X", value_parser = parse_seed)]
+    /// Run this seed: 0x… or decimal
+    #[arg(long, value_name = "X", value_parser = parse_seed, help_heading = SEED)]
     pub(super) seed: Option<Seed>,
-    #[command(flatten)]
-    pub(super) ignored: Ignored,
-    #[command(flatten)]
+    /// Name of the seed's scenario
+    #[arg(long, value_name = "S", requires = "seed", help_heading = SEED)]
+    pub(super) scenario: Option<String>,
+    #[command(flatten, next_help_heading = CHANGES)]
     pub(super) changes: Changes,
+    #[command(flatten, next_help_heading = CHANGES)]
+    pub(super) ignored: Ignored,
 }
 
+/// The arguments of `replay`.
 #[derive(Args, Debug)]
-pub(super) struct Replay {
-    #[command(flatten)]
-    pub(super) which: WhichCase,
-    /// Print all events
-    #[arg(long, value_name = "FORM")]
+pub struct Replay {
+    /// Print all events as text, as columns with one for each process, or as jsonl
+    #[arg(long, value_name = "FORM", hide_possible_values = true)]
     pub(super) trace: Option<TraceForm>,
-    /// Stop at this event in a debugger
-    #[arg(long = "break", value_name = "EVENT", value_parser = count::<NonZeroU64>, conflicts_with = "trace")]
-    pub(super) break_at: Option<NonZeroU64>,
-    /// Write the case with the results of this run to this file
-    #[arg(long, value_name = "FILE")]
-    pub(super) save: Option<PathBuf>,
+    /// Write the output of each process, with virtual times
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["break_at", "bisect"])]
+    pub(super) logs: Option<PathBuf>,
     /// Write the files that each restart has found to this new or empty folder
     #[arg(long, value_name = "DIR", conflicts_with = "break_at")]
     pub(super) export_disk: Option<PathBuf>,
-    /// Export the files of this moment instead, and end the run there: 3.404s
-    #[arg(long, value_name = "TIME", value_parser = moment, requires = "export_disk", conflicts_with_all = ["trace", "save", "logs"])]
+    /// With --export-disk: write the files of this moment instead, such as 3.404s
+    #[arg(long, value_name = "TIME", value_parser = moment, requires = "export_disk")]
+    #[arg(conflicts_with_all = ["trace", "save", "logs"])]
     pub(super) at: Option<Time>,
-    /// Write the output of each process, with virtual times, to a file in this folder
-    #[arg(long, value_name = "DIR", conflicts_with_all = ["break_at", "bisect"])]
-    pub(super) logs: Option<PathBuf>,
-    /// For `git bisect run`: exit with 0 if the case passes, 1 if it fails as before, and 125 if this commit cannot tell
+    /// Stop at this event in a debugger
+    #[arg(long = "break", value_name = "EVENT", value_parser = count::<NonZeroU64>, conflicts_with = "trace")]
+    pub(super) break_at: Option<NonZeroU64>,
+    /// Write the case with the results of this run
+    #[arg(long, value_name = "FILE")]
+    pub(super) save: Option<PathBuf>,
+    /// For `git bisect run`: exit with 0 (passes), 1 (fails as before) or 125
     #[arg(long, requires = "case", conflicts_with_all = ["trace", "break_at", "save", "export_disk"])]
     pub(super) bisect: bool,
     /// The signature to look for, in place of the recorded one
@@ -273,39 +325,42 @@ pub(super) struct Replay {
     /// The identity that belongs to --signature, as in the file of `fuzz --json`
     #[arg(long, value_name = "TEXT", hide = true, requires = "signature")]
     pub(super) identity: Option<String>,
-}
-
-#[derive(Args, Debug)]
-pub(super) struct View {
     #[command(flatten)]
     pub(super) which: WhichCase,
+}
+
+/// The arguments of `view`.
+#[derive(Args, Debug)]
+pub struct View {
     /// File for the page [default: in target/sim/pages]
     #[arg(long, value_name = "FILE")]
     pub(super) out: Option<PathBuf>,
-    /// Show also the moment at which the failure became likely
+    /// Also show the moment at which the failure became likely
     #[arg(long)]
     pub(super) why: bool,
     /// Do not start a browser
     #[arg(long)]
     pub(super) no_open: bool,
-}
-
-#[derive(Args, Debug)]
-pub(super) struct Why {
     #[command(flatten)]
     pub(super) which: WhichCase,
+}
+
+/// The arguments of `why`.
+#[derive(Args, Debug)]
+pub struct Why {
     /// Number of runs for each moment
     #[arg(long, value_name = "N", value_parser = count::<NonZeroU32>, default_value_t = BRANCHES)]
     pub(super) branches: NonZeroU32,
     /// Number of threads [default: one for each core]
     #[arg(long, value_name = "J", value_parser = count::<NonZeroUsize>)]
     pub(super) jobs: Option<NonZeroUsize>,
-}
-
-#[derive(Args, Debug)]
-pub(super) struct Shrink {
     #[command(flatten)]
     pub(super) which: WhichCase,
+}
+
+/// The arguments of `shrink`.
+#[derive(Args, Debug)]
+pub struct Shrink {
     /// Time limit for the search
     #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "60s")]
     pub(super) time: Duration,
@@ -315,17 +370,20 @@ pub(super) struct Shrink {
     /// File for the smaller case [default: in sim-seeds]
     #[arg(long, value_name = "FILE")]
     pub(super) save: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) which: WhichCase,
 }
 
+/// The arguments of `explain`.
 #[derive(Args, Debug)]
-pub(super) struct Explain {
-    /// Name of the scenario, if there are several
-    #[arg(long, value_name = "S")]
-    pub(super) scenario: Option<String>,
-    /// Seed: 0x… or decimal
+pub struct Explain {
+    /// The seed: 0x… or decimal
     #[arg(long, value_name = "X", value_parser = parse_seed)]
     pub(super) seed: Seed,
-    /// Exclude these fault kinds from the case of the seed
+    /// Name of the seed's scenario
+    #[arg(long, value_name = "S")]
+    pub(super) scenario: Option<String>,
+    /// Leave out these fault kinds, such as crash,partition
     #[arg(long, value_name = "KIND", value_parser = fault_kind, value_delimiter = ',')]
     pub(super) without: Vec<FaultKind>,
     #[command(flatten)]
@@ -342,9 +400,10 @@ pub(super) enum TraceForm {
     Jsonl,
 }
 
+/// The arguments of `twin`.
 #[derive(Args, Debug)]
-pub(super) struct Twin {
-    /// Names of scenarios, as for `fuzz`
+pub struct Twin {
+    /// Names of scenarios; `*` matches any text [default: all without an expected failure]
     #[arg(value_name = "GLOB")]
     pub(super) scenarios: Vec<String>,
     #[command(flatten)]
@@ -356,7 +415,7 @@ pub(super) struct WhichSeeds {
     /// Number of seeds for each scenario
     #[arg(long, value_name = "N", value_parser = count::<NonZeroU64>, default_value = "20")]
     pub(super) seeds: NonZeroU64,
-    /// Source of the seeds: 0x…, decimal, or a commit hash [default: random]
+    /// A number or a commit hash that selects the seeds [default: random]
     #[arg(long, value_name = "S", value_parser = Base::parse)]
     pub(super) base: Option<Base>,
     /// Run only this seed
@@ -364,8 +423,9 @@ pub(super) struct WhichSeeds {
     pub(super) seed: Option<Seed>,
 }
 
+/// The arguments of one process of `twin`.
 #[derive(Args, Debug)]
-pub(super) struct TwinSeeds {
+pub struct TwinSeeds {
     pub(super) scenario: String,
     /// Take the knobs that the other process has learned
     #[arg(long)]
@@ -374,15 +434,17 @@ pub(super) struct TwinSeeds {
     pub(super) which: WhichSeeds,
 }
 
+/// The arguments of `list`.
 #[derive(Args, Debug)]
-pub(super) struct List {
+pub struct List {
     /// Print JSON
     #[arg(long)]
     pub(super) json: bool,
 }
 
+/// The commands for the stored cases.
 #[derive(Subcommand, Debug)]
-pub(super) enum Corpus {
+pub enum Corpus {
     /// Run all stored cases and compare them with their expected results
     Check(Ignored),
     /// Print the failure, size and origin of all stored cases
@@ -393,7 +455,10 @@ pub(super) enum Corpus {
     Prune,
     /// Print the stored cases of other scenarios than these
     #[command(hide = true)]
-    Unclaimed { scenarios: Vec<String> },
+    Unclaimed {
+        /// The scenarios that have a test
+        scenarios: Vec<String>,
+    },
 }
 
 /// The default number of runs for each moment of `why`.
@@ -425,14 +490,7 @@ fn health_check(text: &str) -> Result<HealthCheck, String> {
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
-
     use super::*;
-
-    #[test]
-    fn clap_accepts_the_command_line() {
-        CommandLine::command().debug_assert();
-    }
 
     #[test]
     fn durations_have_units_or_are_seconds() {

@@ -10,18 +10,18 @@ use crate::environment::shell_quoted;
 /// Changes to the faults of a case.
 #[derive(Args, Debug)]
 pub(super) struct Changes {
-    /// Exclude these fault kinds from the case of the seed
-    #[arg(long, value_name = "KIND", value_parser = fault_kind, value_delimiter = ',', requires = "seed")]
-    pub(super) without: Vec<FaultKind>,
-    /// Ignore the survival budget, like `fuzz --unbounded`
-    #[arg(long)]
-    pub(super) unbounded: bool,
-    /// Leave out the fault with this item number; can be repeated
-    #[arg(long = "without-item", value_name = "ID")]
-    without_items: Vec<u32>,
     /// Add a fault, such as 'at 1.2s crash n2 for 50ms'; can be repeated
     #[arg(long, value_name = "ITEM", value_parser = item)]
     with: Vec<Item>,
+    /// Leave out the fault with this item number; can be repeated
+    #[arg(long = "without-item", value_name = "ID")]
+    without_items: Vec<u32>,
+    /// With --seed: leave out these fault kinds, such as crash,partition
+    #[arg(long, value_name = "KIND", value_parser = fault_kind, value_delimiter = ',', requires = "seed")]
+    pub(super) without: Vec<FaultKind>,
+    /// Inject more faults than the system must survive, like `fuzz --unbounded`
+    #[arg(long)]
+    pub(super) unbounded: bool,
 }
 
 impl Changes {

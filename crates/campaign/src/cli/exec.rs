@@ -21,16 +21,16 @@ const TIME_MAX: Duration = Duration::from_secs(60);
 #[derive(Parser, Debug)]
 #[doc(hidden)]
 pub struct Exec {
-    #[command(flatten)]
-    which: WhichCase,
-    /// The moment, as a report or a trace shows it: 3.404s
+    /// The moment, as a report or a trace shows it, such as 3.404s
     #[arg(long, value_name = "TIME", value_parser = moment)]
     at: Time,
-    /// A node or a client: db2, n2 or c1
+    /// A node or a client, such as db2, n2 or c1
     #[arg(long, value_name = "NAME")]
     node: String,
+    #[command(flatten)]
+    which: WhichCase,
     /// The program and its arguments
-    #[arg(last = true, required = true, value_name = "COMMAND")]
+    #[arg(last = true, required = true, value_name = "COMMAND", help_heading = None)]
     words: Vec<String>,
 }
 

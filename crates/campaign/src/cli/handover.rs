@@ -11,7 +11,7 @@ use std::{env, io, slice};
 
 use serde::{Deserialize, Serialize};
 
-use super::Program;
+use super::{Exit, Program, context, parse, refuse};
 use crate::scenario::Scenario;
 
 /// The variable with the [`Handover`], as JSON.
@@ -29,8 +29,8 @@ pub const SUMMARY_VARIABLE: &str = "SIM_COMMAND_SUMMARY";
 pub enum Handover {
     /// Add a line to this file: the scenario, a tab, and the test. A `check()` in a thread of its own does not know its test.
     Find(PathBuf),
-    /// End with [`Exit::Clean`](super::Exit::Clean) if the command concerns the scenario, or with
-    /// [`Exit::Elsewhere`](super::Exit::Elsewhere). Print a line for each name in the
+    /// End with [`Exit::Clean`] if the command concerns the scenario, or with
+    /// [`Exit::Elsewhere`]. Print a line for each name in the
     /// command that matches nothing in this test.
     Ask(Request),
     /// Run the command, and end with its exit code.
@@ -96,7 +96,15 @@ pub(crate) fn take_over(scenario: &Scenario, test: Option<&str>) -> bool {
     let host = Host { name, request };
     let arguments = host.request.arguments.iter().map(Into::into);
     let program = Program { name: &host.request.program, host: Some(&host) };
-    std::process::exit(super::run(program, slice::from_ref(scenario), arguments, asks) as i32);
+    let scenarios = slice::from_ref(scenario);
+    let exit = match (parse(program.name, scenarios, arguments), asks) {
+        (Ok(command), false) => command.run_in(program, scenarios),
+        (Err(error), false) => refuse(&error),
+        // The run will report a mistake.
+        (Ok(command), true) => context(program, scenarios).map_or(Exit::Clean, |context| context.answer(&command)),
+        (Err(_), true) => Exit::Clean,
+    };
+    std::process::exit(exit as i32);
 }
 
 impl Program<'_> {

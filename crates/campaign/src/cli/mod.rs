@@ -20,7 +20,7 @@ macro_rules! print_line {
     }};
 }
 
-mod args;
+pub(crate) mod args;
 mod bundle;
 mod change;
 mod columns;
@@ -37,6 +37,7 @@ mod replay;
 pub mod results;
 mod select;
 mod shrink;
+pub(crate) mod tree;
 mod twin;
 mod view;
 mod why;
@@ -46,11 +47,10 @@ use std::num::NonZeroUsize;
 use std::process::ExitCode;
 use std::thread;
 
-use clap::Parser;
-use clap::error::ErrorKind;
+use clap::{CommandFactory, Parser};
 
 pub use self::args::BUNDLE;
-use self::args::{Command, CommandLine};
+use self::args::Command;
 pub use self::exec::Exec;
 pub use self::exit::Exit;
 pub use self::fuzz::writable;
@@ -58,6 +58,7 @@ use self::handover::Host;
 pub(crate) use self::handover::take_over;
 pub use self::handover::{Handover, MARKER, Request, SUMMARY_VARIABLE};
 pub use self::progress::interruption;
+use self::tree::refuse;
 pub use crate::environment::shell_quoted;
 use crate::environment::{Place, STEP_LIMIT, Settings, Watchdog};
 use crate::pipeline::{Error, catches_panics};
@@ -85,38 +86,15 @@ type CommandResult = Result<Exit, Error>;
 
 /// Runs one command with these scenarios. `program` is the command that starts this program, such as `cargo xtask`.
 pub fn main(program: &str, scenarios: &[Scenario], arguments: impl Iterator<Item = OsString>) -> ExitCode {
-    run(Program { name: program, host: None }, scenarios, arguments, false).into()
-}
-
-/// Runs a command, or only `asks` whether it concerns one of these scenarios.
-fn run(program: Program<'_>, scenarios: &[Scenario], arguments: impl Iterator<Item = OsString>, asks: bool) -> Exit {
-    if let Err(error) = catches_panics() {
-        eprintln!("sim: {error}");
-        return Exit::Usage;
-    }
-    let command = match parse(program.name, arguments) {
-        Ok(command) => command,
-        // The run will report the mistake.
-        Err(_) if asks => return Exit::Clean,
-        Err(error) => return refuse(&error),
-    };
-    let carried_out = context(program, scenarios).and_then(|context| match asks {
-        true => Ok(context.answer(&command)),
-        false => context.carry_out(command),
-    });
-    match carried_out {
-        Ok(exit) => exit,
-        Err(_) if asks => Exit::Clean,
-        Err(error) => {
-            eprintln!("sim: {error}");
-            Exit::Usage
-        }
+    match parse(program, scenarios, arguments) {
+        Ok(command) => command.run(program, scenarios).into(),
+        Err(error) => refuse(&error).into(),
     }
 }
 
 /// Prints the mistake in a command line, or the requested help. Returns `None` if the command can run.
 pub fn refusal(program: &str, arguments: impl Iterator<Item = OsString>) -> Option<Exit> {
-    parse(program, arguments).err().map(|error| refuse(&error))
+    parse(program, &[], arguments).err().map(|error| refuse(&error))
 }
 
 /// Parses the arguments of another command. After a mistake or `--help`, it prints the text and returns the exit code.
@@ -127,8 +105,29 @@ pub fn parse_or_refuse<A: Parser>(command: &str, arguments: impl Iterator<Item =
     A::try_parse_from([OsString::from(command)].into_iter().chain(arguments)).map_err(|error| refuse(&error))
 }
 
-fn parse(program: &str, arguments: impl Iterator<Item = OsString>) -> Result<Command, clap::Error> {
-    CommandLine::try_parse_from([OsString::from(program)].into_iter().chain(arguments)).map(|line| line.command)
+fn parse(
+    program: &str,
+    scenarios: &[Scenario],
+    arguments: impl Iterator<Item = OsString>,
+) -> Result<Command, clap::Error> {
+    let tree =
+        tree::with_examples(Command::command().disable_help_subcommand(true), program, &tree::examples(scenarios));
+    tree::parse(tree, arguments).map(|(command, _)| command)
+}
+
+impl Command {
+    /// Runs the command with these scenarios. `program` is the command that starts this program.
+    pub fn run(self, program: &str, scenarios: &[Scenario]) -> Exit {
+        self.run_in(Program { name: program, host: None }, scenarios)
+    }
+
+    fn run_in(self, program: Program<'_>, scenarios: &[Scenario]) -> Exit {
+        let ended = catches_panics().and_then(|()| context(program, scenarios)?.carry_out(self));
+        ended.unwrap_or_else(|error| {
+            eprintln!("sim: {error}");
+            Exit::Usage
+        })
+    }
 }
 
 fn context<'a>(program: Program<'a>, scenarios: &'a [Scenario]) -> Result<Context<'a>, Error> {
@@ -198,24 +197,4 @@ fn jobs(asked: Option<NonZeroUsize>) -> NonZeroUsize {
 /// Joins words for a shell.
 fn shell_line(words: &[String]) -> String {
     words.iter().map(|word| shell_quoted(word.as_ref())).collect::<Vec<_>>().join(" ")
-}
-
-/// Prints a message of clap: help in full, errors in one line.
-fn refuse(error: &clap::Error) -> Exit {
-    if !error.use_stderr() {
-        // The pipe may be closed, such as that of `head`.
-        drop(error.print());
-        return Exit::Clean;
-    }
-    let text = error.to_string();
-    let is_hint = |line: &&str| line.starts_with("Usage:") || line.starts_with("For more information");
-    let mistake: Vec<&str> = text.lines().map(str::trim).take_while(|line| !is_hint(line)).collect();
-    let mistake = mistake.join(" ");
-    let mistake = match error.kind() {
-        // Here clap would print the whole help.
-        ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => "expected a command",
-        _ => mistake.strip_prefix("error: ").unwrap_or(&mistake).trim(),
-    };
-    eprintln!("sim: {mistake} (see --help)");
-    Exit::Usage
 }

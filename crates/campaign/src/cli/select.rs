@@ -7,7 +7,7 @@ use sim::Expansion;
 use wildmatch::WildMatch;
 
 use super::Context;
-use super::args::{Command, Corpus, Fuzz, Ignored, Jobs, Replay, Shrink, View, WhichCase, Why};
+use super::args::{Command, Corpus, Fuzz, Ignored, Jobs, WhichCase};
 use crate::corpus;
 use crate::pipeline::Error;
 use crate::run::{Runs, StoredCase};
@@ -150,12 +150,8 @@ impl Context<'_> {
 /// Whether a command names a seed without its scenario.
 fn lacks_scenario(command: &Command) -> bool {
     match command {
-        Command::Replay(Replay { which, .. })
-        | Command::Shrink(Shrink { which, .. })
-        | Command::View(View { which, .. })
-        | Command::Why(Why { which, .. }) => which.seed.is_some() && which.scenario.is_none(),
         Command::Explain(explain) => explain.scenario.is_none(),
-        _ => false,
+        _ => command.which_case().is_some_and(|which| which.seed.is_some() && which.scenario.is_none()),
     }
 }
 

@@ -67,6 +67,15 @@ fn two_shards_of_a_bundle_equal_one_process() {
 }
 
 #[test]
+fn a_bundle_has_its_scenario_whatever_the_name_of_its_folder() {
+    let folder = Folder::with(service("set", "sound"));
+    for name in ["github", "bundle.toml"] {
+        folder.run(&format!("squall campaign slurm --dir {name} s.toml --seeds 2 --shards 2")).shows(0, "wrote");
+        folder.run(&format!("{name}/bin/sim list")).shows(0, "s::recovery");
+    }
+}
+
+#[test]
 fn no_process_outlives_an_interruption_or_a_kill() {
     for signal in ["INT", "KILL"] {
         let folder = Folder::with(service("map", "sound"));

@@ -12,6 +12,7 @@ mod inputs;
 mod inspection;
 mod known;
 mod limits;
+mod line;
 mod messages;
 mod mistakes;
 mod needs;
