@@ -32,7 +32,7 @@ x-squall:
     image: etcd
     command: [python3, client.py, "{etcd1.addresses},{etcd2.addresses},{etcd3.addresses}"]
     model: map
-  # The other known faults of etcd.toml need a crash during the first start.
+  # The other known failures of etcd.toml need a crash during the first start.
   known:
     torn_wal:
       reason: etcd relies on atomic writes of sectors.

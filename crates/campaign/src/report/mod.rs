@@ -216,7 +216,7 @@ impl Report {
         self.total("responded").saturating_sub(self.total(UNANSWERED))
     }
 
-    /// Returns the failures that the scenario accepts, each with the name and the reason of its known fault.
+    /// Returns the failures that the scenario accepts, each with the name and the reason of its known failure.
     pub(crate) fn accepted(&self) -> impl Iterator<Item = (&str, &Failed)> {
         self.failures.iter().filter_map(|failed| Some((failed.failure.accepted()?, failed)))
     }

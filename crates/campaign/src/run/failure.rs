@@ -95,7 +95,7 @@ impl Failure {
         self.stored.expect.finding()
     }
 
-    /// Returns the name and the reason of the known fault, if the scenario [accepts](Scenario::accepting) this failure.
+    /// Returns the name and the reason of the known failure, if the scenario [accepts](Scenario::accepting) this failure.
     pub(crate) fn accepted(&self) -> Option<&str> {
         self.finding()?.strip_prefix(ACCEPTED)
     }

@@ -210,7 +210,7 @@ impl ShrinkBudget {
 struct Search<'a> {
     runs: &'a Runs<'a>,
     shrinker: Mutex<Shrinker>,
-    /// The known fault of the failure.
+    /// The known failure that it matches.
     accepted: Option<&'a str>,
     memo: Memo,
     /// Signals a finished run, because there may be new candidates.
@@ -241,7 +241,7 @@ impl Search<'_> {
         self.reported.notify_all();
     }
 
-    /// A new failure must not shrink to a known fault with the same signature and identity.
+    /// A new failure must not shrink to a known failure with the same signature and identity.
     fn without_other_fault(&self, outcome: Outcome) -> Outcome {
         let is_other =
             outcome.violation().is_some() && self.runs.scenario.accepted(&outcome).as_deref() != self.accepted;

@@ -82,7 +82,7 @@ impl Scenario {
         self
     }
 
-    /// Accepts each failure for which the function returns a line, with the name and the reason of a known fault. Campaigns count such
+    /// Accepts each failure for which the function returns a line, with the name and the reason of a known failure. Campaigns count such
     /// failures by this line, and neither shrink nor store them.
     #[doc(hidden)] // Only scenario files have patterns.
     #[must_use]
@@ -91,7 +91,7 @@ impl Scenario {
         self
     }
 
-    /// Returns the known fault by which it [accepts](Self::accepting) the failure of a run.
+    /// Returns the known failure by which it [accepts](Self::accepting) the failure of a run.
     pub(crate) fn accepted(&self, outcome: &Outcome) -> Option<String> {
         self.accept.as_ref()?(outcome)
     }

@@ -16,7 +16,7 @@ pub(super) fn model_line(runs: &Runs<'_>, failure: &Failure, tried: Option<NotOn
             let result = match other {
                 Some(other) => format!("on ext4 it fails in another way, with {}", other.signature),
                 None if failed > 0 => {
-                    format!("on ext4, {failed} of {variations} variations end with a known fault or at a limit")
+                    format!("on ext4, {failed} of {variations} variations end with a known failure or at a limit")
                 }
                 None => format!("not on ext4 in {variations} variations"),
             };

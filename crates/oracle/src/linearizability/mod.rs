@@ -20,7 +20,7 @@
 //!
 //! # Limits
 //!
-//! A search visits at most 200 000 possible presents, and ten more for each operation. Beyond that the run remains unjudged.
+//! A search visits at most 200,000 states, and ten more for each operation. Beyond that the run remains unjudged.
 //! If the system reports the [order of effects](Modelled::effect), a correct run needs no search.
 //!
 //! After 4,096 operations on an object, the history replaces the older half by at most 64 possible states. If there are more,
