@@ -1,4 +1,4 @@
-//! The Markdown files of this repository: their links, and the index of the manual.
+//! The Markdown files of this repository: their links, and the indexes of the manual and of the examples.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -34,6 +34,24 @@ fn index_lists_each_page_of_the_manual() {
     let missing: Vec<PathBuf> =
         files("docs", "md").into_iter().filter(|page| *page != index && !is_listed(page)).collect();
     assert!(missing.is_empty(), "add these pages to docs/README.md: {missing:?}");
+}
+
+#[test]
+fn index_lists_each_example() {
+    let examples = root().join("examples");
+    let index = examples.join("README.md");
+    let listed: Vec<PathBuf> = links(&read(&index)).iter().map(|link| examples.join(link)).collect();
+    // A link to a folder stands for its scenarios, and a link to a scenario for its folder.
+    let is_listed = |path: &PathBuf| listed.iter().any(|entry| entry.starts_with(path) || path.parent() == Some(entry));
+    let folders_and_tools = fs::read_dir(&examples).expect("a folder").map(|entry| entry.expect("an entry").path());
+    let missing: Vec<PathBuf> = folders_and_tools
+        .chain(files("examples", "toml"))
+        .chain(files("examples", "yaml"))
+        // A campaign may have left cases here.
+        .filter(|path| *path != index && !path.ends_with("sim-seeds") && !path.ends_with(".ruff.toml"))
+        .filter(|path| !is_listed(path))
+        .collect();
+    assert!(missing.is_empty(), "add these to examples/README.md: {missing:?}");
 }
 
 #[test]

@@ -9,7 +9,7 @@
 //! | `coverage` | coverage goals and health checks |
 //! | `cycles` | sibling modules do not import each other in a cycle |
 //! | `determinism` | two processes compute the same digests |
-//! | `documents` | links, and the index of the manual |
+//! | `documents` | links, and the indexes of the manual and of the examples |
 //! | `export` | the export of the files that a crash has left |
 //! | `ext4` | whether a failure also happens on ext4 |
 //! | `fresh_seeds` | every scenario under `check()` |
