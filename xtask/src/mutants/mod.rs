@@ -166,9 +166,7 @@ impl Runner<'_> {
         let outcomes = mutants.iter().map_while(|mutant| Some(Tried { mutant, outcome: self.outcome(mutant)? }));
         let tried: Vec<Tried<'_>> = outcomes.collect();
         let (events, commit) = (self.arguments.events.get(), document::commit(&self.place.root));
-        for (path, text) in sample::render(&tried, mutants.len(), events, &reviews, &commit) {
-            self.write(path, &text)?;
-        }
+        self.write(sample::PATH, &sample::render(&tried, mutants.len(), events, &reviews, &commit))?;
         let is_open = |tried: &Tried<'_>| tried.outcome.survived() && !reviews.excuse(&tried.mutant.breaks);
         Ok(if tried.iter().any(is_open) { self.exit.and(MISSED) } else { self.exit })
     }

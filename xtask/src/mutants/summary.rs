@@ -12,7 +12,7 @@ const HEADING: &str = "\
 `cargo xtask mutants` writes this file. Do not edit it.
 
 A *mutant* is a bug that the command plants in a copy of our own systems. The mutants are model-chosen, and many imitate published bugs.
-So the score does not predict how many bugs Squall finds in another system. [Random changes](mutants-sample.md) give a second measure.
+So the score does not predict how many bugs Squall finds in another system. [Random changes](#random-changes) have no such bias.
 
 ## Method
 
@@ -37,6 +37,25 @@ The name of a suite links to the results of its mutants and of its control.
 |---|--:|--:|--:|---|
 ";
 
+const RANDOM_CHANGES: &str = "\
+## Random changes
+
+A model chose the mutants above, and a choice has a bias. Random changes give a second measure. [cargo-mutants](https://mutants.rs) lists all small
+changes to the cores `raft`, `ring` and `wal`, and a hash of the name selects 100 of them. `cargo xtask mutants --sample FILE` plants each one in a
+copy of the sources, and runs one campaign and no unit test. [CONTRIBUTING.md](../../CONTRIBUTING.md#where-to-add-things) has the commands.
+
+Each change that survives its campaign gets a review in `tests/survivors.toml`. The reviews are model-labelled.
+
+| review of a survivor | meaning |
+|---|---|
+| equivalent | no caller can tell the difference |
+| slower | the change costs time or memory, but breaks no promise |
+| unused | no scenario needs the changed behaviour |
+| gap | campaigns should find it |
+
+The command writes [its results](../../tests/mutants/SAMPLE.md) with the measured commit. They say nothing about code that is newer than this commit.
+";
+
 /// Returns the page for the document with the rows. That document also has the suites that this run did not measure.
 pub(super) fn render(rows: &str) -> String {
     let mut text = HEADING.to_owned();
@@ -50,7 +69,7 @@ pub(super) fn render(rows: &str) -> String {
             text += "| - | - | - | not measured |\n";
         }
     }
-    text + &format!("| all | **{}** | {all_held_out} | {all_others} | |\n", all_held_out + all_others)
+    text + &format!("| all | **{}** | {all_held_out} | {all_others} | |\n\n{RANDOM_CHANGES}", all_held_out + all_others)
 }
 
 #[cfg(test)]
@@ -67,7 +86,7 @@ mod tests {
     fn suite_without_results_adds_nothing() {
         let text = render("\n## wal\n\nThe bugs in `tests/mutants/wal` have no results here.\n");
         assert!(
-            text.ends_with("#wal) | - | - | - | not measured |\n| all | **0 of 0** | 0 of 0 | 0 of 0 | |\n"),
+            text.contains("#wal) | - | - | - | not measured |\n| all | **0 of 0** | 0 of 0 | 0 of 0 | |\n\n"),
             "{text}"
         );
     }

@@ -204,7 +204,7 @@ fn sample_reports_the_verdict_of_each_change() {
     );
     let ended = xtask(&desk, &["mutants", "--sample", "list.json"]);
     assert_eq!(ended.exit, Some(1), "a survivor has no review: {ended:?}");
-    let summary = desk.read("docs/results/mutants-sample.md");
+    let document = desk.read("tests/mutants/SAMPLE.md");
     for expected in [
         "5 of 5 changes ran, with at most 20000000 events for each.",
         "| caught | 2 |",
@@ -212,11 +212,6 @@ fn sample_reports_the_verdict_of_each_change() {
         "| survived, not reviewed | 1 |",
         "| not compiling | 1 |",
         "Campaigns caught **2 of the 4** changes that compile.",
-    ] {
-        assert!(summary.contains(expected), "{expected} is not in: {summary}");
-    }
-    let document = desk.read("tests/mutants/SAMPLE.md");
-    for expected in [
         "| `xtask/src/shows.rs: replace with pub(crate)` | equivalent | It has no users. |",
         "| `xtask/src/shows.rs: replace with raft::vote_once` | raft::vote_once in raft, 2 seeds |",
         "| `xtask/src/shows.rs: replace with hang` | the program hangs or crashes |",

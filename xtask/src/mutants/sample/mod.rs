@@ -5,14 +5,14 @@
 //! | `list` | the listed changes as mutants, and the choice of the sample |
 //! | `outcome` | the result of one change |
 //! | `review` | the reviews of the survivors |
-//! | `document` | the results as `docs/results/mutants-sample.md` and `tests/mutants/SAMPLE.md` |
+//! | `document` | the results as `tests/mutants/SAMPLE.md` |
 
 mod document;
 mod list;
 mod outcome;
 mod review;
 
-pub(super) use self::document::render;
+pub(super) use self::document::{PATH, render};
 pub(super) use self::list::draw;
 pub(super) use self::outcome::{Outcome, Tried};
 pub(super) use self::review::Reviews;
