@@ -200,7 +200,7 @@ struct FailureDocument<'a> {
     known: bool,
     /// `new`, or `known` if a document or an earlier campaign has it.
     state: &'static str,
-    /// The name and the reason of the known fault in a scenario file.
+    /// The name and the reason of the known failure in a scenario file.
     #[serde(skip_serializing_if = "Option::is_none")]
     known_as: Option<&'a str>,
     first_seen: String,
