@@ -5,6 +5,8 @@ pub use crate::scenario::builder::{BoxedBuilder, boxed, default_seeds};
 /// The parts from which a program builds its command line.
 #[cfg(feature = "cli")]
 pub mod cli {
-    pub use crate::cli::args::Command;
+    pub use crate::cli::args::{
+        Command, Corpus, Explain, Fuzz, Ignored, Jobs, List, Merge, Replay, Shrink, Twin, TwinSeeds, View, Why,
+    };
     pub use crate::cli::tree::{assert_examples, examples, parse, refuse, with_examples};
 }
