@@ -89,6 +89,7 @@ const RULES: [Rule; 23] = [
             "serde_json",
             "sha2",
             "tar",
+            "thiserror",
             "tokio",
             "toml",
         ]),
