@@ -73,8 +73,10 @@ impl Group {
     pub fn with_versions(name: &str, count: RangeInclusive<u16>, versions: impl IntoIterator<Item = Version>) -> Group {
         let (versions, mains): (Vec<_>, _) = versions.into_iter().map(|Version { name, main }| (name, main)).unzip();
         assert!(!versions.is_empty(), "group {name:?}: expected at least one version");
-        if let Some(refusal) = version::refusal(&versions) {
-            panic!("group {name:?}: {refusal}");
+        for (position, version) in versions.iter().enumerate() {
+            if let Err(error) = version::check_next(version, &versions[..position]) {
+                panic!("group {name:?}: {error}");
+            }
         }
         let has_no_spare = *count.start() < 3;
         let group = Group { mains, versions, ..Group::with_main(name, count, Main::Idle) };

@@ -35,16 +35,22 @@ impl Version {
     }
 }
 
-/// Returns one line if a group cannot have versions with these names.
-pub(crate) fn refusal(names: &[String]) -> Option<String> {
-    let is_plain = |name: &str| {
-        (1..=NAME_BYTES_MAX).contains(&name.len())
-            && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._+-".contains(&byte))
-    };
-    names.iter().enumerate().find_map(|(position, name)| match is_plain(name) {
-        true => names[..position].contains(name).then(|| format!("two versions are called {name:?}")),
-        false => {
-            Some(format!("version {name:?}: expected 1 to {NAME_BYTES_MAX} letters, digits, `.`, `_`, `+` and `-`"))
-        }
-    })
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub(crate) enum VersionError {
+    #[error("version {0:?}: expected 1 to {NAME_BYTES_MAX} letters, digits, `.`, `_`, `+` and `-`")]
+    Invalid(String),
+    #[error("two versions are called {0:?}")]
+    Repeated(String),
+}
+
+/// Checks the name of a group's next version.
+pub(crate) fn check_next(name: &str, earlier: &[String]) -> Result<(), VersionError> {
+    let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._+-".contains(&byte));
+    if !is_plain || !(1..=NAME_BYTES_MAX).contains(&name.len()) {
+        Err(VersionError::Invalid(name.to_owned()))
+    } else if earlier.iter().any(|other| other == name) {
+        Err(VersionError::Repeated(name.to_owned()))
+    } else {
+        Ok(())
+    }
 }

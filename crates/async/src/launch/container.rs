@@ -32,28 +32,52 @@ pub(crate) struct Container {
     pub(crate) watches: Option<u64>,
 }
 
+/// A setting that no container can have.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub(crate) enum ContainerError {
+    #[error("expected USER or USER:GROUP, each a name or a 32-bit id; received {0:?}")]
+    User(String),
+    #[error("expected {} MiB to {} TiB; received {bytes} bytes", MEMORY_BYTES.start() >> 20, MEMORY_BYTES.end() >> 40)]
+    Memory { bytes: u64 },
+    #[error("expected {} to {}; received {count}", OPEN_FILES.start(), OPEN_FILES.end())]
+    OpenFiles { count: u64 },
+    #[error("expected {} to {}; received {count}", WATCHES.start(), WATCHES.end())]
+    Watches { count: u64 },
+}
+
+impl ContainerError {
+    /// The name of the setting, as in a scenario file.
+    pub(crate) fn key(&self) -> &'static str {
+        match self {
+            ContainerError::User(_) => "user",
+            ContainerError::Memory { .. } => "limits.memory",
+            ContainerError::OpenFiles { .. } => "limits.open_files",
+            ContainerError::Watches { .. } => "limits.watches",
+        }
+    }
+}
+
 impl Container {
-    /// Returns the first mistake, after its key in a scenario file.
-    pub(crate) fn refusal(&self) -> Option<String> {
+    pub(crate) fn check(&self) -> Result<(), ContainerError> {
+        let outside = |value: Option<u64>, valid: RangeInclusive<u64>| value.filter(|value| !valid.contains(value));
         if let Some(user) = self.user.as_ref().filter(|user| !user.splitn(2, ':').all(is_name_or_id)) {
-            return Some(format!("user: expected USER or USER:GROUP, each a name or a 32-bit id; received {user:?}"));
+            Err(ContainerError::User(user.clone()))
+        } else if let Some(bytes) = outside(self.memory_bytes, MEMORY_BYTES) {
+            Err(ContainerError::Memory { bytes })
+        } else if let Some(count) = outside(self.open_files, OPEN_FILES) {
+            Err(ContainerError::OpenFiles { count })
+        } else if let Some(count) = outside(self.watches, WATCHES) {
+            Err(ContainerError::Watches { count })
+        } else {
+            Ok(())
         }
-        if let Some(bytes) = self.memory_bytes.filter(|bytes| !MEMORY_BYTES.contains(bytes)) {
-            let (lowest, highest) = (MEMORY_BYTES.start() >> 20, MEMORY_BYTES.end() >> 40);
-            return Some(format!("limits.memory: expected {lowest} MiB to {highest} TiB; received {bytes} bytes"));
-        }
-        let counts = [("open_files", self.open_files, OPEN_FILES), ("watches", self.watches, WATCHES)];
-        counts.into_iter().find_map(|(key, count, valid)| {
-            let count = count.filter(|count| !valid.contains(count))?;
-            Some(format!("limits.{key}: expected {} to {}; received {count}", valid.start(), valid.end()))
-        })
     }
 
     pub(crate) fn memory_limit(&self, is_executable: bool) -> Option<u64> {
         self.memory_bytes.or(is_executable.then_some(MEMORY_DEFAULT_BYTES))
     }
 
-    /// The limits that the kernel enforces, for a container without a [mistake](Self::refusal).
+    /// The limits that the kernel enforces, for a container that passes its [check](Self::check).
     pub(crate) fn quotas(&self) -> Quotas {
         let default = Quotas::default();
         Quotas {

@@ -35,7 +35,7 @@ pub(crate) struct Hosts {
 }
 
 /// Why some groups form no cluster.
-#[derive(Debug, thiserror::Error)]
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum LayoutError {
     #[error("group {name:?}: {problem}")]
     Group { name: String, problem: GroupError },
@@ -43,7 +43,7 @@ pub(crate) enum LayoutError {
     Size(usize),
 }
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum GroupError {
     #[error("expected a host name: a small letter, then small letters, digits and inner `-`, {NAME_BYTES_MAX} at most")]
     NoHostName,

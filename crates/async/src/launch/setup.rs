@@ -7,7 +7,7 @@ use std::path::{Component, Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::container::Container;
+use super::container::{Container, ContainerError};
 use crate::checks::assertions::{DEVICE, VARIABLE};
 
 /// The largest file of a simulated disk.
@@ -163,9 +163,7 @@ impl Setup {
         is_executable: bool,
     ) -> Result<(Launch, Files, Container), SetupError> {
         let Setup { arguments, variables, current_dir, files, executable, container } = self;
-        if let Some(refusal) = container.refusal() {
-            return Err(SetupError::Container(refusal));
-        }
+        container.check().map_err(SetupError::Container)?;
         if arguments.len() > os::ARGUMENTS_MAX {
             return Err(SetupError::TooManyArguments(arguments.len()));
         }
@@ -195,8 +193,8 @@ impl Setup {
 /// A mistake in a set-up. Its text continues "has a set-up with".
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SetupError {
-    #[error("a bad value of {0}")]
-    Container(String),
+    #[error("a bad value of {}: {}", .0.key(), .0)]
+    Container(ContainerError),
     #[error("{0} arguments: expected at most {max}", max = os::ARGUMENTS_MAX)]
     TooManyArguments(usize),
     #[error("the {what} {text:?}: expected no NUL")]

@@ -260,7 +260,7 @@ fn mistake_gets_one_line_with_its_key() {
     let aliases: String = (0..30).map(|n| format!("\nx-{n}: &a{} [*a{n}, *a{n}]", n + 1)).collect();
     for (rest, message) in [
         ("privileged: true", "line 4: services.a.privileged: this key is unknown or not supported"),
-        ("image: x", "line 4: the key `image` appears twice"),
+        ("image: x", "line 4: services.a.image: this key appears twice"),
         ("user: ${U:?who}", "line 4: services.a.user: expected a value for the variable U: who"),
         ("user: ${U", "expected a `}`"),
         ("command: a 'b", "line 4: services.a.command: expected quotes"),
@@ -285,7 +285,7 @@ fn mistake_gets_one_line_with_its_key() {
         ("\nx-squall: { faults: { with: [wipe] } }", "expected no fault `wipe`"),
         ("\n  b: { build: . }", "run `docker compose build` first"),
         ("\n---\nservices: {}", "expected one document"),
-        ("command: [test, !, x]", "line 4: the tag `!`"),
+        ("command: [test, !, x]", "line 4: services.a.command: the tag `!`"),
         ("command: [!!str, x]", "expected a value behind the tag"),
         ("user: [", "line 5: "),
         ("user: &a [*a]", "expected a whole anchor `a`"),
@@ -295,6 +295,73 @@ fn mistake_gets_one_line_with_its_key() {
     ] {
         folder.write("c.yaml", format!("services:\n  a:\n    image: db\n    {rest}\n"));
         assert_eq!(squall(&folder, "list").shows(64, message).text.lines().count(), 1);
+    }
+}
+
+#[test]
+fn mistake_names_its_own_key_and_line() {
+    let folder = project("");
+    // Each file begins with three lines, and `#!` marks the line of its mistake.
+    for (rest, start) in [
+        // These show only beside an image, a real file or another service.
+        ("  b:\n    image: ./none.tar #!", "services.b.image: image"),
+        ("  b:\n    build: . #!", "services.b.build: image"),
+        ("    user: 'a b' #!", "services.a.user: expected USER"),
+        ("    mem_limit: 99t #!", "services.a.mem_limit: expected 16 MiB"),
+        (
+            "    deploy:\n      resources:\n        limits: { memory: 99t } #!",
+            "services.a.deploy.resources.limits.memory: ",
+        ),
+        ("    ulimits:\n      nofile:\n        hard: 1 #!", "services.a.ulimits.nofile.hard: expected 16 to"),
+        ("    entrypoint: []\n    command: [] #!", "services.a.command: expected a `command`"),
+        ("    links:\n      - b #!", "services.a.links: expected one of the active services"),
+        ("    depends_on:\n      b: {} #!", "services.a.depends_on.b: expected one of the active services"),
+        (
+            "    healthcheck: { disable: true } #!\n  b: { image: db, depends_on: { a: { condition: service_healthy } } }",
+            "services.a.healthcheck: expected a `healthcheck`",
+        ),
+        ("    volumes:\n      - /v\n      - ./d:v #!", "services.a.volumes: expected an absolute target"),
+        ("    volumes:\n      - type: tmpfs\n        target: /proc #!", "services.a.volumes.target: a mount at"),
+        (
+            "    volumes:\n      - type: bind\n        source: none #!\n        target: /v",
+            "services.a.volumes.source: ",
+        ),
+        ("    secrets: [s]\nsecrets:\n  s:\n    file: none #!", "secrets.s.file: "),
+        ("    healthcheck:\n      interval: soon #!", "services.a.healthcheck.interval: expected a time"),
+        ("    user: \u{1} #!", "control characters"),
+        // The `x-squall` of a service.
+        ("    x-squall:\n      faults: false #!", "services.a.x-squall.faults: expected a group without"),
+        ("    x-squall:\n      completes: maybe #!", "services.a.x-squall.completes: expected true or false"),
+        ("    x-squall:\n      limits:\n        watches: 0 #!", "services.a.x-squall.limits.watches: expected 1 to"),
+        ("    x-squall:\n      roles:\n        a: x #!", "services.a.x-squall.roles.a: expected a name"),
+        ("    x-squall:\n      ready:\n        command: [x, '{b.names}'] #!", "services.a.x-squall.ready.command: "),
+        ("    x-squall:\n      restart_codes:\n        - 1\n        - 256 #!", "services.a.x-squall.restart_codes: "),
+        // That of the file.
+        ("x-squall:\n  duration: 5 #!", "x-squall.duration: expected a time"),
+        ("x-squall:\n  duration: #!", "x-squall.duration: expected a time"),
+        ("x-squall:\n  nodes: {} #!", "x-squall.nodes: unknown key"),
+        ("x-squall:\n  longest_timeout: 1h #!", "x-squall.longest_timeout: expected at most"),
+        ("x-squall:\n  templates: [none] #!", "x-squall.templates: no service has"),
+        ("x-squall:\n  knobs:\n    sim.os.splat: 1 #!", "x-squall.knobs.sim.os.splat: expected a choice"),
+        ("x-squall:\n  faults:\n    with:\n      - crash\n      - wipe #!", "x-squall.faults.with: expected no fault"),
+        ("x-squall:\n  faults:\n    styles: classic #!", "x-squall.faults.styles: expected weights"),
+        ("x-squall:\n  setup: #!\n    timeout: 1s", "x-squall.setup.command: this key is missing"),
+        ("x-squall:\n  actions:\n    x:\n      command: [x]\n      on: b #!", "x-squall.actions.x.on: expected one of"),
+        ("x-squall:\n  clients:\n    script: [x]\n    image: ./none.tar #!", "x-squall.clients.image: image"),
+        ("x-squall:\n  clients:\n    script: [./none] #!", "x-squall.clients.script: cannot run"),
+        ("x-squall:\n  check: { command: [x] }\n  copy:\n    - none #!", "x-squall.copy: expected a file"),
+        ("x-squall:\n  known:\n    k:\n      reason: r\n      property: p #!", "x-squall.known.k.property: "),
+        // A value has the line of its text, and the key under which it takes effect.
+        ("    x-a: &a\n      user: 'a b' #!\n  b: { <<: *a, image: db }", "services.b.user: expected USER"),
+        ("    x-a: &a { user: 'a b' }\n  b:\n    <<: *a\n    image: db\n    user: 'c d' #!", "services.b.user: "),
+        ("    x-a: &a\n      port: 0 #!\n    x-squall: { ready: *a }", "services.a.x-squall.ready.port: expected 1 to"),
+        ("    x-a: &a\n      - rain #!\nx-squall:\n  faults: { only: *a }", "x-squall.faults.only: unknown value"),
+        ("    x-a: &a { duration: 0s } #!\nx-squall:\n  <<: [*a]", "x-squall.duration: expected a time"),
+    ] {
+        let text = format!("services:\n  a:\n    image: db\n{rest}\n");
+        let line = text.lines().position(|line| line.ends_with("#!")).unwrap() + 1;
+        folder.write("c.yaml", text);
+        squall(&folder, "list").shows(64, &format!("c.yaml: line {line}: {start}"));
     }
 }
 

@@ -79,10 +79,10 @@ fn stored_case_is_known_only_while_its_table_exists() {
 #[test]
 fn mistake_in_a_table_gets_one_line() {
     for (right, wrong, line) in [
-        ("reason = 'see bug 7'", "", "missing field `reason`"),
-        ("see bug 7", " ", "known.old: expected a `reason`"),
+        ("reason = 'see bug 7'", "", "known.old.reason: this key is missing"),
+        ("see bug 7", " ", "known.old.reason: expected a `reason`"),
         ("output = 'old bug'", "", "known.old: expected a pattern in `message` or `output`"),
-        ("old bug", "old bug|", "needs some text, received `old bug|`"),
+        ("old bug", "old bug|", "needs some text; received `old bug|`"),
         ("old bug", "(", "expected a regular expression"),
         ("stopped", "divergence", "received `divergence`"),
     ] {

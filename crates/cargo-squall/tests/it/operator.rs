@@ -213,8 +213,9 @@ fn script_learns_the_pace_of_its_seed() {
 fn mistakes_are_refused_when_the_file_is_read() {
     let folder = Folder::with("");
     for (rest, message) in [
-        ("members = { join = ['true'], leave = ['true'] }", "nodes.db: a join needs a spare node"),
-        ("members = { spares = 65535, leave = ['true'] }", "expected at most 100 nodes"),
+        ("members = { join = ['true'], leave = ['true'] }", "nodes.db.members.spares: this key is missing"),
+        ("members = { spares = 65535, leave = ['true'] }", "nodes.db.members.spares: expected 1 to 100"),
+        ("members = { spares = 100, leave = ['true'] }", "expected at most 100 nodes"),
         ("members = { spares = 1, leave = ['true'] }\n[faults]\nstyles = 'classic'", "only after a warm-up"),
         ("members = { spares = 1, leave = ['absent'] }", "nodes.db.members.leave: cannot run \"absent\""),
         ("roles.db = 'x'", "nodes.db.roles.db: expected a name that no group"),

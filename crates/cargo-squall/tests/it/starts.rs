@@ -116,7 +116,7 @@ fn mistakes_get_one_line() {
         ("after = ['a']", "circular: a after a"),
         ("after = ['db']", "nodes.a.after: expected some of the groups [\"a\"]; received \"db\""),
         ("faults = false", "expected a group without `faults = false`"),
-        ("ready.port = 70000", "line 3: expected a port from 1 to 65535"),
+        ("ready.port = 70000", "line 3: nodes.a.ready.port: expected 1 to 65535"),
         ("ready = { port = 1, command = ['true'] }", "one of `ready.port` and `ready.command`"),
         ("ready.command = ['./absent']", "nodes.a.ready.command: cannot run"),
         ("init = 'initdb'", "expected a list of words"),

@@ -16,6 +16,7 @@ use crate::diagnostics::streams::Streams;
 use crate::host::listener::{OutputEvent, OutputListener};
 use crate::launch::layout::Layout;
 use crate::scenario_file::ScenarioFile;
+use crate::scenario_file::model::Action;
 use crate::scenario_file::supervise::operator::{CANCELLED, FIRST_JOB};
 use crate::scenario_file::supervise::progress::READY;
 use crate::scenario_file::supervise::properties::CHECK_PASSED;
@@ -27,15 +28,16 @@ impl ScenarioFile {
     /// Carries out `squall run`. As with [`build`](Self::build), a copy of this program never returns from this call.
     #[doc(hidden)]
     pub fn run_aloud(self, seed: Seed, traces_calls: bool) -> Exit {
-        let has_model = self.description.interval_ms().is_some();
-        let console = Arc::new(Mutex::new(Console::new(self.layout.clone())));
+        let has_model = self.description.workload().is_some();
+        let layout = &self.description.layout;
+        let console = Arc::new(Mutex::new(Console::new(layout.clone())));
         let shared = Arc::clone(&console);
         let watch = move |id, time, event: OutputEvent<'_>| {
             shared.lock().unwrap_or_else(PoisonError::into_inner).show(id, time, event)
         };
         let mut summary = Summary {
-            layout: self.layout.clone(),
-            actions: self.runbook.goals_of_actions().collect(),
+            layout: layout.clone(),
+            actions: self.description.actions.iter().map(Action::goal).collect(),
             ..Summary::default()
         };
         let outcome = self.run_calmly(seed, OutputListener { traces_calls, watch: Box::new(watch) }, &mut |record| {

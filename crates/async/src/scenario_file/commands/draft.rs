@@ -11,6 +11,7 @@ use campaign::plain;
 use super::survey::{EPHEMERAL, PATIENCE, Survey};
 use crate::host::real_files::WITHOUT_DATA;
 use crate::launch::layout::Layout;
+use crate::scenario_file::mistake::Problem;
 use crate::scenario_file::model::template::Template;
 use crate::scenario_file::{Error, ScenarioFile};
 
@@ -18,6 +19,17 @@ const CLIENT: &str = include_str!("client.sh");
 
 /// A server stops at the first folder that it misses, so each one costs a boot or two.
 const BOOTS_MAX: usize = 6;
+
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub(crate) enum InitError {
+    #[error("{0:?} exists: remove it, or name another file, as in `squall init other.toml -- …`")]
+    Exists(PathBuf),
+    /// `failure` is a sentence without its subject.
+    #[error("{program} {failure}")]
+    Boot { program: String, failure: String },
+    #[error("{path:?}: {problem}")]
+    Write { path: PathBuf, problem: Problem },
+}
 
 impl ScenarioFile {
     /// Carries out `squall init`, and returns its report. As with [`build`](Self::build), a copy of this program never returns from this call.
@@ -28,9 +40,7 @@ impl ScenarioFile {
         let client = format!("{group}-client.sh");
         let client_path = path.with_file_name(&client);
         if let Some(taken) = [&path, &client_path].into_iter().find(|path| path.symlink_metadata().is_ok()) {
-            return Err(Error(format!(
-                "{taken:?} exists: remove it, or name another file, as in `squall init other.toml -- …`"
-            )));
+            return Err(Error::new(InitError::Exists(taken.clone())));
         }
         let mut draft = Draft { path, group, words, folders: BTreeSet::new() };
         let survey = draft.boot()?;
@@ -83,7 +93,10 @@ impl Draft {
             .failure
             .filter(|last| *last != first)
             .map(|last| format!("; with new folders {} it {last}", list(&self.folders)));
-        Err(Error(plain(&format!("{} {first}{}", self.words[0], last.unwrap_or_default()))))
+        Err(Error::new(InitError::Boot {
+            program: plain(&self.words[0]),
+            failure: plain(&(first + &last.unwrap_or_default())),
+        }))
     }
 
     fn survey(&self) -> Result<Survey, Error> {
@@ -204,5 +217,5 @@ fn list<'a>(texts: impl IntoIterator<Item = &'a String>) -> String {
 
 fn create(path: &Path, text: &str) -> Result<(), Error> {
     let written = File::create_new(path).and_then(|mut file| file.write_all(text.as_bytes()));
-    written.map_err(|error| Error(format!("{path:?}: {error}")))
+    written.map_err(|error| Error::new(InitError::Write { path: path.to_owned(), problem: error.into() }))
 }

@@ -15,19 +15,16 @@ use std::sync::Arc;
 
 use sim::{CHOICE_PREFIX, Expansion, FaultKind, Outcome, Record, RunOptions, Seed};
 
+pub(super) use self::draft::InitError;
 use super::ScenarioFile;
+use super::supervise::operator::Runbook;
 use crate::host::listener::OutputListener;
-use crate::scenario_file::toml::faults::FaultSettings;
-use crate::scenario_file::toml::values::{Between, Span};
 
 impl ScenarioFile {
     /// Runs a seed with a warm-up, and without faults, upgrades and optional choices of Linux. The operator does everything once.
     fn run_calmly(mut self, seed: Seed, listener: OutputListener, trace: &mut dyn FnMut(&Record)) -> Outcome {
-        self.description.turn_rules.is_rehearsal = true;
-        let shortest = Span(*self.description.duration().start());
-        (self.description.faults, self.description.duration) =
-            (FaultSettings::none(), Some(Between(shortest, shortest)));
-        let operator = self.runbook.operator.clone();
+        self.description.rehearse();
+        let operator = Runbook::new(&self.description).operator;
         let scenario = self.build().with_constant(Arc::new(listener));
         let mut case = scenario.spec().expand(seed, &Expansion { without: FaultKind::ALL.to_vec() });
         operator.rehearse(&mut case.plan, &case.nodes, seed);

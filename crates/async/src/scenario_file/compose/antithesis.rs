@@ -7,13 +7,12 @@ use os::image::{Content, Entry};
 use sim::{Prefix, TestCommand};
 
 use super::definition::Definition;
-use super::yaml::Node;
 use crate::checks::assertions::{DEVICE, VARIABLE};
 use crate::image::{Image, Layer};
 use crate::launch::layout::Layout;
-use crate::scenario_file::model::template::Template;
-use crate::scenario_file::supervise::turns::TEMPLATES;
-use crate::scenario_file::toml::format::Texts;
+use crate::scenario_file::keys::tree::Node;
+use crate::scenario_file::mistake::{Mistake, Problem};
+use crate::scenario_file::model::TEMPLATES;
 
 pub(super) const OUTPUT: &str = "/.squall/output";
 const STOP_FAULTS: &str = "/.squall/stop_faults";
@@ -32,11 +31,11 @@ pub(super) fn add_files(layer: &mut Layer<'_>) -> io::Result<()> {
 }
 
 /// A path that is meant for a run on a laptop would hide all assertions, so only `/dev/null` stays.
-pub(super) fn add_variables(image: &Image, env: &mut Texts) {
+pub(super) fn add_variables(image: &Image, env: &mut BTreeMap<String, String>) {
     let stop_faults = image.find("/bin/sh").map(|_| ("ANTITHESIS_STOP_FAULTS", STOP_FAULTS));
     for (name, value) in [(VARIABLE, DEVICE), ("ANTITHESIS_OUTPUT_DIR", OUTPUT)].into_iter().chain(stop_faults) {
-        if env.get(name).and_then(Template::plain) != Some("/dev/null") {
-            env.insert(name.to_owned(), Template::literal(value));
+        if env.get(name).is_none_or(|own| own != "/dev/null") {
+            env.insert(name.to_owned(), value.to_owned());
         }
     }
 }
@@ -52,7 +51,7 @@ pub(super) fn commands<'a>(
     groups: impl Iterator<Item = (usize, &'a Definition, &'a Image)>,
     wanted: &Node,
     layout: &Layout,
-) -> Result<BTreeMap<String, TestCommand>, String> {
+) -> Result<BTreeMap<String, TestCommand>, Mistake> {
     let (names, mut commands, mut owners) = (wanted.clone().texts()?, BTreeMap::new(), BTreeMap::new());
     let is_wanted = |name: &String| !name.starts_with("helper_") && (wanted.is_null() || names.contains(name));
     for (group, service, image) in groups {
@@ -64,7 +63,7 @@ pub(super) fn commands<'a>(
                     Some(Entry { content: Content::Folder(_), .. }) => continue,
                     // A check that never runs would leave a campaign green.
                     Some(entry) if entry.permissions & 0o111 != 0 && !name.contains(char::is_control) => {}
-                    _ => return Err(service.at.refuse(format!("the test command {path:?} is not executable"))),
+                    _ => return Err(service.image.at.refuse(Problem::NotExecutable(path))),
                 }
                 commands
                     .entry(name)
@@ -76,13 +75,11 @@ pub(super) fn commands<'a>(
         }
     }
     if let Some(name) = names.iter().find(|name| !owners.contains_key(*name)) {
-        return Err(wanted.at.refuse(format!("no service has test commands in {TEMPLATES}/{name}")));
+        return Err(wanted.at.refuse(Problem::NoTestCommands(format!("{TEMPLATES}/{name}"))));
     }
     let works = |it: &&TestCommand| it.prefix.is_driver() || it.prefix == Prefix::Anytime;
     match owners.iter().find(|(name, _)| commands.values().filter(works).all(|it| it.template != **name)) {
-        Some((name, service)) => {
-            Err(service.at.refuse(format!("the test template {name:?} needs a driver or an `anytime_` command")))
-        }
+        Some((name, service)) => Err(service.image.at.refuse(Problem::NoDriver(name.clone()))),
         None => Ok(commands),
     }
 }

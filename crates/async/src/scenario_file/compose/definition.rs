@@ -2,15 +2,19 @@
 
 use std::collections::BTreeMap;
 
+use super::extension::ServiceKeys;
+use super::mapping::Keys;
 use super::mounts::{Declarations, Mount};
 use super::network::{Attachment, Networks};
 use super::variables::{PROJECT, Values, Variables};
 use super::words;
-use super::yaml::{Keys, Node, Position, Value};
 use crate::image::HealthCheck;
-use crate::scenario_file::model::defaults::signal_of;
-use crate::scenario_file::toml::limits::bytes_of;
-use crate::scenario_file::toml::values::COUNT_MAX;
+use crate::scenario_file::keys::image::signal_of;
+use crate::scenario_file::keys::limits::bytes_of;
+use crate::scenario_file::keys::table::{Located, Table};
+use crate::scenario_file::keys::tree::{Node, Value};
+use crate::scenario_file::mistake::{Mistake, Position, Problem};
+use crate::scenario_file::model::COUNT_MAX;
 
 /// These keys are about the real machine, its share for a container, or the tools of Docker.
 const MEANINGLESS: &str = "attach blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period \
@@ -20,15 +24,15 @@ const MEANINGLESS: &str = "attach blkio_config cgroup cgroup_parent cpu_count cp
 /// A service as its file describes it. Its image has the defaults.
 pub(super) struct Definition {
     pub(super) at: Position,
-    pub(super) image: String,
-    pub(super) image_at: Position,
+    /// Its position is that of `build` if the file has no name for it.
+    pub(super) image: Located<String>,
     pub(super) has_build: bool,
     pub(super) replicas: u16,
-    pub(super) command: Option<Vec<String>>,
+    pub(super) command: Located<Option<Vec<String>>>,
     pub(super) entrypoint: Option<Vec<String>>,
     /// A variable without a value removes that of the image.
     pub(super) environment: BTreeMap<String, Option<String>>,
-    pub(super) user: Option<String>,
+    pub(super) user: Located<Option<String>>,
     pub(super) groups: Vec<String>,
     pub(super) working_dir: Option<String>,
     pub(super) stop_signal: Option<String>,
@@ -36,10 +40,10 @@ pub(super) struct Definition {
     pub(super) has_input: bool,
     pub(super) has_ports: bool,
     pub(super) is_read_only: bool,
-    pub(super) memory_bytes: Option<u64>,
-    pub(super) open_files: Option<u64>,
+    pub(super) memory_bytes: Located<Option<u64>>,
+    pub(super) open_files: Located<Option<u64>>,
     pub(super) restart: Restart,
-    pub(super) health: Option<HealthCheck>,
+    pub(super) health: Located<Option<HealthCheck>>,
     pub(super) dependencies: BTreeMap<String, Dependency>,
     pub(super) mounts: Vec<Mount>,
     pub(super) attachment: Attachment,
@@ -47,7 +51,7 @@ pub(super) struct Definition {
     pub(super) labels: Vec<String>,
     /// Whether a run waits for its exit.
     pub(super) completes: bool,
-    /// The rest of its `x-squall`.
+    /// Its `x-squall`.
     pub(super) settings: Node,
 }
 
@@ -79,10 +83,11 @@ impl Definition {
         declarations: &Declarations,
         networks: &Networks,
         variables: &mut Variables<'_>,
-    ) -> Result<Option<Definition>, String> {
+    ) -> Result<Option<Definition>, Mistake> {
         let (at, mut keys) = (node.at.clone(), node.keys()?);
-        let mut settings = keys.take("x-squall").keys()?;
-        settings.take("ignore").texts()?.iter().for_each(|key| _ = keys.take(key));
+        let settings = keys.take("x-squall").keys()?.rest();
+        let ServiceKeys { ignore, completes } = ServiceKeys::take(&settings)?;
+        ignore.value.texts()?.iter().for_each(|key| _ = keys.take(key));
         let mut deploy = keys.take("deploy").keys()?;
         let count = |node: Node| {
             node.read(&format!("0 to {COUNT_MAX}"), |text| text.parse().ok().filter(|count| *count <= COUNT_MAX))
@@ -95,23 +100,24 @@ impl Definition {
         keys.take("platform").unless_empty().read("linux/amd64", |name| {
             (name == "linux" || name.contains("amd64") || name.contains("x86_64")).then_some(())
         })?;
-        let (image, has_build) = (keys.take("image"), !keys.take("build").is_null());
+        let (image, build) = (keys.take("image"), keys.take("build"));
+        let has_build = !build.is_null();
         let built = has_build.then(|| format!("{}-{name}", variables.get(PROJECT).unwrap_or_default()));
         let attachment = networks.attach(name, &mut keys)?;
         let labels = [keys.take("labels").pairs(&['='])?, keys.take("annotations").pairs(&['='])?].concat();
+        let image = match (image.optional_text()?, built) {
+            (Some(name), _) => Located::new(&image.at, name),
+            (None, Some(name)) => Located::new(&build.at, name),
+            (None, None) => return Err(at.expected("an `image` or a `build`")),
+        };
         let definition = Definition {
-            image: image.optional_text()?.or(built).ok_or_else(|| at.refuse("expected an `image` or a `build`"))?,
-            image_at: image.at,
+            image,
             has_build,
             replicas,
-            command: command(keys.take("command"))?,
+            command: keys.take("command").located(command)?,
             entrypoint: command(keys.take("entrypoint"))?,
             environment: environment(&mut keys, variables)?,
-            user: keys
-                .take("user")
-                .optional_text()?
-                .map(|user| user.trim_end_matches(':').to_owned())
-                .filter(|user| !user.is_empty()),
+            user: keys.take("user").located(user)?,
             groups: keys.take("group_add").texts()?,
             working_dir: keys.take("working_dir").optional_text()?.filter(|path| !path.is_empty()),
             stop_signal: keys
@@ -121,11 +127,10 @@ impl Definition {
             has_input: keys.take("stdin_open").is_on()? | keys.take("tty").is_on()?,
             has_ports: keys.take("ports").one_or_more().len() + keys.take("expose").one_or_more().len() > 0,
             is_read_only: keys.take("read_only").is_on()?,
-            memory_bytes: size(&keys.take("mem_limit"))?
-                .or(size(&deploy.take("resources").keys()?.take("limits").keys()?.take("memory"))?),
+            memory_bytes: memory(keys.take("mem_limit"), deploy.take("resources"))?,
             open_files: open_files(keys.take("ulimits").keys()?)?,
             restart: restart(&keys.take("restart"), deploy.take("restart_policy"))?,
-            health: health(keys.take("healthcheck"))?,
+            health: keys.take("healthcheck").located(health)?,
             dependencies: dependencies(keys.take("depends_on"), &attachment)?,
             mounts: declarations.mounts_of(&mut keys, variables)?,
             attachment,
@@ -134,14 +139,12 @@ impl Definition {
                 .filter(|(_, value)| value.text().is_ok_and(|text| !text.is_empty()))
                 .map(|(name, _)| name)
                 .collect(),
-            completes: settings.take("completes").is_on()?,
-            settings: settings.rest(),
+            completes: completes.is_on()?,
+            settings,
             at,
         };
         deploy.finish("endpoint_mode labels mode placement rollback_config update_config")?;
-        keys.finish(MEANINGLESS).map_err(|mistake| {
-            format!("{mistake}; to run without it, list it under `x-squall.ignore` of the service")
-        })?;
+        keys.finish(MEANINGLESS).map_err(|mistake| mistake.at.refuse(Problem::UnsupportedKeyOfService))?;
         Ok(Some(definition))
     }
 
@@ -150,12 +153,8 @@ impl Definition {
     }
 }
 
-pub(super) fn refuse_other_files(node: &Node) -> Result<(), String> {
-    if node.is_null() {
-        Ok(())
-    } else {
-        Err(node.at.refuse("this key is not supported: use the output of `docker compose config`"))
-    }
+pub(super) fn refuse_other_files(node: &Node) -> Result<(), Mistake> {
+    if node.is_null() { Ok(()) } else { Err(node.at.refuse(Problem::SeveralFiles)) }
 }
 
 fn is_active(profiles: &[String], variables: &mut Variables<'_>) -> bool {
@@ -163,7 +162,7 @@ fn is_active(profiles: &[String], variables: &mut Variables<'_>) -> bool {
     profiles.is_empty() || variables.get("COMPOSE_PROFILES").is_some_and(|active| active.split(',').any(is_own))
 }
 
-fn command(node: Node) -> Result<Option<Vec<String>>, String> {
+fn command(node: Node) -> Result<Option<Vec<String>>, Mistake> {
     if let Value::List(_) = node.value {
         node.texts().map(Some)
     } else {
@@ -171,11 +170,11 @@ fn command(node: Node) -> Result<Option<Vec<String>>, String> {
     }
 }
 
-fn environment(keys: &mut Keys, variables: &mut Variables<'_>) -> Result<BTreeMap<String, Option<String>>, String> {
+fn environment(keys: &mut Keys, variables: &mut Variables<'_>) -> Result<BTreeMap<String, Option<String>>, Mistake> {
     let mut own = BTreeMap::new();
     for (name, node) in keys.take("environment").pairs(&['='])? {
         if name.is_empty() || name.contains(['=', '\0']) {
-            return Err(node.at.refuse("expected the name of a variable"));
+            return Err(node.at.expected("the name of a variable"));
         }
         own.insert(name.clone(), node.optional_text()?.or_else(|| variables.get(&name)));
     }
@@ -188,27 +187,34 @@ fn environment(keys: &mut Keys, variables: &mut Variables<'_>) -> Result<BTreeMa
         let (at, mut keys) = (node.at.clone(), node.keys_or("path")?);
         let (path, is_required) = (keys.take("path").text()?, keys.take("required").flag()? != Some(false));
         keys.finish("")?;
-        if !variables.read_file(&path, &mut values).map_err(|mistake| at.refuse(mistake))? && is_required {
-            return Err(at.refuse(format!("there is no file {path:?}")));
+        if !variables.read_file(&path, &mut values).map_err(|problem| at.refuse(problem))? && is_required {
+            return Err(at.refuse(Problem::NoFile(path)));
         }
     }
     variables.defaults = outer;
     Ok(values.into_iter().map(|(name, value)| (name, Some(value))).chain(own).collect())
 }
 
-/// For Docker, each unit is binary.
-fn size(node: &Node) -> Result<Option<u64>, String> {
-    node.read("a size such as 512m", |text| bytes_of(text.to_lowercase().trim_end_matches('b')))
+fn user(node: Node) -> Result<Option<String>, Mistake> {
+    Ok(node.optional_text()?.map(|user| user.trim_end_matches(':').to_owned()).filter(|user| !user.is_empty()))
 }
 
-fn open_files(mut ulimits: Keys) -> Result<Option<u64>, String> {
-    let count = ulimits.take("nofile").keys_or("hard")?.take("hard").number::<i64>()?;
-    ulimits
-        .finish("core memlock nproc stack")
-        .and(Ok(count.map(|count| u64::try_from(count).unwrap_or(u64::MAX).min(1 << 20))))
+fn memory(own: Node, resources: Node) -> Result<Located<Option<u64>>, Mistake> {
+    // For Docker, each unit is binary.
+    let size =
+        |node: Node| node.read("a size such as 512m", |text| bytes_of(text.to_lowercase().trim_end_matches('b')));
+    let (own, of_deploy) = (own.located(size)?, resources.keys()?.take("limits").keys()?.take("memory").located(size)?);
+    Ok(if own.is_given { own } else { of_deploy })
 }
 
-fn restart(own: &Node, of_deploy: Node) -> Result<Restart, String> {
+fn open_files(mut ulimits: Keys) -> Result<Located<Option<u64>>, Mistake> {
+    let hard = ulimits.take("nofile").keys_or("hard")?.take("hard");
+    let limited = |count: i64| u64::try_from(count).unwrap_or(u64::MAX).min(1 << 20);
+    let count = hard.located(|node| Ok(node.number()?.map(limited)))?;
+    ulimits.finish("core memlock nproc stack").and(Ok(count))
+}
+
+fn restart(own: &Node, of_deploy: Node) -> Result<Restart, Mistake> {
     let read = |node: &Node| {
         node.read("no, always, on-failure or unless-stopped", |text| match text.split(':').next()? {
             "" | "no" | "none" => Some(Restart::Never),
@@ -221,7 +227,7 @@ fn restart(own: &Node, of_deploy: Node) -> Result<Restart, String> {
     Ok(read(&of_deploy.keys()?.take("condition"))?.or(read(own)?).or(default).unwrap_or(Restart::Never))
 }
 
-fn health(node: Node) -> Result<Option<HealthCheck>, String> {
+fn health(node: Node) -> Result<Option<HealthCheck>, Mistake> {
     if node.is_null() {
         return Ok(None);
     }
@@ -234,7 +240,7 @@ fn health(node: Node) -> Result<Option<HealthCheck>, String> {
     };
     if !matches!(Vec::from_iter(test.iter().map(String::as_str))[..], [] | ["NONE", ..] | ["CMD" | "CMD-SHELL", _, ..])
     {
-        return Err(node.at.refuse("expected NONE, or CMD or CMD-SHELL and a command"));
+        return Err(node.at.expected("NONE, or CMD or CMD-SHELL and a command"));
     }
     let mut nanos = |key| {
         keys.take(key)
@@ -249,10 +255,11 @@ fn health(node: Node) -> Result<Option<HealthCheck>, String> {
     keys.finish("retries start_interval").and(Ok(Some(check)))
 }
 
-fn dependencies(node: Node, attachment: &Attachment) -> Result<BTreeMap<String, Dependency>, String> {
-    let links = Vec::from_iter(
-        attachment.links.iter().map(|(_, other)| (other.clone(), Node { at: node.at.clone(), value: Value::Null })),
-    );
+fn dependencies(node: Node, attachment: &Attachment) -> Result<BTreeMap<String, Dependency>, Mistake> {
+    let links = attachment
+        .links
+        .iter()
+        .map(|(_, other)| (other.value.clone(), Node { at: other.at.clone(), value: Value::Null }));
     let read = |(name, node): (String, Node)| {
         let (at, mut keys) = (node.at.clone(), node.keys()?);
         let condition = keys
@@ -262,7 +269,7 @@ fn dependencies(node: Node, attachment: &Attachment) -> Result<BTreeMap<String, 
         keys.finish("restart")
             .and(Ok((name, Dependency { at, condition: condition.unwrap_or(Condition::Started), is_required })))
     };
-    links.into_iter().chain(node.pairs(&[])?).map(read).collect()
+    links.chain(node.pairs(&[])?).map(read).collect()
 }
 
 pub(super) fn condition(text: &str) -> Option<Condition> {

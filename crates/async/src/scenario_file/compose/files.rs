@@ -13,8 +13,10 @@ use super::definition::Definition;
 use super::mounts::{MOUNTS_MAX, Mount, Source};
 use super::project::Project;
 use crate::image::{Image, Layer};
-use crate::scenario_file::model::inputs::Inputs;
-use crate::scenario_file::supervise::volumes::Volume;
+use crate::scenario_file::inputs::Inputs;
+use crate::scenario_file::keys::table::Located;
+use crate::scenario_file::mistake::{Mistake, Problem};
+use crate::scenario_file::model::nodes::Volume;
 
 pub(super) struct FileSystem {
     /// The key of its image among the inputs.
@@ -28,14 +30,14 @@ pub(super) struct FileSystem {
 type Origins<'a> = BTreeMap<&'a str, (&'a Image, Entry)>;
 
 /// Returns one for each service, in the order of their names.
-pub(super) fn of(project: &Project, inputs: &mut Inputs) -> Result<Vec<FileSystem>, String> {
+pub(super) fn of(project: &Project, inputs: &mut Inputs) -> Result<Vec<FileSystem>, Mistake> {
     let mut bases = BTreeMap::new();
     for (name, service) in &project.services {
-        let hint = if service.has_build { "; Squall builds no image, so run `docker compose build` first" } else { "" };
-        bases.insert(
-            name,
-            inputs.image(&service.image).map_err(|mistake| service.image_at.refuse(mistake + hint))?.clone(),
-        );
+        let image = inputs.image(&service.image).map_err(|problem| match service.has_build {
+            true => Problem::NotBuilt(problem.into()),
+            false => problem,
+        });
+        bases.insert(name, image.map_err(|problem| service.image.at.refuse(problem))?.clone());
     }
     let origins = origins(project, &bases);
     let archives = fs::canonicalize(&inputs.origin).unwrap_or_default().join("images");
@@ -57,7 +59,7 @@ fn origins<'a>(project: &'a Project, bases: &'a BTreeMap<&String, Image>) -> Ori
     for (service, image) in project.order.iter().map(|name| (&project.services[name], &bases[name])) {
         for Mount { source, target, .. } in &service.mounts {
             if let (Source::Volume { name: Some(name), copies: true }, Some(folder)) =
-                (source, folder_at(target, image))
+                (&source.value, folder_at(target, image))
                 && !filled.contains(&name)
             {
                 origins.insert(name, (image, folder));
@@ -73,10 +75,10 @@ fn folder_at(path: &str, image: &Image) -> Option<Entry> {
 }
 
 /// Adds an anonymous volume for each `VOLUME` of the image.
-fn mounts(service: &Definition, base: &Image) -> Result<Vec<Mount>, String> {
+fn mounts(service: &Definition, base: &Image) -> Result<Vec<Mount>, Mistake> {
     let anonymous = base.defaults.volumes.iter().flat_map(BTreeMap::keys).map(|target| Mount {
-        at: service.image_at.clone(),
-        source: Source::Volume { name: None, copies: true },
+        at: service.image.at.clone(),
+        source: Located::new(&service.image.at, Source::Volume { name: None, copies: true }),
         target: target.clone(),
         is_read_only: false,
     });
@@ -84,7 +86,7 @@ fn mounts(service: &Definition, base: &Image) -> Result<Vec<Mount>, String> {
         anonymous.chain(service.mounts.clone()).map(|mount| (base.resolve(&format!("/{}", mount.target)), mount)),
     );
     if mounts.len() > MOUNTS_MAX {
-        return Err(service.at.refuse(format!("expected at most {MOUNTS_MAX} mounts")));
+        return Err(service.at.expected(format!("at most {MOUNTS_MAX} mounts")));
     }
     Ok(mounts.into_iter().map(|(target, mount)| Mount { target, ..mount }).collect())
 }
@@ -95,9 +97,9 @@ fn mounted(
     mounts: &[Mount],
     origins: &Origins<'_>,
     archives: &Path,
-) -> Result<Image, String> {
+) -> Result<Image, Mistake> {
     let (mut layer, mut defaults) = (Layer::above(base), base.defaults.clone());
-    defaults.user = service.user.clone().or(defaults.user);
+    defaults.user = service.user.value.clone().or(defaults.user);
     defaults.working_dir = service.working_dir.clone().or(defaults.working_dir);
     defaults.stop_signal = service.stop_signal.clone().or(defaults.stop_signal);
     let is_kept = |variable: &String| !service.environment.contains_key(variable.split('=').next().unwrap_or_default());
@@ -105,7 +107,7 @@ fn mounted(
     // The real owner differs between machines.
     let user = base.ids_of(defaults.user.as_deref().unwrap_or_default());
     for Mount { at, source, target, .. } in mounts {
-        let entry = match source {
+        let entry = match &source.value {
             Source::Bind { path, may_be_missing } => match fs::canonicalize(path) {
                 Err(error)
                     if *may_be_missing
@@ -116,7 +118,7 @@ fn mounted(
                 }
                 real => real
                     .and_then(|real| layer.real(&real, user, archives))
-                    .map_err(|error| at.refuse(format!("{source}: {error}")))?,
+                    .map_err(|error| source.at.refuse(Problem::from(error).in_file(path)))?,
             },
             Source::Volume { name, copies } => {
                 let own = || folder_at(target, base).filter(|_| *copies).map(|folder| (base, folder));
@@ -143,9 +145,9 @@ impl FileSystem {
     pub(super) fn mount_points(&self, is_read_only: bool) -> Vec<MountPoint> {
         let point = |path: &str, is_read_only, is_tmpfs| MountPoint { path: path.to_owned(), is_read_only, is_tmpfs };
         // Compose copies a text into the container.
-        let own = self.mounts.iter().filter(|mount| !matches!(mount.source, Source::Text { .. }));
+        let own = self.mounts.iter().filter(|mount| !matches!(*mount.source, Source::Text { .. }));
         let own =
-            own.map(|mount| point(&mount.target, mount.is_read_only, matches!(mount.source, Source::Tmpfs { .. })));
+            own.map(|mount| point(&mount.target, mount.is_read_only, matches!(*mount.source, Source::Tmpfs { .. })));
         let usual =
             [point("/", is_read_only, false), point("/dev/shm", false, true), point(antithesis::OUTPUT, false, false)];
         usual.into_iter().chain(own).collect()
@@ -157,7 +159,7 @@ impl FileSystem {
             let inner =
                 targets.filter(|inner| *inner != mount.target && Path::new(inner).starts_with(&mount.target)).collect();
             let [user, group] = self.image.ids_of(self.image.defaults.user.as_deref().unwrap_or_default());
-            let owner = matches!(mount.source, Source::Bind { .. }).then_some(Owner { user, group });
+            let owner = matches!(*mount.source, Source::Bind { .. }).then_some(Owner { user, group });
             Some(Volume { owner, source: mount.source.shared_path()?.to_owned(), target: mount.target.clone(), inner })
         };
         self.mounts.iter().filter_map(volume).collect()

@@ -4,8 +4,11 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
 
+use super::mapping::Keys;
 use super::variables::Variables;
-use super::yaml::{Keys, Node, Position, Value};
+use crate::scenario_file::keys::table::Located;
+use crate::scenario_file::keys::tree::{Node, Value};
+use crate::scenario_file::mistake::{Mistake, Position, Problem};
 
 /// The kernel tells mounts apart by one byte.
 pub(super) const MOUNTS_MAX: usize = 250;
@@ -15,8 +18,9 @@ const GENERATED: [&str; 7] =
 
 #[derive(Clone)]
 pub(super) struct Mount {
+    /// That of its target.
     pub(super) at: Position,
-    pub(super) source: Source,
+    pub(super) source: Located<Source>,
     pub(super) target: String,
     pub(super) is_read_only: bool,
 }
@@ -52,42 +56,37 @@ pub(super) struct Declarations {
 }
 
 impl Declarations {
-    pub(super) fn take(top: &mut Keys) -> Result<Declarations, String> {
+    pub(super) fn take(top: &mut Keys) -> Result<Declarations, Mistake> {
         let [volumes, configs, secrets] = ["volumes", "configs", "secrets"].map(|key| top.take(key).entries());
         Ok(Declarations { volumes: volumes?, configs: configs?, secrets: secrets? })
     }
 
-    pub(super) fn mounts_of(&self, service: &mut Keys, variables: &mut Variables<'_>) -> Result<Vec<Mount>, String> {
+    pub(super) fn mounts_of(&self, service: &mut Keys, variables: &mut Variables<'_>) -> Result<Vec<Mount>, Mistake> {
         let mut mounts = BTreeMap::new();
         for key in ["volumes", "tmpfs", "configs", "secrets"] {
             for node in service.take(key).one_or_more() {
-                let at = node.at.clone();
-                let (source, target, is_read_only) = match key {
+                let mount = match key {
                     "volumes" if node.text().is_ok() => self.short_volume(&node, variables)?,
                     "volumes" => self.long_volume(node.keys()?, variables)?,
-                    "tmpfs" => tmpfs(&node.text()?),
+                    "tmpfs" => tmpfs(&node)?,
                     "configs" => file(node, &self.configs, "/", variables)?,
                     _ => file(node, &self.secrets, "/run/secrets", variables)?,
                 };
-                match &*absolute("/", &target) {
-                    "/dev/shm" if matches!(source, Source::Tmpfs { .. }) => {}
-                    _ if !target.starts_with('/') => {
-                        return Err(at.refuse(format!("expected an absolute target; received {target:?}")));
-                    }
-                    target if target == "/" || GENERATED.iter().any(|tree| Path::new(target).starts_with(tree)) => {
-                        return Err(at.refuse(format!("a mount at {target} is not supported")));
-                    }
-                    target => {
-                        _ = mounts
-                            .insert(target.to_owned(), Mount { at, source, target: target.to_owned(), is_read_only })
-                    }
+                let target = absolute("/", &mount.target);
+                if target == "/dev/shm" && matches!(*mount.source, Source::Tmpfs { .. }) {
+                    continue;
+                } else if !mount.target.starts_with('/') {
+                    return Err(mount.at.unexpected(&mount.target, "an absolute target"));
+                } else if target == "/" || GENERATED.iter().any(|tree| Path::new(&target).starts_with(tree)) {
+                    return Err(mount.at.refuse(Problem::ReservedTarget(target)));
                 }
+                mounts.insert(target.clone(), Mount { target, ..mount });
             }
         }
         Ok(mounts.into_values().collect())
     }
 
-    fn short_volume(&self, node: &Node, variables: &mut Variables<'_>) -> Result<(Source, String, bool), String> {
+    fn short_volume(&self, node: &Node, variables: &mut Variables<'_>) -> Result<Mount, Mistake> {
         let text = node.text()?;
         let parts = Vec::from_iter(text.split(':'));
         let has = |option| parts.get(2).is_some_and(|options| options.split(',').any(|it| it == option));
@@ -97,16 +96,16 @@ impl Declarations {
                 (bind(path, true, &node.at, variables)?, target)
             }
             [name, target] | [name, target, _] => (self.volume(Some(name), !has("nocopy"), &node.at)?, target),
-            _ => return Err(node.at.refuse(format!("expected SOURCE:TARGET[:OPTIONS]; received {text:?}"))),
+            _ => return Err(node.at.unexpected(&text, "SOURCE:TARGET[:OPTIONS]")),
         };
-        Ok((source, target.to_owned(), has("ro")))
+        Ok(Mount::short(&node.at, source, target, has("ro")))
     }
 
-    fn long_volume(&self, mut keys: Keys, variables: &mut Variables<'_>) -> Result<(Source, String, bool), String> {
+    fn long_volume(&self, mut keys: Keys, variables: &mut Variables<'_>) -> Result<Mount, Mistake> {
         let (kind, source) = (keys.take("type"), keys.take("source"));
         let options = keys.take(&kind.text()?);
         let (has_options, mut options) = (!options.is_null(), options.keys()?);
-        let source = match &*kind.text()? {
+        let value = match &*kind.text()? {
             // `docker compose config` writes `bind: {}` for the short form.
             "bind" => bind(
                 &source.text()?,
@@ -120,14 +119,16 @@ impl Declarations {
             "tmpfs" => {
                 Source::Tmpfs { permissions: permissions(&options.take("mode"))?.unwrap_or(0o1777), owner: [0; 2] }
             }
-            _ => return Err(kind.at.refuse("expected bind, volume or tmpfs")),
+            _ => return Err(kind.at.expected("bind, volume or tmpfs")),
         };
         options.finish("labels propagation recursive selinux size")?;
-        let mount = (source, keys.take("target").text()?, keys.take("read_only").is_on()?);
+        let (source, target) = (Located::new(&source.at, value), keys.take("target"));
+        let mount =
+            Mount { source, target: target.text()?, at: target.at, is_read_only: keys.take("read_only").is_on()? };
         keys.finish("consistency").and(Ok(mount))
     }
 
-    fn volume(&self, name: Option<&str>, copies: bool, at: &Position) -> Result<Source, String> {
+    fn volume(&self, name: Option<&str>, copies: bool, at: &Position) -> Result<Source, Mistake> {
         let Some(name) = name else { return Ok(Source::Volume { name: None, copies }) };
         let mut keys = declared(name, &self.volumes, at)?;
         keys.take("driver").read("the driver `local`", |driver| (driver == "local").then_some(()))?;
@@ -136,18 +137,13 @@ impl Declarations {
     }
 }
 
-fn declared(name: &str, all: &BTreeMap<String, Node>, at: &Position) -> Result<Keys, String> {
-    let mut keys =
-        all.get(name).ok_or_else(|| at.refuse(format!("the top level does not declare {name:?}")))?.clone().keys()?;
+fn declared(name: &str, all: &BTreeMap<String, Node>, at: &Position) -> Result<Keys, Mistake> {
+    let mut keys = all.get(name).ok_or_else(|| at.refuse(Problem::Undeclared(name.to_owned())))?.clone().keys()?;
     let external = keys.take("external");
-    if external.is_on() == Ok(false) {
-        Ok(keys)
-    } else {
-        Err(external.at.refuse("only Docker has its content: use a bind mount"))
-    }
+    if external.is_on() == Ok(false) { Ok(keys) } else { Err(external.at.refuse(Problem::External)) }
 }
 
-fn bind(path: &str, may_be_missing: bool, at: &Position, variables: &mut Variables<'_>) -> Result<Source, String> {
+fn bind(path: &str, may_be_missing: bool, at: &Position, variables: &mut Variables<'_>) -> Result<Source, Mistake> {
     let path = path
         .strip_prefix('~')
         .map_or(path.to_owned(), |rest| format!("{}/{rest}", variables.get("HOME").unwrap_or_default()));
@@ -161,18 +157,20 @@ fn bind(path: &str, may_be_missing: bool, at: &Position, variables: &mut Variabl
         || path.ends_with(".sock")
         || ["/dev", "/proc", "/sys"].iter().any(|tree| Path::new(&path).starts_with(tree))
     {
-        return Err(at.refuse(format!("a run cannot use {path} of this machine")));
+        return Err(at.refuse(Problem::ReservedSource(path)));
     }
     Ok(Source::Bind { path, may_be_missing })
 }
 
-fn tmpfs(text: &str) -> (Source, String, bool) {
-    let (target, options) = text.split_once(':').unwrap_or((text, ""));
+fn tmpfs(node: &Node) -> Result<Mount, Mistake> {
+    let text = node.text()?;
+    let (target, options) = text.split_once(':').unwrap_or((&text, ""));
     let number =
         |key, radix| options.split(',').find_map(|option| u32::from_str_radix(option.strip_prefix(key)?, radix).ok());
     let (permissions, owner) =
         (number("mode=", 8).unwrap_or(0o1777) & 0o7777, ["uid=", "gid="].map(|key| number(key, 10).unwrap_or(0)));
-    (Source::Tmpfs { permissions, owner }, target.to_owned(), options.split(',').any(|option| option == "ro"))
+    let is_read_only = options.split(',').any(|option| option == "ro");
+    Ok(Mount::short(&node.at, Source::Tmpfs { permissions, owner }, target, is_read_only))
 }
 
 /// Reads a config or a secret. As in Docker, its mode and owner do not apply to a real file.
@@ -181,24 +179,25 @@ fn file(
     all: &BTreeMap<String, Node>,
     folder: &str,
     variables: &mut Variables<'_>,
-) -> Result<(Source, String, bool), String> {
-    let (at, mut keys) = (node.at.clone(), node.keys_or("source")?);
-    let name = keys.take("source").text()?;
-    let mut declared = declared(&name, all, &at)?;
-    let target = absolute(folder, &keys.take("target").optional_text()?.unwrap_or(name));
+) -> Result<Mount, Mistake> {
+    let mut keys = node.keys_or("source")?;
+    let (name, target) = (keys.take("source"), keys.take("target"));
+    let mut declared = declared(&name.text()?, all, &name.at)?;
+    let place = if target.is_null() { name } else { target };
+    let target = absolute(folder, &place.text()?);
     let owner = [keys.take("uid").number()?.unwrap_or(0), keys.take("gid").number()?.unwrap_or(0)];
     let permissions = permissions(&keys.take("mode"))?.unwrap_or(0o444);
     let variable = declared.take("environment").read("a variable that is set", |name| variables.get(name))?;
     let source = match declared.take("content").optional_text()?.or(variable) {
-        Some(text) => Source::Text { text, permissions, owner },
-        None => bind(&declared.take("file").text()?, false, &at, variables)?,
+        Some(text) => Located::new(&place.at, Source::Text { text, permissions, owner }),
+        None => declared.take("file").located(|file| bind(&file.text()?, false, &file.at, variables))?,
     };
-    let is_read_only = matches!(source, Source::Bind { .. });
-    keys.finish("").and(declared.finish("labels name")).and(Ok((source, target, is_read_only)))
+    let is_read_only = matches!(*source, Source::Bind { .. });
+    keys.finish("").and(declared.finish("labels name")).and(Ok(Mount { at: place.at, source, target, is_read_only }))
 }
 
 /// A number without quotes has become decimal.
-fn permissions(node: &Node) -> Result<Option<u32>, String> {
+fn permissions(node: &Node) -> Result<Option<u32>, Mistake> {
     let radix = if matches!(node.value, Value::Quoted(_)) { 8 } else { 10 };
     node.read("a mode such as 0440", |text| u32::from_str_radix(text, radix).ok().filter(|mode| *mode <= 0o7777))
 }
@@ -214,6 +213,13 @@ pub(super) fn absolute(folder: &str, path: &str) -> String {
         }
     }
     format!("/{}", names.join("/"))
+}
+
+impl Mount {
+    /// A mount that is written as one text.
+    fn short(at: &Position, source: Source, target: &str, is_read_only: bool) -> Mount {
+        Mount { at: at.clone(), source: Located::new(at, source), target: target.to_owned(), is_read_only }
+    }
 }
 
 impl Source {

@@ -7,9 +7,12 @@ use std::sync::Arc;
 
 use sim::NodeId;
 
-use super::yaml::{Keys, Node, Position};
+use super::mapping::Keys;
 use crate::launch::layout::{Hosts, Layout};
-use crate::scenario_file::toml::values::COUNT_MAX;
+use crate::scenario_file::keys::table::Located;
+use crate::scenario_file::keys::tree::Node;
+use crate::scenario_file::mistake::{Mistake, Position, Problem};
+use crate::scenario_file::model::COUNT_MAX;
 use crate::vocabulary::addresses::Addresses;
 use crate::vocabulary::packet::address_of;
 
@@ -31,12 +34,12 @@ pub(super) struct Attachment {
     /// Its names in each of its networks.
     pub(super) names: BTreeMap<String, Vec<String>>,
     /// Further names that only it resolves: for other services, and for addresses.
-    pub(super) links: Vec<(String, String)>,
+    pub(super) links: Vec<(String, Located<String>)>,
     extra_hosts: Vec<(String, Ipv4Addr)>,
 }
 
 impl Networks {
-    pub(super) fn read(node: Node) -> Result<Networks, String> {
+    pub(super) fn read(node: Node) -> Result<Networks, Mistake> {
         let mut networks = BTreeMap::from([(DEFAULT.to_owned(), 0..0)]);
         for (name, network) in node.entries()? {
             let (mut keys, mut subnet) = (network.keys()?, None);
@@ -53,7 +56,7 @@ impl Networks {
         Ok(Networks(networks))
     }
 
-    pub(super) fn attach(&self, name: &str, service: &mut Keys) -> Result<Attachment, String> {
+    pub(super) fn attach(&self, name: &str, service: &mut Keys) -> Result<Attachment, Mistake> {
         let hostname = service.take("hostname").unless_empty().read(NAME, host_name)?;
         let own = [
             Some(name.to_owned()),
@@ -68,14 +71,14 @@ impl Networks {
         }
         for (network, node) in networks {
             if !self.0.contains_key(&network) {
-                return Err(node.at.refuse(format!("the top level does not declare {network:?}")));
+                return Err(node.at.refuse(Problem::Undeclared(network)));
             }
             let mut keys = node.keys()?;
             let fixed = keys.take("ipv4_address");
             if let Some(own) = fixed.read("the address of a host", |text| text.parse().ok().filter(is_unicast))? {
                 at = fixed.at;
                 if address.replace(own).is_some() {
-                    return Err(at.refuse("a second fixed address is not supported"));
+                    return Err(at.refuse(Problem::SecondAddress));
                 }
             }
             let aliases = keys.take("aliases").one_or_more().into_iter().map(|alias| alias.read(NAME, host_name));
@@ -90,11 +93,13 @@ impl Networks {
             );
             keys.finish("gw_priority priority")?;
         }
-        let link = |(other, alias): (String, Node)| Ok((alias.read(NAME, host_name)?.unwrap_or(other.clone()), other));
-        let links = service.take("links").pairs(&[':'])?.into_iter().map(link).collect::<Result<_, String>>()?;
+        let link = |(other, alias): (String, Node)| {
+            Ok((alias.read(NAME, host_name)?.unwrap_or(other.clone()), Located::new(&alias.at, other)))
+        };
+        let links = service.take("links").pairs(&[':'])?.into_iter().map(link).collect::<Result<_, Mistake>>()?;
         let mut extra_hosts = Vec::new();
         for (name, node) in service.take("extra_hosts").pairs(&['=', ':'])? {
-            let name = host_name(&name).ok_or_else(|| node.at.refuse(format!("expected {NAME}")))?;
+            let name = host_name(&name).ok_or_else(|| node.at.expected(NAME))?;
             extra_hosts.extend(
                 node.read("an IPv4 address", |text| text.parse().ok().or((text == "host-gateway").then_some(GATEWAY)))?
                     .map(|address| (name, address)),
@@ -104,7 +109,7 @@ impl Networks {
     }
 
     /// Gives the nodes their addresses and names. There is one service for each group.
-    pub(super) fn connect(&self, services: &[&Attachment], layout: &mut Layout) -> Result<(), String> {
+    pub(super) fn connect(&self, services: &[&Attachment], layout: &mut Layout) -> Result<(), Mistake> {
         let nodes = Vec::from_iter(
             services.iter().enumerate().flat_map(|(group, it)| layout.members(group).map(move |id| (id, *it))),
         );
@@ -115,7 +120,7 @@ impl Networks {
                 for (_, names) in
                     service.names.iter().filter(|(network, _)| viewer.is_none_or(|it| it.names.contains_key(*network)))
                 {
-                    let links = viewer.iter().flat_map(|it| &it.links).filter(|(_, other)| *other == names[0]);
+                    let links = viewer.iter().flat_map(|it| &it.links).filter(|(_, other)| other.value == names[0]);
                     let names =
                         names.iter().chain(links.map(|(alias, _)| alias)).cloned().chain([layout.host_name(*id)]);
                     hosts.extend(names.map(|name| (name, layout.addresses.of(*id))));
@@ -137,11 +142,11 @@ impl Networks {
         Ok(())
     }
 
-    fn addresses(&self, nodes: &[(NodeId, &Attachment)]) -> Result<Addresses, String> {
+    fn addresses(&self, nodes: &[(NodeId, &Attachment)]) -> Result<Addresses, Mistake> {
         let mut owners = BTreeMap::new();
         for (id, service) in nodes {
             if let Some(address) = service.address.filter(|address| owners.insert(*address, *id).is_some()) {
-                return Err(service.at.refuse(format!("two containers have the address {address}")));
+                return Err(service.at.refuse(Problem::TakenAddress(address)));
             }
         }
         let subnet = |service: &Attachment| {

@@ -6,11 +6,16 @@ use super::definition::{Condition, Definition, refuse_other_files};
 use super::mounts::{Declarations, absolute};
 use super::network::{Networks, host_name};
 use super::variables::{PROJECT, Variables};
-use super::yaml::{self, Node};
-use crate::scenario_file::model::inputs::Inputs;
-use crate::scenario_file::toml::values::COUNT_MAX;
+use super::yaml;
+use crate::scenario_file::keys::order;
+use crate::scenario_file::keys::table::Located;
+use crate::scenario_file::keys::tree::Node;
+use crate::scenario_file::mistake::{Mistake, Position, Problem};
+use crate::scenario_file::model::COUNT_MAX;
 
 pub(super) struct Project {
+    /// That of the key `services`.
+    pub(super) at: Position,
     pub(super) services: BTreeMap<String, Definition>,
     /// Each service comes after those on which it depends.
     pub(super) order: Vec<String>,
@@ -20,9 +25,8 @@ pub(super) struct Project {
 }
 
 impl Project {
-    pub(super) fn read(text: &str, inputs: &mut Inputs) -> Result<Project, String> {
-        let mut variables = Variables::new(inputs)?;
-        let name = project_name(text, &mut variables)?;
+    pub(super) fn read(text: &str, variables: &mut Variables<'_>) -> Result<Project, Mistake> {
+        let name = project_name(text, variables)?;
         variables.defaults.entry(PROJECT.into()).or_insert(name);
         let mut top = yaml::parse(text, &mut |text| variables.substitute(text))?.keys()?;
         refuse_other_files(&top.take("include"))?;
@@ -32,15 +36,12 @@ impl Project {
         let (at, mut services) = (listed.at.clone(), BTreeMap::new());
         for (name, node) in listed.entries()? {
             host_name(&name)
-                .ok_or_else(|| node.at.refuse("expected a name of at most 63 letters, digits, `-`, `_` and `.`"))?;
-            services
-                .extend(Definition::read(&name, node, &declarations, &networks, &mut variables)?.map(|it| (name, it)));
+                .ok_or_else(|| node.at.expected("a name of at most 63 letters, digits, `-`, `_` and `.`"))?;
+            services.extend(Definition::read(&name, node, &declarations, &networks, variables)?.map(|it| (name, it)));
         }
         let containers: usize = services.values().map(|service| usize::from(service.replicas)).sum();
         if !(1..=COUNT_MAX.into()).contains(&containers) {
-            return Err(at.refuse(format!(
-                "expected 1 to {COUNT_MAX} containers in the active profiles; received {containers}"
-            )));
+            return Err(at.unexpected(containers, format!("1 to {COUNT_MAX} containers in the active profiles")));
         }
         let absent = BTreeMap::from_iter(services.extract_if(.., |_, service| service.replicas == 0));
         let names = BTreeSet::from_iter(services.keys().cloned());
@@ -49,12 +50,10 @@ impl Project {
                 (dependency.is_required && !absent.contains_key(name)) || names.contains(name)
             });
             if let Some((name, dependency)) = service.dependencies.iter().find(|(name, _)| !names.contains(*name)) {
-                return Err(dependency
-                    .at
-                    .refuse(format!("expected one of the active services {names:?}; received {name:?}")));
+                return Err(dependency.at.unexpected(name, format!("one of the active services {names:?}")));
             }
         }
-        Ok(Project { order: order(&services)?, services, networks, settings })
+        Ok(Project { at, order: start_order(&services)?, services, networks, settings: settings.keys()?.rest() })
     }
 
     /// Whether any service waits for this state of another one.
@@ -63,7 +62,7 @@ impl Project {
     }
 
     /// Each container has a disk of its own, so it would not see the writes of one that runs at the same time.
-    pub(super) fn refuse_shared_mounts(&self) -> Result<(), String> {
+    pub(super) fn refuse_shared_mounts(&self) -> Result<(), Mistake> {
         let mut completed = BTreeMap::<&String, BTreeSet<&String>>::new();
         let mut earlier = Vec::new();
         for (name, service) in self.order.iter().map(|name| (name, &self.services[name])) {
@@ -78,9 +77,9 @@ impl Project {
                     others.find(|(_, it)| !(it.is_read_only && mount.is_read_only) && it.source.overlaps(&mount.source))
                 {
                     let other = if other == name { "its replicas" } else { other };
-                    return Err(mount.at.refuse(format!(
-"{name} shares {} with {other} while they run, which is not supported: make it read-only in both, or give each its own",
-mount.source)));
+                    let (service, other) = (name.clone(), other.to_owned());
+                    let problem = Problem::SharedMount { service, mount: mount.source.to_string(), other };
+                    return Err(mount.source.at.refuse(problem));
                 }
             }
             earlier.extend(own);
@@ -91,10 +90,10 @@ mount.source)));
 }
 
 /// The other values of the file can refer to it.
-fn project_name(text: &str, variables: &mut Variables<'_>) -> Result<String, String> {
+fn project_name(text: &str, variables: &mut Variables<'_>) -> Result<String, Mistake> {
     let node = yaml::parse(text, &mut |text| Ok(text.to_owned()))?.keys()?.take("name");
     let name = match node.optional_text()? {
-        Some(name) => variables.substitute(&name).map_err(|mistake| node.at.refuse(mistake))?,
+        Some(name) => variables.substitute(&name).map_err(|problem| node.at.refuse(problem))?,
         None => absolute("/", &variables.inputs.origin).rsplit('/').next().unwrap_or_default().to_owned(),
     };
     let name =
@@ -102,22 +101,9 @@ fn project_name(text: &str, variables: &mut Variables<'_>) -> Result<String, Str
     Ok(name.trim_start_matches(['-', '_']).to_owned())
 }
 
-fn order(services: &BTreeMap<String, Definition>) -> Result<Vec<String>, String> {
-    let (mut left, mut order) = (BTreeSet::from_iter(services.keys()), Vec::new());
-    while let Some(mut name) = left.first().copied() {
-        let mut path = vec![name.as_str()];
-        while let Some((other, dependency)) = services[name].dependencies.iter().find(|(other, _)| left.contains(other))
-        {
-            if path.contains(&other.as_str()) {
-                return Err(dependency
-                    .at
-                    .refuse(format!("the start order is circular: {} after {other}", path.join(" after "))));
-            }
-            path.push(other);
-            name = other;
-        }
-        left.remove(name);
-        order.push(name.clone());
-    }
-    Ok(order)
+fn start_order(services: &BTreeMap<String, Definition>) -> Result<Vec<String>, Mistake> {
+    let waits = services.iter().map(|(name, service)| {
+        (name.as_str(), service.dependencies.iter().map(|(other, it)| Located::new(&it.at, other.as_str())).collect())
+    });
+    order::of(waits.collect())
 }

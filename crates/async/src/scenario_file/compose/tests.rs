@@ -9,12 +9,12 @@ use serde_json::{Value, json};
 
 use super::definition::{Definition, condition};
 use super::project::Project;
-use crate::scenario_file::model::inputs::Inputs;
+use super::variables::Variables;
+use crate::scenario_file::inputs::Inputs;
 
 fn compare(path: &Path, config: &str) -> Project {
-    let project =
-        Project::read(&fs::read_to_string(path).unwrap(), &mut Inputs::in_folder(path.parent().unwrap().into()))
-            .unwrap();
+    let mut inputs = Inputs::in_folder(path.parent().unwrap().into());
+    let project = Project::read(&fs::read_to_string(path).unwrap(), &mut Variables::new(&mut inputs).unwrap()).unwrap();
     let config: Value = serde_json::from_str(&config.replace("$$", "$")).unwrap();
     assert!(project.services.keys().eq(config["services"].as_object().unwrap().keys()));
     for (name, service) in &project.services {
@@ -32,11 +32,11 @@ fn compare(path: &Path, config: &str) -> Project {
 fn compare_service(ours: &Definition, theirs: &Value) {
     let entries = |key: &str| theirs[key].as_object().into_iter().flatten();
     let plain = json!({
-    "image": ours.image,
-    "command": ours.command,
+    "image": *ours.image,
+    "command": *ours.command,
     "entrypoint": ours.entrypoint,
     "environment": Some(&ours.environment).filter(|all| !all.is_empty()),
-    "user": ours.user,
+    "user": *ours.user,
     "group_add": Some(&ours.groups).filter(|all| !all.is_empty()),
     "hostname": ours.attachment.hostname,
     "init": ours.has_init.then_some(true),
@@ -45,7 +45,7 @@ fn compare_service(ours: &Definition, theirs: &Value) {
     assert_eq!(json!(ours.health.as_ref().map(|check| &check.test)), theirs["healthcheck"]["test"]);
     assert_eq!(u64::from(ours.replicas), theirs["deploy"]["replicas"].as_u64().unwrap_or(1));
     let memory = theirs["mem_limit"].as_str().or(theirs["deploy"]["resources"]["limits"]["memory"].as_str());
-    assert_eq!(ours.memory_bytes, memory.map(|bytes| bytes.parse().unwrap()));
+    assert_eq!(*ours.memory_bytes, memory.map(|bytes| bytes.parse().unwrap()));
     assert!(ours.labels.iter().eq(entries("labels").chain(entries("annotations")).map(|(name, _)| name)));
 
     let conditions =
@@ -105,6 +105,9 @@ fn file_that_is_cut_anywhere_is_read_or_refused_with_a_line() {
     let text = include_str!("../../../tests/compose/compose.yaml");
     for end in (0..text.len()).step_by(5) {
         let mistake = super::yaml::parse(&text[..end], &mut |text| Ok(text.into())).err();
-        assert!(mistake.is_none_or(|mistake| mistake.starts_with("line ")), "{end}");
+        assert!(
+            mistake.is_none_or(|mistake| (1..=text[..end].lines().count() + 1).contains(&mistake.at.line)),
+            "{end}"
+        );
     }
 }

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::scenario_file::model::inputs::Inputs;
+use crate::scenario_file::inputs::Inputs;
+use crate::scenario_file::mistake::Problem;
 
 /// The variable with the name of the project.
 pub(super) const PROJECT: &str = "COMPOSE_PROJECT_NAME";
@@ -12,7 +13,7 @@ const DEPTH_MAX: usize = 32;
 
 pub(super) type Values = BTreeMap<String, String>;
 
-pub(super) struct Variables<'a> {
+pub(crate) struct Variables<'a> {
     pub(super) inputs: &'a mut Inputs,
     /// Those of `.env`. The environment of this process comes first.
     pub(super) defaults: Values,
@@ -20,7 +21,8 @@ pub(super) struct Variables<'a> {
 }
 
 impl Variables<'_> {
-    pub(super) fn new(inputs: &mut Inputs) -> Result<Variables<'_>, String> {
+    /// Reads the file `.env`.
+    pub(crate) fn new(inputs: &mut Inputs) -> Result<Variables<'_>, Problem> {
         let (mut variables, mut defaults) = (Variables { inputs, defaults: Values::new(), bytes: 0 }, Values::new());
         variables.read_file(".env", &mut defaults)?;
         Ok(Variables { defaults, ..variables })
@@ -30,21 +32,22 @@ impl Variables<'_> {
         self.inputs.variable(name).or_else(|| self.defaults.get(name).cloned())
     }
 
-    pub(super) fn substitute(&mut self, text: &str) -> Result<String, String> {
+    pub(super) fn substitute(&mut self, text: &str) -> Result<String, Problem> {
         self.expand(text, &Values::new(), 0)
     }
 
     /// Adds the variables of a file. Returns whether it exists.
-    pub(super) fn read_file(&mut self, name: &str, values: &mut Values) -> Result<bool, String> {
-        let Some(text) = self.inputs.settings(name).map_err(|mistake| format!("{name}: {mistake}"))? else {
+    pub(super) fn read_file(&mut self, name: &str, values: &mut Values) -> Result<bool, Problem> {
+        let Some(text) = self.inputs.settings(name).map_err(|problem| problem.in_file(name))? else {
             return Ok(false);
         };
         // With such line ends, a first comment would hide all variables.
         let text = if text.contains('\n') { text } else { text.replace('\r', "\n") };
         let mut rest = text.trim_start_matches('\u{feff}').trim_start();
         while !rest.is_empty() {
-            let with_line = |mistake| {
-                format!("{name}: line {}: {mistake}", text[..text.len() - rest.len()].matches('\n').count() + 1)
+            let with_line = |problem| {
+                let line = text[..text.len() - rest.len()].matches('\n').count() + 1;
+                Problem::LineOfFile { name: name.to_owned(), line, problem: Box::new(problem) }
             };
             rest = self.read_statement(rest, values).map_err(with_line)?.trim_start();
         }
@@ -52,7 +55,7 @@ impl Variables<'_> {
     }
 
     /// Returns the text behind the statement.
-    fn read_statement<'t>(&mut self, text: &'t str, values: &mut Values) -> Result<&'t str, String> {
+    fn read_statement<'t>(&mut self, text: &'t str, values: &mut Values) -> Result<&'t str, Problem> {
         let split_line = |text: &'t str| text.split_once('\n').unwrap_or((text, ""));
         if text.starts_with('#') {
             return Ok(split_line(text).1);
@@ -61,14 +64,16 @@ impl Variables<'_> {
         let (name, rest) = text.split_at(text.find(['=', ':', '\n']).unwrap_or(text.len()));
         let name = name.trim().to_owned();
         if name.is_empty() || !name.chars().all(|letter| letter.is_alphanumeric() || "_.-[]".contains(letter)) {
-            return Err("expected NAME=VALUE".into());
+            return Err(Problem::expected("NAME=VALUE"));
         }
         let Some(value) = rest.strip_prefix(['=', ':']).map(|value| value.trim_start_matches([' ', '\t'])) else {
             values.extend(self.get(&name).map(|value| (name, value)));
             return Ok(rest);
         };
         let (value, rest) = match value.chars().next() {
-            Some(quote @ ('\'' | '"')) => unquote(&value[1..], quote).ok_or("expected a closing quote")?,
+            Some(quote @ ('\'' | '"')) => {
+                unquote(&value[1..], quote).ok_or_else(|| Problem::expected("a closing quote"))?
+            }
             _ => {
                 let (line, rest) = split_line(value);
                 (line.split(" #").next().unwrap_or(line).trim_end().to_owned(), rest)
@@ -79,13 +84,13 @@ impl Variables<'_> {
     }
 
     /// `earlier` has the variables of the lines so far.
-    fn expand(&mut self, mut text: &str, earlier: &Values, depth: usize) -> Result<String, String> {
+    fn expand(&mut self, mut text: &str, earlier: &Values, depth: usize) -> Result<String, Problem> {
         let mut whole = String::new();
         while let Some((before, rest)) = text.split_once('$') {
             let value;
             (value, text) = match (rest.strip_prefix('{'), split_name(rest)) {
                 (Some(inner), _) => {
-                    let (inner, rest) = split_at_brace(inner).ok_or("expected a `}` behind `${`")?;
+                    let (inner, rest) = split_at_brace(inner).ok_or_else(|| Problem::expected("a `}` behind `${`"))?;
                     (self.evaluate(inner, earlier, depth + 1)?, rest)
                 }
                 (None, ("", _)) => ("$".into(), rest.strip_prefix('$').unwrap_or(rest)),
@@ -94,15 +99,12 @@ impl Variables<'_> {
             whole.extend([before, &value]);
         }
         whole.push_str(text);
-        if whole.contains('\0') { Err("expected a text without NUL".into()) } else { Ok(whole) }
+        if whole.contains('\0') { Err(Problem::expected("a text without NUL")) } else { Ok(whole) }
     }
 
-    fn evaluate(&mut self, expression: &str, earlier: &Values, depth: usize) -> Result<String, String> {
-        let refuse = || {
-            Err(format!(
-                "expected a variable such as ${{NAME:-default}}, or `$$` for a `$`; received ${{{expression:.40}}}"
-            ))
-        };
+    fn evaluate(&mut self, expression: &str, earlier: &Values, depth: usize) -> Result<String, Problem> {
+        let expected = "a variable such as ${NAME:-default}, or `$$` for a `$`";
+        let refuse = || Err(Problem::unexpected(format_args!("${{{expression:.40}}}"), expected));
         let (name, rest) = split_name(expression);
         if name.is_empty() || depth > DEPTH_MAX {
             return refuse();
@@ -110,7 +112,7 @@ impl Variables<'_> {
         let value = self.get(name).or_else(|| earlier.get(name).cloned());
         self.bytes += value.as_ref().map_or(0, String::len);
         if self.bytes > BYTES_MAX {
-            return Err(format!("expected at most {} MiB in all variables", BYTES_MAX >> 20));
+            return Err(Problem::expected(format!("at most {} MiB in all variables", BYTES_MAX >> 20)));
         }
         let value = value.filter(|value| !(value.is_empty() && rest.starts_with(':')));
         match (rest.strip_prefix(':').unwrap_or(rest).split_at_checked(1), value) {
@@ -119,9 +121,10 @@ impl Variables<'_> {
                 String::new()
             })),
             (Some(("-", text)), None) | (Some(("+", text)), Some(_)) => self.expand(text, earlier, depth),
-            (Some(("?", reason)), None) => {
-                Err(format!("expected a value for the variable {name}: {}", self.expand(reason, earlier, depth)?))
-            }
+            (Some(("?", reason)), None) => Err(Problem::expected(format!(
+                "a value for the variable {name}: {}",
+                self.expand(reason, earlier, depth)?
+            ))),
             (Some(("-" | "+" | "?", _)), value) => Ok(value.unwrap_or_default()),
             _ => refuse(),
         }

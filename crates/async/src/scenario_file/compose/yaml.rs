@@ -1,11 +1,12 @@
-//! YAML as a tree in which each value knows its key and its line. Aliases and merge keys are resolved.
+//! Parses YAML into a tree with positions. Aliases and merge keys are resolved, and each value keeps the line on which it is written.
 
 use std::collections::BTreeMap;
-use std::fmt::Display;
-use std::str::FromStr;
 
 use libyaml_safer::{EventData, Parser, ScalarStyle};
 use regex_lite::Regex;
+
+use crate::scenario_file::keys::tree::{Node, Value};
+use crate::scenario_file::mistake::{Mistake, Position, Problem};
 
 /// The limit for a file with all its aliases expanded.
 const EXPANDED_BYTES_MAX: usize = 8 << 20;
@@ -13,77 +14,56 @@ const EXPANDED_BYTES_MAX: usize = 8 << 20;
 const NODE_BYTES: usize = 64;
 const DEPTH_MAX: usize = 32;
 
-#[derive(Clone, Default)]
-pub(super) struct Node {
-    pub(super) at: Position,
-    pub(super) value: Value,
-}
-
-#[derive(Clone, Default)]
-pub(super) struct Position {
-    line: usize,
-    /// For example `services.db.image`.
-    key: String,
-}
-
-#[derive(Clone, Default)]
-pub(super) enum Value {
-    #[default]
-    Null,
-    /// A scalar without quotes.
-    Plain(String),
-    Quoted(String),
-    List(Vec<Node>),
-    Map(BTreeMap<String, Node>),
-}
-
-/// The keys of a mapping that nobody has read yet.
-pub(super) struct Keys {
-    at: Position,
-    left: BTreeMap<String, Node>,
-}
-
 struct Reader<'a> {
+    text: &'a str,
     parser: Parser<&'a [u8]>,
     /// Each with its expanded size.
     anchors: BTreeMap<String, (Value, usize)>,
     bytes: usize,
 }
 
-/// Reads one document. `substitute` replaces the variables of a text.
-pub(super) fn parse(text: &str, substitute: &mut impl FnMut(&str) -> Result<String, String>) -> Result<Node, String> {
+/// Replaces the variables of a text.
+type Substitute<'a> = dyn FnMut(&str) -> Result<String, Problem> + 'a;
+
+/// Reads one document.
+pub(super) fn parse(text: &str, substitute: &mut Substitute<'_>) -> Result<Node, Mistake> {
     // The parser panics at a block scalar without a line break, and at a tag just before a comma. With a space there, we refuse the tag.
     let text = format!("{}\n", text.strip_suffix('\n').unwrap_or(text));
     document(&Regex::new(r"(![^\s,]*),").expect("the pattern is valid").replace_all(&text, "$1 ,"))?;
     let mut root = document(&text)?;
-    root.complete(0, substitute).and(Ok(root))
+    complete(&mut root, 0, substitute).and(Ok(root))
 }
 
-fn document(text: &str) -> Result<Node, String> {
-    let mut reader = Reader { parser: Parser::new(), anchors: BTreeMap::new(), bytes: 0 };
+fn document(text: &str) -> Result<Node, Mistake> {
+    let mut reader = Reader { text, parser: Parser::new(), anchors: BTreeMap::new(), bytes: 0 };
     reader.parser.set_input(text.trim_start_matches('\u{feff}').as_bytes());
-    let root = reader.next(0)?.unwrap_or_default();
-    while let Some(next) = reader.next(0)? {
+    let top = Position::default();
+    let root = reader.next(&top, 0)?.unwrap_or_default();
+    while let Some(next) = reader.next(&top, 0)? {
         if !next.is_null() {
-            return Err(next.at.refuse("expected one document; `docker compose config` merges several"));
+            return Err(next.at.expected("one document; `docker compose config` merges several"));
         }
     }
     Ok(root)
 }
 
 impl Reader<'_> {
-    /// Returns none at the end of a list, a mapping or the file.
-    fn next(&mut self, depth: usize) -> Result<Option<Node>, String> {
+    /// Returns a value for this key, or none at the end of a list, a mapping or the file.
+    fn next(&mut self, key: &Position, depth: usize) -> Result<Option<Node>, Mistake> {
         let event = self.parser.parse().map_err(|error| {
-            let line = error.problem_mark().map_or(String::new(), |mark| format!("line {}: ", mark.line + 1));
-            format!("{line}{} {}", error.problem(), error.context().unwrap_or("in YAML"))
+            // Only a forbidden character has no mark.
+            let is_forbidden = |letter: char| letter.is_control() && !letter.is_whitespace();
+            let forbidden = || self.text.lines().position(|line| line.contains(is_forbidden)).unwrap_or(0);
+            let line = error.problem_mark().map_or_else(forbidden, |mark| mark.line as usize) + 1;
+            let message = format!("{} {}", error.problem(), error.context().unwrap_or("in YAML"));
+            Position::default().on_line(line).refuse(Problem::Syntax(message))
         })?;
-        let (at, before) = (Position { line: event.start_mark.line as usize + 1, key: String::new() }, self.bytes);
-        at.check_depth(depth)?;
+        let (at, before) = (key.on_line(event.start_mark.line as usize + 1), self.bytes);
+        check_depth(&at, depth)?;
         self.bytes += NODE_BYTES;
         let (value, anchor) = match event.data {
             EventData::StreamStart { .. } | EventData::DocumentStart { .. } | EventData::DocumentEnd { .. } => {
-                return self.next(depth);
+                return self.next(key, depth);
             }
             EventData::StreamEnd | EventData::SequenceEnd | EventData::MappingEnd => return Ok(None),
             EventData::Scalar { tag: Some(tag), .. }
@@ -91,16 +71,14 @@ impl Reader<'_> {
             | EventData::MappingStart { tag: Some(tag), .. }
                 if !matches!(tag.trim_start_matches("tag:yaml.org,2002:"), "str" | "merge" | "!override") =>
             {
-                return Err(at.refuse(format!("the tag `{tag}` is not supported")));
+                return Err(at.refuse(Problem::UnsupportedTag(tag)));
             }
             EventData::Scalar { tag: Some(_), value, style: ScalarStyle::Plain, .. } if value.is_empty() => {
-                return Err(at.refuse("expected a value behind the tag"));
+                return Err(at.expected("a value behind the tag"));
             }
             EventData::Alias { anchor } => {
-                let (value, bytes) = self
-                    .anchors
-                    .get(&anchor)
-                    .ok_or_else(|| at.refuse(format!("expected a whole anchor `{anchor}` above")))?;
+                let (value, bytes) =
+                    self.anchors.get(&anchor).ok_or_else(|| at.expected(format!("a whole anchor `{anchor}` above")))?;
                 self.bytes += bytes;
                 (value.clone(), None)
             }
@@ -109,26 +87,26 @@ impl Reader<'_> {
                 (if style == ScalarStyle::Plain && tag.is_none() { plain(value) } else { Value::Quoted(value) }, anchor)
             }
             EventData::SequenceStart { anchor, .. } => (
-                Value::List(std::iter::from_fn(|| self.next(depth + 1).transpose()).collect::<Result<_, _>>()?),
+                Value::List(std::iter::from_fn(|| self.next(key, depth + 1).transpose()).collect::<Result<_, _>>()?),
                 anchor,
             ),
-            EventData::MappingStart { anchor, .. } => (Value::Map(self.mapping(depth + 1)?), anchor),
+            EventData::MappingStart { anchor, .. } => (Value::Map(self.mapping(key, depth + 1)?), anchor),
         };
         if self.bytes > EXPANDED_BYTES_MAX {
-            return Err(
-                at.refuse(format!("expected at most {} MiB with all aliases expanded", EXPANDED_BYTES_MAX >> 20))
-            );
+            return Err(at.expected(format!("at most {} MiB with all aliases expanded", EXPANDED_BYTES_MAX >> 20)));
         }
         self.anchors.extend(anchor.map(|anchor| (anchor, (value.clone(), self.bytes - before))));
         Ok(Some(Node { at, value }))
     }
 
-    fn mapping(&mut self, depth: usize) -> Result<BTreeMap<String, Node>, String> {
+    fn mapping(&mut self, outer: &Position, depth: usize) -> Result<BTreeMap<String, Node>, Mistake> {
         let mut entries = BTreeMap::new();
-        while let Some(key) = self.next(depth)? {
-            let (name, value) = (key.text()?, self.next(depth)?.unwrap_or_default().value);
-            if entries.insert(name.clone(), Node { at: key.at.clone(), value }).is_some() {
-                return Err(key.at.refuse(format!("the key `{name}` appears twice")));
+        while let Some(key) = self.next(outer, depth)? {
+            let name = key.text()?;
+            let at = key.at.below(&name);
+            let value = self.next(&at, depth)?.unwrap_or_default().value;
+            if let Some(first) = entries.insert(name, Node { at, value }) {
+                return Err(first.at.on_line(key.at.line).refuse(Problem::RepeatedKey));
             }
         }
         for merged in entries.remove("<<").unwrap_or_default().one_or_more() {
@@ -165,159 +143,25 @@ fn number(text: &str) -> Option<String> {
     Some(if (-4..6).contains(&exponent) { float.to_string() } else { format!("{digits}e{exponent:+03}") })
 }
 
-impl Position {
-    /// Returns the line for a mistake here.
-    pub(super) fn refuse(&self, mistake: impl Display) -> String {
-        format!("line {}: {}{}{mistake}", self.line.max(1), self.key, if self.key.is_empty() { "" } else { ": " })
-    }
-
-    fn below(&self, name: &str) -> String {
-        format!("{}{}{name:.64}", self.key, if self.key.is_empty() { "" } else { "." })
-    }
-
-    fn check_depth(&self, depth: usize) -> Result<(), String> {
-        if depth > DEPTH_MAX { Err(self.refuse(format!("expected at most {DEPTH_MAX} levels"))) } else { Ok(()) }
-    }
+/// Gives each value the key under which it takes effect, and replaces its variables.
+fn complete(node: &mut Node, depth: usize, substitute: &mut Substitute<'_>) -> Result<(), Mistake> {
+    let Node { at, value } = node;
+    check_depth(at, depth)?;
+    let children: Vec<(Position, &mut Node)> = match value {
+        Value::Null | Value::Float(_) => Vec::new(),
+        Value::Plain(text) | Value::Quoted(text) => {
+            *text = substitute(text).map_err(|problem| at.refuse(problem))?;
+            Vec::new()
+        }
+        Value::List(nodes) => nodes.iter_mut().map(|node| (at.clone(), node)).collect(),
+        Value::Map(entries) => entries.iter_mut().map(|(name, node)| (at.below(name), node)).collect(),
+    };
+    children.into_iter().try_for_each(|(key, child)| {
+        child.at = key.on_line(child.at.line);
+        complete(child, depth + 1, substitute)
+    })
 }
 
-impl Node {
-    /// Gives each value its key, and replaces its variables.
-    fn complete(
-        &mut self,
-        depth: usize,
-        substitute: &mut impl FnMut(&str) -> Result<String, String>,
-    ) -> Result<(), String> {
-        self.at.check_depth(depth)?;
-        let children: Vec<(String, &mut Node)> = match &mut self.value {
-            Value::Null => Vec::new(),
-            Value::Plain(text) | Value::Quoted(text) => {
-                *text = substitute(text).map_err(|mistake| self.at.refuse(mistake))?;
-                Vec::new()
-            }
-            Value::List(nodes) => nodes.iter_mut().map(|node| (self.at.key.clone(), node)).collect(),
-            Value::Map(entries) => entries.iter_mut().map(|(name, node)| (self.at.below(name), node)).collect(),
-        };
-        children.into_iter().try_for_each(|(key, child)| {
-            child.at.key = key;
-            child.complete(depth + 1, substitute)
-        })
-    }
-
-    pub(super) fn is_null(&self) -> bool {
-        matches!(self.value, Value::Null)
-    }
-
-    pub(super) fn text(&self) -> Result<String, String> {
-        match &self.value {
-            Value::Plain(text) | Value::Quoted(text) => Ok(text.clone()),
-            _ => Err(self.at.refuse("expected a text")),
-        }
-    }
-
-    pub(super) fn optional_text(&self) -> Result<Option<String>, String> {
-        (!self.is_null()).then(|| self.text()).transpose()
-    }
-
-    /// Reads a scalar, unless it is missing.
-    pub(super) fn read<T>(&self, expected: &str, read: impl FnOnce(&str) -> Option<T>) -> Result<Option<T>, String> {
-        let refuse = |text: &str| self.at.refuse(format!("expected {expected}; received {text:?}"));
-        self.optional_text()?.map(|text| read(&text).ok_or_else(|| refuse(&text))).transpose()
-    }
-
-    /// Takes an empty text, as from a variable that is not set, for a missing value.
-    pub(super) fn unless_empty(self) -> Node {
-        if self.text().is_ok_and(|text| text.is_empty()) { Node { value: Value::Null, ..self } } else { self }
-    }
-
-    /// Whether a key with this value asks for nothing.
-    fn is_off(&self) -> bool {
-        match &self.value {
-            Value::List(nodes) => nodes.is_empty(),
-            _ => self.text().is_ok_and(|text| text.is_empty() || text == "false"),
-        }
-    }
-
-    pub(super) fn number<T: FromStr>(&self) -> Result<Option<T>, String> {
-        self.read("a number", |text| text.parse().ok())
-    }
-
-    pub(super) fn flag(&self) -> Result<Option<bool>, String> {
-        self.read("true or false", |text| match &*text.to_lowercase() {
-            "true" | "y" | "yes" | "on" => Some(true),
-            "false" | "n" | "no" | "off" => Some(false),
-            _ => None,
-        })
-    }
-
-    pub(super) fn is_on(&self) -> Result<bool, String> {
-        Ok(self.flag()? == Some(true))
-    }
-
-    pub(super) fn one_or_more(self) -> Vec<Node> {
-        match self.value {
-            Value::Null => Vec::new(),
-            Value::List(nodes) => nodes,
-            _ => vec![self],
-        }
-    }
-
-    pub(super) fn texts(self) -> Result<Vec<String>, String> {
-        self.one_or_more().iter().map(Node::text).collect()
-    }
-
-    pub(super) fn entries(self) -> Result<BTreeMap<String, Node>, String> {
-        match self.value {
-            Value::Null => Ok(BTreeMap::new()),
-            Value::Map(entries) => Ok(entries),
-            _ => Err(self.at.refuse("expected a mapping")),
-        }
-    }
-
-    /// Reads a mapping, or a list of `NAME` and `NAME=VALUE`.
-    pub(super) fn pairs(self, separators: &[char]) -> Result<Vec<(String, Node)>, String> {
-        let Value::List(nodes) = self.value else { return Ok(Vec::from_iter(self.entries()?)) };
-        let split = |node: Node| {
-            let text = node.text()?;
-            let (name, value) = text
-                .split_once(separators)
-                .map_or((&*text, Value::Null), |(name, value)| (name, Value::Quoted(value.into())));
-            Ok((name.to_owned(), Node { value, ..node }))
-        };
-        nodes.into_iter().map(split).collect()
-    }
-
-    pub(super) fn keys(self) -> Result<Keys, String> {
-        Ok(Keys { at: self.at.clone(), left: self.entries()? })
-    }
-
-    /// Reads a mapping, or a scalar that is short for one of its keys.
-    pub(super) fn keys_or(self, key: &str) -> Result<Keys, String> {
-        if self.text().is_ok() {
-            Ok(Keys { at: self.at.clone(), left: [(key.to_owned(), self)].into() })
-        } else {
-            self.keys()
-        }
-    }
-}
-
-impl Keys {
-    /// A missing key has the value null.
-    pub(super) fn take(&mut self, name: &str) -> Node {
-        self.left
-            .remove(name)
-            .unwrap_or_else(|| Node { at: Position { key: self.at.below(name), ..self.at }, value: Value::Null })
-    }
-
-    pub(super) fn rest(self) -> Node {
-        Node { at: self.at, value: Value::Map(self.left) }
-    }
-
-    /// Refuses the keys that are left, apart from extensions and the words of `meaningless`.
-    pub(super) fn finish(self, meaningless: &str) -> Result<(), String> {
-        let matters = |name: &str| !name.starts_with("x-") && meaningless.split_whitespace().all(|word| word != name);
-        let Some((_, node)) = self.left.iter().find(|(name, node)| matters(name) && !node.is_off()) else {
-            return Ok(());
-        };
-        Err(node.at.refuse("this key is unknown or not supported"))
-    }
+fn check_depth(at: &Position, depth: usize) -> Result<(), Mistake> {
+    at.require(depth <= DEPTH_MAX, format_args!("at most {DEPTH_MAX} levels"))
 }

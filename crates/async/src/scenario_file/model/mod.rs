@@ -1,11 +1,154 @@
-//! What both readers produce.
+//! The scenario that both readers produce. It is valid, its defaults are applied, and it knows no syntax.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | the whole scenario, its faults, actions and known failures |
+//! | `nodes`, `readiness` | a group or a service |
+//! | `clients` | the clients, and their operations |
+//! | `command`, `template` | an executable with its arguments and files, and texts with placeholders |
+//! | `patterns` | the goals and roles that lines of output give |
 
+pub(super) mod clients;
 pub(super) mod command;
-pub(super) mod defaults;
-pub(super) mod goals;
-pub(super) mod inputs;
-pub(super) mod known;
-pub(super) mod local_files;
+pub(super) mod nodes;
+pub(super) mod patterns;
 pub(super) mod readiness;
-pub(super) mod service;
 pub(super) mod template;
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+use std::time::Duration;
+
+use regex_lite::Regex;
+use sim::{CrashModel, FaultKind, PlanStyle, Plans, Site, TestCommand};
+
+use self::clients::{Clients, Workload};
+use self::command::Command;
+use self::nodes::Nodes;
+use self::patterns::Goals;
+use crate::launch::layout::Layout;
+use crate::record::interned;
+
+/// The limit for the nodes of a group, and that for the clients. Each one is a process.
+pub(crate) const COUNT_MAX: u16 = 100;
+
+/// The folder of a container with its test templates.
+pub(crate) const TEMPLATES: &str = "/opt/antithesis/test/v1";
+
+pub(crate) struct Description {
+    /// The time with faults.
+    pub(crate) duration: RangeInclusive<Duration>,
+    /// Whether long faults may exceed the duration.
+    pub(crate) is_open_ended: bool,
+    pub(crate) longest_timeout: Option<Duration>,
+    pub(crate) recover_within: Duration,
+    /// None leaves it to the faults of a run, which `squall run` turns off.
+    pub(crate) shares_boots: Option<bool>,
+    /// None leaves it to the host, like each knob that the file does not name.
+    pub(crate) processor: Option<Processor>,
+    pub(crate) knobs: BTreeMap<String, RangeInclusive<u64>>,
+    pub(crate) goals: Goals,
+    /// In the order of their names.
+    pub(crate) known: Arc<[KnownFailure]>,
+    pub(crate) faults: Faults,
+    pub(crate) layout: Layout,
+    /// The groups, in the order of the layout.
+    pub(crate) nodes: Vec<Nodes>,
+    /// `setup` and `check` need a machine even without clients.
+    pub(crate) client_machines: RangeInclusive<u16>,
+    pub(crate) clients: Option<Clients>,
+    /// The command, and the time for one try.
+    pub(crate) setup: Option<(Command, Duration)>,
+    pub(crate) check: Option<Command>,
+    pub(crate) actions: Vec<Action>,
+    /// The test commands of a Compose file, by their names.
+    pub(crate) tests: BTreeMap<String, TestCommand>,
+    pub(crate) turn_rules: TurnRules,
+}
+
+/// Each has its value of the knob.
+#[derive(Clone, Copy)]
+pub(crate) enum Processor {
+    Host,
+    V1,
+    V2,
+    V3,
+    V4,
+}
+
+pub(crate) struct Faults {
+    pub(crate) kinds: sim::Faults,
+    /// Whether the file has asked for no kind.
+    pub(crate) are_off: bool,
+    /// The weights of the styles, and no other setting.
+    pub(crate) styles: Plans,
+    pub(crate) at_lines: bool,
+    pub(crate) at_answers: bool,
+    pub(crate) restarts_max: Option<u32>,
+    pub(crate) crash_model: Option<CrashModel>,
+}
+
+#[derive(Clone)]
+pub(crate) struct Action {
+    pub(crate) name: String,
+    /// None for the machine of a client.
+    pub(crate) group: Option<usize>,
+    pub(crate) site: Site,
+    pub(crate) command: Command,
+    pub(crate) timeout: Duration,
+}
+
+pub(crate) struct KnownFailure {
+    pub(crate) name: String,
+    pub(crate) reason: String,
+    /// The second half of a signature. The first one is the name of the file, and changes with a copy.
+    pub(crate) property: String,
+    pub(crate) message: Option<Regex>,
+    pub(crate) output: Option<Regex>,
+    pub(crate) fault: Option<FaultKind>,
+}
+
+#[derive(Clone, Copy, Default)]
+pub(crate) struct TurnRules {
+    /// Whether the commands and the faults wait for `setup_complete`.
+    pub(crate) awaits_setup: bool,
+    /// Whether each command gets its turn and its time, as `squall run` promises.
+    pub(crate) is_rehearsal: bool,
+}
+
+impl Description {
+    pub(crate) fn workload(&self) -> Option<&Workload> {
+        self.clients.as_ref()?.workload.as_ref()
+    }
+
+    /// Turns it into a short run with a warm-up and without faults, in which the operator does everything once.
+    #[cfg(feature = "cli")]
+    pub(crate) fn rehearse(&mut self) {
+        let shortest = *self.duration.start();
+        (self.duration, self.is_open_ended) = (shortest..=shortest, false);
+        self.turn_rules.is_rehearsal = true;
+        self.faults = Faults {
+            kinds: sim::Faults::none(),
+            are_off: true,
+            styles: Plans::weighted([(PlanStyle::Storm, 1)]),
+            at_lines: true,
+            at_answers: false,
+            restarts_max: None,
+            crash_model: None,
+        };
+    }
+}
+
+impl Action {
+    pub(crate) fn goal(&self) -> &'static str {
+        interned(&format!("action:{}", self.name))
+    }
+}
+
+impl Faults {
+    /// Whether some seeds have one of these styles.
+    pub(crate) fn has_any(&self, styles: &[PlanStyle]) -> bool {
+        styles.iter().any(|style| self.styles.weight(*style) > 0)
+    }
+}

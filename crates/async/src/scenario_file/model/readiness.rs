@@ -1,12 +1,12 @@
 //! The sign that a node is ready.
 
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 use std::time::Duration;
 
-use serde::Deserialize;
-use toml::Value;
+use regex_lite::Regex;
 
-use crate::scenario_file::toml::values::{Pattern, Words};
+use super::command::Command;
 
 /// A service without a health check is ready after this time. One in a crash loop never is.
 pub(crate) const UPTIME: Duration = Duration::from_secs(1);
@@ -22,7 +22,7 @@ pub(crate) struct Pace {
 }
 
 impl Pace {
-    const USUAL: Pace = Pace {
+    pub(crate) const USUAL: Pace = Pace {
         key: "ready.command",
         pause: Duration::from_millis(100)..=Duration::from_secs(2),
         timeout: Duration::from_secs(10),
@@ -35,34 +35,13 @@ impl Pace {
 }
 
 /// The sign that a node is ready.
-#[derive(Clone, Deserialize)]
-#[serde(try_from = "Value")]
+#[derive(Clone)]
 pub(crate) enum Ready {
-    Line(Pattern),
+    Line(Regex),
     Port(u16),
-    Command(Words, Pace),
+    Command(Arc<Command>, Pace),
     Uptime,
     Completion,
-}
-
-impl TryFrom<Value> for Ready {
-    type Error = String;
-
-    fn try_from(value: Value) -> Result<Ready, String> {
-        let only = |key: &str| value.as_table().filter(|table| table.len() == 1)?.get(key);
-        if let Some(pattern) = value.as_str() {
-            Pattern::try_from(pattern.to_owned()).map(Ready::Line)
-        } else if let Some(port) = only("port") {
-            let port = port.as_integer().and_then(|port| u16::try_from(port).ok()).filter(|port| *port > 0);
-            Ok(Ready::Port(port.ok_or("expected a port from 1 to 65535, without quotes")?))
-        } else if let Some(words) = only("command") {
-            Words::deserialize(words.clone())
-                .map(|words| Ready::Command(words, Pace::USUAL))
-                .map_err(|error| error.message().to_owned())
-        } else {
-            Err("expected a pattern, or else one of `ready.port` and `ready.command`".into())
-        }
-    }
 }
 
 impl Ready {

@@ -4,17 +4,13 @@
 
 use std::fmt::Write;
 
-use serde::Deserialize;
-
 use crate::place::{Host, Place};
-
-const EXPECTED: &str = "{name}, {address}, {number}, {GROUP.names}, {GROUP.addresses}, {GROUP: TEXT}, {interval_ms}, {value_size} or {knob.NAME}";
+use crate::scenario_file::mistake::Problem;
 
 /// The knob with the time between two requests of a script. No knob of a user has a dot.
 pub(crate) const SCRIPT_INTERVAL_MS: &str = "script.interval_ms";
 
-#[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
-#[serde(try_from = "toml::Value")]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Template(Vec<Part>);
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -30,36 +26,16 @@ enum Part {
     Each(String, Template, String),
 }
 
-impl TryFrom<toml::Value> for Template {
-    type Error = String;
-
-    fn try_from(value: toml::Value) -> Result<Template, String> {
-        Template::try_from(match value {
-            toml::Value::String(text) => text,
-            toml::Value::Integer(number) => number.to_string(),
-            toml::Value::Float(number) => format!("{number:?}"),
-            toml::Value::Boolean(truth) => truth.to_string(),
-            other => {
-                return Err(format!("expected a text or a number; received a value of the type {}", other.type_str()));
-            }
-        })
-    }
-}
-
-impl TryFrom<String> for Template {
-    type Error = String;
-
-    fn try_from(text: String) -> Result<Template, String> {
-        if text.contains('\0') {
-            return Err("expected a text without NUL".into());
-        }
-        Template::parse(&mut text.as_str(), false)
-    }
-}
-
 impl Template {
+    pub(crate) fn new(mut text: &str) -> Result<Template, Problem> {
+        if text.contains('\0') {
+            return Err(Problem::expected("a text without NUL"));
+        }
+        Template::parse(&mut text, false)
+    }
+
     /// Parses all of `rest`, or if it `is_inner`, as far as the closing brace.
-    fn parse(rest: &mut &str, is_inner: bool) -> Result<Template, String> {
+    fn parse(rest: &mut &str, is_inner: bool) -> Result<Template, Problem> {
         let mut parts = Vec::new();
         let begins_word = |text: &str| text.starts_with(|first: char| first.is_ascii_lowercase());
         while let Some(letter) = rest.chars().next() {
@@ -72,7 +48,8 @@ impl Template {
                     continue;
                 }
                 ('{', Some(escaped)) => {
-                    let (inner, behind) = escaped.split_once("}}").ok_or("expected `}}` behind `{{`")?;
+                    let (inner, behind) =
+                        escaped.split_once("}}").ok_or_else(|| Problem::expected("`}}` behind `{{`"))?;
                     *rest = behind;
                     format!("{{{inner}}}")
                 }
@@ -88,13 +65,13 @@ impl Template {
                 _ => parts.push(Part::Text(text)),
             }
         }
-        if is_inner { Err("expected a `}` at the end of {GROUP: TEXT}".into()) } else { Ok(Template(parts)) }
+        if is_inner { Err(Problem::expected("a `}` at the end of {GROUP: TEXT}")) } else { Ok(Template(parts)) }
     }
 
     /// Returns the template for a word of a command line. It keeps the placeholders that need no other table, and escapes other braces.
     #[cfg(feature = "cli")]
     pub(crate) fn escape(word: &str) -> String {
-        if Template::try_from(word.to_owned()).is_ok_and(|template| template.refusal(&[], &[]).is_none()) {
+        if Template::new(word).is_ok_and(|template| template.check(&[], &[]).is_ok()) {
             return word.to_owned();
         }
         let braces = regex_lite::Regex::new(r"\$?\{[a-z][^}]*\}").expect("the pattern is valid");
@@ -119,20 +96,21 @@ impl Template {
         self.0.contains(&Part::Interval)
     }
 
-    /// Returns the first group or knob that does not exist, in one line.
-    pub(crate) fn refusal(&self, groups: &[&str], knobs: &[&str]) -> Option<String> {
-        self.0.iter().find_map(|part| match part {
+    /// Refuses a group or a knob that does not exist.
+    pub(crate) fn check(&self, groups: &[&str], knobs: &[&str]) -> Result<(), Problem> {
+        let owned = |names: &[&str]| names.iter().map(ToString::to_string).collect();
+        self.0.iter().try_for_each(|part| match part {
             Part::Knob(name) if !knobs.contains(&name.as_str()) => {
-                Some(format!("{{knob.{name}}}: expected one of the knobs {knobs:?}"))
+                Err(Problem::UnknownKnob { name: name.clone(), known: owned(knobs) })
             }
             Part::Interval if !knobs.contains(&SCRIPT_INTERVAL_MS) => {
-                Some("{interval_ms}: expected a `clients.script` with an `interval`".into())
+                Err(Problem::expected("a `clients.script` with an `interval`, for {interval_ms}"))
             }
-            Part::Each(name, ..) if !groups.contains(&name.as_str()) => Some(format!(
-                "a placeholder names the group `{name}`: expected one of {groups:?}, or double braces for a text"
-            )),
-            Part::Each(_, inner, _) => inner.refusal(groups, knobs),
-            _ => None,
+            Part::Each(name, ..) if !groups.contains(&name.as_str()) => {
+                Err(Problem::UnknownGroup { name: name.clone(), known: owned(groups) })
+            }
+            Part::Each(_, inner, _) => inner.check(groups, knobs),
+            _ => Ok(()),
         })
     }
 
@@ -168,10 +146,10 @@ impl Template {
 
 impl Part {
     /// Parses a placeholder from behind its opening brace.
-    fn parse(rest: &mut &str, is_inner: bool) -> Result<Part, String> {
+    fn parse(rest: &mut &str, is_inner: bool) -> Result<Part, Problem> {
         let end = rest.find(|letter: char| !letter.is_alphanumeric() && !"._-".contains(letter)).unwrap_or(rest.len());
         let (word, behind) = rest.split_at(end);
-        let unknown = || format!("unknown placeholder {{{word}}}: expected {EXPECTED}, or double braces for a text");
+        let unknown = || Problem::UnknownPlaceholder(word.to_owned());
         let (separator, behind) = split_separator(behind)?;
         let each = |group: &str, inner| Part::Each(group.to_owned(), inner, separator.unwrap_or(",").to_owned());
         if let Some(inner) = behind.strip_prefix(':').filter(|_| !is_inner) {
@@ -182,7 +160,9 @@ impl Part {
         Ok(match (word, word.split_once('.')) {
             (_, Some((group, "names"))) if group != "knob" => each(group, Template(vec![Part::Name])),
             (_, Some((group, "addresses"))) if group != "knob" => each(group, Template(vec![Part::Address])),
-            _ if separator.is_some() => return Err(format!("{{{word}}} is no list: expected no `sep`")),
+            _ if separator.is_some() => {
+                return Err(Problem::expected(format!("no `sep`, because {{{word}}} is no list")));
+            }
             ("name", _) => Part::Name,
             ("address", _) => Part::Address,
             ("number", _) => Part::Number,
@@ -195,10 +175,10 @@ impl Part {
 }
 
 /// Takes ` sep=';'` from the start of a text.
-fn split_separator(text: &str) -> Result<(Option<&str>, &str), &'static str> {
+fn split_separator(text: &str) -> Result<(Option<&str>, &str), Problem> {
     let Some(quoted) = text.trim_start().strip_prefix("sep=") else { return Ok((None, text)) };
     let parts = ['\'', '"'].into_iter().find_map(|quote| quoted.strip_prefix(quote)?.split_once(quote));
     parts
         .map(|(separator, rest)| (Some(separator), rest))
-        .ok_or("expected a separator in quotes, as in {db.names sep=' '}")
+        .ok_or_else(|| Problem::expected("a separator in quotes, as in {db.names sep=' '}"))
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use os::message::{Exit, JobId, JobOutput, Stream};
 use sim::{Io, Task, Time};
 
-use super::dialogue::{Dialogue, Rules};
+use super::dialogue::Dialogue;
 use super::operator::{Runbook, Tasks};
 use super::progress::{self, POLL, Stage, of_client, state};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
@@ -18,9 +18,10 @@ use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::launch::setup::Setup;
 use crate::place::Place;
+use crate::scenario_file::model::Description;
+use crate::scenario_file::model::clients::Workload;
 use crate::scenario_file::model::command::Command;
-use crate::scenario_file::model::goals::Goals;
-use crate::scenario_file::toml::format::{Description, Program};
+use crate::scenario_file::model::patterns::Goals;
 use crate::scenario_file::workload::SCRIPT_STARTED;
 use crate::vocabulary::Vocabulary;
 
@@ -30,30 +31,23 @@ pub(crate) struct Clients {
     setup_timeout: Duration,
     client: Option<Command>,
     check: Option<Command>,
-    rules: Option<Rules>,
+    workload: Option<Workload>,
     goals: Goals,
     runbook: Arc<Runbook>,
 }
 
 impl Clients {
-    /// `command` checks the program of a key.
-    pub(crate) fn new(
-        description: &Description,
-        runbook: &Arc<Runbook>,
-        mut command: impl FnMut(&str, Program) -> Result<Command, String>,
-    ) -> Result<Clients, String> {
-        let Description { setup, check, clients, .. } = description;
-        let client = description.client().map(|program| command("clients", program)).transpose()?;
-        let mut of = |key, words: Option<_>| words.map(|words| command(key, description.of_client(words))).transpose();
-        Ok(Clients {
-            setup: of("setup", setup.as_ref().map(|setup| &setup.command))?,
-            setup_timeout: setup.as_ref().map_or(Duration::ZERO, |setup| setup.timeout.0),
-            client,
-            check: of("check", check.as_ref().map(|check| &check.command))?,
-            rules: clients.as_ref().and_then(Rules::of),
+    pub(crate) fn new(description: &Description, runbook: &Arc<Runbook>) -> Clients {
+        let (setup, setup_timeout) = description.setup.clone().unzip();
+        Clients {
+            setup,
+            setup_timeout: setup_timeout.unwrap_or_default(),
+            client: description.clients.as_ref().map(|clients| clients.command.clone()),
+            check: description.check.clone(),
+            workload: description.workload().cloned(),
             goals: description.goals.clone(),
             runbook: Arc::clone(runbook),
-        })
+        }
     }
 
     pub(crate) fn commands(&self) -> impl Iterator<Item = &Command> {
@@ -81,7 +75,7 @@ impl Clients {
         let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, &whole));
         let own = if stage == Stage::Working { whole } else { view::of_operator(place, io) };
         let setup = command.into_iter().fold(setup, |setup, command| command.launch(setup, &own, io));
-        let dialogue = self.rules.clone().filter(|_| stage == Stage::Working).map(Dialogue::new);
+        let dialogue = self.workload.clone().filter(|_| stage == Stage::Working).map(Dialogue::new);
         (
             setup,
             Some(Box::new(Client {

@@ -8,13 +8,10 @@ use super::progress::{self, of_client};
 use crate::diagnostics::ending::give_up;
 use crate::host::supervisor::Order;
 use crate::record::Recorded;
-use crate::scenario_file::toml::format::ClientSettings;
+use crate::scenario_file::model::clients::Workload;
 use crate::scenario_file::workload::agenda::Next;
-use crate::scenario_file::workload::{Model, Request, Rest, goal_of};
+use crate::scenario_file::workload::{Request, Rest, goal_of};
 use crate::vocabulary::Vocabulary;
-
-/// Long enough for a program that waits a second or two itself, and then reports its error.
-const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The ordinals after the heal begin here, times the number of final reads.
 const FIRST_FINAL: u32 = 1_000_000;
@@ -27,37 +24,23 @@ const LATENESS_MAX: Duration = Duration::from_millis(10);
 
 const SHOWN_CHARACTERS_MAX: usize = 200;
 
-#[derive(Clone)]
-pub(crate) struct Rules {
-    model: Model,
-    skip: Vec<String>,
-    timeout: Duration,
-}
-
-impl Rules {
-    pub(crate) fn of(clients: &ClientSettings) -> Option<Rules> {
-        let timeout = clients.timeout.map_or(TIMEOUT, |span| span.0);
-        Some(Rules { model: clients.model?, skip: clients.skip.clone(), timeout })
-    }
-}
-
 pub(crate) struct Dialogue {
-    rules: Rules,
+    workload: Workload,
     open: Option<(OperationId, Request)>,
     /// The timeout of the open operation, or else the earliest time of the next one.
     pub(crate) deadline: Time,
 }
 
 impl Dialogue {
-    pub(crate) fn new(rules: Rules) -> Dialogue {
-        Dialogue { rules, open: None, deadline: Time::ZERO }
+    pub(crate) fn new(workload: Workload) -> Dialogue {
+        Dialogue { workload, open: None, deadline: Time::ZERO }
     }
 
     /// Whether the client has read all data after the heal.
     pub(crate) fn is_over(&self, io: &Io<'_, Vocabulary>) -> bool {
         io.is_healed()
             && self.open.is_none()
-            && of_client(io, |machine| machine.final_reads) == self.rules.model.final_reads(io)
+            && of_client(io, |machine| machine.final_reads) == self.workload.model.final_reads(io)
     }
 
     /// Takes a line from the program's stdout.
@@ -83,7 +66,7 @@ impl Dialogue {
     }
 
     fn answer(&mut self, id: OperationId, reply: Recorded, what: &str, io: &mut Io<'_, Vocabulary>) {
-        let rest = (id.ordinal >= FIRST_FINAL).then(|| self.rules.model.rest(id, &reply, io));
+        let rest = (id.ordinal >= FIRST_FINAL).then(|| self.workload.model.rest(id, &reply, io));
         let backoff = of_client(io, |machine| {
             machine.final_reads += u32::from(rest == Some(Rest::Nothing));
             machine.setback = (!reply.is_returned()).then(|| what.to_owned());
@@ -101,25 +84,25 @@ impl Dialogue {
         // The answer may wait in the socket of a paused client. A restart would hide what the client does with it.
         let was_paused = io.now() > self.deadline + LATENESS_MAX && progress::with(io, |progress| progress.has_warm_up);
         if was_paused && self.open.is_some() {
-            self.deadline = io.now() + self.rules.timeout;
+            self.deadline = io.now() + self.workload.timeout;
             return None;
         }
         if let Some((id, request)) = self.open.take() {
             // A late answer would count for the next operation.
-            let what = format!("printed no answer within {:?}, or did not flush it", self.rules.timeout);
+            let what = format!("printed no answer within {:?}, or did not flush it", self.workload.timeout);
             self.answer(id, request.unknown(), &what, io);
             return Some(Order::Restart(what));
         }
         let (id, request) = self.next(io)?;
         let line = format!("{}\n", request.line);
         io.invoke(id, request.operation.clone());
-        (self.open, self.deadline) = (Some((id, request)), io.now() + self.rules.timeout);
+        (self.open, self.deadline) = (Some((id, request)), io.now() + self.workload.timeout);
         Some(Order::Write(line))
     }
 
     /// Returns the operation that is due, or else sets the deadline.
     fn next(&mut self, io: &Io<'_, Vocabulary>) -> Option<(OperationId, Request)> {
-        let (Rules { model, skip, .. }, client) = (&self.rules, io.id());
+        let (Workload { model, skip, .. }, client) = (&self.workload, io.id());
         if io.is_healed() {
             let parts = model.final_reads(io);
             let ordinal = of_client(io, |machine| {

@@ -9,6 +9,7 @@
 //! | `probe` | the command that tells whether a node is ready |
 //! | `operator` | actions, joins, removals and test commands |
 //! | `properties` | the checkers of a scenario |
+//! | `known` | the failures that a scenario accepts |
 //! | `progress` | how far a run has come |
 //! | `turns` | the order of test commands |
 //! | `volumes` | the files that a one-shot service hands on |
@@ -18,12 +19,13 @@
 mod changes;
 pub(super) mod client;
 mod dialogue;
+pub(super) mod known;
 pub(super) mod node;
 pub(super) mod operator;
 mod probe;
 pub(super) mod progress;
 pub(super) mod properties;
 mod server;
-pub(super) mod turns;
+mod turns;
 pub(super) mod view;
-pub(super) mod volumes;
+mod volumes;

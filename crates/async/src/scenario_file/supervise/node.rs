@@ -3,7 +3,6 @@
 //! A process runs one executable, so each stage is a boot of its own.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use os::message::{Exit, Stream};
 use sim::{Io, Membership, NodeId, Time};
@@ -17,13 +16,12 @@ use super::view;
 use crate::diagnostics::ending::after_line;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
-use crate::launch::layout::Layout;
 use crate::launch::setup::Setup;
 use crate::place::Place;
+use crate::scenario_file::model::Description;
 use crate::scenario_file::model::command::Command;
+use crate::scenario_file::model::nodes::{Life, Members, Nodes, Service};
 use crate::scenario_file::model::readiness::{Pace, Ready};
-use crate::scenario_file::model::service::{Life, Service};
-use crate::scenario_file::toml::format::{Description, Nodes, Program};
 use crate::vocabulary::Vocabulary;
 
 const NOT_ADMITTED: &str = "did not finish its `members.init`";
@@ -33,10 +31,10 @@ pub(crate) struct Servers {
     /// One for each version, or the only one.
     versions: Vec<Command>,
     init: Option<Command>,
-    probe: Option<(Command, Pace)>,
+    probe: Option<(Arc<Command>, Pace)>,
     awaited: Awaited,
     rules: Rules,
-    newcomer: Option<Newcomer>,
+    members: Option<Members>,
     runbook: Arc<Runbook>,
 }
 
@@ -47,49 +45,38 @@ struct Awaited {
     started: Vec<NodeId>,
 }
 
-/// The programs of a node that has come by a change of members.
-struct Newcomer {
-    versions: Vec<Command>,
-    init: Option<Command>,
-    timeout: Duration,
-}
-
 impl Servers {
-    /// `command` checks the program of a key below the group.
-    pub(crate) fn new(
-        nodes: &Nodes,
-        description: &Description,
-        layout: &Layout,
-        runbook: &Arc<Runbook>,
-        mut command: impl FnMut(&str, Program) -> Result<Command, String>,
-    ) -> Result<Servers, String> {
-        let probe = if let Some(Ready::Command(words, pace)) = &nodes.ready {
-            Some((command(".ready.command", nodes.program(words.clone()))?, pace.clone()))
-        } else {
-            None
-        };
+    pub(crate) fn new(nodes: &Nodes, description: &Description, runbook: &Arc<Runbook>) -> Servers {
         let members = |names: &[String]| {
-            let groups = description.nodes.keys().enumerate().filter(|(_, name)| names.contains(name));
-            groups.flat_map(|(group, _)| layout.members(group)).collect()
+            let groups = description.nodes.iter().enumerate().filter(|(_, other)| names.contains(&other.name));
+            groups.flat_map(|(group, _)| description.layout.members(group)).collect()
         };
-        Ok(Servers {
-            versions: nodes.programs().into_iter().map(|program| command("", program)).collect::<Result<_, _>>()?,
-            init: nodes.init.clone().map(|words| command(".init", nodes.program(words))).transpose()?,
-            probe,
+        Servers {
+            versions: nodes.programs.clone(),
+            init: nodes.init.clone(),
+            probe: if let Some(Ready::Command(command, pace)) = nodes.ready.clone() {
+                Some((command, pace))
+            } else {
+                None
+            },
             awaited: Awaited {
                 ready: members(&nodes.after),
                 started: members(nodes.service.as_ref().map_or(&[], |it| &it.started)),
             },
             rules: Rules::of(nodes, description),
-            newcomer: Newcomer::of(nodes, command)?,
+            members: nodes.members.clone(),
             runbook: Arc::clone(runbook),
-        })
+        }
     }
 
     pub(crate) fn commands(&self, group: usize) -> impl Iterator<Item = &Command> {
         let of_operator =
-            self.newcomer.iter().flat_map(|newcomer| &newcomer.init).chain(self.runbook.commands(Some(group)));
-        self.versions.iter().chain(&self.init).chain(self.probe.iter().map(|(command, _)| command)).chain(of_operator)
+            self.members.iter().flat_map(|newcomer| &newcomer.init).chain(self.runbook.commands(Some(group)));
+        self.versions
+            .iter()
+            .chain(&self.init)
+            .chain(self.probe.iter().map(|(command, _)| &**command))
+            .chain(of_operator)
     }
 
     pub(crate) fn boot(
@@ -105,14 +92,14 @@ impl Servers {
         let (is_initialised, newcomer) = of_node(io, |node| {
             node.is_initialised &= !io.has_new_disk();
             node.is_newcomer |= io.membership(io.id()) == Membership::Joining;
-            (node.is_initialised, self.newcomer.as_ref().filter(|_| node.is_newcomer))
+            (node.is_initialised, self.members.as_ref().filter(|_| node.is_newcomer))
         });
         if let Some(service) = self.rules.service.clone().filter(|_| of_node(io, |node| node.has_completed())) {
             (setup, Some(Box::new(Completed { group, service, is_stated: false })))
         } else if must_wait(&self.awaited, io) {
             of_node(io, |node| node.missing = Some("waited for the groups of `after`".into()));
             (setup, Some(Box::new(Waiting { awaited: self.awaited.clone(), deadline: Time::ZERO })))
-        } else if let Some(Newcomer { init: Some(init), timeout, .. }) = newcomer.filter(|_| !is_initialised) {
+        } else if let Some(Members { init: Some(init), timeout, .. }) = newcomer.filter(|_| !is_initialised) {
             // A later try keeps the setback of the one before.
             if io.has_new_disk() || of_node(io, |node| node.stage == NodeStage::Waiting) {
                 of_node(io, |node| node.initialise(NOT_ADMITTED));
@@ -133,39 +120,12 @@ impl Servers {
             )
         } else {
             let probe = self.probe.as_ref().map(|(command, pace)| Probe::new(command.words(place, io), pace.clone()));
-            let versions = newcomer.map_or(&self.versions, |newcomer| &newcomer.versions);
+            let versions = newcomer.map_or(&self.versions, |newcomer| &newcomer.programs);
             (
                 versions[place.version_position()].launch(setup, place, io),
                 Some(self.rules.watch(group, probe, tasks, TestCommands::new(&self.runbook), io)),
             )
         }
-    }
-}
-
-impl Newcomer {
-    fn of(
-        nodes: &Nodes,
-        mut command: impl FnMut(&str, Program) -> Result<Command, String>,
-    ) -> Result<Option<Newcomer>, String> {
-        let Some(members) = &nodes.members else { return Ok(None) };
-        let mut with_env = |key, mut program: Program| {
-            program.env.extend(members.env.clone());
-            command(key, program)
-        };
-        Ok(Some(Newcomer {
-            versions: nodes
-                .programs()
-                .into_iter()
-                .map(|program| with_env(".members.env", program))
-                .collect::<Result<_, _>>()?,
-            init: members
-                .init
-                .clone()
-                .or_else(|| nodes.init.clone())
-                .map(|words| with_env(".members.init", nodes.program(words)))
-                .transpose()?,
-            timeout: members.timeout.0,
-        }))
     }
 }
 

@@ -5,13 +5,16 @@ use std::collections::BTreeMap;
 use oracle::bank::Balanced;
 use oracle::isolation::Isolation;
 use oracle::linearizability::{Counter, Lock, Map, Queue, Register, Set};
+use oracle::messages::Messages;
 use sim::internal::BoxedChecks;
 use sim::{Case, Checker, Checks, Evaluated, Event, Fact, Finding, Flaw, Judgement, Observed, PlanEvent, Property};
 
+use super::progress::Ledger;
 use crate::checks::linearizability::Linearizable;
-use crate::scenario_file::model::service::Life;
-use crate::scenario_file::toml::format::{ClientSettings, Description};
-use crate::scenario_file::workload::{BANK, Model};
+use crate::scenario_file::model::Description;
+use crate::scenario_file::model::clients::Model;
+use crate::scenario_file::model::nodes::Life;
+use crate::scenario_file::workload::BANK;
 use crate::vocabulary::Vocabulary;
 
 /// A property that a supervisor judges. It states a fact with the label `broken` for a violation.
@@ -49,13 +52,12 @@ impl Checker<Vocabulary> for Reported {
 pub(crate) struct Properties(Vec<BoxedChecks<Vocabulary>>);
 
 pub(crate) fn of(description: &Description) -> Properties {
-    let has_pattern = description.nodes.values().any(|nodes| nodes.fail_on.is_some());
+    let has_pattern = description.nodes.iter().any(|nodes| nodes.fail_on.is_some());
     let stated = |property: Reported| named(property.name, property);
-    let of_clients =
-        description.clients.as_ref().map(|clients| of_model(clients, description).unwrap_or_else(|| stated(CLIENT)));
+    let of_clients = description.clients.as_ref().map(|_| of_model(description).unwrap_or_else(|| stated(CLIENT)));
     let init = description
         .nodes
-        .values()
+        .iter()
         .any(|nodes| nodes.init.is_some() || nodes.life() == Life::OneShot)
         .then(|| stated(INIT));
     let command = (!description.tests.is_empty()).then(|| stated(COMMAND));
@@ -69,9 +71,10 @@ pub(crate) fn of(description: &Description) -> Properties {
     Properties(all.into_iter().flatten().collect())
 }
 
-fn of_model(clients: &ClientSettings, description: &Description) -> Option<BoxedChecks<Vocabulary>> {
+fn of_model(description: &Description) -> Option<BoxedChecks<Vocabulary>> {
     const NAME: &str = "linearizability";
-    Some(match clients.model? {
+    let workload = description.workload()?;
+    Some(match workload.model {
         Model::Register => named(NAME, Linearizable::<Register<u64>>::default()),
         Model::Map => named(NAME, Linearizable::<Map>::default()),
         Model::Counter => named(NAME, Linearizable::<Counter>::default()),
@@ -79,11 +82,19 @@ fn of_model(clients: &ClientSettings, description: &Description) -> Option<Boxed
         Model::Queue => named(NAME, Linearizable::<Queue<u64>>::default()),
         Model::Lock => named(NAME, Linearizable::<Lock<u64>>::default()),
         Model::ListAppend | Model::Registers => {
-            named("isolation", Isolation::new(clients.isolation.expect("the file demands a level").level()))
+            named("isolation", Isolation::new(workload.isolation.expect("the file demands a level")))
         }
-        Model::Messages => named("messages", description.ledger().expect("the file demands a delivery").messages),
+        Model::Messages => named("messages", ledger(description).expect("the file demands a delivery").messages),
         Model::Bank => named("bank", Balanced::new(BANK)),
     })
+}
+
+/// The checker of the model `messages`. It decides before the bound of the recovery, whose failure would explain less.
+pub(crate) fn ledger(description: &Description) -> Option<Ledger> {
+    let workload = description.workload()?;
+    let messages = Messages::new(workload.delivery?).redelivers_within(description.recover_within * 3 / 4);
+    let is_ordered = workload.is_ordered;
+    Some(Ledger { messages: if is_ordered { messages.ordered() } else { messages }, is_ordered })
 }
 
 fn named(name: &'static str, checker: impl Checker<Vocabulary>) -> BoxedChecks<Vocabulary> {

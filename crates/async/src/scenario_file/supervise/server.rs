@@ -5,8 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use os::message::{Exit, JobId, JobOutput, Stream};
+use regex_lite::Regex;
 use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
+use super::known;
 use super::operator::{Tasks, TestCommands};
 use super::probe::Probe;
 use super::progress::{NodeStage, READY, is_in_service, next_look, of_node, state, with};
@@ -14,13 +16,10 @@ use super::properties::{INIT, OUTPUT};
 use crate::diagnostics::ending::{after_line, shortened};
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
-use crate::scenario_file::model::goals::Goals;
-use crate::scenario_file::model::known;
+use crate::scenario_file::model::Description;
+use crate::scenario_file::model::nodes::{Life, Nodes, Service};
+use crate::scenario_file::model::patterns::{Goals, Roles};
 use crate::scenario_file::model::readiness::{Ready, UPTIME};
-use crate::scenario_file::model::service::{Life, Service};
-use crate::scenario_file::toml::format::{Description, Nodes};
-use crate::scenario_file::toml::operations::Roles;
-use crate::scenario_file::toml::values::Pattern;
 use crate::vocabulary::Vocabulary;
 
 /// A plan prints the template of a line, so it keeps only this many characters.
@@ -31,7 +30,7 @@ const TEMPLATE_CHARACTERS_MAX: usize = 100;
 pub(crate) struct Rules {
     ready: Option<Ready>,
     is_spared: bool,
-    fail_on: Option<Pattern>,
+    fail_on: Option<Regex>,
     goals: Goals,
     roles: Roles,
     sigterm_code: u8,
@@ -45,10 +44,10 @@ impl Rules {
     pub(crate) fn of(nodes: &Nodes, description: &Description) -> Rules {
         Rules {
             ready: nodes.ready.clone(),
-            is_spared: nodes.is_spared(),
+            is_spared: nodes.is_spared,
             fail_on: nodes.fail_on.clone(),
             goals: description.goals.clone(),
-            probation_max: description.recover_within() / 2,
+            probation_max: description.recover_within / 2,
             roles: nodes.roles.clone(),
             sigterm_code: nodes.sigterm_code,
             restart_codes: nodes.restart_codes.clone(),
@@ -60,7 +59,7 @@ impl Rules {
     /// Takes a line of the server or of `init`.
     pub(crate) fn judge(&self, line: &str, io: &mut Io<'_, Vocabulary>) {
         known::hear(line, io);
-        if self.fail_on.as_ref().is_some_and(|pattern| pattern.0.is_match(line)) {
+        if self.fail_on.as_ref().is_some_and(|pattern| pattern.is_match(line)) {
             state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
         }
     }
@@ -189,7 +188,7 @@ impl Supervisor for Watch {
         if !self.rules.is_spared {
             io.printed(|| template(line));
         }
-        if !self.is_ready && matches!(&self.rules.ready, Some(Ready::Line(pattern)) if pattern.0.is_match(line)) {
+        if !self.is_ready && matches!(&self.rules.ready, Some(Ready::Line(pattern)) if pattern.is_match(line)) {
             self.become_ready(io);
         }
     }

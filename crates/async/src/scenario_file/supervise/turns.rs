@@ -6,8 +6,6 @@ use sim::{Case, NodeId, Operator, Prefix};
 
 use crate::record::interned;
 
-/// The folder of a container with its templates.
-pub(crate) const TEMPLATES: &str = "/opt/antithesis/test/v1";
 /// The most commands with one prefix that run at once.
 const RUNNING_MAX: usize = 8;
 
@@ -28,14 +26,6 @@ pub(crate) enum Phase {
     SetUp,
     /// The faults have ended, and all services are ready.
     Recovered,
-}
-
-#[derive(Clone, Copy, Default)]
-pub(crate) struct TurnRules {
-    /// Whether the commands and the faults wait for `setup_complete`.
-    pub(crate) awaits_setup: bool,
-    /// Whether each command gets its turn and its time, as `squall run` promises.
-    pub(crate) is_rehearsal: bool,
 }
 
 #[derive(Clone, Default)]

@@ -6,8 +6,8 @@
 use sim::{HEAVY_INTERVAL_MS, Io, Membership, VALUE_BYTES};
 
 use crate::place::{Host, Place};
+use crate::scenario_file::model::clients::VALUE_BYTES_MAX;
 use crate::scenario_file::model::template::SCRIPT_INTERVAL_MS;
-use crate::scenario_file::toml::heavy::VALUE_BYTES_MAX;
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::packet::address_of;
 

@@ -6,12 +6,13 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use os::disk::{Attributes, Owner, whiteout};
+use os::disk::{Attributes, whiteout};
 use sim::Io;
 use sim::file_system::{ROOT, Stored};
 
 use crate::diagnostics::ending::give_up;
 use crate::host::disk::{decode, encode, kind};
+use crate::scenario_file::model::nodes::Volume;
 use crate::vocabulary::Vocabulary;
 
 /// A file loses its holes.
@@ -19,17 +20,6 @@ const FILE_BYTES_MAX: u64 = 1 << 30;
 const PAGE_BYTES: usize = 4_096;
 /// The initial files of a disk have lower inode numbers.
 const FIRST_INODE: u64 = 1 << 20;
-
-/// A mount that other services can have too.
-pub(crate) struct Volume {
-    /// The real path of a bind mount, or the name of a volume.
-    pub(crate) source: String,
-    pub(crate) target: String,
-    /// The targets of the other mounts within it.
-    pub(crate) inner: Vec<String>,
-    /// A bind mount belongs to the user of each service, unless a program has chosen another owner.
-    pub(crate) owner: Option<Owner>,
-}
 
 /// The changed files, by the names from their source on. The name of a whiteout has a slash, so a path would not do.
 #[derive(Clone, Default)]

@@ -9,9 +9,7 @@ use sim::sample::{below, octaves};
 use sim::{Case, HEAVY_INTERVAL_MS, PlanStyle, Seed, Time, content_hash, mix};
 
 use crate::scenario_file::INTERVAL_MS;
-
-/// The limit for the operations of one client.
-pub(crate) const OPERATIONS_MAX: u32 = 100_000;
+use crate::scenario_file::model::clients::OPERATIONS_MAX;
 
 /// The first operations of each client have no time. They try to get the first answer, and the end of the warm-up drops the rest.
 pub(crate) const WARM_UP_OPERATIONS: u32 = 32;

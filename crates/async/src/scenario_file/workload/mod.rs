@@ -22,11 +22,12 @@ use oracle::isolation::{Access, Reads, Transaction};
 use oracle::linearizability::model::{counter, lock, map, queue, register, set};
 use oracle::linearizability::{Answer, Counter, Lock, Map, Output, Queue, Register, Set};
 use oracle::messages as broker;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use sim::{Io, OperationId};
 
 use crate::record::{Recorded, interned};
+use crate::scenario_file::model::clients::{Clients, Model, Workload};
 use crate::scenario_file::supervise::view;
 use crate::vocabulary::Vocabulary;
 
@@ -41,19 +42,10 @@ pub(crate) fn goal_of(verb: &str) -> &'static str {
     interned(&format!("ok_{}", verb.replace('-', "_")))
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum Model {
-    Register,
-    Map,
-    Counter,
-    Set,
-    Queue,
-    Lock,
-    ListAppend,
-    Registers,
-    Bank,
-    Messages,
+/// Returns the coverage goals that show work before the heal.
+pub(crate) fn goals(clients: &Clients) -> Vec<&'static str> {
+    let Some(Workload { model, skip, .. }) = &clients.workload else { return vec![SCRIPT_STARTED] };
+    model.verbs().iter().filter(|verb| !skip.iter().any(|skipped| skipped == *verb)).map(|verb| goal_of(verb)).collect()
 }
 
 /// What a final read has left of its part.
@@ -79,37 +71,6 @@ pub(crate) struct Request {
 type Record = dyn Fn(Answer<&str>) -> Option<Recorded> + Send + Sync;
 
 impl Model {
-    pub(crate) fn has_transactions(self) -> bool {
-        matches!(self, Model::ListAppend | Model::Registers)
-    }
-
-    /// The first words of its operations.
-    pub(crate) fn verbs(self) -> &'static [&'static str] {
-        match self {
-            Model::Register => &["read", "write", "swap"],
-            Model::Map => &["get", "put", "append", "swap", "delete"],
-            Model::Counter => &["read", "add", "add-and-read"],
-            Model::Set => &["read", "has", "add", "remove"],
-            Model::Queue => &["push", "pop"],
-            Model::Lock => &["acquire", "release"],
-            Model::ListAppend => &["read", "append"],
-            Model::Registers => &["read", "write"],
-            Model::Messages => &["send", "receive"],
-            Model::Bank => &["read", "transfer"],
-        }
-    }
-
-    /// The operations that a server may lack. The others are enough to write and to read.
-    pub(crate) fn optional_verbs(self) -> &'static [&'static str] {
-        match self {
-            Model::Register => &["swap"],
-            Model::Map => &["put", "append", "swap", "delete"],
-            Model::Counter => &["add", "add-and-read"],
-            Model::Set => &["has", "remove"],
-            _ => &[],
-        }
-    }
-
     /// The number of operations that read all data after the heal. The ordinal of each one, modulo this number, selects its part.
     pub(crate) fn final_reads(self, io: &Io<'_, Vocabulary>) -> u32 {
         match self {

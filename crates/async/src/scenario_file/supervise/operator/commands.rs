@@ -10,9 +10,10 @@ use super::tasks::FIRST_JOB;
 use super::transcript::Transcript;
 use super::{CANCELLED, Runbook, goal_of_test};
 use crate::host::supervisor::Order;
+use crate::scenario_file::model::TEMPLATES;
 use crate::scenario_file::supervise::progress::{self, POLL, TURN_ENDED, state};
 use crate::scenario_file::supervise::properties::COMMAND;
-use crate::scenario_file::supervise::turns::{TEMPLATES, Turn};
+use crate::scenario_file::supervise::turns::Turn;
 use crate::vocabulary::Vocabulary;
 
 /// The other jobs of the operator have the numbers before it.

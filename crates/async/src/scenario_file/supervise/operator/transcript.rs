@@ -5,7 +5,7 @@ use sim::Io;
 
 use crate::diagnostics::ending::after_line;
 use crate::diagnostics::streams::Streams;
-use crate::scenario_file::model::goals::Goals;
+use crate::scenario_file::model::patterns::Goals;
 use crate::vocabulary::Vocabulary;
 
 #[derive(Default)]

@@ -17,7 +17,7 @@ use super::changes::Changes;
 use super::turns::{Phase, Turn, Turns};
 use super::volumes::Filled;
 use crate::record::{Recorded, Stated};
-use crate::scenario_file::model::service::Life;
+use crate::scenario_file::model::nodes::Life;
 use crate::scenario_file::workload::agenda::Next;
 use crate::vocabulary::Vocabulary;
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::scenario_file::model::service::Life;
+use crate::scenario_file::model::nodes::Life;
 
 /// What outlasts the programs of a node.
 #[derive(Clone, Default)]

@@ -6,7 +6,8 @@ use sim::{
 };
 
 use super::{Ledger, Machine, Node, NodeStage, Progress, READY, RECOVERY, Stage, TURN_ENDED};
-use crate::scenario_file::supervise::turns::{TurnRules, Turns};
+use crate::scenario_file::model::TurnRules;
+use crate::scenario_file::supervise::turns::Turns;
 use crate::scenario_file::workload::agenda::Agenda;
 use crate::vocabulary::Vocabulary;
 

@@ -1,5 +1,7 @@
 //! All that a scenario reads from its machine, apart from installed files. A bundle carries it.
 
+mod local_files;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 use std::path::{Component, Path, PathBuf};
@@ -7,7 +9,8 @@ use std::{env, fs, io};
 
 use serde::{Deserialize, Serialize};
 
-use super::local_files::LocalFiles;
+use self::local_files::LocalFiles;
+use super::mistake::Problem;
 use crate::image::Image;
 use crate::launch::fingerprints::{Copies, find, start_of};
 use crate::launch::{nurseries, setup};
@@ -62,19 +65,14 @@ impl Inputs {
     }
 
     /// Uses the files that [`copy_to`](Self::copy_to) has put into a folder.
-    pub(crate) fn prefer(&mut self, bin: &Path) -> Result<(), String> {
+    pub(crate) fn prefer(&mut self, bin: &Path) -> Result<(), Problem> {
         self.local_files.prefer(bin);
-        self.images.iter_mut().try_for_each(|(name, image)| {
-            image.move_to(bin).map_err(|error| format!("the image {name:?} of the bundle: {error}"))
-        })
+        self.images.iter_mut().try_for_each(|(name, image)| image.move_to(bin).map_err(|error| of_image(name, error)))
     }
 
-    pub(crate) fn image(&mut self, name: &str) -> Result<&Image, String> {
+    pub(crate) fn image(&mut self, name: &str) -> Result<&Image, Problem> {
         if let Some(folder) = self.folder.as_ref().filter(|_| !self.images.contains_key(name)) {
-            self.images.insert(
-                name.to_owned(),
-                Image::open(name, folder).map_err(|error| format!("image {name:?}: {error}"))?,
-            );
+            self.images.insert(name.to_owned(), Image::open(name, folder).map_err(|error| of_image(name, error))?);
         }
         Ok(&self.images[name])
     }
@@ -86,7 +84,7 @@ impl Inputs {
     }
 
     /// Returns a file of variables, if it exists. A virtual environment of Python can have the name `.env` too.
-    pub(crate) fn settings(&mut self, name: &str) -> Result<Option<String>, String> {
+    pub(crate) fn settings(&mut self, name: &str) -> Result<Option<String>, Problem> {
         if let Some(path) = self.folder.as_ref().map(|folder| folder.join(name)).filter(|path| path.is_file()) {
             self.settings.insert(name.to_owned(), read_text(&path)?);
         }
@@ -109,11 +107,11 @@ impl Inputs {
 
     /// Returns all that a case must record, by the names that a warning shows.
     pub(crate) fn fingerprints(&self) -> Copies {
-        let of_image = |(key, image): (&String, &Image)| match image.folders.len() {
+        let named = |(key, image): (&String, &Image)| match image.folders.len() {
             1 => (image.digest.clone(), Vec::new()),
             _ => (key.clone(), image.digest.clone().into()),
         };
-        self.copies.clone().into_iter().chain(self.images.iter().map(of_image)).collect()
+        self.copies.clone().into_iter().chain(self.images.iter().map(named)).collect()
     }
 
     /// Prints each warning once.
@@ -130,7 +128,7 @@ impl Inputs {
     }
 
     /// Returns the text file that a word of a command names. In `--db data.db`, the rest of a run by hand must not become the initial state.
-    pub(crate) fn text(&mut self, word: &str) -> Result<Option<Vec<u8>>, String> {
+    pub(crate) fn text(&mut self, word: &str) -> Result<Option<Vec<u8>>, Problem> {
         if let Some(path) = self.below(word).filter(|path| path.is_file() && !start_of(path).contains(&0)) {
             self.add(word, &path)?;
         }
@@ -138,7 +136,7 @@ impl Inputs {
     }
 
     /// Returns the file with this name, or all files below the folder with it.
-    pub(crate) fn tree(&mut self, name: &str) -> Result<Copies, String> {
+    pub(crate) fn tree(&mut self, name: &str) -> Result<Copies, Problem> {
         let mut names = vec![name.to_owned()];
         while let Some((path, next)) = names.pop().and_then(|next| Some((self.below(&next)?, next))) {
             if path.is_file() {
@@ -156,15 +154,13 @@ impl Inputs {
             .collect())
     }
 
-    fn add(&mut self, name: &str, path: &Path) -> Result<(), String> {
-        let content = read(path, COPY_BYTES_MAX).map_err(|mistake| format!("{name:?}: {mistake}"))?;
+    fn add(&mut self, name: &str, path: &Path) -> Result<(), Problem> {
+        let content = read(path, COPY_BYTES_MAX).map_err(|problem| problem.in_file(name))?;
         self.copies.insert(name.to_owned(), content);
         let bytes: usize = self.copies.values().map(Vec::len).sum();
         if bytes as u64 > COPY_BYTES_MAX || self.copies.len() > COPIES_MAX {
-            return Err(format!(
-                "{name:?}: expected at most {COPIES_MAX} copied files, with {} MiB in all",
-                COPY_BYTES_MAX >> 20
-            ));
+            let expected = format!("at most {COPIES_MAX} copied files, with {} MiB in all", COPY_BYTES_MAX >> 20);
+            return Err(Problem::expected(expected).in_file(name));
         }
         Ok(())
     }
@@ -174,14 +170,14 @@ impl Inputs {
         clippy::disallowed_methods,
         reason = "users expect the program that their shell runs, and a case records its hash"
     )]
-    pub(crate) fn executable(&mut self, word: &str) -> Result<Option<PathBuf>, String> {
+    pub(crate) fn executable(&mut self, word: &str) -> Result<Option<PathBuf>, Problem> {
         let Some(folder) = &self.folder else { return Ok(self.executables.get(word).cloned()) };
         let mut folders = env::var_os("PATH").unwrap_or_default();
         folders.extend([":".as_ref(), std::ffi::OsStr::new(setup::PATH)]);
         let name = if word.contains('/') { folder.join(word) } else { word.into() };
         let path = find(&name, &folders).ok_or_else(|| match word.contains('/') {
-            true => format!("cannot run {word:?}: there is no such file"),
-            false => format!("cannot run {word:?}: it is in no folder of PATH; a file beside this one needs \"./\""),
+            true => Problem::NoExecutable(word.to_owned()),
+            false => Problem::NotInPath(word.to_owned()),
         })?;
         if start_of(&path).starts_with(b"#!") && word.contains('/') && self.text(word)?.is_some() {
             return Ok(None);
@@ -191,16 +187,20 @@ impl Inputs {
     }
 }
 
-pub(crate) fn read_text(path: &Path) -> Result<String, String> {
-    String::from_utf8(read(path, TEXT_BYTES_MAX)?).or(Err("expected UTF-8".into()))
+pub(crate) fn read_text(path: &Path) -> Result<String, Problem> {
+    String::from_utf8(read(path, TEXT_BYTES_MAX)?).map_err(|_| Problem::expected("UTF-8"))
+}
+
+fn of_image(name: &str, error: io::Error) -> Problem {
+    Problem::Image { name: name.to_owned(), problem: Box::new(error.into()) }
 }
 
 /// Reads a file that is no longer than `bytes_max`.
-fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
+fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Problem> {
     let mut content = Vec::new();
     let read = fs::File::open(path).and_then(|file| file.take(bytes_max + 1).read_to_end(&mut content));
-    match read.map_err(|error| error.to_string())? as u64 > bytes_max {
-        true => Err(format!("expected at most {} MiB", bytes_max >> 20)),
+    match read? as u64 > bytes_max {
+        true => Err(Problem::expected(format!("at most {} MiB", bytes_max >> 20))),
         false => Ok(content),
     }
 }

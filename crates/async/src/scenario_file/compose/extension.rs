@@ -1,0 +1,38 @@
+//! The keys that only `x-squall` has. It shares all others with a TOML file.
+
+use std::marker::PhantomData;
+
+use crate::scenario_file::keys::table::{Kind, Located, Table, tables};
+use crate::scenario_file::keys::tree::{Node, Value};
+use crate::scenario_file::mistake::{Mistake, Position};
+
+tables! {
+    struct ProjectKeys {
+        /// The [test templates](../guides/servers/test-commands.md) to use. By default these are all, and `[]` turns test commands off.
+        templates: Lenient<Vec<String>>,
+        /// Whether commands and faults wait for this event, besides the readiness of all services. By default they do so with test commands.
+        setup_complete: Lenient<bool>,
+    }
+
+    struct ServiceKeys {
+        /// Whether a run [waits for its exit](../guides/servers/compose.md#starts-and-exits).
+        completes: Lenient<bool>,
+        /// Its own keys that Squall must not read.
+        ignore: Lenient<Vec<String>>,
+    }
+}
+
+/// A value of the kind `K`, with the lenient spellings of Compose. It stays a node, because a service outside of the active profiles may have any value.
+pub(crate) struct Lenient<K>(PhantomData<K>);
+
+impl<K> Kind for Lenient<K> {
+    type Value = Node;
+
+    fn read(node: &Node) -> Result<Node, Mistake> {
+        Ok(node.clone())
+    }
+
+    fn absent(at: &Position) -> Result<Node, Mistake> {
+        Ok(Node { at: at.clone(), value: Value::Null })
+    }
+}

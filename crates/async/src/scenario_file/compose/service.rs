@@ -1,0 +1,162 @@
+//! Turns one service into a group. Its `x-squall` comes first, then its keys of Compose, and then its image.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use os::message::Runtime;
+use sim::TestCommand;
+
+use super::antithesis;
+use super::definition::{Condition, Definition, Restart};
+use super::files::FileSystem;
+use super::project::Project;
+use crate::launch::container::{Container, MEMORY_DEFAULT_BYTES};
+use crate::scenario_file::keys::Group;
+use crate::scenario_file::keys::limits::checked;
+use crate::scenario_file::keys::machine::{Machine, Scope};
+use crate::scenario_file::keys::server::ServerKeys;
+use crate::scenario_file::keys::table::Located;
+use crate::scenario_file::keys::values::literal;
+use crate::scenario_file::mistake::Mistake;
+use crate::scenario_file::model::nodes::{Life, Nodes, Service};
+use crate::scenario_file::model::readiness::{Pace, Ready};
+use crate::scenario_file::model::template::Template;
+
+/// No restart policy excuses these exit codes: a panic of Go or Rust, and the fatal signals that a shell passes on.
+const CRASHES: [u8; 8] = [2, 101, 132, 133, 134, 135, 136, 139];
+/// With Docker's default of 30 s, a chain of three services would not start within the warm-up.
+const INTERVAL_MAX: Duration = Duration::from_secs(5);
+const HEALTH_DEFAULT: Duration = Duration::from_secs(30);
+
+/// All that describes one service.
+pub(super) struct Parts<'a> {
+    pub(super) name: &'a str,
+    pub(super) project: &'a Project,
+    pub(super) keys: &'a ServerKeys,
+    pub(super) files: &'a FileSystem,
+    pub(super) tests: Vec<&'a TestCommand>,
+}
+
+impl<'a> Parts<'a> {
+    pub(super) fn group(&self, spares_drivers: bool, scope: &mut Scope<'_>) -> Result<Group<'a>, Mistake> {
+        let (service, machine) = (self.definition(), self.machine()?);
+        let health_check = self.health_check();
+        let has_sign = self.keys.ready.is_given || health_check.is_some();
+        let expected = "a `healthcheck`, because another service waits until it is healthy";
+        service.health.at.require(has_sign || !self.is_awaited(Condition::Healthy), expected)?;
+        let life = self.life(has_sign);
+        let ready = match health_check {
+            _ if life == Life::OneShot => Ready::Completion,
+            Some((words, pace)) if !self.keys.ready.is_given => {
+                Ready::Command(scope.exec(&machine, &literal(&words, &service.health.at))?.into(), pace)
+            }
+            _ => self.keys.ready(&machine, scope)?.unwrap_or(Ready::Uptime),
+        };
+
+        let at = &service.command.at;
+        let [entrypoint, command] = [&service.entrypoint, &service.command].map(|it| Some(literal(it.as_ref()?, at)));
+        let program = scope.main(&machine, entrypoint.as_deref(), command.as_deref(), at)?;
+        let own = self.keys.nodes(self.name, service.replicas..=service.replicas, vec![program]);
+        let (started, after) =
+            service.dependencies.keys().cloned().partition(|other| service.awaits(other, Condition::Started));
+        let nodes = Nodes {
+            ready: Some(ready),
+            is_spared: self.is_spared(spares_drivers),
+            restart_codes: own.restart_codes.iter().copied().chain(restart_codes(service.restart, life)).collect(),
+            after,
+            service: Some(
+                Service { life, started, has_input: service.has_input, volumes: self.files.volumes() }.into(),
+            ),
+            ..own
+        };
+        Ok(Group { nodes, keys: self.keys, machine })
+    }
+
+    pub(super) fn is_spared(&self, spares_drivers: bool) -> bool {
+        match self.keys.faults.is_given {
+            _ if self.is_awaited(Condition::Completed) => true,
+            true => !*self.keys.faults,
+            false => antithesis::is_excluded(self.definition()) || (spares_drivers && self.only_drives()),
+        }
+    }
+
+    /// Whether it has drivers, and serves nobody.
+    pub(super) fn only_drives(&self) -> bool {
+        self.tests.iter().any(|test| test.prefix.is_driver())
+            && !self.definition().has_ports
+            && self.project.services.values().all(|other| !other.dependencies.contains_key(self.name))
+    }
+
+    fn definition(&self) -> &'a Definition {
+        &self.project.services[self.name]
+    }
+
+    fn is_awaited(&self, condition: Condition) -> bool {
+        self.project.awaits(self.name, condition)
+    }
+
+    fn life(&self, has_sign: bool) -> Life {
+        let service = self.definition();
+        // A migration often has the image of its database, with another command.
+        let runs_image = service.command.is_none() && service.entrypoint.is_none();
+        let has_ports = service.has_ports || (runs_image && self.files.image.defaults.exposed_ports.is_some());
+        match self.is_awaited(Condition::Completed) {
+            true => Life::OneShot,
+            false if service.completes => Life::MustComplete,
+            false if has_sign || has_ports || !self.tests.is_empty() || service.restart == Restart::Always => {
+                Life::Server
+            }
+            false => Life::MayComplete,
+        }
+    }
+
+    fn machine(&self) -> Result<Machine, Mistake> {
+        let (service, own) = (self.definition(), self.keys.limits.container()?);
+        // Our limit includes the simulated disk, so Docker's can only raise it.
+        let memory_bytes = own.memory_bytes.or(service.memory_bytes.filter(|bytes| *bytes > MEMORY_DEFAULT_BYTES));
+        let open_files = own.open_files.or(*service.open_files);
+        let container = checked(Container { memory_bytes, ..own }, &service.memory_bytes.at)?;
+        let container = checked(Container { open_files, ..container }, &service.open_files.at)?;
+        let container = checked(Container { user: service.user.value.clone(), ..container }, &service.user.at)?;
+        let mounts = self.files.mount_points(service.is_read_only);
+        let runtime = Runtime { groups: service.groups.clone(), has_init: service.has_init, mounts };
+
+        let set = service.environment.iter().filter_map(|(name, value)| Some((name.clone(), value.clone()?)));
+        let mut env = BTreeMap::from_iter(set);
+        antithesis::add_variables(&self.files.image, &mut env);
+        Ok(Machine {
+            image: Some(Located::new(&service.image.at, self.files.key.clone())),
+            env: env
+                .into_iter()
+                .map(|(name, text)| (name, Located::new(&service.at, Template::literal(&text))))
+                .collect(),
+            container: Container { runtime, ..container },
+            is_service: true,
+            ..Machine::default()
+        })
+    }
+
+    /// A worker often has the image of a web server, whose check it never passes. So that check counts only if the file refers to it.
+    fn health_check(&self) -> Option<(Vec<String>, Pace)> {
+        let own = &self.definition().health;
+        let inherited = self.files.image.defaults.healthcheck.as_ref();
+        let checks = || own.iter().chain(inherited.filter(|_| own.is_given || self.is_awaited(Condition::Healthy)));
+        let words = match checks().find_map(|check| check.test.split_first())? {
+            (kind, words) if kind == "CMD" => words.to_vec(),
+            (kind, words) if kind == "CMD-SHELL" => [&["/bin/sh".into(), "-c".into()], words].concat(),
+            _ => return None,
+        };
+        let time = |nanos: Option<u64>| nanos.map_or(HEALTH_DEFAULT, Duration::from_nanos);
+        let interval = time(checks().map(|check| check.interval).find(|nanos| *nanos > 0)).min(INTERVAL_MAX);
+        let timeout = time(checks().map(|check| check.timeout).find(|nanos| *nanos > 0)).min(HEALTH_DEFAULT);
+        (!words.first()?.is_empty()).then(|| (words, Pace::of_health_check(interval, timeout)))
+    }
+}
+
+/// Returns the exit codes that a restart policy excuses.
+fn restart_codes(restart: Restart, life: Life) -> impl Iterator<Item = u8> {
+    // A second try would hide a failed test.
+    let restarts = restart != Restart::Never && life != Life::MustComplete;
+    let codes = u8::from(restart == Restart::OnFailure)..=u8::MAX;
+    codes.filter(move |code| restarts && (life == Life::OneShot || !CRASHES.contains(code)))
+}

@@ -1,0 +1,176 @@
+//! The table `clients`.
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use oracle::isolation::Level;
+use oracle::messages::Delivery;
+use sim::HeavyLoad;
+
+use super::limits::{LimitKeys, Size};
+use super::machine::{Machine, MachineKeys, Scope};
+use super::table::{Kind, Located, Table, tables, values};
+use super::tree::Node;
+use super::values::{Between, Count, Line, OneOf, Within, Words};
+use crate::scenario_file::mistake::{Mistake, Position};
+use crate::scenario_file::model::COUNT_MAX;
+use crate::scenario_file::model::clients::{Clients, Model, OPERATIONS_MAX, VALUE_BYTES_MAX, Workload};
+
+tables! {
+    struct ClientKeys {
+        /// The number of clients.
+        count: Between<Count> = 1,
+        /// A client that carries out the operations of a `model`.
+        command: Option<Line>,
+        // It has a key of its own: a client that has only lost its `model` would read no operation, exit, and pass.
+        /// Or else a client that [runs freely](scenario-files.md#scripts).
+        script: Option<Line>,
+        /// The [operations](scenario-files.md#clients-with-a-model) that the harness draws.
+        model: Option<OneOf<Model>>,
+        /// The promise for transactions. The models `list-append` and `registers` need it.
+        isolation: Option<OneOf<Level>>,
+        /// The promise for [messages](../guides/checking/messages.md). The model `messages` needs it.
+        delivery: Option<OneOf<Delivery>>,
+        /// Whether the messages of each key arrive in order. Each key then has one receiver.
+        ordered: bool = false,
+        /// Operations that the service lacks, such as `["append", "swap"]`.
+        skip: Vec<String>,
+        /// The [usual time](plans.md#load) between two operations of a client; it has at most 100,000. A script gets it as
+        /// `{interval_ms}`, and has no default.
+        interval: Between<Duration> = ["50ms", "1s"],
+        // It is long enough for a program that waits a second or two itself, and then reports its error.
+        /// The time for an answer.
+        timeout: Duration = "5s",
+        /// Whether long faults also pause clients.
+        pause: bool = true,
+        /// The load of [heavy seeds](plans.md#heavy-seeds).
+        heavy: HeavyKeys,
+        /// The [limits](scenario-files.md#limits) of each client.
+        limits: LimitKeys,
+    }
+
+    /// A client may rely on its `count`, or on short values. So only the file can raise them.
+    struct HeavyKeys {
+        /// The number of clients. By default it is the highest `count`.
+        count: Option<Count>,
+        /// The operations of all clients together.
+        operations: Between<Within<u32, 1, { OPERATIONS_MAX as i64 }>> = [2000, 16000],
+        /// The largest value, at most `"256KiB"`. Each seed draws a size for `{value_size}`, and for `put` and `swap` of the model `map`.
+        value_size: Size = 1,
+    }
+}
+
+impl ClientKeys {
+    /// A `duration` limits the cost of a seed. An explicit `interval` of a model may be a rate limit, which heavy seeds would break.
+    /// A script has an `interval` only so that it can follow its seed.
+    pub(super) fn suit_heavy_seeds(&self, has_duration: bool) -> bool {
+        self.heavy.is_given || (!has_duration && self.model.is_given != self.interval.is_given)
+    }
+
+    pub(super) fn interval_ms(&self) -> Option<RangeInclusive<u64>> {
+        let ms = |time: &Duration| time.as_millis() as u64;
+        (self.model.is_given || self.interval.is_given).then(|| ms(self.interval.start())..=ms(self.interval.end()))
+    }
+
+    /// `at` is the table.
+    pub(super) fn resolve(
+        &self,
+        at: &Position,
+        keys: &MachineKeys,
+        machine: &Machine,
+        scope: &mut Scope<'_>,
+    ) -> Result<Clients, Mistake> {
+        let line = match (self.command.is_given, self.model.is_given, self.script.is_given) {
+            (true, true, false) => &self.command,
+            (false, false, true) => &self.script,
+            _ => return Err(at.expected("a `command` with a `model`, or else a `script`")),
+        };
+        let mut texts = line.iter().flatten().chain(keys.env.values()).chain(keys.files.values());
+        let takes_interval = self.model.is_given || texts.any(|text| text.has_interval());
+        self.interval.only_if(takes_interval, "a `model` beside it, or a script that takes {interval_ms}")?;
+        Ok(Clients {
+            workload: self.workload()?,
+            interval_ms: self.interval_ms(),
+            heavy: self.heavy.load(*self.count.end())?,
+            are_paused: *self.pause,
+            command: scope.main(machine, keys.entrypoint.as_deref(), line.as_deref(), &line.at)?,
+        })
+    }
+
+    fn workload(&self) -> Result<Option<Workload>, Mistake> {
+        let ClientKeys { model, isolation, delivery, ordered, skip, timeout, .. } = self;
+        let has_messages = **model == Some(Model::Messages);
+        delivery
+            .at
+            .require(delivery.is_given == has_messages, "`delivery` with the model messages, and with no other")?;
+        ordered.only_if(has_messages, "`delivery` with the model messages beside it")?;
+        isolation.at.require(
+            isolation.is_given == model.is_some_and(Model::has_transactions),
+            "`isolation` with the models list-append and registers, and with no other",
+        )?;
+        timeout.only_if(model.is_given, "a `model` beside it")?;
+        skip.at.require(model.is_given || skip.is_empty(), "a `model` beside it")?;
+        let Some(model) = **model else { return Ok(None) };
+        let optional = model.optional_verbs();
+        if let Some(verb) = skip.iter().find(|verb| !optional.contains(&verb.as_str())) {
+            return Err(verb.at.unexpected(&verb.value, format_args!("some of {optional:?}")));
+        }
+        Ok(Some(Workload {
+            model,
+            skip: values(skip),
+            timeout: **timeout,
+            isolation: **isolation,
+            delivery: **delivery,
+            is_ordered: **ordered,
+        }))
+    }
+}
+
+impl HeavyKeys {
+    /// `usual` is the highest number of clients in other seeds.
+    fn load(&self, usual: u16) -> Result<HeavyLoad, Mistake> {
+        let (count, size) = (self.count.unwrap_or(usual), &self.value_size);
+        self.count.at.require(count >= usual, format_args!("{usual} to {COUNT_MAX}"))?;
+        size.at
+            .require((1..=VALUE_BYTES_MAX).contains(size), format_args!("1 byte to {} KiB", VALUE_BYTES_MAX >> 10))?;
+        Ok(HeavyLoad::new(count, self.operations.value.clone(), size.value))
+    }
+}
+
+impl Words for Model {
+    fn words() -> Vec<(&'static str, Model)> {
+        vec![
+            ("register", Model::Register),
+            ("map", Model::Map),
+            ("counter", Model::Counter),
+            ("set", Model::Set),
+            ("queue", Model::Queue),
+            ("lock", Model::Lock),
+            ("list-append", Model::ListAppend),
+            ("registers", Model::Registers),
+            ("bank", Model::Bank),
+            ("messages", Model::Messages),
+        ]
+    }
+}
+
+impl Words for Level {
+    fn words() -> Vec<(&'static str, Level)> {
+        vec![
+            ("read-committed", Level::ReadCommitted),
+            ("snapshot-isolation", Level::SnapshotIsolation),
+            ("serializable", Level::Serializable),
+            ("strict-serializable", Level::StrictSerializable),
+        ]
+    }
+}
+
+impl Words for Delivery {
+    fn words() -> Vec<(&'static str, Delivery)> {
+        vec![
+            ("at-least-once", Delivery::AtLeastOnce),
+            ("at-most-once", Delivery::AtMostOnce),
+            ("exactly-once", Delivery::ExactlyOnce),
+        ]
+    }
+}

@@ -1,0 +1,73 @@
+//! The tables `known.NAME`.
+
+use regex_lite::Regex;
+use sim::{ASSERTION_PREFIX, FaultKind};
+
+use super::table::{Kind, Located, Table, tables};
+use super::tree::Node;
+use super::values::OneOf;
+use crate::scenario_file::mistake::Mistake;
+use crate::scenario_file::model::KnownFailure;
+
+/// The properties that a program can violate, apart from its assertions.
+const PROPERTIES: [&str; 18] = [
+    "linearizability",
+    "isolation",
+    "bank",
+    "messages",
+    "client",
+    "check",
+    "command",
+    "output",
+    "init",
+    "recovery",
+    "stopped",
+    "panic",
+    "deadlock",
+    "sanitizer",
+    "not_ready",
+    "no_progress",
+    "message_storm",
+    "too_many_events",
+];
+
+tables! {
+    struct KnownKeys {
+        /// Why it is accepted, such as a link to the bug. Reports print it.
+        reason: String,
+        /// The signature after `FAILED` in the report, or its second half.
+        property: String,
+        /// It must match the explanation, which follows that line.
+        message: Option<Regex>,
+        /// It must match a line that the failed node has printed since its last boot. Any node counts for a wrong or missing answer, and
+        /// for a failed script or check.
+        output: Option<Regex>,
+        /// A [kind of fault](faults.md) that has struck in the run, on any node.
+        fault: Option<OneOf<FaultKind>>,
+    }
+}
+
+pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownFailure, Mistake> {
+    let KnownKeys { reason, property, message, output, fault } = &keys.value;
+    reason.at.require(!reason.trim().is_empty(), "a `reason` that is not empty")?;
+    let half = property.rsplit("::").next().unwrap_or_default();
+    if !PROPERTIES.contains(&half) && !half.starts_with(ASSERTION_PREFIX) {
+        let expected = format!("one of {} or {ASSERTION_PREFIX}NAME", PROPERTIES.join(", "));
+        return Err(property.at.unexpected(format_args!("`{}`", property.value), expected));
+    }
+    keys.at.require(message.is_given || output.is_given, "a pattern in `message` or `output`")?;
+    for key in [message, output] {
+        // A stray `|` would accept every failure of the property.
+        if let Some(any) = key.as_ref().filter(|pattern| pattern.is_match("")) {
+            return Err(key.at.unexpected(format_args!("`{any}`"), "a pattern that needs some text"));
+        }
+    }
+    Ok(KnownFailure {
+        name: name.to_owned(),
+        reason: reason.value.clone(),
+        property: half.to_owned(),
+        message: message.value.clone(),
+        output: output.value.clone(),
+        fault: fault.value,
+    })
+}

@@ -1,0 +1,149 @@
+//! Turns the words of a key into a command: checks its placeholders, and finds its executable, its image and its files.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use super::image;
+use super::limits::{self, LimitKeys, User};
+use super::table::{Kind, Located, Table, tables, values};
+use super::tree::Node;
+use super::values::{Map, Word, executable_of};
+use crate::launch::container::Container;
+use crate::launch::fingerprints::Copies;
+use crate::scenario_file::inputs::Inputs;
+use crate::scenario_file::mistake::{Mistake, Position};
+use crate::scenario_file::model::command::{Command, FOLDER};
+use crate::scenario_file::model::template::Template;
+
+tables! {
+    /// A group of a TOML file and the clients have these keys.
+    struct MachineKeys {
+        /// A [container image](../guides/servers/images.md), in place of the files of this machine: a name, or the path of an archive.
+        image: Option<String>,
+        /// It replaces that of the image.
+        entrypoint: Option<Vec<Template>>,
+        /// An environment variable.
+        env: Map<Template>,
+        /// An initial file: its name is the path, and its value the content.
+        files: Map<Template>,
+        /// The [user](linux.md#users), as Docker's `USER[:GROUP]` with names or numbers: `"root"`, `999`, `"redis:redis"`. By default it
+        /// is that of the image, or else an unprivileged one.
+        user: Option<User>,
+    }
+}
+
+/// What all commands on one machine find.
+#[derive(Clone, Default)]
+pub(crate) struct Machine {
+    pub(crate) image: Option<Located<String>>,
+    pub(crate) env: BTreeMap<String, Word>,
+    pub(crate) files: BTreeMap<String, Word>,
+    pub(crate) folders: Vec<Word>,
+    pub(crate) container: Container,
+    /// A service has its mounts in place of copies of the files beside the scenario.
+    pub(crate) is_service: bool,
+}
+
+impl MachineKeys {
+    pub(crate) fn machine(&self, limits: &LimitKeys) -> Result<Machine, Mistake> {
+        Ok(Machine {
+            image: self.image.as_ref().map(|name| Located::new(&self.image.at, name.clone())),
+            env: self.env.value.clone(),
+            files: self.files.value.clone(),
+            container: Container { user: self.user.value.clone(), ..limits.container()? },
+            ..Machine::default()
+        })
+    }
+}
+
+/// What the commands of a file can refer to.
+pub(crate) struct Scope<'a> {
+    pub(super) groups: Vec<&'a str>,
+    pub(super) knobs: Vec<&'a str>,
+    pub(super) copy: &'a [Located<String>],
+    pub(super) inputs: &'a mut Inputs,
+}
+
+impl Scope<'_> {
+    /// Returns a command that runs as with `docker exec`, and so without an entrypoint.
+    pub(crate) fn exec(&mut self, machine: &Machine, words: &[Word]) -> Result<Command, Mistake> {
+        self.main(machine, Some(&[]), Some(words), &words[0].at)
+    }
+
+    /// Returns a server or a client. Its image supplies a missing entrypoint or command. `at` is the key of the command.
+    pub(crate) fn main(
+        &mut self,
+        machine: &Machine,
+        entrypoint: Option<&[Word]>,
+        command: Option<&[Word]>,
+        at: &Position,
+    ) -> Result<Command, Mistake> {
+        let Machine { env, files, folders, .. } = machine;
+        let given = [entrypoint.unwrap_or_default(), command.unwrap_or_default()].concat();
+        for word in given.iter().chain(env.values()).chain(files.values()).chain(folders) {
+            word.check(&self.groups, &self.knobs).map_err(|problem| word.at.refuse(problem))?;
+        }
+        let texts = |table: &BTreeMap<String, Word>| {
+            table.iter().map(|(name, text)| (name.clone(), text.value.clone())).collect()
+        };
+        let mut resolved = Command {
+            env: texts(env),
+            files: texts(files),
+            folders: values(folders),
+            container: machine.container.clone(),
+            ..Command::default()
+        };
+        let mut copies = if machine.is_service { Copies::new() } else { self.listed_copies()? };
+        if let Some(name) = &machine.image {
+            self.copy_texts(if machine.is_service { &[] } else { &given }, &mut copies)?;
+            let image = self.inputs.image(name).map_err(|problem| name.at.refuse(problem))?;
+            image::apply(image, &mut resolved.container, &mut resolved.env);
+            resolved.container = limits::checked(resolved.container, &name.at)?;
+            let words = image::words(image, entrypoint, command.unwrap_or_default(), &name.at);
+            let first = words.first().ok_or_else(|| at.expected("a `command`, because there is no entrypoint"))?;
+            (resolved.executable, resolved.arguments) = (executable_of(&words, &first.at)?, values(&words[1..]));
+            resolved.path = resolved.executable.clone().into();
+            resolved.working_folder = image.resolve(image.defaults.working_dir.as_deref().unwrap_or_default());
+            resolved.image = Some(image.clone());
+        } else if let Some([first, ..]) = entrypoint {
+            return Err(first.at.expected("an `image` beside `entrypoint`"));
+        } else {
+            let words = command.ok_or_else(|| at.expected("a `command`, or an `image`"))?;
+            (resolved.executable, resolved.arguments) = (executable_of(words, at)?, values(&words[1..]));
+            let word = &resolved.executable;
+            let installed = self.inputs.executable(word).map_err(|problem| words[0].at.refuse(problem))?;
+            // A script is copied too.
+            self.copy_texts(if installed.is_some() { &words[1..] } else { words }, &mut copies)?;
+            resolved.local_file = installed.as_ref().and_then(|_| self.inputs.local_files.find(word));
+            resolved.path = match (installed, &resolved.local_file) {
+                // A case without the fixed folder depends on the original path, so a bundle keeps that where it exists.
+                (Some(path), Some((_, real))) if !path.exists() => real.clone(),
+                (Some(path), _) => path,
+                (None, _) => Path::new(FOLDER).join(word).components().collect(),
+            };
+            resolved.working_folder = FOLDER.into();
+        }
+        Ok(Command { copies: copies.into(), ..resolved })
+    }
+
+    fn listed_copies(&mut self) -> Result<Copies, Mistake> {
+        let mut copies = Copies::new();
+        for name in self.copy {
+            let files = self.inputs.tree(name).map_err(|problem| name.at.refuse(problem))?;
+            if files.is_empty() {
+                return Err(name.at.unexpected(&name.value, "a file beside this one, or a folder with files"));
+            }
+            copies.extend(files);
+        }
+        Ok(copies)
+    }
+
+    /// Adds the text files that these words name.
+    fn copy_texts(&mut self, words: &[Word], copies: &mut Copies) -> Result<(), Mistake> {
+        for (name, at) in words.iter().filter_map(|word| Some((word.plain()?, &word.at))) {
+            let content = self.inputs.text(name).map_err(|problem| at.refuse(problem))?;
+            copies.extend(content.map(|content| (name.to_owned(), content)));
+        }
+        Ok(())
+    }
+}

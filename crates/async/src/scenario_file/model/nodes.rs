@@ -1,0 +1,97 @@
+//! A group of nodes. A service of a Compose file is one too.
+
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+use std::time::Duration;
+
+use os::disk::Owner;
+use regex_lite::Regex;
+use sim::Rollback;
+
+use super::command::Command;
+use super::patterns::Roles;
+use super::readiness::Ready;
+
+pub(crate) struct Nodes {
+    pub(crate) name: String,
+    /// It includes the spare nodes.
+    pub(crate) count: RangeInclusive<u16>,
+    /// One for each version, or the only one.
+    pub(crate) programs: Vec<Command>,
+    pub(crate) init: Option<Command>,
+    /// The groups that must be ready before it.
+    pub(crate) after: Vec<String>,
+    /// Whether no fault strikes it.
+    pub(crate) is_spared: bool,
+    /// None if it is ready at its boot.
+    pub(crate) ready: Option<Ready>,
+    pub(crate) fail_on: Option<Regex>,
+    pub(crate) sigterm_code: u8,
+    pub(crate) restart_codes: Vec<u8>,
+    pub(crate) survival: Budget,
+    pub(crate) versions: Vec<String>,
+    pub(crate) rollback: Rollback,
+    pub(crate) roles: Roles,
+    pub(crate) members: Option<Members>,
+    pub(crate) service: Option<Arc<Service>>,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) enum Budget {
+    Majority,
+    DurableMajority,
+    MajorityReturns,
+    AllReturn,
+}
+
+/// How nodes join and leave a group.
+#[derive(Clone)]
+pub(crate) struct Members {
+    pub(crate) spares: u16,
+    /// A node that joins runs these and `init`, in place of those of its group.
+    pub(crate) programs: Vec<Command>,
+    pub(crate) init: Option<Command>,
+    pub(crate) join: Option<Command>,
+    pub(crate) leave: Command,
+    pub(crate) timeout: Duration,
+}
+
+/// What only a service has.
+pub(crate) struct Service {
+    pub(crate) life: Life,
+    /// The groups that must have started before it. They need not be ready.
+    pub(crate) started: Vec<String>,
+    /// Whether its stdin stays open.
+    pub(crate) has_input: bool,
+    pub(crate) volumes: Vec<Volume>,
+}
+
+/// What it means if the program exits with 0, without a fault.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Life {
+    /// It is a failure, unless the program may restart.
+    Server,
+    /// It has done its work, and stays down.
+    MayComplete,
+    /// The same, and the run waits for that.
+    MustComplete,
+    /// The same, and others wait for that.
+    OneShot,
+}
+
+/// A mount that other services can have too.
+pub(crate) struct Volume {
+    /// The real path of a bind mount, or the name of a volume.
+    pub(crate) source: String,
+    pub(crate) target: String,
+    /// The targets of the other mounts within it.
+    pub(crate) inner: Vec<String>,
+    /// A bind mount belongs to the user of each service, unless a program has chosen another owner.
+    pub(crate) owner: Option<Owner>,
+}
+
+impl Nodes {
+    pub(crate) fn life(&self) -> Life {
+        self.service.as_ref().map_or(Life::Server, |service| service.life)
+    }
+}

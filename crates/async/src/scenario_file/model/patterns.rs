@@ -1,0 +1,59 @@
+//! Patterns of output that reach a coverage goal or give a role, such as the line of a new leader.
+
+use std::sync::Arc;
+
+use regex_lite::Regex;
+use sim::Io;
+
+use crate::record::interned;
+use crate::vocabulary::Vocabulary;
+
+/// The label and the pattern of each goal.
+#[derive(Clone)]
+pub(crate) struct Goals(Arc<[(&'static str, Regex)]>);
+
+/// The name and the pattern of each role of a group.
+#[derive(Clone)]
+pub(crate) struct Roles(Arc<[(&'static str, Regex)]>);
+
+impl Goals {
+    /// Without the prefix, a fact of the harness would reach a goal such as `ready`.
+    pub(crate) fn new<'a>(goals: impl Iterator<Item = (&'a str, Regex)>) -> Goals {
+        Goals(goals.map(|(name, pattern)| (interned(&format!("output:{name}")), pattern)).collect())
+    }
+
+    pub(crate) fn labels(&self) -> impl Iterator<Item = &'static str> {
+        self.0.iter().map(|(label, _)| *label)
+    }
+
+    /// Counts the goals that a line reaches. That is no event, so a new goal changes no run.
+    pub(crate) fn hear(&self, line: &str, io: &mut Io<'_, Vocabulary>) {
+        self.0.iter().for_each(|(label, pattern)| io.count(label, pattern.is_match(line).into()));
+    }
+}
+
+impl Roles {
+    pub(crate) fn new<'a>(roles: impl Iterator<Item = (&'a str, Regex)>) -> Roles {
+        Roles(roles.map(|(name, pattern)| (interned(name), pattern)).collect())
+    }
+
+    pub(crate) fn names(&self) -> impl Iterator<Item = &'static str> {
+        self.0.iter().map(|(name, _)| *name)
+    }
+
+    pub(crate) fn goals(&self) -> impl Iterator<Item = &'static str> {
+        self.names().map(goal_of)
+    }
+
+    /// Takes a line of the server.
+    pub(crate) fn hear(&self, line: &str, io: &mut Io<'_, Vocabulary>) {
+        if let Some((role, _)) = self.0.iter().find(|(_, pattern)| pattern.is_match(line)) {
+            io.set_role(role);
+            io.count(goal_of(role), 1);
+        }
+    }
+}
+
+fn goal_of(role: &str) -> &'static str {
+    interned(&format!("role:{role}"))
+}

@@ -1,0 +1,163 @@
+//! Builds the scenario of a description: its groups, knobs, goals, plans and properties.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use campaign::Scenario;
+use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority};
+
+use super::inputs::Inputs;
+use super::model::command::Command;
+use super::model::nodes::{Budget, Nodes};
+use super::model::template::SCRIPT_INTERVAL_MS;
+use super::model::{Action, Description};
+use super::supervise::client::Clients;
+use super::supervise::node::Servers;
+use super::supervise::operator::{self, Runbook};
+use super::supervise::progress::{RECOVERY, Recovered};
+use super::supervise::{known, properties};
+use super::workload::{self, load};
+use super::{INTERVAL_MS, KEY_SET_INTERVALS};
+use crate::builder::group::{Group, cluster_in};
+use crate::builder::program::Main;
+use crate::builder::version::Version;
+use crate::host::Hosted;
+use crate::host::supervisor::Supervised;
+use crate::place::Place;
+use crate::vocabulary::Vocabulary;
+
+/// The seeds within which a campaign must reach the goals of its clients and its output.
+const GOAL_SEEDS: u64 = 50;
+
+/// A check has time to read the data of a run of this length.
+const USUAL_RUN: Duration = Duration::from_secs(20);
+
+pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Scenario {
+    let Description { layout, faults, .. } = &description;
+    let runbook = Arc::new(Runbook::new(&description));
+    let spared = description.nodes.iter().enumerate().filter(|(_, nodes)| nodes.is_spared);
+    let spared = spared.flat_map(|(group, _)| layout.members(group)).collect();
+    let recovered = Recovered::new(
+        description.nodes.len(),
+        description.setup.is_some(),
+        description.turn_rules,
+        properties::ledger(&description),
+        runbook.operator.clone(),
+    );
+    let recovery =
+        LivenessProperty::new(RECOVERY, description.recover_within + time_for_operator(&description), recovered);
+    let groups = description.nodes.iter().map(group).collect();
+    let mut program = cluster_in(layout.clone(), name, groups).plans(plans(&description)).scenario(|mut builder| {
+        for (name, values) in &description.knobs {
+            builder = builder.knob(name, values.clone());
+        }
+        if let Some(level) = description.processor {
+            builder = builder.knob(sim::PROCESSOR_LEVEL, level as u64..=level as u64);
+        }
+        if let Some(interval_ms) = description.clients.as_ref().and_then(|clients| clients.interval_ms.clone()) {
+            let knob = if description.workload().is_some() { INTERVAL_MS } else { SCRIPT_INTERVAL_MS };
+            builder = builder.knob_octaves(knob, interval_ms);
+        }
+        if description.workload().is_some_and(|workload| workload.model.has_transactions()) {
+            builder = builder.knob_octaves(KEY_SET_INTERVALS, 1..=255);
+        }
+        for (goal, seeds) in goals(&description, &runbook) {
+            builder = builder.rare_goal(goal, seeds);
+        }
+        if let Some(model) = faults.crash_model {
+            builder = builder.crash_model(model);
+        }
+        builder
+            .clients::<Hosted>(description.client_machines.clone())
+            .operations(1..=1)
+            .arrange(load::plan)
+            .safety(description.duration.clone())
+            .faults(faults.kinds.clone().with_spared(spared).with_operator(runbook.operator.clone()))
+            .checks(properties::of(&description))
+            .checks(known::listener(&description.known))
+            .checks(recovery.extended_by(time_for_check(&description)))
+    });
+
+    let nodes = Vec::from_iter(description.nodes.iter().map(|nodes| Servers::new(nodes, &description, &runbook)));
+    let clients = Arc::new(Clients::new(&description, &runbook));
+    let of_nodes = nodes.iter().enumerate().flat_map(|(group, servers)| servers.commands(group));
+    let executables = of_nodes.chain(clients.commands()).filter_map(Command::executable).collect();
+    let start = move |place: &Place, io: &Io<'_, Vocabulary>| match place.group {
+        Some(group) => nodes[group].boot(group, place, io),
+        None => clients.boot(place, io),
+    };
+    program.setups.supervised = Some(Supervised {
+        start: Box::new(start),
+        executables,
+        copies: inputs.fingerprints(),
+        folders: inputs.local_files.folders,
+    });
+    program
+        .build()
+        .accepting(move |outcome| known::find(&description.known, outcome))
+        .with_code_coverage(crate::code::report::measure)
+}
+
+fn group(nodes: &Nodes) -> Group {
+    let versions = nodes.versions.iter().map(|name| Version { name: name.clone(), main: Main::Idle });
+    let group = match nodes.versions.is_empty() {
+        true => Group::with_main(&nodes.name, nodes.count.clone(), Main::Idle),
+        false => Group::with_versions(&nodes.name, nodes.count.clone(), versions).rollback(nodes.rollback),
+    };
+    match nodes.survival {
+        _ if nodes.is_spared => group.survival(AllReturn),
+        Budget::Majority => group.survival(StaticMajority),
+        Budget::DurableMajority => group.survival(DurableMajority),
+        Budget::MajorityReturns => group.survival(MajorityReturns),
+        Budget::AllReturn => group.survival(AllReturn),
+    }
+}
+
+fn plans(description: &Description) -> Plans {
+    let Description { faults, clients, .. } = description;
+    let plans = faults.restarts_max.into_iter().fold(faults.styles, Plans::max_restarts);
+    let plans = description.longest_timeout.into_iter().fold(plans, Plans::longest_timeout);
+    // Without clients and faults, the boot is the whole test.
+    let shares_boots = description.shares_boots.unwrap_or(clients.is_some() || !faults.are_off);
+    let plans = if shares_boots { plans.with_boot_seeds(&[INTERVAL_MS, KEY_SET_INTERVALS]) } else { plans };
+    plans
+        .with_faults_at_lines(faults.at_lines)
+        .with_faults_at_answers(faults.at_answers)
+        // A cold start must be ready by the end of its recovery, so a warm-up gets the same time.
+        .with_warm_up(*description.duration.end() + description.recover_within)
+        .with_open_end(description.is_open_ended)
+        .with_heavy_load(clients.as_ref().map(|clients| clients.heavy))
+        .with_client_pauses(clients.as_ref().is_some_and(|clients| clients.are_paused))
+}
+
+/// Returns each coverage goal, with the seeds within which a campaign must reach it.
+fn goals(description: &Description, runbook: &Runbook) -> Vec<(&'static str, u64)> {
+    let Description { clients, goals, nodes, tests, .. } = description;
+    let of_operator =
+        nodes.iter().flat_map(|nodes| nodes.roles.goals()).chain(description.actions.iter().map(Action::goal));
+    let usual = clients.iter().flat_map(workload::goals).chain(goals.labels()).chain(of_operator);
+    // A seed has one template, and one of its first and last commands.
+    let of_tests = tests.keys().map(|name| (operator::goal_of_test(name), GOAL_SEEDS * tests.len().div_ceil(4) as u64));
+    // Only half of the seeds try a change, and faults prevent many.
+    let of_members = sim::MEMBER_GOALS.into_iter().filter(|_| !runbook.operator.pools.is_empty());
+    usual.map(|goal| (goal, GOAL_SEEDS)).chain(of_tests).chain(of_members.map(|goal| (goal, 4 * GOAL_SEEDS))).collect()
+}
+
+/// The time that the operator may need after the heal: for an action, or for the three commands of a replacement.
+fn time_for_operator(description: &Description) -> Duration {
+    let changes = description.nodes.iter().filter_map(|nodes| Some(3 * nodes.members.as_ref()?.timeout));
+    // The last test command waits for the recovery, and for the others.
+    let tests = (!description.tests.is_empty()).then_some(description.recover_within);
+    description.actions.iter().map(|action| action.timeout).chain(changes).chain(tests).max().unwrap_or_default()
+}
+
+/// Longer runs write more data, so the check gets more time.
+fn time_for_check(description: &Description) -> fn(&Case) -> Duration {
+    if description.check.is_none() || !description.is_open_ended {
+        return |_| Duration::ZERO;
+    }
+    |case| {
+        let beyond = case.plan.heal.at_ns.as_duration().saturating_sub(USUAL_RUN);
+        case.warm_up().map_or(Duration::ZERO, |_| Duration::from_secs(beyond.as_secs()))
+    }
+}
