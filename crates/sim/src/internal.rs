@@ -1,3 +1,10 @@
 //! Names for the other crates of Squall. Any version may change them.
 
+pub use crate::case::spec::{has_crash_models, is_hosted, is_instrumented};
+pub use crate::case::stored::{knobs, labels};
 pub use crate::judge::boxed::{BoxedChecks, BoxedSurvival};
+
+/// The decoded form of a plan. Code that reads or edits items uses it, because a stored item can be in disguise.
+pub mod model {
+    pub use crate::case::model::{Action, Cue, Item, Moment, Onset, Plan, Trigger};
+}

@@ -109,11 +109,12 @@
 //! | module | holds |
 //! |---|---|
 //! | `internal` | names for the other crates of Squall, which any version may change |
+//! | `hidden` | the released names that only those crates need |
 //! | `explain` | from a failing run to its cause: the story, and the shrinker |
 //! | `engine` | a run: the world and its event queue, network, disks, clocks, and the processes it hosts |
 //! | `judge` | checkers, the state that they share with processes, and the budget of faults that a system survives |
 //! | `event` | everything that can happen in a run, as one type, and the trace |
-//! | `case` | one run as data: its plan of faults, its knobs, and the expansion of a seed |
+//! | `case` | one run as data: its stored form, its model, and the expansion of a seed |
 //! | `vocabulary` | time, names, messages and facts, hashes, keyed randomness ([`sample`]) |
 
 use std::hint;
@@ -122,56 +123,33 @@ mod case;
 mod engine;
 mod event;
 mod explain;
+mod hidden;
 #[doc(hidden)]
 pub mod internal;
 mod judge;
 mod vocabulary;
 
-#[doc(hidden)]
-pub use case::action::{Action as PlanAction, MemberStep, Names as ItemNames, VersionStep};
-pub use case::crash_model::{CRASH_MODEL, CrashModel, WRITEBACK};
-pub use case::fault::{Family, Fate, Fault, FaultKind, FaultKinds};
-pub use case::knobs::{
-    ABSENT_PREFIX, CHOICE_PREFIX, FINGERPRINT_PREFIX, GRACE_NS, KILL_CHILD_PPM, LASTING_STALLS, PROCESSOR_LEVEL,
-    SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM,
+pub use case::fit::CaseError;
+pub use case::parts::{
+    ClientLoad, CrashModel, Disks, Family, Fate, Fault, FaultKind, FaultKinds, Heal, ItemOutcome, Network, Point,
+    Target, ThreadSchedule, Workload,
 };
-#[doc(hidden)]
-pub use case::knobs::{
-    ASSERTION_PREFIX, FIXED_FOLDER, FREE_KNOBS, FULL_VDSO, INPUT_PREFIX, LEARNED_PREFIX, LIMIT_PREFIX, PROCESS_PREFIX,
-    free_knobs,
-};
-pub use case::moment::{ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE};
-#[doc(hidden)]
-pub use case::operator::{MEMBER_GOALS, Membership, OPERATOR_FACT, Operator, Pool, Site, Task};
-pub use case::plan::{Heal, Item, ItemOutcome, Plan, Point, Target, When};
-#[doc(hidden)]
-pub use case::schedule::{DROPPED_SWITCHES, SWITCH_NOTE, SWITCHES, THREAD_NOTE};
-pub use case::schedule::{INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
 pub use case::spec::{Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec};
-#[doc(hidden)]
-pub use case::style::{HEAVY_INTERVAL_MS, HeavyLoad, VALUE_BYTES};
+pub use case::stored::knobs::{
+    CHOICE_PREFIX, CRASH_MODEL, FINGERPRINT_PREFIX, GRACE_NS, INSTRUMENTED, KILL_CHILD_PPM, LASTING_STALLS,
+    PROCESSOR_LEVEL, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, THREAD_SCHEDULE, VERSIONS_BEHIND, WRITEBACK,
+};
+pub use case::stored::labels::{
+    ABSENT_PREFIX, ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, UNANSWERED, UNREAD,
+};
+pub use case::stored::{Case, Item, Plan, When};
 pub use case::style::{PlanStyle, Plans};
-#[doc(hidden)]
-pub use case::template::{Prefix, TestCommand};
-pub use case::upgrades::{Rollback, VERSIONS_BEHIND};
-#[doc(hidden)]
-pub use case::upgrades::{VERSION_PREFIX, Versions};
-pub use case::{Case, CaseError, ClientLoad, Disks, Network, Workload};
+pub use case::upgrades::Rollback;
 pub use engine::disk::File;
 pub use engine::features::Feature;
-#[doc(hidden)]
-pub use engine::halt::{HALTED, Halt};
-#[doc(hidden)]
-pub use engine::learning::repeat_with_knob;
 pub use engine::notes::{note, takes_notes};
 pub use engine::outcome::{Activity, End, Fates, FaultCount, Outcome};
-#[doc(hidden)]
-pub use engine::panics::halt;
 pub use engine::panics::{DEADLOCK, NOT_SIMULATED, fail_by_deadlock, keeps_backtrace, not_simulated, panic_from};
-#[doc(hidden)]
-pub use engine::panics::{SANITIZER, fail_by_sanitizer};
-#[doc(hidden)]
-pub use engine::process::file_system;
 pub use engine::process::{Idle, Io, MessageOf, Process, Signal, Stop};
 pub use engine::run::RunOptions;
 pub use engine::system::{System, Types};
@@ -184,22 +162,14 @@ pub use event::{
 pub use explain::shrink::{Candidate, Shrinker, Shrunk, Size};
 pub use explain::story::{NodeNames, Part, STORY_LINES_MAX, Story, StoryLine, StoryTeller};
 #[doc(hidden)]
-pub use judge::check::WarmUp;
-pub use judge::check::{
-    Checker, Class, Extent, Flaw, Judgement, Liveness, Observed, UNANSWERED, UNREAD, Violation, Witness,
-};
-#[doc(hidden)]
-pub use judge::context::{RunContext, RunState};
-#[doc(hidden)]
-pub use judge::labels::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, LONGEST_OUTAGE_NS, RESTARTS};
+pub use hidden::*;
+pub use judge::check::{Checker, Class, Extent, Flaw, Judgement, Liveness, Observed, Violation, Witness};
 pub use judge::property::{Checks, Evaluated, Finding, LivenessProperty, Property, Recovery};
 pub use judge::steady::Steady;
 pub use judge::survival::{
     AllReturn, Damage, DurableMajority, MajorityReturns, NodeDamage, Permission, Recoverable, Service, StaticMajority,
     Strike, Survival,
 };
-#[doc(hidden)]
-pub use vocabulary::interned;
 pub use vocabulary::{
     Channel, ContentHasher, Digest, DiskError, Domain, Epoch, Fact, Hex, Link, NoFact, NodeId, OperationId, Payload,
     Protocol, Refusal, Request, Salts, Seed, Status, Time, content_hash, hash_printed, mix, sample,

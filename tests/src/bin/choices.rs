@@ -7,9 +7,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use scenarios::canary::{Election, Message};
+use sim::internal::knobs::SPLIT_PPM;
 use sim::{FaultKind, Io, NodeId, Process, Refusal, SIGCONT_PPM, SIGTERM_PPM, Signal, Time};
-
-const SPLIT: &str = "sim.os.split_ppm";
 
 #[expect(clippy::disallowed_methods, reason = "the variables stand for changes of the code")]
 fn variable(name: &str) -> Option<String> {
@@ -18,7 +17,7 @@ fn variable(name: &str) -> Option<String> {
 
 fn main() -> ExitCode {
     let mut scenario = campaign::scenario::<Server>("choices").without(FaultKind::ClockRate);
-    for choice in [SIGTERM_PPM, SIGCONT_PPM, SPLIT] {
+    for choice in [SIGTERM_PPM, SIGCONT_PPM, SPLIT_PPM] {
         scenario = scenario.knob(choice, 0..=1_000_000);
     }
     if let Some(choice) = variable("OFF") {
@@ -39,15 +38,16 @@ impl Process for Server {
     type Protocol = Election;
 
     fn boot(io: &mut Io<'_, Election>) -> Result<Server, Refusal> {
-        io.count(SPLIT, u64::from(io.knob(SPLIT) > 0));
-        io.count("sim.absent.pidfd_open", 1);
-        io.count("sim.absent.io_uring_setup", 1);
+        io.count(SPLIT_PPM, u64::from(io.knob(SPLIT_PPM) > 0));
+        for call in ["pidfd_open", "io_uring_setup"] {
+            io.count(sim::interned(&format!("{}{call}", sim::ABSENT_PREFIX)), 1);
+        }
         Ok(Server { greets_at: Time::ZERO })
     }
 
     fn on_signal(&mut self, signal: Signal, io: &mut Io<'_, Election>) {
         if signal == Signal::Terminate && variable("DEAF").is_none() {
-            assert!(variable("BUG").is_none() || io.knob(SPLIT) == 0, "half a request");
+            assert!(variable("BUG").is_none() || io.knob(SPLIT_PPM) == 0, "half a request");
             io.stop("done");
         }
     }

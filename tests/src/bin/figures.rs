@@ -8,6 +8,7 @@ use std::process::ExitCode;
 
 use campaign::HealthCheck;
 use scenarios::canary::Message;
+use sim::internal::knobs::{TIMER_SLACK_NS, WARM_UP_NS};
 use sim::{Faults, Io, NoFact, NodeId, Process, Protocol, Refusal, Time};
 
 const FIGURES: [(&str, &str); 7] = [
@@ -16,8 +17,8 @@ const FIGURES: [(&str, &str); 7] = [
     ("ATTEMPTS", sim::CLIENT_ATTEMPTS),
     ("CONTACTS", sim::CLIENT_CONTACTS),
     ("UNANSWERED", sim::UNANSWERED),
-    ("WARM_UP", "sim.warm_up_ns"),
-    ("SLACK", "sim.os.timer_slack_ns"),
+    ("WARM_UP", WARM_UP_NS),
+    ("SLACK", TIMER_SLACK_NS),
 ];
 
 #[expect(clippy::disallowed_methods, reason = "the variables stand for different programs")]

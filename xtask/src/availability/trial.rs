@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use campaign::Scenario;
 use scenarios::store::zone;
+use sim::internal::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM};
 use sim::{
     Case, ClientLoad, Disks, Event, Expansion, Fault, Heal, Hex, Item, Network, NodeId, OperationId, Plan, Record,
     RunOptions, Target, Time, When,
@@ -46,9 +47,9 @@ const KNOBS: [(&str, u64); 16] = [
     ("think_ms", 5),
     ("restart_reads", 0),
     ("patience_ms", 20_000),
-    ("sim.service_ns", 20_000),
-    ("sim.sync_ns", 1_000_000),
-    ("sim.unsynced_kept_ppm", 500_000),
+    (SERVICE_NS, 20_000),
+    (SYNC_NS, 1_000_000),
+    (UNSYNCED_KEPT_PPM, 500_000),
 ];
 
 impl<'a> Trial<'a> {

@@ -16,6 +16,7 @@ use oracle::linearizability::Model;
 use os::message::Exit;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use sim::internal::labels::is_reserved;
 use sim::internal::{BoxedChecks, BoxedSurvival};
 use sim::{
     CRASH_MODEL, Checker, Checks, CrashModel, FaultKind, Liveness, LivenessProperty, Plans, Property, StaticMajority,
@@ -325,7 +326,7 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         if nurseries::program_of_copy().is_some_and(|program| program == name) {
             mains.serve();
         }
-        let knobs = spec.knobs.iter().map(|knob| knob.name.clone()).filter(|knob| !knob.starts_with("sim.")).collect();
+        let knobs = spec.knobs.iter().map(|knob| knob.name.clone()).filter(|knob| !is_reserved(knob)).collect();
         Blueprint { layout, setups, knobs, has_executables, are_executables, route: Route::here(name) }.attach(scenario)
     }
 

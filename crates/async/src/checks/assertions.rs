@@ -5,6 +5,7 @@
 
 use serde::Deserialize;
 use serde_json::Value;
+use sim::internal::labels::RESERVED_PREFIX;
 use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, OPERATOR_FACT, Observed, content_hash};
 
 use super::records::Splitter;
@@ -16,9 +17,6 @@ pub(crate) const VARIABLE: &str = "ANTITHESIS_SDK_LOCAL_OUTPUT";
 
 /// The device whose writes reach the engine.
 pub(crate) const DEVICE: &str = "/dev/assertions";
-
-/// Begins the label of the fact that an assertion is broken. Programs may use all other labels.
-const RESERVED: &str = "sim.";
 
 /// The name of a property is also in that of a file.
 const NAME_BYTES_MAX: usize = 48;
@@ -126,7 +124,8 @@ impl Assertion {
             let details = if has_details { format!(", with {details}") } else { String::new() };
             let text = format!("broke the assertion {display_type}({message:?}) at {file}:{begin_line}{details}");
             io.fact(Stated::new(
-                &format!("{RESERVED}{name}"),
+                // Programs may use all other labels.
+                &format!("{RESERVED_PREFIX}{name}"),
                 0,
                 Recorded::of_text(shortened(text.replace(char::is_control, " "))),
             ));
@@ -154,7 +153,9 @@ pub(crate) struct Assertions;
 impl Checks<Vocabulary> for Assertions {
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<Finding>) {
         let Some(fact) = observed.fact() else { return };
-        if let Some(property) = fact.label().strip_prefix(RESERVED).filter(|name| name.starts_with(ASSERTION_PREFIX)) {
+        if let Some(property) =
+            fact.label().strip_prefix(RESERVED_PREFIX).filter(|name| name.starts_with(ASSERTION_PREFIX))
+        {
             let (explanation, witnesses) = (format!("{} {fact:?}", observed.node), vec![observed.witness(0)]);
             found.push(Finding { property, flaw: Flaw { explanation, witnesses } });
         }

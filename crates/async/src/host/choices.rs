@@ -5,6 +5,10 @@ use std::ops::RangeInclusive;
 use campaign::Builder;
 use os::choice::Choice;
 use os::message::Behaviour;
+use sim::internal::knobs::{
+    DISK_ERROR_PPM, DISK_RECOVERY_PPM, FAILED_PAGES_PPM, LISTING_PPM, PREEMPTION_PPM, SHORT_WRITE_PPM, SPLIT_PPM,
+    SPURIOUS_WAKE_PPM, TIMER_SLACK_NS, WAKE_ORDER_PPM,
+};
 use sim::{
     CHOICE_PREFIX, CRASH_MODEL, Checks, CrashModel, FULL_VDSO, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL,
     Plans, Process, Protocol, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, Survival, THREAD_SCHEDULE, ThreadSchedule,
@@ -14,12 +18,6 @@ use sim::{
 use super::threads;
 
 const ALWAYS: u64 = 1_000_000;
-
-/// The chance that a process finds the pages in the cache that its predecessor could not write back. Otherwise Linux has evicted them.
-pub(crate) const FAILED_PAGES_PPM: &str = "sim.os.failed_pages_ppm";
-
-/// The chance that a thread of an executable is preempted at an armed site.
-pub(crate) const PREEMPTION_PPM: &str = "sim.os.preemption_ppm";
 
 /// x86-64-v3, which has AVX2.
 const DEFAULT_LEVEL: u64 = 3;
@@ -34,15 +32,15 @@ const NOT_CLASSIC: [&str; 6] = [FULL_VDSO, WRITEBACK, sim::FIXED_FOLDER, SIGSTOP
 /// Returns the name of the knob, and the largest value of a fresh seed.
 fn knob(choice: Choice) -> (&'static str, u64) {
     match choice {
-        Choice::Split => ("sim.os.split_ppm", ALWAYS / 2),
-        Choice::ShortWrite => ("sim.os.short_write_ppm", ALWAYS / 4),
-        Choice::SpuriousWake => ("sim.os.spurious_wake_ppm", ALWAYS / 4),
-        Choice::WakeOrder => ("sim.os.wake_order_ppm", ALWAYS),
+        Choice::Split => (SPLIT_PPM, ALWAYS / 2),
+        Choice::ShortWrite => (SHORT_WRITE_PPM, ALWAYS / 4),
+        Choice::SpuriousWake => (SPURIOUS_WAKE_PPM, ALWAYS / 4),
+        Choice::WakeOrder => (WAKE_ORDER_PPM, ALWAYS),
         // Linux allows itself 50 µs, and then the thread has to get a processor.
-        Choice::TimerSlack => ("sim.os.timer_slack_ns", 200_000),
-        Choice::Listing => ("sim.os.listing_ppm", ALWAYS),
-        Choice::DiskError => ("sim.os.disk_error_ppm", ALWAYS),
-        Choice::DiskRecovery => ("sim.os.disk_recovery_ppm", ALWAYS),
+        Choice::TimerSlack => (TIMER_SLACK_NS, 200_000),
+        Choice::Listing => (LISTING_PPM, ALWAYS),
+        Choice::DiskError => (DISK_ERROR_PPM, ALWAYS),
+        Choice::DiskRecovery => (DISK_RECOVERY_PPM, ALWAYS),
     }
 }
 

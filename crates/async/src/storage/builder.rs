@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use campaign::{Builder, Scenario};
+use sim::internal::knobs::FAILED_PAGES_PPM;
 use sim::{AllReturn, CRASH_MODEL, Checks, CrashModel, FaultKind, Plans, RunContext, SIGTERM_PPM};
 
 use super::driver::{Async, Blocking, FOLDER, Open, drive};
@@ -13,7 +14,6 @@ use super::step::{ACKNOWLEDGED, COMMITS, OPENS, Progress};
 use super::workload::{BATCH_KEYS, KNOBS, SCALE};
 use crate::builder::program::{Program, blocking_program};
 use crate::host::Hosted;
-use crate::host::choices::FAILED_PAGES_PPM;
 use crate::launch::setup::Setup;
 use crate::vocabulary::Vocabulary;
 

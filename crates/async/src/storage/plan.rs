@@ -1,6 +1,8 @@
 //! The faults of a seed: those of the engine's swarm, fitted to one machine that nobody waits for.
 
-use sim::{Case, Fault, FaultKind, Faults, Item, ON_RESIZE, Plan, Point, Target, Time, When};
+use sim::internal::knobs::{SERVICE_NS, SYNC_NS};
+use sim::internal::model::{Cue, Item, Moment, Onset, Plan, Trigger};
+use sim::{Case, Fault, FaultKind, Faults, Point, Target, Time};
 
 use super::step::OPENS;
 use super::workload::{Dice, SCALE};
@@ -53,67 +55,61 @@ pub(super) fn with_first_start(case: &mut Case) {
 fn arrange(case: &mut Case, is_first_start: bool) {
     let dice = Dice(case.seed.0).of("plan", 0);
     case.knobs.insert(EMPTY_FOLDER.to_owned(), is_first_start.into());
-    for item in &mut case.plan.items {
-        let longest = if matches!(item.fault, Fault::Crash | Fault::Stop) { DOWN_NS } else { DISK_FAULT_NS };
+    let mut plan = Plan::decode(&case.plan);
+    for item in &mut plan.items {
+        let longest = if matches!(item.fault(), Some(Fault::Crash | Fault::Stop)) { DOWN_NS } else { DISK_FAULT_NS };
         item.lasts_ns = item.lasts_ns.map(|lasts_ns| lasts_ns.min(longest));
     }
     if is_first_start {
         let heal = Time::from_nanos(FIRST_START_NS);
-        case.plan.heal.at_ns = heal;
-        case.plan.items.retain_mut(|item| *start_of(item) < heal);
-        strike_first_open(case, dice);
+        plan.heal.at_ns = heal;
+        plan.items.retain(|item| item.onset.time < heal);
+        strike_first_open(&mut plan, case, dice);
     } else {
         // More data comes from more time with the same faults. Each boot reads all data, so more boots would cost their square.
         let (scale, created_ns) = (case.knobs[SCALE], CREATION_SYNCS * sync_ns(case) + RESTART_NS);
-        for time in case.plan.items.iter_mut().map(start_of).chain([&mut case.plan.heal.at_ns]) {
+        for time in plan.items.iter_mut().map(|item| &mut item.onset.time).chain([&mut plan.heal.at_ns]) {
             *time = Time::from_nanos(created_ns + time.as_nanos() * scale);
         }
-        strike_resizes(case, dice);
+        strike_resizes(&mut plan, case, dice);
     }
     // A last crash shows each loss that is still hidden in the page cache. But it would also end a call that hangs.
     if dice.of("last crash", 0).below(4) > 0 {
-        let at_ns = Time::from_nanos(case.plan.heal.at_ns.as_nanos() - 1);
-        add(case, When::At { at_ns }, Fault::Crash, None);
+        let onset = Onset::at(Time::from_nanos(plan.heal.at_ns.as_nanos() - 1));
+        add(&mut plan, case, onset, Fault::Crash, None);
     }
+    case.plan = plan.encode();
 }
 
 /// Adds a fault within the first calls of the engine. Few faults of the swarm come that early.
-fn strike_first_open(case: &mut Case, dice: Dice) {
+fn strike_first_open(plan: &mut Plan, case: &Case, dice: Dice) {
     let faults = [Fault::Crash, Fault::Crash, Fault::Crash, Fault::Stop, Fault::IoError, Fault::NoSpace];
     let fault = faults[dice.of("fault", 0).below(faults.len() as u64) as usize];
     let point = match dice.of("point", 0).below(4) {
         0 => Point::Effects(dice.of("effects", 0).size(16) as u32),
         _ => Point::AfterNs(dice.of("delay", 0).size(16 * sync_ns(case))),
     };
-    let when = When::On { fact: OPENS.to_owned(), node: None, from_ns: Time::ZERO, nth: 1, point };
-    add(case, when, fault, Some(DOWN_NS));
+    let trigger = Trigger { cue: Cue::Fact(OPENS.to_owned()), node: None, nth: 1, point };
+    add(plan, case, Onset::on(trigger, Time::ZERO), fault, Some(DOWN_NS));
 }
 
 /// Adds crashes in the first sync after a file has grown or shrunk, in half of the seeds. Like a rename, that is a rare change of
 /// metadata: a file that doubles its length does so ten times in its life, and a crash in a random sync nearly never meets one.
-fn strike_resizes(case: &mut Case, dice: Dice) {
+fn strike_resizes(plan: &mut Plan, case: &Case, dice: Dice) {
     let mut nth = 0;
     for index in 0..dice.of("resizes", 0).below(2 * RESIZES_MAX).saturating_sub(RESIZES_MAX - 1) {
         nth += 1 + dice.of("resize", index).size(3) as u32;
-        let from_ns = Time::from_nanos(RESTART_NS);
-        let when = When::On { fact: ON_RESIZE.to_owned(), node: None, from_ns, nth, point: Point::AfterNs(0) };
-        add(case, when, Fault::Crash, Some(DOWN_NS));
+        let trigger = Trigger { cue: Cue::Moment(Moment::Resize), node: None, nth, point: Point::AfterNs(0) };
+        add(plan, case, Onset::on(trigger, Time::from_nanos(RESTART_NS)), Fault::Crash, Some(DOWN_NS));
     }
 }
 
 /// The mean time from the start of a sync to that of the next one.
 fn sync_ns(case: &Case) -> u64 {
-    case.knobs["sim.sync_ns"] + case.knobs["sim.service_ns"]
+    case.knobs[SYNC_NS] + case.knobs[SERVICE_NS]
 }
 
-fn add(case: &mut Case, when: When, fault: Fault, lasts_ns: Option<u64>) {
-    let id = case.plan.items.iter().map(|item| item.id + 1).fold(Plan::ARRANGED_IDS, u32::max);
-    case.plan.items.push(Item { id, when, target: Target::Node(case.nodes[0]), fault, lasts_ns, outlasts_heal: false });
-}
-
-fn start_of(item: &mut Item) -> &mut Time {
-    match &mut item.when {
-        When::At { at_ns } => at_ns,
-        When::On { from_ns, .. } => from_ns,
-    }
+fn add(plan: &mut Plan, case: &Case, onset: Onset, fault: Fault, lasts_ns: Option<u64>) {
+    let id = plan.items.iter().map(|item| item.id + 1).fold(sim::Plan::ARRANGED_IDS, u32::max);
+    plan.items.push(Item { id, ..Item::inject(fault, onset, Target::Node(case.nodes[0]), lasts_ns) });
 }

@@ -108,7 +108,7 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
     let base = settings.base.unwrap_or_else(Base::from_os);
     let _own_core = Cores::of_process().take();
     // A state machine may read thread-locals of its test, or share statics with another run. A hosted program has its own processes.
-    let is_hosted = scenario.spec().knobs.iter().any(|knob| knob.name == sim::THREAD_SCHEDULE);
+    let is_hosted = sim::internal::is_hosted(scenario.spec());
     let seeds = if has_seed_count() { settings.seeds } else { scenario.default_seeds };
     let pipeline = &Pipeline {
         idle_cores: (is_hosted && ShrinkVariables::from_env().jobs.is_none()).then(Cores::of_process),

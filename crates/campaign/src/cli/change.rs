@@ -3,7 +3,8 @@
 use clap::Args;
 use serde::Deserialize;
 use serde::de::value::{Error, StrDeserializer};
-use sim::{Case, Fault, FaultKind, Item, ItemNames, NodeId, PlanAction, Target, Time, When};
+use sim::internal::model::{self, Action, Onset};
+use sim::{Case, Fault, FaultKind, Item, NodeId, Target, Time};
 
 use crate::environment::shell_quoted;
 
@@ -84,24 +85,24 @@ fn parse(text: &str) -> Option<Item> {
     };
     let of_verb = |(action, verb)| Some((action, words.strip_prefix(verb)?.strip_prefix(' ')?));
     let of_kinds = FaultKind::ALL.into_iter().filter_map(|kind| fault(kind, words));
-    PlanAction::verbs().filter_map(of_verb).chain(of_kinds).find_map(|(action, object)| {
+    Action::verbs().filter_map(of_verb).chain(of_kinds).find_map(|(action, object)| {
         let (command, object) = match action {
-            PlanAction::Run => object.split_once(" on ").map(|(command, object)| (Some(command), object))?,
+            Action::Run => object.split_once(" on ").map(|(command, object)| (Some(command), object))?,
             _ => (None, object),
         };
         let role = object.strip_prefix("the ").filter(|role| !role.contains(' '));
         let target = if role.is_some() { Target::Subject } else { target(object)? };
-        Some(action.item(ItemNames::new(command, role).at(time), target, lasts_ns))
+        let (command, role) = (command.map(str::to_owned), role.map(str::to_owned));
+        Some(model::Item { command, role, ..model::Item::new(action, Onset::at(time), target, lasts_ns) }.encode())
     })
 }
 
 /// Returns the fault and its target if these words describe a fault of this kind. Faults with a size are missing here.
-fn fault(kind: FaultKind, words: &str) -> Option<(PlanAction, &str)> {
-    let action = PlanAction::Inject(Fault::deserialize(StrDeserializer::<Error>::new(kind.name())).ok()?);
+fn fault(kind: FaultKind, words: &str) -> Option<(Action, &str)> {
+    let action = Action::Inject(Fault::deserialize(StrDeserializer::<Error>::new(kind.name())).ok()?);
     // The words stand around the target. So a printed example shows them.
     let example = NodeId::node(NodeId::NUMBER_MAX);
-    let when = When::At { at_ns: Time::ZERO };
-    let printed = action.item(when, Target::Node(example), None).to_string();
+    let printed = model::Item::new(action, Onset::at(Time::ZERO), Target::Node(example), None).to_string();
     let (before, after) = printed.split_once(&example.to_string())?;
     let (_, before) = before.strip_prefix("at ")?.split_once(' ')?;
     Some((action, words.strip_prefix(before)?.strip_suffix(after)?))

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use sim::internal::labels::is_reserved;
 use sim::{Expansion, INPUT_PREFIX, LEARNED_PREFIX, Outcome, free_knobs};
 
 use super::status::{lost, status_of};
@@ -61,7 +62,7 @@ fn adopt_knobs(knobs: &mut BTreeMap<String, u64>, today: &BTreeMap<String, u64>)
         stays
     });
     // A missing knob of the harness is off. A value from the seed would add a fault to the case.
-    for (name, value) in today.iter().filter(|(name, _)| !name.starts_with("sim.")) {
+    for (name, value) in today.iter().filter(|(name, _)| !is_reserved(name)) {
         knobs.entry(name.clone()).or_insert_with(|| {
             changes.push(format!("added knob `{name}` ({value})"));
             *value

@@ -1,6 +1,7 @@
 //! Finds similar cases, so that the corpus keeps only one of them.
 
-use sim::{FaultKind, Item, Point, Seed, When};
+use sim::internal::model::{self, Cue};
+use sim::{FaultKind, Item, Point, Seed};
 
 use crate::run::{StoredCase, normalized};
 use crate::sorting::sort_by_key;
@@ -17,8 +18,7 @@ pub(crate) struct SimilarityKey {
     nodes: usize,
     clients: usize,
     unbounded: bool,
-    /// The fault kind and trigger of each plan item.
-    items: Vec<(Option<FaultKind>, Trigger)>,
+    items: Vec<ItemKey>,
     /// All possible fault kinds, including those of the network.
     kinds: Vec<FaultKind>,
     /// The seed of a case that was not shrunk. Such a case is similar to no other, because its relevant parts are
@@ -27,13 +27,12 @@ pub(crate) struct SimilarityKey {
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-enum Trigger {
-    Timed,
-    /// On a fact, either within the step that emits it or later.
-    On {
-        fact: String,
-        within: bool,
-    },
+struct ItemKey {
+    kind: Option<FaultKind>,
+    /// What it waits for, and whether it strikes within the step of that event.
+    trigger: Option<(Cue, bool)>,
+    command: Option<String>,
+    role: Option<String>,
 }
 
 impl SimilarityKey {
@@ -41,7 +40,7 @@ impl SimilarityKey {
     pub(crate) fn of(stored: &StoredCase) -> Option<SimilarityKey> {
         let StoredCase { case, .. } = stored;
         let found = stored.found.as_ref()?;
-        let mut items: Vec<_> = case.plan.items.iter().map(|item| (item.fault.kind(), trigger(item))).collect();
+        let mut items: Vec<_> = case.plan.items.iter().map(ItemKey::of).collect();
         sort_by_key(&mut items, Clone::clone);
         Some(SimilarityKey {
             scenario: case.scenario.clone(),
@@ -63,10 +62,12 @@ impl SimilarityKey {
     }
 }
 
-fn trigger(item: &Item) -> Trigger {
-    match &item.when {
-        When::At { .. } => Trigger::Timed,
-        When::On { fact, point, .. } => Trigger::On { fact: fact.clone(), within: matches!(point, Point::Effects(_)) },
+impl ItemKey {
+    fn of(item: &Item) -> ItemKey {
+        let item = model::Item::decode(item);
+        let kind = item.kind();
+        let trigger = item.onset.trigger.map(|trigger| (trigger.cue, matches!(trigger.point, Point::Effects(_))));
+        ItemKey { kind, trigger, command: item.command, role: item.role }
     }
 }
 

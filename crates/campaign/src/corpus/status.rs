@@ -1,5 +1,6 @@
 //! Compares the run of a stored case with its expected result.
 
+use sim::internal::is_instrumented;
 use sim::{End, INSTRUMENTED, Outcome};
 
 use crate::run::failure::fired;
@@ -27,8 +28,9 @@ pub enum CaseStatus {
 /// Returns why a case is skipped: it needs an instrumented build, and this is none. Such a case is neither stale nor a failure.
 pub(crate) fn skipped(scenario: &Scenario, stored: &StoredCase) -> Option<&'static str> {
     let needs = stored.case.choices().any(|(name, _)| name == INSTRUMENTED);
-    let has = || scenario.spec().knobs.iter().any(|knob| knob.name == INSTRUMENTED);
-    (needs && !has()).then_some("SKIPPED, because only `cargo squall --instrument` can run it")
+
+    (needs && !is_instrumented(scenario.spec()))
+        .then_some("SKIPPED, because only `cargo squall --instrument` can run it")
 }
 
 /// Runs a stored case and returns its status.

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use sim::{Case, End, Network, NodeId, PlanAction, Record, RunOptions, Time};
+use sim::internal::model::Action;
+use sim::{Case, End, Network, NodeId, Record, RunOptions, Time};
 
 use super::template::template;
 use super::text::plain;
@@ -60,7 +61,7 @@ impl Kinds {
 /// All else stays, so both runs are the same up to the first fault.
 fn without_faults(case: &Case) -> Case {
     let mut case = case.clone();
-    case.plan.items.retain(|item| matches!(item.action(), PlanAction::Reseed(..)));
+    case.plan.items.retain(|item| matches!(item.action(), Action::Reseed(..)));
     case.network = Network {
         loss_ppm: 0,
         delay_ppm: 0,

@@ -1,5 +1,6 @@
 //! The kinds of reserved label that a report treats differently.
 
+use sim::internal::labels::is_reserved;
 use sim::{
     ABSENT_PREFIX, CHOICE_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LEARNED_PREFIX, LIMIT_PREFIX, PROCESS_PREFIX,
     RESTARTS,
@@ -12,7 +13,7 @@ pub(super) fn is_summed(label: &str) -> bool {
 
 /// Whether the value of a label is a time of one run. A choice such as `sim.os.timer_slack_ns` is a count with the name of its knob.
 fn is_time(label: &str) -> bool {
-    label.starts_with("sim.") && label.ends_with("_ns") && !is_of_system(label)
+    is_reserved(label) && label.ends_with("_ns") && !is_of_system(label)
 }
 
 /// Whether a label tells how the tested program behaved. The knobs and the plan of a seed decide most of the others.

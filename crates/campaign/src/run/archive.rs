@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use sim::internal::model::Item;
 use sim::{Case, Expansion, Feature, ItemOutcome, Outcome, Seed, Spec, Time, mix, sample};
 
 use super::branches::Redraw;
@@ -61,7 +62,7 @@ impl Archive {
         let percent = 1 + draw(3, 50);
         let mut case = Redraw { begin, origin: *origin, seed, percent }.apply(case.clone(), items, spec);
         let kinds = spec.fault_kinds(expansion);
-        case.plan.items.retain(|item| item.fault.kind().is_none_or(|kind| kinds.contains(&kind)));
+        case.plan.items.retain(|item| Item::decode(item).kind().is_none_or(|kind| kinds.contains(&kind)));
         Some(case)
     }
 }

@@ -9,10 +9,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use sim::{
-    Case, Domain, Hex, Item, ItemOutcome, Outcome, PlanAction, RunOptions, Seed, Spec, Target, Time, Violation, When,
-    mix,
-};
+use sim::internal::model::{Action, Item, Onset, Plan};
+use sim::{Case, Domain, Hex, ItemOutcome, Outcome, RunOptions, Seed, Spec, Target, Time, Violation, mix};
 
 use super::triage::normalized;
 use super::{Memo, RunError, Runs};
@@ -167,29 +165,28 @@ impl Redraw {
         let is_replaced = |item: &Item| mix(seed.0, u64::from(item.id)) % 100 < percent;
         let mut has_struck =
             outcomes.iter().map(|outcome| matches!(outcome, ItemOutcome::Fired(time) if *time <= begin));
-        case.plan.items.retain(|item| {
+        let mut plan = Plan::decode(&case.plan);
+        plan.items.retain(|item| {
             // No other seed has upgrades or changes of members that fit those so far.
             has_struck.next().unwrap_or(false)
                 || !is_replaced(item)
-                || matches!(item.action(), PlanAction::ChangeVersion(_) | PlanAction::ChangeMember(_) | PlanAction::Run)
+                || matches!(item.action, Action::ChangeVersion(_) | Action::ChangeMember(_) | Action::Run)
         });
         let next = begin + Duration::from_nanos(1);
         let next_in_plan = Time::from_duration(next - origin);
-        let redrawn = spec.redraw(&case, seed).into_iter().filter(is_replaced).filter_map(|mut item| {
-            if item.time().is_some_and(|time| time < next_in_plan) {
-                return None;
-            }
-            if let When::On { from_ns, .. } = &mut item.when {
-                *from_ns = next_in_plan.max(*from_ns);
-            }
-            Some(item)
+        let drawn = spec.redraw(&case, seed);
+        let redrawn = drawn.iter().map(Item::decode).filter(is_replaced).filter_map(|mut item| {
+            let is_past = item.onset.trigger.is_none() && item.onset.time < next_in_plan;
+            item.onset.time = item.onset.time.max(next_in_plan);
+            (!is_past).then_some(item)
         });
-        let reseed = |domain| PlanAction::Reseed(domain, seed).item(When::At { at_ns: next }, Target::All, None);
+        let reseed = |domain| Item::new(Action::Reseed(domain, seed), Onset::at(next), Target::All, None);
         let reseeded = Domain::ALL.into_iter().map(reseed);
-        let new: Vec<Item> = reseeded.chain(redrawn).collect();
+
         // The case may have had such a change before.
-        let first_id = case.plan.items.iter().map(|item| item.id + 1).fold(FIRST_ID, u32::max);
-        case.plan.items.extend((first_id..).zip(new).map(|(id, item)| Item { id, ..item }));
+        let first_id = plan.items.iter().map(|item| item.id + 1).fold(FIRST_ID, u32::max);
+        plan.items.extend((first_id..).zip(reseeded.chain(redrawn)).map(|(id, item)| Item { id, ..item }));
+        case.plan = plan.encode();
         case
     }
 }

@@ -1,12 +1,14 @@
 //! Whether a failure also happens on ext4. Maintainers doubt a failure that only the letter of POSIX allows.
 
+use sim::internal::has_crash_models;
+use sim::internal::knobs::UNSYNCED_KEPT_PPM;
+use sim::internal::model::{Action, Plan};
 use sim::{CRASH_MODEL, Case, CrashModel, Domain, Fault, Hex, NOT_SIMULATED, Outcome, RunOptions, WRITEBACK, mix};
 
 use super::Runs;
 use super::failure::Failure;
 use super::stored::StoredCase;
 
-const UNSYNCED_KEPT_PPM: &str = "sim.unsynced_kept_ppm";
 const ALL_PPM: u64 = 1_000_000;
 
 /// The origin of [another failure](NotOnExt4::other), for its report.
@@ -33,7 +35,7 @@ pub(crate) struct NotOnExt4 {
 
 /// Whether it is an open question if this failure happens on ext4. The answer can take one run.
 pub(super) fn is_open(runs: &Runs<'_>, failure: &Failure) -> bool {
-    let has_models = runs.scenario.spec().knobs.iter().any(|knob| knob.name == CRASH_MODEL);
+    let has_models = has_crash_models(runs.scenario.spec());
     let applies = failure.stored.case.crash_model().map_or(has_models, |model| model != CrashModel::Ext4);
     applies && needs_loss(runs, failure)
 }
@@ -41,9 +43,14 @@ pub(super) fn is_open(runs: &Runs<'_>, failure: &Failure) -> bool {
 /// Whether the failure disappears if its crashes keep all unsynced data and names. The answer can take one run.
 pub(crate) fn needs_loss(runs: &Runs<'_>, failure: &Failure) -> bool {
     let case = &failure.stored.case;
-    let has_crash = failure.struck.iter().any(|item| matches!(item.fault, Fault::Crash | Fault::PowerLoss));
+    let has_crash = failure.struck.iter().any(|item| is_crash(item.action()));
     let may_lose = case.knobs.get(UNSYNCED_KEPT_PPM).is_some_and(|kept| *kept < ALL_PPM);
     has_crash && may_lose && again(runs, failure, keeping(case.clone(), ALL_PPM)).is_none()
+}
+
+/// Whether an action can lose unsynced data.
+pub(super) fn is_crash(action: Action) -> bool {
+    matches!(action, Action::Inject(Fault::Crash | Fault::PowerLoss))
 }
 
 /// Returns the same failure of a case with the model of ext4. After the first few variations, each needs the consent of `goes_on`.
@@ -86,12 +93,14 @@ fn variation(case: &Case, number: u32) -> Case {
     }
     let renew = |salt: &mut Hex| salt.0 = mix(salt.0, u64::from(number));
     DOMAINS.into_iter().for_each(|domain| renew(case.salts.entry(domain).or_insert(Hex(0))));
-    for item in &mut case.plan.items {
-        match &mut item.fault {
-            Fault::Reseed { domain, salt } if DOMAINS.contains(domain) => renew(salt),
+    let mut plan = Plan::decode(&case.plan);
+    for item in &mut plan.items {
+        match &mut item.action {
+            Action::Reseed(domain, salt) if DOMAINS.contains(domain) => renew(salt),
             _ => {}
         }
     }
+    case.plan = plan.encode();
     // A salt changes little if nothing survives.
     match KEPT_PPM[number as usize % KEPT_PPM.len()].or(loses_all.then_some(ALL_PPM / 2)) {
         Some(ppm) => keeping(case, ppm),

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use sim::internal::labels::is_reserved;
 use sim::{Case, Class, Digest, End, Item, ItemOutcome, Outcome, Seed, Time};
 
 use super::Runs;
@@ -185,7 +186,7 @@ fn struck(case: &Case, outcome: &Outcome) -> Vec<Item> {
 
 /// Returns the reached labels, without assertions and the counters of the harness. A fix may well leave no write unread, and must not make the case stale.
 pub(crate) fn reached_labels(outcome: &Outcome) -> Vec<String> {
-    let is_own = |label: &str| !label.starts_with("sim.") && !label.starts_with(sim::ASSERTION_PREFIX);
+    let is_own = |label: &str| !is_reserved(label) && !label.starts_with(sim::ASSERTION_PREFIX);
     outcome.reached.keys().filter(|label| is_own(label)).map(|label| (*label).to_owned()).collect()
 }
 

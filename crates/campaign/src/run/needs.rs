@@ -3,15 +3,13 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use sim::{
-    Case, CrashModel, Event, Family, Fault, FaultKind, KILL_CHILD_PPM, Outcome, PlanAction, PlanEvent, Record,
-    SIGTERM_PPM,
-};
+use sim::internal::knobs::WARM_UP_NS;
+use sim::internal::model::{Action, Item, Plan};
+use sim::{Case, CrashModel, Event, Family, Fault, FaultKind, KILL_CHILD_PPM, Outcome, PlanEvent, Record, SIGTERM_PPM};
 
 use super::ext4::{self, NotOnExt4};
 use super::{Failure, FailureClass, Runs};
 
-const WARM_UP_NS: &str = "sim.warm_up_ns";
 const MINUTE_NS: u64 = 60_000_000_000;
 
 /// A class of faults. The most ordinary one comes first.
@@ -56,7 +54,7 @@ impl Needs {
             (Event::Fact(fact), Some(node)) if fact.label == "ready" => _ = ready.insert(node),
             // The end of `init` is a death too, but no fault.
             (Event::Plan(PlanEvent::Struck { item, nodes, withheld: None }), _)
-                if matches!(item.fault, Fault::Crash | Fault::PowerLoss | Fault::Stop) =>
+                if matches!(Item::decode(item).fault(), Some(Fault::Crash | Fault::PowerLoss | Fault::Stop)) =>
             {
                 died_unready |= nodes.iter().any(|node| !ready.contains(node));
             }
@@ -64,12 +62,12 @@ impl Needs {
         };
         let outcome = runs.run_traced(&failure.stored.case, &mut observe).ok()?;
         let fired = outcome.faults.iter().filter(|(_, count)| count.fired > 0).map(|(kind, _)| *kind);
-        let planned = failure.struck.iter().filter_map(|item| item.fault.kind());
+        let planned = failure.struck.iter().filter_map(|item| Item::decode(item).kind());
         let mut all: BTreeSet<Need> = fired.chain(planned).filter_map(Need::of_kind).collect();
         all.extend(failure.struck.iter().filter_map(|item| match item.action() {
-            PlanAction::Run => Some(Need::Action),
-            PlanAction::ChangeMember(_) => Some(Need::Members),
-            PlanAction::ChangeVersion(_) => Some(Need::Upgrade),
+            Action::Run => Some(Need::Action),
+            Action::ChangeMember(_) => Some(Need::Members),
+            Action::ChangeVersion(_) => Some(Need::Upgrade),
             _ => None,
         }));
         if let Some(restart) = restart(runs, failure, &outcome, tried) {
@@ -96,7 +94,7 @@ impl Needs {
 /// Returns the mildest end of a process that is known to show the failure, if its plan ends any.
 fn restart(runs: &Runs<'_>, failure: &Failure, outcome: &Outcome, tried: Option<&NotOnExt4>) -> Option<Need> {
     let case = &failure.stored.case;
-    let has = |fault| failure.struck.iter().any(|item| item.fault == fault && item.version_step().is_none());
+    let has = |fault| failure.struck.iter().any(|item| item.action() == Action::Inject(fault));
     // A kill closes connections and so shifts the timing. The failure may then come after the heal, which the shrinker has moved close.
     let is_kill_enough = || runs.today(&with_kills(case.clone()).into()).is_some_and(|found| found.repeats(failure));
     if !has(Fault::Crash) && !has(Fault::PowerLoss) {
@@ -115,8 +113,10 @@ fn restart(runs: &Runs<'_>, failure: &Failure, outcome: &Outcome, tried: Option<
 
 /// Turns each crash and each stop into a `SIGKILL` of the whole node.
 fn with_kills(mut case: Case) -> Case {
-    let crashes = case.plan.items.iter_mut().filter(|item| matches!(item.fault, Fault::Crash | Fault::PowerLoss));
-    crashes.for_each(|item| item.fault = Fault::Stop);
+    let mut plan = Plan::decode(&case.plan);
+    let crashes = plan.items.iter_mut().filter(|item| ext4::is_crash(item.action));
+    crashes.for_each(|item| item.action = Action::Inject(Fault::Stop));
+    case.plan = plan.encode();
     case.knobs.retain(|name, _| name != SIGTERM_PPM && name != KILL_CHILD_PPM);
     case
 }
@@ -178,5 +178,25 @@ impl fmt::Display for Needs {
             [] => f.write_str("no fault"),
             _ => write!(f, "{}{}", if self.is_minimal { "" } else { "at most " }, words.join(" · ")),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sim::internal::model::Onset;
+    use sim::{Expansion, Hex, NodeId, Spec, Target, Time, VersionStep};
+
+    use super::*;
+
+    #[test]
+    fn crash_behind_an_upgrade_becomes_a_kill_and_no_second_upgrade() {
+        let mut case = Spec::new("upgraded").expand(Hex(1), &Expansion::default());
+        case.plan.items.clear();
+        let upgrade = Action::ChangeVersion(VersionStep::Upgrade);
+        for action in [upgrade, Action::Inject(Fault::Crash)] {
+            case.plan.add(Item::new(action, Onset::at(Time::ZERO), Target::Node(NodeId::node(1)), None).encode());
+        }
+        let actions: Vec<Action> = with_kills(case).plan.items.iter().map(|item| item.action()).collect();
+        assert_eq!(actions, [upgrade, Action::Inject(Fault::Stop)]);
     }
 }

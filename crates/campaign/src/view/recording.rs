@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use std::mem;
 
 use serde::Serialize;
+use sim::internal::model::Item;
 use sim::{
-    Case, ClockEvent, Death, DiskEvent, Epoch, Event, FaultKind, FaultKinds, FileNames, Hex, Item, NodeId, NodeNames,
+    Case, ClockEvent, Death, DiskEvent, Epoch, Event, FaultKind, FaultKinds, FileNames, Hex, NodeId, NodeNames,
     OperationId, PlanEvent, ProcessEvent, Record, Status,
 };
 
@@ -338,12 +339,12 @@ impl Recording {
     /// Marks the lanes that a fault strikes, until it ends.
     fn strike(&mut self, row: u32, event: &PlanEvent) {
         match event {
-            PlanEvent::Struck { item: Item { id, fault, lasts_ns: Some(_), .. }, nodes, withheld: None } => {
-                let text = fault.kind().map_or("fault", FaultKind::name).replace('_', " ");
+            PlanEvent::Struck { item, nodes, withheld: None } if item.lasts_ns.is_some() => {
+                let text = Item::decode(item).kind().map_or("fault", FaultKind::name).replace('_', " ");
                 for node in nodes {
                     let lane = self.lane(*node);
                     let span = OpenSpan { lane, from: row, kind: "fault", text: text.clone() };
-                    self.begin(SpanKey::Item(*id, lane), span);
+                    self.begin(SpanKey::Item(item.id, lane), span);
                 }
             }
             PlanEvent::ItemEnded { id } => {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use sim::internal::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM};
 use sim::{
     Case, ClientLoad, Disks, Fault, Heal, Item, Network, NodeId, Plan, Salts, Seed, Target, Time, When, Workload, mix,
 };
@@ -31,9 +32,9 @@ const KNOBS: [(&str, u64); 14] = [
     ("client_window", 16),
     ("client_timeout_ms", 20),
     ("think_ms", 0),
-    ("sim.service_ns", 0),
-    ("sim.sync_ns", 1_000_000),
-    ("sim.unsynced_kept_ppm", 500_000),
+    (SERVICE_NS, 0),
+    (SYNC_NS, 1_000_000),
+    (UNSYNCED_KEPT_PPM, 500_000),
 ];
 
 pub(crate) const fn ms(millis: u64) -> Duration {

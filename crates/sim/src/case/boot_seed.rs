@@ -5,17 +5,16 @@
 
 use std::ops::RangeInclusive;
 
-use crate::case::Case;
-use crate::case::knobs::{FIXED_FOLDER, FULL_VDSO, PREFIX, PROCESSOR_LEVEL};
+use crate::case::model::Speed;
 use crate::case::spec::Spec;
-use crate::case::style::{BOOT_SEED, Plans};
-use crate::case::upgrades::VERSIONS_BEHIND;
+use crate::case::stored::knobs;
+use crate::case::stored::labels::is_reserved;
+use crate::case::style::Plans;
 use crate::vocabulary::{Hex, Seed};
 
 /// The speed of the machines during the warm-up.
 pub(crate) const LATENCY_NS: RangeInclusive<u64> = 200_000..=1_000_000;
-pub(crate) const SERVICE_NS: u64 = 1_000;
-pub(crate) const SYNC_NS: u64 = 100_000;
+pub(crate) const SPEED: Speed = Speed { service_ns: 1_000, sync_ns: 100_000 };
 
 /// The part of a seed that is its boot seed. With the upper half, the seeds 1, 2 and 3 would all have the same cluster.
 const BITS: u64 = u32::MAX as u64;
@@ -26,23 +25,9 @@ pub(super) fn of(seed: Seed) -> Seed {
 
 /// Whether the boot seed draws a knob.
 pub(super) fn draws(knob: &str, plans: &Plans) -> bool {
-    match knob.starts_with(PREFIX) {
-        true => [VERSIONS_BEHIND, PROCESSOR_LEVEL, FIXED_FOLDER, FULL_VDSO].contains(&knob),
+    match is_reserved(knob) {
+        true => knobs::row(knob).is_some_and(|row| row.is_of_boot),
         false => !plans.load_knobs.unwrap_or_default().contains(&knob),
-    }
-}
-
-impl Case {
-    /// Returns the seed of the [warm-up](Self::warm_up), if that has one of its own.
-    pub fn boot_seed(&self) -> Option<Seed> {
-        self.warm_up().and(self.knobs.get(BOOT_SEED)).copied().filter(|seed| *seed > 0).map(Hex)
-    }
-
-    pub(crate) fn with_later_boot_seed(mut self, distance: u32) -> Case {
-        if let Some(seed) = self.boot_seed() {
-            self.knobs.insert(BOOT_SEED.into(), seed.0.saturating_add(distance.into()));
-        }
-        self
     }
 }
 

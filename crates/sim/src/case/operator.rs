@@ -1,19 +1,11 @@
 //! What the operator of a cluster knows and does: roles, commands, and changes of members.
 
-use crate::case::action::{Action, MemberStep, Names};
-use crate::case::plan::{Item, Plan, Target};
+use crate::case::model::{Action, Item, MemberStep, Onset, Plan};
+use crate::case::parts::Target;
+use crate::case::stored;
 use crate::case::stream::Stream;
 use crate::case::template::{Prefix, TestCommand};
 use crate::vocabulary::{NodeId, Seed, Time};
-
-/// The label of the facts that tell the result of a command. A causal trace shows them.
-pub const OPERATOR_FACT: &str = "operator";
-
-pub(crate) const ADDED: &str = "member_added";
-pub(crate) const REMOVED: &str = "member_removed";
-pub(crate) const REPLACED: &str = "member_replaced";
-/// The coverage goals of a scenario with spare nodes. A replacement reaches all three.
-pub const MEMBER_GOALS: [&str; 3] = [ADDED, REMOVED, REPLACED];
 
 /// The operator of a scenario. The engine decides when and where it acts, and the processes carry that out as a [`Task`].
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -96,9 +88,9 @@ impl Site {
     pub(super) fn item(&self, command: &str, time: Time, choose: impl FnOnce(&[NodeId]) -> NodeId) -> Item {
         let (role, target) = match self {
             Site::OneOf(ids) | Site::Test(TestCommand { nodes: ids, .. }) => (None, Target::Node(choose(ids))),
-            Site::Role(role) => (Some(role.as_str()), Target::Subject),
+            Site::Role(role) => (Some(role.clone()), Target::Subject),
         };
-        Action::Run.item(Names::new(Some(command), role).at(time), target, None)
+        Item { command: Some(command.to_owned()), role, ..Item::new(Action::Run, Onset::at(time), target, None) }
     }
 }
 
@@ -109,8 +101,12 @@ impl Operator {
     }
 
     /// Returns the test command that an item runs, with its position.
-    pub fn test_of(&self, item: &Item) -> Option<(usize, &TestCommand)> {
-        let position = self.position_of(item.names().command?)?;
+    pub fn test_of(&self, item: &stored::Item) -> Option<(usize, &TestCommand)> {
+        self.test_named(item.command()?)
+    }
+
+    pub(super) fn test_named(&self, command: &str) -> Option<(usize, &TestCommand)> {
+        let position = self.position_of(command)?;
         Some((position, self.commands[position].1.test()?))
     }
 
@@ -135,25 +131,23 @@ impl Operator {
     }
 
     /// Replaces the items of a plan: each command runs once, and then each group changes a member. The seed selects among test commands.
-    pub fn rehearse(&self, plan: &mut Plan, nodes: &[NodeId], seed: Seed) {
+    pub fn rehearse(&self, plan: &mut stored::Plan, nodes: &[NodeId], seed: Seed) {
         let tests = self.select_tests(seed).into_iter().map(|(position, _)| &self.commands[position]);
         let commands = Vec::from_iter(self.commands.iter().filter(|(_, site)| site.test().is_none()).chain(tests));
         let gap_ns = plan.heal.at_ns.as_nanos() / (commands.len() as u64 + 2);
         let time = |position: usize| Time::from_nanos((position as u64 + 1) * gap_ns);
-        plan.items.clear();
+        let mut rehearsal = Plan { heal: plan.heal.clone(), items: Vec::new() };
         for (position, (command, site)) in commands.iter().enumerate() {
-            plan.add(site.item(command, time(position), |ids| ids[0]));
+            rehearsal.add(site.item(command, time(position), |ids| ids[0]));
         }
         for (members, spares) in self.pools.iter().map(|pool| pool.split(nodes)) {
             // Two members cannot do without one.
             let (step, node) =
                 members.get(2).map_or((MemberStep::Add, spares[0]), |third| (MemberStep::Replace, *third));
-            plan.add(Action::ChangeMember(step).item(
-                Names::default().at(time(commands.len())),
-                Target::Node(node),
-                None,
-            ));
+            let onset = Onset::at(time(commands.len()));
+            rehearsal.add(Item::new(Action::ChangeMember(step), onset, Target::Node(node), None));
         }
+        *plan = rehearsal.encode();
     }
 
     pub(super) fn spare_count(&self) -> usize {
@@ -170,15 +164,12 @@ impl Operator {
 
     /// Returns why an item does not fit. A stored case must not pass just because its command has a new name.
     pub(crate) fn refusal(&self, item: &Item) -> Option<String> {
-        let Names { command, role } = item.names();
+        let (command, role) = (item.command.as_deref(), item.role.as_deref());
         let missing = if let Some(command) = command.filter(|command| self.position_of(command).is_none()) {
             format!("action {command:?}")
         } else if let Some(role) = role.filter(|role| self.roles.iter().all(|(name, _)| name != role)) {
             format!("role {role:?}")
-        } else if self.pools.is_empty()
-            && item.fault.kind().is_none()
-            && matches!(item.action(), Action::ChangeMember(_))
-        {
+        } else if self.pools.is_empty() && matches!(item.action, Action::ChangeMember(_)) {
             "spare nodes".into()
         } else {
             return None;

@@ -4,16 +4,14 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use crate::case::Case;
-use crate::case::fault::{FaultKind, Harm};
+use crate::case::model;
 use crate::case::operator::Operator;
+use crate::case::parts::{FaultKind, Harm};
+use crate::case::stored::knobs::{CRASH_MODEL, FINISH_NS, INSTRUMENTED, THREAD_SCHEDULE, is_fingerprint};
+use crate::case::stored::{Case, PROCESSES_MAX, too_long, too_many, too_many_nanos};
 use crate::case::style::Plans;
 use crate::case::upgrades::{self, Versions};
 use crate::vocabulary::{Channel, NodeId, nanos};
-
-/// The knob for the time after the heal in which clients may finish their work. The scenario sets it, and a case may have any value: otherwise
-/// a new bound would make all stored cases stale.
-pub(crate) const FINISH_NS: &str = "sim.finish_ns";
 
 /// Restrictions for the expansion of a seed.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -92,6 +90,21 @@ impl Spec {
         FaultKind::ALL.into_iter().filter(|kind| self.can_strike(*kind, nodes, expansion)).collect()
     }
 
+    /// Returns one line if a seed can expand to a case that is [too large](Case::oversize).
+    pub fn oversize(&self) -> Option<String> {
+        too_many("nodes", (*self.nodes.end()).into(), PROCESSES_MAX)
+            .or_else(|| too_many("clients", (*self.clients.end()).into(), PROCESSES_MAX))
+            .or_else(|| too_long("safety", *self.safety.end()))
+            .or_else(|| too_long("latency", *self.latency.end()))
+            .or_else(|| too_many_nanos(FINISH_NS, *self.knob(FINISH_NS)?.values.end()))
+    }
+
+    /// Whether the scenario runs executables.
+    #[doc(hidden)]
+    pub fn has_executables(&self) -> bool {
+        self.knobs.iter().any(|knob| is_fingerprint(&knob.name))
+    }
+
     /// Returns the coverage goals that show upgrades and rollbacks.
     #[doc(hidden)]
     pub fn upgrade_goals(&self, expansion: &Expansion) -> Vec<&'static str> {
@@ -134,6 +147,27 @@ impl Spec {
     pub(crate) fn allows(&self, kind: FaultKind, expansion: &Expansion) -> bool {
         self.faults.class(kind) != FaultClass::Excluded && !expansion.without.contains(&kind)
     }
+
+    fn knob(&self, name: &str) -> Option<&Knob> {
+        self.knobs.iter().find(|knob| knob.name == name)
+    }
+}
+
+// A `Spec` cannot get a field, so only its knobs tell these facts. They are no methods, because a public method is promised for ever.
+
+/// Whether the processes of a scenario are hosted programs, and not state machines.
+pub fn is_hosted(spec: &Spec) -> bool {
+    spec.knob(THREAD_SCHEDULE).is_some()
+}
+
+/// Whether a scenario comes from an instrumented build.
+pub fn is_instrumented(spec: &Spec) -> bool {
+    spec.knob(INSTRUMENTED).is_some()
+}
+
+/// Whether the fresh cases of a scenario select a crash model, even if it is the default one.
+pub fn has_crash_models(spec: &Spec) -> bool {
+    spec.knob(CRASH_MODEL).is_some()
 }
 
 /// A setting of the system. Each seed has its own value.
@@ -317,8 +351,8 @@ pub struct Limits {
 impl Limits {
     /// Returns the limits for a case. They are made for runs of 20 s, and faults of 5 s. A clog of a minute holds far more messages of a
     /// correct server, and releases them at once.
-    pub(crate) fn scaled_for(self, case: &Case) -> Limits {
-        if case.warm_up().is_none() {
+    pub(crate) fn scaled_for(self, case: &model::Case) -> Limits {
+        if case.settings.warm_up.is_none() {
             return self;
         }
         let by_run = case.plan.heal.at_ns.as_duration().as_secs().div_ceil(20).max(1);
@@ -351,7 +385,7 @@ mod tests {
         let long = Plans::weighted([(PlanStyle::Long, 1)]).longest_timeout(minute).with_open_end(true);
         let limits = |plans| {
             let spec = Spec { faults: Faults::swarm().with_plans(plans), ..Spec::new("long") };
-            usual.scaled_for(&spec.expand(Hex(1), &Expansion::default()))
+            usual.scaled_for(&model::Case::decode(&spec.expand(Hex(1), &Expansion::default())))
         };
         let grown = limits(long.with_warm_up(minute));
         assert!(grown.events > 3 * usual.events && grown.messages_in_flight >= 12 * usual.messages_in_flight);

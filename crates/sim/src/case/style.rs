@@ -6,22 +6,6 @@ use std::time::Duration;
 
 use crate::case::stream::Stream;
 
-/// The knob with the [`PlanStyle`] of a case. A case of any scenario may have it.
-pub(crate) const PLAN_STYLE: &str = "sim.plan_style";
-
-/// The knob that lets the faults wait until the cluster is ready, for at most this many nanoseconds. The times of the plan then count
-/// from that moment, which an outcome has under the same name. A case of any scenario may have it.
-pub(crate) const WARM_UP_NS: &str = "sim.warm_up_ns";
-
-/// The knob with the boot seed. Without it, the seed and the settings of a case also decide its warm-up.
-pub(crate) const BOOT_SEED: &str = "sim.boot_seed";
-
-/// The knob of a heavy seed with the time between two operations of a client.
-pub const HEAVY_INTERVAL_MS: &str = "sim.heavy_interval_ms";
-
-/// The knob of a heavy seed with the size of its values.
-pub const VALUE_BYTES: &str = "sim.value_bytes";
-
 /// The kind of plan that a seed has drawn.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]

@@ -2,21 +2,11 @@
 
 use std::ops::RangeInclusive;
 
-use crate::case::action::{Action, VersionStep};
-use crate::case::plan::{Item, Target, When};
+use crate::case::model::{Action, Item, Onset, VersionStep};
+use crate::case::parts::Target;
+use crate::case::stored::labels::{ROLLED_BACK, UPGRADED, UPGRADED_ALL};
 use crate::case::stream::Stream;
 use crate::vocabulary::{NodeId, PPM, Time};
-
-/// The knob with the version in which the nodes begin, counted back from the newest one. So a case without it tests the newest one.
-pub const VERSIONS_BEHIND: &str = "sim.versions_behind";
-
-/// Begins the label that a node reaches at each boot. The name of its version follows.
-pub const VERSION_PREFIX: &str = "sim.version.";
-
-/// The coverage goals of a scenario with versions.
-pub(crate) const UPGRADED: &str = "sim.upgraded";
-pub(crate) const UPGRADED_ALL: &str = "sim.upgraded_all";
-pub(crate) const ROLLED_BACK: &str = "sim.rolled_back";
 
 /// The share of seeds that begin with the newest version, and so have no upgrade.
 const NEWEST_PPM: u32 = PPM / 8;
@@ -43,7 +33,7 @@ pub enum Rollback {
 pub struct Versions {
     /// All nodes that the group can have.
     pub(crate) nodes: Vec<NodeId>,
-    /// The [label](VERSION_PREFIX) of each version, from the oldest on. There is at least one.
+    /// The [label](crate::VERSION_PREFIX) of each version, from the oldest on. There is at least one.
     pub(crate) labels: Vec<&'static str>,
     /// The promise for rollbacks.
     rollback: Rollback,
@@ -112,7 +102,7 @@ impl Versions {
     }
 }
 
-/// Draws the value of [`VERSIONS_BEHIND`].
+/// Draws the value of [`VERSIONS_BEHIND`](crate::VERSIONS_BEHIND).
 pub(super) fn versions_behind(stream: &mut Stream, values: &RangeInclusive<u64>) -> u64 {
     let (fewest, most) = (*values.start(), *values.end());
     if fewest == most || stream.chance(NEWEST_PPM) { fewest } else { stream.between(&(fewest + 1..=most)) }
@@ -128,9 +118,9 @@ pub(super) fn items(groups: &[Versions], mut stream: Stream, nodes: &[NodeId], k
         let widest_ns = (safety_ns - start_ns) / steps.len().max(1) as u64;
         let gap_ns = stream.between(&(widest_ns / 4..=widest_ns));
         for (position, (step, node)) in (0..).zip(steps) {
-            let when = When::At { at_ns: Time::from_nanos(start_ns + position * gap_ns) };
+            let onset = Onset::at(Time::from_nanos(start_ns + position * gap_ns));
             let lasts_ns = Some(stream.octaves(&DOWN_NS).min(gap_ns / 2).max(1));
-            let item = Action::ChangeVersion(step).item(when, Target::Node(node), lasts_ns);
+            let item = Item::new(Action::ChangeVersion(step), onset, Target::Node(node), lasts_ns);
             items.extend(ids[step as usize].next().map(|id| Item { id, ..item }));
         }
     }

@@ -4,8 +4,9 @@ use std::borrow::Cow;
 use std::cell::Cell;
 use std::collections::BTreeMap;
 
-use crate::case::knobs::is_learned;
-use crate::case::{Case, CaseError};
+use crate::case::fit::CaseError;
+use crate::case::stored::Case;
+use crate::case::stored::knobs::is_learned;
 use crate::engine::outcome::Outcome;
 use crate::engine::panics::not_simulated;
 

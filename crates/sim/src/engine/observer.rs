@@ -6,11 +6,12 @@ use std::hash::Hash;
 use std::mem;
 use std::sync::Arc;
 
+use crate::case::stored::labels::WARMED_UP;
 use crate::engine::disk::{Blow, File};
 use crate::engine::features::{Feature, Features};
 use crate::engine::process::HostState;
 use crate::engine::tally::Tally;
-use crate::event::{Causes, Event, FileNames, PlanEvent, Record, TracedEvent, WARMED_UP};
+use crate::event::{Causes, Event, FileNames, PlanEvent, Record, TracedEvent};
 use crate::judge::check::{Class, Violation};
 use crate::judge::property::Finding;
 use crate::vocabulary::{Digest, Fact, NodeId, Payload, Time};

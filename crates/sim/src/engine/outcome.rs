@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::case::action::{Cue, label_of_line};
-use crate::case::fault::{Fate, FaultKind};
-use crate::case::knobs::PROCESS_PREFIX;
-use crate::case::plan::{Item, ItemOutcome, Plan, Target, When};
-use crate::case::style::WARM_UP_NS;
+use crate::case::model::{self, Cue, Trigger};
+use crate::case::parts::{Fate, FaultKind, ItemOutcome, Target};
+use crate::case::stored::Plan;
+use crate::case::stored::knobs::WARM_UP_NS;
+use crate::case::stored::labels::prefix_of_line;
 use crate::engine::features::Feature;
 use crate::judge::check::Violation;
 use crate::judge::property::{Evaluated, Recovery};
@@ -91,21 +91,19 @@ pub enum End {
     Undecided(String),
 }
 
-/// Begins the label with the line that has set an item off. The template follows, and the count is its occurrence.
-pub(super) fn prefix_of_line(item: &Item) -> String {
-    format!("{PROCESS_PREFIX}line.{}.", item.id)
-}
-
 impl Outcome {
     /// Gives each item that a rare line has set off the template and the occurrence of this line. The run stays the same.
     #[doc(hidden)]
     pub fn name_lines(&self, plan: &mut Plan) {
-        for item in plan.items.iter_mut().filter(|item| item.cue() == Cue::Line(None)) {
-            let prefix = prefix_of_line(item);
+        for stored in &mut plan.items {
+            let mut item = model::Item::decode(stored);
+            let Some(Trigger { cue: Cue::Line(wanted @ None), nth, .. }) = &mut item.onset.trigger else { continue };
+            let prefix = prefix_of_line(item.id);
             let line =
                 self.reached.iter().find_map(|(label, occurrence)| Some((label.strip_prefix(&prefix)?, *occurrence)));
-            if let (When::On { fact, nth, .. }, Some((template, occurrence))) = (&mut item.when, line) {
-                (*fact, *nth) = (label_of_line(Some(template)), occurrence as u32);
+            if let Some((template, occurrence)) = line {
+                (*wanted, *nth) = (Some(template.to_owned()), occurrence as u32);
+                *stored = item.encode();
             }
         }
     }

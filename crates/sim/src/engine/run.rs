@@ -2,10 +2,12 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use crate::case::fault::FaultKind;
-use crate::case::knobs::{ASSERTION_PREFIX, is_learned};
+use crate::case::fit::CaseError;
+use crate::case::parts::FaultKind;
 use crate::case::spec::Spec;
-use crate::case::{Case, CaseError};
+use crate::case::stored::Case;
+use crate::case::stored::knobs::is_learned;
+use crate::case::stored::labels::ASSERTION_PREFIX;
 use crate::engine::learning::settle;
 use crate::engine::outcome::{Activity, End, Outcome};
 use crate::engine::panics;

@@ -2,8 +2,8 @@
 
 use serde::Serialize;
 
-use crate::case::fault::FaultKind;
-use crate::case::plan::Item;
+use crate::case::parts::FaultKind;
+use crate::case::stored::Item;
 use crate::vocabulary::{DiskError, NodeId, Request, content_hash};
 
 /// The life of a process.
@@ -241,7 +241,7 @@ impl PlanEvent {
     /// Returns the fault kind and the processes, if an item struck.
     pub(crate) fn strike(&self) -> Option<(FaultKind, &[NodeId])> {
         match self {
-            PlanEvent::Struck { item, nodes, withheld: None } => Some((item.fault.kind()?, nodes)),
+            PlanEvent::Struck { item, nodes, withheld: None } => Some((item.action().kind()?, nodes)),
             _ => None,
         }
     }

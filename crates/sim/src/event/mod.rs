@@ -15,19 +15,10 @@ pub use self::families::{ClockEvent, Death, DiskEvent, NameChange, PlanEvent, Pr
 pub use self::files::FileNames;
 pub(crate) use self::files::{Loss, folder_of, on_file, request_of};
 pub use self::record::{Causes, Record, Stated};
-use crate::case::fault::FaultKinds;
+use crate::case::parts::FaultKinds;
 use crate::vocabulary::{
     DiskError, Fact, Hex, Link, NodeId, OperationId, Payload, Protocol, Request, Status, content_hash, fold,
 };
-
-/// The label for a process that has not ended in time after SIGTERM.
-pub(crate) const KILLED: &str = "sim.killed";
-
-/// The label for a process whose grace period the heal has cut short.
-pub(crate) const KILLED_AT_HEAL: &str = "sim.killed_at_heal";
-
-/// The label for the end of the warm-up. Its record has no process.
-pub(crate) const WARMED_UP: &str = "sim.warmed_up";
 
 /// An event while it happens: it refers to the values of the protocol.
 pub type LiveEvent<'a, P> = Event<

@@ -5,13 +5,12 @@ use std::fmt;
 use serde::Serialize;
 
 use super::{
-    ClockEvent, Death, DiskEvent, Event, Input, KILLED, KILLED_AT_HEAL, NameChange, PlanEvent, ProcessEvent,
-    SessionEvent, Taken, TracedEvent, WARMED_UP,
+    ClockEvent, Death, DiskEvent, Event, Input, NameChange, PlanEvent, ProcessEvent, SessionEvent, Taken, TracedEvent,
 };
 
-use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
-use crate::case::schedule::{SWITCH_NOTE, THREAD_NOTE};
-use crate::case::upgrades::VERSION_PREFIX;
+use crate::case::parts::{SWITCH_NOTE, THREAD_NOTE};
+use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
+use crate::case::stored::labels::{KILLED, KILLED_AT_HEAL, VERSION_PREFIX, WARMED_UP};
 use crate::vocabulary::{Digest, Epoch, Hex, NodeId, Span, Status, Time};
 
 /// One line of a trace.

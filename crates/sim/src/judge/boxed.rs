@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::case::Case;
+use crate::case::stored::Case;
 use crate::judge::check::{Observed, WarmUp};
 use crate::judge::context::RunContext;
 use crate::judge::property::{Checks, Evaluated, Finding, Recovery};

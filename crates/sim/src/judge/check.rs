@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::case::Case;
+use crate::case::stored::Case;
 use crate::event::{Event, LiveEvent, ProcessEvent};
 use crate::judge::context::RunContext;
 use crate::vocabulary::{NodeId, Protocol, Time};
@@ -135,12 +135,6 @@ pub trait Checker<P: Protocol>: Clone + Send + Sync + 'static {
         let _ = counts;
     }
 }
-
-/// The label for the number of replies that are no answer: the operation was rejected, or the client gave up.
-pub const UNANSWERED: &str = "sim.unanswered";
-
-/// The label for the number of objects with an acknowledged write that no later read has checked.
-pub const UNREAD: &str = "sim.unread";
 
 /// The extent to which a checker judged a run. Most checkers judge every run fully.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

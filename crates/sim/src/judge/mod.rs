@@ -3,7 +3,6 @@
 pub(crate) mod boxed;
 pub(crate) mod check;
 pub(crate) mod context;
-pub(crate) mod labels;
 pub(crate) mod property;
 pub(crate) mod steady;
 pub(crate) mod survival;

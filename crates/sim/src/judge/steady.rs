@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::case::Case;
+use crate::case::stored::Case;
 use crate::event::{Event, PlanEvent};
 use crate::judge::check::{Liveness, Observed};
 use crate::vocabulary::{Fact, Protocol, Time};

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
+use sim::internal::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM};
 use sim::{
     Case, Checker, Disks, Fact, Heal, Hex, Idle, Io, Judgement, Knob, Limits, Network, NodeId, Observed, Payload, Plan,
     Process, Property, Protocol, Refusal, Salts, Spec, StaticMajority, System, Time, Workload, World,
@@ -67,7 +68,7 @@ fn spec() -> Spec {
 
 /// Returns a case without service time, because the floor has none, and without a heal.
 fn case(hosts: u16, queue: u32, seed: u64) -> Case {
-    let engine_knobs = ["sim.service_ns", "sim.sync_ns", "sim.unsynced_kept_ppm"].map(|name| (name.to_owned(), 0));
+    let engine_knobs = [SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM].map(|name| (name.to_owned(), 0));
     let mut knobs = BTreeMap::from(engine_knobs);
     knobs.insert(KNOB_SLOTS.to_owned(), u64::from(queue / u32::from(hosts)));
     Case {

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use campaign::Base;
 use rayon::prelude::*;
+use sim::internal::knobs::SYNC_NS;
 use sim::{Disks, Fault, Network, NodeId, Seed, Target, mix};
 
 use crate::contender::{Contender, Detector, Protocol, Rule};
@@ -114,7 +115,7 @@ fn cluster([min, max]: [u64; 2], sync: Duration, seed: Seed) -> Trial {
     let [latency_ns, sync_ns] = [LATENCY, sync].map(|time| time.as_nanos() as u64);
     trial.case.network = Network::calm(latency_ns..=latency_ns);
     trial.case.disks = Disks { delay_ppm: 1_000_000, delay_mean_ns: sync_ns * 2 / 7, ..Disks::default() };
-    trial.set("sim.sync_ns", sync_ns * 5 / 7);
+    trial.set(SYNC_NS, sync_ns * 5 / 7);
     trial.set("election_timeout_ms", min);
     trial.set("election_spread_ms", max - min);
     trial.set("heartbeats_per_timeout", 2);

@@ -18,6 +18,7 @@ use std::marker::PhantomData;
 
 use oracle::consensus::{Acknowledged, LogFact, Replicated, broadcast_safety};
 use scenarios::replicated::{Core, Indices, Packet, Peer, Server, Service, faults};
+use sim::internal::labels::is_reserved;
 use sim::{AllReturn, Case, NodeId, RunOptions};
 
 pub(crate) use self::client::{LOAD, PROBE, payload};
@@ -31,7 +32,7 @@ pub(crate) use self::timeline::{Seen, Timeline};
 pub(crate) fn run<C: Core<Message: Measured>>(case: &Case) -> Result<Timeline, String> {
     let recorder = Recorder::default();
     let mut builder = campaign::scenario::<Meter<Server<Lab<C::Message>, C>>>(&case.scenario);
-    for (name, value) in case.knobs.iter().filter(|(name, _)| !name.starts_with("sim.")) {
+    for (name, value) in case.knobs.iter().filter(|(name, _)| !is_reserved(name)) {
         builder = builder.knob(name, *value..=*value);
     }
     let builder = builder.clients::<client::Client<C::Message>>(0..=2).faults(faults()).survival(AllReturn);

@@ -3,9 +3,8 @@
 //! The expansion knows neither how many requests a workload makes, nor how long it works. So half of the faults wait for a random
 //! time, which suits a long workload. The others wait for a random number of requests, which suits a short one.
 
-use crate::case::fault::Fault;
-use crate::case::moment::Moment;
-use crate::case::plan::{Item, Point, Target, When};
+use crate::case::model::{Cue, Item, Moment, Onset, Trigger};
+use crate::case::parts::{Fault, Point, Target};
 use crate::case::stream::Stream;
 use crate::vocabulary::{NodeId, PPM, Time};
 
@@ -31,7 +30,7 @@ pub(super) struct Setting<'a> {
 
 /// The request that sets an item off.
 #[derive(Clone, Copy)]
-struct Trigger {
+struct Request {
     moment: Moment,
     node: NodeId,
     from_ns: Time,
@@ -60,7 +59,7 @@ impl<'a> Series<'a> {
         for _ in 0..rounds {
             // A sync has the most unsynced data before it.
             let moment = [Moment::Sync, Moment::Sync, Moment::Write, Moment::Rename][self.stream.below(4) as usize];
-            let first = self.trigger(moment);
+            let first = self.request(moment);
             let is_stop = self.stream.chance(STOP_PPM);
             let (point, down_ns) = (self.point(moment), self.down_ns());
             self.push(first, point, if is_stop { Fault::Stop } else { Fault::Crash }, down_ns);
@@ -78,7 +77,7 @@ impl<'a> Series<'a> {
                 let nth = if is_counted { counted.iter().filter(|node| **node == first.node).count() } else { 1 };
                 let point = self.point(Moment::Recovery);
                 self.push(
-                    Trigger { moment: Moment::Recovery, nth: nth as u32, ..first },
+                    Request { moment: Moment::Recovery, nth: nth as u32, ..first },
                     point,
                     Fault::Crash,
                     again_ns,
@@ -91,23 +90,23 @@ impl<'a> Series<'a> {
     /// Draws faults that let requests fail. They begin at a write, and some are so short that only one request fails.
     pub(super) fn failures(mut self, fault: Fault) -> Vec<Item> {
         for _ in 0..self.stream.octaves(&(1..=7)) {
-            let trigger = self.trigger(Moment::Write);
+            let request = self.request(Moment::Write);
             let lasts_ns = self.stream.octaves(&(self.setting.sync_ns..=200 * MILLISECOND));
             // A program has finished the writes of this step already. It meets the fault in their sync, or else in the next write.
             let awaits_sync = self.setting.is_sequential && self.stream.chance(PPM / 2);
             let point = if awaits_sync { Point::AfterNs(self.setting.sync_ns * 2) } else { Point::Effects(0) };
-            self.push(trigger, point, fault, lasts_ns);
+            self.push(request, point, fault, lasts_ns);
         }
         self.items
     }
 
     /// Draws a moment in the first commit of a node from this time on.
-    pub(super) fn next_commit(mut self, node: NodeId, from_ns: Time) -> When {
+    pub(super) fn next_commit(mut self, node: NodeId, from: Time) -> Onset {
         let moment = [Moment::Sync, Moment::Sync, Moment::Write][self.stream.below(3) as usize];
-        When::On { fact: moment.label().into(), node: Some(node), from_ns, nth: 1, point: self.point(moment) }
+        Onset::on(Trigger { cue: Cue::Moment(moment), node: Some(node), nth: 1, point: self.point(moment) }, from)
     }
 
-    fn trigger(&mut self, moment: Moment) -> Trigger {
+    fn request(&mut self, moment: Moment) -> Request {
         let node = self.setting.nodes[self.stream.below(self.setting.nodes.len() as u64) as usize];
         // A commit has several writes, and few commits have a rename.
         let (in_run, in_commit) = match moment {
@@ -120,7 +119,7 @@ impl<'a> Series<'a> {
         } else {
             (self.stream.below(self.setting.safety_ns), in_commit)
         };
-        Trigger { moment, node, from_ns: Time::from_nanos(from_ns), nth: 1 + self.stream.below(moments) as u32 }
+        Request { moment, node, from_ns: Time::from_nanos(from_ns), nth: 1 + self.stream.below(moments) as u32 }
     }
 
     fn point(&mut self, moment: Moment) -> Point {
@@ -145,10 +144,9 @@ impl<'a> Series<'a> {
         self.stream.octaves(&(100 * MICROSECOND..=20 * MILLISECOND))
     }
 
-    fn push(&mut self, trigger: Trigger, point: Point, fault: Fault, lasts_ns: u64) {
-        let Trigger { moment, node, from_ns, nth } = trigger;
-        let when = When::On { fact: moment.label().into(), node: Some(node), from_ns, nth, point };
-        let (target, lasts_ns) = (Target::Subject, Some(lasts_ns));
-        self.items.push(Item { id: 0, when, target, fault, lasts_ns, outlasts_heal: false });
+    fn push(&mut self, request: Request, point: Point, fault: Fault, lasts_ns: u64) {
+        let Request { moment, node, from_ns, nth } = request;
+        let onset = Onset::on(Trigger { cue: Cue::Moment(moment), node: Some(node), nth, point }, from_ns);
+        self.items.push(Item::inject(fault, onset, Target::Subject, Some(lasts_ns)));
     }
 }

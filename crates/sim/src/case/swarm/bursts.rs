@@ -1,6 +1,6 @@
 //! Gathers the planned faults of a seed in bursts, so that clients get answers in between.
 
-use crate::case::plan::{Item, When};
+use crate::case::model::{Item, Onset};
 use crate::case::stream::Stream;
 use crate::vocabulary::Time;
 
@@ -34,13 +34,13 @@ impl Bursts {
     /// Nobody knows when a trigger will come. Such an item only gets as short as the others.
     pub(super) fn gather(&self, item: &mut Item) {
         let mut room_ns = self.burst_ns;
-        if let When::At { at_ns } = &mut item.when {
-            let shifted_ns = at_ns.as_nanos() + self.phase_ns;
+        if let Onset { time, trigger: None } = &mut item.onset {
+            let shifted_ns = time.as_nanos() + self.phase_ns;
             let (start_ns, into_ns) = (shifted_ns - shifted_ns % self.period_ns, shifted_ns % self.period_ns);
             let into_ns = self.compressed(into_ns);
             // What is left of the first period may have no burst, so its faults join the next one.
             let moved_ns = (start_ns + into_ns).checked_sub(self.phase_ns);
-            *at_ns = Time::from_nanos(moved_ns.unwrap_or(self.period_ns + into_ns - self.phase_ns));
+            *time = Time::from_nanos(moved_ns.unwrap_or(self.period_ns + into_ns - self.phase_ns));
             room_ns -= into_ns;
         }
         item.lasts_ns = item.lasts_ns.map(|lasts_ns| self.compressed(lasts_ns).clamp(1, room_ns));

@@ -1,12 +1,12 @@
 //! Heavy seeds. A replica that has missed thousands of writes catches up by other code than one that has missed ten.
 
 use super::{Draw, MILLISECOND, SECOND};
-use crate::case::action::Action;
-use crate::case::fault::Fault;
-use crate::case::ids;
-use crate::case::plan::{Item, Target, When};
+use crate::case::model::{Item, Onset};
+use crate::case::parts::{Fault, Target};
 use crate::case::spec::Spec;
-use crate::case::style::{HEAVY_INTERVAL_MS, HeavyLoad, PlanStyle, VALUE_BYTES};
+use crate::case::stored::ids;
+use crate::case::stored::knobs::{HEAVY_INTERVAL_MS, VALUE_BYTES};
+use crate::case::style::{HeavyLoad, PlanStyle};
 use crate::vocabulary::{NodeId, Time, nanos};
 
 /// The network and the disks are this much faster than in other seeds, so that an operation fits into the shortest interval.
@@ -55,8 +55,8 @@ impl Draw<'_> {
         let (mut stream, twentieth_ns) = (self.stream("heavy", "fault"), heal_ns / 20);
         let weights = [(Fault::Crash, 1), (Fault::Stop, 1), (Fault::Pause, 1), (Fault::Partition, 3)];
         let (weights, at, lasts) = if nodes.len() > 1 { (&weights[..], 1, 14) } else { (&weights[..2], 14, 1) };
-        let when = When::At { at_ns: Time::from_nanos(at * twentieth_ns) };
-        let item = |(node, fault)| Action::Inject(fault).item(when, Target::Node(node), Some(lasts * twentieth_ns));
+        let onset = Onset::at(Time::from_nanos(at * twentieth_ns));
+        let item = |(node, fault)| Item::inject(fault, onset, Target::Node(node), Some(lasts * twentieth_ns));
         Vec::from_iter(
             stream
                 .one_of(nodes)

@@ -6,11 +6,10 @@ use super::Draw;
 use super::aimed::{Series, Setting};
 use super::targets::{bridge, link, majorities, members, rack, split};
 use super::timeline::Timeline;
-use crate::case::action::Action;
-use crate::case::fault::{Fault, FaultKind, Harm};
-use crate::case::ids;
-use crate::case::plan::{Item, Target, When};
+use crate::case::model::{Item, Onset};
+use crate::case::parts::{Fault, FaultKind, Harm, Target};
 use crate::case::spec::{Expansion, Spec};
+use crate::case::stored::ids;
 use crate::case::stream::Stream;
 use crate::vocabulary::{NodeId, PPM, Time};
 
@@ -49,7 +48,7 @@ impl Draw<'_> {
                 (first_id..first_id + ids::BLOCK).zip(round.items(&kinds)).map(|(id, item)| Item { id, ..item }),
             );
         }
-        items.retain(|item| item.fault.kind().is_some_and(|kind| self.spec.allows(kind, self.expansion)));
+        items.retain(|item| item.kind().is_some_and(|kind| self.spec.allows(kind, self.expansion)));
         items
     }
 }
@@ -101,27 +100,27 @@ impl Round<'_> {
 
     fn long(mut self, kind: FaultKind) -> Vec<Item> {
         let (fault, targets) = (self.fault(kind), self.targets(kind));
-        let (at_ns, lasts_ns) = (Time::from_nanos(self.period_ns.start), self.period_ns.end - self.period_ns.start);
+        let (start, lasts_ns) = (Time::from_nanos(self.period_ns.start), self.period_ns.end - self.period_ns.start);
         // A crash at a random time seldom finds anything unsynced.
         let is_aimed = matches!(kind.harm(), Harm::Reboot | Harm::Restart) && self.stream.chance(PPM / 2);
-        let item = |when, target, lasts_ns| Action::Inject(fault).item(when, target, Some(lasts_ns));
+        let item = |onset, target, lasts_ns| Item::inject(fault, onset, target, Some(lasts_ns));
         match targets[..] {
             [Target::Node(node)] if is_aimed => {
                 // A server that never syncs must not escape. The second item finds nothing to strike if the first one has struck.
                 let wait_ns = COMMIT_WAIT_NS.min(lasts_ns / 2);
                 vec![
-                    item(Series::new(self.setting, self.stream).next_commit(node, at_ns), Target::Node(node), lasts_ns),
-                    item(When::At { at_ns: at_ns.plus_nanos(wait_ns) }, Target::Node(node), lasts_ns - wait_ns),
+                    item(Series::new(self.setting, self.stream).next_commit(node, start), Target::Node(node), lasts_ns),
+                    item(Onset::at(start.plus_nanos(wait_ns)), Target::Node(node), lasts_ns - wait_ns),
                 ]
             }
-            _ => targets.into_iter().map(|target| item(When::At { at_ns }, target, lasts_ns)).collect(),
+            _ => targets.into_iter().map(|target| item(Onset::at(start), target, lasts_ns)).collect(),
         }
     }
 
     fn minor(&mut self, kind: FaultKind) -> Item {
-        let at_ns = Time::from_nanos(self.stream.between(&(self.period_ns.start..=self.period_ns.end)));
+        let time = Time::from_nanos(self.stream.between(&(self.period_ns.start..=self.period_ns.end)));
         let (fault, target) = (self.fault(kind), self.targets(kind).remove(0));
-        Action::Inject(fault).item(When::At { at_ns }, target, fault.lasts().then(|| self.stream.octaves(&MINOR_NS)))
+        Item::inject(fault, Onset::at(time), target, fault.lasts().then(|| self.stream.octaves(&MINOR_NS)))
     }
 
     fn fault(&mut self, kind: FaultKind) -> Fault {

@@ -13,6 +13,7 @@
 //! | `template` | test commands |
 //! | `aimed` | faults that wait for a disk request |
 //! | `signs` | faults that aim at a role, at a line of output, at an answer, or into the work of the operator |
+//! | `restarts` | the items that stay within a limit for restarts |
 //! | `targets` | the struck nodes, and the shapes of partitions |
 
 mod aimed;
@@ -20,6 +21,7 @@ mod bursts;
 mod heavy;
 mod long;
 mod operator;
+mod restarts;
 mod short;
 mod signs;
 mod targets;
@@ -31,18 +33,20 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use self::aimed::Setting;
+use self::restarts::limit_restarts;
 use self::timeline::Timeline;
-use crate::case::action::Action;
-use crate::case::fault::{Family, Fault, FaultKind};
-use crate::case::knobs::{ENGINE_KNOBS, is_choice};
-use crate::case::outage::limit_restarts;
-use crate::case::plan::{Heal, Item, Plan};
-use crate::case::schedule::{THREAD_SCHEDULE, ThreadSchedule};
+use crate::case::boot_seed;
+use crate::case::model::{Action, Item, Plan};
+use crate::case::parts::{ClientLoad, Disks, Family, Fault, FaultKind, Heal, Network, ThreadSchedule, Workload};
 use crate::case::spec::{Expansion, Knob, Scale, Spec};
+use crate::case::stored::knobs::{
+    BOOT_SEED, PLAN_STYLE, SERVICE_NS, SYNC_NS, THREAD_SCHEDULE, UNSYNCED_KEPT_PPM, VERSIONS_BEHIND, WARM_UP_NS,
+    is_choice,
+};
+use crate::case::stored::{self, Case};
 use crate::case::stream::Stream;
-use crate::case::style::{BOOT_SEED, PLAN_STYLE, PlanStyle, Plans, WARM_UP_NS};
-use crate::case::upgrades::{self, VERSIONS_BEHIND};
-use crate::case::{Case, ClientLoad, Disks, Network, Workload, boot_seed};
+use crate::case::style::{PlanStyle, Plans};
+use crate::case::upgrades;
 use crate::vocabulary::{Channel, NodeId, PPM, Salts, Seed, Time, map_of, nanos};
 
 /// The share of seeds without a given fault kind.
@@ -80,10 +84,10 @@ impl Spec {
         if let Some(arrange) = self.arrange {
             arrange(&mut case);
             let kinds = self.fault_kinds(expansion);
-            let is_own_step = |item: &Item| upgrades_first && matches!(item.action(), Action::ChangeVersion(_));
-            case.plan
-                .items
-                .retain(|item| is_own_step(item) || item.fault.kind().is_none_or(|kind| kinds.contains(&kind)));
+            case.plan.items.retain(|item| match item.action() {
+                Action::ChangeVersion(_) if upgrades_first => true,
+                action => action.kind().is_none_or(|kind| kinds.contains(&kind)),
+            });
         }
         if !upgrades_first {
             self.add_upgrades(&mut case, seed, expansion);
@@ -94,19 +98,20 @@ impl Spec {
     fn add_upgrades(&self, case: &mut Case, seed: Seed, expansion: &Expansion) {
         if let (groups @ [_, ..], Some(behind)) = (self.versions(expansion), case.knobs.get(VERSIONS_BEHIND)) {
             let (stream, safety_ns) = (Stream::new(seed, "upgrades", "steps"), case.plan.heal.at_ns.as_nanos());
-            let at = case.plan.items.partition_point(|item| item.id < Plan::ARRANGED_IDS);
-            case.plan.items.splice(at..at, upgrades::items(groups, stream, &case.nodes, *behind, safety_ns));
+            let at = case.plan.items.partition_point(|item| item.id < stored::Plan::ARRANGED_IDS);
+            let steps = upgrades::items(groups, stream, &case.nodes, *behind, safety_ns);
+            case.plan.items.splice(at..at, steps.into_iter().map(Item::encode));
         }
     }
 
     /// Draws the planned faults of another seed for the processes of a case, until its heal.
-    pub fn redraw(&self, case: &Case, seed: Seed) -> Vec<Item> {
+    pub fn redraw(&self, case: &Case, seed: Seed) -> Vec<stored::Item> {
         let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
         let expansion = Expansion::default();
         let targets = self.faults.targets(&operator::in_service(self, &case.nodes, &[]));
         let mut draw = Draw::new(self, seed, &expansion, targets.len());
         (draw.style, draw.plans.is_open_ended) = (case.plan_style(), false);
-        draw.plan(&targets, &clients, case.plan.heal.at_ns.as_nanos(), |_| Vec::new()).items
+        draw.plan(&targets, &clients, case.plan.heal.at_ns.as_nanos(), |_| Vec::new()).encode().items
     }
 }
 
@@ -136,7 +141,8 @@ fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion) -> Case {
         disks: draw.disks(),
         workload: Workload { clients: clients.iter().map(|id| draw.load(*id)).collect() },
         plan: draw
-            .plan(&targets, &clients, safety_ns, |faults| draw.operator_items(&in_service, &clients, &changes, faults)),
+            .plan(&targets, &clients, safety_ns, |faults| draw.operator_items(&in_service, &clients, &changes, faults))
+            .encode(),
         nodes,
         unbounded: false,
         ignored_properties: BTreeSet::new(),
@@ -204,12 +210,11 @@ impl<'a> Draw<'a> {
         (knob.name.clone(), if is_excluded { ThreadSchedule::RandomWalk.to_knob() } else { value })
     }
 
-    fn engine_knobs(&self) -> [(String, u64); ENGINE_KNOBS.len()] {
-        let [service, sync, kept] = ENGINE_KNOBS.map(|knob| knob.name);
+    fn engine_knobs(&self) -> [(String, u64); 3] {
         [
-            (service.into(), self.stream("knob", service).octaves(&(0..=50 * MICROSECOND))),
-            (sync.into(), self.sync_ns()),
-            (kept.into(), self.kept_ppm()),
+            (SERVICE_NS.into(), self.stream("knob", SERVICE_NS).octaves(&(0..=50 * MICROSECOND))),
+            (SYNC_NS.into(), self.sync_ns()),
+            (UNSYNCED_KEPT_PPM.into(), self.kept_ppm()),
         ]
     }
 
@@ -221,8 +226,7 @@ impl<'a> Draw<'a> {
     }
 
     fn sync_ns(&self) -> u64 {
-        let [_, sync, _] = ENGINE_KNOBS.map(|knob| knob.name);
-        self.stream("knob", sync).octaves(&(MICROSECOND..=10 * MILLISECOND)) / self.speedup()
+        self.stream("knob", SYNC_NS).octaves(&(MICROSECOND..=10 * MILLISECOND)) / self.speedup()
     }
 
     /// Draws the chance of an unsynced sector to survive a crash. Most bugs of a disk format need a part of the data to survive.

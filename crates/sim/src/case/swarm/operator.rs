@@ -3,9 +3,9 @@
 use std::ops::RangeInclusive;
 
 use super::{Draw, OFF_PPM};
-use crate::case::action::{Action, MemberStep};
+use crate::case::model::{Action, Item, MemberStep, Onset, Plan};
 use crate::case::operator::Pool;
-use crate::case::plan::{Item, Plan, Target, When};
+use crate::case::parts::Target;
 use crate::case::spec::Spec;
 use crate::case::stream::Stream;
 use crate::case::style::PlanStyle;
@@ -65,7 +65,7 @@ impl Draw<'_> {
         faults: &Plan,
     ) -> Vec<Item> {
         let (mut plan, heal_ns) = (Plan { heal: faults.heal.clone(), items: Vec::new() }, faults.heal.at_ns.as_nanos());
-        self.test_commands(faults).into_iter().for_each(|item| _ = plan.add(item));
+        self.test_commands(faults).into_iter().for_each(|item| plan.add(item));
         for (command, site) in self.spec.faults.operator.commands.iter().filter(|(_, site)| site.test().is_none()) {
             let mut stream = self.stream("command", command);
             for _ in 0..if stream.chance(OFF_PPM) { 0 } else { stream.octaves(&RUNS) } {
@@ -81,8 +81,8 @@ impl Draw<'_> {
             // Each change begins in the first half of its own period, so that it can end before the next one.
             let period_ns = heal_ns / group.len().max(1) as u64;
             for (position, (step, node)) in (0..).zip(group) {
-                let at_ns = Time::from_nanos(position * period_ns + stream.below(period_ns / 2));
-                plan.add(Action::ChangeMember(*step).item(When::At { at_ns }, Target::Node(*node), None));
+                let onset = Onset::at(Time::from_nanos(position * period_ns + stream.below(period_ns / 2)));
+                plan.add(Item::new(Action::ChangeMember(*step), onset, Target::Node(*node), None));
             }
         }
         plan.items.sort_by_key(|item| item.id);

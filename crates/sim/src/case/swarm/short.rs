@@ -6,9 +6,9 @@ use super::aimed::Series;
 use super::bursts::Bursts;
 use super::targets::{between, link, rack, side};
 use super::{Draw, MICROSECOND, MILLISECOND, SECOND};
-use crate::case::fault::{Fault, FaultKind, Harm, TargetShape};
-use crate::case::ids;
-use crate::case::plan::{Item, Point, Target, When};
+use crate::case::model::{Cue, Item, Onset, Trigger};
+use crate::case::parts::{Fault, FaultKind, Harm, Point, Target, TargetShape};
+use crate::case::stored::ids;
 use crate::case::stream::Stream;
 use crate::vocabulary::{NodeId, PPM, Time};
 
@@ -40,8 +40,8 @@ impl Draw<'_> {
     pub(super) fn short_faults(&self, nodes: &[NodeId], clients: &[NodeId], safety_ns: u64) -> Vec<Item> {
         let mut items = Vec::new();
         for (first_id, kind) in ids::blocks(ids::SINGLE).zip(FaultKind::PLANNED) {
-            let strikes = self.timed(kind, nodes, clients, safety_ns);
-            items.extend((first_id..).zip(strikes).map(|(id, strike)| strike.item(id)));
+            let timed = self.timed(kind, nodes, clients, safety_ns);
+            items.extend((first_id..).zip(timed).map(|(id, item)| Item { id, ..item }));
         }
         let all_series = [
             self.crash_loop(nodes, safety_ns),
@@ -50,7 +50,7 @@ impl Draw<'_> {
             self.blackouts(nodes, safety_ns),
         ];
         for (first_id, series) in ids::blocks(ids::SERIES).zip(all_series) {
-            items.extend((first_id..).zip(series).map(|(id, strike)| strike.item(id)));
+            items.extend((first_id..).zip(series).map(|(id, item)| Item { id, ..item }));
         }
         if self.spec.faults.has_bursts
             && !clients.is_empty()
@@ -88,12 +88,12 @@ impl Draw<'_> {
             items.extend((first_id..).zip(series.unwrap_or_default()).map(|(id, item)| Item { id, ..item }));
         }
         // A kind that is off leaves the items of the others as they are.
-        items.retain(|item| item.fault.kind().is_some_and(|kind| kinds.contains(&kind)));
+        items.retain(|item| item.kind().is_some_and(|kind| kinds.contains(&kind)));
         items
     }
 
     /// Draws the timed faults of one kind, if this seed has it.
-    fn timed(&self, kind: FaultKind, nodes: &[NodeId], clients: &[NodeId], safety_ns: u64) -> Vec<Strike> {
+    fn timed(&self, kind: FaultKind, nodes: &[NodeId], clients: &[NodeId], safety_ns: u64) -> Vec<Item> {
         let stream = self.stream_if_on(kind).filter(|_| self.spec.can_strike(kind, nodes.len(), self.expansion));
         let Some(mut family) = stream else { return Vec::new() };
         let gap_ns = family.octaves(&(200 * MILLISECOND..=safety_ns.max(200 * MILLISECOND)));
@@ -105,20 +105,20 @@ impl Draw<'_> {
         let strike = |index: u64| {
             let mut stream = self.stream(kind.name(), &index.to_string());
             let lasts_ns = stream.octaves(&(10 * MILLISECOND..=longest_ns));
-            let when = self.when(&mut stream, safety_ns);
-            let target = match (kind.target_shape(), &when) {
+            let onset = self.onset(&mut stream, safety_ns);
+            let target = match (kind.target_shape(), &onset.trigger) {
                 (Some(TargetShape::Rack), _) => rack(&mut stream, nodes),
                 (Some(TargetShape::Groups), _) => between(&mut stream, nodes),
                 (Some(TargetShape::Session), _) => link(&mut stream, nodes, clients),
-                (Some(TargetShape::Links), When::At { .. }) if nodes.len() > 1 && stream.chance(PPM / 2) => {
+                (Some(TargetShape::Links), None) if nodes.len() > 1 && stream.chance(PPM / 2) => {
                     link(&mut stream, nodes, clients)
                 }
-                (_, When::On { .. }) => Target::Subject,
-                (Some(TargetShape::Side), When::At { .. }) => side(&mut stream, nodes, clients),
-                (_, When::At { .. }) => Target::Node(nodes[stream.below(nodes.len() as u64) as usize]),
+                (_, Some(_)) => Target::Subject,
+                (Some(TargetShape::Side), None) => side(&mut stream, nodes, clients),
+                (_, None) => Target::Node(nodes[stream.below(nodes.len() as u64) as usize]),
             };
             let fault = Fault::drawn(kind, &mut stream).expect("`FaultKind::PLANNED` has only planned kinds");
-            Strike { when, target, fault, lasts_ns: Some(lasts_ns).filter(|_| fault.lasts()) }
+            Item::inject(fault, onset, target, Some(lasts_ns).filter(|_| fault.lasts()))
         };
         (0..count).map(strike).collect()
     }
@@ -132,7 +132,7 @@ impl Draw<'_> {
 
     /// Draws session resets within milliseconds of each other, for one session or several. They interrupt a process
     /// that resends its lost messages.
-    fn reset_series(&self, nodes: &[NodeId], clients: &[NodeId], safety_ns: u64) -> Vec<Strike> {
+    fn reset_series(&self, nodes: &[NodeId], clients: &[NodeId], safety_ns: u64) -> Vec<Item> {
         if !self.spec.has_streams() || nodes.len() < 2 {
             return Vec::new();
         }
@@ -144,7 +144,7 @@ impl Draw<'_> {
         let mut resets = Vec::new();
         for _ in 0..count {
             let target = fixed_link.clone().unwrap_or_else(|| link(&mut stream, nodes, clients));
-            resets.push(Strike::at(at_ns, target, Fault::SessionReset, None));
+            resets.push(at(at_ns, target, Fault::SessionReset, None));
             at_ns += stream.between(&(gap_ns / 2..=gap_ns * 3 / 2));
         }
         resets
@@ -152,7 +152,7 @@ impl Draw<'_> {
 
     /// Clogs some nodes one by one, and releases them in another order. So each node sees the cluster return in its own
     /// way. FoundationDB calls this swizzle-clogging.
-    fn swizzle(&self, nodes: &[NodeId], safety_ns: u64) -> Vec<Strike> {
+    fn swizzle(&self, nodes: &[NodeId], safety_ns: u64) -> Vec<Item> {
         if nodes.len() < 2 {
             return Vec::new();
         }
@@ -169,14 +169,14 @@ impl Draw<'_> {
         let mut ends: Vec<u64> = increasing_times(&mut stream, 1, &gap, count);
         ends.iter_mut().for_each(|end| *end += all_clogged_ns);
         let clog = |((id, at_ns), position): ((NodeId, u64), usize)| {
-            Strike::at(at_ns, Target::Node(id), Fault::Clog, Some(ends[position] - at_ns))
+            at(at_ns, Target::Node(id), Fault::Clog, Some(ends[position] - at_ns))
         };
         chosen.into_iter().zip(starts).zip(order).map(clog).collect()
     }
 
     /// Crashes one node repeatedly, soon after each restart. The crash can hit the recovery, or come before other nodes
     /// notice the restart.
-    fn crash_loop(&self, nodes: &[NodeId], safety_ns: u64) -> Vec<Strike> {
+    fn crash_loop(&self, nodes: &[NodeId], safety_ns: u64) -> Vec<Item> {
         let Some(mut stream) = self.series(FaultKind::Crash) else { return Vec::new() };
         let target = Target::Node(nodes[stream.below(nodes.len() as u64) as usize]);
         let count = 2 + stream.below(CRASH_LOOP_MAX - 1);
@@ -188,7 +188,7 @@ impl Draw<'_> {
         let mut crashes = Vec::new();
         for _ in 0..count {
             let down_ns = stream.octaves(&(100 * MICROSECOND..=longest_down_ns));
-            crashes.push(Strike::at(at_ns, target.clone(), Fault::Crash, Some(down_ns)));
+            crashes.push(at(at_ns, target.clone(), Fault::Crash, Some(down_ns)));
             at_ns += down_ns + stream.octaves(&(MICROSECOND..=longest_up_ns));
         }
         crashes
@@ -197,7 +197,7 @@ impl Draw<'_> {
     /// Crashes all nodes at the same moment. While one replica survives each crash, it hides a missing sync of the others.
     ///
     /// The kind is `crash`. As `power_loss` it would be a new coverage goal for three nodes, which most budgets never allow.
-    fn blackouts(&self, nodes: &[NodeId], safety_ns: u64) -> Vec<Strike> {
+    fn blackouts(&self, nodes: &[NodeId], safety_ns: u64) -> Vec<Item> {
         let is_on =
             self.stream_if_on(FaultKind::Crash).is_some() && self.spec.allows(FaultKind::PowerLoss, self.expansion);
         let mut stream = self.stream("row", "blackout");
@@ -206,49 +206,34 @@ impl Draw<'_> {
         }
         let count = 1 + stream.below(BLACKOUTS_MAX);
         let blackout = |_| {
-            let (when, down_ns) = (self.when(&mut stream, safety_ns), stream.octaves(&(MILLISECOND..=SECOND)));
-            Strike { when, target: Target::Nodes(nodes.to_vec()), fault: Fault::Crash, lasts_ns: Some(down_ns) }
+            let (onset, down_ns) = (self.onset(&mut stream, safety_ns), stream.octaves(&(MILLISECOND..=SECOND)));
+            Item::inject(Fault::Crash, onset, Target::Nodes(nodes.to_vec()), Some(down_ns))
         };
         (0..count).map(blackout).collect()
     }
 
-    fn when(&self, stream: &mut Stream, safety_ns: u64) -> When {
+    fn onset(&self, stream: &mut Stream, safety_ns: u64) -> Onset {
         let triggers = &self.spec.triggers;
-        let at_ns = Time::from_nanos(stream.below(safety_ns));
+        let time = Time::from_nanos(stream.below(safety_ns));
         if triggers.is_empty() || !stream.chance(TRIGGERED_PPM) {
-            return When::At { at_ns };
+            return Onset::at(time);
         }
-        let fact = triggers[stream.below(triggers.len() as u64) as usize].to_owned();
+        let cue = Cue::Fact(triggers[stream.below(triggers.len() as u64) as usize].to_owned());
         // Most runs have few elections and hardly a log truncation, so an item for the fortieth one would never strike.
         // Half of the items start to count at a random time, so late facts are struck as well.
-        let from_ns = if stream.chance(PPM / 2) { at_ns } else { Time::ZERO };
+        let from = if stream.chance(PPM / 2) { time } else { Time::ZERO };
         let nth = if stream.chance(PPM / 2) { 1 } else { stream.octaves(&(1..=64)) as u32 };
         let point = if stream.chance(PPM / 2) {
             Point::Effects(stream.below(4) as u32)
         } else {
             Point::AfterNs(stream.octaves(&(MICROSECOND..=50 * MILLISECOND)))
         };
-        When::On { fact, node: None, from_ns, nth, point }
+        Onset::on(Trigger { cue, node: None, nth, point }, from)
     }
 }
 
-/// A planned fault without an id.
-struct Strike {
-    when: When,
-    target: Target,
-    fault: Fault,
-    lasts_ns: Option<u64>,
-}
-
-impl Strike {
-    fn at(at_ns: u64, target: Target, fault: Fault, lasts_ns: Option<u64>) -> Strike {
-        Strike { when: When::At { at_ns: Time::from_nanos(at_ns) }, target, fault, lasts_ns }
-    }
-
-    fn item(self, id: u32) -> Item {
-        let Strike { when, target, fault, lasts_ns } = self;
-        Item { id, when, target, fault, lasts_ns, outlasts_heal: false }
-    }
+fn at(at_ns: u64, target: Target, fault: Fault, lasts_ns: Option<u64>) -> Item {
+    Item::inject(fault, Onset::at(Time::from_nanos(at_ns)), target, lasts_ns)
 }
 
 /// Draws `count` increasing times with random gaps. The first one is below `bound_ns`.

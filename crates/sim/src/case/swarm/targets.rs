@@ -1,6 +1,6 @@
 //! The targets of the faults in a fresh seed.
 
-use crate::case::plan::Target;
+use crate::case::parts::Target;
 use crate::case::stream::Stream;
 use crate::vocabulary::{NodeId, PPM};
 

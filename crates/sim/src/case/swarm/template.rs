@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use super::{Draw, MILLISECOND, OFF_PPM, SECOND};
-use crate::case::plan::{Item, Plan};
+use crate::case::model::{Item, Plan};
 use crate::case::stream::Stream;
 use crate::case::template::Prefix;
 use crate::vocabulary::{PPM, Time};

@@ -5,6 +5,7 @@
 
 use std::ops::{Range, RangeInclusive};
 
+use crate::case::stored::ids;
 use crate::case::stream::Stream;
 use crate::vocabulary::PPM;
 
@@ -16,6 +17,8 @@ const ROUNDS: RangeInclusive<u64> = 4..=6;
 
 /// A run with a fixed duration has at most this many calm periods, however long it is.
 const RESTS_MAX: u64 = 16;
+const _: () =
+    assert!(2 * RESTS_MAX * ids::BLOCK as u64 <= *ids::SINGLE.end() as u64, "each round needs a block of ids");
 
 /// The share of faults that outlast the timeout. The others end while the server still waits.
 const NOTICED_PPM: u32 = PPM / 3 * 2;

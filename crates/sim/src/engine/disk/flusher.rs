@@ -6,8 +6,8 @@ use std::collections::VecDeque;
 
 use super::Disk;
 use super::stamp::Stamp;
-use crate::case::Case;
-use crate::case::crash_model::{CrashModel, WRITEBACK};
+use crate::case::model::Settings;
+use crate::case::parts::CrashModel;
 use crate::vocabulary::{Request, Time};
 
 /// The age at which the journal is committed: the option `commit` of ext4.
@@ -26,9 +26,8 @@ pub(crate) struct Flusher {
 
 impl Flusher {
     /// Returns none if the case has no writeback clock.
-    pub(crate) fn of(case: &Case) -> Option<Flusher> {
-        let is_on = case.knobs.get(WRITEBACK).is_some_and(|value| *value > 0);
-        (is_on && case.crash_model() != Some(CrashModel::Posix)).then(Flusher::default)
+    pub(crate) fn of(settings: &Settings) -> Option<Flusher> {
+        (settings.has_writeback && settings.crash_model != Some(CrashModel::Posix)).then(Flusher::default)
     }
 
     pub(crate) fn record(&mut self, change: Stamp, now: Time) {

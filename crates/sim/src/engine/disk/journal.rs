@@ -7,7 +7,7 @@ use super::files::Scope;
 use super::inode::Change;
 use super::stamp::Stamp;
 use super::tree::{Action, DIRECTORY, Edit};
-use crate::case::crash_model::CrashModel;
+use crate::case::parts::CrashModel;
 use crate::vocabulary::Request;
 
 /// The room in bytes that a clean file keeps for its next writes.

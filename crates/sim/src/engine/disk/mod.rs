@@ -56,7 +56,7 @@ use self::misread::Misreading;
 pub(crate) use self::misread::{Misread, ReadTrap};
 pub(crate) use self::stamp::Stamp;
 pub(crate) use self::tree::{Action, DIRECTORY, Edit, Entry};
-use crate::case::crash_model::CrashModel;
+use crate::case::parts::CrashModel;
 use crate::event::NameChange;
 use crate::vocabulary::{DiskError, Request, below, mix};
 

@@ -28,9 +28,8 @@ use self::pipes::{Held, Pipes};
 use self::session::Sessions;
 use self::tags::Tags;
 use self::weather::Weather;
-use crate::case;
-use crate::case::fault::{Fate, FaultKind};
-use crate::case::plan::Target;
+use crate::case::parts;
+use crate::case::parts::{Fate, FaultKind, Target};
 use crate::engine::outcome::Fates;
 use crate::vocabulary::{Address, Channel, Hex, Mixer, NodeId, Payload, Time};
 
@@ -80,7 +79,7 @@ pub(crate) type Consequences = Vec<(Time, Consequence)>;
 
 impl Network {
     /// The network between these processes.
-    pub(crate) fn new(ids: Vec<NodeId>, network: &case::Network, has_streams: bool) -> Network {
+    pub(crate) fn new(ids: Vec<NodeId>, network: &parts::Network, has_streams: bool) -> Network {
         let processes = ids.len();
         let entities = ids.iter().flat_map(|from| ids.iter().map(|to| from.key() << 16 | to.key()));
         Network {
@@ -101,7 +100,7 @@ impl Network {
     }
 
     /// Sets the latencies and the faults by chance, before the first clog.
-    pub(crate) fn disturb(&mut self, network: &case::Network) {
+    pub(crate) fn disturb(&mut self, network: &parts::Network) {
         self.weather = Weather::new(network);
         self.pipes = Pipes::if_thin(self.links.len(), network);
     }
@@ -354,7 +353,7 @@ impl Network {
 
     fn pipes(&mut self) -> &mut Pipes {
         let links = self.links.len();
-        self.pipes.get_or_insert_with(|| Box::new(Pipes::new(links, &case::Network::calm(0..=0))))
+        self.pipes.get_or_insert_with(|| Box::new(Pipes::new(links, &parts::Network::calm(0..=0))))
     }
 
     /// Whether nothing cuts the links between two processes, either way.
@@ -409,7 +408,7 @@ mod tests {
     }
 
     /// The network between two processes.
-    fn pair(network: &case::Network) -> Network {
+    fn pair(network: &parts::Network) -> Network {
         Network::new([1, 2].map(NodeId::node).into(), network, false)
     }
 
@@ -418,8 +417,8 @@ mod tests {
         network.send(&Mixer::new(Hex(1), &Salts::new()), now, (0, 1), &Tagged(tag))
     }
 
-    fn stormy() -> case::Network {
-        case::Network {
+    fn stormy() -> parts::Network {
+        parts::Network {
             loss_ppm: 100_000,
             delay_ppm: 100_000,
             delay_mean_ns: 1_000_000,
@@ -427,11 +426,11 @@ mod tests {
             duplication_gap_ns: 1_000,
             reordering_ppm: 100_000,
             reordering_hold_ns: 1_000,
-            ..case::Network::calm(1_000..=2_000)
+            ..parts::Network::calm(1_000..=2_000)
         }
     }
 
-    fn fates(network: &case::Network, tags: impl Iterator<Item = u64>) -> Vec<Passage> {
+    fn fates(network: &parts::Network, tags: impl Iterator<Item = u64>) -> Vec<Passage> {
         let mut network = pair(network);
         tags.map(|tag| send(&mut network, Time::ZERO, tag).1).collect()
     }
@@ -447,7 +446,7 @@ mod tests {
     #[test]
     fn a_domain_that_is_switched_off_leaves_the_others_as_they_were() {
         let with = fates(&stormy(), 0..2_000);
-        let without = fates(&case::Network { delay_ppm: 0, ..stormy() }, 0..2_000);
+        let without = fates(&parts::Network { delay_ppm: 0, ..stormy() }, 0..2_000);
         for (with, without) in with.iter().zip(&without) {
             assert!(!without.struck.contains(FaultKind::Delay));
             let struck = with.struck.without(FaultKind::Delay);
@@ -464,7 +463,7 @@ mod tests {
 
     #[test]
     fn a_tag_whose_count_was_forgotten_is_not_lost_for_ever() {
-        let mut network = pair(&case::Network { loss_ppm: 500_000, ..stormy() });
+        let mut network = pair(&parts::Network { loss_ppm: 500_000, ..stormy() });
         let mut arrived = 0;
         for second in 0..50 {
             let now = Time::from_nanos(second * 1_000_000_000);
@@ -481,7 +480,7 @@ mod tests {
 
     #[test]
     fn a_cut_stops_messages_until_every_partition_ended() {
-        let mut network = pair(&case::Network::calm(1..=1));
+        let mut network = pair(&parts::Network::calm(1..=1));
         let passes = |network: &mut Network, tag| send(network, Time::ZERO, tag).1.latency_ns.is_some();
         network.cut(Time::ZERO, &[(0, 1), (0, 1)]);
         network.mend(Time::ZERO, &[(0, 1)]);

@@ -1,6 +1,6 @@
 //! The decision on one message.
 
-use crate::case::fault::{Fate, FaultKind, FaultKinds};
+use crate::case::parts::{Fate, FaultKind, FaultKinds};
 
 /// The network's decision on a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

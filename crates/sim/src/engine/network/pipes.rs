@@ -1,8 +1,8 @@
 //! What makes messages wait on a link: little bandwidth, or a clog.
 
 use super::passage::Passage;
-use crate::case;
-use crate::case::fault::FaultKind;
+use crate::case::parts;
+use crate::case::parts::FaultKind;
 use crate::vocabulary::{Channel, Time};
 
 const SECOND: u64 = 1_000_000_000;
@@ -47,7 +47,7 @@ struct Carried {
 }
 
 impl Pipes {
-    pub(super) fn new(links: usize, network: &case::Network) -> Pipes {
+    pub(super) fn new(links: usize, network: &parts::Network) -> Pipes {
         Pipes {
             bytes_per_s: network.bandwidth_bytes_per_s,
             queue_max_bytes: network.queue_max_bytes,
@@ -58,7 +58,7 @@ impl Pipes {
     }
 
     /// Returns the pipes of a network with a limited bandwidth.
-    pub(super) fn if_thin(links: usize, network: &case::Network) -> Option<Box<Pipes>> {
+    pub(super) fn if_thin(links: usize, network: &parts::Network) -> Option<Box<Pipes>> {
         (network.bandwidth_bytes_per_s > 0).then(|| Box::new(Pipes::new(links, network)))
     }
 
@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     fn pipes(bandwidth_bytes_per_s: u64, queue_max_bytes: u64) -> Pipes {
-        Pipes::new(2, &case::Network { bandwidth_bytes_per_s, queue_max_bytes, ..case::Network::calm(0..=0) })
+        Pipes::new(2, &parts::Network { bandwidth_bytes_per_s, queue_max_bytes, ..parts::Network::calm(0..=0) })
     }
 
     #[test]

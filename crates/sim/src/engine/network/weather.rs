@@ -1,8 +1,8 @@
 //! What the network does to messages by chance.
 
 use super::passage::Passage;
-use crate::case;
-use crate::case::fault::{Fate, FaultKind, FaultKinds};
+use crate::case::parts;
+use crate::case::parts::{Fate, FaultKind, FaultKinds};
 use crate::vocabulary::{Address, Chance, Channel, Domain, Mixer, below, exponential, mix};
 
 /// The network's settings, prepared for one comparison each.
@@ -23,7 +23,7 @@ pub(super) struct Weather {
 }
 
 impl Weather {
-    pub(super) fn new(network: &case::Network) -> Weather {
+    pub(super) fn new(network: &parts::Network) -> Weather {
         let storms = [network.delay_ppm, network.duplication_ppm, network.reordering_ppm, network.corruption_ppm];
         Weather {
             latency_min_ns: network.latency_min_ns,

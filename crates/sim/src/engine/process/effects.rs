@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::case::moment::Moment;
+use crate::case::model::Moment;
 use crate::engine::disk::{Edit, File, Stamp};
 use crate::event::NameChange;
 use crate::vocabulary::{DiskError, NodeId, OperationId, Protocol, Request};

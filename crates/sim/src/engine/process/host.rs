@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::case::ClientLoad;
 use crate::case::operator::{Membership, Task};
+use crate::case::parts::ClientLoad;
 use crate::engine::by_name::ByName;
 use crate::engine::disk::{Disk, File};
 use crate::engine::tickets::Ticket;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::effects::{Effect, Effects, Rare};
 use super::host::{Cluster, HostState};
-use crate::case::knobs::is_learned;
+use crate::case::stored::knobs::is_learned;
 use crate::engine::clock::Clock;
 use crate::engine::disk::Condition;
 use crate::engine::flight::Flights;

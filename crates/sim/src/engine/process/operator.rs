@@ -2,7 +2,7 @@
 
 use super::effects::{Effect, Rare};
 use super::io::Io;
-use crate::case::moment::Moment;
+use crate::case::model::Moment;
 use crate::case::operator::{Membership, Task};
 use crate::vocabulary::{NodeId, Protocol};
 

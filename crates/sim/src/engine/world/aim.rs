@@ -4,8 +4,8 @@
 //! that process, also through later steps, and counts all its disk requests. It is never due if the process ends before.
 
 use super::{Due, Slot, State};
-use crate::case::moment::Moment;
-use crate::case::plan::Point;
+use crate::case::model::Moment;
+use crate::case::parts::Point;
 use crate::engine::process::{Effect, FileEffect, Rare};
 use crate::event::NameChange;
 use crate::judge::survival::Service;

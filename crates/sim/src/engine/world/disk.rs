@@ -3,7 +3,7 @@
 use std::mem;
 
 use super::{Due, Input, Shell, Slot, State};
-use crate::case::fault::Fault;
+use crate::case::parts::Fault;
 use crate::engine::disk::{Condition, CrashLosses, DIRECTORY, Edit, Misread, Place, SectorFate, Stamp};
 use crate::engine::halt::Halt;
 use crate::engine::process::{FileEffect, HostState};
@@ -131,7 +131,7 @@ impl State {
     /// Takes a recovered disk from the item that has struck it. Otherwise the end of that item would end a later fault.
     fn detach_disk_faults(&mut self, slot: Slot) {
         for (state, item) in self.items.iter_mut().zip(&self.case.plan.items) {
-            if matches!(item.fault, Fault::IoError | Fault::NoSpace) {
+            if matches!(item.fault(), Some(Fault::IoError | Fault::NoSpace)) {
                 state.struck.retain(|(struck, _)| *struck != slot);
             }
         }
@@ -171,7 +171,7 @@ impl State {
         // All folders have one key, as in the cases that were stored when a disk had only one.
         let file = if host.state.disk.is_folder(request.file) { DIRECTORY } else { request.file };
         let address = Address::new(host.state.id.key(), u64::from(file), occurrence(request));
-        let mean = self.tuning.sync_ns;
+        let mean = self.speed.sync_ns;
         // Half to one and a half times the mean.
         let mut takes = mean / 2 + below(self.cluster.mixer.decide(Domain::Disk, address), mean + 1);
         // A busy disk gets no further delay. Otherwise a process with constant syncs would be behind forever, long

@@ -3,8 +3,8 @@
 use std::mem;
 
 use super::{Due, Input, Shell, Slot};
-use crate::case::fault::FaultKind;
 use crate::case::operator::Membership;
+use crate::case::parts::FaultKind;
 use crate::engine::disk::{Blow, CrashLosses, SectorFate};
 use crate::engine::process::{Rare, Stop};
 use crate::engine::tickets::Ticket;
@@ -164,7 +164,7 @@ impl dyn Shell {
 
     /// Counts an exit, and returns whether the supervisor backs off. It does so only in a case with a warm-up.
     fn count_exit(&mut self, slot: Slot) -> bool {
-        let (now, backs_off) = (self.now(), self.case.warm_up().is_some() && !self.id(slot).is_client());
+        let (now, backs_off) = (self.now(), self.case.settings.warm_up.is_some() && !self.id(slot).is_client());
         let host = &mut self.hosts[slot];
         host.quick_exits = if host.clock.monotonic(now) < QUICK_EXIT { host.quick_exits + 1 } else { 0 };
         backs_off && host.quick_exits >= CRASH_LOOP_EXITS

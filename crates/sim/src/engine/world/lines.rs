@@ -9,9 +9,8 @@ use std::mem;
 use std::sync::Arc;
 
 use super::{Slot, State};
-use crate::case::action::Cue;
-use crate::case::plan::When;
-use crate::engine::outcome::prefix_of_line;
+use crate::case::model::{Cue, Trigger};
+use crate::case::stored::labels::prefix_of_line;
 use crate::vocabulary::{Time, below, content_hash, interned, mix};
 
 /// The number of lines, by the hash of their template.
@@ -47,7 +46,7 @@ impl State {
         let mut all = mem::take(&mut self.lines.waiting);
         all.retain_mut(|waiting| {
             let item = &case.plan.items[waiting.item];
-            let (&When::On { node, nth, point, .. }, Cue::Line(wanted)) = (&item.when, item.cue()) else {
+            let Some(Trigger { cue: Cue::Line(ref wanted), node, nth, point }) = item.onset.trigger else {
                 unreachable!("the item waits for a line")
             };
             if self.now() < waiting.from || node.is_some_and(|node| node != self.id(slot)) {
@@ -55,9 +54,13 @@ impl State {
             }
             let occurrence = count(&mut waiting.printed, hash);
             waiting.rare += u32::from(is_rare);
-            let is_set_off = wanted.map_or(waiting.rare == nth, |wanted| wanted == template && occurrence == nth);
+            let is_set_off =
+                wanted.as_ref().map_or(waiting.rare == nth, |wanted| wanted == template && occurrence == nth);
             if is_set_off {
-                self.hosts[slot].state.counts.insert(interned(&(prefix_of_line(item) + template)), occurrence.into());
+                self.hosts[slot]
+                    .state
+                    .counts
+                    .insert(interned(&(prefix_of_line(item.id) + template)), occurrence.into());
                 self.set_off_at(point, waiting.item, (slot, self.hosts[slot].state.incarnation), due);
             }
             !is_set_off

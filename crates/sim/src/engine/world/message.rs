@@ -3,8 +3,7 @@
 use std::mem::ManuallyDrop;
 
 use super::{Due, Input, PlainEvent, Slot, World};
-use crate::case::fault::FaultKind;
-use crate::case::plan::ItemOutcome;
+use crate::case::parts::{FaultKind, ItemOutcome};
 use crate::engine::network::{Passage, Route, Sent};
 use crate::engine::system::Types;
 use crate::event::{Event, Taken};

@@ -50,11 +50,13 @@ mod versions;
 use std::collections::VecDeque;
 use std::mem::ManuallyDrop;
 use std::sync::Arc;
+use std::time::Duration;
 
-use crate::case::fault::FaultKinds;
-use crate::case::plan::ItemOutcome;
+use crate::case::fit::CaseError;
+use crate::case::model::{Case, Speed};
+use crate::case::parts::{FaultKinds, ItemOutcome};
 use crate::case::spec::{Faults, Limits};
-use crate::case::{Case, CaseError};
+use crate::case::stored;
 use crate::engine::by_name::ByName;
 use crate::engine::clock::Clock;
 use crate::engine::disk::{Disk, Flusher};
@@ -109,7 +111,7 @@ pub(crate) struct State {
     /// The earliest deadline; none if it is unknown.
     earliest_deadline: Option<(Time, Slot)>,
     cluster: Arc<Cluster>,
-    tuning: Tuning,
+    speed: Speed,
     disk_chances: DiskChances,
     limits: Limits,
     faults: Faults,
@@ -119,6 +121,8 @@ pub(crate) struct State {
     aims: Aims,
     lines: Lines,
     case: Arc<Case>,
+    /// The time after the heal in which clients may finish their work.
+    finish_within: Option<Duration>,
     phase: Phase,
     /// The healed nodes.
     core: Option<Vec<NodeId>>,
@@ -162,13 +166,6 @@ pub(crate) enum Phase {
     Liveness(Time),
     /// All demanded progress was made, or a bound has passed without it.
     Over,
-}
-
-/// The engine's own knobs.
-#[derive(Clone, Copy)]
-struct Tuning {
-    service_ns: u64,
-    sync_ns: u64,
 }
 
 #[derive(Clone, Copy)]
@@ -315,17 +312,22 @@ impl<S: Types> World<S> {
     ///
     /// # Errors
     /// Returns a [`CaseError`] if the case does not fit the scenario.
-    pub fn new(system: &System<S>, case: &Case) -> Result<World<S>, CaseError> {
+    pub fn new(system: &System<S>, case: &stored::Case) -> Result<World<S>, CaseError> {
         World::with_context(system, case, RunContext::default())
     }
 
-    pub(crate) fn with_context(system: &System<S>, case: &Case, context: RunContext) -> Result<World<S>, CaseError> {
+    pub(crate) fn with_context(
+        system: &System<S>,
+        case: &stored::Case,
+        context: RunContext,
+    ) -> Result<World<S>, CaseError> {
         let has_streams = <MessageOf<S>>::CHANNELS.contains(&Channel::Stream);
-        let mut state = State::new(&system.spec, case, context, has_streams)?;
+        let (case, decoded) = system.spec.admit(case)?;
+        let mut state = State::new(&system.spec, decoded, case.backoff_allowance(), context, has_streams);
         let (mut checks, mut survival) = (system.checks.clone(), system.survival.clone());
-        checks.begin(&state.case);
+        checks.begin(&case);
         checks.share_state(&mut Arc::make_mut(&mut state.cluster).context);
-        survival.begin(&state.case);
+        survival.begin(&case);
         let resident = |_| Resident { process: Hosted::Gone, held: Effects::new(), waiting: Tickets::new() };
         let residents = state.hosts.iter().map(resident).collect();
         Ok(World { state, flights: Flights::new(), residents, effects: Effects::new(), checks, survival })

@@ -9,10 +9,10 @@
 use std::sync::Arc;
 
 use super::{Due, Input, Phase, Shell, Slot, State};
-use crate::case::action::{Action, MemberStep};
-use crate::case::fault::{FaultKind, FaultKinds};
-use crate::case::operator::{ADDED, Membership, Pool, REMOVED, REPLACED, Task};
-use crate::case::plan::ItemOutcome;
+use crate::case::model::{Action, MemberStep};
+use crate::case::operator::{Membership, Pool, Task};
+use crate::case::parts::{FaultKind, FaultKinds, ItemOutcome};
+use crate::case::stored::labels::{ADDED, REMOVED, REPLACED};
 use crate::engine::process::Signal;
 use crate::judge::survival::{NodeDamage, Permission, Service};
 use crate::vocabulary::NodeId;
@@ -89,7 +89,7 @@ impl dyn Shell {
         let case = Arc::clone(&self.case);
         let item = &case.plan.items[index];
         let slots = self.targets(item, subject);
-        let objection = match (slots.first(), item.action()) {
+        let objection = match (slots.first(), item.action) {
             (None, _) => Some("no node has this role"),
             (Some(slot), Action::ChangeMember(step)) => self.objection_to_change(step, *slot),
             (Some(slot), _) => (!self.can_take_task(*slot)).then_some("its machine is out of service"),
@@ -97,11 +97,11 @@ impl dyn Shell {
         let outcome = objection.map_or(ItemOutcome::Fired(self.now()), ItemOutcome::Withheld);
         self.items[index].outcome = outcome;
         self.emit_strike(item, &slots, outcome);
-        match item.action() {
+        match item.action {
             _ if objection.is_some() => {}
             Action::ChangeMember(step) => self.begin_change(step, slots[0]),
             _ => {
-                let position = item.names().command.and_then(|command| self.faults.operator.position_of(command));
+                let position = item.command.as_ref().and_then(|command| self.faults.operator.position_of(command));
                 self.give_task(slots[0], Task::Run(position.expect("the case fits its scenario")));
             }
         }

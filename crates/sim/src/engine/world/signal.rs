@@ -12,14 +12,11 @@
 //! | another stop | it finds nothing to strike |
 
 use super::{Due, Input, Shell, Slot, State};
-use crate::case::knobs::{GRACE_NS, KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
+use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
+use crate::case::stored::labels::{KILLED, KILLED_AT_HEAL};
 use crate::engine::process::Signal;
-use crate::event::{KILLED, KILLED_AT_HEAL};
 use crate::judge::survival::Service;
 use crate::vocabulary::{Address, Chance, Domain, PPM, content_hash};
-
-/// The default time from SIGTERM to SIGKILL, in nanoseconds. Real supervisors wait for 10 to 90 s, but few runs are that long.
-const DEFAULT_GRACE_NS: u64 = 2_000_000_000;
 
 /// A graceful stop whose process still runs.
 #[derive(Clone, Copy)]
@@ -46,8 +43,7 @@ impl State {
         host.termination = Some(Termination { item, is_delivered: false, is_restart_due: false });
         let incarnation = host.state.incarnation;
         self.schedule_after(0, Due::Terminate(slot as u16));
-        let grace_ns = self.cluster.knobs.get(GRACE_NS).copied().filter(|grace_ns| *grace_ns > 0);
-        self.schedule_after(grace_ns.unwrap_or(DEFAULT_GRACE_NS), Due::Kill(slot as u16, incarnation));
+        self.schedule_after(self.case.settings.grace_ns, Due::Kill(slot as u16, incarnation));
     }
 
     /// Ends a graceful stop by the end of its process. Returns whether there was one.

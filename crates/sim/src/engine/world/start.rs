@@ -7,13 +7,13 @@ use std::mem;
 use std::sync::Arc;
 
 use super::aim::Counting;
-use super::{Due, Shell, State, Tuning};
-use crate::case::action::{Action, Aim, Cue};
-use crate::case::fault::Fault;
+use super::{Due, Shell, State};
+use crate::case::boot_seed;
+use crate::case::model::{Action, Aim, Cue, Item, Trigger};
 use crate::case::operator::Membership;
-use crate::case::plan::{Item, When};
-use crate::case::{Network, boot_seed};
-use crate::event::{Event, PlanEvent, WARMED_UP};
+use crate::case::parts::{Fault, Network};
+use crate::case::stored::labels::WARMED_UP;
+use crate::event::{Event, PlanEvent};
 use crate::judge::check::{Class, Violation, WarmUp};
 use crate::vocabulary::{Mixer, Salts, Seed, Time};
 
@@ -39,10 +39,10 @@ impl State {
                 }
             }
         }
-        if self.case.warm_up().is_none() {
+        if self.case.settings.warm_up.is_none() {
             return self.start_plan(|_| true);
         }
-        if let Some(seed) = self.case.boot_seed() {
+        if let Some(seed) = self.case.settings.boot_seed {
             self.follow_boot_seed(seed);
         }
         self.network.calm();
@@ -56,7 +56,7 @@ impl State {
         let cluster = Arc::make_mut(&mut self.cluster);
         cluster.later_mixer = Some(Box::new(mem::replace(&mut cluster.mixer, Mixer::new(seed, &Salts::new()))));
         self.network.disturb(&Network::calm(boot_seed::LATENCY_NS));
-        self.tuning = Tuning { service_ns: boot_seed::SERVICE_NS, sync_ns: boot_seed::SYNC_NS };
+        self.speed = boot_seed::SPEED;
     }
 
     /// Makes this moment the origin, and schedules these items and the heal.
@@ -70,22 +70,23 @@ impl State {
     fn schedule_items(&mut self, is_included: fn(&Item) -> bool) {
         let case = Arc::clone(&self.case);
         for (index, item) in case.plan.items.iter().enumerate().filter(|(_, item)| is_included(item)) {
-            let from = self.now().plus_nanos(item.earliest().as_nanos());
-            match (&item.when, item.aim()) {
+            let from = self.now().plus_nanos(item.onset.time.as_nanos());
+            match (&item.onset.trigger, item.aim()) {
                 (_, Aim::Message { from, to, tag, occurrence }) => {
-                    if let (Some(from), Some(to), Fault::Message(fate)) = (self.slot(from), self.slot(to), item.fault) {
+                    if let (Some(from), Some(to), Some(Fault::Message(fate))) =
+                        (self.slot(from), self.slot(to), item.fault())
+                    {
                         self.network.plan((from, to), tag.0, occurrence, index, fate);
                     }
                 }
-                (When::At { .. }, _) => self.schedule(from, Due::Item(index as u32)),
-                (When::On { fact, node, nth, point, .. }, _) => match item.cue() {
-                    Cue::Request(moment) => {
+                (None, _) => self.schedule(from, Due::Item(index as u32)),
+                (Some(Trigger { cue, node, nth, point }), _) => match cue {
+                    Cue::Moment(moment) => {
                         let slot = node.and_then(|node| self.slot(node));
-                        self.aims.add(Counting { item: index, moment, slot, from, left: *nth, point: *point });
+                        self.aims.add(Counting { item: index, moment: *moment, slot, from, left: *nth, point: *point });
                     }
-                    Cue::Time => self.schedule(from, Due::Item(index as u32)),
                     Cue::Line(_) => self.lines.add(index, from),
-                    Cue::Fact => self.armed.entry(fact.clone()).add(index, from),
+                    Cue::Fact(label) => self.armed.entry(label.clone()).add(index, from),
                 },
             }
         }
@@ -100,7 +101,7 @@ impl State {
             cluster.mixer = *mixer;
             self.network.forget_fates();
         }
-        self.tuning = Tuning::of(&self.case);
+        self.speed = self.case.settings.speed;
         self.start_plan(waits_for_warm_up);
         self.resume_chances();
     }
@@ -110,8 +111,12 @@ impl dyn Shell {
     /// Looks at a cluster that warms up. `unanswered` is the number of looks that have found it ready.
     pub(super) fn warm_up(&mut self, unanswered: u32) {
         // A stored case must pass once its scenario allows more time.
-        let bound =
-            self.case.warm_up().max(self.faults.plans.and_then(|plans| plans.warm_up)).expect("the case has a warm-up");
+        let bound = self
+            .case
+            .settings
+            .warm_up
+            .max(self.faults.plans.and_then(|plans| plans.warm_up))
+            .expect("the case has a warm-up");
         match self.readiness() {
             WarmUp::Starting(id, missing) if self.now().as_duration() >= bound => {
                 self.note(0, &Event::Plan(PlanEvent::Demanded));
@@ -131,5 +136,5 @@ impl dyn Shell {
 
 /// A reseed does not wait, because a branch can begin within the warm-up. The fate of a message has no time.
 fn waits_for_warm_up(item: &Item) -> bool {
-    !matches!(item.action(), Action::Reseed(..) | Action::Inject(Fault::Message(_)))
+    !matches!(item.action, Action::Reseed(..) | Action::Inject(Fault::Message(_)))
 }

@@ -9,16 +9,13 @@ use super::aim::Aims;
 use super::disk::DiskChances;
 use super::lines::Lines;
 use super::strike::ItemState;
-use super::{Due, Host, Input, Pending, Phase, PlainEvent, Queued, Slot, State, Stuck, Tuning, Waiting, Which};
-use crate::case::action::Cue;
-use crate::case::fault::{FaultKind, FaultKinds, Harm};
-use crate::case::knobs::{ENGINE_KNOBS, Knobs, UNSYNCED_KEPT_PPM};
-use crate::case::moment::Moment;
+use super::{Due, Host, Input, Pending, Phase, PlainEvent, Queued, Slot, State, Stuck, Waiting, Which};
+use crate::case::model::{Case, Cue, Moment};
 use crate::case::operator::Membership;
-use crate::case::plan::ItemOutcome;
-use crate::case::spec::{FINISH_NS, Spec};
-use crate::case::style::WARM_UP_NS;
-use crate::case::{Case, CaseError};
+use crate::case::parts::{FaultKind, FaultKinds, Harm, ItemOutcome};
+use crate::case::spec::Spec;
+use crate::case::stored::knobs::WARM_UP_NS;
+use crate::case::stored::labels::{LONGEST_OUTAGE_NS, RESTARTS};
 use crate::engine::by_name::ByName;
 use crate::engine::clock::Clock;
 use crate::engine::disk::{Condition, Disk, Flusher};
@@ -30,20 +27,12 @@ use crate::engine::process::{Cluster, HostState, Load};
 use crate::engine::queue::Queue;
 use crate::event::Event;
 use crate::judge::context::RunContext;
-use crate::judge::labels::{LONGEST_OUTAGE_NS, RESTARTS};
 use crate::judge::survival::{Damage, NodeDamage, Service};
 use crate::vocabulary::{Chance, Mixer, NodeId, OperationId, Status, Time, map_of, nanos};
 
 impl State {
-    pub(super) fn new(spec: &Spec, case: &Case, context: RunContext, has_streams: bool) -> Result<State, CaseError> {
-        let declared = Knobs::of(spec);
-        case.validate(&spec.name, &declared)?;
-        if let Some(reason) = case.plan.items.iter().find_map(|item| spec.faults.operator.refusal(item)) {
-            return Err(CaseError::Misfit(reason));
-        }
-        let mut case = case.clone();
-        declared.complete(&mut case.knobs);
-        let kept_ppm = case.knobs[UNSYNCED_KEPT_PPM];
+    pub(super) fn new(spec: &Spec, case: Case, backoff: Duration, context: RunContext, has_streams: bool) -> State {
+        let settings = case.settings;
         let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
         let ids: Vec<NodeId> = case.nodes.iter().chain(&clients).copied().collect();
         let ignored = &spec.ignored_properties | &case.ignored_properties;
@@ -73,13 +62,13 @@ impl State {
                     .collect(),
                 quiet_until: None,
                 awaits_output: case.plan.items.iter().any(|item| {
-                    matches!(item.cue(), Cue::Line(_) | Cue::Request(Moment::Answer | Moment::SyncedAnswer))
+                    matches!(item.onset.cue(), Some(Cue::Line(_) | Cue::Moment(Moment::Answer | Moment::SyncedAnswer)))
                 }),
                 context,
             }),
-            tuning: Tuning::of(&case),
+            speed: settings.speed,
             disk_chances: DiskChances {
-                kept: Chance::from_ppm(u32::try_from(kept_ppm).expect("a knob in its range")),
+                kept: Chance::from_ppm(u32::try_from(settings.unsynced_kept_ppm).expect("a knob in its range")),
                 torn: Chance::from_ppm(case.disks.torn_ppm),
                 delay: Chance::from_ppm(case.disks.delay_ppm),
                 delay_mean_ns: case.disks.delay_mean_ns,
@@ -99,10 +88,11 @@ impl State {
             break_at: u64::MAX,
             found_disks: None,
             case: Arc::new(case),
+            finish_within: settings.finish_ns.map(|bound_ns| Duration::from_nanos(bound_ns) + backoff),
         };
         state.install_first_versions();
         state.schedule_start();
-        Ok(state)
+        state
     }
 
     /// Records the fates of messages and the starts of operations.
@@ -256,8 +246,7 @@ impl State {
     /// The time until which clients may finish their work, if the run has made its progress and waits for them.
     pub(crate) fn finish_by(&self) -> Option<Time> {
         let waits = self.phase == Phase::Over && self.stuck.is_none();
-        let bound_ns = self.case.knobs.get(FINISH_NS).filter(|bound_ns| waits && **bound_ns > 0)?;
-        Some(self.cluster.heal_at.plus_nanos(*bound_ns) + self.case.backoff_allowance())
+        self.finish_within.filter(|_| waits).map(|bound| self.cluster.heal_at + bound)
     }
 
     /// Whether the run should not wait for its clients any longer. It has passed, so their work must not make it fail by its length.
@@ -358,13 +347,6 @@ fn position(ids: &[NodeId], id: NodeId) -> Option<usize> {
     if ids.get(guess) == Some(&id) { Some(guess) } else { ids.binary_search(&id).ok() }
 }
 
-impl Tuning {
-    pub(super) fn of(case: &Case) -> Tuning {
-        let [service, sync, _] = &ENGINE_KNOBS;
-        Tuning { service_ns: case.knobs[service.name], sync_ns: case.knobs[sync.name] }
-    }
-}
-
 impl Host {
     /// Whether no process runs here. A paused process does.
     pub(super) fn is_gone(&self) -> bool {
@@ -405,7 +387,7 @@ impl Host {
                 incarnation: 0,
                 version: 0,
                 last_step: 0,
-                disk: Disk::new(case.crash_model()),
+                disk: Disk::new(case.settings.crash_model),
                 draws: Vec::new(),
                 load: load.map(Load::new).unwrap_or_default(),
                 stopping: None,
@@ -432,7 +414,7 @@ impl Host {
             inbox: VecDeque::new(),
             ready_queued: false,
             disk_busy_until: Time::ZERO,
-            flusher: Flusher::of(case),
+            flusher: Flusher::of(&case.settings),
             withheld: Vec::new(),
             stalled: Vec::new(),
             failed_requests: 0,

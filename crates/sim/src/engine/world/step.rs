@@ -106,7 +106,7 @@ impl<S: Types> World<S> {
         }
         let host = &mut self.state.hosts[slot];
         host.state.last_step = self.state.observer.step.number;
-        let service_ns = self.state.tuning.service_ns.saturating_add(host.slowed_by_ns);
+        let service_ns = self.state.speed.service_ns.saturating_add(host.slowed_by_ns);
         if service_ns > 0 {
             host.busy_until = self.state.observer.step.time.plus_nanos(service_ns);
         }

@@ -5,11 +5,9 @@ use std::time::Duration;
 
 use super::aim::{Aims, request_of};
 use super::{Due, Phase, Shell, Slot, State, World};
-use crate::case::action::{Action, Aim};
-use crate::case::fault::{Fault, FaultKind};
-use crate::case::knobs::LASTING_STALLS;
+use crate::case::model::{Action, Aim, Item, Trigger};
 use crate::case::operator::Membership;
-use crate::case::plan::{Item, ItemOutcome, Point, When};
+use crate::case::parts::{Fault, FaultKind, ItemOutcome, Point};
 use crate::engine::by_name::ByName;
 use crate::engine::disk::Condition;
 use crate::engine::network::Route;
@@ -134,8 +132,8 @@ impl State {
             if let Some(point) = point {
                 state.subject = Some(slot);
                 set_off.push((*index, point));
-            } else if let When::On { from_ns, .. } = item.when {
-                armed.from = armed.from.min(from_ns.plus_nanos(origin_ns));
+            } else {
+                armed.from = armed.from.min(item.onset.time.plus_nanos(origin_ns));
             }
             point.is_none()
         });
@@ -159,7 +157,7 @@ impl State {
             Aim::Between(one, other) => one.iter().chain(other).filter_map(|id| self.slot(*id)).collect(),
             Aim::OtherNodes(ids) => nodes.filter(|slot| !ids.contains(&self.id(*slot))).collect(),
             Aim::Subject => subject.into_iter().collect(),
-            Aim::Link(from, to) if self.network.has_sessions() || item.fault == Fault::Clog => {
+            Aim::Link(from, to) if self.network.has_sessions() || item.fault() == Some(Fault::Clog) => {
                 [from, to].into_iter().filter_map(|id| self.slot(id)).collect()
             }
             Aim::Link(..) | Aim::Message { .. } => Vec::new(),
@@ -171,11 +169,11 @@ impl dyn Shell {
     /// Handles a scheduled item.
     pub(super) fn item_due(&mut self, index: usize) {
         let item = self.case.plan.items[index].clone();
-        if let Some(role) = item.names().role {
+        if let Some(role) = &item.role {
             self.items[index].subject = self.holder_of(role);
         }
         let subject = self.items[index].subject;
-        self.emit(0, Event::Plan(PlanEvent::ItemDue { item }));
+        self.emit(0, Event::Plan(PlanEvent::ItemDue { item: item.encode() }));
         self.strike(index, subject);
     }
 
@@ -193,13 +191,13 @@ impl dyn Shell {
         }
         let case = std::sync::Arc::clone(&self.case);
         let item = &case.plan.items[index];
-        let step = match item.action() {
+        let step = match item.action {
             Action::Reseed(domain, salt) => return self.reseed(index, domain, salt),
             Action::ChangeVersion(step) => Some(step).filter(|_| !self.faults.versions.is_empty()),
             Action::Run | Action::ChangeMember(_) => return self.operate(index, subject),
             Action::Inject(_) => None,
         };
-        let Some(kind) = item.fault.kind() else { return };
+        let Some((fault, kind)) = item.fault().zip(item.kind()) else { return };
         let mut slots = self.targets(item, subject);
         // At its end, this item restarts or resumes only the processes it struck. The others belong to another item.
         let objection = step.and_then(|step| slots.iter().find_map(|slot| self.objection(step, *slot)));
@@ -221,9 +219,9 @@ impl dyn Shell {
         if let Some(step) = step {
             slots.iter().for_each(|slot| self.take_step(step, *slot));
         }
-        self.strike_all(index, item, &slots);
+        self.strike_all(index, item, fault, &slots);
         self.items[index].struck = slots.iter().map(|slot| (*slot, self.hosts[*slot].state.incarnation)).collect();
-        if let Some(lasts_ns) = item.lasts_ns.filter(|_| item.fault.lasts()) {
+        if let Some(lasts_ns) = item.lasts_ns.filter(|_| item.lasts()) {
             self.schedule_after(lasts_ns, Due::ItemEnd(index as u32));
         }
     }
@@ -235,7 +233,7 @@ impl dyn Shell {
         if self.phase != Phase::Safety {
             return;
         }
-        let fault = self.case.plan.items[index].fault;
+        let fault = self.case.plan.items[index].fault().expect("only a fault has an end");
         for (slot, incarnation) in mem::take(&mut self.items[index].struck) {
             let same_life = self.hosts[slot].state.incarnation == incarnation;
             self.end_fault(fault, slot, same_life);
@@ -286,9 +284,10 @@ impl dyn Shell {
     /// Corrects all clocks, and ends all stalls and slowness, even outside of the core. No system can survive a node
     /// that is alive and blocked forever. For example, a leader outside of the core with a stopped clock sends no
     /// heartbeats, and never notices its missing followers. A leader with a stalled disk keeps its followers, but never
-    /// has a durable entry to apply and answer. A system that replaces such a leader sets [`LASTING_STALLS`].
+    /// has a durable entry to apply and answer. A system that replaces such a leader sets
+    /// [`LASTING_STALLS`](crate::LASTING_STALLS).
     fn unblock_all(&mut self) {
-        let ends_stalls = self.case.knobs.get(LASTING_STALLS).is_none_or(|lasts| *lasts == 0);
+        let ends_stalls = !self.case.settings.has_lasting_stalls;
         for slot in 0..self.hosts.len() {
             if self.hosts[slot].clock.rate_error_ppm() != 0 {
                 self.set_clock_rate(slot, 0);
@@ -373,7 +372,7 @@ impl dyn Shell {
         let withheld = if let ItemOutcome::Withheld(reason) = outcome { Some(reason) } else { None };
         let nodes: Vec<NodeId> = slots.iter().map(|slot| self.id(*slot)).collect();
         let at = slots.first().copied().unwrap_or_default();
-        self.emit(at, Event::Plan(PlanEvent::Struck { item: item.clone(), nodes, withheld }));
+        self.emit(at, Event::Plan(PlanEvent::Struck { item: item.clone().encode(), nodes, withheld }));
     }
 
     fn reseed(&mut self, index: usize, domain: Domain, salt: Hex) {
@@ -389,8 +388,8 @@ impl dyn Shell {
 
 /// Counts a fact for an item that waits for its label. If the fact triggers the item, returns the point of the strike.
 fn due(item: &Item, id: NodeId, now: Time, seen: &mut u32) -> Option<Point> {
-    let When::On { node, from_ns, nth, point, .. } = &item.when else { return None };
-    if now < *from_ns || node.is_some_and(|node| node != id) {
+    let Trigger { node, nth, point, .. } = item.onset.trigger.as_ref()?;
+    if now < item.onset.time || node.is_some_and(|node| node != id) {
         return None;
     }
     *seen += 1;

@@ -1,7 +1,7 @@
 //! Failures that the engine itself finds: limits, panics, refusals, stops, and missing progress.
 
 use super::{Phase, Shell, Slot, State};
-use crate::case::schedule::THREAD_NOTE;
+use crate::case::parts::THREAD_NOTE;
 use crate::case::spec::FaultClass;
 use crate::engine::panics::Panicked;
 use crate::event::Event;

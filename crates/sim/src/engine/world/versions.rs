@@ -1,9 +1,10 @@
 //! The version that each node boots.
 
 use super::{Slot, State};
-use crate::case::action::VersionStep;
+use crate::case::model::VersionStep;
 use crate::case::operator::Membership;
-use crate::case::upgrades::{ROLLED_BACK, UPGRADED, UPGRADED_ALL, VERSIONS_BEHIND, Versions};
+use crate::case::stored::labels::{ROLLED_BACK, UPGRADED, UPGRADED_ALL};
+use crate::case::upgrades::Versions;
 
 impl State {
     fn versions_of(&self, slot: Slot) -> Option<&Versions> {
@@ -11,7 +12,7 @@ impl State {
     }
 
     fn first_version(&self, group: &Versions) -> usize {
-        group.first(self.cluster.knobs.get(VERSIONS_BEHIND).copied().unwrap_or(0))
+        group.first(self.case.settings.versions_behind)
     }
 
     /// Returns the version of each node of a group, except for the spare ones.

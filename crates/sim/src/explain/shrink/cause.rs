@@ -8,9 +8,9 @@
 //! | without faults | passes | pass without its faults too |
 //! | without faults and operations | fails | end with a waiting operation if the original does, or else keep all operations |
 
-use crate::case::knobs::is_choice;
-use crate::case::schedule::{INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
-use crate::case::{Case, Disks, Network, Workload};
+use crate::case::parts::{Disks, Network, ThreadSchedule, Workload};
+use crate::case::stored::Case;
+use crate::case::stored::knobs::{INSTRUMENTED, THREAD_SCHEDULE, is_choice};
 use crate::engine::outcome::Outcome;
 use crate::judge::check::Class;
 

@@ -6,19 +6,18 @@ use std::ops::Range;
 
 use super::number::{is_simpler, is_step, rounded_up};
 use super::size::Size;
-use crate::case::action::{Action, VersionStep};
-use crate::case::fault::{Fate, Fault, FaultKind};
-use crate::case::knobs::UNSYNCED_KEPT_PPM;
-use crate::case::moment::{ON_RECOVERY, ON_SYNC};
-use crate::case::plan::{Item, ItemOutcome, Point, Target, When};
-use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, SWITCHES};
-use crate::case::upgrades::VERSIONS_BEHIND;
-use crate::case::{Case, ClientLoad, Network};
+use crate::case::model::{Action, Case, Cue, Item, Moment, Onset, Trigger, VersionStep};
+use crate::case::parts::{ALL_SWITCHES, ClientLoad, Fate, Fault, FaultKind, ItemOutcome, Network, Point, Target};
+use crate::case::stored;
+use crate::case::stored::knobs::{DROPPED_SWITCHES, UNSYNCED_KEPT_PPM, VERSIONS_BEHIND};
+use crate::case::stored::labels::SWITCHES;
 use crate::engine::outcome::{Fates, Outcome};
 use crate::vocabulary::{Domain, Hex, NodeId, OperationId, PPM, Time};
 
 /// The smallest failing case so far.
 pub(super) struct Best {
+    pub(super) stored: stored::Case,
+    /// Its model. The passes read this, and the edits change a copy of it.
     pub(super) case: Case,
     /// The outcome of its run, or nothing before the first run.
     pub(super) outcome: Option<Outcome>,
@@ -116,6 +115,10 @@ pub(super) enum NetworkNumber {
 }
 
 impl Best {
+    pub(super) fn new(stored: stored::Case, outcome: Option<Outcome>) -> Best {
+        Best { case: Case::decode(&stored), stored, outcome }
+    }
+
     /// Returns the case with these edits, or nothing if they have no effect.
     pub(super) fn edited<'a>(&self, edits: impl Iterator<Item = &'a Edit>) -> Option<Case> {
         let mut case = self.case.clone();
@@ -150,7 +153,7 @@ impl Best {
 
     /// Returns the size of the case, or nothing before its first run.
     pub(super) fn size(&self) -> Option<Size> {
-        self.outcome.as_ref().map(|outcome| Size::of(&self.case, outcome.time))
+        self.outcome.as_ref().map(|outcome| Size::of(&self.stored, outcome.time))
     }
 
     /// Returns whether the case fails before its heal, or nothing before its first run.
@@ -181,7 +184,7 @@ impl Best {
     /// Returns the id and the period of each outage that has struck.
     pub(super) fn outages(&self) -> impl Iterator<Item = (u32, Range<Time>)> {
         let plan = &self.case.plan;
-        let outages = plan.items.iter().filter(|item| item.fault.kind().is_some_and(FaultKind::is_outage));
+        let outages = plan.items.iter().filter(|item| item.kind().is_some_and(FaultKind::is_outage));
         outages.filter_map(|item| Some((item.id, plan.period(item, self.struck(item.id)?.0))))
     }
 
@@ -217,7 +220,7 @@ impl Edit {
             Edit::Excerpt(kept) => excerpt(case, kept, best),
             // A rounder time is not worth a longer run of a server.
             Edit::Cut(nanos) | Edit::Heal(nanos)
-                if case.warm_up().is_some() && *nanos > case.plan.heal.at_ns.as_nanos() => {}
+                if case.settings.warm_up.is_some() && *nanos > case.plan.heal.at_ns.as_nanos() => {}
             Edit::Cut(nanos) if is_simpler(*nanos, case.plan.heal.at_ns.as_nanos()) => {
                 case.plan.heal.at_ns = Time::from_nanos(*nanos);
             }
@@ -250,7 +253,8 @@ impl Edit {
                 items.for_each(|item| replace_trigger(item, struck, *after_ns));
             }
             Edit::TimeForCount { item, after_ns } => {
-                let counts = |known: &Item| known.id == *item && matches!(known.when, When::On { nth: 2.., .. });
+                let counts =
+                    |known: &Item| known.id == *item && matches!(known.onset.trigger, Some(Trigger { nth: 2.., .. }));
                 if case.plan.items.iter().any(counts) {
                     Edit::Time { item: *item, after_ns: *after_ns }.apply(case, best);
                 }
@@ -295,7 +299,7 @@ pub(super) fn switches(outcome: &Outcome) -> u64 {
 }
 
 /// Returns the case with other salts for latencies, disks and the draws of processes.
-pub(super) fn salted(mut case: Case, times: u32) -> Case {
+pub(super) fn salted(mut case: stored::Case, times: u32) -> stored::Case {
     if times == 0 {
         return case;
     }
@@ -307,14 +311,12 @@ pub(super) fn salted(mut case: Case, times: u32) -> Case {
 }
 
 fn strike_from(item: &mut Item, at: Time) {
-    match &mut item.when {
-        When::At { at_ns } => *at_ns = at,
-        When::On { fact, from_ns, nth, .. } => {
-            (*from_ns, *nth) = (at, 1);
-            // Without another item there is no recovery, and the failure may need only its sync.
-            if fact == ON_RECOVERY {
-                *fact = ON_SYNC.into();
-            }
+    item.onset.time = at;
+    if let Some(Trigger { cue, nth, .. }) = &mut item.onset.trigger {
+        *nth = 1;
+        // Without another item there is no recovery, and the failure may need only its sync.
+        if *cue == Cue::Moment(Moment::Recovery) {
+            *cue = Cue::Moment(Moment::Sync);
         }
     }
 }
@@ -323,10 +325,9 @@ fn strike_from(item: &mut Item, at: Time) {
 fn advance(case: &mut Case, by_ns: u64) {
     let advanced = |time: Time| Time::from_nanos(time.as_nanos().saturating_sub(by_ns));
     for item in &mut case.plan.items {
-        let (When::At { at_ns: time } | When::On { from_ns: time, .. }) = &mut item.when;
-        *time = advanced(*time);
+        item.onset.time = advanced(item.onset.time);
     }
-    if case.warm_up().is_none() {
+    if case.settings.warm_up.is_none() {
         return;
     }
     case.plan.heal.at_ns = advanced(case.plan.heal.at_ns);
@@ -358,13 +359,13 @@ fn excerpt(case: &mut Case, kept: &[u32], best: &Best) {
 fn begin_later(case: &mut Case, best: &Best) {
     let Some(behind) = case.knobs.get_mut(VERSIONS_BEHIND).filter(|behind| **behind > 0) else { return };
     *behind -= 1;
-    let is_step = |item: &Item| matches!(item.action(), Action::ChangeVersion(_));
+    let is_step = |item: &Item| matches!(item.action, Action::ChangeVersion(_));
     let mut steps: Vec<&Item> = best.case.plan.items.iter().filter(|item| is_step(item)).collect();
     steps.sort_by_key(|item| best.struck(item.id));
     let (mut upgrades, mut kept) = (BTreeMap::<&Target, i32>::new(), Vec::new());
     for item in steps.into_iter().filter(|item| best.struck(item.id).is_some()) {
         let (count, is_upgrade) =
-            (upgrades.entry(&item.target).or_default(), item.action() == Action::ChangeVersion(VersionStep::Upgrade));
+            (upgrades.entry(&item.target).or_default(), item.action == Action::ChangeVersion(VersionStep::Upgrade));
         let before = mem::replace(count, *count + if is_upgrade { 1 } else { -1 });
         kept.extend((before.min(*count) > 0).then_some(item.id));
     }
@@ -381,7 +382,7 @@ fn drop_switches(case: &mut Case, buckets: u64, best: &Best) {
 }
 
 fn drop_kind(case: &mut Case, kind: FaultKind) {
-    case.plan.items.retain(|item| item.fault.kind() != Some(kind));
+    case.plan.items.retain(|item| item.kind() != Some(kind));
     let network = &mut case.network;
     match kind {
         FaultKind::Loss => network.loss_ppm = 0,
@@ -407,7 +408,7 @@ fn drop_process(items: &mut Vec<Item>, id: NodeId) {
         !ids.is_empty()
     };
     items.retain_mut(|item| {
-        let waits_for_it = matches!(item.when, When::On { node: Some(node), .. } if node == id);
+        let waits_for_it = item.onset.trigger.as_ref().is_some_and(|trigger| trigger.node == Some(id));
         !waits_for_it
             && match &mut item.target {
                 Target::Node(node) => *node != id,
@@ -438,7 +439,7 @@ fn drop_unstarted(load: &mut ClientLoad, best: &Best) {
     // The client of a scenario file takes all operations at its boot, and then waits for their times.
     let end = best
         .failed_at()
-        .filter(|_| best.case.warm_up().is_some())
+        .filter(|_| best.case.settings.warm_up.is_some())
         .map_or(Time::MAX, |end| end.min(best.case.plan.heal.at_ns));
     let was_due = |ordinal: &u32| load.starts_ns.get(ordinal).is_none_or(|start| *start <= end);
     let started =
@@ -490,15 +491,12 @@ fn state_latencies(case: &mut Case, best: &Best) {
 /// Adds the fates of these messages to the plan.
 fn add_fates<'a>(case: &mut Case, fates: impl Iterator<Item = &'a (Target, Fate)>) {
     let next = case.plan.items.iter().map(|item| item.id).max().unwrap_or(0).saturating_add(1);
-    case.plan.items.extend((next..).zip(fates).map(|(id, (target, fate))| Item {
+    // The fate of a message is decided when it is sent, so its time has no meaning.
+    let item = |(id, (target, fate)): (u32, &(Target, Fate))| Item {
         id,
-        // The fate of a message is decided when it is sent.
-        when: When::At { at_ns: Time::ZERO },
-        target: target.clone(),
-        fault: Fault::Message(*fate),
-        lasts_ns: None,
-        outlasts_heal: false,
-    }));
+        ..Item::inject(Fault::Message(*fate), Onset::at(Time::ZERO), target.clone(), None)
+    };
+    case.plan.items.extend((next..).zip(fates).map(item));
 }
 
 fn set_latency(network: &mut Network, nanos: u64) {
@@ -506,21 +504,21 @@ fn set_latency(network: &mut Network, nanos: u64) {
 }
 
 fn replace_trigger(item: &mut Item, struck: Option<(Time, Option<NodeId>)>, after_ns: u64) {
-    let (When::On { .. }, Some((at, subject))) = (&item.when, struck) else { return };
+    let (Some(_), Some((at, subject))) = (&item.onset.trigger, struck) else { return };
     match (&item.target, subject) {
         (Target::Subject, None) => return,
         (Target::Subject, Some(subject)) => item.target = Target::Node(subject),
         _ => {}
     }
-    item.when = When::At { at_ns: at.plus_nanos(after_ns) };
+    item.onset = Onset::at(at.plus_nanos(after_ns));
 }
 
 /// Counts facts from the one that triggered the item. Omitted operations then cannot change the count.
 fn count_from_strike(item: &mut Item, struck: Option<(Time, Option<NodeId>)>) {
-    let (When::On { from_ns, nth, point, .. }, Some((at, _))) = (&mut item.when, struck) else { return };
+    let (Some(Trigger { nth, point, .. }), Some((at, _))) = (&mut item.onset.trigger, struck) else { return };
     if *nth > 1 {
         let waited_ns = if let Point::AfterNs(nanos) = point { *nanos } else { 0 };
-        (*from_ns, *nth) = (Time::from_nanos(at.as_nanos().saturating_sub(waited_ns)), 1);
+        (item.onset.time, *nth) = (Time::from_nanos(at.as_nanos().saturating_sub(waited_ns)), 1);
     }
 }
 
@@ -538,15 +536,15 @@ impl ItemNumber {
 
     /// Returns the number, if the item has it.
     pub(super) fn get(self, item: &Item) -> Option<u64> {
-        let is_message = matches!(item.fault, Fault::Message(_));
-        match (self, &item.when) {
-            (ItemNumber::At, When::At { at_ns }) if !is_message => Some(at_ns.as_nanos()),
-            (ItemNumber::From, When::On { from_ns, .. }) => Some(from_ns.as_nanos()),
-            (ItemNumber::Nth, When::On { nth, .. }) => Some(u64::from(*nth)),
-            (ItemNumber::Effects, When::On { point: Point::Effects(count), .. }) => Some(u64::from(*count)),
-            (ItemNumber::After, When::On { point: Point::AfterNs(nanos), .. }) => Some(*nanos),
+        let is_message = matches!(item.action, Action::Inject(Fault::Message(_)));
+        match (self, &item.onset.trigger) {
+            (ItemNumber::At, None) if !is_message => Some(item.onset.time.as_nanos()),
+            (ItemNumber::From, Some(_)) => Some(item.onset.time.as_nanos()),
+            (ItemNumber::Nth, Some(Trigger { nth, .. })) => Some(u64::from(*nth)),
+            (ItemNumber::Effects, Some(Trigger { point: Point::Effects(count), .. })) => Some(u64::from(*count)),
+            (ItemNumber::After, Some(Trigger { point: Point::AfterNs(nanos), .. })) => Some(*nanos),
             (ItemNumber::Lasts, _) => item.lasts_ns,
-            (ItemNumber::Size, _) => item.fault.size(),
+            (ItemNumber::Size, _) => item.fault()?.size(),
             _ => None,
         }
     }
@@ -556,17 +554,18 @@ impl ItemNumber {
         if !self.get(item).is_some_and(|current| is_step(value, current)) {
             return;
         }
-        match (self, &mut item.when) {
-            (ItemNumber::At, When::At { at_ns }) => *at_ns = Time::from_nanos(value),
-            (ItemNumber::From, When::On { from_ns, .. }) => *from_ns = Time::from_nanos(value),
-            (ItemNumber::Nth, When::On { nth, .. }) => *nth = u32::try_from(value).unwrap_or(*nth).max(1),
-            (ItemNumber::Effects, When::On { point, .. }) => {
+        match (self, &mut item.onset.trigger) {
+            (ItemNumber::At | ItemNumber::From, _) => item.onset.time = Time::from_nanos(value),
+            (ItemNumber::Nth, Some(Trigger { nth, .. })) => *nth = u32::try_from(value).unwrap_or(*nth).max(1),
+            (ItemNumber::Effects, Some(Trigger { point, .. })) => {
                 *point = u32::try_from(value).map_or(*point, Point::Effects);
             }
-            (ItemNumber::After, When::On { point, .. }) => *point = Point::AfterNs(value),
+            (ItemNumber::After, Some(Trigger { point, .. })) => *point = Point::AfterNs(value),
             // A duration of 0 is hard to read, and no simpler.
             (ItemNumber::Lasts, _) => item.lasts_ns = Some(value).filter(|nanos| *nanos > 0).or(item.lasts_ns),
-            (ItemNumber::Size, _) => item.fault = item.fault.resized(value),
+            (ItemNumber::Size, _) if let Action::Inject(fault) = item.action => {
+                item.action = Action::Inject(fault.resized(value))
+            }
             _ => {}
         }
     }

@@ -38,8 +38,9 @@ use self::edit::{salted, switches};
 use self::search::{CaseHash, Search};
 use self::size::READABLE_FAULTS;
 pub use self::size::Size;
+use crate::case::fit::CaseError;
 use crate::case::spec::Spec;
-use crate::case::{Case, CaseError};
+use crate::case::stored::Case;
 use crate::engine::outcome::Outcome;
 use crate::engine::run::RunOptions;
 

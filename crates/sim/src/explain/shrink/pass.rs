@@ -6,17 +6,11 @@ use super::edit::{Best, Edit, ItemNumber, NetworkNumber};
 use super::number::{rounded_up, simpler};
 use super::size::READABLE_FAULTS;
 use super::sweep::Sweep;
-use crate::case::action::Cue;
-use crate::case::crash_model::{CRASH_MODEL, WRITEBACK};
-use crate::case::fault::{Fate, Fault, FaultKind};
-use crate::case::knobs::{FIXED_FOLDER, FULL_VDSO, Knobs, PROCESSOR_LEVEL, UNSYNCED_KEPT_PPM, is_choice, is_recorded};
-use crate::case::moment::Moment;
-use crate::case::plan::{Item, Point, When};
-use crate::case::schedule::{ALL_SWITCHES, DROPPED_SWITCHES, INSTRUMENTED, THREAD_SCHEDULE, ThreadSchedule};
-use crate::case::spec::{FINISH_NS, Spec};
-use crate::case::style::{BOOT_SEED, HEAVY_INTERVAL_MS, PLAN_STYLE, WARM_UP_NS};
-use crate::case::upgrades::VERSIONS_BEHIND;
-use crate::case::{Case, ClientLoad, Network};
+use crate::case::fit::Knobs;
+use crate::case::model::{Action, Case, Cue, Item, Moment, Onset, Trigger};
+use crate::case::parts::{ALL_SWITCHES, ClientLoad, Fate, Fault, FaultKind, Network, Point, ThreadSchedule};
+use crate::case::spec::Spec;
+use crate::case::stored::knobs::{INSTRUMENTED, THREAD_SCHEDULE, UNSYNCED_KEPT_PPM, is_shrunk};
 use crate::vocabulary::{NodeId, PPM, Time};
 
 /// One way of making a case smaller.
@@ -107,7 +101,7 @@ impl Pass {
         match self {
             Pass::Idle => idle(best),
             Pass::Calm => vec![calm(case)],
-            Pass::Choices => choices(case),
+            Pass::Choices => choices(best),
             Pass::Versions => vec![Edit::BeginLater],
             Pass::NoSwitches => vec![Edit::DropSwitches(ALL_SWITCHES)],
             Pass::OtherSwitches => [3, 5, 1].map(Edit::ThinSwitches).into(),
@@ -120,7 +114,7 @@ impl Pass {
             Pass::Earlier => earlier(best),
             Pass::First => first(best),
             Pass::Recent => recent(best),
-            Pass::Kinds => kinds(case),
+            Pass::Kinds => kinds(best),
             Pass::Items | Pass::StatedFates => by_strike(best).into_iter().map(Edit::DropItem).collect(),
             Pass::Clients => clients(case, spec),
             Pass::Nodes => nodes(case, spec),
@@ -170,14 +164,14 @@ impl Pass {
 
 /// Returns the items that only set the latency of a message.
 pub(super) fn stated_latencies(case: &Case) -> impl Iterator<Item = &Item> {
-    let is_latency = |item: &&Item| matches!(item.fault, Fault::Message(Fate::Deliver { .. }));
+    let is_latency = |item: &&Item| matches!(item.action, Action::Inject(Fault::Message(Fate::Deliver { .. })));
     case.plan.items.iter().filter(is_latency)
 }
 
 /// Cuts off the end: all at once, or else part by part. The heal follows the violation, or the last strike if the violation came
 /// after the heal.
 fn idle(best: &Best) -> Vec<Edit> {
-    let has_warm_up = best.case.warm_up().is_some();
+    let has_warm_up = best.case.settings.warm_up.is_some();
     let end = match best.fails_before_heal() {
         Some(true) => best.failed_at(),
         // A server needs the whole fault to notice it.
@@ -202,12 +196,12 @@ fn calm(case: &Case) -> Edit {
 }
 
 /// Turns the choices off: all at once, then one by one. Starvation becomes the random walk that it contains.
-fn choices(case: &Case) -> Vec<Edit> {
-    let names = case.choices().map(|(name, _)| name).filter(|name| *name != INSTRUMENTED);
+fn choices(best: &Best) -> Vec<Edit> {
+    let names = best.stored.choices().map(|(name, _)| name).filter(|name| *name != INSTRUMENTED);
     let each: Vec<Edit> = names.map(|name| Edit::DropChoice(name.to_owned())).collect();
     let all = (each.len() > 1).then(|| Edit::All(each.clone()));
     let walk = Edit::Knob(THREAD_SCHEDULE.to_owned(), ThreadSchedule::RandomWalk.to_knob());
-    let starves = case.thread_schedule() == Some(ThreadSchedule::Starvation);
+    let starves = best.stored.thread_schedule() == Some(ThreadSchedule::Starvation);
     all.into_iter().chain(each).chain(starves.then_some(walk)).collect()
 }
 
@@ -232,7 +226,7 @@ fn excerpts(best: &Best) -> Vec<Edit> {
 fn one_kind(best: &Best) -> Vec<Edit> {
     let items = &best.case.plan.items;
     let others = |kind| -> Vec<Edit> {
-        items.iter().filter(|item| item.fault.kind() != Some(kind)).map(|item| Edit::DropItem(item.id)).collect()
+        items.iter().filter(|item| item.kind() != Some(kind)).map(|item| Edit::DropItem(item.id)).collect()
     };
     let mut all: Vec<Vec<Edit>> = FaultKind::ALL.map(others).into();
     all.retain(|others| (1..items.len()).contains(&others.len()) && items.len() > READABLE_FAULTS as usize);
@@ -290,11 +284,11 @@ fn first(best: &Best) -> Vec<Edit> {
     kept.into_iter().map(Edit::KeepFirst).collect()
 }
 
-fn kinds(case: &Case) -> Vec<Edit> {
-    let sparse = case.knobs.get(UNSYNCED_KEPT_PPM).is_some_and(|kept| *kept < u64::from(PPM));
+fn kinds(best: &Best) -> Vec<Edit> {
+    let possible = best.stored.fault_kinds();
     let is_there = |kind: &FaultKind| match kind {
-        FaultKind::UnsyncedLoss => sparse,
-        _ => case.fault_kinds().contains(kind),
+        FaultKind::UnsyncedLoss => best.case.settings.unsynced_kept_ppm < u64::from(PPM),
+        _ => possible.contains(kind),
     };
     FaultKind::ALL.into_iter().filter(is_there).map(Edit::DropKind).collect()
 }
@@ -341,21 +335,21 @@ fn operations(best: &Best) -> Vec<Edit> {
 fn triggers(case: &Case) -> Vec<Edit> {
     /// It is longer than a sync of a fresh seed.
     const LATER_NS: u64 = 20_000_000;
-    let edits = |whole @ &Item { id: item, ref when, .. }: &Item| match when {
-        // A role stays right when an edit lets another node lead.
-        _ if whole.cue() == Cue::Time => Vec::new(),
-        _ if matches!(whole.cue(), Cue::Request(_) | Cue::Line(_)) => vec![
+    let edits = |&Item { id: item, onset: Onset { time, ref trigger }, .. }: &Item| match trigger {
+        // An item with a role keeps it, because it stays right when an edit lets another node lead.
+        None => Vec::new(),
+        Some(Trigger { cue: Cue::Moment(_) | Cue::Line(_), .. }) => vec![
             Edit::Time { item, after_ns: LATER_NS },
             Edit::FirstFact(item),
             Edit::TimeForCount { item, after_ns: 0 },
             Edit::TimeForCount { item, after_ns: 1 },
         ],
-        When::At { .. } | When::On { from_ns: Time::ZERO, nth: 1, point: Point::Effects(_), .. } => Vec::new(),
-        When::On { .. } => {
+        Some(Trigger { nth: 1, point: Point::Effects(_), .. }) if time == Time::ZERO => Vec::new(),
+        Some(_) => {
             vec![Edit::Time { item, after_ns: 0 }, Edit::Time { item, after_ns: 1 }, Edit::FirstFact(item)]
         }
     };
-    let recoveries = case.plan.items.iter().filter(|item| item.cue() == Cue::Request(Moment::Recovery));
+    let recoveries = case.plan.items.iter().filter(|item| item.onset.cue() == Some(&Cue::Moment(Moment::Recovery)));
     let alone = recoveries.map(|item| Edit::Alone { item: item.id, at: Time::ZERO });
     alone.chain(case.plan.items.iter().flat_map(edits)).collect()
 }
@@ -401,25 +395,8 @@ fn knobs(case: &Case, spec: &Spec) -> Vec<Edit> {
     // A crash that keeps all unsynced writes is no fault, so this value is the simplest. A change to 0 would be undone
     // by a later pass, for ever.
     let is_fault_free = |(name, value): &(&String, &u64)| *name == UNSYNCED_KEPT_PPM && **value == u64::from(PPM);
-    // After the fix of the bug, the case must still wait for the last reads of its clients. A choice is only on or off.
-    // No crash model, schedule, version, style or processor is simpler than another. Without its clock, a disk would lose what Linux keeps.
-    let fixed = [
-        FINISH_NS,
-        CRASH_MODEL,
-        WRITEBACK,
-        THREAD_SCHEDULE,
-        DROPPED_SWITCHES,
-        VERSIONS_BEHIND,
-        PLAN_STYLE,
-        WARM_UP_NS,
-        BOOT_SEED,
-        HEAVY_INTERVAL_MS,
-        PROCESSOR_LEVEL,
-        FIXED_FOLDER,
-        FULL_VDSO,
-    ];
-    let is_fixed = |name: &str| fixed.contains(&name) || is_choice(name) || is_recorded(name);
-    case.knobs.iter().filter(|knob| !is_fault_free(knob) && !is_fixed(knob.0)).flat_map(edits).collect()
+
+    case.knobs.iter().filter(|knob| !is_fault_free(knob) && is_shrunk(knob.0)).flat_map(edits).collect()
 }
 
 /// Gives all messages the same latency: a round one above the maximum, the maximum or the minimum. Low latencies come last,

@@ -3,7 +3,7 @@
 use super::edit::Best;
 use super::pass::Pass;
 use super::size::READABLE_FAULTS;
-use crate::case::Case;
+use crate::case::stored::Case;
 use crate::case::style::PlanStyle;
 
 /// A list of passes.

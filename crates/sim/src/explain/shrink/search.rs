@@ -11,8 +11,9 @@ use super::round::Round;
 use super::size::Size;
 use super::walk::{Next, Walk};
 use super::{Candidate, Shrunk};
+use crate::case::fit::CaseError;
 use crate::case::spec::Spec;
-use crate::case::{Case, CaseError};
+use crate::case::stored::Case;
 use crate::engine::outcome::Outcome;
 use crate::vocabulary::content_hash;
 
@@ -102,7 +103,7 @@ impl Search {
             events_max,
             from: None,
             walk: Walk::start(Round::sketch_of(&case)),
-            best: Best { case, outcome: None },
+            best: Best::new(case, None),
             before_latencies: None,
             pending: VecDeque::new(),
             numbers: 0,
@@ -124,7 +125,7 @@ impl Search {
     pub(super) fn next_candidate(&mut self) -> Option<Candidate> {
         loop {
             let case = match &self.state {
-                State::Asking(question) if self.pending.is_empty() => question.case(&self.best.case),
+                State::Asking(question) if self.pending.is_empty() => question.case(&self.best.stored),
                 State::Searching => self.next_edited()?,
                 _ => return None,
             };
@@ -182,7 +183,7 @@ impl Search {
     /// Returns the smallest failing case so far and its outcome, or nothing before the original case has failed.
     pub(super) fn best(&self) -> Option<(&Case, &Outcome)> {
         let best = self.smallest();
-        best.outcome.as_ref().map(|outcome| (&best.case, outcome))
+        best.outcome.as_ref().map(|outcome| (&best.stored, outcome))
     }
 
     /// Returns the result of the search so far, or nothing before the original case has failed.
@@ -286,7 +287,7 @@ impl Search {
                 if lacks_progress(&outcome) {
                     self.state = State::Asking(Question::OriginalWithoutFaults);
                 }
-                self.best = Best { case, outcome: Some(outcome) };
+                self.best = Best::new(case, Some(outcome));
                 self.from = self.best.size();
             }
             (Question::Original, _) => self.state = State::NotReproduced,
@@ -300,7 +301,7 @@ impl Search {
             }
             (Question::OriginalWithoutWork, failed) => {
                 if let (Some(_), Some(outcome)) = (failed, &self.best.outcome) {
-                    self.cause.demand_work(&self.best.case, outcome);
+                    self.cause.demand_work(&self.best.stored, outcome);
                 }
             }
             (Question::WithoutFaults(_), Some(_)) => self.walk.passed(),
@@ -313,7 +314,7 @@ impl Search {
         if !self.walk.accepts(&self.best, &outcome) || !self.cause.has_work(&case, &outcome) {
             return self.walk.passed();
         }
-        let candidate = Best { case, outcome: Some(outcome) };
+        let candidate = Best::new(case, Some(outcome));
         match self.cause.needs_faults {
             true => self.state = State::Asking(Question::WithoutFaults(Box::new(candidate))),
             false => self.take(candidate),
@@ -348,7 +349,7 @@ impl Question {
             Question::Original => best.clone(),
             Question::OriginalWithoutFaults => without_faults(best),
             Question::OriginalWithoutWork => without_work(best),
-            Question::WithoutFaults(candidate) => without_faults(&candidate.case),
+            Question::WithoutFaults(candidate) => without_faults(&candidate.stored),
         }
     }
 }

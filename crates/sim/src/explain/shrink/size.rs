@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::case::{Case, ClientLoad};
+use crate::case::parts::ClientLoad;
+use crate::case::stored::Case;
 use crate::vocabulary::Time;
 
 /// A reader can follow this many faults.

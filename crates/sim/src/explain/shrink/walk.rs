@@ -5,8 +5,8 @@ use super::pass::Pass;
 use super::round::Round;
 use super::size::Size;
 use super::sweep::Sweep;
-use crate::case::Case;
 use crate::case::spec::Spec;
+use crate::case::stored::Case;
 use crate::engine::outcome::Outcome;
 
 /// A position in a search.
@@ -91,12 +91,12 @@ impl Walk {
                 continue;
             };
             return Next::Try(Box::new(match pass {
-                Pass::Operations if self.tries == 0 => best.with_starts(case),
-                Pass::Operations => case,
+                Pass::Operations if self.tries == 0 => best.with_starts(case).encode(),
+                Pass::Operations => case.encode(),
                 // A smaller cluster has no snapshot to lose, and only its boot seed can change its first leader.
-                Pass::Nodes => salted(case.with_later_boot_seed(self.tries), self.tries),
-                Pass::Recent => salted(best.with_starts(case), self.tries),
-                _ => salted(case, self.tries),
+                Pass::Nodes => salted(case.encode().with_later_boot_seed(self.tries), self.tries),
+                Pass::Recent => salted(best.with_starts(case).encode(), self.tries),
+                _ => salted(case.encode(), self.tries),
             }));
         }
     }

@@ -10,9 +10,10 @@ use super::names::NodeNames;
 use super::phrase::{phrase, phrase_death, phrase_text};
 use super::slice::{phrase_alone, strike_behind};
 use super::{Draft, Part, Rank};
-use crate::case::fault::{Family, FaultKind};
-use crate::case::plan::Item;
-use crate::event::{Death, DiskEvent, Event, PlanEvent, ProcessEvent, Record, WARMED_UP};
+use crate::case::parts::{Family, FaultKind};
+use crate::case::stored::Item;
+use crate::case::stored::labels::WARMED_UP;
+use crate::event::{Death, DiskEvent, Event, PlanEvent, ProcessEvent, Record};
 use crate::vocabulary::NodeId;
 
 /// The number of lines about the files of a crash that are always shown. The others need room.
@@ -29,7 +30,9 @@ pub(super) struct Cuts {
 impl Cuts {
     pub(super) fn observe(&mut self, record: &Record) {
         match (&record.what, record.node) {
-            (Event::Plan(event @ PlanEvent::Struck { item, .. }), _) if item.fault.cuts_links() => {
+            (Event::Plan(event @ PlanEvent::Struck { item, .. }), _)
+                if item.action().kind().is_some_and(FaultKind::cuts_links) =>
+            {
                 self.open.extend(event.strike().map(|(kind, nodes)| (item.id, (kind, nodes.to_vec()))));
             }
             (Event::Plan(PlanEvent::ItemEnded { id }), _) => _ = self.open.remove(id),

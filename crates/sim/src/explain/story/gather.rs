@@ -7,12 +7,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::disk::Unsynced;
 use super::events::Events;
 use super::files::Files;
-use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
-use crate::case::operator::OPERATOR_FACT;
-use crate::case::upgrades::VERSION_PREFIX;
-use crate::event::{
-    DiskEvent, Event, KILLED, KILLED_AT_HEAL, Loss, PlanEvent, ProcessEvent, Record, TracedEvent, WARMED_UP,
-};
+use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
+use crate::case::stored::labels::{KILLED, KILLED_AT_HEAL, OPERATOR_FACT, VERSION_PREFIX, WARMED_UP};
+use crate::event::{DiskEvent, Event, Loss, PlanEvent, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::Violation;
 use crate::vocabulary::{NodeId, OperationId, Time};
 

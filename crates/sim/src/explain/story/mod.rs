@@ -36,7 +36,7 @@ mod stuck;
 use std::cmp::Ordering;
 use std::fmt;
 
-use crate::case::schedule::SWITCH_NOTE;
+use crate::case::parts::SWITCH_NOTE;
 use crate::event::{Event, Record};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::Time;
@@ -304,8 +304,8 @@ mod tests {
     use std::fmt::Write as _;
 
     use super::*;
-    use crate::case::fault::{Fault, FaultKinds};
-    use crate::case::plan::{Item, Target, When};
+    use crate::case::parts::{Fault, FaultKinds, Target};
+    use crate::case::stored::{Item, When};
     use crate::event::{Causes, Death, DiskEvent, Input, PlanEvent, ProcessEvent, Stated, Taken, TracedEvent};
     use crate::judge::check::Witness;
     use crate::vocabulary::{Digest, Hex, NodeId, OperationId, Request, below, mix};

@@ -2,7 +2,7 @@
 
 use super::disk::continues;
 use super::events::Events;
-use crate::case::fault::FaultKind;
+use crate::case::parts::FaultKind;
 use crate::event::{Death, DiskEvent, Event, Loss, PlanEvent, ProcessEvent, Record, on_file};
 use crate::vocabulary::{NodeId, Time};
 

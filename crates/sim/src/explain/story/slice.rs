@@ -11,9 +11,10 @@ use super::phrase::{
     phrase_text,
 };
 use super::{Draft, Rank, System};
-use crate::case::fault::{Family, FaultKind};
-use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
-use crate::event::{ClockEvent, Death, DiskEvent, Event, KILLED, KILLED_AT_HEAL, ProcessEvent, Record, TracedEvent};
+use crate::case::parts::{Family, FaultKind};
+use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
+use crate::case::stored::labels::{KILLED, KILLED_AT_HEAL};
+use crate::event::{ClockEvent, Death, DiskEvent, Event, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::{NodeId, Time};
 

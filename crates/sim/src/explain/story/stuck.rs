@@ -112,7 +112,7 @@ impl State {
                 ProcessEvent::Stopped { .. } | ProcessEvent::Supervised { .. } => {}
             },
             (Event::Plan(PlanEvent::Struck { item, withheld: None, .. }), _)
-                if item.fault.kind().is_some_and(blocks_messages) =>
+                if item.action().kind().is_some_and(blocks_messages) =>
             {
                 self.partitions.insert(item.id, ordinal);
             }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::case::fault::{Fault, FaultKind};
+use crate::case::parts::{Fault, FaultKind};
 use crate::engine::world::{Slot, State};
 use crate::event::{ClockEvent, Event};
 use crate::vocabulary::Span;

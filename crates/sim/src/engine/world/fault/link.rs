@@ -3,9 +3,8 @@
 use std::fmt;
 use std::mem;
 
-use crate::case::action::Aim;
-use crate::case::fault::{Fate, Fault};
-use crate::case::plan::Item;
+use crate::case::model::{Aim, Item};
+use crate::case::parts::{Fate, Fault};
 use crate::engine::network::Route;
 use crate::engine::world::{Shell, Slot, State};
 use crate::vocabulary::Span;
@@ -55,9 +54,9 @@ fn latency(fault: &mut Fault) -> Option<&mut u64> {
 }
 
 impl dyn Shell {
-    pub(super) fn strike_links(&mut self, index: usize, item: &Item, struck: &[Slot]) {
+    pub(super) fn strike_links(&mut self, index: usize, item: &Item, fault: Fault, struck: &[Slot]) {
         let state = self.state_mut();
-        let consequences = match item.fault {
+        let consequences = match fault {
             Fault::Partition | Fault::OneWayPartition | Fault::PartialPartition => {
                 state.items[index].links = state.links_to_cut(item, struck);
                 state.network.cut(state.now(), &state.items[index].links)
@@ -71,7 +70,7 @@ impl dyn Shell {
                 [one, other] => state.network.reset(state.now(), one, other),
                 _ => Vec::new(),
             },
-            fault => unreachable!("{NOT_A_LINK_FAULT}: {fault:?}"),
+            _ => unreachable!("{NOT_A_LINK_FAULT}: {fault:?}"),
         };
         self.follow(consequences);
     }
@@ -94,7 +93,7 @@ impl State {
             _ => (struck.to_vec(), (0..self.hosts.len()).filter(|slot| !struck.contains(slot)).collect()),
         };
         let pairs = one.iter().flat_map(|from| other.iter().map(move |to| (*from, *to)));
-        let back = item.fault != Fault::OneWayPartition;
+        let back = item.fault() != Some(Fault::OneWayPartition);
         pairs.flat_map(|(from, to)| [Some((from, to)), back.then_some((to, from))]).flatten().collect()
     }
 

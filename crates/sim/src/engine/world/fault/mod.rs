@@ -10,11 +10,9 @@ mod process;
 use std::fmt;
 
 use super::{Shell, Slot};
-use crate::case::action::{Cue, Names};
-use crate::case::fault::{Family, Fault, FaultKind};
-use crate::case::moment::write_line;
+use crate::case::model::{Action, Cue, Item, Onset, Trigger};
 use crate::case::operator::Membership;
-use crate::case::plan::{Item, Point, Target, When};
+use crate::case::parts::{Family, Fault, FaultKind, Point, Target};
 use crate::vocabulary::{Span, Time};
 
 impl dyn Shell {
@@ -30,13 +28,13 @@ impl dyn Shell {
         }
     }
 
-    /// Carries out a plan item on these processes.
-    pub(super) fn strike_all(&mut self, index: usize, item: &Item, slots: &[Slot]) {
-        match item.fault.kind().map(FaultKind::family) {
-            Some(Family::Process) => slots.iter().for_each(|slot| self.strike_process(item.fault, *slot, index)),
-            Some(Family::Clock) => slots.iter().for_each(|slot| self.strike_clock(item.fault, *slot)),
-            Some(Family::Link) => self.strike_links(index, item, slots),
-            Some(Family::Disk) => slots.iter().for_each(|slot| self.strike_disk(item.fault, *slot, item.id)),
+    /// Carries out the fault of a plan item on these processes.
+    pub(super) fn strike_all(&mut self, index: usize, item: &Item, fault: Fault, slots: &[Slot]) {
+        match fault.kind().map(FaultKind::family) {
+            Some(Family::Process) => slots.iter().for_each(|slot| self.strike_process(fault, *slot, index)),
+            Some(Family::Clock) => slots.iter().for_each(|slot| self.strike_clock(fault, *slot)),
+            Some(Family::Link) => self.strike_links(index, item, fault, slots),
+            Some(Family::Disk) => slots.iter().for_each(|slot| self.strike_disk(fault, *slot, item.id)),
             None => unreachable!("a reseed has no target"),
         }
     }
@@ -75,9 +73,6 @@ impl Fault {
     }
 
     fn write(self, f: &mut fmt::Formatter<'_>, target: &dyn fmt::Display) -> fmt::Result {
-        if let Fault::Reseed { domain, .. } = self {
-            return write!(f, "reseed {domain}");
-        }
         match self.kind().map(FaultKind::family) {
             Some(Family::Process) => process::write(self, f, target),
             Some(Family::Clock) => clock::write(self, f, target),
@@ -87,39 +82,20 @@ impl Fault {
     }
 }
 
-/// Prints `at 1.250s crash n2 for 43ms`, `on elected(n3)#1 crash n2 before effects` or `in the 3rd sync of n1 crash it`. All reports
-/// use this form.
 impl fmt::Display for Item {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.when {
+        match &self.onset {
             // A message gets its fate when it is sent, so the time of the item has no meaning.
-            When::At { .. } if matches!(self.target, Target::Message { .. }) => {}
-            When::At { at_ns } => write!(f, "at {at_ns} ")?,
-            When::On { from_ns, .. } if self.cue() == Cue::Time => write!(f, "at {from_ns} ")?,
-            When::On { fact, node, from_ns, nth, point } => {
-                match (self.cue(), node) {
-                    (Cue::Request(moment), _) => moment.write(f, *nth, *node, *point)?,
-                    (Cue::Line(template), _) => write_line(f, template, *nth, *node, *point)?,
-                    (_, Some(node)) => write!(f, "on {fact}({node})#{nth}")?,
-                    (_, None) => write!(f, "on {fact}#{nth}")?,
-                }
-                if *from_ns > Time::ZERO {
-                    write!(f, " from {from_ns}")?;
-                }
-                f.write_str(" ")?;
-            }
+            Onset { trigger: None, .. } if matches!(self.target, Target::Message { .. }) => {}
+            Onset { trigger: None, time } => write!(f, "at {time} ")?,
+            Onset { trigger: Some(trigger), time: Time::ZERO } => write!(f, "{trigger} ")?,
+            Onset { trigger: Some(trigger), time } => write!(f, "{trigger} from {time} ")?,
         }
-        let Names { command, role } = self.names();
-        let target = fmt::from_fn(|f| match role {
-            Some(role) => write!(f, "the {role}"),
-            None => self.target.fmt(f),
-        });
-        match (self.action().verb(), command) {
-            (Some(verb), Some(command)) => write!(f, "{verb} {command} on {target}")?,
-            (Some(verb), None) => write!(f, "{verb} {target}")?,
-            (None, _) => self.fault.write(f, &target)?,
+        match &self.role {
+            Some(role) => self.write_action(f, &format_args!("the {role}"))?,
+            None => self.write_action(f, &self.target)?,
         }
-        if let (When::On { point, .. }, Cue::Fact) = (&self.when, self.cue()) {
+        if let Some(Trigger { cue: Cue::Fact(_), point, .. }) = &self.onset.trigger {
             match point {
                 Point::Effects(0) => f.write_str(" before effects")?,
                 Point::Effects(1) => f.write_str(" after 1 effect")?,
@@ -128,8 +104,8 @@ impl fmt::Display for Item {
             }
         }
         match self.lasts_ns {
-            Some(..1_000) if self.fault.lasts() => f.write_str(" for an instant"),
-            Some(nanos) if self.fault.lasts() => write!(f, " for {}", Span(nanos)),
+            Some(..1_000) if self.lasts() => f.write_str(" for an instant"),
+            Some(nanos) if self.lasts() => write!(f, " for {}", Span(nanos)),
             None if self.outlasts_heal => f.write_str(" for good"),
             _ => Ok(()),
         }
@@ -137,20 +113,20 @@ impl fmt::Display for Item {
 }
 
 impl Item {
-    /// Prints an item with the text of its message: `at 1.250s lose n1->n2 "vote granted"`.
-    pub fn with_message(&self, sent: Time, message: &str) -> String {
+    pub(crate) fn with_message(&self, sent: Time, message: &str) -> String {
         let Target::Message { from, to, .. } = self.target else { return self.to_string() };
         let target = format!("{from}->{to} \"{message}\"");
-        format!("at {sent} {}", Words(self.fault, &target))
+        format!("at {sent} {}", fmt::from_fn(|f| self.write_action(f, &target)))
     }
-}
 
-/// A fault and its target.
-struct Words<'a>(Fault, &'a dyn fmt::Display);
-
-impl fmt::Display for Words<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.write(f, self.1)
+    fn write_action(&self, f: &mut fmt::Formatter<'_>, target: &dyn fmt::Display) -> fmt::Result {
+        let verb = || self.action.verb().expect("each other action has a verb");
+        match (self.action, &self.command) {
+            (Action::Inject(fault), _) => fault.write(f, target),
+            (Action::Reseed(domain, _), _) => write!(f, "reseed {domain}"),
+            (_, Some(command)) => write!(f, "{} {command} on {target}", verb()),
+            (_, None) => write!(f, "{} {target}", verb()),
+        }
     }
 }
 

@@ -2,9 +2,9 @@
 
 use std::{fmt, mem};
 
-use crate::case::action::Action;
-use crate::case::fault::{Fault, FaultKind};
-use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
+use crate::case::model::Action;
+use crate::case::parts::{Fault, FaultKind};
+use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::engine::world::{Due, Shell, Slot};
 use crate::event::{Event, ProcessEvent};
 use crate::judge::survival::Service;
@@ -45,7 +45,7 @@ impl dyn Shell {
 
     pub(super) fn strike_process(&mut self, fault: Fault, slot: Slot, item: usize) {
         let is_running = self.hosts[slot].service == Service::Up;
-        let is_injected = matches!(self.case.plan.items[item].action(), Action::Inject(_));
+        let is_injected = matches!(self.case.plan.items[item].action, Action::Inject(_));
         let may_spare = is_running && self.hosts[slot].state.has_children && is_injected;
         match fault {
             Fault::Crash | Fault::PowerLoss => self.crash(slot),

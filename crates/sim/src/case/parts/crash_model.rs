@@ -2,16 +2,6 @@
 
 use std::fmt;
 
-/// The knob that selects the [`CrashModel`]. A case of any scenario may have it.
-///
-/// Without it, or at 0, changes of names survive in order, a sync of any folder syncs all names, and a sync of a file does not
-/// sync its name.
-pub const CRASH_MODEL: &str = "sim.crash_model";
-
-/// The knob that turns the writeback clock on, if it is 1: names are durable after 5 s without a sync, and data after 35 s. Any case
-/// may have it. [`CrashModel::Posix`] ignores it.
-pub const WRITEBACK: &str = "sim.writeback";
-
 /// The states that a crash can leave on a disk.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 #[non_exhaustive]
@@ -23,7 +13,7 @@ pub enum CrashModel {
 }
 
 impl CrashModel {
-    /// Returns the model for a value of [`CRASH_MODEL`]. There is none for 0, and for an unknown value.
+    /// Returns the model for a value of [`CRASH_MODEL`](crate::CRASH_MODEL). There is none for 0, and for an unknown value.
     pub const fn from_knob(value: u64) -> Option<CrashModel> {
         match value {
             1 => Some(CrashModel::Ext4),
@@ -32,7 +22,7 @@ impl CrashModel {
         }
     }
 
-    /// Returns the value of [`CRASH_MODEL`] that selects this model.
+    /// Returns the value of [`CRASH_MODEL`](crate::CRASH_MODEL) that selects this model.
     pub const fn to_knob(self) -> u64 {
         match self {
             CrashModel::Ext4 => 1,

@@ -2,20 +2,19 @@
 //!
 //! The highest value of a type is no mistake: as a time it means "never". Operations have no limit, because a run need not carry out all.
 
-use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use crate::case::fault::{Fate, Fault};
-use crate::case::plan::{Item, Point, When};
-use crate::case::spec::{FINISH_NS, Spec};
-use crate::case::style::WARM_UP_NS;
-use crate::case::{Case, ClientLoad};
+use super::Case;
+use super::knobs::{FINISH_NS, WARM_UP_NS};
+use super::onset::When;
+use super::plan::Item;
+use crate::case::parts::{ClientLoad, Fate, Fault, Point};
 use crate::vocabulary::Time;
 
 const YEARS_MAX: u64 = 10;
 const TIME_MAX_NS: u64 = YEARS_MAX * 365 * 86_400 * 1_000_000_000;
 /// The limit for nodes, and that for clients. The network has a state for each pair of processes.
-const PROCESSES_MAX: u64 = 2_000;
+pub(crate) const PROCESSES_MAX: u64 = 2_000;
 const ITEMS_MAX: u64 = 100_000;
 
 impl Case {
@@ -26,7 +25,7 @@ impl Case {
     }
 
     /// A program may build a case that never heals, and that ends with its last event.
-    pub(super) fn oversize_for_a_run(&self) -> Option<String> {
+    pub(crate) fn oversize_for_a_run(&self) -> Option<String> {
         if self.plan.heal.at_ns == Time::MAX { self.oversize_without_heal() } else { self.oversize() }
     }
 
@@ -41,59 +40,50 @@ impl Case {
             (FINISH_NS, self.knobs.get(FINISH_NS).copied().unwrap_or_default()),
             (WARM_UP_NS, self.knobs.get(WARM_UP_NS).copied().unwrap_or_default()),
         ];
-        count("nodes", nodes.len() as u64, PROCESSES_MAX)
-            .or_else(|| count("workload.clients", workload.clients.len() as u64, PROCESSES_MAX))
-            .or_else(|| count("plan.items", plan.items.len() as u64, ITEMS_MAX))
-            .or_else(|| times.into_iter().find_map(|(name, nanos)| time(name, nanos)))
+        too_many("nodes", nodes.len() as u64, PROCESSES_MAX)
+            .or_else(|| too_many("workload.clients", workload.clients.len() as u64, PROCESSES_MAX))
+            .or_else(|| too_many("plan.items", plan.items.len() as u64, ITEMS_MAX))
+            .or_else(|| times.into_iter().find_map(|(name, nanos)| too_many_nanos(name, nanos)))
             .or_else(|| workload.clients.iter().find_map(|load| Some(format!("{}: {}", load.id, of_load(load)?))))
             .or_else(|| plan.items.iter().find_map(|item| Some(format!("item {}: {}", item.id, of_item(item)?))))
     }
 }
 
-impl Spec {
-    /// Returns one line if a seed can expand to a case that is [too large](Case::oversize).
-    pub fn oversize(&self) -> Option<String> {
-        let duration = |name: &str, range: &RangeInclusive<Duration>| {
-            let longest = range.end();
-            (*longest > Duration::from_nanos(TIME_MAX_NS))
-                .then(|| format!("{name}: expected at most {YEARS_MAX} years; received {longest:?}"))
-        };
-        count("nodes", (*self.nodes.end()).into(), PROCESSES_MAX)
-            .or_else(|| count("clients", (*self.clients.end()).into(), PROCESSES_MAX))
-            .or_else(|| duration("safety", &self.safety))
-            .or_else(|| duration("latency", &self.latency))
-            .or_else(|| time(FINISH_NS, *self.knobs.iter().find(|knob| knob.name == FINISH_NS)?.values.end()))
-    }
-}
-
 fn of_load(load: &ClientLoad) -> Option<String> {
-    load.starts_ns.values().find_map(|start| time("starts_ns", start.as_nanos()))
+    load.starts_ns.values().find_map(|start| too_many_nanos("starts_ns", start.as_nanos()))
 }
 
 fn of_item(item: &Item) -> Option<String> {
     let when = match item.when {
-        When::At { at_ns } => time("at_ns", at_ns.as_nanos()),
-        When::On { from_ns, point, .. } => time("from_ns", from_ns.as_nanos()).or_else(|| match point {
-            Point::AfterNs(nanos) => time("after_ns", nanos),
+        When::At { at_ns } => too_many_nanos("at_ns", at_ns.as_nanos()),
+        When::On { from_ns, point, .. } => too_many_nanos("from_ns", from_ns.as_nanos()).or_else(|| match point {
+            Point::AfterNs(nanos) => too_many_nanos("after_ns", nanos),
             Point::Effects(_) => None,
         }),
     };
-    when.or_else(|| time("lasts_ns", item.lasts_ns?)).or_else(|| match item.fault {
-        Fault::Slow { service_ns } => time("service_ns", service_ns),
-        Fault::Message(Fate::Deliver { latency_ns } | Fate::Corrupt { latency_ns }) => time("latency_ns", latency_ns),
+    when.or_else(|| too_many_nanos("lasts_ns", item.lasts_ns?)).or_else(|| match item.fault {
+        Fault::Slow { service_ns } => too_many_nanos("service_ns", service_ns),
+        Fault::Message(Fate::Deliver { latency_ns } | Fate::Corrupt { latency_ns }) => {
+            too_many_nanos("latency_ns", latency_ns)
+        }
         Fault::Message(Fate::Duplicate { latency_ns, gap_ns }) => {
-            time("latency_ns", latency_ns).or_else(|| time("gap_ns", gap_ns))
+            too_many_nanos("latency_ns", latency_ns).or_else(|| too_many_nanos("gap_ns", gap_ns))
         }
         _ => None,
     })
 }
 
-fn count(name: &str, count: u64, max: u64) -> Option<String> {
+pub(crate) fn too_long(name: &str, longest: Duration) -> Option<String> {
+    (longest > Duration::from_nanos(TIME_MAX_NS))
+        .then(|| format!("{name}: expected at most {YEARS_MAX} years; received {longest:?}"))
+}
+
+pub(crate) fn too_many(name: &str, count: u64, max: u64) -> Option<String> {
     (count > max).then(|| format!("{name}: expected at most {max}; received {count}"))
 }
 
 #[inline]
-fn time(name: &str, nanos: u64) -> Option<String> {
+pub(crate) fn too_many_nanos(name: &str, nanos: u64) -> Option<String> {
     (nanos > TIME_MAX_NS && nanos != u64::MAX).then(|| too_late(name, nanos))
 }
 

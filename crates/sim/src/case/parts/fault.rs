@@ -1,8 +1,7 @@
 //! The fault kinds, each declared once, and the planned faults.
 //!
-//! A planned kind needs a row in [`fault_kinds`], a variant of [`Fault`] with its size in [`Fault::drawn`], and its behaviour in the
-//! file of its family in `engine/world/fault`. A kind by chance needs a row, a rate in the case, its draw in `swarm`, and its removal
-//! in `shrink/edit.rs`.
+//! Programs match on [`Fault`] and [`FaultKind`], so neither can grow. A new fault is an `Action` of the model. The behaviour of a
+//! planned fault is in the file of its family in `engine/world/fault`.
 
 use std::fmt;
 
@@ -31,7 +30,7 @@ macro_rules! fault_kinds {
             pub const ALL: [FaultKind; [$($chance_name,)* $($name),*].len()] =
                 [$(FaultKind::$chance,)* $(FaultKind::$kind),*];
 
-            /// The planned kinds. Their order determines the item ids of a seed, so a new kind comes last.
+            /// The planned kinds. Their order determines the item ids of a seed.
             pub(crate) const PLANNED: [FaultKind; [$($name),*].len()] = [$(FaultKind::$kind),*];
 
             /// The name in files and on the command line.

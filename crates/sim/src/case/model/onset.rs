@@ -1,33 +1,55 @@
-//! The dangerous moments of a disk or a server. A plan item waits for one by its reserved label, as it waits for a fact.
+//! When a plan item is due.
 
 use std::fmt;
 
-use crate::case::plan::Point;
-use crate::vocabulary::{NodeId, Span};
+use crate::case::parts::Point;
+use crate::vocabulary::{NodeId, Span, Time};
 
-/// The label for [`When::On`](crate::When::On) of a write to a file, or a change of its length.
-pub const ON_WRITE: &str = "sim.write";
+/// The time or the trigger of an item.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Onset {
+    /// The item is due at this time, or its trigger counts from then on.
+    pub time: Time,
+    /// What the item waits for, besides its time.
+    pub trigger: Option<Trigger>,
+}
 
-/// The label for [`When::On`](crate::When::On) of a change of a file's length without a write.
-pub const ON_RESIZE: &str = "sim.resize";
+/// The event that sets an item off.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Trigger {
+    /// The kind of the events that count.
+    pub cue: Cue,
+    /// If present, only the events of this process count.
+    pub node: Option<NodeId>,
+    /// The number of the event among those that count, starting at 1.
+    pub nth: u32,
+    /// The moment of the strike, relative to that event.
+    pub point: Point,
+}
 
-/// The label for [`When::On`](crate::When::On) of the start of a sync, of a file or a directory.
-pub const ON_SYNC: &str = "sim.sync";
-
-/// The label for [`When::On`](crate::When::On) of a rename or a removal.
-pub const ON_RENAME: &str = "sim.rename";
-
-/// The label for [`When::On`](crate::When::On) of the first disk request of a process that has restarted.
-pub const ON_RECOVERY: &str = "sim.recovery";
+/// A kind of event that an item can wait for.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Cue {
+    /// A fact with this label.
+    Fact(String),
+    /// A disk request or an answer.
+    Moment(Moment),
+    /// A line of output with this template, or else a rare one.
+    Line(Option<String>),
+}
 
 /// A kind of disk request or answer that a plan item can wait for.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Moment {
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Moment {
+    /// A write to a file.
     Write,
-    /// It is also a write.
+    /// A change of a file's length. It is also a write.
     Resize,
+    /// The start of a sync.
     Sync,
+    /// A rename or a removal.
     Rename,
+    /// The first disk request of a process that has restarted.
     Recovery,
     /// Data on a connection that the node has accepted.
     Answer,
@@ -35,35 +57,39 @@ pub(crate) enum Moment {
     SyncedAnswer,
 }
 
-impl Moment {
-    pub(crate) fn labelled(label: &str) -> Option<Moment> {
-        [
-            Moment::Write,
-            Moment::Resize,
-            Moment::Sync,
-            Moment::Rename,
-            Moment::Recovery,
-            Moment::Answer,
-            Moment::SyncedAnswer,
-        ]
-        .into_iter()
-        .find(|it| it.label() == label)
+impl Onset {
+    /// At a time.
+    pub fn at(time: Time) -> Onset {
+        Onset { time, trigger: None }
     }
 
-    pub(crate) fn label(self) -> &'static str {
-        match self {
-            Moment::Write => ON_WRITE,
-            Moment::Resize => ON_RESIZE,
-            Moment::Sync => ON_SYNC,
-            Moment::Rename => ON_RENAME,
-            Moment::Recovery => ON_RECOVERY,
-            Moment::Answer => "sim.answer",
-            Moment::SyncedAnswer => "sim.synced_answer",
+    /// On a trigger that counts from a time on.
+    pub fn on(trigger: Trigger, from: Time) -> Onset {
+        Onset { time: from, trigger: Some(trigger) }
+    }
+
+    /// What it waits for, besides its time.
+    pub(crate) fn cue(&self) -> Option<&Cue> {
+        self.trigger.as_ref().map(|trigger| &trigger.cue)
+    }
+}
+
+/// Prints `on elected(n3)#1`, or `in the 3rd sync of n1`. The point after a fact is left to the end of the item's sentence.
+impl fmt::Display for Trigger {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Trigger { ref cue, node, nth, point } = *self;
+        match (cue, node) {
+            (Cue::Moment(moment), _) => moment.write(f, nth, node, point),
+            (Cue::Line(template), _) => write_line(f, template.as_deref(), nth, node, point),
+            (Cue::Fact(fact), Some(node)) => write!(f, "on {fact}({node})#{nth}"),
+            (Cue::Fact(fact), None) => write!(f, "on {fact}#{nth}"),
         }
     }
+}
 
+impl Moment {
     /// Prints a trigger: `in the 3rd sync of n1`, or `2 disk requests into the 1st recovery of any node`.
-    pub(crate) fn write(self, f: &mut fmt::Formatter<'_>, nth: u32, node: Option<NodeId>, point: Point) -> fmt::Result {
+    fn write(self, f: &mut fmt::Formatter<'_>, nth: u32, node: Option<NodeId>, point: Point) -> fmt::Result {
         match (self, point) {
             (Moment::Recovery, Point::Effects(0)) => f.write_str("at the start of"),
             (Moment::Recovery, Point::Effects(count)) => write!(f, "{} into", requests(count)),
@@ -90,7 +116,7 @@ impl Moment {
 }
 
 /// Prints the trigger of a line: `after the 2nd line "saved snapshot #" of n1`.
-pub(crate) fn write_line(
+fn write_line(
     f: &mut fmt::Formatter<'_>,
     template: Option<&str>,
     nth: u32,

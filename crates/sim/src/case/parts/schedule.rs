@@ -2,26 +2,10 @@
 
 use std::fmt;
 
-/// The knob that selects the [`ThreadSchedule`]. Without it, or at 0, a thread gives way at one of eight system calls, and no switch
-/// is recorded.
-pub const THREAD_SCHEDULE: &str = "sim.schedule";
-
-/// The choice that lets threads also switch within the code of a program. Only an instrumented build declares it.
-pub const INSTRUMENTED: &str = "sim.os.instrumented";
-
-/// The knob with the switches that the shrinker has removed. A case of any scenario may have it.
-///
-/// A run can have millions of switches, so the case does not list them. Each of the six lowest bytes sorts all switches into eight
-/// buckets, by other bits of their hash. A set bit removes a bucket.
-pub const DROPPED_SWITCHES: &str = "sim.dropped_switches";
-
-/// The value of [`DROPPED_SWITCHES`] that removes all of them.
+/// The value of [`DROPPED_SWITCHES`](crate::DROPPED_SWITCHES) that removes all switches.
 pub(crate) const ALL_SWITCHES: u64 = (1 << 48) - 1;
 
-/// The [counted](crate::Io::count) label of a switch away from a thread that could have gone on.
-pub const SWITCHES: &str = "sim.os.switches";
-
-/// Begins the [note](crate::Io::note) about such a switch.
+/// Begins the [note](crate::Io::note) about a switch away from a thread that could have gone on.
 pub const SWITCH_NOTE: &str = "sim: switch: ";
 
 /// Begins the note about a line of [`Process::threads`](crate::Process::threads).
@@ -42,7 +26,7 @@ pub enum ThreadSchedule {
 }
 
 impl ThreadSchedule {
-    /// Returns the policy for a value of [`THREAD_SCHEDULE`]. There is none for 0, and for an unknown value.
+    /// Returns the policy for a value of [`THREAD_SCHEDULE`](crate::THREAD_SCHEDULE). There is none for 0, and for an unknown value.
     pub const fn from_knob(value: u64) -> Option<ThreadSchedule> {
         match value {
             1 => Some(ThreadSchedule::RandomWalk),
@@ -53,7 +37,7 @@ impl ThreadSchedule {
         }
     }
 
-    /// Returns the value of [`THREAD_SCHEDULE`] that selects this policy.
+    /// Returns the value of [`THREAD_SCHEDULE`](crate::THREAD_SCHEDULE) that selects this policy.
     pub const fn to_knob(self) -> u64 {
         self as u64 + 1
     }

@@ -4,12 +4,16 @@
 //! can remove any item without changing the others.
 
 use std::collections::BTreeSet;
+use std::fmt;
+use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use crate::case::fault::{Fault, TargetShape};
-use crate::case::ids;
-use crate::vocabulary::{Hex, NodeId, Time};
+use super::onset::{self, Names, When};
+use super::{action, ids};
+use crate::case::model::{self, Action, VersionStep};
+use crate::case::parts::{Fault, Heal, Target};
+use crate::vocabulary::{NodeId, Time};
 
 /// The planned faults of a run, and its heal.
 #[derive(Clone, PartialEq, Eq, Debug, Hash, Serialize, Deserialize)]
@@ -19,18 +23,6 @@ pub struct Plan {
     pub heal: Heal,
     /// The faults, in the order of their ids.
     pub items: Vec<Item>,
-}
-
-/// The end of the safety phase. A sufficient core of nodes is healed, all other nodes stay as they are, and progress is
-/// demanded.
-#[derive(Clone, PartialEq, Eq, Debug, Hash, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Heal {
-    /// The time.
-    pub at_ns: Time,
-    /// The nodes to heal. If the case does not name them, the scenario's [`Survival`](crate::Survival) chooses.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub core: Option<Vec<NodeId>>,
 }
 
 /// A planned fault with its time and target.
@@ -55,110 +47,27 @@ pub struct Item {
     pub outlasts_heal: bool,
 }
 
-/// The time or the trigger of an item.
-#[derive(Clone, PartialEq, Eq, Debug, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case", deny_unknown_fields)]
-pub enum When {
-    /// At a point in virtual time.
-    At {
-        /// The time.
-        at_ns: Time,
-    },
-    /// On a fact, or on a disk request: [`ON_WRITE`](crate::ON_WRITE), [`ON_RESIZE`](crate::ON_RESIZE),
-    /// [`ON_SYNC`](crate::ON_SYNC), [`ON_RENAME`](crate::ON_RENAME)
-    /// or [`ON_RECOVERY`](crate::ON_RECOVERY).
-    On {
-        /// The fact's label.
-        fact: String,
-        /// If present, only facts of this process count. Otherwise the facts of all processes count, or the disk requests of all nodes.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        node: Option<NodeId>,
-        /// Facts before this time do not count.
-        #[serde(default, skip_serializing_if = "is_start")]
-        from_ns: Time,
-        /// The number of the fact among those that count, starting at 1.
-        nth: u32,
-        /// The exact moment in the step of the fact, or after it.
-        point: Point,
-    },
-}
-
-fn is_start(time: &Time) -> bool {
-    *time == Time::ZERO
-}
-
-/// The moment of a strike, relative to the step of its trigger fact.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Point {
-    /// After this number of messages and disk requests of the step. 0 is before all of them.
-    ///
-    /// If a disk request is the trigger, only the disk requests of its process count, from that one on, and also in later steps. So 0
-    /// is just before the request, and 1 is just after it: a sync is then under way.
-    Effects(u32),
-    /// This many nanoseconds after the step.
-    AfterNs(u64),
-}
-
-/// The target of an item.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case", deny_unknown_fields)]
-pub enum Target {
-    /// One node.
-    Node(NodeId),
-    /// Several nodes. For a partition they are one side.
-    Nodes(Vec<NodeId>),
-    /// Two groups. All other processes reach both.
-    Between {
-        /// One group.
-        one: Vec<NodeId>,
-        /// The other group. The groups have no common member.
-        other: Vec<NodeId>,
-    },
-    /// All nodes except these.
-    AllBut(Vec<NodeId>),
-    /// The process of the trigger fact.
-    Subject,
-    /// The whole run, for a reseed.
-    All,
-    /// The session or the links between two processes. The order of the two does not matter.
-    Link {
-        /// One end.
-        from: NodeId,
-        /// The other end.
-        to: NodeId,
-    },
-    /// One message, by its address.
-    Message {
-        /// The sender.
-        from: NodeId,
-        /// The receiver.
-        to: NodeId,
-        /// [`Payload::tag`](crate::Payload::tag).
-        tag: Hex,
-        /// The number of earlier messages with this tag on this link.
-        occurrence: u32,
-    },
-}
-
-/// The outcome of an item.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum ItemOutcome {
-    /// It struck. For a kind that [strikes at a boot](crate::FaultKind::strikes_at_boot), the trap was set, and may never take
-    /// effect.
-    Fired(Time),
-    /// It was due, but was withheld.
-    Withheld(&'static str),
-    /// It was never due.
-    Never,
-}
-
 impl Plan {
     /// The first id for items of [`Spec::arrange`](crate::Spec::arrange). Lower ids belong to the expansion of the
     /// seed.
     pub const ARRANGED_IDS: u32 = ids::FIRST_ARRANGED;
 
-    /// Returns the reason if a cluster of these processes cannot carry out the plan.
+    /// Adds an item under a free id. Returns this id, or none if no id is left.
+    #[doc(hidden)]
+    pub fn add(&mut self, item: Item) -> Option<u32> {
+        let action = item.action();
+        let id = action::free_id(action, self.items.iter().map(|item| item.id))?;
+        self.items.push(Item { id, fault: action::encode(action, id), ..item });
+        Some(id)
+    }
+
+    /// Returns the period of each item that takes a process or a link out of service, if it strikes as early as it can.
+    #[doc(hidden)]
+    pub fn outages(&self) -> impl Iterator<Item = Range<Time>> {
+        Vec::from_iter(model::Plan::decode(self).outages()).into_iter()
+    }
+
+    /// Returns the reason if the plan contradicts itself, or does not fit a cluster of these processes.
     pub(crate) fn refusal(&self, nodes: &[NodeId], clients: &[NodeId]) -> Option<String> {
         let stranger = self.heal.core.iter().flatten().find(|id| !nodes.contains(id));
         let mut seen = BTreeSet::new();
@@ -177,43 +86,42 @@ impl Plan {
 }
 
 impl Item {
-    /// Returns the reason if a cluster of these processes cannot carry out the item.
-    pub(crate) fn refusal(&self, nodes: &[NodeId], clients: &[NodeId]) -> Option<String> {
+    /// What the item does.
+    #[doc(hidden)]
+    pub fn action(&self) -> Action {
+        action::decode(self.fault, self.id, &self.target)
+    }
+
+    /// The change of the version, if this is its action.
+    #[doc(hidden)]
+    pub fn version_step(&self) -> Option<VersionStep> {
+        if let Action::ChangeVersion(step) = self.action() { Some(step) } else { None }
+    }
+
+    /// The time at which it is due, unless it waits for a trigger.
+    #[doc(hidden)]
+    pub fn time(&self) -> Option<Time> {
+        let (onset, _) = onset::decode(&self.when);
+        onset.trigger.is_none().then_some(onset.time)
+    }
+
+    /// Prints an item with the text of its message: `at 1.250s lose n1->n2 "vote granted"`.
+    pub fn with_message(&self, sent: Time, message: &str) -> String {
+        model::Item::decode(self).with_message(sent, message)
+    }
+
+    /// The command that it runs.
+    pub(crate) fn command(&self) -> Option<&str> {
+        onset::decode(&self.when).1.command
+    }
+
+    fn refusal(&self, nodes: &[NodeId], clients: &[NodeId]) -> Option<String> {
         let known = |id: &NodeId| nodes.contains(id) || clients.contains(id);
         let absent = self.processes().find(|id| !known(id));
         if let Some(id) = absent {
             return Some(format!("item {} names {id}, which is not in the case", self.id));
         }
-        if matches!(self.when, When::On { nth: 0, .. }) {
-            return Some(format!("item {}: nth is 0: expected at least 1", self.id));
-        }
-        if let Fault::ClockRate { error_ppm: ..-1_000_000 } = self.fault {
-            return Some(format!(
-                "item {}: a clock cannot run backwards: expected error_ppm of at least -1000000",
-                self.id
-            ));
-        }
-        if self.outlasts_heal && (!self.fault.cuts_links() || self.lasts_ns.is_some()) {
-            return Some(format!("item {}: only a partition without an end outlasts the heal", self.id));
-        }
-        let triggered = matches!(self.when, When::On { .. });
-        let fits = match (self.fault.target_shape(), &self.target) {
-            (Some(TargetShape::Groups), Target::Between { one, other }) => !one.iter().any(|id| other.contains(id)),
-            (Some(TargetShape::Session | TargetShape::Links), Target::Link { from, to }) => from != to,
-            (Some(TargetShape::Groups | TargetShape::Session), _) => false,
-            (Some(_), Target::Node(_) | Target::Nodes(_) | Target::AllBut(_)) => true,
-            (Some(_), Target::Subject) => triggered,
-            (None, Target::All) => matches!(self.fault, Fault::Reseed { .. }),
-            (None, Target::Message { .. }) => matches!(self.fault, Fault::Message(_)) && !triggered,
-            _ => false,
-        };
-        match self.fits_operator().unwrap_or(fits) {
-            true => None,
-            false if self.action().is_of_operator() => {
-                Some(format!("item {}: expected a time, one process or role, and no duration", self.id))
-            }
-            false => Some(format!("item {}: {:?} of {:?} is not supported", self.id, self.fault, self.target)),
-        }
+        matches!(self.when, When::On { nth: 0, .. }).then(|| format!("item {}: nth is 0: expected at least 1", self.id))
     }
 
     fn processes(&self) -> Box<dyn Iterator<Item = NodeId> + '_> {
@@ -234,10 +142,73 @@ impl Item {
     }
 }
 
+/// Prints `at 1.250s crash n2 for 43ms`, `on elected(n3)#1 crash n2 before effects` or `in the 3rd sync of n1 crash it`. All reports
+/// use this form.
+impl fmt::Display for Item {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        model::Item::decode(self).fmt(f)
+    }
+}
+
+impl Action {
+    /// Encodes the action. [`Plan::add`] gives the item an id of its own.
+    pub fn item(self, when: When, target: Target, lasts_ns: Option<u64>) -> Item {
+        let id = action::first_id(self);
+        Item { id, when, target, fault: action::encode(self, id), lasts_ns, outlasts_heal: false }
+    }
+}
+
+impl model::Plan {
+    /// Decodes each item.
+    pub fn decode(plan: &Plan) -> model::Plan {
+        model::Plan { heal: plan.heal.clone(), items: plan.items.iter().map(model::Item::decode).collect() }
+    }
+
+    /// Encodes each item.
+    pub fn encode(self) -> Plan {
+        Plan { heal: self.heal, items: self.items.into_iter().map(model::Item::encode).collect() }
+    }
+
+    /// Adds an item under a free id, unless no id is left.
+    pub(crate) fn add(&mut self, item: model::Item) {
+        let id = action::free_id(item.action, self.items.iter().map(|item| item.id));
+        self.items.extend(id.map(|id| model::Item { id, ..item }));
+    }
+}
+
+impl model::Item {
+    /// Decodes any item, even one that no case may have.
+    pub fn decode(item: &Item) -> model::Item {
+        let (onset, Names { command, role }) = onset::decode(&item.when);
+        model::Item {
+            id: item.id,
+            onset,
+            action: item.action(),
+            command: command.map(str::to_owned),
+            target: item.target.clone(),
+            role: role.map(str::to_owned),
+            lasts_ns: item.lasts_ns,
+            outlasts_heal: item.outlasts_heal,
+        }
+    }
+
+    /// Returns the stored form. It depends on the id, so set that first.
+    pub fn encode(self) -> Item {
+        let model::Item { id, onset, action, command, target, role, lasts_ns, outlasts_heal } = self;
+        let when = onset::encode(onset, Names::new(command.as_deref(), role.as_deref()));
+        Item { id, when, target, fault: action::encode(action, id), lasts_ns, outlasts_heal }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::case::fault::Fate;
+    use crate::case::parts::{Fate, Point};
+    use crate::vocabulary::{Domain, Hex};
+
+    fn refusal(item: &Item, nodes: &[NodeId]) -> Option<String> {
+        item.refusal(nodes, &[]).or_else(|| model::Item::decode(item).refusal())
+    }
 
     fn item(when: When, target: Target, fault: Fault) -> Item {
         Item { id: 1, when, target, fault, lasts_ns: None, outlasts_heal: false }
@@ -290,21 +261,33 @@ mod tests {
         assert_eq!(kept.to_string(), "at 1.250s cut off n1+n2 for good");
         let overlapping = Target::Between { one: one(), other: vec![NodeId::node(2)] };
         let nodes = [1, 2].map(NodeId::node);
-        assert!(item(at(1), overlapping, Fault::PartialPartition).refusal(&nodes, &[]).is_some());
+        assert!(refusal(&item(at(1), overlapping, Fault::PartialPartition), &nodes).is_some());
+    }
+
+    #[test]
+    fn each_action_survives_its_encoding_whatever_came_before() {
+        let plain = [Action::Inject(Fault::Stop), Action::Reseed(Domain::Draw, Hex(7))];
+        let actions: Vec<Action> = Action::verbs().map(|(action, _)| action).chain(plain).collect();
+        for (first, second) in actions.iter().flat_map(|first| actions.iter().map(move |second| (*first, *second))) {
+            let mut plan = Plan { heal: Heal { at_ns: Time::ZERO, core: None }, items: Vec::new() };
+            let ids = [first, second].map(|it| plan.add(it.item(When::At { at_ns: Time::ZERO }, Target::All, None)));
+            assert_ne!(ids[0], ids[1]);
+            assert_eq!(plan.items.iter().map(Item::action).collect::<Vec<_>>(), [first, second]);
+        }
     }
 
     #[test]
     fn impossible_items_are_rejected() {
         let nodes = [NodeId::node(1)];
         let absent = item(at(1), Target::Node(NodeId::node(2)), Fault::Crash);
-        assert_eq!(absent.refusal(&nodes, &[]).unwrap(), "item 1 names n2, which is not in the case");
+        assert_eq!(refusal(&absent, &nodes).unwrap(), "item 1 names n2, which is not in the case");
         assert!(
-            item(at(1), Target::Subject, Fault::Crash).refusal(&nodes, &[]).is_some(),
+            refusal(&item(at(1), Target::Subject, Fault::Crash), &nodes).is_some(),
             "a timed item has no trigger fact"
         );
         let mut crash = item(at(1), Target::Node(nodes[0]), Fault::Crash);
-        assert!(crash.refusal(&nodes, &[]).is_none());
+        assert!(refusal(&crash, &nodes).is_none());
         crash.outlasts_heal = true;
-        assert_eq!(crash.refusal(&nodes, &[]).unwrap(), "item 1: only a partition without an end outlasts the heal");
+        assert_eq!(refusal(&crash, &nodes).unwrap(), "item 1: only a partition without an end outlasts the heal");
     }
 }

@@ -1,0 +1,132 @@
+//! One item of a plan, and the combinations that the engine can carry out.
+
+use std::slice;
+
+use super::action::Action;
+use super::onset::Onset;
+use crate::case::parts::{Fault, FaultKind, Target, TargetShape};
+use crate::vocabulary::{Hex, NodeId};
+
+/// A decoded [`Item`](crate::Item).
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Item {
+    /// The id within the plan. It keys the random decisions about the item, and has no other meaning.
+    pub id: u32,
+    /// The time or the trigger. An item with a command or a role has no trigger.
+    pub onset: Onset,
+    /// What it does.
+    pub action: Action,
+    /// The command of [`Action::Run`].
+    pub command: Option<String>,
+    /// What it acts on.
+    pub target: Target,
+    /// The node with this role is the [subject](Target::Subject).
+    pub role: Option<String>,
+    /// The [duration](crate::Item::lasts_ns).
+    pub lasts_ns: Option<u64>,
+    /// Whether its links [stay cut](crate::Item::outlasts_heal) after the heal.
+    pub outlasts_heal: bool,
+}
+
+/// What a plan item acts on.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Aim<'a> {
+    Processes(&'a [NodeId]),
+    /// All nodes except these.
+    OtherNodes(&'a [NodeId]),
+    /// The links between two groups.
+    Between(&'a [NodeId], &'a [NodeId]),
+    /// The process that has set the item off, or that has its role.
+    Subject,
+    Link(NodeId, NodeId),
+    Message {
+        from: NodeId,
+        to: NodeId,
+        tag: Hex,
+        occurrence: u32,
+    },
+}
+
+impl Item {
+    /// Creates an item that has no id yet.
+    pub fn new(action: Action, onset: Onset, target: Target, lasts_ns: Option<u64>) -> Item {
+        Item { id: 0, onset, action, command: None, target, role: None, lasts_ns, outlasts_heal: false }
+    }
+
+    /// Creates an item that injects a fault, and has no id yet.
+    pub fn inject(fault: Fault, onset: Onset, target: Target, lasts_ns: Option<u64>) -> Item {
+        Item::new(Action::Inject(fault), onset, target, lasts_ns)
+    }
+
+    /// The fault that the cluster suffers from it.
+    pub fn fault(&self) -> Option<Fault> {
+        self.action.fault()
+    }
+
+    /// The kind of that fault.
+    pub fn kind(&self) -> Option<FaultKind> {
+        self.action.kind()
+    }
+
+    /// Whether its effect lasts until something ends it.
+    pub(crate) fn lasts(&self) -> bool {
+        self.fault().is_some_and(Fault::lasts)
+    }
+
+    pub(crate) fn aim(&self) -> Aim<'_> {
+        match &self.target {
+            Target::Node(id) => Aim::Processes(slice::from_ref(id)),
+            Target::Nodes(ids) => Aim::Processes(ids),
+            Target::AllBut(ids) => Aim::OtherNodes(ids),
+            Target::All => Aim::OtherNodes(&[]),
+            Target::Between { one, other } => Aim::Between(one, other),
+            Target::Subject => Aim::Subject,
+            &Target::Link { from, to } => Aim::Link(from, to),
+            &Target::Message { from, to, tag, occurrence } => Aim::Message { from, to, tag, occurrence },
+        }
+    }
+
+    /// Returns the reason if no cluster can carry out the item.
+    pub(crate) fn refusal(&self) -> Option<String> {
+        let Item { id, target, .. } = self;
+        if let Some(Fault::ClockRate { error_ppm: ..-1_000_000 }) = self.fault() {
+            return Some(format!("item {id}: a clock cannot run backwards: expected error_ppm of at least -1000000"));
+        }
+        if self.outlasts_heal && (!self.fault().is_some_and(Fault::cuts_links) || self.lasts_ns.is_some()) {
+            return Some(format!("item {id}: only a partition without an end outlasts the heal"));
+        }
+        let fault = match self.action {
+            Action::Inject(fault) => fault,
+            Action::ChangeVersion(_) => Fault::Stop,
+            Action::Reseed(domain, salt) => Fault::Reseed { domain, salt },
+            Action::Run | Action::ChangeMember(_) if self.fits_operator() => return None,
+            Action::Run | Action::ChangeMember(_) => {
+                return Some(format!("item {id}: expected a time, one process or role, and no duration"));
+            }
+        };
+        (!self.fits(fault)).then(|| format!("item {id}: {fault:?} of {target:?} is not supported"))
+    }
+
+    fn fits(&self, fault: Fault) -> bool {
+        let has_only_time = self.onset.trigger.is_none() && self.command.is_none() && self.role.is_none();
+        match (fault.target_shape(), &self.target) {
+            (Some(TargetShape::Groups), Target::Between { one, other }) => !one.iter().any(|id| other.contains(id)),
+            (Some(TargetShape::Session | TargetShape::Links), Target::Link { from, to }) => from != to,
+            (Some(TargetShape::Groups | TargetShape::Session), _) => false,
+            (Some(_), Target::Node(_) | Target::Nodes(_) | Target::AllBut(_)) => true,
+            (Some(_), Target::Subject) => !has_only_time,
+            (None, Target::All) => matches!(fault, Fault::Reseed { .. }),
+            (None, Target::Message { .. }) => matches!(fault, Fault::Message(_)) && has_only_time,
+            _ => false,
+        }
+    }
+
+    fn fits_operator(&self) -> bool {
+        let has_target =
+            if self.role.is_some() { self.target == Target::Subject } else { matches!(self.target, Target::Node(_)) };
+        self.onset.trigger.is_none()
+            && has_target
+            && self.lasts_ns.is_none()
+            && self.command.is_some() == (self.action == Action::Run)
+    }
+}

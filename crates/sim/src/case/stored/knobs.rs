@@ -1,0 +1,196 @@
+//! The knobs of the harness. Their names begin with `sim.`, and a case may lack them.
+//!
+//! A missing one has the value that turns its fault or choice off. So a new knob leaves each stored case as it was. A name keys the
+//! random draw of its knob, so it never changes. A test compares the table with `docs/reference/knobs.md`.
+
+use super::labels::is_reserved;
+use crate::case::parts::{CrashModel, ThreadSchedule};
+use crate::case::style::PlanStyle;
+use crate::vocabulary::PPM;
+
+/// The description of one knob.
+#[derive(Clone, Copy, Debug)]
+pub struct Row {
+    /// The name, or its beginning if the knob is [recorded](Scope::Recorded).
+    pub name: &'static str,
+    /// The text of its doc comment, in Markdown. Each line begins with a space.
+    pub meaning: &'static str,
+    /// Which cases have it.
+    pub scope: Scope,
+    /// Its value in a case without it.
+    pub off: u64,
+    /// The highest value of any case. Without it, the range of the scenario applies.
+    pub(crate) max: Option<u64>,
+    /// Whether the shrinker tries simpler values. Most knobs select a behaviour, and no behaviour is simpler than another.
+    pub(crate) is_shrunk: bool,
+    /// Whether the boot seed draws it, because a running cluster cannot change it.
+    pub(crate) is_of_boot: bool,
+}
+
+/// The cases that have a knob.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Scope {
+    /// Each fresh case has it.
+    Every,
+    /// Any case may have it, although its scenario does not declare it.
+    Free,
+    /// Only the cases of a scenario that declares it.
+    Declared,
+    /// Any case may have knobs with this prefix. Their values come from a file or a run, and not from the seed.
+    Recorded,
+}
+
+const DEFAULT: Row =
+    Row { name: "", meaning: "", scope: Scope::Declared, off: 0, max: None, is_shrunk: false, is_of_boot: false };
+
+/// Declares a constant and a [`Row`] for each knob. The braces have the fields that differ from `DEFAULT`.
+macro_rules! knobs {
+    ($($(#[doc = $doc:literal])+ $constant:ident = $name:literal { $($field:ident: $value:expr),* })*) => {
+        $($(#[doc = $doc])+ pub const $constant: &str = $name;)*
+
+        /// All knobs of the harness.
+        pub static TABLE: &[Row] = &[$(Row { name: $name, meaning: concat!($($doc),+), $($field: $value,)* ..DEFAULT }),*];
+    };
+}
+
+const MINUTE_NS: u64 = 60_000_000_000;
+const ALWAYS: u64 = PPM as u64;
+
+knobs! {
+    /// The time for which each call keeps a process busy.
+    SERVICE_NS = "sim.service_ns" { scope: Scope::Every, max: Some(MINUTE_NS), is_shrunk: true }
+    /// The duration of a sync.
+    SYNC_NS = "sim.sync_ns" { scope: Scope::Every, max: Some(MINUTE_NS), is_shrunk: true }
+    /// The chance that an unsynced write survives a crash.
+    UNSYNCED_KEPT_PPM = "sim.unsynced_kept_ppm" { scope: Scope::Every, off: ALWAYS, max: Some(ALWAYS), is_shrunk: true }
+    /// The crash model: 1 is ext4, and 2 is POSIX. At 0, changes of names survive in order, a sync of any folder syncs all names, and
+    /// a sync of a file does not sync its name.
+    CRASH_MODEL = "sim.crash_model" { scope: Scope::Free, max: Some(CrashModel::Posix.to_knob()) }
+    /// At 1, names are durable after 5 s without a sync, and data after 35 s. The crash model of POSIX ignores it.
+    WRITEBACK = "sim.writeback" { scope: Scope::Free, max: Some(1) }
+    /// At 1, the heal ends the stalls of disks only in its core. The system must then replace a leader that is alive and cannot write.
+    LASTING_STALLS = "sim.lasting_stalls" { is_shrunk: true }
+    /// The time from `SIGTERM` to the kill. At 0 it is 2 s.
+    GRACE_NS = "sim.grace_ns" { is_shrunk: true }
+    /// The time after the heal in which clients may finish their work. A case keeps its value when its scenario gets another one.
+    FINISH_NS = "sim.finish_ns" { max: Some(u64::MAX) }
+    /// The version in which the nodes begin, counted back from the newest one.
+    VERSIONS_BEHIND = "sim.versions_behind" { is_of_boot: true }
+    /// The style of the plan: 1 is `cold`, 2 is `storm`, 3 is `long`, and 4 is `heavy`.
+    PLAN_STYLE = "sim.plan_style" { scope: Scope::Free, max: Some(PlanStyle::Heavy.to_knob()) }
+    /// The faults wait until the cluster is ready, for at most this time. The times of the plan then count from that moment.
+    WARM_UP_NS = "sim.warm_up_ns" { scope: Scope::Free }
+    /// The seed of the warm-up. At 0, the seed and the settings of the case also decide the warm-up.
+    BOOT_SEED = "sim.boot_seed" { scope: Scope::Free }
+    /// In a heavy seed, the time between two operations of a client.
+    HEAVY_INTERVAL_MS = "sim.heavy_interval_ms" { scope: Scope::Free }
+    /// In a heavy seed, the size of the values.
+    VALUE_BYTES = "sim.value_bytes" { scope: Scope::Free, is_shrunk: true }
+    /// The policy for switches between threads: 1 is a random walk, 2 and 3 are PCT with that depth, and 4 is starvation. At 0, a
+    /// thread gives way at one of eight system calls, and no switch is recorded.
+    THREAD_SCHEDULE = "sim.schedule" { max: Some(ThreadSchedule::Starvation.to_knob()) }
+    /// The switches between threads that the shrinker has removed. Each of the six lowest bytes sorts all switches into eight buckets,
+    /// by other bits of their hash. A set bit removes a bucket.
+    DROPPED_SWITCHES = "sim.dropped_switches" { scope: Scope::Free }
+    /// The virtual processor of executables: 3 is x86-64-v3. At 0 they see the real one.
+    PROCESSOR_LEVEL = "sim.processor_level" { max: Some(4), is_of_boot: true }
+    /// At 1, nodes see the folder of their scenario file at a fixed path.
+    FIXED_FOLDER = "sim.fixed_folder" { max: Some(1), is_of_boot: true }
+    /// At 1, the vDSO of executables also serves `gettimeofday`, `time` and the coarse, raw and boot clocks.
+    FULL_VDSO = "sim.full_vdso" { max: Some(1), is_of_boot: true }
+
+    /// The chance that a stop of a running process begins with `SIGTERM`.
+    SIGTERM_PPM = "sim.os.sigterm_ppm" {}
+    /// The chance that a stop kills only one child, if the process has children.
+    KILL_CHILD_PPM = "sim.os.kill_child_ppm" {}
+    /// The chance that a pause suspends only the process, and not its whole machine.
+    SIGSTOP_PPM = "sim.os.sigstop_ppm" {}
+    /// The chance that a pause ends with `SIGCONT`.
+    SIGCONT_PPM = "sim.os.sigcont_ppm" {}
+    /// The chance that bytes for another host arrive in several segments.
+    SPLIT_PPM = "sim.os.split_ppm" {}
+    /// The chance that a non-blocking write to another host accepts only a part.
+    SHORT_WRITE_PPM = "sim.os.short_write_ppm" {}
+    /// The chance that a futex wait returns without a wake-up.
+    SPURIOUS_WAKE_PPM = "sim.os.spurious_wake_ppm" {}
+    /// The chance that a futex wakes another thread than the oldest waiter.
+    WAKE_ORDER_PPM = "sim.os.wake_order_ppm" {}
+    /// The chance that a thread of an executable is preempted at an armed breakpoint.
+    PREEMPTION_PPM = "sim.os.preemption_ppm" {}
+    /// The longest time by which a timeout ends late.
+    TIMER_SLACK_NS = "sim.os.timer_slack_ns" {}
+    /// The chance that the names in a folder come in a random order.
+    LISTING_PPM = "sim.os.listing_ppm" {}
+    /// The chance that a call fails or is short during `io_error` or `no_space`.
+    DISK_ERROR_PPM = "sim.os.disk_error_ppm" {}
+    /// The chance that `io_error` or `no_space` ends right after a call has failed.
+    DISK_RECOVERY_PPM = "sim.os.disk_recovery_ppm" {}
+    /// The chance that a process finds the pages in the cache that its predecessor could not write back.
+    FAILED_PAGES_PPM = "sim.os.failed_pages_ppm" {}
+    /// At 1, threads also switch within the code of a program. Only an instrumented build can run such a case.
+    INSTRUMENTED = "sim.os.instrumented" { scope: Scope::Free }
+
+    /// Begins a knob with the hash of an executable, a library or a copied file.
+    FINGERPRINT_PREFIX = "sim.fingerprint." { scope: Scope::Recorded }
+    /// Begins a knob with the hash of a real file that the run has read, or 0 if it was missing. It does not change a run.
+    INPUT_PREFIX = "sim.input." { scope: Scope::Recorded }
+    /// Begins a knob that a run has learned before it started again, such as the place of a spin loop.
+    LEARNED_PREFIX = "sim.learned." { scope: Scope::Recorded }
+}
+
+/// Begins the name of a choice: a knob for a behaviour that the operating system may have or not. 0 turns it off.
+///
+/// If its range begins at 0, it is off in a third of the seeds. The shrinker turns it off unless the failure needs it. Reports show
+/// the [count](crate::Io::count) under its name.
+pub const CHOICE_PREFIX: &str = "sim.os.";
+
+/// Some of the [`free_knobs`]. Its length is a part of its released type.
+pub const FREE_KNOBS: [&str; 3] = [CRASH_MODEL, DROPPED_SWITCHES, INSTRUMENTED];
+
+/// Returns the knobs that a case may have although its scenario does not declare them.
+pub fn free_knobs() -> impl Iterator<Item = &'static str> {
+    with_scope(Scope::Free).map(|row| row.name)
+}
+
+pub(crate) fn with_scope(scope: Scope) -> impl Iterator<Item = &'static Row> {
+    TABLE.iter().filter(move |row| row.scope == scope)
+}
+
+/// Returns the row of a knob, unless it belongs to the tested system or is recorded.
+pub(crate) fn row(name: &str) -> Option<&'static Row> {
+    if is_reserved(name) { TABLE.iter().find(|row| row.name == name) } else { None }
+}
+
+/// Returns the highest value that any case may give to a knob, if the harness decides it. The range of a choice limits only fresh
+/// seeds: a scenario that turns one off must still run its stored cases.
+pub(crate) fn max(name: &str) -> Option<u64> {
+    match is_choice(name) {
+        true => Some(if name.ends_with("_ppm") { ALWAYS } else { u64::MAX }),
+        false => row(name)?.max,
+    }
+}
+
+/// Whether the shrinker tries simpler values of a knob.
+pub(crate) fn is_shrunk(name: &str) -> bool {
+    !is_choice(name) && !is_recorded(name) && row(name).is_none_or(|row| row.is_shrunk)
+}
+
+/// Whether a knob is a [choice](CHOICE_PREFIX).
+pub(crate) fn is_choice(name: &str) -> bool {
+    name.starts_with(CHOICE_PREFIX)
+}
+
+/// Whether a knob is a [fingerprint](FINGERPRINT_PREFIX).
+pub(crate) fn is_fingerprint(name: &str) -> bool {
+    name.starts_with(FINGERPRINT_PREFIX)
+}
+
+/// Whether a run has [learned](LEARNED_PREFIX) a knob.
+pub(crate) fn is_learned(name: &str) -> bool {
+    name.starts_with(LEARNED_PREFIX)
+}
+
+/// Whether a knob is [recorded](Scope::Recorded).
+pub(crate) fn is_recorded(name: &str) -> bool {
+    is_fingerprint(name) || is_learned(name) || name.starts_with(INPUT_PREFIX)
+}

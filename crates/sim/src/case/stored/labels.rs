@@ -1,0 +1,90 @@
+//! The reserved labels. Stored cases, traces, digests and reports contain them, so no spelling may change.
+//!
+//! A label of the form `sim.NAME_ns` is a time of one run, and no count. A choice is also counted under the name of its knob.
+
+/// Begins each knob of the harness, and most of its labels.
+pub const RESERVED_PREFIX: &str = "sim.";
+
+/// Whether the harness owns a knob or a label.
+pub fn is_reserved(name: &str) -> bool {
+    name.starts_with(RESERVED_PREFIX)
+}
+
+/// The label for [`When::On`](crate::When::On) of a write to a file, or a change of its length.
+pub const ON_WRITE: &str = "sim.write";
+
+/// The label for [`When::On`](crate::When::On) of a change of a file's length without a write.
+pub const ON_RESIZE: &str = "sim.resize";
+
+/// The label for [`When::On`](crate::When::On) of the start of a sync, of a file or a directory.
+pub const ON_SYNC: &str = "sim.sync";
+
+/// The label for [`When::On`](crate::When::On) of a rename or a removal.
+pub const ON_RENAME: &str = "sim.rename";
+
+/// The label for [`When::On`](crate::When::On) of the first disk request of a process that has restarted.
+pub const ON_RECOVERY: &str = "sim.recovery";
+
+/// Begins the [counted](crate::Io::count) label of a system call that a program tried, and that the simulated kernel lacks.
+pub const ABSENT_PREFIX: &str = "sim.absent.";
+
+/// Begins the counted label of a limit at which a call of a program has failed. The rest describes the limit.
+pub const LIMIT_PREFIX: &str = "sim.limit.";
+
+/// Begins a counted label that tells which process has counted another one, such as `sim.on.n1.sim.absent.ptrace`.
+pub const PROCESS_PREFIX: &str = "sim.on.";
+
+/// Begins the label with the line that has set an item off. The template follows, and the count is its occurrence.
+pub(crate) fn prefix_of_line(item: u32) -> String {
+    format!("{PROCESS_PREFIX}line.{item}.")
+}
+
+/// Begins the name of an assertion of a program. It is a property or a coverage goal that only a run declares.
+pub const ASSERTION_PREFIX: &str = "assert.";
+
+/// The [counted](crate::Io::count) label of a switch away from a thread that could have gone on.
+pub const SWITCHES: &str = "sim.os.switches";
+
+/// The label for a process that has not ended in time after SIGTERM.
+pub(crate) const KILLED: &str = "sim.killed";
+
+/// The label for a process whose grace period the heal has cut short.
+pub(crate) const KILLED_AT_HEAL: &str = "sim.killed_at_heal";
+
+/// The label for the end of the warm-up. Its record has no process.
+pub(crate) const WARMED_UP: &str = "sim.warmed_up";
+
+/// Begins the label that a node reaches at each boot. The name of its version follows.
+pub const VERSION_PREFIX: &str = "sim.version.";
+
+/// The coverage goals of a scenario with versions.
+pub(crate) const UPGRADED: &str = "sim.upgraded";
+pub(crate) const UPGRADED_ALL: &str = "sim.upgraded_all";
+pub(crate) const ROLLED_BACK: &str = "sim.rolled_back";
+
+/// The label of the facts that tell the result of a command. A causal trace shows them.
+pub const OPERATOR_FACT: &str = "operator";
+
+/// The coverage goals of a scenario with spare nodes. A replacement reaches all three.
+pub const MEMBER_GOALS: [&str; 3] = [ADDED, REMOVED, REPLACED];
+pub(crate) const ADDED: &str = "member_added";
+pub(crate) const REMOVED: &str = "member_removed";
+pub(crate) const REPLACED: &str = "member_replaced";
+
+/// The label for the number of replies that are no answer: the operation was rejected, or the client gave up.
+pub const UNANSWERED: &str = "sim.unanswered";
+
+/// The label for the number of objects with an acknowledged write that no later read has checked.
+pub const UNREAD: &str = "sim.unread";
+
+/// The boots of nodes after their first one. Each run of hosted programs has this label, also with 0.
+pub const RESTARTS: &str = "sim.restarts";
+
+/// The length of the longest outage. Each run of hosted programs has this label, also with 0.
+pub const LONGEST_OUTAGE_NS: &str = "sim.longest_outage_ns";
+
+/// The connections and datagrams that clients sent to nodes.
+pub const CLIENT_ATTEMPTS: &str = "sim.client_attempts";
+
+/// The connections and datagrams that got through between clients and nodes, in either direction.
+pub const CLIENT_CONTACTS: &str = "sim.client_contacts";
