@@ -35,6 +35,7 @@
 //! | `styles` | the plans of hosted programs |
 //! | `wipes` | wiped machines and their identities |
 //! | `validation` | invalid cases |
+//! | `manual` | the reference of knobs |
 
 mod aimed;
 mod choices;
@@ -55,6 +56,7 @@ mod learning;
 mod limits;
 mod lively;
 mod machine;
+mod manual;
 mod misreads;
 mod network_faults;
 mod partition;
