@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use sim::{Io, OperationId, Time};
 
-use super::progress::{self, of_client};
+use super::progress::{self, of_client, with_course};
 use crate::diagnostics::ending::give_up;
 use crate::host::supervisor::Order;
 use crate::record::Recorded;
@@ -40,7 +40,8 @@ impl Dialogue {
     pub(crate) fn is_over(&self, io: &Io<'_, Vocabulary>) -> bool {
         io.is_healed()
             && self.open.is_none()
-            && of_client(io, |machine| machine.final_reads) == self.workload.model.final_reads(io)
+            && of_client(io, |machine| machine.final_reads)
+                == with_course(io, |course| self.workload.model.final_reads(course, io))
     }
 
     /// Takes a line from the program's stdout.
@@ -66,7 +67,8 @@ impl Dialogue {
     }
 
     fn answer(&mut self, id: OperationId, reply: Recorded, what: &str, io: &mut Io<'_, Vocabulary>) {
-        let rest = (id.ordinal >= FIRST_FINAL).then(|| self.workload.model.rest(id, &reply, io));
+        let rest = (id.ordinal >= FIRST_FINAL)
+            .then(|| with_course(io, |course| self.workload.model.rest(id, &reply, course, io)));
         let backoff = of_client(io, |machine| {
             machine.final_reads += u32::from(rest == Some(Rest::Nothing));
             machine.setback = (!reply.is_returned()).then(|| what.to_owned());
@@ -103,20 +105,21 @@ impl Dialogue {
     /// Returns the operation that is due, or else sets the deadline.
     fn next(&mut self, io: &Io<'_, Vocabulary>) -> Option<(OperationId, Request)> {
         let (Workload { model, skip, .. }, client) = (&self.workload, io.id());
+        let draw = |id| with_course(io, |course| model.draw(id, course, io));
         if io.is_healed() {
-            let parts = model.final_reads(io);
+            let parts = with_course(io, |course| model.final_reads(course, io));
             let ordinal = of_client(io, |machine| {
                 machine.final_tries += 1;
                 (FIRST_FINAL + machine.final_tries) * parts + machine.final_reads
             });
             let id = OperationId { client, ordinal };
-            return Some((id, model.draw(id, io).expect("a client without final reads is over")));
+            return Some((id, draw(id).expect("a client without final reads is over")));
         }
         let wait = loop {
             match progress::next_operation(io) {
                 Next::Due(ordinal) => {
                     let id = OperationId { client, ordinal };
-                    let Some(request) = model.draw(id, io) else { continue };
+                    let Some(request) = draw(id) else { continue };
                     // Many servers answer a read of nothing long before they accept a write.
                     let proves_nothing = io.is_warming_up() && request.is_read();
                     if !proves_nothing && !skip.iter().any(|verb| verb == request.verb()) {

@@ -20,6 +20,13 @@ pub(crate) struct Probe {
     pub(crate) deadline: Time,
 }
 
+/// The end of one try.
+pub(crate) enum Verdict {
+    Passed,
+    /// How it ended, as a sentence without its subject.
+    Failed(String),
+}
+
 impl Probe {
     pub(crate) fn new(words: Vec<String>, pace: Pace) -> Probe {
         let (job, deadline) = (Job { id: JobId(0), words }, Time::from_duration(*pace.pause.start()));
@@ -39,8 +46,8 @@ impl Probe {
         Some(Order::StartJob(self.job.clone()))
     }
 
-    /// Returns the result at the end of a try. An error is a sentence without its subject.
-    pub(crate) fn hear(&mut self, job: JobId, output: &JobOutput, now: Time) -> Option<Result<(), String>> {
+    /// Takes the output of any job.
+    pub(crate) fn hear(&mut self, job: JobId, output: &JobOutput, now: Time) -> Option<Verdict> {
         let mut keep = |line: &str| self.last_line = Some(line.to_owned());
         match output {
             _ if job != self.job.id => None,
@@ -50,13 +57,13 @@ impl Probe {
             }
             JobOutput::Exited(0) => {
                 (self.is_running, self.deadline) = (false, now);
-                Some(Ok(()))
+                Some(Verdict::Passed)
             }
             JobOutput::Exited(code) => {
                 self.begun.flush(|_, line| keep(line));
                 self.is_running = false;
                 self.deadline = now + (now.as_duration() / 4).clamp(*self.pace.pause.start(), *self.pace.pause.end());
-                Some(Err(format!("exited with {code}{}", after_line(self.last_line.take()))))
+                Some(Verdict::Failed(format!("exited with {code}{}", after_line(self.last_line.take()))))
             }
         }
     }

@@ -9,12 +9,11 @@ use oracle::messages::Messages;
 use sim::internal::BoxedChecks;
 use sim::{Case, Checker, Checks, Evaluated, Event, Fact, Finding, Flaw, Judgement, Observed, PlanEvent, Property};
 
-use super::progress::Ledger;
 use crate::checks::linearizability::Linearizable;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::clients::Model;
 use crate::scenario_file::model::nodes::Life;
-use crate::scenario_file::workload::BANK;
+use crate::scenario_file::workload::{BANK, Ledger};
 use crate::vocabulary::Vocabulary;
 
 /// A property that a supervisor judges. It states a fact with the label `broken` for a violation.

@@ -10,7 +10,7 @@ use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
 use super::known;
 use super::operator::{Tasks, TestCommands};
-use super::probe::Probe;
+use super::probe::{Probe, Verdict};
 use super::progress::{NodeStage, READY, is_in_service, next_look, of_node, state, with};
 use super::properties::{INIT, OUTPUT};
 use crate::diagnostics::ending::{after_line, shortened};
@@ -213,11 +213,11 @@ impl Supervisor for Watch {
             self.enter_service(io);
         }
         match self.probe.as_mut().and_then(|probe| probe.hear(job, output, io.now())) {
-            Some(Ok(())) if io.now().as_duration() < self.uptime => {
+            Some(Verdict::Passed) if io.now().as_duration() < self.uptime => {
                 self.probe.iter_mut().for_each(|probe| probe.deadline = Time::from_duration(self.uptime))
             }
-            Some(Ok(())) => self.become_ready(io),
-            Some(Err(ending)) => self.note_setback(&ending, io),
+            Some(Verdict::Passed) => self.become_ready(io),
+            Some(Verdict::Failed(ending)) => self.note_setback(&ending, io),
             None => {}
         }
     }

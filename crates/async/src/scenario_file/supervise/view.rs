@@ -6,8 +6,8 @@
 use sim::{HEAVY_INTERVAL_MS, Io, Membership, VALUE_BYTES};
 
 use crate::place::{Host, Place};
-use crate::scenario_file::model::clients::VALUE_BYTES_MAX;
 use crate::scenario_file::model::template::SCRIPT_INTERVAL_MS;
+use crate::scenario_file::workload::value_bytes;
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::packet::address_of;
 
@@ -19,11 +19,6 @@ pub(crate) fn of_program(place: &Place, io: &Io<'_, Vocabulary>) -> Place {
 /// For a short command: no group has them.
 pub(crate) fn of_operator(place: &Place, io: &Io<'_, Vocabulary>) -> Place {
     of(place, |_| true, io)
-}
-
-/// The size of the values of this seed.
-pub(crate) fn value_bytes(io: &Io<'_, Vocabulary>) -> u64 {
-    io.find_knob(VALUE_BYTES).unwrap_or(1).clamp(1, VALUE_BYTES_MAX)
 }
 
 fn of(place: &Place, hides_spares: impl Fn(usize) -> bool, io: &Io<'_, Vocabulary>) -> Place {

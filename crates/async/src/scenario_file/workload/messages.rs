@@ -5,13 +5,13 @@ use oracle::linearizability::Answer;
 use oracle::messages::{KEYS, Operation, Output};
 use sim::{Io, OperationId};
 
+use super::Course;
 use crate::record::Recorded;
-use crate::scenario_file::supervise::progress;
 use crate::vocabulary::Vocabulary;
 
 /// The keys from which this client receives. With an order each key has one receiver, as in a consumer group.
-pub(crate) fn own_keys(io: &Io<'_, Vocabulary>) -> Vec<u32> {
-    let is_ordered = progress::with(io, |progress| progress.ledger.as_ref().is_some_and(|ledger| ledger.is_ordered));
+pub(crate) fn own_keys(course: &Course<'_>, io: &Io<'_, Vocabulary>) -> Vec<u32> {
+    let is_ordered = course.ledger.is_some_and(|ledger| ledger.is_ordered);
     (0..KEYS)
         .zip(io.clients().iter().cycle())
         .filter(|(_, client)| !is_ordered || **client == io.id())
@@ -20,8 +20,8 @@ pub(crate) fn own_keys(io: &Io<'_, Vocabulary>) -> Vec<u32> {
 }
 
 /// A client without a key leaves its receives out.
-pub(crate) fn draw(id: OperationId, io: &Io<'_, Vocabulary>) -> Option<Operation> {
-    let keys = own_keys(io);
+pub(crate) fn draw(id: OperationId, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> Option<Operation> {
+    let keys = own_keys(course, io);
     let part = match Operation::drawn(Draw::of(id, io)) {
         _ if io.is_healed() => id.ordinal,
         Operation::Receive { key } => key,
@@ -35,7 +35,7 @@ pub(crate) fn is_empty(reply: &Recorded) -> bool {
 }
 
 /// Whether the key of a final receive must deliver more.
-pub(crate) fn is_awaited(id: OperationId, io: &Io<'_, Vocabulary>) -> bool {
-    let Some(Operation::Receive { key }) = draw(id, io) else { return false };
-    progress::with(io, |progress| progress.ledger.as_ref().is_some_and(|ledger| ledger.messages.awaits(key)))
+pub(crate) fn is_awaited(id: OperationId, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> bool {
+    let Some(Operation::Receive { key }) = draw(id, course, io) else { return false };
+    course.ledger.is_some_and(|ledger| ledger.messages.awaits(key))
 }

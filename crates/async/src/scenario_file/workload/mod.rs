@@ -14,6 +14,7 @@ mod messages;
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
+use std::time::Duration;
 
 use hosting::{Generator, KEYS};
 use oracle::Draw;
@@ -24,11 +25,10 @@ use oracle::linearizability::{Answer, Counter, Lock, Map, Output, Queue, Registe
 use oracle::messages as broker;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim::{Io, OperationId};
+use sim::{Io, OperationId, VALUE_BYTES};
 
 use crate::record::{Recorded, interned};
-use crate::scenario_file::model::clients::{Clients, Model, Workload};
-use crate::scenario_file::supervise::view;
+use crate::scenario_file::model::clients::{Clients, Model, VALUE_BYTES_MAX, Workload};
 use crate::vocabulary::Vocabulary;
 
 /// The accounts 0 to 4 begin with 100 each.
@@ -46,6 +46,34 @@ pub(crate) fn goal_of(verb: &str) -> &'static str {
 pub(crate) fn goals(clients: &Clients) -> Vec<&'static str> {
     let Some(Workload { model, skip, .. }) = &clients.workload else { return vec![SCRIPT_STARTED] };
     model.verbs().iter().filter(|verb| !skip.iter().any(|skipped| skipped == *verb)).map(|verb| goal_of(verb)).collect()
+}
+
+/// The size of the values of this seed.
+pub(crate) fn value_bytes(io: &Io<'_, Vocabulary>) -> u64 {
+    io.find_knob(VALUE_BYTES).unwrap_or(1).clamp(1, VALUE_BYTES_MAX)
+}
+
+/// What the clients of a run know together.
+pub(crate) struct Course<'a> {
+    /// The time with faults.
+    pub(crate) duration: Duration,
+    /// The highest ordinal that has been due, in a run with a warm-up.
+    pub(crate) furthest_ordinal: Option<u32>,
+    pub(crate) ledger: Option<&'a Ledger>,
+}
+
+impl Course<'_> {
+    /// Returns the time since the origin of the plan, until the heal. The clock of a process begins anew with each boot.
+    pub(crate) fn elapsed(&self, io: &Io<'_, Vocabulary>) -> Duration {
+        self.duration.saturating_sub(io.until_heal())
+    }
+}
+
+/// What the clients know of the messages of their run.
+#[derive(Clone)]
+pub(crate) struct Ledger {
+    pub(crate) messages: broker::Messages,
+    pub(crate) is_ordered: bool,
 }
 
 /// What a final read has left of its part.
@@ -72,43 +100,43 @@ type Record = dyn Fn(Answer<&str>) -> Option<Recorded> + Send + Sync;
 
 impl Model {
     /// The number of operations that read all data after the heal. The ordinal of each one, modulo this number, selects its part.
-    pub(crate) fn final_reads(self, io: &Io<'_, Vocabulary>) -> u32 {
+    pub(crate) fn final_reads(self, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> u32 {
         match self {
             Model::Map => KEYS.len() as u32,
-            Model::ListAppend | Model::Registers => key_sets::final_reads(io),
-            Model::Messages => messages::own_keys(io).len() as u32,
+            Model::ListAppend | Model::Registers => key_sets::final_reads(course, io),
+            Model::Messages => messages::own_keys(course, io).len() as u32,
             _ => 1,
         }
     }
 
-    pub(crate) fn rest(self, id: OperationId, reply: &Recorded, io: &Io<'_, Vocabulary>) -> Rest {
+    pub(crate) fn rest(self, id: OperationId, reply: &Recorded, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> Rest {
         match self {
             _ if !reply.is_returned() => Rest::Pending,
             Model::Queue if reply.read() != Some(Answer::Returned(Output::<u64>::Found(None))) => Rest::Ready,
             Model::Messages if !messages::is_empty(reply) => Rest::Ready,
-            Model::Messages if messages::is_awaited(id, io) => Rest::Pending,
+            Model::Messages if messages::is_awaited(id, course, io) => Rest::Pending,
             _ => Rest::Nothing,
         }
     }
 
-    pub(crate) fn draw(self, id: OperationId, io: &Io<'_, Vocabulary>) -> Option<Request> {
+    pub(crate) fn draw(self, id: OperationId, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> Option<Request> {
         Some(match self {
             Model::Register => of_register(Register::operation(id, io)),
-            Model::Map => of_map(enlarged(Map::operation(id, io), view::value_bytes(io) as usize)),
+            Model::Map => of_map(enlarged(Map::operation(id, io), value_bytes(io) as usize)),
             Model::Counter => of_counter(Counter::operation(id, io)),
             Model::Set => of_set(Set::operation(id, io)),
             Model::Queue => of_queue(Queue::operation(id, io)),
             Model::Lock => of_lock(Lock::operation(id, io)),
             Model::ListAppend => of_transaction::<Vec<u64>>(
-                key_sets::moved(Transaction::list_append(Draw::of(id, io)), id, io),
+                key_sets::moved(Transaction::list_append(Draw::of(id, io)), id, course, io),
                 "ok [[1, 2], []]",
             ),
             Model::Registers => of_transaction::<Option<u64>>(
-                key_sets::moved(Transaction::registers(Draw::of(id, io)), id, io),
+                key_sets::moved(Transaction::registers(Draw::of(id, io)), id, course, io),
                 "ok [1, null]",
             ),
             Model::Bank => of_bank(BANK.operation(Draw::of(id, io))),
-            Model::Messages => of_messages(messages::draw(id, io)?),
+            Model::Messages => of_messages(messages::draw(id, course, io)?),
         })
     }
 }

@@ -7,7 +7,6 @@ mod recovered;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use oracle::messages::Messages;
 use sim::{Io, NodeId, Time, WarmUp};
 
 pub(crate) use self::client::{Machine, Stage};
@@ -19,6 +18,7 @@ use super::volumes::Filled;
 use crate::record::{Recorded, Stated};
 use crate::scenario_file::model::nodes::Life;
 use crate::scenario_file::workload::agenda::Next;
+use crate::scenario_file::workload::{Course, Ledger};
 use crate::vocabulary::Vocabulary;
 
 /// The label of the fact that a node is ready. Its subject is the position of the node's group.
@@ -59,17 +59,10 @@ pub(crate) struct Progress {
     /// Whether an operation has had a result, or a node has sent data to a script.
     pub(crate) has_answer: bool,
     /// The highest ordinal that has been due.
-    pub(crate) furthest_ordinal: u32,
-    pub(crate) ledger: Option<Ledger>,
+    furthest_ordinal: u32,
+    ledger: Option<Ledger>,
     nodes: BTreeMap<NodeId, Node>,
     pub(crate) clients: BTreeMap<NodeId, Machine>,
-}
-
-/// What the clients know of the messages of their run.
-#[derive(Clone)]
-pub(crate) struct Ledger {
-    pub(crate) messages: Messages,
-    pub(crate) is_ordered: bool,
 }
 
 /// Reads or changes the progress of this run. The action must not call this again.
@@ -89,14 +82,15 @@ pub(crate) fn of_client<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Mac
     with(io, |progress| action(progress.clients.get_mut(&io.id()).expect("the case has this client")))
 }
 
-/// Returns the time since the origin of the plan, until the heal. The clock of a process begins anew with each boot.
-pub(crate) fn elapsed(io: &Io<'_, Vocabulary>) -> Duration {
-    duration(io).saturating_sub(io.until_heal())
-}
-
-/// Returns the time with faults.
-pub(crate) fn duration(io: &Io<'_, Vocabulary>) -> Duration {
-    with(io, |progress| progress.heal_at.as_duration())
+/// Lends the workload what it must know of this run.
+pub(crate) fn with_course<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&Course<'_>) -> T) -> T {
+    with(io, |progress| {
+        action(&Course {
+            duration: progress.heal_at.as_duration(),
+            furthest_ordinal: progress.has_warm_up.then_some(progress.furthest_ordinal),
+            ledger: progress.ledger.as_ref(),
+        })
+    })
 }
 
 /// Returns the time for which a supervisor can sleep without missing the end of the warm-up, or the heal.
@@ -119,7 +113,7 @@ pub(crate) fn is_in_service(io: &Io<'_, Vocabulary>) -> bool {
 
 /// Takes the next operation of a client, if it is due.
 pub(crate) fn next_operation(io: &Io<'_, Vocabulary>) -> Next {
-    let (now, has_answer) = (elapsed(io), with(io, |progress| progress.has_answer));
+    let (now, has_answer) = (with_course(io, |course| course.elapsed(io)), with(io, |progress| progress.has_answer));
     let next = of_client(io, |machine| match io.is_warming_up() {
         true if has_answer => Next::Nothing,
         true => {
