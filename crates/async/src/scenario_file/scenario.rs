@@ -29,7 +29,7 @@ use crate::vocabulary::Vocabulary;
 /// The seeds within which a campaign must reach the goals of its clients and its output.
 const GOAL_SEEDS: u64 = 50;
 
-/// A check has time to read the data of a run of this length.
+/// The usual time of a check suffices for a run of this length, the longest of the default `duration`.
 const USUAL_RUN: Duration = Duration::from_secs(20);
 
 pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Scenario {

@@ -11,7 +11,7 @@ use super::limits::{LimitKeys, Size};
 use super::machine::{Machine, MachineKeys, Scope};
 use super::table::{Kind, Located, Table, tables, values};
 use super::tree::Node;
-use super::values::{Between, Count, Line, OneOf, Within, Words};
+use super::values::{Between, Count, Line, OneOf, Within, words};
 use crate::scenario_file::mistake::{Mistake, Position};
 use crate::scenario_file::model::COUNT_MAX;
 use crate::scenario_file::model::clients::{Clients, Model, OPERATIONS_MAX, VALUE_BYTES_MAX, Workload};
@@ -58,6 +58,18 @@ tables! {
         /// The largest value, at most `"256KiB"`. Each seed draws a size for `{value_size}`, and for `put` and `swap` of the model `map`.
         value_size: Size = 1,
     }
+}
+
+words! {
+    Model {
+        "register" = Register, "map" = Map, "counter" = Counter, "set" = Set, "queue" = Queue, "lock" = Lock,
+        "list-append" = ListAppend, "registers" = Registers, "bank" = Bank, "messages" = Messages
+    }
+    Level {
+        "read-committed" = ReadCommitted, "snapshot-isolation" = SnapshotIsolation, "serializable" = Serializable,
+        "strict-serializable" = StrictSerializable
+    }
+    Delivery { "at-least-once" = AtLeastOnce, "at-most-once" = AtMostOnce, "exactly-once" = ExactlyOnce }
 }
 
 impl ClientKeys {
@@ -134,43 +146,5 @@ impl HeavyKeys {
         size.at
             .require((1..=VALUE_BYTES_MAX).contains(size), format_args!("1 byte to {} KiB", VALUE_BYTES_MAX >> 10))?;
         Ok(HeavyLoad::new(count, self.operations.value.clone(), size.value))
-    }
-}
-
-impl Words for Model {
-    fn words() -> Vec<(&'static str, Model)> {
-        vec![
-            ("register", Model::Register),
-            ("map", Model::Map),
-            ("counter", Model::Counter),
-            ("set", Model::Set),
-            ("queue", Model::Queue),
-            ("lock", Model::Lock),
-            ("list-append", Model::ListAppend),
-            ("registers", Model::Registers),
-            ("bank", Model::Bank),
-            ("messages", Model::Messages),
-        ]
-    }
-}
-
-impl Words for Level {
-    fn words() -> Vec<(&'static str, Level)> {
-        vec![
-            ("read-committed", Level::ReadCommitted),
-            ("snapshot-isolation", Level::SnapshotIsolation),
-            ("serializable", Level::Serializable),
-            ("strict-serializable", Level::StrictSerializable),
-        ]
-    }
-}
-
-impl Words for Delivery {
-    fn words() -> Vec<(&'static str, Delivery)> {
-        vec![
-            ("at-least-once", Delivery::AtLeastOnce),
-            ("at-most-once", Delivery::AtMostOnce),
-            ("exactly-once", Delivery::ExactlyOnce),
-        ]
     }
 }

@@ -4,7 +4,7 @@ use sim::{CrashModel, FaultClass, FaultKind, PlanStyle, Plans};
 
 use super::table::{Kind, Located, Table, tables, values};
 use super::tree::{Node, Value};
-use super::values::{OneOf, U32, Words};
+use super::values::{OneOf, U32, Words, words};
 use crate::scenario_file::mistake::Mistake;
 use crate::scenario_file::model::Faults;
 
@@ -46,6 +46,10 @@ tables! {
         /// The weight of seeds with a heavy load.
         heavy: U32 = 0,
     }
+}
+
+words! {
+    CrashModel { "ext4" = Ext4, "posix" = Posix }
 }
 
 /// What the rest of a file asks of its faults.
@@ -111,11 +115,5 @@ fn weighted(weights: [u32; 4]) -> Plans {
 impl Words for FaultKind {
     fn words() -> Vec<(&'static str, FaultKind)> {
         FaultKind::ALL.map(|kind| (kind.name(), kind)).into()
-    }
-}
-
-impl Words for CrashModel {
-    fn words() -> Vec<(&'static str, CrashModel)> {
-        vec![("ext4", CrashModel::Ext4), ("posix", CrashModel::Posix)]
     }
 }

@@ -44,7 +44,7 @@ use self::operator::ActionKeys;
 use self::server::ServerKeys;
 use self::table::{Kind, Located, Table, tables};
 use self::tree::Node;
-use self::values::{Between, Exec, Map, Named, OneOf, Within, Words, is_plain};
+use self::values::{Between, Exec, Map, Named, OneOf, Within, is_plain, words};
 use super::inputs::Inputs;
 use super::mistake::{Mistake, Position};
 use super::model::clients::OPERATIONS_MAX;
@@ -114,6 +114,10 @@ tables! {
         /// An exit code other than 0 violates the property `check`.
         command: Exec,
     }
+}
+
+words! {
+    Processor { "host" = Host, "x86-64" = V1, "x86-64-v1" = V1, "x86-64-v2" = V2, "x86-64-v3" = V3, "x86-64-v4" = V4 }
 }
 
 /// What a reader has made of its groups or services.
@@ -192,7 +196,7 @@ impl TopKeys {
 
     fn check_faults(&self, faults: &Faults, cluster: &Cluster<'_>) -> Result<(), Mistake> {
         let mut spared = cluster.groups.iter().map(|group| &group.keys.faults);
-        spared.find(|key| key.is_given).map_or(cluster.at, |key| &key.at).require(
+        spared.find(|key| !key.value).map_or(cluster.at, |key| &key.at).require(
             cluster.groups.iter().any(|group| !group.nodes.is_spared),
             "a group without `faults = false`; `faults.only = []` turns all faults off",
         )?;
@@ -233,17 +237,4 @@ fn knob(name: &str, values: &Located<RangeInclusive<u64>>) -> Result<(String, Ra
     };
     values.at.require(*values.end() <= highest, format_args!("at most {highest}"))?;
     Ok((name.to_owned(), values.value.clone()))
-}
-
-impl Words for Processor {
-    fn words() -> Vec<(&'static str, Processor)> {
-        vec![
-            ("host", Processor::Host),
-            ("x86-64", Processor::V1),
-            ("x86-64-v1", Processor::V1),
-            ("x86-64-v2", Processor::V2),
-            ("x86-64-v3", Processor::V3),
-            ("x86-64-v4", Processor::V4),
-        ]
-    }
 }

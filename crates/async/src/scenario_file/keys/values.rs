@@ -121,6 +121,18 @@ pub(crate) trait Words: Copy {
     fn words() -> Vec<(&'static str, Self)>;
 }
 
+/// Gives the variants of enums their words.
+macro_rules! words {
+    ($($enum:ident { $($word:literal = $variant:ident),+ })+) => {$(
+        impl $crate::scenario_file::keys::values::Words for $enum {
+            fn words() -> Vec<(&'static str, $enum)> {
+                vec![$(($word, $enum::$variant)),+]
+            }
+        }
+    )+};
+}
+pub(crate) use words;
+
 pub(crate) struct OneOf<T>(PhantomData<T>);
 
 impl<T: Words> Kind for OneOf<T> {

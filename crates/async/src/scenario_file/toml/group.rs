@@ -11,7 +11,7 @@ use crate::scenario_file::keys::machine::{Machine, MachineKeys, Scope};
 use crate::scenario_file::keys::server::ServerKeys;
 use crate::scenario_file::keys::table::{Kind, Located, Table, tables, values};
 use crate::scenario_file::keys::tree::Node;
-use crate::scenario_file::keys::values::{Between, Count, Exec, Line, Map, OneOf, Word, Words};
+use crate::scenario_file::keys::values::{Between, Count, Exec, Line, Map, OneOf, Word, words};
 use crate::scenario_file::mistake::Mistake;
 use crate::scenario_file::model::COUNT_MAX;
 use crate::scenario_file::model::command::Command;
@@ -66,6 +66,14 @@ tables! {
         /// The time for one try of these commands.
         timeout: Duration = "30s",
     }
+}
+
+words! {
+    Budget {
+        "majority" = Majority, "durable-majority" = DurableMajority, "majority-returns" = MajorityReturns,
+        "all-return" = AllReturn
+    }
+    Rollback { "never" = Never, "while-mixed" = WhileMixed, "always" = Always }
 }
 
 impl GroupKeys {
@@ -160,22 +168,5 @@ impl GroupKeys {
             leave: scope.exec(machine, &members.leave)?,
             timeout: *members.timeout,
         })
-    }
-}
-
-impl Words for Budget {
-    fn words() -> Vec<(&'static str, Budget)> {
-        vec![
-            ("majority", Budget::Majority),
-            ("durable-majority", Budget::DurableMajority),
-            ("majority-returns", Budget::MajorityReturns),
-            ("all-return", Budget::AllReturn),
-        ]
-    }
-}
-
-impl Words for Rollback {
-    fn words() -> Vec<(&'static str, Rollback)> {
-        vec![("never", Rollback::Never), ("while-mixed", Rollback::WhileMixed), ("always", Rollback::Always)]
     }
 }
