@@ -66,7 +66,9 @@ fn with_reports(command: clap::Command) -> clap::Command {
         id if id == "coverage" => {
             option.overrides_with(id).help("Write the lines that have run as LCOV; implies --instrument")
         }
-        id if ["out", "json", "junit", "markdown"].contains(&id.as_str()) => option.overrides_with(id),
+        id if ["out", "json", "junit", "markdown"].contains(&id.as_str()) => {
+            option.overrides_with(id).allow_hyphen_values(true)
+        }
         _ => option,
     })
 }
@@ -108,6 +110,7 @@ mod tests {
                 "fuzz --keep-going --without=crash --without=loss -- lock queue",
             ),
             ("fuzz --json a.json --against main --json b.json", "fuzz --against=main --json=b.json"),
+            ("fuzz --out -x", "fuzz --out=-x"),
             ("shrink --instrument -- -a.json", "shrink -- -a.json"),
             ("campaign slurm --seeds 2 lock --shards=2", "campaign --seeds=2 --shards=2 -- slurm lock"),
         ] {

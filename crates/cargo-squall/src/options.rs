@@ -30,8 +30,8 @@ pub struct CargoOptions {
     typed: Vec<String>,
 }
 
-/// The options of this program that may stand among those of cargo.
-const OWN: [&str; 5] = [instrument::OPTION, "-h", "--help", "-V", "--version"];
+/// The options of this program that may stand among those of cargo. `--bisect` is misplaced there, but must still not mark a commit as bad.
+const OWN: [&str; 6] = [instrument::OPTION, "--bisect", "-h", "--help", "-V", "--version"];
 
 /// The options of `cargo test` with a value after a space.
 const WITH_VALUE: [&str; 19] = [

@@ -25,6 +25,7 @@ fn each_spelling_keeps_its_exit_code() {
         ("cargo squall campaign slurm --seeds 2 --shards 2 --coverage", 64, "has no sources"),
         ("cargo squall replay --bisect absent.json", 128, "expected the file of a case"),
         ("cargo squall replay --bisect", 128, "expected the file of a case"),
+        ("cargo squall --bisect replay case.json", 125, "unexpected argument '--bisect'"),
         ("cargo squall replay --colour --bisect case.json", 125, "unexpected argument '--colour'"),
     ] {
         let cargo = format!("cargo() {{ '{}' \"$@\"; }}", env!("CARGO_BIN_EXE_cargo-squall"));
