@@ -103,7 +103,7 @@ impl Process for Hosted {
         let packet = wire::incoming(from, self.own, packet, &self.addresses);
         self.contacts.iter_mut().for_each(|contacts| contacts.on_receive(from, &packet, io));
         if !from.is_client() && contacts::has_data(&packet) {
-            self.supervision.iter_mut().for_each(|supervision| supervision.on_data(io));
+            self.supervision.iter_mut().for_each(|it| it.supervisor.on_data(io));
         }
         match self.transport.hold(packet, io) {
             Some(urgent) => self.run(Some(Input::Packet(urgent)), io),
@@ -165,8 +165,9 @@ impl Process for Hosted {
 
     fn next_deadline(&self) -> Option<Time> {
         let supervision = self.supervision.as_ref().filter(|_| !self.transport.was_suspended);
+        let supervisor = supervision.and_then(|it| it.supervisor.deadline());
         let report = self.report().map(|report| report.due);
-        self.transport.wakes_at.into_iter().chain(supervision.and_then(Supervision::deadline)).chain(report).min()
+        self.transport.wakes_at.into_iter().chain(supervisor).chain(report).min()
     }
 
     fn unfinished_note(hosted: &Hosted) -> Option<String> {
@@ -217,7 +218,7 @@ impl Hosted {
             until_heal_ns: until_heal_ns(io),
             is_healed: is_healed(io),
             remains,
-            has_input: hosted.supervision.as_ref().is_some_and(Supervision::gives_input),
+            has_input: hosted.supervision.as_ref().is_some_and(|it| it.supervisor.gives_input()),
             traces_calls: hosted.listener.as_ref().is_some_and(|listener| listener.traces_calls),
             has_full_vdso: io.find_knob(sim::FULL_VDSO) == Some(1),
             quotas: container.quotas(),
@@ -251,7 +252,7 @@ impl Hosted {
         if io.is_suspended() {
             return;
         }
-        match self.supervision.as_mut().and_then(|supervision| supervision.act(io)) {
+        match self.supervision.as_mut().and_then(|it| it.supervisor.act(io)) {
             Some(Order::Write(text)) => {
                 self.show(OutputEvent::Input(&text), io);
                 self.run(Some(Input::Text(text)), io);
@@ -413,7 +414,7 @@ impl Hosted {
     fn send(&mut self, packet: os::packet::Packet, io: &mut Io<'_, Vocabulary>) {
         self.contacts.iter_mut().for_each(|contacts| contacts.on_send(&packet, &self.addresses, io));
         if matches!(packet, os::packet::Packet::Datagram(_)) && contacts::has_data(&packet) {
-            self.supervision.iter_mut().for_each(|supervision| supervision.on_data(io));
+            self.supervision.iter_mut().for_each(|it| it.supervisor.on_data(io));
         }
         if contacts::is_answer(&packet) {
             io.answers(std::mem::take(&mut self.has_synced));

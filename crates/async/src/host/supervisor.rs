@@ -105,16 +105,8 @@ impl Supervision {
         Supervision { supervisor, begun: Default::default(), spins: false }
     }
 
-    pub(crate) fn gives_input(&self) -> bool {
-        self.supervisor.gives_input()
-    }
-
     pub(crate) fn hear(&mut self, stream: Stream, text: &[u8], io: &mut Io<'_, Vocabulary>) {
         self.begun.split(stream, text, |line| self.supervisor.on_line(stream, line, io));
-    }
-
-    pub(crate) fn on_data(&mut self, io: &Io<'_, Vocabulary>) {
-        self.supervisor.on_data(io);
     }
 
     pub(crate) fn on_spin(&mut self, place: Option<String>, io: &Io<'_, Vocabulary>) {
@@ -126,13 +118,5 @@ impl Supervision {
     pub(crate) fn end(mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
         self.begun.flush(|stream, line| self.supervisor.on_line(stream, line, io));
         self.supervisor.on_exit(exit, io)
-    }
-
-    pub(crate) fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
-        self.supervisor.act(io)
-    }
-
-    pub(crate) fn deadline(&self) -> Option<Time> {
-        self.supervisor.deadline()
     }
 }
