@@ -25,15 +25,8 @@ impl Sources {
 
     /// Returns the hash of all sources except tests, because the program does not depend on tests.
     pub(super) fn hash(&self) -> String {
-        let mut hash = Sha1::new();
-        for (path, text) in self.0.iter().filter(|(path, _)| !is_test(path)) {
-            // Without the lengths, `ab` with text `c` and `a` with text `bc` would have the same hash.
-            for part in [path.to_string_lossy().as_ref(), text] {
-                hash.update((part.len() as u64).to_be_bytes());
-                hash.update(part);
-            }
-        }
-        hex(&hash.finalize())
+        let files = self.0.iter().filter(|(path, _)| !is_test(path));
+        hash_of(files.flat_map(|(path, text)| [path.to_string_lossy(), text.into()]))
     }
 
     /// Returns the text of a file.
@@ -67,16 +60,17 @@ impl Sources {
 
 /// Returns the hash of a mutant together with the hash of the sources.
 pub(super) fn key(sources: &str, mutant: &Mutant) -> String {
-    let mut hash = Sha1::new();
-    [sources, &mutant.suite, &mutant.id, &mutant.text].into_iter().for_each(|part| {
-        hash.update((part.len() as u64).to_be_bytes());
-        hash.update(part);
-    });
-    hex(&hash.finalize())
+    hash_of([sources, &mutant.suite, &mutant.id, &mutant.text])
 }
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+fn hash_of(parts: impl IntoIterator<Item: AsRef<str>>) -> String {
+    let mut hash = Sha1::new();
+    for part in parts {
+        // Without the lengths, `ab` before `c` and `a` before `bc` would have the same hash.
+        hash.update((part.as_ref().len() as u64).to_be_bytes());
+        hash.update(part.as_ref());
+    }
+    hash.finalize().iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Returns the relative paths of all files below `root` that a build reads.
