@@ -8,5 +8,6 @@ pub mod cli {
     pub use crate::cli::args::{
         Command, Corpus, Explain, Fuzz, Ignored, Jobs, List, Merge, Replay, Shrink, Twin, TwinSeeds, View, Why,
     };
+    pub use crate::cli::handover::skip_to_marker;
     pub use crate::cli::tree::{assert_examples, examples, parse, refuse, with_examples};
 }

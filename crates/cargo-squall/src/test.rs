@@ -1,13 +1,14 @@
 //! Runs a test with a command for its `check()`.
 
-use std::io::{self, BufRead, BufReader, Write};
+use std::io::{self, BufReader, Write};
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::Duration;
 
-use campaign::cli::{Exit, Handover, MARKER, SUMMARY_VARIABLE, interruption};
+use campaign::cli::{Exit, Handover, SUMMARY_VARIABLE, interruption};
+use campaign::internal::cli::skip_to_marker;
 
 use crate::project::Program;
 
@@ -95,16 +96,4 @@ fn passing_on_signals<T>(test: &Child, work: impl FnOnce() -> T) -> T {
         });
         work()
     })
-}
-
-/// Skips the output of the test runner.
-fn skip_to_marker(output: &mut impl BufRead) -> io::Result<bool> {
-    let mut line = Vec::new();
-    while output.read_until(b'\n', &mut line)? > 0 {
-        if line.trim_ascii_end() == MARKER.as_bytes() {
-            return Ok(true);
-        }
-        line.clear();
-    }
-    Ok(false)
 }

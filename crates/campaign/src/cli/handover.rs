@@ -4,7 +4,7 @@
 //! So a project needs no program of its own.
 
 use std::fs::OpenOptions;
-use std::io::Write;
+use std::io::{BufRead, Write};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, io, slice};
@@ -105,6 +105,18 @@ pub(crate) fn take_over(scenario: &Scenario, test: Option<&str>) -> bool {
         (Err(_), true) => Exit::Clean,
     };
     std::process::exit(exit as i32);
+}
+
+/// Skips the output of the test runner. Returns whether the [`MARKER`] came.
+pub fn skip_to_marker(output: &mut impl BufRead) -> io::Result<bool> {
+    let mut line = Vec::new();
+    while output.read_until(b'\n', &mut line)? > 0 {
+        if line.trim_ascii_end() == MARKER.as_bytes() {
+            return Ok(true);
+        }
+        line.clear();
+    }
+    Ok(false)
 }
 
 impl Program<'_> {

@@ -30,7 +30,7 @@ mod exec;
 mod exit;
 mod explain;
 mod fuzz;
-mod handover;
+pub(crate) mod handover;
 mod list;
 mod progress;
 mod replay;

@@ -13,7 +13,8 @@ use std::process::{Child, ChildStdin, ChildStdout, Stdio};
 use sim::{Hex, Seed, Time};
 
 use super::args::{Twin, WhichSeeds};
-use super::{CommandResult, Context, Exit, MARKER, Program};
+use super::handover::skip_to_marker;
+use super::{CommandResult, Context, Exit, Program};
 use crate::environment::{Base, shell_quoted};
 use crate::quantity::Quantity;
 use crate::scenario::{DIVERGENCE, Scenario};
@@ -97,8 +98,8 @@ impl Pair {
             let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
             let (to, from) = (child.stdin.take(), child.stdout.take());
             let (to, mut from) = (to.expect("it was piped"), BufReader::new(from.expect("it was piped")));
-            if program.host.is_some() {
-                skip_to_marker(&mut from)?;
+            if program.host.is_some() && !skip_to_marker(&mut from)? {
+                return Err(io::Error::other("unexpected end of output"));
             }
             Ok(SideProcess { child, to, from })
         };
@@ -170,17 +171,6 @@ impl Pair {
             lines: [line(first, index, answers[0]), line(second, index, answers[1])],
         })
     }
-}
-
-fn skip_to_marker(output: &mut impl BufRead) -> io::Result<()> {
-    let mut line = String::new();
-    while line.trim_end() != MARKER {
-        line.clear();
-        if output.read_line(&mut line)? == 0 {
-            return Err(io::Error::other("unexpected end of output"));
-        }
-    }
-    Ok(())
 }
 
 impl SideProcess {
