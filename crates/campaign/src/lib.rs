@@ -107,6 +107,7 @@
 //! | `code_coverage` | the lines and functions that a campaign has run |
 //! | `environment` | variables, files, wall time |
 //! | `quantity` | readable numbers and times |
+//! | `sorting` | one sort for all cold code |
 
 mod check;
 #[cfg(feature = "cli")]
@@ -126,6 +127,7 @@ mod report;
 mod run;
 mod runner;
 mod scenario;
+mod sorting;
 mod story;
 mod view;
 

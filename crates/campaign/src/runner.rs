@@ -22,6 +22,7 @@ use crate::run::archive::{Archive, Explored, GENERATION};
 use crate::run::boots::{self, Boots};
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::{HealthCheck, Scenario};
+use crate::sorting::sort_by_key;
 
 /// The idle cores that a campaign takes after one seed. A thread without a seed returns its core at once, so this also ends the loop.
 const HELPERS_PER_SEED: usize = 4;
@@ -197,7 +198,7 @@ impl Campaign {
         parts.iter().for_each(|part| report.add_totals(part));
         report.missing_seeds = self.seeds.map_or(0, |seeds| seeds.saturating_sub(report.seeds));
         let mut samples: Vec<&Sample> = parts.iter().flat_map(|part| &part.samples).collect();
-        samples.sort_by_key(|sample| sample.index);
+        sort_by_key(&mut samples, |sample| sample.index);
         for sample @ Sample { index, digest, failure, learned } in samples {
             let again = self.run_seed(Runs { scenario, watchdog }, &Archive::default(), *index, learned);
             let again = again.ok().filter(|again| again.outcome.digest.as_u64() == digest.0).map(|again| again.failure);

@@ -28,6 +28,7 @@ pub use self::status::CaseStatus;
 pub(crate) use self::status::{judge, skipped};
 use crate::environment::{file, wall};
 use crate::run::{CASE_FORMAT, Expect, Failure, Found, StoredCase};
+use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
 
 /// The reason why a file cannot be used as a case.
@@ -203,7 +204,7 @@ pub fn list(directory: &Path, scenario: &str) -> io::Result<Vec<PathBuf>> {
             paths.push(path);
         }
     }
-    paths.sort();
+    sort_by_key(&mut paths, PathBuf::clone);
     Ok(paths)
 }
 
@@ -222,6 +223,6 @@ pub(crate) fn list_all(directory: &Path) -> io::Result<Vec<PathBuf>> {
             }
         }
     }
-    paths.sort();
+    sort_by_key(&mut paths, PathBuf::clone);
     Ok(paths)
 }

@@ -8,6 +8,7 @@ use super::similar::SimilarityKey;
 use super::store::rank;
 use super::{CaseStatus, judge, list, read, skipped};
 use crate::run::{Expect, FailureKey, Runs, StoredCase};
+use crate::sorting::sort_by_key;
 
 /// The decision about a stored case.
 pub(crate) enum Decision {
@@ -51,7 +52,7 @@ pub(crate) fn decisions(runs: &Runs<'_>, directory: &Path, scenario: &str) -> io
         }
     }
     decisions.extend(decide_copies(usable));
-    decisions.sort_by_key(|(path, _)| path.clone());
+    sort_by_key(&mut decisions, |(path, _)| path.clone());
     Ok(decisions)
 }
 
@@ -71,7 +72,7 @@ fn stale(runs: &Runs<'_>, stored: &StoredCase, reason: String) -> Decision {
 
 /// Keeps the best of several similar cases with the same failure today, and every case with a note.
 fn decide_copies(mut usable: Vec<(PathBuf, StoredCase, Option<FailureKey>)>) -> Vec<(PathBuf, Decision)> {
-    usable.sort_by_key(|(path, stored, _)| (rank(stored), stored.note.is_empty(), path.clone()));
+    sort_by_key(&mut usable, |(path, stored, _)| (rank(stored), stored.note.is_empty(), path.clone()));
     let mut kept: Vec<(SimilarityKey, Option<FailureKey>, PathBuf)> = Vec::new();
     let mut decisions = Vec::new();
     for (path, stored, failure) in usable {

@@ -4,6 +4,7 @@ use sim::internal::model::{self, Cue};
 use sim::{FaultKind, Item, Point, Seed};
 
 use crate::run::{StoredCase, normalized};
+use crate::sorting::sort_by_key;
 
 /// The parts of a case that similar cases have in common. Times, knobs and the affected nodes do not matter.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -40,7 +41,7 @@ impl SimilarityKey {
         let StoredCase { case, .. } = stored;
         let found = stored.found.as_ref()?;
         let mut items: Vec<_> = case.plan.items.iter().map(ItemKey::of).collect();
-        items.sort();
+        sort_by_key(&mut items, Clone::clone);
         Some(SimilarityKey {
             scenario: case.scenario.clone(),
             signature: found.signature.clone(),

@@ -12,6 +12,7 @@ use super::{Earlier, list, path, read, with_origin, write};
 use crate::run::ext4::NotOnExt4;
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, FailureKey, Runs, StoredCase};
+use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
 
 /// Stores failures of one scenario.
@@ -164,7 +165,7 @@ impl CaseStore<'_> {
             let equal = self.runs.today(&other).filter(|today| FailureKey::of(today) == failure_key);
             similar.extend(equal.map(|failure| SimilarCase { path, stored: other, failure }));
         }
-        similar.sort_by_key(|similar| (rank(&similar.stored), similar.path.clone()));
+        sort_by_key(&mut similar, |similar| (rank(&similar.stored), similar.path.clone()));
         Ok(similar)
     }
 }

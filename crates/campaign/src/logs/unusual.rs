@@ -8,6 +8,7 @@ use sim::{Case, End, Network, NodeId, Record, RunOptions, Time};
 use super::template::template;
 use super::text::plain;
 use crate::run::Runs;
+use crate::sorting::sort_by_key;
 
 /// The lines of a run, by template.
 #[derive(Default)]
@@ -52,7 +53,7 @@ impl Kinds {
 
     pub(crate) fn in_order(&self) -> Vec<&Kind> {
         let mut kinds: Vec<&Kind> = self.0.values().collect();
-        kinds.sort_by_key(|kind| kind.order);
+        sort_by_key(&mut kinds, |kind| kind.order);
         kinds
     }
 }

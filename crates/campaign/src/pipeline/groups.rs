@@ -6,6 +6,7 @@ use super::HandledFailure;
 use super::lines::add_line;
 use crate::environment::Place;
 use crate::run::needs::Needs;
+use crate::sorting::sort_by_key;
 
 /// Failures with the same signature, identity, symptom and needs.
 pub(crate) struct Group<'a> {
@@ -16,7 +17,7 @@ pub(crate) struct Group<'a> {
 impl<'a> Group<'a> {
     /// Returns the groups, the most ordinary one first.
     pub(crate) fn all(mut failures: Vec<&'a HandledFailure>) -> Vec<Group<'a>> {
-        failures.sort_by_key(|handled| handled.needs.as_ref().map(Needs::rank));
+        sort_by_key(&mut failures, |handled| handled.needs.as_ref().map(Needs::rank));
         let mut groups: Vec<Group<'a>> = Vec::new();
         for handled in failures {
             match groups.iter_mut().find(|group| group.takes(handled)) {

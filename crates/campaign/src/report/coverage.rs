@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use sim::{ASSERTION_PREFIX, Expansion, FaultKind, Outcome, Spec};
 
 use crate::scenario::{CoverageGoal, Exemption, Expectations};
+use crate::sorting::map_of;
 
 /// A coverage goal and its current state.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -125,7 +126,7 @@ impl Coverage {
 
     pub(super) fn reached(&self) -> Reached {
         let goals = self.goals.iter().map(|goal| (goal.sought.to_string(), (goal.hits, goal.seeds)));
-        Reached { goals: goals.collect(), uses_disks: self.uses_disks }
+        Reached { goals: map_of(goals), uses_disks: self.uses_disks }
     }
 
     /// Adds a shard. `seeds` is the number of runs so far, including those of the shard.

@@ -10,6 +10,7 @@ use super::coverage::Reached;
 use super::health::Signs;
 use super::median_seed::SeedFigures;
 use super::{Behaviours, Count, FaultTotal, HarnessError, Recoveries, Report, Undecided, Unrecoverable};
+use crate::sorting::map_of;
 
 /// The results of one shard for one scenario. [`Campaign::merge`](crate::Campaign::merge) adds them up. Only the same version of this crate
 /// can read the serialized form.
@@ -120,7 +121,7 @@ impl Report {
 }
 
 fn owned<T: Clone>(values: &BTreeMap<&'static str, T>) -> BTreeMap<String, T> {
-    values.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect()
+    map_of(values.iter().map(|(name, value)| ((*name).to_owned(), value.clone())))
 }
 
 /// Adds values by their names. The names in a report are static, so each one leaks once.

@@ -9,6 +9,7 @@ use sim::{Case, Class, Digest, End, Item, ItemOutcome, Outcome, Seed, Time};
 use super::Runs;
 use super::stored::{Expect, StoredCase};
 use crate::scenario::{DIVERGENCE, Scenario};
+use crate::sorting::sort_by_key;
 
 /// Begins the finding of an [accepted](Failure::accepted) failure, because [`Failure`] cannot get a field. No file has such a finding.
 const ACCEPTED: &str = "accepted as ";
@@ -179,7 +180,7 @@ fn struck(case: &Case, outcome: &Outcome) -> Vec<Item> {
         ItemOutcome::Withheld(_) | ItemOutcome::Never => None,
     };
     let mut struck: Vec<(Time, Item)> = case.plan.items.iter().zip(&outcome.items).filter_map(time).collect();
-    struck.sort_by_key(|(time, item)| (*time, item.id));
+    sort_by_key(&mut struck, |(time, item)| (*time, item.id));
     struck.into_iter().map(|(_, item)| item).collect()
 }
 

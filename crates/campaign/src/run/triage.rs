@@ -34,7 +34,9 @@ impl FailureKey {
     pub(crate) fn of_explanation(explanation: &str) -> FailureKey {
         FailureKey { signature: String::new(), identity: String::new(), explanation: normalized(explanation) }
     }
+}
 
+impl FailureKey {
     pub(crate) fn signature(&self) -> &str {
         &self.signature
     }

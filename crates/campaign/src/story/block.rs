@@ -8,6 +8,7 @@ use sim::{Item, Network, Shrunk, Story, Time};
 use super::Strikes;
 use crate::quantity::{Percent, Span};
 use crate::run::{Failure, StoredCase};
+use crate::sorting::sort_by_key;
 
 /// The number of faults shown for a case that is not minimal. Most of its faults have nothing to do with the failure.
 const ITEMS_SHOWN: usize = 10;
@@ -106,9 +107,9 @@ impl Block<'_> {
     /// Lists the `shown` most relevant items that struck, in order of time, and counts the others out of `all` items.
     fn plan(&self, struck: &[Item], all: usize, shown: usize) -> String {
         let mut relevant: Vec<(usize, &Item)> = struck.iter().enumerate().rev().collect();
-        relevant.sort_by_key(|(_, item)| !self.is_in_story(item));
+        sort_by_key(&mut relevant, |(_, item)| !self.is_in_story(item));
         relevant.truncate(shown);
-        relevant.sort_by_key(|(order, _)| *order);
+        sort_by_key(&mut relevant, |(order, _)| *order);
         let mut parts: Vec<String> = relevant.iter().map(|(_, item)| self.strikes.describe(item)).collect();
         let rest = [(struck.len() - relevant.len(), "more that struck"), (all - struck.len(), "that did not strike")];
         parts.extend(rest.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}")));

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use sim::{NodeNames, Time};
 
 use crate::logs::{Kind, Kinds};
+use crate::sorting::sort_by_key;
 
 const LINES_MIN: usize = 4;
 const LINES_MAX: usize = 12;
@@ -46,9 +47,9 @@ fn most_telling<'a>(kinds: &[&'a Kind], count: usize) -> Vec<&'a Kind> {
     let mut silence = |kind: &Kind| kind.time - last.insert(kind.node, kind.time).unwrap_or(Time::ZERO);
     let mut rank = |kind: &Kind| (kind.node.is_client(), !is_alarm(&kind.text), Reverse(silence(kind)));
     let mut ranked: Vec<_> = kinds.iter().map(|kind| (rank(kind), *kind)).collect();
-    ranked.sort_by_key(|(rank, _)| *rank);
+    sort_by_key(&mut ranked, |(rank, _)| *rank);
     ranked.truncate(count);
-    ranked.sort_by_key(|(_, kind)| kind.order);
+    sort_by_key(&mut ranked, |(_, kind)| kind.order);
     ranked.into_iter().map(|(_, kind)| kind).collect()
 }
 

@@ -13,6 +13,7 @@ use super::{Fuzzed, table};
 use crate::pipeline::history::Fixed;
 use crate::pipeline::{Error, HandledFailure, ScenarioResult, Standing};
 use crate::scenario::Scenario;
+use crate::sorting::sort_by_key;
 use crate::view;
 
 const PAGE: &str = include_str!("../../../viewer/report.html");
@@ -50,7 +51,7 @@ impl Fuzzed<'_> {
         let mut commands = BTreeSet::new();
         let own = self.findings.failures().filter(|handled| handled.failure.stored.case.scenario == scenario.name());
         let mut failures: Vec<&HandledFailure> = own.filter(|handled| commands.insert(&handled.replay)).collect();
-        failures.sort_by_key(|handled| Reverse(handled.standing));
+        sort_by_key(&mut failures, |handled| Reverse(handled.standing));
         failures
     }
 
@@ -118,7 +119,7 @@ fn write(path: &Path, page: &str) -> Result<(), Error> {
 
 fn write_index(directory: &Path) -> io::Result<()> {
     let mut files: Vec<PathBuf> = fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect::<io::Result<_>>()?;
-    files.sort();
+    sort_by_key(&mut files, PathBuf::clone);
     let mut links = String::new();
     for file in files.iter().filter(|file| !file.ends_with(INDEX)) {
         let text = fs::read_to_string(file).unwrap_or_default();

@@ -19,6 +19,7 @@ use crate::report::median_seed::MedianSeed;
 use crate::report::recovery::nanos;
 use crate::report::{Closest, Failed, GoalTotal, Recoveries, ShardReport};
 use crate::run::{Failure, normalized};
+use crate::sorting::{map_of, sort_by_key};
 
 /// The format number of the file.
 const FORMAT: u32 = 1;
@@ -223,7 +224,7 @@ struct Object<V>(Vec<(String, V)>);
 
 impl<V> Object<V> {
     fn of(mut entries: Vec<(String, V)>) -> Object<V> {
-        entries.sort_by_key(|(key, _)| key.clone());
+        sort_by_key(&mut entries, |(key, _)| key.clone());
         Object(entries)
     }
 }
@@ -395,7 +396,7 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         digest: report.digest.to_string(),
         median_seed: report.median_seed(),
         counts: Object::of(counts.collect()),
-        choices: report.choices().collect(),
+        choices: map_of(report.choices()),
         absent_calls: report.absent_calls().collect(),
         reached_limits: report.reached_limits().collect(),
         faults: Object::of(faults.collect()),

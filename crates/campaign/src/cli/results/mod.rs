@@ -97,7 +97,7 @@ pub struct StoredResult {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<Failure>,
     /// Whether it passes here, and fails on the merge base or in the last campaign.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, skip_serializing_if = "is_false")]
     pub fixed: bool,
 }
 
@@ -316,6 +316,11 @@ fn simulation<'a, 'b>(simulations: &'b mut Vec<Simulation<'a>>, name: &'a str) -
 fn combined(one: u8, other: u8) -> u8 {
     let [one, other] = [one, other].map(|code| Exit::of_code(code).unwrap_or(Exit::Bug));
     one.and(other) as u8
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+fn is_false(value: &bool) -> bool {
+    !value
 }
 
 fn write(path: Option<&Path>, text: impl FnOnce() -> String) -> Result<(), String> {
