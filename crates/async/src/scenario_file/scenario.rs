@@ -11,11 +11,9 @@ use super::model::command::Command;
 use super::model::nodes::{Budget, Nodes};
 use super::model::template::SCRIPT_INTERVAL_MS;
 use super::model::{Action, Description};
-use super::supervise::client::Clients;
 use super::supervise::node::Servers;
-use super::supervise::operator::{self, Runbook};
 use super::supervise::progress::{RECOVERY, Recovered};
-use super::supervise::{known, properties};
+use super::supervise::{client, known, operator, properties};
 use super::workload::{self, load};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS};
 use crate::builder::group::{Group, cluster_in};
@@ -33,8 +31,8 @@ const GOAL_SEEDS: u64 = 50;
 const USUAL_RUN: Duration = Duration::from_secs(20);
 
 pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Scenario {
-    let Description { layout, faults, .. } = &description;
-    let runbook = Arc::new(Runbook::new(&description));
+    let (operator, description) = (operator::of(&description), Arc::new(description));
+    let Description { layout, faults, .. } = &*description;
     let spared = description.nodes.iter().enumerate().filter(|(_, nodes)| nodes.is_spared);
     let spared = spared.flat_map(|(group, _)| layout.members(group)).collect();
     let recovered = Recovered::new(
@@ -42,7 +40,7 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
         description.setup.is_some(),
         description.turn_rules,
         properties::ledger(&description),
-        runbook.operator.clone(),
+        operator.clone(),
     );
     let recovery =
         LivenessProperty::new(RECOVERY, description.recover_within + time_for_operator(&description), recovered);
@@ -61,7 +59,7 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
         if description.workload().is_some_and(|workload| workload.model.has_transactions()) {
             builder = builder.knob_octaves(KEY_SET_INTERVALS, 1..=255);
         }
-        for (goal, seeds) in goals(&description, &runbook) {
+        for (goal, seeds) in goals(&description) {
             builder = builder.rare_goal(goal, seeds);
         }
         if let Some(model) = faults.crash_model {
@@ -72,19 +70,19 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
             .operations(1..=1)
             .arrange(load::plan)
             .safety(description.duration.clone())
-            .faults(faults.kinds.clone().with_spared(spared).with_operator(runbook.operator.clone()))
+            .faults(faults.kinds.clone().with_spared(spared).with_operator(operator.clone()))
             .checks(properties::of(&description))
             .checks(known::listener(&description.known))
             .checks(recovery.extended_by(time_for_check(&description)))
     });
 
-    let nodes = Vec::from_iter(description.nodes.iter().map(|nodes| Servers::new(nodes, &description, &runbook)));
-    let clients = Arc::new(Clients::new(&description, &runbook));
-    let of_nodes = nodes.iter().enumerate().flat_map(|(group, servers)| servers.commands(group));
-    let executables = of_nodes.chain(clients.commands()).filter_map(Command::executable).collect();
+    let servers = |group| Servers { description: Arc::clone(&description), group };
+    let groups = Vec::from_iter((0..description.nodes.len()).map(servers));
+    let commands = groups.iter().flat_map(Servers::commands).chain(client::commands(&description));
+    let (executables, known) = (commands.filter_map(Command::executable).collect(), Arc::clone(&description.known));
     let start = move |place: &Place, io: &Io<'_, Vocabulary>| match place.group {
-        Some(group) => nodes[group].boot(group, place, io),
-        None => clients.boot(place, io),
+        Some(group) => groups[group].clone().boot(place, io),
+        None => client::boot(&description, place, io),
     };
     program.setups.supervised = Some(Supervised {
         start: Box::new(start),
@@ -94,7 +92,7 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
     });
     program
         .build()
-        .accepting(move |outcome| known::find(&description.known, outcome))
+        .accepting(move |outcome| known::find(&known, outcome))
         .with_code_coverage(crate::code::report::measure)
 }
 
@@ -131,7 +129,7 @@ fn plans(description: &Description) -> Plans {
 }
 
 /// Returns each coverage goal, with the seeds within which a campaign must reach it.
-fn goals(description: &Description, runbook: &Runbook) -> Vec<(&'static str, u64)> {
+fn goals(description: &Description) -> Vec<(&'static str, u64)> {
     let Description { clients, goals, nodes, tests, .. } = description;
     let of_operator =
         nodes.iter().flat_map(|nodes| nodes.roles.goals()).chain(description.actions.iter().map(Action::goal));
@@ -139,7 +137,7 @@ fn goals(description: &Description, runbook: &Runbook) -> Vec<(&'static str, u64
     // A seed has one template, and one of its first and last commands.
     let of_tests = tests.keys().map(|name| (operator::goal_of_test(name), GOAL_SEEDS * tests.len().div_ceil(4) as u64));
     // Only half of the seeds try a change, and faults prevent many.
-    let of_members = sim::MEMBER_GOALS.into_iter().filter(|_| !runbook.operator.pools.is_empty());
+    let of_members = sim::MEMBER_GOALS.into_iter().filter(|_| nodes.iter().any(|nodes| nodes.members.is_some()));
     usual.map(|goal| (goal, GOAL_SEEDS)).chain(of_tests).chain(of_members.map(|goal| (goal, 4 * GOAL_SEEDS))).collect()
 }
 

@@ -314,6 +314,7 @@ fn mistake_names_its_own_key_and_line() {
         ),
         ("    ulimits:\n      nofile:\n        hard: 1 #!", "services.a.ulimits.nofile.hard: expected 16 to"),
         ("    entrypoint: []\n    command: [] #!", "services.a.command: expected a `command`"),
+        ("    entrypoint: ['', x] #!\n    command: [y]", "services.a.entrypoint: expected an executable"),
         ("    links:\n      - b #!", "services.a.links: expected one of the active services"),
         ("    depends_on:\n      b: {} #!", "services.a.depends_on.b: expected one of the active services"),
         (

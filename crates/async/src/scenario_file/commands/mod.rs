@@ -17,14 +17,14 @@ use sim::{CHOICE_PREFIX, Expansion, FaultKind, Outcome, Record, RunOptions, Seed
 
 pub(super) use self::draft::InitError;
 use super::ScenarioFile;
-use super::supervise::operator::Runbook;
+use super::supervise::operator;
 use crate::host::listener::OutputListener;
 
 impl ScenarioFile {
     /// Runs a seed with a warm-up, and without faults, upgrades and optional choices of Linux. The operator does everything once.
     fn run_calmly(mut self, seed: Seed, listener: OutputListener, trace: &mut dyn FnMut(&Record)) -> Outcome {
         self.description.rehearse();
-        let operator = Runbook::new(&self.description).operator;
+        let operator = operator::of(&self.description);
         let scenario = self.build().with_constant(Arc::new(listener));
         let mut case = scenario.spec().expand(seed, &Expansion { without: FaultKind::ALL.to_vec() });
         operator.rehearse(&mut case.plan, &case.nodes, seed);

@@ -29,7 +29,7 @@ pub(super) struct Definition {
     pub(super) has_build: bool,
     pub(super) replicas: u16,
     pub(super) command: Located<Option<Vec<String>>>,
-    pub(super) entrypoint: Option<Vec<String>>,
+    pub(super) entrypoint: Located<Option<Vec<String>>>,
     /// A variable without a value removes that of the image.
     pub(super) environment: BTreeMap<String, Option<String>>,
     pub(super) user: Located<Option<String>>,
@@ -115,7 +115,7 @@ impl Definition {
             has_build,
             replicas,
             command: keys.take("command").located(command)?,
-            entrypoint: command(keys.take("entrypoint"))?,
+            entrypoint: keys.take("entrypoint").located(command)?,
             environment: environment(&mut keys, variables)?,
             user: keys.take("user").located(user)?,
             groups: keys.take("group_add").texts()?,

@@ -34,12 +34,10 @@ use sim::{NodeId, TestCommand};
 
 use self::definition::Condition;
 use self::extension::{ProjectKeys, ServiceKeys};
-
 use self::project::Project;
 use self::service::Parts;
 pub(super) use self::variables::Variables;
 use super::inputs::Inputs;
-use super::keys::faults::FaultRules;
 use super::keys::server::ServerKeys;
 use super::keys::table::Kind;
 use super::keys::{Cluster, TopKeys};
@@ -80,7 +78,7 @@ pub(super) fn read(text: &str, mut variables: Variables<'_>) -> Result<Descripti
     let parts = Vec::from_iter(parts);
     for (name, service) in services {
         // A case warns if a variable has changed one of these.
-        let program = (&*service.command, &service.entrypoint, &service.environment, &*service.user);
+        let program = (&*service.command, &*service.entrypoint, &service.environment, &*service.user);
         inputs.copies.insert(format!("services.{name}"), postcard::to_allocvec(&program).expect("it is plain data"));
     }
 
@@ -92,8 +90,9 @@ pub(super) fn read(text: &str, mut variables: Variables<'_>) -> Result<Descripti
         at: &project.at,
         groups: parts.iter().map(|it| it.group(spares_drivers, &mut scope)).collect::<Result<_, _>>()?,
         layout,
+        at_answers: true,
         // An entrypoint runs `initdb` itself, and nobody can tell when that ends.
-        fault_rules: FaultRules { at_answers: true, calm_start: Some("services start without faults") },
+        calm_start: Some("services start without faults"),
         start_time: start_periods.map(Duration::from_nanos).sum::<Duration>().min(START_PERIODS_MAX),
         turn_rules: TurnRules { awaits_setup: awaits_setup.unwrap_or(!tests.is_empty()), is_rehearsal: false },
         tests: tests.clone(),

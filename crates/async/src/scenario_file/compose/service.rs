@@ -53,9 +53,9 @@ impl<'a> Parts<'a> {
             _ => self.keys.ready(&machine, scope)?.unwrap_or(Ready::Uptime),
         };
 
-        let at = &service.command.at;
-        let [entrypoint, command] = [&service.entrypoint, &service.command].map(|it| Some(literal(it.as_ref()?, at)));
-        let program = scope.main(&machine, entrypoint.as_deref(), command.as_deref(), at)?;
+        let [entrypoint, command] =
+            [&service.entrypoint, &service.command].map(|it| Some(literal(it.as_ref()?, &it.at)));
+        let program = scope.main(&machine, entrypoint.as_deref(), command.as_deref(), &service.command.at)?;
         let own = self.keys.nodes(self.name, service.replicas..=service.replicas, vec![program]);
         let (started, after) =
             service.dependencies.keys().cloned().partition(|other| service.awaits(other, Condition::Started));
@@ -64,9 +64,7 @@ impl<'a> Parts<'a> {
             is_spared: self.is_spared(spares_drivers),
             restart_codes: own.restart_codes.iter().copied().chain(restart_codes(service.restart, life)).collect(),
             after,
-            service: Some(
-                Service { life, started, has_input: service.has_input, volumes: self.files.volumes() }.into(),
-            ),
+            service: Some(Service { life, started, has_input: service.has_input, volumes: self.files.volumes() }),
             ..own
         };
         Ok(Group { nodes, keys: self.keys, machine })

@@ -34,7 +34,7 @@ fn compare_service(ours: &Definition, theirs: &Value) {
     let plain = json!({
     "image": *ours.image,
     "command": *ours.command,
-    "entrypoint": ours.entrypoint,
+    "entrypoint": *ours.entrypoint,
     "environment": Some(&ours.environment).filter(|all| !all.is_empty()),
     "user": *ours.user,
     "group_add": Some(&ours.groups).filter(|all| !all.is_empty()),

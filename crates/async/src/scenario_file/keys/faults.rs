@@ -2,6 +2,7 @@
 
 use sim::{CrashModel, FaultClass, FaultKind, PlanStyle, Plans};
 
+use super::Cluster;
 use super::table::{Kind, Located, Table, tables, values};
 use super::tree::{Node, Value};
 use super::values::{OneOf, U32, Words, words};
@@ -52,22 +53,14 @@ words! {
     CrashModel { "ext4" = Ext4, "posix" = Posix }
 }
 
-/// What the rest of a file asks of its faults.
-pub(crate) struct FaultRules {
-    /// The default of `at_answers`.
-    pub(crate) at_answers: bool,
-    /// The reason why the faults of each seed must wait for the warm-up, and keep each disk.
-    pub(crate) calm_start: Option<&'static str>,
-}
-
 impl FaultKeys {
-    pub(super) fn resolve(&self, rules: &FaultRules, suits_heavy_seeds: bool) -> Result<Faults, Mistake> {
+    pub(super) fn resolve(&self, cluster: &Cluster<'_>, suits_heavy_seeds: bool) -> Result<Faults, Mistake> {
         let added = Vec::from_iter(self.only.iter().flatten().chain(self.with.iter()));
         let base = if self.only.is_given { sim::Faults::none() } else { sim::Faults::swarm() };
         let with = added.iter().fold(base, |kinds, kind| kinds.with(kind.value));
         let kinds = values(&self.without).into_iter().fold(with, sim::Faults::without);
         let mut styles = self.styles.unwrap_or_else(|| weighted(if suits_heavy_seeds { WITH_HEAVY } else { WEIGHTS }));
-        if let Some(reason) = rules.calm_start {
+        if let Some(reason) = cluster.calm_start {
             self.styles.at.require(!styles.is_classic(), format_args!("weights, because {reason}"))?;
             if let Some(wipe) = added.iter().find(|kind| kind.value == FaultKind::Wipe) {
                 let is_removed = kinds.class(FaultKind::Wipe) == FaultClass::Excluded;
@@ -81,7 +74,7 @@ impl FaultKeys {
             are_off: self.only.is_given && added.is_empty(),
             styles,
             at_lines: *self.at_lines,
-            at_answers: self.at_answers.unwrap_or(rules.at_answers),
+            at_answers: self.at_answers.unwrap_or(cluster.at_answers),
             restarts_max: *self.max_restarts,
             crash_model: *self.crash_model,
         })

@@ -123,7 +123,7 @@ impl Scope<'_> {
             };
             resolved.working_folder = FOLDER.into();
         }
-        Ok(Command { copies: copies.into(), ..resolved })
+        Ok(Command { copies, ..resolved })
     }
 
     fn listed_copies(&mut self) -> Result<Copies, Mistake> {

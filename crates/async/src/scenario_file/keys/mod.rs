@@ -37,7 +37,7 @@ use regex_lite::Regex;
 use sim::{PlanStyle, TestCommand};
 
 use self::clients::ClientKeys;
-use self::faults::{FaultKeys, FaultRules};
+use self::faults::FaultKeys;
 use self::known::KnownKeys;
 use self::machine::{Machine, MachineKeys, Scope};
 use self::operator::ActionKeys;
@@ -125,7 +125,10 @@ pub(super) struct Cluster<'a> {
     pub(super) at: &'a Position,
     pub(super) layout: Layout,
     pub(super) groups: Vec<Group<'a>>,
-    pub(super) fault_rules: FaultRules,
+    /// The default of `faults.at_answers`.
+    pub(super) at_answers: bool,
+    /// The reason why the faults of each seed must wait for the warm-up, and keep each disk.
+    pub(super) calm_start: Option<&'static str>,
     /// The time that its nodes may need to start, beyond the usual recovery.
     pub(super) start_time: Duration,
     pub(super) tests: BTreeMap<String, TestCommand>,
@@ -159,7 +162,7 @@ impl TopKeys {
     pub(super) fn resolve(&self, cluster: Cluster<'_>, mut scope: Scope<'_>) -> Result<Description, Mistake> {
         let (scope, clients) = (&mut scope, self.clients.as_ref());
         let suits_heavy_seeds = clients.is_some_and(|(clients, _)| clients.suit_heavy_seeds(self.duration.is_given));
-        let faults = self.faults.resolve(&cluster.fault_rules, suits_heavy_seeds)?;
+        let faults = self.faults.resolve(&cluster, suits_heavy_seeds)?;
         self.check_faults(&faults, &cluster)?;
         self.check_load()?;
         let machine = match clients {

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use sim::Io;
 
@@ -20,7 +19,7 @@ use crate::vocabulary::Vocabulary;
 
 pub(crate) const FOLDER: &str = "/sim";
 
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(crate) struct Command {
     /// The first word, as the file or the image has it.
     pub(crate) executable: String,
@@ -35,7 +34,7 @@ pub(crate) struct Command {
     pub(crate) container: Container,
     pub(crate) files: BTreeMap<String, Template>,
     pub(crate) folders: Vec<Template>,
-    pub(crate) copies: Arc<Copies>,
+    pub(crate) copies: Copies,
 }
 
 impl Command {

@@ -21,7 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use regex_lite::Regex;
-use sim::{CrashModel, FaultKind, PlanStyle, Plans, Site, TestCommand};
+use sim::{CrashModel, FaultKind, NodeId, PlanStyle, Plans, Site, TestCommand};
 
 use self::clients::{Clients, Workload};
 use self::command::Command;
@@ -89,7 +89,6 @@ pub(crate) struct Faults {
     pub(crate) crash_model: Option<CrashModel>,
 }
 
-#[derive(Clone)]
 pub(crate) struct Action {
     pub(crate) name: String,
     /// None for the machine of a client.
@@ -120,6 +119,17 @@ pub(crate) struct TurnRules {
 impl Description {
     pub(crate) fn workload(&self) -> Option<&Workload> {
         self.clients.as_ref()?.workload.as_ref()
+    }
+
+    /// Returns the nodes of the groups with these names.
+    pub(crate) fn members_of(&self, names: &[String]) -> impl Iterator<Item = NodeId> {
+        let groups = self.nodes.iter().enumerate().filter(|(_, nodes)| names.contains(&nodes.name));
+        groups.flat_map(|(group, _)| self.layout.members(group))
+    }
+
+    /// Returns the actions for the machines of a group, or else for those of the clients.
+    pub(crate) fn actions_on(&self, group: Option<usize>) -> impl Iterator<Item = &Command> {
+        self.actions.iter().filter(move |action| action.group == group).map(|action| &action.command)
     }
 
     /// Turns it into a short run with a warm-up and without faults, in which the operator does everything once.

@@ -1,7 +1,6 @@
 //! A group of nodes. A service of a Compose file is one too.
 
 use std::ops::RangeInclusive;
-use std::sync::Arc;
 use std::time::Duration;
 
 use os::disk::Owner;
@@ -33,7 +32,7 @@ pub(crate) struct Nodes {
     pub(crate) rollback: Rollback,
     pub(crate) roles: Roles,
     pub(crate) members: Option<Members>,
-    pub(crate) service: Option<Arc<Service>>,
+    pub(crate) service: Option<Service>,
 }
 
 #[derive(Clone, Copy)]
@@ -45,7 +44,6 @@ pub(crate) enum Budget {
 }
 
 /// How nodes join and leave a group.
-#[derive(Clone)]
 pub(crate) struct Members {
     pub(crate) spares: u16,
     /// A node that joins runs these and `init`, in place of those of its group.

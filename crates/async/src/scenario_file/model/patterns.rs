@@ -1,7 +1,5 @@
 //! Patterns of output that reach a coverage goal or give a role, such as the line of a new leader.
 
-use std::sync::Arc;
-
 use regex_lite::Regex;
 use sim::Io;
 
@@ -9,12 +7,10 @@ use crate::record::interned;
 use crate::vocabulary::Vocabulary;
 
 /// The label and the pattern of each goal.
-#[derive(Clone)]
-pub(crate) struct Goals(Arc<[(&'static str, Regex)]>);
+pub(crate) struct Goals(Vec<(&'static str, Regex)>);
 
 /// The name and the pattern of each role of a group.
-#[derive(Clone)]
-pub(crate) struct Roles(Arc<[(&'static str, Regex)]>);
+pub(crate) struct Roles(Vec<(&'static str, Regex)>);
 
 impl Goals {
     /// Without the prefix, a fact of the harness would reach a goal such as `ready`.

@@ -1,7 +1,6 @@
 //! The sign that a node is ready.
 
 use std::ops::RangeInclusive;
-use std::sync::Arc;
 use std::time::Duration;
 
 use regex_lite::Regex;
@@ -35,16 +34,19 @@ impl Pace {
 }
 
 /// The sign that a node is ready.
-#[derive(Clone)]
 pub(crate) enum Ready {
     Line(Regex),
     Port(u16),
-    Command(Arc<Command>, Pace),
+    Command(Box<Command>, Pace),
     Uptime,
     Completion,
 }
 
 impl Ready {
+    pub(crate) fn probe(&self) -> Option<(&Command, &Pace)> {
+        if let Ready::Command(command, pace) = self { Some((command, pace)) } else { None }
+    }
+
     /// Says that the sign is missing, as a sentence without its subject.
     pub(crate) fn missing(&self) -> String {
         match self {

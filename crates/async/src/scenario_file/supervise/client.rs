@@ -9,7 +9,7 @@ use os::message::{Exit, JobId, JobOutput, Stream};
 use sim::{Io, Task, Time};
 
 use super::dialogue::Dialogue;
-use super::operator::{Runbook, Tasks};
+use super::operator::Tasks;
 use super::progress::{self, POLL, Stage, of_client, state};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
 use super::view;
@@ -19,85 +19,56 @@ use crate::host::supervisor::{Order, Supervisor};
 use crate::launch::setup::Setup;
 use crate::place::Place;
 use crate::scenario_file::model::Description;
-use crate::scenario_file::model::clients::Workload;
 use crate::scenario_file::model::command::Command;
-use crate::scenario_file::model::patterns::Goals;
 use crate::scenario_file::workload::SCRIPT_STARTED;
 use crate::vocabulary::Vocabulary;
 
-/// The programs of the clients' machines.
-pub(crate) struct Clients {
-    setup: Option<Command>,
-    setup_timeout: Duration,
-    client: Option<Command>,
-    check: Option<Command>,
-    workload: Option<Workload>,
-    goals: Goals,
-    runbook: Arc<Runbook>,
+/// Returns all that runs on the clients' machines.
+pub(crate) fn commands(description: &Description) -> impl Iterator<Item = &Command> {
+    let stages = [Stage::SettingUp, Stage::Working, Stage::Checking].into_iter();
+    stages.filter_map(|stage| command_of(stage, description)).chain(description.actions_on(None))
 }
 
-impl Clients {
-    pub(crate) fn new(description: &Description, runbook: &Arc<Runbook>) -> Clients {
-        let (setup, setup_timeout) = description.setup.clone().unzip();
-        Clients {
-            setup,
-            setup_timeout: setup_timeout.unwrap_or_default(),
-            client: description.clients.as_ref().map(|clients| clients.command.clone()),
-            check: description.check.clone(),
-            workload: description.workload().cloned(),
-            goals: description.goals.clone(),
-            runbook: Arc::clone(runbook),
-        }
+fn command_of(stage: Stage, description: &Description) -> Option<&Command> {
+    match stage {
+        Stage::SettingUp => description.setup.as_ref().map(|(command, _)| command),
+        Stage::Working => description.clients.as_ref().map(|clients| &clients.command),
+        Stage::Checking => description.check.as_ref(),
+        Stage::Waiting | Stage::Resting | Stage::Done => None,
     }
+}
 
-    pub(crate) fn commands(&self) -> impl Iterator<Item = &Command> {
-        [&self.setup, &self.client, &self.check].into_iter().flatten().chain(self.runbook.commands(None))
-    }
-
-    pub(crate) fn boot(
-        self: &Arc<Self>,
-        place: &Place,
-        io: &Io<'_, Vocabulary>,
-    ) -> (Setup, Option<Box<dyn Supervisor>>) {
-        let stage = of_client(io, |machine| {
-            // Only the first boot has calls.
-            machine.agenda.ordinals.extend(place.calls.iter().map(|call| call.ordinal));
-            machine.stage
-        });
-        let command = match stage {
-            Stage::SettingUp => self.setup.as_ref(),
-            Stage::Working => self.client.as_ref(),
-            Stage::Checking => self.check.as_ref(),
-            Stage::Waiting | Stage::Resting | Stage::Done => None,
-        };
-        let whole = view::of_program(place, io);
-        // Only the first boot installs files.
-        let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, &whole));
-        let own = if stage == Stage::Working { whole } else { view::of_operator(place, io) };
-        let setup = command.into_iter().fold(setup, |setup, command| command.launch(setup, &own, io));
-        let dialogue = self.workload.clone().filter(|_| stage == Stage::Working).map(Dialogue::new);
-        (
-            setup,
-            Some(Box::new(Client {
-                clients: self.clone(),
-                stage,
-                dialogue,
-                tasks: Tasks::new(&self.runbook, place),
-                has_begun: false,
-                last_line: None,
-                deadline: None,
-            })),
-        )
-    }
-
-    fn after_work(&self) -> Stage {
-        if self.check.is_some() { Stage::Resting } else { Stage::Done }
-    }
+pub(crate) fn boot(
+    description: &Arc<Description>,
+    place: &Place,
+    io: &Io<'_, Vocabulary>,
+) -> (Setup, Option<Box<dyn Supervisor>>) {
+    let stage = of_client(io, |machine| {
+        // Only the first boot has calls.
+        machine.agenda.ordinals.extend(place.calls.iter().map(|call| call.ordinal));
+        machine.stage
+    });
+    let whole = view::of_program(place, io);
+    // Only the first boot installs files.
+    let setup = commands(description).fold(Setup::new(), |setup, command| command.install(setup, &whole));
+    let own = if stage == Stage::Working { whole } else { view::of_operator(place, io) };
+    let setup =
+        command_of(stage, description).into_iter().fold(setup, |setup, command| command.launch(setup, &own, io));
+    let client = Client {
+        description: Arc::clone(description),
+        stage,
+        dialogue: description.workload().filter(|_| stage == Stage::Working).cloned().map(Dialogue::new),
+        tasks: Tasks::new(description, place),
+        has_begun: false,
+        last_line: None,
+        deadline: None,
+    };
+    (setup, Some(Box::new(client)))
 }
 
 /// The supervisor for one boot.
 struct Client {
-    clients: Arc<Clients>,
+    description: Arc<Description>,
     stage: Stage,
     dialogue: Option<Dialogue>,
     tasks: Tasks,
@@ -107,6 +78,14 @@ struct Client {
 }
 
 impl Client {
+    fn after_work(&self) -> Stage {
+        if self.description.check.is_some() { Stage::Resting } else { Stage::Done }
+    }
+
+    fn setup_timeout(&self) -> Duration {
+        self.description.setup.as_ref().map_or(Duration::ZERO, |(_, timeout)| *timeout)
+    }
+
     fn enter(&mut self, stage: Stage, io: &mut Io<'_, Vocabulary>) {
         self.stage = stage;
         of_client(io, |machine| (machine.stage, machine.setback) = (stage, None));
@@ -139,9 +118,9 @@ impl Client {
     fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
         match progress::with(io, |progress| (progress.has_started(), progress.is_set_up)) {
             (true, false) if io.id() == io.clients()[0] => self.start(Stage::SettingUp, "set-up", io),
-            (true, true) if self.clients.client.is_some() => self.start(Stage::Working, "client", io),
+            (true, true) if self.description.clients.is_some() => self.start(Stage::Working, "client", io),
             (true, true) => {
-                self.enter(self.clients.after_work(), io);
+                self.enter(self.after_work(), io);
                 self.act(io)
             }
             _ => self.poll(io),
@@ -151,7 +130,7 @@ impl Client {
     fn work(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
         match &mut self.dialogue {
             Some(dialogue) if dialogue.is_over(io) => {
-                self.enter(self.clients.after_work(), io);
+                self.enter(self.after_work(), io);
                 self.act(io)
             }
             Some(dialogue) => {
@@ -162,7 +141,7 @@ impl Client {
             // The end of the script would cut an action short.
             None if io.is_healed() && self.tasks.is_busy() => None,
             None if io.is_healed() => {
-                self.enter(self.clients.after_work(), io);
+                self.enter(self.after_work(), io);
                 Some(Order::Restart("the faults have ended".into()))
             }
             None => {
@@ -184,7 +163,7 @@ impl Supervisor for Client {
     }
 
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
-        self.clients.goals.hear(line, io);
+        self.description.goals.hear(line, io);
         match &mut self.dialogue {
             _ if line.trim().is_empty() => {}
             Some(dialogue) if stream == Stream::Stdout => dialogue.hear(line, io),
@@ -213,7 +192,7 @@ impl Supervisor for Client {
             (Stage::SettingUp, 0) => {
                 progress::with(io, |progress| progress.is_set_up = true);
                 state("set_up", 0, format_args!("has set the service up"), io);
-                self.enter(if self.clients.client.is_some() { Stage::Working } else { Stage::Waiting }, io);
+                self.enter(if self.description.clients.is_some() { Stage::Working } else { Stage::Waiting }, io);
             }
             // The service may not serve yet, and after a cold start faults strike too.
             (Stage::SettingUp, _) => of_client(io, |machine| machine.setback = Some(ending)),
@@ -222,7 +201,7 @@ impl Supervisor for Client {
                 if code != 0 {
                     state(CLIENT.broken, 0, format_args!("ran its script, which {ending}"), io);
                 }
-                self.enter(self.clients.after_work(), io);
+                self.enter(self.after_work(), io);
             }
             (Stage::Checking, code) => {
                 let label = if code == 0 { CHECK_PASSED } else { CHECK.broken };
@@ -243,13 +222,13 @@ impl Supervisor for Client {
         self.deadline = None;
         match self.stage {
             Stage::Waiting => self.wait(io),
-            Stage::SettingUp if io.now().as_duration() >= self.clients.setup_timeout => {
-                let what = format!("ran for its whole `timeout` of {:?}", self.clients.setup_timeout);
+            Stage::SettingUp if io.now().as_duration() >= self.setup_timeout() => {
+                let what = format!("ran for its whole `timeout` of {:?}", self.setup_timeout());
                 of_client(io, |machine| machine.setback = Some(what.clone()));
                 Some(Order::Restart(format!("the set-up {what}")))
             }
             Stage::SettingUp => {
-                self.deadline = Some(Time::from_duration(self.clients.setup_timeout));
+                self.deadline = Some(Time::from_duration(self.setup_timeout()));
                 None
             }
             Stage::Working => self.work(io),

@@ -5,14 +5,13 @@
 use std::sync::Arc;
 
 use os::message::{Exit, Stream};
-use sim::{Io, Membership, NodeId, Time};
+use sim::{Io, Membership, Time};
 
-use super::operator::{Runbook, Tasks, TestCommands};
+use super::operator::Tasks;
 use super::probe::Probe;
 use super::progress::{self, NodeStage, POLL, READY, of_node, state};
 use super::properties::INIT;
-use super::server::Rules;
-use super::view;
+use super::{server, view};
 use crate::diagnostics::ending::after_line;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
@@ -20,127 +19,87 @@ use crate::launch::setup::Setup;
 use crate::place::Place;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::command::Command;
-use crate::scenario_file::model::nodes::{Life, Members, Nodes, Service};
-use crate::scenario_file::model::readiness::{Pace, Ready};
+use crate::scenario_file::model::nodes::{Life, Members, Nodes};
+use crate::scenario_file::model::readiness::Ready;
 use crate::vocabulary::Vocabulary;
 
 const NOT_ADMITTED: &str = "did not finish its `members.init`";
 
-/// The programs of one group.
-pub(crate) struct Servers {
-    /// One for each version, or the only one.
-    versions: Vec<Command>,
-    init: Option<Command>,
-    probe: Option<(Arc<Command>, Pace)>,
-    awaited: Awaited,
-    rules: Rules,
-    members: Option<Members>,
-    runbook: Arc<Runbook>,
-}
-
-/// The nodes that must have been ready before a group starts, and those that only must have started.
+/// One group of a description. Its supervisors share it.
 #[derive(Clone)]
-struct Awaited {
-    ready: Vec<NodeId>,
-    started: Vec<NodeId>,
+pub(crate) struct Servers {
+    pub(crate) description: Arc<Description>,
+    pub(crate) group: usize,
 }
 
 impl Servers {
-    pub(crate) fn new(nodes: &Nodes, description: &Description, runbook: &Arc<Runbook>) -> Servers {
-        let members = |names: &[String]| {
-            let groups = description.nodes.iter().enumerate().filter(|(_, other)| names.contains(&other.name));
-            groups.flat_map(|(group, _)| description.layout.members(group)).collect()
-        };
-        Servers {
-            versions: nodes.programs.clone(),
-            init: nodes.init.clone(),
-            probe: if let Some(Ready::Command(command, pace)) = nodes.ready.clone() {
-                Some((command, pace))
-            } else {
-                None
-            },
-            awaited: Awaited {
-                ready: members(&nodes.after),
-                started: members(nodes.service.as_ref().map_or(&[], |it| &it.started)),
-            },
-            rules: Rules::of(nodes, description),
-            members: nodes.members.clone(),
-            runbook: Arc::clone(runbook),
-        }
+    pub(super) fn nodes(&self) -> &Nodes {
+        &self.description.nodes[self.group]
     }
 
-    pub(crate) fn commands(&self, group: usize) -> impl Iterator<Item = &Command> {
-        let of_operator =
-            self.members.iter().flat_map(|newcomer| &newcomer.init).chain(self.runbook.commands(Some(group)));
-        self.versions
-            .iter()
-            .chain(&self.init)
-            .chain(self.probe.iter().map(|(command, _)| &**command))
-            .chain(of_operator)
+    /// Returns all that runs on its machines.
+    pub(crate) fn commands(&self) -> impl Iterator<Item = &Command> {
+        let Nodes { programs, init, ready, members, .. } = self.nodes();
+        let probe = ready.iter().filter_map(|ready| Some(ready.probe()?.0));
+        let own = programs.iter().chain(init).chain(probe).chain(members.iter().flat_map(|members| &members.init));
+        let changes = members.iter().flat_map(|members| members.join.iter().chain([&members.leave]));
+        own.chain(self.description.actions_on(Some(self.group))).chain(changes)
     }
 
-    pub(crate) fn boot(
-        &self,
-        group: usize,
-        place: &Place,
-        io: &Io<'_, Vocabulary>,
-    ) -> (Setup, Option<Box<dyn Supervisor>>) {
-        let (tasks, place) = (Tasks::new(&self.runbook, place), &view::of_program(place, io));
+    pub(crate) fn boot(self, place: &Place, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
+        let (nodes, tasks) = (self.nodes(), Tasks::new(&self.description, place));
+        let place = &view::of_program(place, io);
 
         // Only a new disk gets files, so it gets those of all commands.
-        let setup = self.commands(group).fold(Setup::new(), |setup, command| command.install(setup, place));
+        let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, place));
         let (is_initialised, newcomer) = of_node(io, |node| {
             node.is_initialised &= !io.has_new_disk();
             node.is_newcomer |= io.membership(io.id()) == Membership::Joining;
-            (node.is_initialised, self.members.as_ref().filter(|_| node.is_newcomer))
+            (node.is_initialised, nodes.members.as_ref().filter(|_| node.is_newcomer))
         });
-        if let Some(service) = self.rules.service.clone().filter(|_| of_node(io, |node| node.has_completed())) {
-            (setup, Some(Box::new(Completed { group, service, is_stated: false })))
-        } else if must_wait(&self.awaited, io) {
+        if nodes.service.is_some() && of_node(io, |node| node.has_completed()) {
+            (setup, Some(Box::new(Completed { servers: self, is_stated: false })))
+        } else if self.must_wait(io) {
             of_node(io, |node| node.missing = Some("waited for the groups of `after`".into()));
-            (setup, Some(Box::new(Waiting { awaited: self.awaited.clone(), deadline: Time::ZERO })))
+            (setup, Some(Box::new(Waiting { servers: self, deadline: Time::ZERO })))
         } else if let Some(Members { init: Some(init), timeout, .. }) = newcomer.filter(|_| !is_initialised) {
             // A later try keeps the setback of the one before.
             if io.has_new_disk() || of_node(io, |node| node.stage == NodeStage::Waiting) {
                 of_node(io, |node| node.initialise(NOT_ADMITTED));
             }
-            (
-                init.launch(setup, place, io),
-                Some(Box::new(Initialising {
-                    rules: self.rules.clone(),
-                    last_line: None,
-                    try_until: Some(Time::from_duration(*timeout)),
-                })),
-            )
-        } else if let Some(init) = self.init.as_ref().filter(|_| !is_initialised) {
+            let (setup, try_until) = (init.launch(setup, place, io), Some(Time::from_duration(*timeout)));
+            (setup, Some(Box::new(Initialising { servers: self, last_line: None, try_until })))
+        } else if let Some(init) = nodes.init.as_ref().filter(|_| !is_initialised) {
             of_node(io, |node| node.initialise("did not finish its `init`"));
             (
                 init.launch(setup, place, io),
-                Some(Box::new(Initialising { rules: self.rules.clone(), last_line: None, try_until: None })),
+                Some(Box::new(Initialising { servers: self, last_line: None, try_until: None })),
             )
         } else {
-            let probe = self.probe.as_ref().map(|(command, pace)| Probe::new(command.words(place, io), pace.clone()));
-            let versions = newcomer.map_or(&self.versions, |newcomer| &newcomer.programs);
-            (
-                versions[place.version_position()].launch(setup, place, io),
-                Some(self.rules.watch(group, probe, tasks, TestCommands::new(&self.runbook), io)),
-            )
+            let probe = nodes.ready.as_ref().and_then(Ready::probe);
+            let probe = probe.map(|(command, pace)| Probe::new(command.words(place, io), pace.clone()));
+            let versions = newcomer.map_or(&nodes.programs, |newcomer| &newcomer.programs);
+            (versions[place.version_position()].launch(setup, place, io), Some(server::watch(self, probe, tasks, io)))
         }
     }
-}
 
-fn must_wait(Awaited { ready, started }: &Awaited, io: &Io<'_, Vocabulary>) -> bool {
-    // Docker needs time for each start. Without the wait, the order of names would decide whether a dependency is ahead.
-    let is_early = !started.is_empty() && io.incarnation() == 1 && io.now() == Time::ZERO;
-    is_early
-        || progress::with(io, |progress| {
-            ready.iter().any(|id| progress.is_starting(*id)) || started.iter().any(|id| !progress.has_run(*id))
-        })
+    /// Some groups must have been ready before it starts, and others only must have started.
+    fn must_wait(&self, io: &Io<'_, Vocabulary>) -> bool {
+        let Nodes { after, service, .. } = self.nodes();
+        let started = service.as_ref().map_or(&[][..], |service| &service.started);
+        // Docker needs time for each start. Without the wait, the order of names would decide whether a dependency is ahead.
+        let is_early = !started.is_empty() && io.incarnation() == 1 && io.now() == Time::ZERO;
+        is_early
+            || progress::with(io, |progress| {
+                self.description.members_of(after).any(|id| progress.is_starting(id))
+                    || self.description.members_of(started).any(|id| !progress.has_run(id))
+            })
+    }
 }
 
 /// The supervisor of a machine without a program.
 struct Waiting {
-    awaited: Awaited,
+    servers: Servers,
     deadline: Time,
 }
 
@@ -157,7 +116,7 @@ impl Supervisor for Waiting {
 
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
         self.deadline = io.now() + POLL;
-        (!must_wait(&self.awaited, io)).then(|| Order::Restart("its turn to start has come".into()))
+        (!self.servers.must_wait(io)).then(|| Order::Restart("its turn to start has come".into()))
     }
 
     fn deadline(&self) -> Option<Time> {
@@ -167,8 +126,7 @@ impl Supervisor for Waiting {
 
 /// The supervisor of a machine whose service has done its work. It counts as ready.
 struct Completed {
-    group: usize,
-    service: Arc<Service>,
+    servers: Servers,
     is_stated: bool,
 }
 
@@ -178,9 +136,9 @@ impl Supervisor for Completed {
     }
 
     fn on_mount(&self, io: &mut Io<'_, Vocabulary>) {
-        if self.service.life == Life::OneShot {
+        if let Some(service) = self.servers.nodes().service.as_ref().filter(|it| it.life == Life::OneShot) {
             let mut volumes = progress::with(io, |progress| std::mem::take(&mut progress.volumes));
-            volumes.take(&self.service.volumes, io);
+            volumes.take(&service.volumes, io);
             progress::with(io, |progress| progress.volumes = volumes);
         }
     }
@@ -193,7 +151,7 @@ impl Supervisor for Completed {
 
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
         if !std::mem::replace(&mut self.is_stated, true) {
-            state(READY, self.group as u64, format_args!("has completed"), io);
+            state(READY, self.servers.group as u64, format_args!("has completed"), io);
         }
         None
     }
@@ -201,7 +159,7 @@ impl Supervisor for Completed {
 
 /// The supervisor of `init`. No operator would start a server on the remains of a crashed `initdb`, so no fault strikes its machine.
 struct Initialising {
-    rules: Rules,
+    servers: Servers,
     last_line: Option<String>,
     /// The timeout of `members.init`. That command meets the faults of the other nodes, so it starts again until it succeeds.
     try_until: Option<Time>,
@@ -220,7 +178,7 @@ impl Supervisor for Initialising {
     }
 
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
-        self.rules.judge(line, io);
+        server::judge(self.servers.nodes(), line, io);
         if !line.trim().is_empty() {
             self.last_line = Some(line.to_owned());
         }

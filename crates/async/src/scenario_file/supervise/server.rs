@@ -1,14 +1,13 @@
 //! The watch over a node's server.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
 use os::message::{Exit, JobId, JobOutput, Stream};
-use regex_lite::Regex;
 use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
 use super::known;
+use super::node::Servers;
 use super::operator::{Tasks, TestCommands};
 use super::probe::{Probe, Verdict};
 use super::progress::{NodeStage, READY, is_in_service, next_look, of_node, state, with};
@@ -16,90 +15,53 @@ use super::properties::{INIT, OUTPUT};
 use crate::diagnostics::ending::{after_line, shortened};
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
-use crate::scenario_file::model::Description;
-use crate::scenario_file::model::nodes::{Life, Nodes, Service};
-use crate::scenario_file::model::patterns::{Goals, Roles};
+use crate::scenario_file::model::nodes::{Life, Nodes};
 use crate::scenario_file::model::readiness::{Ready, UPTIME};
 use crate::vocabulary::Vocabulary;
 
 /// A plan prints the template of a line, so it keeps only this many characters.
 const TEMPLATE_CHARACTERS_MAX: usize = 100;
 
-/// What matters in the output and the end of a node.
-#[derive(Clone)]
-pub(crate) struct Rules {
-    ready: Option<Ready>,
-    is_spared: bool,
-    fail_on: Option<Regex>,
-    goals: Goals,
-    roles: Roles,
-    sigterm_code: u8,
-    restart_codes: Vec<u8>,
-    life: Life,
-    probation_max: Duration,
-    pub(crate) service: Option<Arc<Service>>,
+/// Takes a line of the server or of `init`.
+pub(super) fn judge(nodes: &Nodes, line: &str, io: &mut Io<'_, Vocabulary>) {
+    known::hear(line, io);
+    if nodes.fail_on.as_ref().is_some_and(|pattern| pattern.is_match(line)) {
+        state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
+    }
 }
 
-impl Rules {
-    pub(crate) fn of(nodes: &Nodes, description: &Description) -> Rules {
-        Rules {
-            ready: nodes.ready.clone(),
-            is_spared: nodes.is_spared,
-            fail_on: nodes.fail_on.clone(),
-            goals: description.goals.clone(),
-            probation_max: description.recover_within / 2,
-            roles: nodes.roles.clone(),
-            sigterm_code: nodes.sigterm_code,
-            restart_codes: nodes.restart_codes.clone(),
-            life: nodes.life(),
-            service: nodes.service.clone(),
-        }
-    }
-
-    /// Takes a line of the server or of `init`.
-    pub(crate) fn judge(&self, line: &str, io: &mut Io<'_, Vocabulary>) {
-        known::hear(line, io);
-        if self.fail_on.as_ref().is_some_and(|pattern| pattern.is_match(line)) {
-            state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
-        }
-    }
-
-    /// Returns the supervisor for one boot of a node.
-    pub(crate) fn watch(
-        &self,
-        group: usize,
-        probe: Option<Probe>,
-        tasks: Tasks,
-        tests: TestCommands,
-        io: &Io<'_, Vocabulary>,
-    ) -> Box<dyn Supervisor> {
-        let (uptime, is_first_boot) = of_node(io, |node| {
-            let exit = node.last_exit.take().map_or(String::new(), |exit| format!(" (it last {exit})"));
-            node.missing = self.ready.as_ref().map(|ready| ready.missing() + &exit);
-            let is_first_boot = !node.has_started();
-            let is_checked_again = self.service.is_some() && probe.is_some();
-            node.stage = NodeStage::Started { life: self.life, is_checked_again };
-            (node.probation, is_first_boot)
-        });
-        Box::new(Watch {
-            rules: self.clone(),
-            group,
-            is_first_boot,
-            is_ready: false,
-            probe,
-            tasks,
-            tests,
-            uptime,
-            resting: None,
-            is_signalled: false,
-            last_line: None,
-        })
-    }
+/// Returns the supervisor for one boot of a node.
+pub(super) fn watch(
+    servers: Servers,
+    probe: Option<Probe>,
+    tasks: Tasks,
+    io: &Io<'_, Vocabulary>,
+) -> Box<dyn Supervisor> {
+    let nodes = servers.nodes();
+    let (uptime, is_first_boot) = of_node(io, |node| {
+        let exit = node.last_exit.take().map_or(String::new(), |exit| format!(" (it last {exit})"));
+        node.missing = nodes.ready.as_ref().map(|ready| ready.missing() + &exit);
+        let is_first_boot = !node.has_started();
+        let is_checked_again = nodes.service.is_some() && probe.is_some();
+        node.stage = NodeStage::Started { life: nodes.life(), is_checked_again };
+        (node.probation, is_first_boot)
+    });
+    Box::new(Watch {
+        tests: TestCommands::new(&servers.description),
+        servers,
+        is_first_boot,
+        is_ready: false,
+        probe,
+        tasks,
+        uptime,
+        resting: None,
+        is_signalled: false,
+        last_line: None,
+    })
 }
 
 struct Watch {
-    rules: Rules,
-    group: usize,
+    servers: Servers,
     is_first_boot: bool,
     is_ready: bool,
     /// It ends once the node is ready.
@@ -117,14 +79,18 @@ struct Watch {
 }
 
 impl Watch {
+    fn nodes(&self) -> &Nodes {
+        self.servers.nodes()
+    }
+
     /// The time at which it is ready without any sign.
     fn ready_at(&self) -> Option<Time> {
-        (!self.is_ready && matches!(self.rules.ready, Some(Ready::Uptime)))
+        (!self.is_ready && matches!(self.nodes().ready, Some(Ready::Uptime)))
             .then(|| Time::from_duration(self.uptime.max(UPTIME)))
     }
 
     fn note_setback(&self, setback: &str, io: &Io<'_, Vocabulary>) {
-        let missing = self.rules.ready.as_ref().map(|ready| format!("{} (it last {setback})", ready.missing()));
+        let missing = self.nodes().ready.as_ref().map(|ready| format!("{} (it last {setback})", ready.missing()));
         of_node(io, |node| node.missing = missing);
     }
 
@@ -134,7 +100,7 @@ impl Watch {
         self.resting = self
             .probe
             .take()
-            .filter(|_| self.rules.service.is_some() && !io.is_healed())
+            .filter(|_| self.nodes().service.is_some() && !io.is_healed())
             .map(|probe| (probe, io.now()));
         of_node(io, |node| node.probation = Duration::ZERO);
         if io.membership(io.id()) != Membership::Joining || self.tasks.join(io) {
@@ -147,17 +113,17 @@ impl Watch {
             state(OPERATOR_FACT, 0, format_args!("has joined its group"), io);
             io.end_change(io.id());
         }
-        state(READY, self.group as u64, format_args!("is ready"), io);
+        state(READY, self.servers.group as u64, format_args!("is ready"), io);
     }
 }
 
 impl Supervisor for Watch {
     fn gives_input(&self) -> bool {
-        self.rules.service.as_ref().is_some_and(|service| service.has_input)
+        self.nodes().service.as_ref().is_some_and(|service| service.has_input)
     }
 
     fn on_mount(&self, io: &mut Io<'_, Vocabulary>) {
-        if let Some(service) = self.rules.service.as_ref().filter(|_| self.is_first_boot) {
+        if let Some(service) = self.nodes().service.as_ref().filter(|_| self.is_first_boot) {
             with(io, |progress| progress.volumes.clone()).give(&service.volumes, io);
         }
     }
@@ -172,30 +138,30 @@ impl Supervisor for Watch {
     }
 
     fn is_spared(&self) -> bool {
-        self.rules.is_spared
+        self.nodes().is_spared
     }
 
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         // The first election would reach a goal such as "a new leader" in each seed.
         if is_in_service(io) {
-            self.rules.goals.hear(line, io);
+            self.servers.description.goals.hear(line, io);
         }
-        self.rules.judge(line, io);
-        self.rules.roles.hear(line, io);
-        if self.rules.service.is_some() && !line.trim().is_empty() {
+        judge(self.nodes(), line, io);
+        self.nodes().roles.hear(line, io);
+        if self.nodes().service.is_some() && !line.trim().is_empty() {
             line.clone_into(self.last_line.get_or_insert_default());
         }
-        if !self.rules.is_spared {
+        if !self.nodes().is_spared {
             io.printed(|| template(line));
         }
-        if !self.is_ready && matches!(&self.rules.ready, Some(Ready::Line(pattern)) if pattern.is_match(line)) {
+        if !self.is_ready && matches!(&self.nodes().ready, Some(Ready::Line(pattern)) if pattern.is_match(line)) {
             self.become_ready(io);
         }
     }
 
     fn on_port(&mut self, address: SocketAddr, io: &mut Io<'_, Vocabulary>) {
         let port = address.port();
-        match self.rules.ready {
+        match self.nodes().ready {
             _ if self.is_ready => {}
             // Some start scripts first run a private server there.
             Some(Ready::Port(wanted)) if wanted == port && address.ip().is_loopback() => {
@@ -237,29 +203,30 @@ impl Supervisor for Watch {
 
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
         let ending = format!("{}{}", exit.reason, after_line(self.last_line.take()));
-        if exit.code == 0 && self.rules.life != Life::Server {
+        if exit.code == 0 && self.nodes().life() != Life::Server {
             let stage = match self.is_signalled {
                 // After a fault it starts again.
-                true => NodeStage::Started { life: self.rules.life, is_checked_again: false },
-                false => NodeStage::Completed(self.rules.life),
+                true => NodeStage::Started { life: self.nodes().life(), is_checked_again: false },
+                false => NodeStage::Completed(self.nodes().life()),
             };
             of_node(io, |node| node.stage = stage);
             Ending::Planned
-        } else if self.rules.restart_codes.contains(&exit.code) {
-            if self.rules.service.is_some() {
+        } else if self.nodes().restart_codes.contains(&exit.code) {
+            if self.nodes().service.is_some() {
                 self.note_setback(&ending, io);
                 // A program can try for some seconds before it gives up.
                 let has_failed = exit.code != 0 && !self.is_signalled;
-                let probation = has_failed.then(|| (2 * io.now().as_duration()).min(self.rules.probation_max));
+                let probation_max = self.servers.description.recover_within / 2;
+                let probation = has_failed.then(|| (2 * io.now().as_duration()).min(probation_max));
                 of_node(io, |node| {
                     (node.last_exit, node.probation) = (Some(ending), probation.unwrap_or(node.probation))
                 });
             }
             Ending::Planned
-        } else if self.rules.life == Life::OneShot {
+        } else if self.nodes().life() == Life::OneShot {
             state(INIT.broken, 0, format_args!("had to complete, but {ending}"), io);
             Ending::Planned
-        } else if exit.code == self.rules.sigterm_code || exit.is_clean() {
+        } else if exit.code == self.nodes().sigterm_code || exit.is_clean() {
             Ending::Clean
         } else {
             Ending::Undeclared
@@ -267,7 +234,7 @@ impl Supervisor for Watch {
     }
 
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
-        if (!self.is_ready && self.rules.ready.is_none()) || self.ready_at().is_some_and(|time| time <= io.now()) {
+        if (!self.is_ready && self.nodes().ready.is_none()) || self.ready_at().is_some_and(|time| time <= io.now()) {
             self.become_ready(io);
         }
         if let Some((probe, _)) = self.resting.take_if(|_| io.is_healed()) {

@@ -16,7 +16,6 @@ use sim::PlanStyle;
 
 pub(super) use self::group::GroupKeys;
 use super::inputs::Inputs;
-use super::keys::faults::FaultRules;
 use super::keys::machine::MachineKeys;
 use super::keys::server::ServerKeys;
 use super::keys::table::{Kind, Located, Table, tables};
@@ -54,7 +53,8 @@ pub(super) fn read(text: &str, inputs: &mut Inputs) -> Result<Description, Mista
         at: &nodes.at,
         layout,
         groups: groups.collect::<Result<_, _>>()?,
-        fault_rules: FaultRules { at_answers: false, calm_start },
+        at_answers: false,
+        calm_start,
         start_time: Duration::ZERO,
         tests: BTreeMap::new(),
         turn_rules: TurnRules::default(),

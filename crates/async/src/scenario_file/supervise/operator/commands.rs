@@ -8,9 +8,9 @@ use sim::{Io, OPERATOR_FACT, Task, Time};
 
 use super::tasks::FIRST_JOB;
 use super::transcript::Transcript;
-use super::{CANCELLED, Runbook, goal_of_test};
+use super::{CANCELLED, goal_of_test};
 use crate::host::supervisor::Order;
-use crate::scenario_file::model::TEMPLATES;
+use crate::scenario_file::model::{Description, TEMPLATES};
 use crate::scenario_file::supervise::progress::{self, POLL, TURN_ENDED, state};
 use crate::scenario_file::supervise::properties::COMMAND;
 use crate::scenario_file::supervise::turns::Turn;
@@ -20,7 +20,7 @@ use crate::vocabulary::Vocabulary;
 const FIRST_TEST: u32 = FIRST_JOB.0 + (1 << 30);
 
 pub(crate) struct TestCommands {
-    runbook: Arc<Runbook>,
+    description: Arc<Description>,
     jobs: BTreeMap<JobId, Running>,
     /// The time at which it kills the commands that have outlasted the heal.
     patient_until: Option<Time>,
@@ -36,15 +36,20 @@ struct Running {
 }
 
 impl TestCommands {
-    pub(crate) fn new(runbook: &Arc<Runbook>) -> TestCommands {
-        TestCommands { runbook: Arc::clone(runbook), jobs: BTreeMap::new(), patient_until: None, deadline: None }
+    pub(crate) fn new(description: &Arc<Description>) -> TestCommands {
+        TestCommands {
+            description: Arc::clone(description),
+            jobs: BTreeMap::new(),
+            patient_until: None,
+            deadline: None,
+        }
     }
 
     /// Takes a task of the engine, and returns whether it is a test command.
     pub(crate) fn take(&self, task: Task, io: &mut Io<'_, Vocabulary>) -> bool {
         let Task::Run(position) = task else { return false };
-        let (name, site) = &self.runbook.operator.commands[position];
-        let Some(test) = site.test() else { return false };
+        let Some(position) = position.checked_sub(self.description.actions.len()) else { return false };
+        let (name, test) = self.description.tests.iter().nth(position).expect("the operator has this command");
         let asked = match test.nodes.contains(&io.id()) {
             true => progress::with(io, |progress| progress.turns.ask(name, test.prefix, io.id())),
             false => Err("it belongs to other services"),
@@ -61,7 +66,7 @@ impl TestCommands {
 
     /// `is_ready` tells whether the program of this machine is.
     pub(crate) fn act(&mut self, is_ready: bool, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
-        let patience = self.runbook.patience?;
+        let patience = (!self.description.tests.is_empty()).then_some(self.description.recover_within)?;
         let (is_involved, are_cancelled) =
             progress::with(io, |it| (it.turns.involves(io.id()), it.turns.are_cancelled()));
         if !is_involved {
@@ -87,7 +92,8 @@ impl TestCommands {
 
     /// Takes the output of any job.
     pub(crate) fn hear(&mut self, id: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
-        let Some(code) = self.jobs.get_mut(&id).and_then(|job| job.transcript.hear(output, &self.runbook.goals, io))
+        let Some(code) =
+            self.jobs.get_mut(&id).and_then(|job| job.transcript.hear(output, &self.description.goals, io))
         else {
             return;
         };

@@ -6,10 +6,11 @@ use std::time::Duration;
 use os::message::{Job, JobId, JobOutput};
 use sim::{Io, NodeId, OPERATOR_FACT, Task, Time};
 
-use super::Runbook;
 use super::transcript::Transcript;
 use crate::host::supervisor::Order;
 use crate::place::Place;
+use crate::scenario_file::model::Description;
+use crate::scenario_file::model::nodes::Members;
 use crate::scenario_file::supervise::progress::{self, is_in_service, state};
 use crate::scenario_file::supervise::view;
 use crate::vocabulary::Vocabulary;
@@ -22,7 +23,7 @@ pub(crate) const FIRST_JOB: JobId = JobId(1 << 31);
 const RETRY: Duration = Duration::from_secs(2);
 
 pub(crate) struct Tasks {
-    runbook: Arc<Runbook>,
+    description: Arc<Description>,
     /// It has the spare nodes too, because the members can change during a boot.
     place: Place,
     open: Vec<Open>,
@@ -51,8 +52,8 @@ enum Stage {
 }
 
 impl Tasks {
-    pub(crate) fn new(runbook: &Arc<Runbook>, place: &Place) -> Tasks {
-        Tasks { runbook: Arc::clone(runbook), place: place.clone(), open: Vec::new(), next_job: FIRST_JOB }
+    pub(crate) fn new(description: &Arc<Description>, place: &Place) -> Tasks {
+        Tasks { description: Arc::clone(description), place: place.clone(), open: Vec::new(), next_job: FIRST_JOB }
     }
 
     /// Takes a task of the engine. `is_ready` tells whether the program of this machine is.
@@ -60,7 +61,8 @@ impl Tasks {
         match task {
             Task::Run(position) => {
                 // An edited plan can give a test command to a client.
-                let (Some(action), purpose) = (self.runbook.actions.get(position), Purpose::Action(position)) else {
+                let (Some(action), purpose) = (self.description.actions.get(position), Purpose::Action(position))
+                else {
                     return;
                 };
                 let reason = if action.group != self.place.group {
@@ -87,7 +89,7 @@ impl Tasks {
 
     /// Lets this node join its group. Returns whether that needs no command.
     pub(crate) fn join(&mut self, io: &Io<'_, Vocabulary>) -> bool {
-        let has_command = self.runbook.changes_of(self.place.group).is_some_and(|changes| changes.join.is_some());
+        let has_command = self.members().is_some_and(|members| members.join.is_some());
         if has_command {
             progress::of_node(io, |node| node.missing = Some("did not finish its `members.join`".into()));
             self.plan(Purpose::Join, io.now(), io);
@@ -118,7 +120,7 @@ impl Tasks {
     /// Takes the output of any job. Returns whether this node has just joined.
     pub(crate) fn hear(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) -> bool {
         let Some(position) = self.open.iter().position(|open| open.job == job) else { return false };
-        let Some(code) = self.open[position].transcript.hear(output, &self.runbook.goals, io) else { return false };
+        let Some(code) = self.open[position].transcript.hear(output, &self.description.goals, io) else { return false };
         let Open { purpose, stage, transcript, .. } = self.open.remove(position);
         self.publish(io);
         let ending =
@@ -128,6 +130,10 @@ impl Tasks {
             _ => self.fail(purpose, &(ending + &transcript.after_line()), io),
         }
         code == 0 && purpose == Purpose::Join
+    }
+
+    fn members(&self) -> Option<&Members> {
+        self.description.nodes[self.place.group?].members.as_ref()
     }
 
     fn plan(&mut self, purpose: Purpose, start: Time, io: &Io<'_, Vocabulary>) {
@@ -152,12 +158,12 @@ impl Tasks {
     /// Returns the words of a job, and its timeout.
     fn command(&self, purpose: Purpose, io: &Io<'_, Vocabulary>) -> (Vec<String>, Duration) {
         let mut place = view::of_operator(&self.place, io);
-        let changes = || self.runbook.changes_of(self.place.group).expect("only a group with spare nodes changes");
+        let members = || self.members().expect("only a group with spare nodes changes");
         let (command, timeout) = match purpose {
             Purpose::Action(position) => {
-                (&self.runbook.actions[position].command, self.runbook.actions[position].timeout)
+                (&self.description.actions[position].command, self.description.actions[position].timeout)
             }
-            Purpose::Join => (changes().join.as_ref().expect("the join has a command"), changes().timeout),
+            Purpose::Join => (members().join.as_ref().expect("the join has a command"), members().timeout),
             Purpose::Remove(id) => {
                 place.own = place
                     .nodes
@@ -165,7 +171,7 @@ impl Tasks {
                     .find(|host| host.address == address_of(id))
                     .expect("the case has this node")
                     .clone();
-                (&changes().leave, changes().timeout)
+                (&members().leave, members().timeout)
             }
         };
         (command.words(&place, io), timeout)
@@ -174,7 +180,7 @@ impl Tasks {
     fn succeed(&self, purpose: Purpose, io: &mut Io<'_, Vocabulary>) {
         match purpose {
             Purpose::Action(position) => {
-                let action = &self.runbook.actions[position];
+                let action = &self.description.actions[position];
                 io.count(action.goal(), 1);
                 state(OPERATOR_FACT, 0, format_args!("has run `{}`", action.name), io);
             }
@@ -193,7 +199,7 @@ impl Tasks {
                 state(
                     OPERATOR_FACT,
                     0,
-                    format_args!("ran `{}`, which {ending}", self.runbook.actions[position].name),
+                    format_args!("ran `{}`, which {ending}", self.description.actions[position].name),
                     io,
                 );
             }
