@@ -11,7 +11,7 @@ use super::model::command::Command;
 use super::model::nodes::{Budget, Nodes};
 use super::model::template::SCRIPT_INTERVAL_MS;
 use super::model::{Action, Description};
-use super::supervise::node::Servers;
+use super::supervise::group::Servers;
 use super::supervise::progress::{RECOVERY, Recovered};
 use super::supervise::{client, known, operator, properties};
 use super::workload::{self, load};

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `client` | the stages of a client's machine |
 //! | `dialogue` | the operations and answers of one client program |
+//! | `group` | the part of the model that the nodes of a group share |
 //! | `node` | the stages of a node |
 //! | `server` | the watch over a node's server |
 //! | `probe` | the command that tells whether a node is ready |
@@ -19,8 +20,9 @@
 mod changes;
 pub(super) mod client;
 mod dialogue;
+pub(super) mod group;
 pub(super) mod known;
-pub(super) mod node;
+mod node;
 pub(super) mod operator;
 mod probe;
 pub(super) mod progress;

@@ -2,11 +2,10 @@
 //!
 //! A process runs one executable, so each stage is a boot of its own.
 
-use std::sync::Arc;
-
 use os::message::{Exit, Stream};
 use sim::{Io, Membership, Time};
 
+use super::group::Servers;
 use super::operator::Tasks;
 use super::probe::Probe;
 use super::progress::{self, NodeStage, POLL, READY, of_node, state};
@@ -17,35 +16,13 @@ use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::launch::setup::Setup;
 use crate::place::Place;
-use crate::scenario_file::model::Description;
-use crate::scenario_file::model::command::Command;
 use crate::scenario_file::model::nodes::{Life, Members, Nodes};
 use crate::scenario_file::model::readiness::Ready;
 use crate::vocabulary::Vocabulary;
 
 const NOT_ADMITTED: &str = "did not finish its `members.init`";
 
-/// One group of a description. Its supervisors share it.
-#[derive(Clone)]
-pub(crate) struct Servers {
-    pub(crate) description: Arc<Description>,
-    pub(crate) group: usize,
-}
-
 impl Servers {
-    pub(super) fn nodes(&self) -> &Nodes {
-        &self.description.nodes[self.group]
-    }
-
-    /// Returns all that runs on its machines.
-    pub(crate) fn commands(&self) -> impl Iterator<Item = &Command> {
-        let Nodes { programs, init, ready, members, .. } = self.nodes();
-        let probe = ready.iter().filter_map(|ready| Some(ready.probe()?.0));
-        let own = programs.iter().chain(init).chain(probe).chain(members.iter().flat_map(|members| &members.init));
-        let changes = members.iter().flat_map(|members| members.join.iter().chain([&members.leave]));
-        own.chain(self.description.actions_on(Some(self.group))).chain(changes)
-    }
-
     pub(crate) fn boot(self, place: &Place, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
         let (nodes, tasks) = (self.nodes(), Tasks::new(&self.description, place));
         let place = &view::of_program(place, io);

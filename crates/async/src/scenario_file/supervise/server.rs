@@ -6,8 +6,8 @@ use std::time::Duration;
 use os::message::{Exit, JobId, JobOutput, Stream};
 use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
+use super::group::Servers;
 use super::known;
-use super::node::Servers;
 use super::operator::{Tasks, TestCommands};
 use super::probe::{Probe, Verdict};
 use super::progress::{NodeStage, READY, is_in_service, next_look, of_node, state, with};

@@ -1,0 +1,29 @@
+//! One group of nodes, as its supervisors see it.
+
+use std::sync::Arc;
+
+use crate::scenario_file::model::Description;
+use crate::scenario_file::model::command::Command;
+use crate::scenario_file::model::nodes::Nodes;
+
+/// One group of a description. Its supervisors share it.
+#[derive(Clone)]
+pub(crate) struct Servers {
+    pub(crate) description: Arc<Description>,
+    pub(crate) group: usize,
+}
+
+impl Servers {
+    pub(super) fn nodes(&self) -> &Nodes {
+        &self.description.nodes[self.group]
+    }
+
+    /// Returns all that runs on its machines.
+    pub(crate) fn commands(&self) -> impl Iterator<Item = &Command> {
+        let Nodes { programs, init, ready, members, .. } = self.nodes();
+        let probe = ready.iter().filter_map(|ready| Some(ready.probe()?.0));
+        let own = programs.iter().chain(init).chain(probe).chain(members.iter().flat_map(|members| &members.init));
+        let changes = members.iter().flat_map(|members| members.join.iter().chain([&members.leave]));
+        own.chain(self.description.actions_on(Some(self.group))).chain(changes)
+    }
+}
