@@ -93,8 +93,7 @@ fn act(scenarios: &[Scenario], arguments: &Arguments, writes_document: bool) -> 
 fn measure(scenarios: &[Scenario], arguments: &Arguments) -> Result<Report, String> {
     // As above. It reads the executable, which a count of instructions must not include.
     drop(hosted::idle_etcd());
-    let usual = Bench::value_variants().iter().copied().filter(|bench| *bench != Bench::Servers);
-    let benches = if arguments.names.is_empty() { usual.collect() } else { arguments.names.clone() };
+    let benches = if arguments.names.is_empty() { Bench::usual() } else { arguments.names.clone() };
     let effort = Effort { events: arguments.events, rounds: arguments.rounds };
     let mut report = Report::default();
     for bench in benches {

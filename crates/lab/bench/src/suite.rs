@@ -41,6 +41,11 @@ pub(crate) enum Bench {
 }
 
 impl Bench {
+    /// The benchmarks of a run without names, which writes the document.
+    pub(crate) fn usual() -> Vec<Bench> {
+        Bench::value_variants().iter().copied().filter(|bench| *bench != Bench::Servers).collect()
+    }
+
     pub(crate) fn name(self) -> String {
         self.to_possible_value().expect("no benchmark is hidden").get_name().to_owned()
     }

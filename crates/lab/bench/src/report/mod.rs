@@ -93,7 +93,7 @@ mod tests {
 
     #[test]
     fn document_has_a_place_for_each_table() {
-        for bench in <crate::suite::Bench as clap::ValueEnum>::value_variants() {
+        for bench in crate::suite::Bench::usual() {
             assert!(include_str!("document.md").contains(&format!("\n{{{}}}\n", bench.name())), "{bench:?}");
         }
     }
