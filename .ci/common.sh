@@ -15,8 +15,9 @@ if [ -d ../shared/data/histories ]; then
     export SQUALL_HISTORIES
 fi
 
+# Our reader resolves a link in the path of a mount, and `docker-compose config` does not.
 if [ -d ../shared/data/compose ]; then
-    SQUALL_COMPOSE_FILES=$(cd ../shared/data/compose && pwd)
+    SQUALL_COMPOSE_FILES=$(cd ../shared/data/compose && pwd -P)
     export SQUALL_COMPOSE_FILES
 fi
 
