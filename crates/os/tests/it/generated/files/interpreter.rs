@@ -122,6 +122,13 @@ impl Interpreter {
                     [0, 1].map(|index| Status::of_descriptor(registers[index]).map(|it| (it.mode, it.inode)));
                 to != from && !is_direct(registers[0]) && !is_direct(registers[1])
             }
+            // Both sides would write 2 GiB of zeros from the holes of a huge file.
+            "copy_file_range"
+                if registers[4] < 0
+                    && Status::of_descriptor(registers[0]).is_some_and(|it| it.len > RESERVED_MAX as u64) =>
+            {
+                false
+            }
             "splice" | "copy_file_range" => !is_direct(registers[0]) && !is_direct(registers[2]),
             "fallocate" => registers[3] <= RESERVED_MAX || words[1].contains("PUNCH_HOLE"),
             "read" | "readv" | "pread64" | "preadv" | "preadv2" if is_direct(registers[0]) => {
