@@ -7,7 +7,7 @@ use os::choice::Choice;
 use os::message::Behaviour;
 use sim::internal::knobs::{
     DISK_ERROR_PPM, DISK_RECOVERY_PPM, FAILED_PAGES_PPM, LISTING_PPM, PREEMPTION_PPM, SHORT_WRITE_PPM, SPLIT_PPM,
-    SPURIOUS_WAKE_PPM, TIMER_SLACK_NS, WAKE_ORDER_PPM,
+    SPURIOUS_WAKE_PPM, TIMER_SLACK_NS, VERDICT_RULES, WAKE_ORDER_PPM,
 };
 use sim::{
     CHOICE_PREFIX, CRASH_MODEL, Checks, CrashModel, FULL_VDSO, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL,
@@ -27,7 +27,8 @@ pub(crate) const SCHEDULES: RangeInclusive<u64> =
     ThreadSchedule::RandomWalk.to_knob()..=ThreadSchedule::Starvation.to_knob();
 
 /// The knobs that are off in [classic](Plans::classic) seeds. Each new one belongs here.
-const NOT_CLASSIC: [&str; 6] = [FULL_VDSO, WRITEBACK, sim::FIXED_FOLDER, SIGSTOP_PPM, PREEMPTION_PPM, PROCESSOR_LEVEL];
+const NOT_CLASSIC: [&str; 7] =
+    [FULL_VDSO, WRITEBACK, sim::FIXED_FOLDER, SIGSTOP_PPM, PREEMPTION_PPM, PROCESSOR_LEVEL, VERDICT_RULES];
 
 /// Returns the name of the knob, and the largest value of a fresh seed.
 fn knob(choice: Choice) -> (&'static str, u64) {
@@ -80,11 +81,16 @@ where
     let builder = absent.fold(builder, |builder, name| builder.default_knob(name, 0..=0));
     let ranges = knobs()
         .map(|(name, most)| (name, 0..=most))
-        .chain([(PROCESSOR_LEVEL, DEFAULT_LEVEL..=DEFAULT_LEVEL), (FULL_VDSO, 1..=1)]);
+        .chain([(PROCESSOR_LEVEL, DEFAULT_LEVEL..=DEFAULT_LEVEL), (FULL_VDSO, 1..=1), (VERDICT_RULES, 1..=1)]);
     let builder =
         ranges.filter(|(name, _)| applies(name)).fold(builder, |builder, (name, all)| builder.default_knob(name, all));
     let builder = builder.default_knob(THREAD_SCHEDULE, SCHEDULES).default_knob(WRITEBACK, 1..=1);
     if os::is_instrumented() { builder.default_knob(INSTRUMENTED, 1..=1) } else { builder }
+}
+
+/// Whether the case has [`VERDICT_RULES`]. A stored case without it must run as it always has.
+pub(crate) fn has_verdict_rules<P: Protocol>(io: &Io<'_, P>) -> bool {
+    io.find_knob(VERDICT_RULES) == Some(1)
 }
 
 /// Draws the behaviour of a process from now on. A scenario that no `Program` has built may lack its knobs.

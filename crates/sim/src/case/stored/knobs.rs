@@ -98,6 +98,8 @@ knobs! {
     FIXED_FOLDER = "sim.fixed_folder" { max: Some(1), is_of_boot: true }
     /// At 1, the vDSO of executables also serves `gettimeofday`, `time` and the coarse, raw and boot clocks.
     FULL_VDSO = "sim.full_vdso" { max: Some(1), is_of_boot: true }
+    /// The rules by which hosted programs get ready, recover and are excused. At 0 they are those of commit 51900de0.
+    VERDICT_RULES = "sim.verdict_rules" { max: Some(1), is_of_boot: true }
 
     /// The chance that a stop of a running process begins with `SIGTERM`.
     SIGTERM_PPM = "sim.os.sigterm_ppm" {}
