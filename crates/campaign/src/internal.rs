@@ -1,6 +1,7 @@
 //! Names for the other crates of Squall. Any version may change them.
 
 pub use crate::scenario::builder::{BoxedBuilder, boxed, default_seeds};
+pub use crate::scenario::settled_by;
 
 /// The parts from which a program builds its command line.
 #[cfg(feature = "cli")]

@@ -8,7 +8,7 @@ use std::process::Termination;
 use std::thread;
 use std::time::Duration;
 
-use campaign::internal::boxed;
+use campaign::internal::{boxed, settled_by};
 use campaign::{Builder, Scenario};
 use oracle::bank::{Balanced, Bank};
 use oracle::isolation::{Isolation, Level};
@@ -26,6 +26,7 @@ use sim::{
 use crate::checks::answers::Unanswered;
 use crate::checks::assertions::Assertions;
 use crate::checks::linearizability::Linearizable;
+use crate::checks::malformed::{self, Malformed};
 use crate::diagnostics::ending::failure_of;
 use crate::host::Hosted;
 use crate::host::blueprint::{Blueprint, BootArguments, SetupOf, Setups};
@@ -310,7 +311,8 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let builder = fingerprints.declare(choices::declare(builder, plans, has_executables));
         let folders = setups.supervised.as_ref().map(|supervised| supervised.folders.clone());
         let builder = if folders.is_some() { builder.default_knob(sim::FIXED_FOLDER, 1..=1) } else { builder };
-        let scenario = builder.checks((Unanswered::default(), fingerprints, Assertions)).build();
+        let scenario = builder.checks((Unanswered::default(), fingerprints, Assertions, Malformed::default())).build();
+        let scenario = settled_by(scenario, malformed::settle);
         let scenario =
             if has_executables { real_files::attach(scenario, folders.unwrap_or_default()) } else { scenario };
         let (name, spec) = (scenario.name(), scenario.spec());

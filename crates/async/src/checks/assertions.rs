@@ -8,7 +8,8 @@ use serde_json::Value;
 use sim::internal::labels::RESERVED_PREFIX;
 use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, OPERATOR_FACT, Observed, content_hash};
 
-use super::records::Splitter;
+use super::malformed;
+use super::records::{Piece, Splitter};
 use crate::diagnostics::ending::{give_up, shortened};
 use crate::record::{Recorded, Stated, interned};
 use crate::vocabulary::Vocabulary;
@@ -21,7 +22,9 @@ pub(crate) const DEVICE: &str = "/dev/assertions";
 /// The name of a property is also in that of a file.
 const NAME_BYTES_MAX: usize = 48;
 
-const RECORD_BYTES_MAX: usize = 1 << 20;
+const SHOWN_BYTES_MAX: usize = 400;
+
+const ENDLESS: &str = "it does not end";
 
 /// Other records guide the search of Antithesis, or mark events.
 #[derive(Deserialize)]
@@ -64,31 +67,51 @@ struct Location {
 }
 
 /// The records of one boot.
-#[derive(Default)]
 pub(crate) struct Reader {
     records: Splitter,
+    /// Whether it looks for records without an end. Older cases run without that.
+    is_strict: bool,
+    /// Whether a kill may have cut the present record short.
+    may_be_cut: bool,
 }
 
 impl Reader {
+    pub(crate) fn new(is_strict: bool) -> Reader {
+        Reader { records: Splitter::default(), is_strict, may_be_cut: false }
+    }
+
+    /// Learns that the harness kills some processes of the machine.
+    pub(crate) fn on_kill(&mut self) {
+        self.may_be_cut = !self.records.begun().is_empty();
+    }
+
     /// Takes one write to the device. Returns whether it has reported `setup_complete`.
     pub(crate) fn hear(&mut self, text: &[u8], io: &mut Io<'_, Vocabulary>) -> bool {
         let mut is_set_up = false;
         for byte in text {
-            match self.records.push(*byte).map(|record| serde_json::from_slice::<Line>(&record)) {
+            let piece = self.records.push(*byte).or_else(|| self.is_strict.then(|| self.records.catch_up())?);
+            let Some(Piece { text, json }) = piece else { continue };
+            let is_cut = std::mem::take(&mut self.may_be_cut) && !looks_whole(&text);
+            match json.map(|json| serde_json::from_slice::<Line>(&json)) {
                 Some(Ok(line)) => {
                     line.antithesis_assert.into_iter().for_each(|assertion| assertion.report(io));
                     line.squall_stop_faults.into_iter().for_each(|seconds| stop_faults(&seconds, io));
                     is_set_up |= line.antithesis_setup["status"] == "complete";
                 }
-                Some(Err(error)) => refuse(&error.to_string()),
-                None => {}
+                Some(Err(error)) => malformed::note(refusal(&text, &error.to_string()), io),
+                None if is_cut => {}
+                None => malformed::note(refusal(&text, ENDLESS), io),
             }
         }
-        if self.records.size() > RECORD_BYTES_MAX {
-            refuse("it does not end");
-        }
+        let begun = Some(self.records.begun()).filter(|text| self.is_strict && looks_whole(text));
+        malformed::suspect(begun.map(|text| refusal(text, ENDLESS)), io);
         is_set_up
     }
+}
+
+/// Whether the program has probably written all of a record. The end of its process or of the run can come between two writes.
+fn looks_whole(text: &[u8]) -> bool {
+    text.ends_with(b"}\n") || text.ends_with(b"}}")
 }
 
 fn stop_faults(seconds: &str, io: &mut Io<'_, Vocabulary>) {
@@ -100,9 +123,12 @@ fn stop_faults(seconds: &str, io: &mut Io<'_, Vocabulary>) {
     io.fact(Stated::new(OPERATOR_FACT, 0, Recorded::of_text(format!("stops the faults for {seconds}s"))));
 }
 
-fn refuse(error: &str) -> ! {
-    let limit = format!("wrote something to {DEVICE} that is no record of the Antithesis SDK, of up to 1 MiB: {error}");
-    give_up(&shortened(limit), &format!("set {VARIABLE} to /dev/null"), "")
+/// Returns a sentence without its subject.
+fn refusal(text: &[u8], error: &str) -> String {
+    let shown = String::from_utf8_lossy(&text[..text.len().min(SHOWN_BYTES_MAX)]);
+    let limit = format!("wrote something to {DEVICE} that is no record of the Antithesis SDK, of up to 1 MiB");
+    let way_out = format!("write valid JSON, or set {VARIABLE} to /dev/null");
+    format!("{limit}: {}: `{}`.\nway out: {way_out}", shortened(error.into()), shown.trim_end().replace(char::is_control, " "))
 }
 
 impl Assertion {

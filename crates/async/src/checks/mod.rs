@@ -7,11 +7,13 @@
 //! | `messages` | the operations as those on a broker |
 //! | `assertions` | the assertions of the Antithesis SDK |
 //! | `records` | the output of that SDK, as valid JSON |
+//! | `malformed` | refuses a run with a malformed record |
 //! | `answers` | counts the operations without an answer |
 
 pub(crate) mod answers;
 pub(crate) mod assertions;
 pub(crate) mod linearizability;
+pub(crate) mod malformed;
 mod messages;
 mod records;
 mod transactions;

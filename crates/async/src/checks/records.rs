@@ -2,6 +2,9 @@
 //!
 //! The SDKs print the values of a program as they are: `nan`, an integer of 600 digits, a string with a line feed, a lone surrogate or
 //! a byte that is no UTF-8. Each such value becomes a string.
+//!
+//! So the end of a line need not end a record, and a stray quote would take all later records into one string. But the start of a
+//! record is no part of any other, and the splitter begins anew there.
 
 use std::mem;
 
@@ -10,15 +13,28 @@ use serde_json::Value;
 /// The deepest nesting that `serde_json` reads. A deeper value is left out.
 const DEPTH_MAX: usize = 127;
 
+const RECORD_BYTES_MAX: usize = 1 << 20;
+
+/// The records that Squall reads begin so.
+const STARTS: [&[u8]; 2] = [b"{\"antithesis_", b"{\"squall_"];
+
+/// A part of the output.
+pub(super) struct Piece {
+    /// As the program has written it.
+    pub(super) text: Vec<u8>,
+    /// None if the record does not end.
+    pub(super) json: Option<Vec<u8>>,
+}
+
 /// Finds the end of a record by its brackets. Older SDKs write the end of a line apart, so another thread can put its record in between.
 #[derive(Default)]
 pub(super) struct Splitter {
+    text: Vec<u8>,
     record: Vec<u8>,
     /// The string, number or word that has begun.
     token: Vec<u8>,
     state: State,
     depth: usize,
-    size: usize,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -30,22 +46,39 @@ enum State {
 }
 
 impl Splitter {
-    /// The number of bytes since the last record.
-    pub(super) fn size(&self) -> usize {
-        self.size
+    /// The text of the record that has begun.
+    pub(super) fn begun(&self) -> &[u8] {
+        &self.text
+    }
+
+    /// Gives up the record that has begun, if its last bytes are the start of another one.
+    pub(super) fn catch_up(&mut self) -> Option<Piece> {
+        let (before, start) = STARTS.iter().find_map(|start| Some((self.text.strip_suffix(*start)?, *start)))?;
+        // The details of an assertion can quote a record.
+        if matches!(before.iter().rfind(|byte| **byte != b' ')?, b':' | b',' | b'[') {
+            return None;
+        }
+        let text = before.to_vec();
+        *self = Splitter::default();
+        start.iter().for_each(|byte| drop(self.push(*byte)));
+        Some(Piece { text, json: None })
     }
 
     /// Returns the record that this byte completes. Text outside of any braces comes back at once, for the parser to refuse.
-    pub(super) fn push(&mut self, byte: u8) -> Option<Vec<u8>> {
+    pub(super) fn push(&mut self, byte: u8) -> Option<Piece> {
         if self.depth == 0 && byte != b'{' {
-            return (!byte.is_ascii_whitespace()).then(|| vec![byte]);
+            return (!byte.is_ascii_whitespace()).then(|| Piece { text: vec![byte], json: Some(vec![byte]) });
         }
-        self.size += 1;
+        self.text.push(byte);
+        if self.text.len() > RECORD_BYTES_MAX {
+            return Some(Piece { text: mem::take(self).text, json: None });
+        }
         match (self.state, byte) {
             (State::Outside, b'{' | b'[' | b'}' | b']' | b',' | b':' | b' ' | b'\t' | b'\r' | b'\n') => {
                 self.end_token();
                 self.punctuate(byte);
-                return (self.depth == 0).then(|| mem::take(self).record);
+                let Splitter { text, record, .. } = (self.depth == 0).then(|| mem::take(self))?;
+                return Some(Piece { text, json: Some(record) });
             }
             (State::Outside, b'"') | (State::AfterBackslash, _) => self.state = State::InString,
             (State::InString, b'"') => self.state = State::Outside,

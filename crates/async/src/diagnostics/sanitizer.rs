@@ -3,9 +3,10 @@
 //! The exit code is not enough: some sanitizers let the process go on, and nobody sees the code of a child.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use os::message::Stream;
+use os::message::{Job, JobId, JobOutput, Stream};
 use sim::Time;
 
 use super::ending::{give_up, shortened};
@@ -24,19 +25,42 @@ const COMPILED: &str = "c cc cpp cxx c++ h hh hpp hxx def inc inl ipp tcc m mm l
 #[derive(Default)]
 pub(crate) struct Scanner {
     begun: Streams,
+    /// The program of each job, and the lines that it has begun. The children of a job can print after its end.
+    jobs: BTreeMap<JobId, (String, Streams)>,
     report: Option<Report>,
+}
+
+/// Only the lines of one source belong to a report.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Source {
+    job: Option<JobId>,
+    stream: Stream,
 }
 
 impl Scanner {
     pub(crate) fn hear(&mut self, stream: Stream, text: &[u8], now: Time) {
-        self.begun.split(stream, text, |line| {
-            let line = without_colours(line);
-            match &mut self.report {
-                Some(report) if report.stream == stream && !report.is_complete => report.add(&line, now),
-                Some(_) => {}
-                None => self.report = Report::begin(stream, &line, now),
-            }
-        });
+        self.begun.split(stream, text, |line| take(&mut self.report, Source { job: None, stream }, line, now));
+    }
+
+    /// Reads the output of this job too.
+    pub(crate) fn watch(&mut self, job: &Job) {
+        self.jobs.insert(job.id, (job.words.first().cloned().unwrap_or_default(), Streams::default()));
+    }
+
+    /// Takes the output of any job. Returns whether this job has a report.
+    pub(crate) fn hear_job(&mut self, id: JobId, output: &JobOutput, now: Time) -> bool {
+        let Some((program, begun)) = self.jobs.get_mut(&id) else { return false };
+        let mut on_line = |stream, line: &str| take(&mut self.report, Source { job: Some(id), stream }, line, now);
+        match output {
+            JobOutput::Print(stream, text) => begun.split(*stream, text, |line| on_line(*stream, line)),
+            JobOutput::Exited(_) => begun.flush(on_line),
+        }
+        let Some(report) = self.report.as_mut().filter(|report| report.source.job == Some(id)) else { return false };
+        report.program = Some(program.clone());
+        if matches!(output, JobOutput::Exited(_)) {
+            report.due = now;
+        }
+        true
     }
 
     pub(crate) fn report(&self) -> Option<&Report> {
@@ -44,13 +68,24 @@ impl Scanner {
     }
 }
 
+fn take(report: &mut Option<Report>, source: Source, line: &str, now: Time) {
+    let line = without_colours(line);
+    match report {
+        Some(report) if report.source == source && !report.is_complete => report.add(&line, now),
+        Some(_) => {}
+        None => *report = Report::begin(source, &line, now),
+    }
+}
+
 /// A report, from its headline on.
 pub(crate) struct Report {
     kind: Kind,
-    stream: Stream,
+    source: Source,
+    /// The program of its job.
+    program: Option<String>,
     /// The name of the sanitizer, and what it has found.
     summary: String,
-    lines: Vec<String>,
+    pub(crate) lines: Vec<String>,
     is_complete: bool,
     /// The time from which the run waits for no further line.
     pub(crate) due: Time,
@@ -78,14 +113,15 @@ impl Report {
             };
             give_up(&format!("has a sanitizer that cannot work in the simulation: {:?}", self.summary), way_out, "");
         }
-        sim::fail_by_sanitizer(&self.summary, identity(&self.summary), &self.lines.join("\n"))
+        let origin = self.program.as_ref().map(|program| format!(", from its command {program:?}")).unwrap_or_default();
+        sim::fail_by_sanitizer(&(self.summary.clone() + &origin), identity(&self.summary), &self.lines.join("\n"))
     }
 
-    fn begin(stream: Stream, line: &str, now: Time) -> Option<Report> {
+    fn begin(source: Source, line: &str, now: Time) -> Option<Report> {
         let (kind, summary) = headline(line)?;
         let due = if matches!(kind, Kind::Summarised | Kind::GoRace) { now + REPORT_TIME_MAX } else { now };
         let lines = vec![shortened(line.to_owned())];
-        Some(Report { kind, stream, summary: shortened(summary), lines, is_complete: false, due })
+        Some(Report { kind, source, program: None, summary: shortened(summary), lines, is_complete: false, due })
     }
 
     fn add(&mut self, line: &str, now: Time) {

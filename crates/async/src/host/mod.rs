@@ -35,7 +35,7 @@ use std::sync::Arc;
 
 use os::Ended;
 use os::disk::{DiskOutput, Mount};
-use os::message::{Boot, Exit, Input, Output, Panic, Pause, killed_by};
+use os::message::{Boot, Exit, Input, JobId, JobOutput, Output, Panic, Pause, killed_by};
 use sim::{Io, NodeId, OperationId, Process, Refusal, Request, SWITCHES, Signal, Stop, THREAD_NOTE, Time};
 
 use self::blueprint::{Prepared, prepare};
@@ -131,6 +131,7 @@ impl Process for Hosted {
     fn on_signal(&mut self, signal: Signal, io: &mut Io<'_, Vocabulary>) {
         self.exit_policy.on_signal(signal, io.now());
         if matches!(signal, Signal::Terminate | Signal::KillChild) {
+            self.assertions.on_kill();
             self.supervision.iter_mut().for_each(|it| it.supervisor.on_signal());
         }
         let input = match signal {
@@ -197,7 +198,7 @@ impl Hosted {
             disk: Disk::default(),
             printed: Printed::default(),
             scanner: is_executable.then(Scanner::default),
-            assertions: assertions::Reader::default(),
+            assertions: assertions::Reader::new(choices::has_verdict_rules(io)),
             supervision: supervisor.map(Supervision::new),
             contacts,
             listener: io.context().get(),
@@ -257,8 +258,14 @@ impl Hosted {
                 self.show(OutputEvent::Input(&text), io);
                 self.run(Some(Input::Text(text)), io);
             }
-            Some(Order::StartJob(job)) => self.run(Some(Input::StartJob(job)), io),
-            Some(Order::KillJob(job)) => self.run(Some(Input::KillJob(job)), io),
+            Some(Order::StartJob(job)) => {
+                self.scanner.iter_mut().filter(|_| choices::has_verdict_rules(io)).for_each(|it| it.watch(&job));
+                self.run(Some(Input::StartJob(job)), io);
+            }
+            Some(Order::KillJob(job)) => {
+                self.assertions.on_kill();
+                self.run(Some(Input::KillJob(job)), io);
+            }
             Some(Order::Restart(reason)) => {
                 self.fail_by_any_report(io);
                 self.supervision = None;
@@ -337,6 +344,7 @@ impl Hosted {
     /// Even the beginning of a sanitizer's report explains more than the end of the program, and nothing excuses it.
     fn fail_by_any_report(&mut self, io: &mut Io<'_, Vocabulary>) {
         if let Some(report) = self.scanner.as_ref().and_then(Scanner::report) {
+            self.supervision.iter().for_each(|it| it.supervisor.on_report(&report.lines, io));
             self.printed.rescue(io);
             report.fail();
         }
@@ -367,9 +375,7 @@ impl Hosted {
                 }
             }
             Output::Job(visit::JOB, output) => visit::hear(output, io),
-            Output::Job(job, output) => {
-                self.supervision.iter_mut().for_each(|it| it.supervisor.on_job(job, &output, io))
-            }
+            Output::Job(job, output) => self.hear_job(job, &output, io),
             Output::Listening { address, .. } => {
                 self.supervision.iter_mut().for_each(|it| it.supervisor.on_port(address, io))
             }
@@ -408,6 +414,15 @@ impl Hosted {
             Output::Backtrace(_) | Output::Remains(_) | Output::Threads(_) => {
                 unreachable!("a node sends these only on request")
             }
+        }
+    }
+
+    /// The exit code of a job would explain less than its sanitizer's report, so the supervisor learns no more of such a job.
+    fn hear_job(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
+        if !self.scanner.as_mut().is_some_and(|scanner| scanner.hear_job(job, output, io.now())) {
+            self.supervision.iter_mut().for_each(|it| it.supervisor.on_job(job, output, io));
+        } else if let JobOutput::Print(_, text) = output {
+            self.printed.print(text, io);
         }
     }
 

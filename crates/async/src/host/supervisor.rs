@@ -58,6 +58,9 @@ pub(crate) trait Supervisor: Send + Sync {
     /// Receives a line that the program has printed, without its end.
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>);
 
+    /// Receives the lines of a sanitizer's report, which ends the run.
+    fn on_report(&self, _: &[String], _: &Io<'_, Vocabulary>) {}
+
     /// Learns that a node has sent data to the program, or that the program has sent a datagram, which may need no answer.
     fn on_data(&mut self, _: &Io<'_, Vocabulary>) {}
 

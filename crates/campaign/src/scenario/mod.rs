@@ -144,6 +144,17 @@ impl Scenario {
     }
 }
 
+/// Lets a function correct the outcome of each run, by what only its end can tell.
+pub fn settled_by(scenario: Scenario, settle: fn(&mut Outcome)) -> Scenario {
+    let unsettled = scenario.run;
+    let run: Box<Run> = Box::new(move |context, case, options, show| {
+        let mut outcome = unsettled(context, case, options, show)?;
+        settle(&mut outcome);
+        Ok(outcome)
+    });
+    Scenario { run, ..scenario }
+}
+
 /// Returns the signatures with these names. The name of `raft::log_matching` is the signature itself or `log_matching`.
 ///
 /// # Errors

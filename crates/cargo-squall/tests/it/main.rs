@@ -17,6 +17,7 @@ mod messages;
 mod mistakes;
 mod needs;
 mod operator;
+mod output;
 mod pauses;
 mod plans;
 mod processes;

@@ -40,7 +40,7 @@ tables! {
         /// It must match the explanation, which follows that line.
         message: Option<Regex>,
         /// It must match a line that the failed node has printed since its last boot. Any node counts for a wrong or missing answer, and
-        /// for a failed script or check.
+        /// for a failed script or check, and so do the lines of this script or check.
         output: Option<Regex>,
         /// A [kind of fault](faults.md) that has struck in the run, on any node.
         fault: Option<OneOf<FaultKind>>,

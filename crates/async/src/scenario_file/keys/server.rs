@@ -27,7 +27,7 @@ tables! {
         /// With `false`, [no fault strikes](scenario-files.md#groups-without-faults) its nodes.
         /// [Some services](../guides/servers/test-commands.md#settings) have that default.
         faults: bool = true,
-        /// A line that matches it violates the property `output`.
+        /// A line that matches it violates the property `output`. It applies to [all programs of a node](scenario-files.md#judged-output) except probes.
         fail_on: Option<Regex>,
         /// A further exit code of an orderly shutdown, besides 0 and 143.
         sigterm_code: ExitCode = 0,

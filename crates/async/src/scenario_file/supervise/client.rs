@@ -12,7 +12,7 @@ use super::dialogue::Dialogue;
 use super::operator::Tasks;
 use super::progress::{self, POLL, Stage, of_client, state};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
-use super::view;
+use super::{known, view};
 use crate::diagnostics::ending::after_line;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
@@ -162,8 +162,16 @@ impl Supervisor for Client {
         self.stage == Stage::Working
     }
 
+    fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {
+        lines.iter().for_each(|line| known::hear(line, io));
+    }
+
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         self.description.goals.hear(line, io);
+        // A client with a model prints the errors of each fault, and these must not excuse a wrong answer.
+        if self.dialogue.is_none() {
+            known::hear(line, io);
+        }
         match &mut self.dialogue {
             _ if line.trim().is_empty() => {}
             Some(dialogue) if stream == Stream::Stdout => dialogue.hear(line, io),

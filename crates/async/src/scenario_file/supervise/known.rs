@@ -25,7 +25,7 @@ struct Heard {
     labels: BTreeMap<NodeId, BTreeSet<&'static str>>,
 }
 
-/// Takes a line of a node.
+/// Takes a line of a node or a client.
 pub(crate) fn hear(line: &str, io: &Io<'_, Vocabulary>) {
     let Some(mut heard) = io.context().lock::<Heard>() else { return };
     let Heard { failures, labels } = &mut *heard;
@@ -57,6 +57,7 @@ pub(crate) fn find(failures: &[KnownFailure], outcome: &Outcome) -> Option<Strin
 }
 
 /// The line of one node must not excuse the exit of another. A failure of the whole cluster can have its cause in any node.
+/// The line of a client excuses only a failure of this client.
 fn was_printed(name: &str, violation: &Violation, outcome: &Outcome) -> bool {
     let failed = match violation.node {
         // A client that crashes has a bug of its own.
@@ -71,7 +72,11 @@ fn was_printed(name: &str, violation: &Violation, outcome: &Outcome) -> bool {
     };
     let end = label_end(name);
     let mut nodes = outcome.reached.keys().filter_map(|label| label.strip_prefix(PROCESS_PREFIX)?.strip_suffix(&end));
-    nodes.any(|node| failed.is_none_or(|failed| failed.to_string() == node))
+    let counts = |id: NodeId| match id.is_client() {
+        true => violation.node == Some(id),
+        false => failed.is_none_or(|failed| failed == id),
+    };
+    nodes.any(|node| node.parse().is_ok_and(counts))
 }
 
 fn label_end(name: &str) -> String {

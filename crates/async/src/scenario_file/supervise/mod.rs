@@ -10,6 +10,7 @@
 //! | `probe` | the command that tells whether a node is ready |
 //! | `operator` | actions, joins, removals and test commands |
 //! | `properties` | the checkers of a scenario |
+//! | `output` | the lines that fail a run |
 //! | `known` | the failures that a scenario accepts |
 //! | `progress` | how far a run has come |
 //! | `turns` | the order of test commands |
@@ -24,6 +25,7 @@ pub(super) mod group;
 pub(super) mod known;
 mod node;
 pub(super) mod operator;
+mod output;
 mod probe;
 pub(super) mod progress;
 pub(super) mod properties;

@@ -10,7 +10,7 @@ use super::operator::Tasks;
 use super::probe::Probe;
 use super::progress::{self, NodeStage, POLL, READY, of_node, state};
 use super::properties::INIT;
-use super::{server, view};
+use super::{known, output, server, view};
 use crate::diagnostics::ending::after_line;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
@@ -154,8 +154,12 @@ impl Supervisor for Initialising {
         true
     }
 
+    fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {
+        lines.iter().for_each(|line| known::hear(line, io));
+    }
+
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
-        server::judge(self.servers.nodes(), line, io);
+        output::judge(self.servers.nodes(), line, io);
         if !line.trim().is_empty() {
             self.last_line = Some(line.to_owned());
         }

@@ -9,10 +9,11 @@ use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 use super::group::Servers;
 use super::known;
 use super::operator::{Tasks, TestCommands};
+use super::output::judge;
 use super::probe::{Probe, Verdict};
 use super::progress::{NodeStage, READY, is_in_service, next_look, of_node, state, with};
-use super::properties::{INIT, OUTPUT};
-use crate::diagnostics::ending::{after_line, shortened};
+use super::properties::INIT;
+use crate::diagnostics::ending::after_line;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::scenario_file::model::nodes::{Life, Nodes};
@@ -21,14 +22,6 @@ use crate::vocabulary::Vocabulary;
 
 /// A plan prints the template of a line, so it keeps only this many characters.
 const TEMPLATE_CHARACTERS_MAX: usize = 100;
-
-/// Takes a line of the server or of `init`.
-pub(super) fn judge(nodes: &Nodes, line: &str, io: &mut Io<'_, Vocabulary>) {
-    known::hear(line, io);
-    if nodes.fail_on.as_ref().is_some_and(|pattern| pattern.is_match(line)) {
-        state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
-    }
-}
 
 /// Returns the supervisor for one boot of a node.
 pub(super) fn watch(
@@ -139,6 +132,10 @@ impl Supervisor for Watch {
 
     fn is_spared(&self) -> bool {
         self.nodes().is_spared
+    }
+
+    fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {
+        lines.iter().for_each(|line| known::hear(line, io));
     }
 
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {

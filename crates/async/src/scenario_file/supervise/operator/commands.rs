@@ -86,14 +86,14 @@ impl TestCommands {
         let id = JobId(FIRST_TEST + turn.number);
         state(OPERATOR_FACT, 0, format_args!("starts `{}`", turn.name), io);
         self.jobs
-            .insert(id, Running { turn, transcript: Transcript::default(), is_disturbed: false, is_killed: false });
+            .insert(id, Running { turn, transcript: Transcript::new(turn.name), is_disturbed: false, is_killed: false });
         Some(Order::StartJob(Job { id, words: vec![format!("{TEMPLATES}/{}", turn.name)] }))
     }
 
     /// Takes the output of any job.
     pub(crate) fn hear(&mut self, id: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
         let Some(code) =
-            self.jobs.get_mut(&id).and_then(|job| job.transcript.hear(output, &self.description.goals, io))
+            self.jobs.get_mut(&id).and_then(|job| job.transcript.hear(output, &self.description, io))
         else {
             return;
         };

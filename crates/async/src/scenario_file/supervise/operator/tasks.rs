@@ -120,7 +120,7 @@ impl Tasks {
     /// Takes the output of any job. Returns whether this node has just joined.
     pub(crate) fn hear(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) -> bool {
         let Some(position) = self.open.iter().position(|open| open.job == job) else { return false };
-        let Some(code) = self.open[position].transcript.hear(output, &self.description.goals, io) else { return false };
+        let Some(code) = self.open[position].transcript.hear(output, &self.description, io) else { return false };
         let Open { purpose, stage, transcript, .. } = self.open.remove(position);
         self.publish(io);
         let ending =
@@ -137,11 +137,16 @@ impl Tasks {
     }
 
     fn plan(&mut self, purpose: Purpose, start: Time, io: &Io<'_, Vocabulary>) {
+        let name = match purpose {
+            Purpose::Action(position) => &self.description.actions[position].name,
+            Purpose::Join => "members.join",
+            Purpose::Remove(_) => "members.leave",
+        };
         self.open.push(Open {
             purpose,
             job: self.next_job,
             stage: Stage::StartsAt(start),
-            transcript: Transcript::default(),
+            transcript: Transcript::new(name),
         });
         self.next_job.0 += 1;
         self.publish(io);

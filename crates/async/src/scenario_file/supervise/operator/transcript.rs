@@ -5,21 +5,28 @@ use sim::Io;
 
 use crate::diagnostics::ending::after_line;
 use crate::diagnostics::streams::Streams;
-use crate::scenario_file::model::patterns::Goals;
+use crate::scenario_file::model::Description;
+use crate::scenario_file::supervise::output::judge_job;
 use crate::vocabulary::Vocabulary;
 
-#[derive(Default)]
 pub(super) struct Transcript {
+    /// The name of the job in a report.
+    name: String,
     begun: Streams,
     last_line: Option<String>,
 }
 
 impl Transcript {
-    /// Passes each line on to the trace and the goals. Returns the exit code at the end.
-    pub(super) fn hear(&mut self, output: &JobOutput, goals: &Goals, io: &mut Io<'_, Vocabulary>) -> Option<u8> {
+    pub(super) fn new(name: &str) -> Transcript {
+        Transcript { name: name.to_owned(), begun: Streams::default(), last_line: None }
+    }
+
+    /// Passes each line on to the trace, the goals and the properties. Returns the exit code at the end.
+    pub(super) fn hear(&mut self, output: &JobOutput, description: &Description, io: &mut Io<'_, Vocabulary>) -> Option<u8> {
         let mut on_line = |line: &str| {
             io.note(line);
-            goals.hear(line, io);
+            description.goals.hear(line, io);
+            judge_job(description, &self.name, line, io);
             if !line.trim().is_empty() {
                 self.last_line = Some(line.to_owned());
             }
