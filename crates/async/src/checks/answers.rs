@@ -1,21 +1,43 @@
-//! Counts the operations without an answer, also in a program that no model judges.
+//! Counts the operations without an answer, also in a program that no model judges, and looks for answers with data.
 
 use std::collections::BTreeMap;
 
+use campaign::internal::Gap;
+use oracle::isolation::Reads;
+use oracle::linearizability::Answer;
+use oracle::messages;
 use sim::{Checks, Event, Finding, Observed, UNANSWERED};
 
+use crate::record::Recorded;
 use crate::vocabulary::Vocabulary;
 
-/// The number of rejected and unknown operations.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Unanswered(u64);
+pub(crate) struct Answers {
+    /// The number of rejected and unknown operations.
+    unanswered: u64,
+    /// Whether a transaction has read a value, or a client has received a message. Other workloads leave it unknown.
+    has_data: Option<bool>,
+}
 
-impl Checks<Vocabulary> for Unanswered {
+impl Checks<Vocabulary> for Answers {
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<Finding>) {
-        self.0 += u64::from(matches!(observed.what, Event::Responded { reply, .. } if !reply.is_returned()));
+        let Event::Responded { reply, .. } = observed.what else { return };
+        self.unanswered += u64::from(!reply.is_returned());
+        if self.has_data != Some(true) {
+            self.has_data = self.has_data.max(has_data(reply));
+        }
     }
 
     fn reached(&self, counts: &mut BTreeMap<&'static str, u64>) {
-        counts.extend((self.0 > 0).then_some((UNANSWERED, self.0)));
+        counts.extend((self.unanswered > 0).then_some((UNANSWERED, self.unanswered)));
+        counts.extend(self.has_data.map(|has_data| Gap::NoDataRead.count(!has_data)));
+    }
+}
+
+fn has_data(reply: &Recorded) -> Option<bool> {
+    match (reply.read::<Answer<Reads>>(), reply.read::<messages::Reply>()) {
+        (Some(Answer::Returned(reads)), _) => Some(reads.iter().any(|values| !values.is_empty())),
+        (_, Some(Answer::Returned(output))) => Some(matches!(output, messages::Output::Received(all) if !all.is_empty())),
+        _ => None,
     }
 }

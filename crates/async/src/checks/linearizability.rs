@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
 
+use campaign::internal::Gap;
 use oracle::linearizability::{Answer, Linearizability, Model, Modelled};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim::{Checker, Event, Extent, Judgement, Observed, Protocol};
+use sim::{Checker, Event, Extent, Judgement, Observed, OperationId, Protocol};
 
 use crate::record::Stated;
 use crate::vocabulary::Vocabulary;
@@ -14,11 +15,17 @@ use crate::vocabulary::packet::Packet;
 
 /// Judges the recorded operations by a model, such as [`Map`](oracle::linearizability::Map).
 #[derive(Clone, Debug)]
-pub struct Linearizable<M: Model>(Linearizability<M>);
+pub struct Linearizable<M: Model> {
+    checker: Linearizability<M>,
+    /// The outputs that an empty object would give to the open operations, until an answer has shown data.
+    of_empty: BTreeMap<OperationId, M::Output>,
+    /// Whether an answer has shown data. It is unknown before the first one.
+    has_data: Option<bool>,
+}
 
 impl<M: Model> Default for Linearizable<M> {
     fn default() -> Linearizable<M> {
-        Linearizable(Linearizability::default())
+        Linearizable { checker: Linearizability::default(), of_empty: BTreeMap::new(), has_data: None }
     }
 }
 
@@ -52,10 +59,16 @@ where
         match observed.what {
             Event::Invoked { id, operation } => {
                 let operation: M::Operation = operation.expect();
+                if self.has_data != Some(true) {
+                    self.of_empty.insert(*id, M::default().apply(&operation));
+                }
                 self.judge(observed, &Event::Invoked { id: *id, operation: &operation })
             }
             Event::Responded { id, reply } => {
                 let reply: Answer<M::Output> = reply.expect();
+                if let (Some(of_empty), Answer::Returned(output)) = (self.of_empty.remove(id), &reply) {
+                    *self.has_data.get_or_insert(false) |= *output != of_empty;
+                }
                 self.judge(observed, &Event::Responded { id: *id, reply: &reply })
             }
             Event::Process(event) => self.judge(observed, &Event::Process(event.clone())),
@@ -65,17 +78,18 @@ where
     }
 
     fn extent(&self) -> Extent {
-        Checker::<Typed<M>>::extent(&self.0)
+        Checker::<Typed<M>>::extent(&self.checker)
     }
 
     fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>) {
-        Checker::<Typed<M>>::add_counts(&self.0, counts);
+        Checker::<Typed<M>>::add_counts(&self.checker, counts);
+        counts.extend(self.has_data.map(|has_data| Gap::NoDataRead.count(!has_data)));
     }
 }
 
 impl<M: Model> Linearizable<M> {
     fn judge(&mut self, observed: &Observed<'_, Vocabulary>, event: &sim::LiveEvent<'_, Typed<M>>) -> Judgement {
         let Observed { time, event: number, node, incarnation, .. } = *observed;
-        Checker::<Typed<M>>::observe(&mut self.0, &Observed::new(time, number, node, incarnation, event))
+        Checker::<Typed<M>>::observe(&mut self.checker, &Observed::new(time, number, node, incarnation, event))
     }
 }

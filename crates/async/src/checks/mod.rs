@@ -8,8 +8,10 @@
 //! | `assertions` | the assertions of the Antithesis SDK |
 //! | `records` | the output of that SDK, as valid JSON |
 //! | `malformed` | refuses a run with a malformed record |
-//! | `answers` | counts the operations without an answer |
+//! | `answers` | counts the operations without an answer, and looks for answers with data |
+//! | `activity` | the traffic and the writes of a run |
 
+pub(crate) mod activity;
 pub(crate) mod answers;
 pub(crate) mod assertions;
 pub(crate) mod linearizability;

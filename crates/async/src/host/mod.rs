@@ -45,7 +45,7 @@ use self::exit::{Ending, ExitPolicy};
 use self::listener::{OutputEvent, OutputListener};
 use self::supervisor::{Order, Supervision};
 use self::transport::{Transport, encode, is_healed, until_heal_ns};
-use crate::checks::assertions;
+use crate::checks::{activity, assertions};
 use crate::diagnostics::ending::{frames_of_program, give_up, shortened};
 use crate::diagnostics::output::Printed;
 use crate::diagnostics::sanitizer::{Report, Scanner};
@@ -102,6 +102,9 @@ impl Process for Hosted {
     fn on_message(&mut self, from: NodeId, packet: Packet, io: &mut Io<'_, Vocabulary>) {
         let packet = wire::incoming(from, self.own, packet, &self.addresses);
         self.contacts.iter_mut().for_each(|contacts| contacts.on_receive(from, &packet, io));
+        if contacts::has_data(&packet) {
+            activity::on_data(from, io);
+        }
         if !from.is_client() && contacts::has_data(&packet) {
             self.supervision.iter_mut().for_each(|it| it.supervisor.on_data(io));
         }
@@ -364,6 +367,7 @@ impl Hosted {
             Output::Exhausted(quota) => obstacles::count_limit(quota, io),
             Output::Disk(output) => {
                 self.exit_policy.has_disk_failed |= matches!(output, DiskOutput::Failed(..));
+                activity::on_disk(&output, io);
                 self.disk.carry_out(output, io.file_system());
             }
             Output::Print(stream, text) => {
@@ -377,6 +381,7 @@ impl Hosted {
             Output::Job(visit::JOB, output) => visit::hear(output, io),
             Output::Job(job, output) => self.hear_job(job, &output, io),
             Output::Listening { address, .. } => {
+                activity::on_port(io);
                 self.supervision.iter_mut().for_each(|it| it.supervisor.on_port(address, io))
             }
             Output::Call(_) => {}

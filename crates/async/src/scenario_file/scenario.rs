@@ -13,7 +13,7 @@ use super::model::template::SCRIPT_INTERVAL_MS;
 use super::model::{Action, Description};
 use super::supervise::group::Servers;
 use super::supervise::progress::{RECOVERY, Recovered};
-use super::supervise::{client, known, operator, properties};
+use super::supervise::{client, gaps, known, operator, properties};
 use super::workload::{self, load};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS};
 use crate::builder::group::{Group, cluster_in};
@@ -73,6 +73,7 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
             .faults(faults.kinds.clone().with_spared(spared).with_operator(operator.clone()))
             .checks(properties::of(&description))
             .checks(known::listener(&description.known))
+            .checks(gaps::of(&description))
             .checks(recovery.extended_by(time_for_check(&description)))
     });
 

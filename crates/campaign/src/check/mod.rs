@@ -179,6 +179,7 @@ impl Check<'_> {
             matches!(
                 warning,
                 Warning::Health(_)
+                    | Warning::Gap(..)
                     | Warning::UnreadWrites { .. }
                     | Warning::MostlyKnown { .. }
                     | Warning::Unrepeated(_)

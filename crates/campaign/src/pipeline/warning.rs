@@ -4,6 +4,7 @@ use std::fmt;
 
 use sim::{Hex, UNREAD};
 
+use crate::report::gaps::Gap;
 use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Symptom};
 use crate::scenario::HealthCheck;
 
@@ -16,6 +17,8 @@ pub(crate) enum Warning {
     NoContact,
     /// A failed health check.
     Health(Symptom),
+    /// A way in which the seeds tested nothing, with a sentence about it.
+    Gap(Gap, String),
     /// No progress was possible in more `runs` than the scenario expects, so they did not test liveness.
     Unrecoverable { runs: u64, seeds: u64 },
     /// In most of the seeds, an acknowledged write was not read again, or not after the last restart of a node.
@@ -38,6 +41,8 @@ impl Warning {
         // It explains missing answers, and a test shows only the first reason.
         all.extend(report.lacks_contact().then_some(Warning::NoContact));
         all.extend(report.symptoms().map(Warning::Health));
+        // Clients that reach no node leave most gaps.
+        all.extend(report.gaps().filter(|_| !report.lacks_contact()).map(|(gap, seen)| Warning::Gap(gap, seen)));
         all.extend(report.unexpectedly_unrecoverable().map(|stuck| Warning::Unrecoverable { runs: stuck.runs, seeds }));
         all.extend(report.unrepeated.map(Warning::Unrepeated));
         // A run that failed had no time for its final reads.
@@ -77,6 +82,7 @@ impl Warning {
             Warning::Goal(..) => "outdated_exemption",
             Warning::NoContact => "no_contact",
             Warning::Health(symptom) => symptom.check.name(),
+            Warning::Gap(gap, _) => gap.name(),
             Warning::Unrecoverable { .. } => "unrecoverable",
             Warning::UnreadWrites { .. } => "unread_writes",
             Warning::Unrepeated(_) => "unrepeated_failure",
@@ -89,7 +95,7 @@ impl Warning {
     /// Returns the details, if there are any.
     pub(crate) fn seen(&self) -> String {
         match self {
-            Warning::Goal(_, seen) | Warning::Nondeterministic(seen) | Warning::Health(Symptom { seen, .. }) => {
+            Warning::Goal(_, seen) | Warning::Gap(_, seen) | Warning::Nondeterministic(seen) | Warning::Health(Symptom { seen, .. }) => {
                 seen.clone()
             }
             Warning::NoContact => "no connection or datagram of a client got through to a node".to_owned(),
@@ -113,6 +119,7 @@ impl Warning {
                 "check the address and the port, and that the server does not listen on loopback only"
             }
             Warning::Health(symptom) => symptom.advice(),
+            Warning::Gap(gap, _) => gap.advice(),
             Warning::Unrecoverable { .. } => "no progress was possible in these seeds, so they tested only safety",
             Warning::UnreadWrites { .. } => {
                 "let clients read all data after the heal: see `final_call` or `Io::is_healed`"
@@ -131,6 +138,7 @@ impl fmt::Display for Warning {
             Warning::Goal(_, sentence) => f.write_str(sentence),
             Warning::Health(symptom) => symptom.fmt(f),
             Warning::NoContact
+            | Warning::Gap(..)
             | Warning::UnreadWrites { .. }
             | Warning::MostlyKnown { .. }
             | Warning::Unrepeated(_)

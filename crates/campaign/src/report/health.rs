@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultKind, Outcome};
 
 use crate::quantity::Quantity;
+use crate::report::gaps::{Gap, Gaps};
 use crate::report::{FaultTotal, Report, Unrecoverable};
 use crate::scenario::{HealthCheck, Scenario};
 
@@ -38,6 +39,7 @@ pub(crate) struct HealthData {
     pub(super) signs: Signs,
     /// The possible fault kinds.
     kinds: Vec<FaultKind>,
+    gap_of_faults: Option<Gap>,
     clients_max: u16,
     processes_max: u16,
     allowed: Vec<HealthCheck>,
@@ -46,9 +48,11 @@ pub(crate) struct HealthData {
 impl HealthData {
     pub(crate) fn new(scenario: &Scenario, expansion: &Expansion, allowed: &[HealthCheck]) -> HealthData {
         let spec = scenario.spec();
+        let kinds = spec.fault_kinds(expansion);
         HealthData {
             signs: Signs::default(),
-            kinds: spec.fault_kinds(expansion),
+            gap_of_faults: Gap::of_faults(spec, &kinds, !expansion.without.is_empty()),
+            kinds,
             clients_max: *spec.clients.end(),
             processes_max: spec.nodes.end().saturating_add(*spec.clients.end()),
             allowed: scenario.expected.allow.iter().chain(allowed).copied().collect(),
@@ -66,6 +70,9 @@ pub(super) struct Signs {
     all_runs: Judged,
     /// The runs in which an operation had no answer.
     with_timeouts: Judged,
+    /// The shards of earlier versions lack it.
+    #[serde(default)]
+    gaps: Gaps,
 }
 
 impl Signs {
@@ -78,15 +85,17 @@ impl Signs {
             overlapping: outcome.activity.overlapping,
             all_runs: run,
             with_timeouts: if extents().any(|extent| extent.timeouts) { run } else { Judged::default() },
+            gaps: Gaps::of(outcome),
         }
     }
 
-    pub(super) fn merge(&mut self, Signs { short, messages, overlapping, all_runs, with_timeouts }: Signs) {
+    pub(super) fn merge(&mut self, Signs { short, messages, overlapping, all_runs, with_timeouts, gaps }: Signs) {
         self.short += short;
         self.messages += messages;
         self.overlapping += overlapping;
         self.all_runs.merge(all_runs);
         self.with_timeouts.merge(with_timeouts);
+        self.gaps.merge(gaps);
     }
 }
 
@@ -126,12 +135,18 @@ impl Report {
         self.total(CLIENT_ATTEMPTS) > 0 && self.total(CLIENT_CONTACTS) == 0 && !is_allowed
     }
 
+    /// Returns the gaps that nobody has accepted, each with its finding.
+    pub(crate) fn gaps(&self) -> impl Iterator<Item = (Gap, String)> {
+        let HealthData { signs, gap_of_faults, allowed, .. } = &self.health_data;
+        signs.gaps.findings(*gap_of_faults).filter(|(gap, _)| !allowed.contains(&gap.relative()))
+    }
+
     /// Returns the finding of a check, or `None` if it passes.
     fn seen(&self, check: HealthCheck) -> Option<String> {
         let seeds = self.seeds;
         let invoked = self.total("invoked");
         let HealthData { signs, kinds, clients_max, processes_max, .. } = &self.health_data;
-        let Signs { short, messages, overlapping, all_runs, with_timeouts } = signs;
+        let Signs { short, messages, overlapping, all_runs, with_timeouts, .. } = signs;
         match check {
             HealthCheck::NothingHappened if short * 2 > seeds => {
                 Some(format!("{short} of {seeds} runs ended within {EVENTS_MIN} events"))

@@ -4,6 +4,7 @@
 mod behaviours;
 pub(crate) mod choices;
 mod coverage;
+pub(crate) mod gaps;
 mod health;
 mod histogram;
 pub(crate) mod labels;

@@ -7,6 +7,7 @@ mod commands;
 mod compose;
 mod coverage;
 mod folder;
+mod gaps;
 mod images;
 mod inputs;
 mod inspection;

@@ -12,6 +12,7 @@
 //! | `properties` | the checkers of a scenario |
 //! | `output` | the lines that fail a run |
 //! | `known` | the failures that a scenario accepts |
+//! | `gaps` | the runs that test nothing |
 //! | `progress` | how far a run has come |
 //! | `turns` | the order of test commands |
 //! | `volumes` | the files that a one-shot service hands on |
@@ -21,6 +22,7 @@
 mod changes;
 pub(super) mod client;
 mod dialogue;
+pub(super) mod gaps;
 pub(super) mod group;
 pub(super) mod known;
 mod node;

@@ -1,0 +1,131 @@
+//! Gaps: the ways in which a campaign with faults and properties can still test nothing.
+
+use serde::{Deserialize, Serialize};
+use sim::internal::labels::GAP_PREFIX;
+use sim::{FaultClass, FaultKind, Outcome, Spec, interned};
+
+use crate::scenario::HealthCheck;
+
+/// Chance can leave a few seeds of a good scenario without work.
+const SEEDS_MIN: u64 = 5;
+
+/// A way to test nothing.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Gap {
+    /// The scripts exited early in the time with faults.
+    ShortScript,
+    /// No machine sent data to another one during the faults.
+    NoTraffic,
+    /// The command `check` had nothing to judge.
+    CheckWithoutData,
+    /// Each answer was that of an empty service.
+    NoDataRead,
+    /// Crashes kept all writes.
+    NoUnsyncedLoss,
+    /// The only kinds of fault need a crash.
+    NoCrash,
+}
+
+impl Gap {
+    /// The gaps that each run judges for itself.
+    const OF_RUNS: [Gap; 4] = [Gap::ShortScript, Gap::NoTraffic, Gap::CheckWithoutData, Gap::NoDataRead];
+
+    /// Returns the label and the value by which a run tells whether it has this gap. A run that cannot tell has no such label.
+    pub fn count(self, is_open: bool) -> (&'static str, u64) {
+        (interned(&format!("{GAP_PREFIX}{}", self.name())), is_open.into())
+    }
+
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Gap::ShortScript => "short_script",
+            Gap::NoTraffic => "no_traffic",
+            Gap::CheckWithoutData => "check_without_data",
+            Gap::NoDataRead => "no_data_read",
+            Gap::NoUnsyncedLoss => "no_unsynced_loss",
+            Gap::NoCrash => "no_crash",
+        }
+    }
+
+    /// Whoever allows this health check accepts the gap too.
+    pub(super) fn relative(self) -> HealthCheck {
+        match self {
+            Gap::ShortScript | Gap::NoTraffic => HealthCheck::NothingHappened,
+            Gap::CheckWithoutData | Gap::NoDataRead => HealthCheck::PropertyNeverEvaluated,
+            Gap::NoUnsyncedLoss | Gap::NoCrash => HealthCheck::NoFaultFired,
+        }
+    }
+
+    fn finding(self) -> &'static str {
+        match self {
+            Gap::ShortScript => "the script ran for less than a quarter of the time with faults",
+            Gap::NoTraffic => "no machine sent data to another one during the faults",
+            Gap::CheckWithoutData => "the check had no data to judge",
+            Gap::NoDataRead => "no operation returned data that a client had written",
+            Gap::NoUnsyncedLoss => "no crash could lose data, so a missing sync would pass",
+            Gap::NoCrash => "no fault could strike, because only a crash loses unsynced data",
+        }
+    }
+
+    pub(crate) fn advice(self) -> &'static str {
+        match self {
+            Gap::ShortScript => "let it repeat its requests until the heal kills it",
+            Gap::NoTraffic => "these seeds tested only restarts, so add clients or test commands that use the service",
+            Gap::CheckWithoutData => {
+                "let the clients write data and note each acknowledgement in a file, and let the check ask the nodes for it"
+            }
+            Gap::NoDataRead => "view one seed: the writes may all fail, or the clients may never read what they write",
+            Gap::NoUnsyncedLoss => "add the kind of fault `unsynced_loss`",
+            Gap::NoCrash => "add the kind of fault `crash`",
+        }
+    }
+
+    /// Returns the gap that these possible kinds of fault leave.
+    pub(super) fn of_faults(spec: &Spec, kinds: &[FaultKind], are_narrowed: bool) -> Option<Gap> {
+        let crashes = kinds.contains(&FaultKind::Crash) || kinds.contains(&FaultKind::PowerLoss);
+        if crashes && !kinds.contains(&FaultKind::UnsyncedLoss) {
+            return Some(Gap::NoUnsyncedLoss);
+        }
+        let needs_crash = [FaultKind::UnsyncedLoss, FaultKind::TornWrite].map(|kind| spec.faults.class(kind));
+        (kinds.is_empty() && !are_narrowed && needs_crash != [FaultClass::Excluded; 2]).then_some(Gap::NoCrash)
+    }
+}
+
+/// The gaps of some runs.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Gaps {
+    /// For each of [`Gap::OF_RUNS`], the runs that have judged it, and those of them that have it.
+    judged: [u64; Gap::OF_RUNS.len()],
+    open: [u64; Gap::OF_RUNS.len()],
+    uses_disks: bool,
+}
+
+impl Gaps {
+    pub(super) fn of(outcome: &Outcome) -> Gaps {
+        let mut gaps = Gaps { uses_disks: outcome.activity.disk_requests > 0, ..Gaps::default() };
+        for (label, is_open) in &outcome.reached {
+            let Some(name) = label.strip_prefix(GAP_PREFIX) else { continue };
+            if let Some(position) = Gap::OF_RUNS.iter().position(|gap| gap.name() == name) {
+                (gaps.judged[position], gaps.open[position]) = (1, *is_open);
+            }
+        }
+        gaps
+    }
+
+    pub(super) fn merge(&mut self, Gaps { judged, open, uses_disks }: Gaps) {
+        self.judged.iter_mut().zip(judged).for_each(|(sum, runs)| *sum += runs);
+        self.open.iter_mut().zip(open).for_each(|(sum, runs)| *sum += runs);
+        self.uses_disks |= uses_disks;
+    }
+
+    /// Returns the gaps of more than three quarters of the runs and that of the faults, each with its finding.
+    pub(super) fn findings(self, of_faults: Option<Gap>) -> impl Iterator<Item = (Gap, String)> {
+        let runs = Gap::OF_RUNS.into_iter().zip(self.open.into_iter().zip(self.judged));
+        let usual = runs.filter(|(_, (open, judged))| *open >= SEEDS_MIN && open * 4 > judged * 3);
+        // A program without files has nothing to lose.
+        let of_faults = of_faults.filter(|gap| self.uses_disks || *gap == Gap::NoCrash);
+        usual
+            .map(|(gap, (open, judged))| (gap, format!("in {open} of {judged} seeds, {}", gap.finding())))
+            .chain(of_faults.map(|gap| (gap, gap.finding().to_owned())))
+    }
+}
