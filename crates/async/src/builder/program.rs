@@ -311,7 +311,8 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let builder = fingerprints.declare(choices::declare(builder, plans, has_executables));
         let folders = setups.supervised.as_ref().map(|supervised| supervised.folders.clone());
         let builder = if folders.is_some() { builder.default_knob(sim::FIXED_FOLDER, 1..=1) } else { builder };
-        let scenario = builder.checks((Answers::default(), fingerprints, Assertions, Malformed::default())).build();
+        let answers = Answers::new(matches!(mains.client, Main::Linked(_)));
+        let scenario = builder.checks((answers, fingerprints, Assertions, Malformed::default())).build();
         let scenario = settled_by(scenario, malformed::settle);
         let scenario =
             if has_executables { real_files::attach(scenario, folders.unwrap_or_default()) } else { scenario };

@@ -36,6 +36,7 @@ use std::sync::Arc;
 use os::Ended;
 use os::disk::{DiskOutput, Mount};
 use os::message::{Boot, Exit, Input, JobId, JobOutput, Output, Panic, Pause, killed_by};
+use sim::internal::set_unserved;
 use sim::{Io, NodeId, OperationId, Process, Refusal, Request, SWITCHES, Signal, Stop, THREAD_NOTE, Time};
 
 use self::blueprint::{Prepared, prepare};
@@ -456,8 +457,16 @@ impl Hosted {
         match postcard::from_bytes(message).expect("the program uses this crate") {
             Told::Fact { label, subject, value } => io.fact(Stated::new(&label, subject, value)),
             Told::Reached(label) => io.reached(interned(&label)),
-            Told::Invoked { ordinal, operation } => io.invoke(id(ordinal), operation),
-            Told::Responded { ordinal, reply } => io.respond(id(ordinal), reply),
+            Told::Invoked { ordinal, operation } => {
+                set_unserved(choices::has_verdict_rules(io), io);
+                io.invoke(id(ordinal), operation);
+            }
+            Told::Responded { ordinal, reply } => {
+                if reply.is_returned() {
+                    set_unserved(false, io);
+                }
+                io.respond(id(ordinal), reply);
+            }
             Told::Finished => io.set_finished(true),
             Told::Restart(reason) => io.stop_to_restart(reason),
         }

@@ -131,6 +131,30 @@ fn writes_that_nobody_reads_after_a_crash_are_counted() {
 }
 
 #[test]
+fn final_calls_without_an_answer_violate_recovery_unless_it_is_ignored_or_the_seeds_are_classic() {
+    let node = async |node: ProgramContext| {
+        sleep(Duration::from_secs(node.knob("delay_s"))).await;
+        serve(Server::Durable).await
+    };
+    let client = async |client: ProgramContext| {
+        while !add(&client, client.final_call().await, 0).await {
+            sleep(Duration::from_secs(1)).await;
+        }
+    };
+    let late = |seconds| {
+        let program = program("unserved", node).nodes(1..=1).clients(1..=1, client);
+        program.scenario(|builder| builder.knob("delay_s", seconds..=seconds))
+    };
+    let run = run::calmly(late(600));
+    assert_eq!(run.violation().signature, "unserved::recovery");
+    assert_eq!(run.violation().explanation, "c1 kept asking, and got no further answer within 70s of the heal");
+    run::calmly(late(60)).assert_passed();
+    run::calmly(late(600).plans(squall_async::Plans::classic())).assert_passed();
+    run::calmly(late(600).scenario(|builder| builder.ignore_property("recovery"))).assert_passed();
+    run::calmly(late(600).scenario(|builder| builder.finish_within(Duration::from_secs(560)))).assert_passed();
+}
+
+#[test]
 fn run_ends_when_the_clients_have_made_their_final_calls() {
     let client = async |client: ProgramContext| {
         println!("{}", client.is_healed());

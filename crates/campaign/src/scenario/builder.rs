@@ -122,6 +122,7 @@ where
 
     /// Sets the virtual time after the heal in which clients may finish their work, 10 s by default. The run ends earlier if they
     /// [have finished](sim::Io::set_finished). Unfinished work is no failure: use a [liveness property](Self::liveness) to demand it.
+    /// But the client of a hosted program violates `recovery` if it then asks in vain for another minute, although all nodes are healed.
     #[must_use]
     pub fn finish_within(self, bound: Duration) -> Self {
         Builder { room: Room { finish_within: bound, ..self.room }, ..self }

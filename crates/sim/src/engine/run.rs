@@ -1,6 +1,7 @@
 //! One run, from the first event to the outcome.
 
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use crate::case::fit::CaseError;
 use crate::case::parts::FaultKind;
@@ -18,6 +19,9 @@ use crate::event::Record;
 use crate::judge::context::RunContext;
 use crate::judge::property::{Checks, Evaluated, Recovery};
 use crate::vocabulary::{Time, map_of};
+
+/// The further time for a client without an answer. Scenario files allow as much for a recovery.
+const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Options for a run. They do not change its events.
 #[derive(Default)]
@@ -106,6 +110,7 @@ impl<T: Types> System<T> {
         let recoveries = recoveries(&world);
         if let Some(until) = world.state().finish_by().filter(|_| !options.until_heal) {
             drive(&mut world, options, Some(until));
+            await_answers(&mut world, options, until);
         }
         *disks = world.state_mut().found_disks.take();
         Ok(finish(&mut world, recoveries, options))
@@ -182,6 +187,20 @@ fn drive<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>, finish_by
         if let Some(trace) = &mut options.trace {
             pass_records(world.state_mut(), trace);
         }
+    }
+}
+
+/// Gives a client that still asks in vain at the end of its time some more, and then fails the run.
+fn await_answers<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>, finish_by: Time) {
+    for second in 1..=PATIENCE.as_secs() {
+        if world.state().unserved(finish_by).is_none() {
+            return;
+        }
+        drive(world, options, Some(finish_by + Duration::from_secs(second)));
+    }
+    <dyn Shell>::fail_if_unserved(world, finish_by, PATIENCE);
+    if let Some(trace) = &mut options.trace {
+        pass_records(world.state_mut(), trace);
     }
 }
 

@@ -83,6 +83,9 @@ pub const UNREAD: &str = "sim.unread";
 /// Begins the label of a way in which a run can test nothing. Its value is 1 if this run did so, and 0 if it did not.
 pub const GAP_PREFIX: &str = "sim.gap.";
 
+/// The property that hosted programs serve again after the heal.
+pub const RECOVERY: &str = "recovery";
+
 /// The boots of nodes after their first one. Each run of hosted programs has this label, also with 0.
 pub const RESTARTS: &str = "sim.restarts";
 

@@ -66,6 +66,8 @@ pub(crate) struct Load {
     pub(super) open: u32,
     /// What the client says about the end of its work.
     pub(super) is_finished: Option<bool>,
+    /// The time of the run from which the client has asked in vain, after the heal.
+    pub(crate) unserved_since: Option<Time>,
     /// The starts of operations, if they are recorded.
     pub(crate) started: Option<Vec<(u32, Time)>>,
 }

@@ -334,3 +334,11 @@ impl<P: Protocol> Io<'_, P> {
         );
     }
 }
+
+/// Tells that this client waits for an answer, or that it has got one. A rejection is none.
+///
+/// A client that asks in vain after the heal, and does not finish, violates [`RECOVERY`](crate::internal::labels::RECOVERY).
+pub fn set_unserved<P: Protocol>(is_unserved: bool, io: &mut Io<'_, P>) {
+    let since = io.host.load.unserved_since.unwrap_or(io.run_time());
+    io.host.load.unserved_since = (is_unserved && io.is_healed()).then_some(since);
+}

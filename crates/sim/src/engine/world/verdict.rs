@@ -1,14 +1,17 @@
 //! Failures that the engine itself finds: limits, panics, refusals, stops, and missing progress.
 
+use std::time::Duration;
+
 use super::{Phase, Shell, Slot, State};
 use crate::case::parts::THREAD_NOTE;
 use crate::case::spec::FaultClass;
+use crate::case::stored::labels::RECOVERY;
 use crate::engine::panics::Panicked;
 use crate::event::Event;
-use crate::judge::check::{Class, Violation};
+use crate::judge::check::{Class, Flaw, Violation};
 use crate::judge::property::Finding;
 use crate::judge::survival::{Recoverable, Service};
-use crate::vocabulary::Refusal;
+use crate::vocabulary::{NodeId, Refusal, Time};
 
 /// The reason for a run without progress that is not a failure.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -70,6 +73,21 @@ impl State {
         self.observer.fail(Violation { identity: reason.to_owned(), node: Some(id), ..violation });
     }
 
+    /// Returns a client that has not finished, and has asked in vain since before this time. A client need not know how to avoid a node
+    /// that stays down, so this demands nothing unless the heal has repaired all.
+    pub(crate) fn unserved(&self, since: Time) -> Option<NodeId> {
+        let (nodes, clients) = self.hosts.split_at(self.cluster.nodes.len());
+        let is_demanded = self.observer.violation.is_none()
+            && self.core().is_some_and(|core| core.len() == nodes.len())
+            && !self.has_waited_enough()
+            && !self.observer.ignores(RECOVERY);
+        let mut working =
+            clients.iter().filter(|host| is_demanded && !host.is_gone() && !host.state.load.is_finished());
+        working
+            .find(|host| host.state.load.unserved_since.is_some_and(|start| start <= since))
+            .map(|host| host.state.id)
+    }
+
     fn core_is_refused(&self) -> bool {
         let mut core = self.core.iter().flatten().filter_map(|id| self.slot(*id));
         core.any(|slot| self.hosts[slot].service == Service::Refused)
@@ -109,6 +127,14 @@ impl dyn Shell {
             Recoverable::No(reason) => self.stuck = Some(Stuck::Unrecoverable(reason)),
             Recoverable::Unknown => self.stuck = Some(Stuck::Unknown(finding.flaw.explanation)),
         }
+    }
+
+    /// Fails the run if a client is still [unserved](State::unserved), although it has had `patience` beyond its time to finish.
+    pub(crate) fn fail_if_unserved(&mut self, finish_by: Time, patience: Duration) {
+        let Some(client) = self.unserved(finish_by) else { return };
+        let bound = finish_by - self.cluster.heal_at + patience;
+        let explanation = format!("{client} kept asking, and got no further answer within {bound:?} of the heal");
+        self.fail_by_progress(Finding { property: RECOVERY, flaw: Flaw { explanation, witnesses: Vec::new() } });
     }
 
     /// Fails a run without progress. Its trace tells what each thread waits for.
