@@ -128,7 +128,11 @@ fn refusal(text: &[u8], error: &str) -> String {
     let shown = String::from_utf8_lossy(&text[..text.len().min(SHOWN_BYTES_MAX)]);
     let limit = format!("wrote something to {DEVICE} that is no record of the Antithesis SDK, of up to 1 MiB");
     let way_out = format!("write valid JSON, or set {VARIABLE} to /dev/null");
-    format!("{limit}: {}: `{}`.\nway out: {way_out}", shortened(error.into()), shown.trim_end().replace(char::is_control, " "))
+    format!(
+        "{limit}: {}: `{}`.\nway out: {way_out}",
+        shortened(error.into()),
+        shown.trim_end().replace(char::is_control, " ")
+    )
 }
 
 impl Assertion {

@@ -44,7 +44,8 @@ impl Scanner {
 
     /// Reads the output of this job too.
     pub(crate) fn watch(&mut self, job: &Job) {
-        self.jobs.insert(job.id, (job.words.first().cloned().unwrap_or_default(), Streams::default()));
+        let program = job.words.first().and_then(|path| path.rsplit('/').next()).unwrap_or_default();
+        self.jobs.insert(job.id, (program.to_owned(), Streams::default()));
     }
 
     /// Takes the output of any job. Returns whether this job has a report.

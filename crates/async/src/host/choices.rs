@@ -79,9 +79,11 @@ where
     };
     let absent = NOT_CLASSIC.into_iter().filter(|name| plans.is_classic() && applies(name));
     let builder = absent.fold(builder, |builder, name| builder.default_knob(name, 0..=0));
-    let ranges = knobs()
-        .map(|(name, most)| (name, 0..=most))
-        .chain([(PROCESSOR_LEVEL, DEFAULT_LEVEL..=DEFAULT_LEVEL), (FULL_VDSO, 1..=1), (VERDICT_RULES, 1..=1)]);
+    let ranges = knobs().map(|(name, most)| (name, 0..=most)).chain([
+        (PROCESSOR_LEVEL, DEFAULT_LEVEL..=DEFAULT_LEVEL),
+        (FULL_VDSO, 1..=1),
+        (VERDICT_RULES, 1..=1),
+    ]);
     let builder =
         ranges.filter(|(name, _)| applies(name)).fold(builder, |builder, (name, all)| builder.default_knob(name, all));
     let builder = builder.default_knob(THREAD_SCHEDULE, SCHEDULES).default_knob(WRITEBACK, 1..=1);

@@ -64,7 +64,11 @@ fn an_ignored_assertion_hides_no_other_and_is_no_goal() {
 
 #[test]
 fn other_text_on_the_device_gets_one_line() {
-    let run = calmly(blocking_program("garbage", |_| fs::write("/dev/assertions", "hello\n")).nodes(1..=1));
+    let program = blocking_program("garbage", |_| {
+        fs::write("/dev/assertions", "hello\n").unwrap();
+        std::iter::repeat_with(thread::park).for_each(drop);
+    });
+    let run = calmly(program.nodes(1..=1));
     assert!(run.violation().explanation.contains("is no record of the Antithesis SDK"), "{:?}", run.violation());
 }
 

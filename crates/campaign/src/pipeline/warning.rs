@@ -95,9 +95,10 @@ impl Warning {
     /// Returns the details, if there are any.
     pub(crate) fn seen(&self) -> String {
         match self {
-            Warning::Goal(_, seen) | Warning::Gap(_, seen) | Warning::Nondeterministic(seen) | Warning::Health(Symptom { seen, .. }) => {
-                seen.clone()
-            }
+            Warning::Goal(_, seen)
+            | Warning::Gap(_, seen)
+            | Warning::Nondeterministic(seen)
+            | Warning::Health(Symptom { seen, .. }) => seen.clone(),
             Warning::NoContact => "no connection or datagram of a client got through to a node".to_owned(),
             Warning::MostlyKnown { runs, seeds } | Warning::Unrecoverable { runs, seeds } => {
                 format!("{runs} of {seeds} seeds")

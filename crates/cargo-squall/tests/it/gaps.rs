@@ -37,7 +37,8 @@ fn script_that_ends_before_the_faults_gets_a_warning_also_in_a_merge() {
 fn check_needs_the_notes_of_a_client_or_the_data_of_a_node() {
     let ask = format!("{} ask $0 read", Path::new(SQUALL).with_file_name("examples/service").display());
     let asks = format!("check.command = ['sh', '-c', 'until {ask}; do sleep 1; done', '{{db.addresses}}']\n");
-    let keeps_no_notes = format!("clients.script = ['sh', '-c', 'while :; do {ask}; sleep 0.4; done', '{{db.addresses}}']\n");
+    let keeps_no_notes =
+        format!("clients.script = ['sh', '-c', 'while :; do {ask}; sleep 0.4; done', '{{db.addresses}}']\n");
     let is_idle = "check.command = ['true']\n";
     for (keys, expected) in [
         (asks.clone(), &["no_traffic", "check_without_data"][..]),
@@ -78,6 +79,12 @@ fn crashes_that_can_lose_nothing_get_a_warning() {
         ("'crash', 'unsynced_loss'", &[]),
         ("'stop'", &[]),
     ] {
-        assert_eq!(kinds(&Folder::with(format!("{COUNTER}{ADDS}faults.only = [{only}]")).run("squall fuzz s.toml --base 1 --seeds 2")), expected);
+        assert_eq!(
+            kinds(
+                &Folder::with(format!("{COUNTER}{ADDS}faults.only = [{only}]"))
+                    .run("squall fuzz s.toml --base 1 --seeds 2")
+            ),
+            expected
+        );
     }
 }

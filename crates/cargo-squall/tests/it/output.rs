@@ -44,7 +44,9 @@ const OF_CLIENT: &str = "clients.script = ['sleep', '99']\nactions.tidy = { comm
 
 #[test]
 fn report_of_a_sanitizer_and_broken_assertion_fail_in_each_process() {
-    for (script, failure) in [(format!("echo '{REPORT}' >&2"), "sim::sanitizer"), (always("sound", false, ""), "assert.sound")] {
+    for (script, failure) in
+        [(format!("echo '{REPORT}' >&2"), "sim::sanitizer"), (always("sound", false, ""), "assert.sound")]
+    {
         for keys in [ACTION, OF_CLIENT, PROBE, CHECK, "setup.command = ['./tool']", "nodes.db.init = ['./tool']"] {
             run(keys, &script).shows(1, failure);
         }
@@ -54,8 +56,9 @@ fn report_of_a_sanitizer_and_broken_assertion_fail_in_each_process() {
 
 #[test]
 fn report_of_a_command_names_it_and_may_come_after_its_end() {
-    let summary = "echo '==7==ERROR: AddressSanitizer: SEGV'; sleep 0.01; echo 'SUMMARY: AddressSanitizer: SEGV db.c:5'";
-    run(ACTION, summary).shows(1, "n1 has a report of AddressSanitizer: SEGV db.c:5, from its command \"");
+    let summary =
+        "echo '==7==ERROR: AddressSanitizer: SEGV'; sleep 0.01; echo 'SUMMARY: AddressSanitizer: SEGV db.c:5'";
+    run(ACTION, summary).shows(1, "n1 has a report of AddressSanitizer: SEGV db.c:5, from its command \"tool\"");
     run(PROBE, &format!("(sleep 0.1; echo '{REPORT}') &")).shows(1, "division by zero");
     run(ACTION, &format!("printf '{REPORT}'")).shows(1, "division by zero");
 }
@@ -98,7 +101,9 @@ fn known_failure_matches_the_line_of_an_action_a_check_or_a_report() {
 #[test]
 fn malformed_record_hides_no_later_one() {
     let unclosed = r#"echo '{"antithesis_assert":{"hit":true' > /dev/assertions"#.to_owned() + "\n";
-    for malformed in [always("size", true, "5\""), always("size", true, "\"}}}"), unclosed, "echo hi > /dev/assertions\n".into()] {
+    for malformed in
+        [always("size", true, "5\""), always("size", true, "\"}}}"), unclosed, "echo hi > /dev/assertions\n".into()]
+    {
         run(ACTION, &format!("{malformed}sleep 0.1\n{}", always("kept", false, ""))).shows(1, "s::assert.kept");
         run(ACTION, &(malformed + &always("kept", true, ""))).shows(70, "is no record of the Antithesis SDK");
     }
@@ -116,7 +121,9 @@ fn record_may_span_lines_quote_another_one_or_be_cut_by_a_kill() {
     let in_two_writes = always("kept", true, "a}' > /dev/assertions; sleep 0.1; echo 'b");
     let quoting = always("kept", true, r#"", "of": {"antithesis_setup": {}}, "more": ""#);
     let cut = r#"test -e cut || { : > cut; printf '{"antithesis_assert":{"mess' > /dev/assertions; sleep 99; }"#;
-    for (keys, script) in [(ACTION, in_two_writes), (ACTION, quoting), (PROBE, format!("{cut}\n{}", always("kept", true, "")))] {
+    for (keys, script) in
+        [(ACTION, in_two_writes), (ACTION, quoting), (PROBE, format!("{cut}\n{}", always("kept", true, "")))]
+    {
         run(keys, &script).shows(0, "all properties hold");
     }
 }

@@ -37,7 +37,10 @@ pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult<'
     for ScenarioResult { report, warnings, .. } in results {
         report.median_seed().iter().try_for_each(|median| writeln!(out, "{}: {median}", report.scenario))?;
         // No table shows these warnings.
-        for warning in warnings.iter().filter(|it| matches!(it, Warning::NoContact | Warning::Gap(..) | Warning::Nondeterministic(_))) {
+        for warning in warnings
+            .iter()
+            .filter(|it| matches!(it, Warning::NoContact | Warning::Gap(..) | Warning::Nondeterministic(_)))
+        {
             writeln!(out, "{}: {warning}", report.scenario)?;
         }
     }

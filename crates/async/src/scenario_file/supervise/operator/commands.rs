@@ -85,15 +85,16 @@ impl TestCommands {
         let turn = is_ready.then(|| progress::with(io, |progress| progress.start_turn(io.id())))??;
         let id = JobId(FIRST_TEST + turn.number);
         state(OPERATOR_FACT, 0, format_args!("starts `{}`", turn.name), io);
-        self.jobs
-            .insert(id, Running { turn, transcript: Transcript::new(turn.name), is_disturbed: false, is_killed: false });
+        self.jobs.insert(
+            id,
+            Running { turn, transcript: Transcript::new(turn.name), is_disturbed: false, is_killed: false },
+        );
         Some(Order::StartJob(Job { id, words: vec![format!("{TEMPLATES}/{}", turn.name)] }))
     }
 
     /// Takes the output of any job.
     pub(crate) fn hear(&mut self, id: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
-        let Some(code) =
-            self.jobs.get_mut(&id).and_then(|job| job.transcript.hear(output, &self.description, io))
+        let Some(code) = self.jobs.get_mut(&id).and_then(|job| job.transcript.hear(output, &self.description, io))
         else {
             return;
         };

@@ -22,7 +22,12 @@ impl Transcript {
     }
 
     /// Passes each line on to the trace, the goals and the properties. Returns the exit code at the end.
-    pub(super) fn hear(&mut self, output: &JobOutput, description: &Description, io: &mut Io<'_, Vocabulary>) -> Option<u8> {
+    pub(super) fn hear(
+        &mut self,
+        output: &JobOutput,
+        description: &Description,
+        io: &mut Io<'_, Vocabulary>,
+    ) -> Option<u8> {
         let mut on_line = |line: &str| {
             io.note(line);
             description.goals.hear(line, io);
