@@ -171,7 +171,8 @@ fn interrupted_campaign_prints_its_table() {
     assert_eq!(interrupted.exit, Some(0), "{interrupted:?}");
 
     let ended = Ended::from(campaign.wait_with_output().expect("the campaign ends"));
-    assert_eq!((ended.exit, ended.stderr.as_str()), (Some(130), ""));
+    assert_eq!((ended.exit, ended.stderr.lines().count()), (Some(130), 1));
+    assert!(ended.stderr.starts_with("sim: interrupted: "), "{}", ended.stderr);
     assert!(ended.stdout.starts_with("scenario "), "{}", ended.stdout);
 }
 

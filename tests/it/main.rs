@@ -22,6 +22,7 @@
 //! | `known_failures` | known failures of third-party code |
 //! | `lifecycle` | stored cases: shrinking, comparison, migration and removal |
 //! | `logs` | the log of hosted code in a trace |
+//! | `lost_results` | kills, floods of failures, endless seeds, and exact commands |
 //! | `median_seed` | the answers, restarts and longest outage of a typical seed |
 //! | `models` | the workload of each client model, on a right server and on a forgetful one |
 //! | `nights` | new, known and fixed failures, and the jobs of `campaign` |
@@ -60,6 +61,7 @@ mod keep_going;
 mod known_failures;
 mod lifecycle;
 mod logs;
+mod lost_results;
 mod median_seed;
 mod models;
 mod nights;

@@ -25,6 +25,10 @@ impl Inspector for Library {
         campaign::Memo::show_progress();
     }
 
+    fn keep_waiting(&self) {
+        campaign::internal::halt_if_abandoned();
+    }
+
     fn entered(&self, mut blocks: Vec<Location>) {
         blocks.sort_unstable();
         for blocks in blocks.chunk_by(|one, other| one.file == other.file) {
@@ -53,6 +57,10 @@ impl Inspector for Library {
 
     fn show_progress(&self) {
         campaign::Memo::show_progress();
+    }
+
+    fn keep_waiting(&self) {
+        campaign::internal::halt_if_abandoned();
     }
 
     fn entered(&self, _: Vec<Location>) {}

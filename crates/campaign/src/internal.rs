@@ -1,5 +1,6 @@
 //! Names for the other crates of Squall. Any version may change them.
 
+pub use crate::environment::halt_if_abandoned;
 pub use crate::report::gaps::Gap;
 pub use crate::scenario::builder::{BoxedBuilder, boxed, default_seeds};
 pub use crate::scenario::settled_by;

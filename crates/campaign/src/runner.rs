@@ -1,14 +1,15 @@
 //! Runs many seeds of one scenario on several threads.
 //!
 //! The report does not depend on the number of threads. Outcomes are merged in the order of the seeds. After a failure
-//! no new seed starts, lower seeds finish, and the report ends with the lowest failing seed.
+//! no new seed starts, lower seeds finish, and the report ends with the lowest failing seed. Only a limit of real time makes an
+//! exception: a seed that exceeds it is abandoned, and enters no total.
 //!
 //! A guided campaign runs in generations. The cases of a generation follow from the archive as it was at its beginning.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 use std::{fmt, iter, thread};
 
@@ -16,8 +17,8 @@ use sim::{Case, Digest, Evaluated, Expansion, RunOptions, Seed};
 
 use crate::environment::cores::Cores;
 use crate::environment::wall::Stopwatch;
-use crate::environment::{Base, Watchdog};
-use crate::report::{Failed, HarnessError, Report, Run, Sample, ShardReport};
+use crate::environment::{Abandoned, Base, Watchdog, within};
+use crate::report::{Failed, HarnessError, Report, Run, Sample, ShardReport, Undecided};
 use crate::run::archive::{Archive, Explored, GENERATION};
 use crate::run::boots::{self, Boots};
 use crate::run::{Failure, RunError, Runs};
@@ -26,6 +27,9 @@ use crate::sorting::sort_by_key;
 
 /// The idle cores that a campaign takes after one seed. A thread without a seed returns its core at once, so this also ends the loop.
 const HELPERS_PER_SEED: usize = 4;
+
+/// A position that no seed has.
+const NO_FAILURE: u64 = u64::MAX;
 
 /// The settings of a campaign for one scenario.
 #[derive(Clone, Debug)]
@@ -55,6 +59,39 @@ pub struct Campaign {
     pub ignored_properties: BTreeSet<String>,
     /// Accepted findings of health checks, in addition to those accepted by the scenario.
     pub allow: Vec<HealthCheck>,
+}
+
+/// How the caller of a campaign ends it, and what it hears meanwhile. All functions can run on any thread.
+#[derive(Clone, Copy)]
+pub(crate) struct Control<'a> {
+    pub(crate) watchdog: &'a Watchdog,
+    pub(crate) stop: &'a AtomicBool,
+    /// Ends the campaign with the first seed after which it holds.
+    pub(crate) is_enough: &'a (dyn Fn(&Report) -> bool + Sync),
+    /// A campaign with one job also uses the idle ones.
+    pub(crate) cores: Option<&'a Cores>,
+    /// Returns the real time for a seed that begins at this time of the campaign.
+    pub(crate) seed_time: &'a (dyn Fn(Duration) -> Duration + Sync),
+    /// Gets the report after each run.
+    pub(crate) progress: &'a (dyn Fn(&Report) + Sync),
+    /// Gets each failure that the scenario does not accept, before the report does, and without a wait for lower seeds.
+    pub(crate) on_failure: &'a (dyn Fn(&Failure) + Sync),
+    pub(crate) on_abandoned: &'a (dyn Fn(Seed, &str) + Sync),
+}
+
+impl<'a> Control<'a> {
+    pub(crate) fn new(watchdog: &'a Watchdog, stop: &'a AtomicBool) -> Control<'a> {
+        Control {
+            watchdog,
+            stop,
+            is_enough: &|_| false,
+            cores: None,
+            seed_time: &|_| Duration::MAX,
+            progress: &|_| {},
+            on_failure: &|_| {},
+            on_abandoned: &|_, _| {},
+        }
+    }
 }
 
 /// One of several equal parts of the seeds.
@@ -126,27 +163,19 @@ impl Campaign {
         stop: &AtomicBool,
         progress: &(dyn Fn(&Report) + Sync),
     ) -> Report {
-        self.run_until(scenario, watchdog, stop, progress, &|_| false, None)
+        self.run_with(scenario, Control { progress, ..Control::new(watchdog, stop) })
     }
 
-    /// Runs like [`run`](Self::run), and also ends with the first seed after which the report `is_enough`. A campaign with one job
-    /// also uses the idle ones of `cores`.
-    pub(crate) fn run_until(
-        &self,
-        scenario: &Scenario,
-        watchdog: &Watchdog,
-        stop: &AtomicBool,
-        progress: &(dyn Fn(&Report) + Sync),
-        is_enough: &(dyn Fn(&Report) -> bool + Sync),
-        cores: Option<&Cores>,
-    ) -> Report {
+    /// Runs like [`run`](Self::run).
+    pub(crate) fn run_with(&self, scenario: &Scenario, control: Control<'_>) -> Report {
+        let Control { watchdog, is_enough, .. } = control;
         let ends = |report: &Report| self.events.is_some_and(|events| report.events >= events) || is_enough(report);
         let mut shared = Mutex::new(Shared {
             next: 0,
             end: if self.guided { GENERATION } else { u64::MAX },
             explored: Vec::new(),
             folded: 0,
-            failed_at: None,
+            failed_at: Arc::new(AtomicU64::new(NO_FAILURE)),
             waiting: BTreeMap::new(),
             is_enough: &ends,
             report: self.empty_report(scenario),
@@ -155,8 +184,16 @@ impl Campaign {
         let started = Stopwatch::start();
         let (mut archive, boots, witness) = (Archive::default(), Boots::default(), OnceLock::new());
         loop {
-            Worker { campaign: self, runs, archive: &archive, boots: &boots, stop, started: &started, shared: &shared }
-                .run_generation(cores, &witness, progress);
+            Worker {
+                campaign: self,
+                runs,
+                archive: &archive,
+                boots: &boots,
+                control,
+                started: &started,
+                shared: &shared,
+            }
+            .run_generation(&witness);
             let shared = shared.get_mut().unwrap_or_else(PoisonError::into_inner);
             // The generation is incomplete, so a limit or a failure has ended the campaign.
             if shared.next < shared.end {
@@ -180,7 +217,7 @@ impl Campaign {
             let unrepeated = unrepeated.or(report.error.as_ref().map(|error| error.seed));
             let Witness { index, learned, seen } = witness;
             if unrepeated.is_some() || *seen != Witness::of(*index, &again(*index, learned)).seen {
-                let mut alone = self.run_until(scenario, watchdog, stop, progress, is_enough, None);
+                let mut alone = self.run_with(scenario, Control { cores: None, ..control });
                 alone.unrepeated = unrepeated;
                 return alone;
             }
@@ -199,7 +236,10 @@ impl Campaign {
         report.missing_seeds = self.seeds.map_or(0, |seeds| seeds.saturating_sub(report.seeds));
         let mut samples: Vec<&Sample> = parts.iter().flat_map(|part| &part.samples).collect();
         sort_by_key(&mut samples, |sample| sample.index);
-        for sample @ Sample { index, digest, failure, learned } in samples {
+        let text = |done| format!("{}: repeating {done} of {} seeds of the shards", scenario.name(), samples.len());
+        let phase = watchdog.progress().phase(text(0));
+        for (done, sample @ Sample { index, digest, failure, learned }) in samples.iter().copied().enumerate() {
+            phase.update(|| text(done));
             let again = self.run_seed(Runs { scenario, watchdog }, &Archive::default(), *index, learned);
             let again = again.ok().filter(|again| again.outcome.digest.as_u64() == digest.0).map(|again| again.failure);
             match (failure, again) {
@@ -268,13 +308,22 @@ struct Shared<'a> {
     explored: Vec<Explored>,
     /// The next position to merge into the report.
     folded: u64,
-    /// The lowest failed position, if a failure ends the campaign.
-    failed_at: Option<u64>,
-    /// Finished runs and errors, waiting for a lower position.
-    waiting: BTreeMap<u64, Result<Run, HarnessError>>,
+    /// The lowest failed position, if a failure ends the campaign. The watchdog abandons the runs of higher ones.
+    failed_at: Arc<AtomicU64>,
+    /// Finished positions, waiting for a lower one.
+    waiting: BTreeMap<u64, Result<Run, NoRun>>,
     /// Whether the merged runs end the campaign. Later runs do not count, even if they are finished.
     is_enough: &'a (dyn Fn(&Report) -> bool + Sync),
     report: Report,
+}
+
+/// The reason why a seed has no run.
+enum NoRun {
+    Error(HarnessError),
+    /// It took too long.
+    Abandoned(Undecided),
+    /// A signal or the failure of a lower seed has ended the campaign.
+    Cancelled,
 }
 
 /// What a run on an idle core has tested. The thread of the test must see the same.
@@ -300,42 +349,58 @@ struct Worker<'a, 'b> {
     runs: Runs<'a>,
     archive: &'a Archive,
     boots: &'a Boots,
-    stop: &'a AtomicBool,
+    control: Control<'a>,
     started: &'a Stopwatch,
     shared: &'a Mutex<Shared<'b>>,
 }
 
 impl<'b> Worker<'_, 'b> {
     /// Runs the current generation on all threads. The first run on an idle core leaves a witness.
-    fn run_generation(&self, cores: Option<&Cores>, witness: &OnceLock<Witness>, progress: &(dyn Fn(&Report) + Sync)) {
+    fn run_generation(&self, witness: &OnceLock<Witness>) {
         thread::scope(|scope| match self.campaign.jobs.get() {
             // Test runners capture output by thread, so a single job stays on the caller's thread.
             1 => {
-                while self.run_next(None, progress) {
-                    let idle = || cores?.take_idle(self.started.elapsed());
+                while self.run_next(None) {
+                    let idle = || self.control.cores?.take_idle(self.started.elapsed());
                     for core in iter::from_fn(idle).take(HELPERS_PER_SEED) {
-                        scope.spawn(move || while !core.is_wanted() && self.run_next(Some(witness), progress) {});
+                        scope.spawn(move || while !core.is_wanted() && self.run_next(Some(witness)) {});
                     }
                 }
             }
-            jobs => (0..jobs).for_each(|_| _ = scope.spawn(|| while self.run_next(None, progress) {})),
+            jobs => (0..jobs).for_each(|_| _ = scope.spawn(|| while self.run_next(None) {})),
         });
     }
 
     /// Returns false if the campaign is over.
-    fn run_next(&self, witness: Option<&OnceLock<Witness>>, progress: &(dyn Fn(&Report) + Sync)) -> bool {
-        let Some((position, index)) = self.next() else { return false };
+    fn run_next(&self, witness: Option<&OnceLock<Witness>>) -> bool {
+        let Some((position, index, failed_at)) = self.next() else { return false };
+        let (scenario, time) = (self.runs.scenario, (self.control.seed_time)(self.started.elapsed()));
+        let is_needless = move || position > failed_at.load(Ordering::Relaxed);
         let run = || self.campaign.run_seed(self.runs, self.archive, index, &[]);
-        let run = if self.runs.scenario.spec().has_boot_seeds() { self.boots.memo(index).run(run) } else { run() };
-        if let Some(witness) = witness {
-            witness.get_or_init(|| Witness::of(index, &run));
+        let run = || if scenario.spec().has_boot_seeds() { self.boots.memo(index).run(run) } else { run() };
+        let is_cancelled = is_needless.clone();
+        let run = within(move |age| age >= time || is_cancelled(), run);
+        if let (Some(witness), Ok(run)) = (witness, &run) {
+            witness.get_or_init(|| Witness::of(index, run));
         }
-        let run = run.map_err(|error| {
-            let (scenario, seed) =
-                (self.runs.scenario.name().to_owned(), self.campaign.seed(self.runs.scenario, index));
-            HarnessError { scenario, seed, reason: error.to_string() }
-        });
-        self.finish(position, run, progress);
+        let seed = || self.campaign.seed(scenario, index);
+        let run = match run {
+            _ if is_needless() => Err(NoRun::Cancelled),
+            Ok(Ok(run)) => {
+                run.failure.iter().filter(|failure| failure.accepted().is_none()).for_each(self.control.on_failure);
+                Ok(run)
+            }
+            Ok(Err(error)) => {
+                let (scenario, seed, reason) = (scenario.name().to_owned(), seed(), error.to_string());
+                Err(NoRun::Error(HarnessError { scenario, seed, reason }))
+            }
+            Err(Abandoned { is_interrupted, reason }) => {
+                (self.control.on_abandoned)(seed(), &reason);
+                let undecided = Undecided { runs: 1, seed: seed(), index, reason };
+                Err(if is_interrupted { NoRun::Cancelled } else { NoRun::Abandoned(undecided) })
+            }
+        };
+        self.finish(position, run);
         true
     }
 
@@ -343,13 +408,13 @@ impl<'b> Worker<'_, 'b> {
         self.shared.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the next position and the index of its seed, or `None` if the campaign is over.
-    fn next(&self) -> Option<(u64, u64)> {
+    /// Returns the next position, the index of its seed and the lowest failed position, or `None` if the campaign is over.
+    fn next(&self) -> Option<(u64, u64, Arc<AtomicU64>)> {
         let mut shared = self.shared();
         // A scenario without any seed would pass.
         let out_of_time = shared.next > 0 && self.campaign.time.is_some_and(|time| self.started.elapsed() >= time);
-        let is_over = shared.failed_at.is_some() || (shared.is_enough)(&shared.report);
-        if out_of_time || self.stop.load(Ordering::Relaxed) || is_over {
+        let is_over = shared.failed_at.load(Ordering::Relaxed) != NO_FAILURE || (shared.is_enough)(&shared.report);
+        if out_of_time || self.control.stop.load(Ordering::Relaxed) || is_over {
             return None;
         }
         let Shard { first, of } = self.campaign.shard;
@@ -359,36 +424,41 @@ impl<'b> Worker<'_, 'b> {
             return None;
         }
         shared.next += 1;
-        Some((position, index))
+        Some((position, index, Arc::clone(&shared.failed_at)))
     }
 
-    fn finish(&self, position: u64, run: Result<Run, HarnessError>, progress: &(dyn Fn(&Report) + Sync)) {
+    fn finish(&self, position: u64, run: Result<Run, NoRun>) {
         let mut shared = self.shared();
         let ends = match &run {
             Ok(run) => run.failure.as_ref().is_some_and(|it| it.accepted().is_none()) && !self.campaign.keep_going,
             // Runs after a harness error prove nothing.
-            Err(_) => true,
+            Err(NoRun::Error(_)) => true,
+            Err(NoRun::Abandoned(_) | NoRun::Cancelled) => false,
         };
         if ends {
-            shared.failed_at = Some(shared.failed_at.map_or(position, |lowest| lowest.min(position)));
+            shared.failed_at.fetch_min(position, Ordering::Relaxed);
         }
         shared.waiting.insert(position, run);
         shared.fold();
-        progress(&shared.report);
+        (self.control.progress)(&shared.report);
     }
 }
 
 impl Shared<'_> {
     /// Merges finished runs in order, up to the lowest failed position.
     fn fold(&mut self) {
-        while self.failed_at.is_none_or(|failed_at| self.folded <= failed_at) && !(self.is_enough)(&self.report) {
+        while self.folded <= self.failed_at.load(Ordering::Relaxed) && !(self.is_enough)(&self.report) {
             let Some(run) = self.waiting.remove(&self.folded) else { break };
             match run {
                 Ok(mut run) => {
                     self.explored.extend(run.explored.take());
                     self.report.take(run);
                 }
-                Err(error) => self.report.error = Some(error),
+                Err(NoRun::Error(error)) => self.report.error = Some(error),
+                Err(NoRun::Abandoned(seed)) => {
+                    self.report.abandoned = Undecided::sum(self.report.abandoned.take(), Some(seed));
+                }
+                Err(NoRun::Cancelled) => {}
             }
             self.folded += 1;
         }
@@ -431,7 +501,8 @@ mod tests {
         let (stop, helped_at) = (AtomicBool::new(false), OnceLock::new());
         let watch = |report: &Report| _ = (!IS_TEST.get()).then(|| helped_at.set(report.seeds));
         let is_enough = |report: &Report| helped_at.get().is_some_and(|seeds| report.seeds >= seeds + 50);
-        let run = |cores| campaign.run_until(&scenario, &watchdog, &stop, &watch, &is_enough, cores);
+        let control = Control { progress: &watch, is_enough: &is_enough, ..Control::new(&watchdog, &stop) };
+        let run = |cores| campaign.run_with(&scenario, Control { cores, ..control });
         (run(Some(&cores)), run(None))
     }
 
@@ -458,7 +529,8 @@ mod tests {
                 |_: &Report| _ = were_all_used.fetch_or(cores.take_idle(Duration::ZERO).is_none(), Ordering::Relaxed);
             let (watchdog, stop) = (Watchdog::new(STEP_LIMIT), AtomicBool::new(false));
             let campaign = Campaign::new(Base::parse("1").expect("a number"), 100);
-            let report = campaign.run_until(&scenario, &watchdog, &stop, &watch, &|it| it.seeds >= 60, Some(&cores));
+            let control = Control { progress: &watch, cores: Some(&cores), ..Control::new(&watchdog, &stop) };
+            let report = campaign.run_with(&scenario, Control { is_enough: &|it| it.seeds >= 60, ..control });
             (report.seeds, report.events, report.digest, were_all_used.into_inner())
         };
         let alone = run(1);

@@ -162,4 +162,7 @@ pub trait Inspector: Sync {
 
     /// Notes that a process is still within its processor time. On a busy machine, that can take minutes.
     fn show_progress(&self);
+
+    /// Notes that a process has not answered yet. If nobody needs its answer any more, this unwinds.
+    fn keep_waiting(&self);
 }

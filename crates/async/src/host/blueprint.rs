@@ -93,6 +93,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
     let place = blueprint.place(io);
     if place.group().is_some() {
         sim::note(format_args!("sim: {} is {}", io.id(), place.host().name));
+        io.context().get::<sim::internal::Probe>().inspect(|probe| probe.name(io.id(), &place.host().name));
     }
     let program = place.group().unwrap_or(io.scenario());
     let (setup, supervisor) = match &blueprint.setups.supervised {

@@ -1,4 +1,4 @@
-//! Lets a command watch the programs of a run while it goes on. A trace comes only at its end.
+//! Lets a command watch the programs of a run while it goes on.
 
 use os::message::Output;
 use sim::{Io, NodeId, Time};

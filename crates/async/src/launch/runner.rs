@@ -76,6 +76,7 @@ fn catch_up(position: &Position, nursery: &'static Nursery, answer: &mut Vec<u8>
         process.exchange(&exchange.message, answer)?;
         check(answer, &exchange.answer);
         Memo::show_progress();
+        campaign::internal::halt_if_abandoned();
     }
     Ok((process, missed.len()))
 }

@@ -13,6 +13,7 @@ use sim::{Checks, End, Expansion, Process, Seed, Survival};
 
 use self::printer::Test;
 use crate::environment::cores::Cores;
+use crate::environment::progress::Audience;
 use crate::environment::settings::{ShrinkVariables, export_folder};
 use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog, has_seed_count};
 use crate::export::{Export, ExportError};
@@ -115,7 +116,8 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
         rules: Rules::Test { shrinks_stored: settings.shrink.is_some(), seeks_goals: !has_seed_count() },
         printer: test,
         place,
-        watchdog: &Watchdog::new(STEP_LIMIT),
+        watchdog: &Watchdog::with_audience(STEP_LIMIT, Audience::Test),
+        seed_time: None,
         stop: &AtomicBool::new(false),
         campaign: Campaign { jobs: settings.jobs, ..Campaign::new(base, seeds) },
         directory: if settings.persist { &place.corpus } else { &place.scratch }.clone(),

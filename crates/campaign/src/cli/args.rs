@@ -179,6 +179,9 @@ pub(super) struct Definition {
     /// Number of seeds for each scenario
     #[arg(long, value_name = "N", value_parser = count::<NonZeroU64>, help_heading = LIMITS)]
     pub(super) seeds: Option<NonZeroU64>,
+    /// Abandon a seed after this real time, as undecided [default: 5m after the end of --time]
+    #[arg(long, value_name = "DURATION", value_parser = duration, help_heading = LIMITS)]
+    pub(super) seed_time: Option<Duration>,
     /// A number or a commit hash that selects the seeds [default: random; 0 for a night]
     #[arg(long, value_name = "S", value_parser = Base::parse, help_heading = SEEDS)]
     pub(super) base: Option<Base>,
@@ -214,6 +217,8 @@ impl Definition {
     pub(super) fn words(&self) -> Vec<String> {
         let mut words = self.scenarios.clone();
         words.extend(self.seeds.map(|seeds| format!("--seeds={seeds}")));
+        let compact = |time| humantime::format_duration(time).to_string().replace(' ', "");
+        words.extend(self.seed_time.map(|time| format!("--seed-time={}", compact(time))));
         words.extend(self.base.map(|base| format!("--base={}", base.number())));
         words.extend(self.no_shrink.then(|| "--no-shrink".into()));
         words.extend(self.deny_miss.then(|| "--deny-miss".into()));
@@ -505,7 +510,7 @@ mod tests {
     #[test]
     fn definition_survives_as_words() {
         let line = "raft kv/* --seeds 9 --base 7 --no-shrink --deny-miss --unbounded --without crash,loss --allow all_stuck \
-                    --ignore-property a::b";
+                    --ignore-property a::b --seed-time 90000001us";
         let typed = Definition::parse(&line.split(' ').map(str::to_owned).collect::<Vec<_>>()).expect("valid options");
         let read = Definition::parse(&typed.words()).expect("valid words");
         assert_eq!(format!("{read:?}"), format!("{typed:?}"));

@@ -12,8 +12,8 @@ use crate::environment::shell_quoted;
 #[derive(Args, Debug)]
 pub(super) struct Changes {
     /// Add a fault, such as 'at 1.2s crash n2 for 50ms'; can be repeated
-    #[arg(long, value_name = "ITEM", value_parser = item)]
-    with: Vec<Item>,
+    #[arg(long, value_name = "ITEM", value_parser = added)]
+    with: Vec<Added>,
     /// Leave out the fault with this item number; can be repeated
     #[arg(long = "without-item", value_name = "ID")]
     without_items: Vec<u32>,
@@ -23,6 +23,13 @@ pub(super) struct Changes {
     /// Inject more faults than the system must survive, like `fuzz --unbounded`
     #[arg(long)]
     pub(super) unbounded: bool,
+}
+
+/// An item with its words. Its printed form would round the times.
+#[derive(Clone, Debug)]
+struct Added {
+    item: Item,
+    words: String,
 }
 
 impl Changes {
@@ -46,7 +53,7 @@ impl Changes {
             })?;
             items.remove(position);
         }
-        for item in &self.with {
+        for Added { item, .. } in &self.with {
             let last = case.plan.items.iter().map(|item| item.id).max().unwrap_or(0);
             case.plan.add(item.clone()).ok_or_else(|| format!("--with: no id is left after that of item {last}"))?;
         }
@@ -56,7 +63,7 @@ impl Changes {
     /// Returns the changes as options.
     pub(super) fn options(&self) -> String {
         let without = self.without_items.iter().map(|id| format!(" --without-item {id}"));
-        let with = self.with.iter().map(|item| format!(" --with {}", shell_quoted(item.to_string().as_ref())));
+        let with = self.with.iter().map(|added| format!(" --with {}", shell_quoted(added.words.as_ref())));
         without.chain(with).collect()
     }
 }
@@ -65,6 +72,10 @@ impl Changes {
 pub(super) fn fault_kind(text: &str) -> Result<FaultKind, String> {
     let kind = FaultKind::ALL.into_iter().find(|kind| kind.name() == text);
     kind.ok_or_else(|| format!("expected one of {}", FaultKind::ALL.map(FaultKind::name).join(", ")))
+}
+
+fn added(text: &str) -> Result<Added, String> {
+    Ok(Added { item: item(text)?, words: text.trim().to_owned() })
 }
 
 /// Parses an item with a time.

@@ -133,7 +133,7 @@ impl Command {
 fn context<'a>(program: Program<'a>, scenarios: &'a [Scenario]) -> Result<Context<'a>, Error> {
     let settings = Settings::from_env()?;
     let place = Place::find(settings.dir.as_deref())?;
-    Ok(Context { program, scenarios, place, watchdog: Watchdog::new(STEP_LIMIT) })
+    Ok(Context { program, scenarios, place, watchdog: Watchdog::with_audience(STEP_LIMIT, progress::audience()) })
 }
 
 impl Context<'_> {

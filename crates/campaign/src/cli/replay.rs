@@ -1,17 +1,16 @@
 //! The command `replay` runs one case.
 
-use std::fs;
-use std::io::{self, Write};
 use std::path::Path;
+use std::{fs, io};
 
 use serde::Serialize;
-use sim::{Case, End, FaultKind, Outcome, Record, Seed};
+use sim::{Case, End, FaultKind, FileNames, Outcome, Record, Seed};
 
 use super::args::{Replay, TraceForm, WhichCase};
 use super::columns::Columns;
 use super::{CommandResult, Context, Exit};
 use crate::corpus::status::{lost, status_of};
-use crate::corpus::{self, CaseStatus};
+use crate::corpus::{self, CaseStatus, variations};
 use crate::environment::shell_quoted;
 use crate::export::{Export, ExportError};
 use crate::logs::{LogFiles, plain};
@@ -40,10 +39,10 @@ impl Context<'_> {
         let (mut stored, scenario) = self.case("replay", &arguments.which)?;
         let folder = arguments.logs.as_ref().map(|folder| self.program.path(folder));
         folder.iter().try_for_each(|folder| fs::create_dir_all(folder).map_err(|error| Error::io(folder, error)))?;
-        let mut logs = folder.as_ref().map(|_| LogFiles::default());
+        let mut logs = folder.clone().map(LogFiles::new);
         let exit = self.replay_case(&arguments, &mut stored, scenario, logs.as_mut())?;
         if let Some((folder, logs)) = folder.zip(logs) {
-            let files = logs.write(&folder).map_err(|error| Error::io(&folder, error))?;
+            let files = logs.finish().map_err(|error| Error::io(&folder, error))?;
             eprintln!("\nsim: {} has {}", folder.display(), files.join(", "));
         }
         if let Some(export) = export.filter(|_| exit != Exit::Bug) {
@@ -113,7 +112,10 @@ impl Context<'_> {
     /// Returns the replay command of the selected case.
     pub(super) fn replay_command(&self, which: &WhichCase, case: &Case) -> String {
         let line = match &which.case {
-            Some(path) => self.replay_line(&self.resolve(path)) + &ignoring(&which.ignored.properties),
+            Some(path) => {
+                let unbounded = if which.changes.unbounded { " --unbounded" } else { "" };
+                self.replay_line(&self.resolve(path)) + unbounded + &ignoring(&which.ignored.properties)
+            }
             None => self.replay_seed_line(case, &which.changes.without),
         };
         line + &which.changes.options()
@@ -121,7 +123,10 @@ impl Context<'_> {
 
     /// Returns the replay command of a stored case.
     pub(super) fn replay_line(&self, case: &Path) -> String {
-        format!("{} replay {}", self.program.name, shell_quoted(self.place.shown(case)))
+        let case = self.place.shown(case);
+        // Otherwise it would be an option.
+        let folder = if case.as_os_str().as_encoded_bytes().starts_with(b"-") { "./" } else { "" };
+        format!("{} replay {folder}{}", self.program.name, shell_quoted(case))
     }
 
     /// Returns the command that replays the seed of an expanded case with the same options.
@@ -171,38 +176,59 @@ struct TraceHeading<'a> {
 fn run(
     runs: &Runs<'_>,
     case: &Case,
-    trace: Option<TraceForm>,
+    form: Option<TraceForm>,
     mut logs: Option<&mut LogFiles>,
 ) -> Result<Outcome, RunError> {
-    let Some(form) = trace else {
-        return logs.map_or_else(|| runs.run(case), |logs| runs.run_traced(case, &mut |record| logs.observe(record)));
-    };
-    let mut out = io::BufWriter::new(io::stdout().lock());
-    if let TraceForm::Jsonl = form {
-        let heading = TraceHeading { format: TRACE_FORMAT, scenario: &case.scenario, seed: case.seed };
-        drop(writeln!(out, "{}", serde_json::to_string(&heading).expect("a heading is plain data")));
+    if form.is_none() && logs.is_none() {
+        return runs.run(case);
     }
-    let mut columns = if let TraceForm::Columns = form { Columns::begin(case, &mut out).ok() } else { None };
-    let mut names = sim::FileNames::default();
-    // Ignore a closed pipe, such as that of `head`, so the exit code stays correct.
-    let mut print = |record: &Record| {
+    let (mut trace, mut last_event) = (form.map(|form| Trace::begin(form, case)), 0);
+    runs.run_live(case, &mut |record| {
+        if record.is_first() && record.event <= last_event {
+            eprintln!("sim: the run starts again, because it has found a spin loop");
+            trace = form.map(|form| Trace::begin(form, case));
+            logs.iter_mut().for_each(|logs| logs.start_again());
+        }
+        last_event = record.event;
         logs.iter_mut().for_each(|logs| logs.observe(record));
-        let printed = match (form, &mut columns) {
-            (TraceForm::Jsonl, _) => {
-                writeln!(out, "{}", serde_json::to_string(record).expect("a record is plain data"))
-            }
-            (_, Some(columns)) => columns.add(record, &mut out),
-            _ => writeln!(out, "{}", plain(&names.line(record))),
-        };
-        drop(printed);
-    };
-    runs.run_traced(case, &mut print)
+        trace.iter_mut().for_each(|trace| trace.print(record));
+    })
+}
+
+/// The output of `--trace`. It ignores a closed pipe, such as that of `head`, so the exit code stays correct.
+struct Trace {
+    form: TraceForm,
+    columns: Option<Columns>,
+    names: FileNames,
+}
+
+impl Trace {
+    fn begin(form: TraceForm, case: &Case) -> Trace {
+        if let TraceForm::Jsonl = form {
+            let heading = TraceHeading { format: TRACE_FORMAT, scenario: &case.scenario, seed: case.seed };
+            print_line!("{}", serde_json::to_string(&heading).expect("a heading is plain data"));
+        }
+        let columns = if let TraceForm::Columns = form { Columns::begin(case, &mut io::stdout()).ok() } else { None };
+        Trace { form, columns, names: FileNames::default() }
+    }
+
+    fn print(&mut self, record: &Record) {
+        match (self.form, &mut self.columns) {
+            (TraceForm::Jsonl, _) => print_line!("{}", serde_json::to_string(record).expect("a record is plain data")),
+            (_, Some(columns)) => drop(columns.add(record, &mut io::stdout().lock())),
+            _ => print_line!("{}", plain(&self.names.line(record))),
+        }
+    }
 }
 
 fn save(path: &Path, scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Result<(), String> {
     let stored = match Failure::of(scenario, stored, outcome) {
         Some(failure) => corpus::with_origin(&failure, "replay"),
-        None => with_results(scenario, stored, outcome),
+        None => {
+            let mut passed = with_results(scenario, stored, outcome);
+            variations::accept(scenario, &mut passed, outcome);
+            passed
+        }
     };
     corpus::write(path, &stored).map_err(|error| format!("--save {}: {error}", path.display()))
 }

@@ -2,10 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use sim::Shrunk;
-
 use super::args::Shrink;
-use super::progress::{ProgressLine, interruption};
+use super::progress::interruption;
 use super::{CommandResult, Context, Exit, jobs};
 use crate::corpus;
 use crate::corpus::store::CaseStore;
@@ -39,11 +37,7 @@ impl Context<'_> {
         };
         let interrupted = interruption();
         let shrinking = Shrinking { jobs: jobs(arguments.jobs), time: arguments.time, events_max: SHRINK_EVENTS_MAX };
-        let line = ProgressLine::new();
-        let show = |shrunk: &Shrunk| line.shrinking(&case.scenario, &failure.signature, shrunk);
-        let (failure, tried) =
-            ShrinkLimits::from(shrinking).shrink(&runs, failure.clone().confirmed(&runs), &interrupted, &show);
-        drop(line);
+        let (failure, tried) = ShrinkLimits::from(shrinking).shrink(&runs, failure.confirmed(&runs), &interrupted);
         if let Some(other) = tried.as_ref().and_then(|tried| tried.other.clone()) {
             let (other, corpus) = (other.confirmed(&runs), &self.place.corpus);
             let path = match &arguments.save {

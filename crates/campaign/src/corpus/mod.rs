@@ -6,6 +6,7 @@
 //! | `status` | the current result of a stored case |
 //! | `similar` | the comparison of cases |
 //! | `store` | storage of new failures |
+//! | `variations` | the search for a failure whose case passes by chance |
 //! | `known` | the search for a known failure |
 //! | `migrate`, `prune` | feature `cli`: updates of old cases, and removal of useless ones |
 
@@ -17,6 +18,7 @@ pub(crate) mod prune;
 mod similar;
 pub(crate) mod status;
 pub(crate) mod store;
+pub(crate) mod variations;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -136,6 +138,15 @@ pub(crate) fn with_origin(failure: &Failure, by: &str) -> StoredCase {
         by,
     });
     stored
+}
+
+/// Whether two unshrunk cases have recorded the same failed run.
+pub(crate) fn is_same_run(one: &StoredCase, other: &StoredCase) -> bool {
+    let [one, other] = [one, other].map(|stored| {
+        let found = stored.found.as_ref().filter(|_| stored.shrunk.is_none())?;
+        Some((stored.case.seed, &stored.case.plan, &found.signature, &found.digest))
+    });
+    one.is_some() && one == other
 }
 
 /// Describes a stored case that should pass and fails. It is a regression if the commit has changed.

@@ -40,7 +40,7 @@ pub(crate) fn decisions(runs: &Runs<'_>, directory: &Path, scenario: &str) -> io
             decisions.push((path, Decision::Keep));
             continue;
         }
-        match judge(runs, &stored) {
+        match judge(runs, &stored).0 {
             CaseStatus::Stale(reason) => decisions.push((path, stale(runs, &stored, reason))),
             CaseStatus::Bug(message) => decisions.push((path, Decision::Review(message))),
             CaseStatus::Failed(failure) => usable.push((path, stored, Some(FailureKey::of(&failure)))),

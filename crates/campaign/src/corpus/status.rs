@@ -33,15 +33,15 @@ pub(crate) fn skipped(scenario: &Scenario, stored: &StoredCase) -> Option<&'stat
         .then_some("SKIPPED, because only `cargo squall --instrument` can run it")
 }
 
-/// Runs a stored case and returns its status.
-pub(crate) fn judge(runs: &Runs<'_>, stored: &StoredCase) -> CaseStatus {
+/// Runs a stored case and returns its status, with the outcome if it has one.
+pub(crate) fn judge(runs: &Runs<'_>, stored: &StoredCase) -> (CaseStatus, Option<Outcome>) {
     let outcome = match runs.run(&stored.case) {
         Ok(outcome) => outcome,
-        Err(RunError::Bug(message)) => return CaseStatus::Bug(message),
-        Err(RunError::Case(error)) => return CaseStatus::Stale(error.to_string()),
+        Err(RunError::Bug(message)) => return (CaseStatus::Bug(message), None),
+        Err(RunError::Case(error)) => return (CaseStatus::Stale(error.to_string()), None),
     };
     runs.warn_of_inputs(stored, &outcome);
-    status_of(runs.scenario, stored, &outcome)
+    (status_of(runs.scenario, stored, &outcome), Some(outcome))
 }
 
 /// Returns the status of a case after a run with this outcome.

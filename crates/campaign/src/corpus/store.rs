@@ -4,16 +4,15 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::{fs, io};
 
-use sim::{CrashModel, Shrunk};
+use sim::CrashModel;
 
 use super::known::KnownCase;
 use super::similar::SimilarityKey;
-use super::{Earlier, list, path, read, with_origin, write};
+use super::{Earlier, is_same_run, list, path, read, with_origin, write};
 use crate::run::ext4::NotOnExt4;
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, FailureKey, Runs, StoredCase};
 use crate::sorting::sort_by_key;
-use crate::story::FailureReport;
 
 /// Stores failures of one scenario.
 #[derive(Clone, Copy)]
@@ -52,7 +51,7 @@ pub(crate) struct StoreError {
 }
 
 impl CaseStore<'_> {
-    /// Runs the case again, stores it, shrinks it if `shrinking` is set, and stores the result.
+    /// Stores the case, shrinks it if `shrinking` is set, and stores the result. A file that `is_provisional` can be replaced.
     ///
     /// # Errors
     /// Returns a [`StoreError`] if the case cannot be written. It is not shrunk in this case, so its seed can replay
@@ -62,32 +61,24 @@ impl CaseStore<'_> {
         failure: Failure,
         shrinking: Option<&ShrinkLimits>,
         stop: &AtomicBool,
-        progress: &(dyn Fn(&Shrunk) + Sync),
+        is_provisional: &dyn Fn(&Path) -> bool,
     ) -> Result<StoredFailure, Box<StoreError>> {
-        let failure = failure.confirmed(&self.runs);
         let store_error = |failure: &Failure| {
             let failure = failure.clone();
             move |error| Box::new(StoreError { failure, error })
         };
         // From here on a failing case exists on disk, even if the process is killed.
-        let first = self.store_first(&failure).map_err(store_error(&failure))?;
+        let first = self.store_first(&failure, is_provisional).map_err(store_error(&failure))?;
         let (failure, tried) = match shrinking {
-            Some(shrinking) => shrinking.shrink(&self.runs, failure, stop, progress),
+            Some(shrinking) => shrinking.shrink(&self.runs, failure, stop),
             None => (failure, None),
         };
         self.replace_first(&failure, &first, tried).map_err(store_error(&failure))
     }
 
-    /// Writes the report of a failure beside its case. An earlier case already has one.
-    pub(crate) fn write_report(&self, stored: &StoredFailure, report: &FailureReport) {
-        if stored.earlier.is_none() {
-            super::write_report(&stored.path, report);
-        }
-    }
-
-    fn store_first(&self, failure: &Failure) -> io::Result<FirstFile> {
+    fn store_first(&self, failure: &Failure, is_provisional: &dyn Fn(&Path) -> bool) -> io::Result<FirstFile> {
         let default = path(self.directory, failure);
-        let path = unused(&default);
+        let path = if is_provisional(&default) { default.clone() } else { unused(&default) };
         write(&path, &with_origin(failure, self.by))?;
         Ok(FirstFile { path, default })
     }
@@ -106,8 +97,7 @@ impl CaseStore<'_> {
             remove(&first.path)?;
             return Ok(StoredFailure { path, failure, earlier: Earlier::of(stored), tried });
         }
-        let mut known = self.similar(failure, &stored, &default)?;
-        known.retain(|known| known.path != first.path);
+        let mut known = self.similar(failure, &stored, &default, &first.path)?;
         if known.first().is_some_and(|best| rank(&best.stored) < rank(&stored)) {
             let SimilarCase { path, stored, failure } = known.swap_remove(0);
             remove(&first.path)?;
@@ -150,19 +140,26 @@ impl CaseStore<'_> {
     }
 
     /// Returns the similar stored cases with the same failure today, best first. The file at `own` only needs the same
-    /// failure.
-    fn similar(&self, failure: &Failure, stored: &StoredCase, own: &Path) -> io::Result<Vec<SimilarCase>> {
+    /// failure, and `first` is that of this failure.
+    fn similar(
+        &self,
+        failure: &Failure,
+        stored: &StoredCase,
+        own: &Path,
+        first: &Path,
+    ) -> io::Result<Vec<SimilarCase>> {
         let failure_key = FailureKey::of(failure);
         let key = SimilarityKey::of(stored);
         let mut similar = Vec::new();
         for path in list(self.directory, &stored.case.scenario)? {
             // `corpus check` reports unreadable files.
             let Ok(other) = read(&path) else { continue };
-            if path != own && SimilarityKey::of(&other) != key {
+            if path == first || path != own && SimilarityKey::of(&other) != key {
                 continue;
             }
             // Similar cases can still have different failures: one log lost an entry, another has it twice.
-            let equal = self.runs.today(&other).filter(|today| FailureKey::of(today) == failure_key);
+            let today = if is_same_run(&other, stored) { Some(failure.clone()) } else { self.runs.today(&other) };
+            let equal = today.filter(|today| FailureKey::of(today) == failure_key);
             similar.extend(equal.map(|failure| SimilarCase { path, stored: other, failure }));
         }
         sort_by_key(&mut similar, |similar| (rank(&similar.stored), similar.path.clone()));
@@ -290,7 +287,7 @@ mod tests {
             let outcome = runs.run(&case).expect("the case fits");
             let failure = Failure::of(&scenario, &case.into(), &outcome).expect("it fails");
             let sentence = failure.explanation.clone();
-            let kept = store.shrink_and_store(failure, Some(&shrinking), &AtomicBool::new(false), &|_| {});
+            let kept = store.shrink_and_store(failure, Some(&shrinking), &AtomicBool::new(false), &|_| false);
             let kept = kept.unwrap_or_else(|store_error| panic!("{}", store_error.error));
             assert_eq!(kept.failure.explanation, sentence, "the stored failure is the one found");
             shown.push(sentence);

@@ -6,7 +6,8 @@
 //! | `settings` | the `SIM_*` variables, and `RUST_BACKTRACE` |
 //! | `hint`, `cargo` | the command that replays a case, and the options of cargo for it |
 //! | `place`, `file` | the folder of the corpus, and atomic writes |
-//! | `wall`, `watchdog` | wall time, and the detection of endless calls; neither changes the result of a run |
+//! | `wall`, `watchdog` | wall time, and the runs and calls that take too long; neither changes the result of a finished run |
+//! | `progress` | the display of phases, slow runs and signals |
 //! | `cores` | the idle cores of the process |
 //! | `debugger` | whether a debugger is attached, and how to start one |
 
@@ -16,15 +17,16 @@ pub(crate) mod debugger;
 pub mod file;
 mod hint;
 mod place;
+pub(crate) mod progress;
 mod seed;
 pub(crate) mod settings;
 pub(crate) mod wall;
 mod watchdog;
 
-pub(crate) use self::hint::replay_command;
+pub(crate) use self::hint::{replay_command, with_subcommand};
 pub use self::place::{Place, shell_quoted};
 pub use self::seed::{Base, parse_seed};
 pub use self::settings::{DEFAULT_SEEDS, Only, Settings};
 pub(crate) use self::settings::{has_seed_count, wants_backtraces};
-pub(crate) use self::watchdog::show_progress;
-pub use self::watchdog::{STEP_LIMIT, Watchdog};
+pub(crate) use self::watchdog::{Abandoned, GRACE, show_progress, within};
+pub use self::watchdog::{STEP_LIMIT, Watchdog, halt_if_abandoned};

@@ -1,28 +1,40 @@
-//! Detects calls to hosted code that never return.
+//! Watches runs in real time: names the slow ones, abandons those that are overdue, and detects calls that never return.
 //!
-//! Limits on virtual time and events end every run, so only a single call can hang. A thread cannot be stopped from
-//! outside, so the watchdog prints the scenario and the seed, and ends the process. It rests while a debugger is attached.
+//! Limits on virtual time and events end every run, but that can take hours. The engine abandons a run between two events, and a hosted
+//! program within one. A thread cannot be stopped from outside, so after a call of a state machine that hangs, the watchdog prints the
+//! scenario and the seed, and ends the process. It rests while a debugger is attached.
 
 use std::cell::RefCell;
-use std::process;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, Weak, mpsc};
-use std::thread;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak, mpsc};
 use std::time::Duration;
+use std::{fmt, process, thread};
 
 use sim::Seed;
+use sim::internal::Probe;
 
-use crate::environment::debugger;
+use super::debugger;
+use super::progress::{Audience, INTERRUPTED, Progress, SLOW};
+use crate::quantity::Span;
 
 /// The maximum duration of one call.
 pub const STEP_LIMIT: Duration = Duration::from_secs(60);
 
+/// The time that the runs in flight get after the time of a campaign or a search. One seed of a real cluster can take minutes.
+pub(crate) const GRACE: Duration = Duration::from_secs(300);
+
 /// The exit code after a hanging call.
 const EXIT_CODE: i32 = 70;
 
-/// The number of rounds within the limit. The watchdog counts rounds, because the time on a clock includes the stops of a
-/// debugger and the sleep of a laptop.
-const ROUNDS: u32 = 8;
+/// The time between two rounds. The watchdog counts rounds, because the time on a clock includes the stops of a debugger and the sleep
+/// of a laptop.
+const ROUND: Duration = Duration::from_millis(100);
+
+/// The least number of rounds within the limit of a call.
+const ROUNDS_MIN: u32 = 8;
+
+/// The time that a run with a limit gets after a signal. Docker and GitHub kill a job 10 s after its first signal.
+const SIGNAL_GRACE: Duration = Duration::from_secs(2);
 
 /// A pulse has the number of the event below this bit, and from it on the progress within a call.
 const PROGRESS: u64 = 1 << 40;
@@ -31,91 +43,201 @@ const PROGRESS: u64 = 1 << 40;
 #[derive(Debug)]
 pub struct Watchdog {
     watched: Arc<Mutex<Vec<Watched>>>,
+    progress: Arc<Progress>,
     /// Dropping it ends the thread.
     _alive: mpsc::Sender<()>,
 }
 
-#[derive(Debug)]
-struct Watched {
-    scenario: String,
-    seed: Seed,
-    pulse: Arc<AtomicU64>,
-    last_event: u64,
-    /// The number of rounds since the last event.
-    quiet_rounds: u32,
+/// A run that has exceeded the limit of [`within`].
+pub(crate) struct Abandoned {
+    /// Whether a signal was the reason.
+    pub(crate) is_interrupted: bool,
+    /// Its real time, its virtual time and its busy process.
+    pub(crate) reason: String,
 }
 
 /// One watched run. Dropping it ends the watch.
 pub(crate) struct Watch<'a> {
     watchdog: &'a Watchdog,
-    pub(crate) pulse: Arc<AtomicU64>,
+    pub(crate) signs: Arc<Signs>,
 }
 
+/// What a run shares with the watchdog.
+#[derive(Default)]
+pub(crate) struct Signs {
+    pub(crate) pulse: AtomicU64,
+    pub(crate) probe: Arc<Probe>,
+}
+
+struct Watched {
+    scenario: String,
+    seed: Seed,
+    signs: Arc<Signs>,
+    limit: Option<Limit>,
+    last_event: u64,
+    /// The time since its first round, which may have begun before the run.
+    age: Option<Duration>,
+    /// The times since its last event, and since a signal.
+    quiet: Duration,
+    interrupted: Duration,
+}
+
+/// Tells whether a run of this age is overdue.
+type Limit = Arc<dyn Fn(Duration) -> bool + Send + Sync>;
+
 thread_local! {
-    /// The pulse of the run on this thread.
-    static PULSE: RefCell<Weak<AtomicU64>> = const { RefCell::new(Weak::new()) };
+    /// The run on this thread.
+    static SIGNS: RefCell<Weak<Signs>> = const { RefCell::new(Weak::new()) };
+    /// The limit for the runs on this thread, and the first one that has exceeded it.
+    static LIMIT: RefCell<Option<Limit>> = const { RefCell::new(None) };
+    static ABANDONED: RefCell<Option<Abandoned>> = const { RefCell::new(None) };
 }
 
 /// Gives the present call of this thread the whole limit again.
 pub(crate) fn show_progress() {
-    if let Some(pulse) = PULSE.with_borrow(Weak::upgrade) {
-        pulse.fetch_add(PROGRESS, Ordering::Relaxed);
+    if let Some(signs) = SIGNS.with_borrow(Weak::upgrade) {
+        signs.pulse.fetch_add(PROGRESS, Ordering::Relaxed);
     }
+}
+
+/// Ends the present call to a process if the watchdog has abandoned the run of this thread.
+pub fn halt_if_abandoned() {
+    if SIGNS.with_borrow(Weak::upgrade).is_some_and(|signs| signs.probe.is_abandoned()) {
+        sim::halt();
+    }
+}
+
+/// Does some work with runs on this thread. The watchdog abandons each run at an age at which it `is_overdue`, or soon after a signal.
+///
+/// # Errors
+/// Returns the first abandoned run. Real time has then decided the result of the work, so nobody gets it.
+pub(crate) fn within<T>(
+    is_overdue: impl Fn(Duration) -> bool + Send + Sync + 'static,
+    work: impl FnOnce() -> T,
+) -> Result<T, Abandoned> {
+    let outer = LIMIT.replace(Some(Arc::new(is_overdue)));
+    let result = work();
+    LIMIT.set(outer);
+    ABANDONED.take().map_or(Ok(result), Err)
 }
 
 impl Watchdog {
     /// Creates a watchdog. It ends the process with exit code 70 if one call takes longer than `limit`, usually
     /// [`STEP_LIMIT`].
     pub fn new(limit: Duration) -> Watchdog {
-        let watched = Arc::new(Mutex::new(Vec::new()));
+        Watchdog::with_audience(limit, Audience::Nobody)
+    }
+
+    /// Creates a watchdog that also shows the [progress](Self::progress).
+    pub(crate) fn with_audience(limit: Duration, audience: Audience) -> Watchdog {
+        let (watched, progress) = (Arc::new(Mutex::new(Vec::new())), Arc::new(Progress::new(audience)));
         let (alive, dropped) = mpsc::channel::<()>();
-        let shared = Arc::clone(&watched);
+        let (runs, display, round) = (Arc::clone(&watched), Arc::clone(&progress), ROUND.min(limit / ROUNDS_MIN));
         #[expect(clippy::disallowed_methods, reason = "the watchdog runs outside of the simulation")]
         thread::spawn(move || {
-            while dropped.recv_timeout(limit / ROUNDS) == Err(mpsc::RecvTimeoutError::Timeout) {
+            while dropped.recv_timeout(round) == Err(mpsc::RecvTimeoutError::Timeout) {
                 if !debugger::is_attached() {
-                    check_calls(&shared, limit);
+                    let slow = make_round(&mut lock(&runs), round, limit);
+                    display.show(slow);
                 }
             }
         });
-        Watchdog { watched, _alive: alive }
+        Watchdog { watched, progress, _alive: alive }
+    }
+
+    pub(crate) fn progress(&self) -> &Progress {
+        &self.progress
     }
 
     pub(crate) fn watch(&self, scenario: &str, seed: Seed) -> Watch<'_> {
-        let pulse = Arc::new(AtomicU64::new(0));
-        PULSE.set(Arc::downgrade(&pulse));
-        let watched =
-            Watched { scenario: scenario.to_owned(), seed, pulse: Arc::clone(&pulse), last_event: 0, quiet_rounds: 0 };
-        self.watched.lock().unwrap_or_else(PoisonError::into_inner).push(watched);
-        Watch { watchdog: self, pulse }
+        let signs = Arc::new(Signs::default());
+        SIGNS.set(Arc::downgrade(&signs));
+        lock(&self.watched).push(Watched {
+            scenario: scenario.to_owned(),
+            seed,
+            signs: Arc::clone(&signs),
+            limit: LIMIT.with_borrow(Clone::clone),
+            last_event: 0,
+            age: None,
+            quiet: Duration::ZERO,
+            interrupted: Duration::ZERO,
+        });
+        Watch { watchdog: self, signs }
+    }
+}
+
+impl Watch<'_> {
+    /// Notes that the run has halted. If the watchdog has asked for that, [`within`] returns an error.
+    pub(crate) fn halted(&self) {
+        let watched = lock(&self.watchdog.watched);
+        let own = watched.iter().find(|watched| Arc::ptr_eq(&watched.signs, &self.signs));
+        if let Some(own) = own.filter(|_| self.signs.probe.is_abandoned()) {
+            let (is_interrupted, reason) = (own.interrupted >= SIGNAL_GRACE, format!("abandoned after {own}"));
+            ABANDONED.with_borrow_mut(|first| _ = first.get_or_insert(Abandoned { is_interrupted, reason }));
+        }
     }
 }
 
 impl Drop for Watch<'_> {
     fn drop(&mut self) {
-        let mut watched = self.watchdog.watched.lock().unwrap_or_else(PoisonError::into_inner);
-        watched.retain(|watched| !Arc::ptr_eq(&watched.pulse, &self.pulse));
+        lock(&self.watchdog.watched).retain(|watched| !Arc::ptr_eq(&watched.signs, &self.signs));
     }
 }
 
-fn check_calls(watched: &Mutex<Vec<Watched>>, limit: Duration) {
-    for watched in watched.lock().unwrap_or_else(PoisonError::into_inner).iter_mut() {
-        let event = watched.pulse.load(Ordering::Relaxed);
-        if event != watched.last_event {
-            watched.last_event = event;
-            watched.quiet_rounds = 0;
-            continue;
+impl Watched {
+    /// Adds a round, and abandons the run if it is overdue.
+    fn grow_older(&mut self, round: Duration) {
+        let age = *self.age.insert(self.age.map_or(Duration::ZERO, |age| age + round));
+        let event = self.signs.pulse.load(Ordering::Relaxed);
+        self.quiet = if event == self.last_event { self.quiet + round } else { Duration::ZERO };
+        self.last_event = event;
+        if INTERRUPTED.load(Ordering::Relaxed) {
+            self.interrupted += round;
         }
-        watched.quiet_rounds += 1;
+        match &self.limit {
+            Some(is_overdue) if is_overdue(age) || self.interrupted >= SIGNAL_GRACE => self.signs.probe.abandon(),
+            _ => self.signs.probe.sample(),
+        }
+    }
+}
+
+/// For example `12.0 s, at 3.250s of virtual time, busy in n2 db2`.
+impl fmt::Display for Watched {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let probe = &self.signs.probe;
+        write!(f, "{}, at {} of virtual time", Span(self.age.unwrap_or_default()), probe.time())?;
+        probe.busiest().map_or(Ok(()), |process| write!(f, ", busy in {process}"))
+    }
+}
+
+impl fmt::Debug for Watched {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} seed {}: {self}", self.scenario, self.seed)
+    }
+}
+
+/// Returns the oldest slow run, and a sentence about it.
+fn make_round(all: &mut [Watched], round: Duration, limit: Duration) -> Option<(Seed, String)> {
+    for watched in all.iter_mut() {
+        watched.grow_older(round);
         // The first round may have begun before the call.
-        if watched.quiet_rounds > ROUNDS {
-            let (Watched { scenario, seed, .. }, event) = (watched, event % PROGRESS);
+        if watched.quiet > limit.saturating_add(round) {
+            let Watched { scenario, seed, last_event, .. } = watched;
+            let event = *last_event % PROGRESS;
             eprintln!(
                 "sim: WATCHDOG {scenario}  seed {seed}  the call after event {event} did not return within {limit:?}"
             );
             process::exit(EXIT_CODE);
         }
     }
+    let mut slow = all.iter().filter(|watched| watched.age >= Some(SLOW));
+    let (oldest, more) = (slow.next()?, slow.count());
+    let more = if more == 0 { String::new() } else { format!(" (1 of {} slow runs)", more + 1) };
+    Some((oldest.seed, format!("seed {} has run for {oldest}{more}", oldest.seed)))
+}
+
+fn lock(watched: &Mutex<Vec<Watched>>) -> MutexGuard<'_, Vec<Watched>> {
+    watched.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]
@@ -126,12 +248,25 @@ mod tests {
     fn progress_within_a_call_restarts_the_count_and_keeps_the_number_of_the_event() {
         let watchdog = Watchdog::new(STEP_LIMIT);
         let watch = watchdog.watch("slow", sim::Hex(1));
-        watch.pulse.store(7, Ordering::Relaxed);
-        for _ in 0..2 * ROUNDS {
+        watch.signs.pulse.store(7, Ordering::Relaxed);
+        let mut watched = lock(&watchdog.watched);
+        for _ in 0..2 * ROUNDS_MIN {
             show_progress();
-            check_calls(&watchdog.watched, STEP_LIMIT);
+            make_round(&mut watched, STEP_LIMIT / ROUNDS_MIN, STEP_LIMIT);
         }
-        let watched = &watchdog.watched.lock().unwrap()[0];
-        assert_eq!((watched.quiet_rounds, watched.last_event % PROGRESS), (0, 7));
+        assert_eq!((watched[0].quiet, watched[0].last_event % PROGRESS), (Duration::ZERO, 7));
+    }
+
+    #[test]
+    fn slow_run_is_named_and_only_one_with_a_limit_is_abandoned() {
+        let watchdog = Watchdog::new(STEP_LIMIT);
+        let free = watchdog.watch("free", sim::Hex(1));
+        let limited = within(|age| age >= SLOW, || watchdog.watch("limited", sim::Hex(2))).ok().unwrap();
+        let mut watched = lock(&watchdog.watched);
+        assert_eq!(make_round(&mut watched, ROUND, STEP_LIMIT), None);
+        assert!(!limited.signs.probe.is_abandoned());
+        let (seed, sentence) = make_round(&mut watched, SLOW, STEP_LIMIT).unwrap();
+        assert!(seed == sim::Hex(1) && sentence.ends_with("of virtual time (1 of 2 slow runs)"), "{sentence}");
+        assert_eq!([&free, &limited].map(|watch| watch.signs.probe.is_abandoned()), [false, true]);
     }
 }

@@ -1,21 +1,30 @@
 //! A file with the output of each process.
 
 use std::collections::BTreeMap;
-use std::path::Path;
-use std::{fs, io};
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::mem;
+use std::path::PathBuf;
 
 use sim::{Event, NodeId, NodeNames, ProcessEvent, Record};
 
 use super::text::plain;
 
-/// The output of each process, over all its boots.
-#[derive(Default)]
+/// Writes the output of each process over all its boots, as the run goes.
 pub(crate) struct LogFiles {
+    folder: PathBuf,
     names: NodeNames,
-    texts: BTreeMap<NodeId, String>,
+    /// The files that exist, such as `db2.log` and `c1.log`. They are not kept open, because a case can have thousands of processes.
+    files: BTreeMap<NodeId, String>,
+    /// The first error.
+    result: io::Result<()>,
 }
 
 impl LogFiles {
+    pub(crate) fn new(folder: PathBuf) -> LogFiles {
+        LogFiles { folder, names: NodeNames::default(), files: BTreeMap::new(), result: Ok(()) }
+    }
+
     pub(crate) fn observe(&mut self, record: &Record) {
         self.names.follow(record);
         let Some(node) = record.node else { return };
@@ -26,16 +35,33 @@ impl LogFiles {
             (Event::Process(event), _) => plain(&format!("sim: {event}")),
             _ => return,
         };
-        let text = self.texts.entry(node).or_default();
-        text.extend(lines.split('\n').map(|line| format!("{:?}  {line}\n", record.time)));
+        if self.result.is_ok() {
+            let text: String = lines.split('\n').map(|line| format!("{:?}  {line}\n", record.time)).collect();
+            self.result = self.append(node, &text);
+        }
     }
 
-    /// Writes files such as `db2.log` and `c1.log`, and returns their names.
-    pub(crate) fn write(&self, folder: &Path) -> io::Result<Vec<String>> {
-        let write = |(node, text): (&NodeId, &String)| {
-            let name = format!("{}.log", self.names.of(*node).unwrap_or(&node.to_string()));
-            fs::write(folder.join(&name), text).map(|()| name)
-        };
-        self.texts.iter().map(write).collect()
+    /// Removes the files of an attempt that the run has given up.
+    pub(crate) fn start_again(&mut self) {
+        if self.result.is_ok() {
+            self.result = mem::take(&mut self.files).values().try_for_each(|it| fs::remove_file(self.folder.join(it)));
+        }
+    }
+
+    /// Returns the names of the files.
+    pub(crate) fn finish(self) -> io::Result<Vec<String>> {
+        self.result.map(|()| self.files.into_values().collect())
+    }
+
+    fn append(&mut self, node: NodeId, text: &str) -> io::Result<()> {
+        let name = format!("{}.log", self.names.of(node).unwrap_or(&node.to_string()));
+        let path = self.folder.join(&name);
+        match self.files.insert(node, name.clone()) {
+            None => return fs::write(path, text),
+            // A node tells its name after the line about its first boot.
+            Some(before) if before != name => fs::rename(self.folder.join(before), &path)?,
+            Some(_) => {}
+        }
+        File::options().append(true).open(path)?.write_all(text.as_bytes())
     }
 }

@@ -2,20 +2,23 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
 use std::{io, mem};
 
-use sim::{Case, CrashModel, End, Seed, Shrunk};
+use sim::{Case, CrashModel, End, Seed};
 
+use super::effort::{Effort, Explanation};
 use super::history::{Evidence, Fixed, History};
-use super::lines::add_needs;
-use super::{Pipeline, Progress, ScenarioResult};
+use super::likeness::{ALIKE_MAX, Likeness};
+use super::provisional::Provisional;
+use super::{Pipeline, ScenarioResult};
 use crate::corpus;
-use crate::corpus::store::{CaseStore, StoreError};
+use crate::corpus::store::{CaseStore, StoreError, StoredFailure};
 use crate::report::Report;
-use crate::run::ext4::{self, NotOnExt4};
+use crate::run::ext4;
 use crate::run::needs::Needs;
 use crate::run::shrinking::{ShrinkBudget, ShrinkLimits};
-use crate::run::{Failure, FailureClass, FailureKey, Runs, StoredCase};
+use crate::run::{Failure, FailureClass, FailureKey, StoredCase};
 use crate::scenario::Scenario;
 use crate::story::FailureReport;
 
@@ -30,6 +33,10 @@ pub(crate) struct HandledFailure {
     /// Describes its origin and frequency.
     pub(crate) found: Option<String>,
     pub(crate) report: FailureReport,
+    /// Whether it has had no further run, because it is like another failure.
+    pub(crate) is_brief: bool,
+    /// That of the failure before its case was shrunk.
+    pub(super) likeness: Likeness,
     pub(crate) needs: Option<Needs>,
     /// Another failure that its case has on ext4, until that is handled too.
     pub(crate) on_ext4: Option<Box<Failure>>,
@@ -78,6 +85,7 @@ impl Pipeline<'_> {
         results: &mut [ScenarioResult<'_>],
         of_stored: &[&HandledFailure],
         shrink_time: &mut Option<ShrinkLimits>,
+        provisional: &Provisional,
     ) {
         let mut all = Vec::new();
         for (index, result) in results.iter_mut().enumerate() {
@@ -93,7 +101,21 @@ impl Pipeline<'_> {
                 continue;
             }
             let time = if self.is_test() { self.shrink_time } else { budget.as_ref().map(|it| it.share(left)) };
-            let handled = self.handle_failure(scenario, pending, time);
+            // An old failure gets no report, so it cannot stand for a new one.
+            let is_new = pending.history.first_seen == self.campaign.base.to_string();
+            let (standing, likeness) =
+                (if is_new { Standing::New } else { Standing::Old }, Likeness::of(&pending.failure));
+            let alike = failures.iter_mut().filter(|it| it.standing == standing && it.likeness == likeness);
+            let is_small = pending.failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
+            let effort = match (&mut alike.collect::<Vec<_>>()[..], self.effort(time)) {
+                (alike, _) if alike.len() >= ALIKE_MAX => {
+                    alike[0].count_in(pending, self.campaign.guided);
+                    continue;
+                }
+                (_, Effort::Full(_)) if is_small => Effort::Full(None),
+                (alike, effort) => effort.after_alike(!alike.is_empty()),
+            };
+            let handled = self.handle_failure(scenario, pending, effort, provisional);
             let is_last = self.is_test() && handled.counts() && !scenario.keeps_going();
             handled.add_to(failures);
             if is_last {
@@ -124,7 +146,13 @@ impl Pipeline<'_> {
             };
             if !of_stored.iter().copied().chain(&*failures).any(shows_it) {
                 let time = if self.is_test() { self.shrink_time } else { budget.map(|it| it.share(left)) };
-                let handled = self.store(scenario, *other, Some(ext4::FOUND.to_owned()), time);
+                let handled = self.store(
+                    scenario,
+                    *other,
+                    Some(ext4::FOUND.to_owned()),
+                    self.effort(time),
+                    &Provisional::default(),
+                );
                 HandledFailure { hits: 0, ..handled }.add_to(failures);
             }
         }
@@ -132,6 +160,8 @@ impl Pipeline<'_> {
 
     /// Compares the failures of a report with those of the last campaign.
     fn compare(&self, scenario: &Scenario, report: &Report) -> Compared {
+        let _phase =
+            self.watchdog.progress().phase(format!("{}: running the failures of the last campaign", scenario.name()));
         let (range, options) = (self.campaign.base.to_string(), self.options.clone());
         let evidence = Evidence { range, options, seeds: report.seeds, clean: report.clean_seeds() };
         let open = self.previous.histories(scenario.name()).filter(|old| !old.is_closed(&evidence));
@@ -193,11 +223,20 @@ impl Pipeline<'_> {
         self.campaign_of(scenario).with_options(scenario.spec().expand(seed, &self.campaign.expansion))
     }
 
-    fn handle_failure(&self, scenario: &Scenario, pending: Pending, time: Option<ShrinkLimits>) -> HandledFailure {
+    /// Returns the work for a failure with this time for shrinking. Without one, or after a signal, the user waits for the end.
+    pub(super) fn effort(&self, time: Option<ShrinkLimits>) -> Effort {
+        if time.is_none() || self.stop.load(Ordering::Relaxed) { Effort::TwoRuns } else { Effort::Full(time) }
+    }
+
+    fn handle_failure(
+        &self,
+        scenario: &Scenario,
+        pending: Pending,
+        effort: Effort,
+        provisional: &Provisional,
+    ) -> HandledFailure {
         let Pending { failure, seed, hits, found, mut history } = pending;
-        let is_small = failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
-        let mut handled =
-            HandledFailure { seed, hits, ..self.store(scenario, failure, found, time.filter(|_| !is_small)) };
+        let mut handled = HandledFailure { seed, hits, ..self.store(scenario, failure, found, effort, provisional) };
         handled.date_back(&history.first_seen);
         history.keep(&handled.failure);
         // No seed repeats the variant of a guided search, and its hits are no rate.
@@ -205,47 +244,43 @@ impl Pipeline<'_> {
         handled
     }
 
-    /// Confirms a failure, shrinks its case within these limits, and stores it with its report.
-    pub(crate) fn store(
+    /// Confirms a failure, shrinks its case, and stores it with its report, as far as the effort goes.
+    pub(super) fn store(
         &self,
         scenario: &Scenario,
         failure: Failure,
         found: Option<String>,
-        shrinking: Option<ShrinkLimits>,
+        effort: Effort,
+        provisional: &Provisional,
     ) -> HandledFailure {
         let runs = self.runs(scenario);
+        let (failure, rerun) = effort.confirm(&runs, failure);
+        let shrinking = if let Effort::Full(shrinking) = effort { shrinking } else { None };
+        let (likeness, digest) = (Likeness::of(&failure), failure.digest);
         let store = CaseStore { directory: &self.directory, corpus: &self.place.corpus, runs, by: &self.finder };
-        let stored = {
-            let (show, signature) = (self.printer.progress(), &failure.signature.clone());
-            let show = |shrunk: &Shrunk| show(Progress::Shrinking { scenario: scenario.name(), signature, shrunk });
-            store.shrink_and_store(failure, shrinking.as_ref(), self.stop, &show)
+        let stored = store.shrink_and_store(failure, shrinking.as_ref(), self.stop, &|path| provisional.release(path));
+        let (failure, case, earlier, tried) = match stored.map_err(|unstored| *unstored) {
+            Ok(StoredFailure { failure, path, earlier, tried }) => (failure, Ok(path), earlier, tried),
+            Err(StoreError { failure, error }) => (failure, Err(error), None, None),
         };
-        let stored = match stored {
-            Ok(stored) => stored,
-            Err(unstored) => {
-                let StoreError { failure, error } = *unstored;
-                let replay = self.printer.replay_seed(&failure.stored.case);
-                let report = FailureReport::of(&runs, &failure, found.clone(), &replay);
-                return self.handled(failure, Err(error), replay, found, report).with_needs(&runs, None);
-            }
+        let replay = match &case {
+            Ok(path) => self.printer.replay_case(path, &BTreeSet::new()),
+            Err(_) => self.printer.replay_seed(&failure.stored.case),
         };
-        let replay = self.printer.replay_case(&stored.path, &BTreeSet::new());
-        let same = stored.earlier.as_ref().map(|earlier| corpus::same_failure(found.as_deref(), earlier));
-        let report = FailureReport::after_shrinking(
-            &runs,
-            &stored.failure,
-            stored.tried.clone(),
-            same.or_else(|| found.clone()),
-            &replay,
-        );
+        let origin = earlier.as_ref().map(|earlier| corpus::same_failure(found.as_deref(), earlier)).or(found.clone());
+        // A better case of an earlier campaign may have taken its place.
+        let rerun = rerun.filter(|_| failure.digest == digest);
         // A scenario with an expected failure must report it, even if it is known.
-        let is_documented = stored.failure.finding().is_some() && scenario.expected.must_fail.is_none();
-        let handled = self.handled(stored.failure.clone(), Ok(stored.path.clone()), replay, found, report);
+        let is_documented = case.is_ok() && failure.finding().is_some() && scenario.expected.must_fail.is_none();
+        // Only `SIM_SEED` prints the report of such a failure.
+        let effort = if is_documented && !self.is_test() { Effort::NoRun } else { effort };
+        let explanation = effort.explain(&runs, &failure, rerun, tried.filter(|_| !is_documented), origin, &replay);
+        let handled = HandledFailure { likeness, ..self.handled(failure, case, replay, found, explanation) };
         if is_documented {
             return HandledFailure { standing: Standing::Documented, ..handled };
         }
-        let handled = handled.with_needs(&runs, stored.tried.clone());
-        store.write_report(&stored, &handled.report);
+        // An earlier case has its report.
+        handled.path().filter(|_| earlier.is_none()).inspect(|path| corpus::write_report(path, &handled.report));
         handled
     }
 
@@ -256,18 +291,20 @@ impl Pipeline<'_> {
         case: io::Result<PathBuf>,
         replay: String,
         found: Option<String>,
-        report: FailureReport,
+        Explanation { report, needs, on_ext4, is_brief }: Explanation,
     ) -> HandledFailure {
         let (seed, first_seen, histories) = (failure.seed(), self.campaign.base.to_string(), Vec::new());
         let standing = Standing::New;
         HandledFailure {
+            likeness: Likeness::of(&failure),
+            is_brief,
             failure,
             case,
             replay,
             found,
             report,
-            needs: None,
-            on_ext4: None,
+            needs,
+            on_ext4,
             seed,
             hits: 1,
             standing,
@@ -278,14 +315,6 @@ impl Pipeline<'_> {
 }
 
 impl HandledFailure {
-    /// Finds out what it needs, and adds that to its report.
-    pub(super) fn with_needs(mut self, runs: &Runs<'_>, tried: Option<NotOnExt4>) -> HandledFailure {
-        self.needs = Needs::of(runs, &self.failure, tried.as_ref());
-        self.on_ext4 = tried.and_then(|tried| tried.other);
-        add_needs(&mut self.report.block, self.needs.as_ref());
-        self
-    }
-
     /// Whether it fails the campaign.
     pub(crate) fn counts(&self) -> bool {
         self.standing != Standing::Documented
@@ -320,6 +349,13 @@ impl HandledFailure {
             first_seen.clone_into(&mut self.first_seen);
             self.standing = self.standing.min(Standing::Old);
         }
+    }
+
+    /// Takes the seeds of an alike failure that gets no case. The next campaign must not call it new.
+    fn count_in(&mut self, Pending { hits, mut history, .. }: Pending, is_guided: bool) {
+        self.hits += hits;
+        history.keep(&self.failure);
+        self.histories.extend((!is_guided).then_some(history));
     }
 
     fn add_to(self, failures: &mut Vec<HandledFailure>) {

@@ -1,8 +1,9 @@
 //! Groups the failures that seem to have one cause, for print.
 //!
-//! That is a guess. So each failure keeps its case and its entry in the files, and gets a line in the report of its group.
+//! That is a guess. So a failure keeps its case and its entry in the files, and gets a line in the report of its group.
 
 use super::HandledFailure;
+use super::likeness::Likeness;
 use super::lines::add_line;
 use crate::environment::Place;
 use crate::run::needs::Needs;
@@ -17,7 +18,7 @@ pub(crate) struct Group<'a> {
 impl<'a> Group<'a> {
     /// Returns the groups, the most ordinary one first.
     pub(crate) fn all(mut failures: Vec<&'a HandledFailure>) -> Vec<Group<'a>> {
-        sort_by_key(&mut failures, |handled| handled.needs.as_ref().map(Needs::rank));
+        sort_by_key(&mut failures, |handled| (handled.is_brief, handled.needs.as_ref().map(Needs::rank)));
         let mut groups: Vec<Group<'a>> = Vec::new();
         for handled in failures {
             match groups.iter_mut().find(|group| group.takes(handled)) {
@@ -39,14 +40,11 @@ impl<'a> Group<'a> {
         text
     }
 
-    /// A failure without a file needs its own report, for the command that replays it. So does an exit: its reason is in its output.
+    /// A failure without a file needs its own report, for the command that replays it.
     fn takes(&self, other: &HandledFailure) -> bool {
-        let (own, new) = (&self.first.failure, &other.failure);
+        let needs = self.first.needs.as_ref().zip(other.needs.as_ref());
         other.path().is_some()
-            && (own.signature != "sim::stopped" || own.digest == new.digest)
-            && own.stored.case.scenario == new.stored.case.scenario
-            && new.shows(&own.signature, &own.identity)
-            && own.symptom() == new.symptom()
-            && self.first.needs.as_ref().zip(other.needs.as_ref()).is_some_and(|(own, new)| own.may_be_those_of(new))
+            && Likeness::of(&self.first.failure) == Likeness::of(&other.failure)
+            && (other.is_brief || needs.is_some_and(|(own, new)| own.may_be_those_of(new)))
     }
 }

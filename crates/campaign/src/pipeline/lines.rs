@@ -1,6 +1,14 @@
-//! The lines that a campaign adds to the report of a failure.
+//! The lines that a campaign adds to the report of a failure, or prints before it.
 
+use std::fmt;
+
+use crate::run::Failure;
 use crate::run::needs::Needs;
+
+/// Returns the line about a failure that has no report yet.
+pub(super) fn found_line(failure: &Failure, case: impl fmt::Display) -> String {
+    format!("FOUND {}  {}  seed {}  {case}", failure.stored.case.scenario, failure.signature, failure.seed())
+}
 
 /// Adds the line `needs:` to the block of a failure.
 pub(crate) fn add_needs(block: &mut String, needs: Option<&Needs>) {

@@ -3,23 +3,27 @@
 //! | stage | module | does |
 //! |---|---|---|
 //! | 1 | `stored` | runs the stored cases |
-//! | 2 | here, `shards` | runs the fresh seeds, or merges the shards that ran them |
+//! | 2 | `seeds`, `provisional`, `shards` | runs the fresh seeds and stores each failure at once, or merges the shards that ran them |
 //! | 3 | `warning`, `repeats` | judges whether the seeds tested enough, and runs a few of them twice |
-//! | 4 | `failures`, `history`, `previous`, `lines` | compares each failure with the last campaign, then shrinks and stores it |
+//! | 4 | `failures`, `effort`, `history`, `previous`, `likeness`, `lines` | compares each failure with the last campaign, then shrinks and stores it |
 //!
-//! The pipeline prints nothing. A test and the command line each bring a [`Printer`], and put the findings into words, in the order of `groups`.
+//! The pipeline prints only its progress. A test and the command line each bring a [`Printer`], and put the findings into words, in the order of `groups`.
 //! An [`Error`] means that they cannot do what the user asked for. A [`Problem`] is a finding, like a failure.
 
 #![cfg_attr(not(feature = "cli"), expect(dead_code, reason = "tests have no shards and no last campaign"))]
 
+mod effort;
 mod error;
 pub(crate) mod failures;
 pub(crate) mod groups;
 pub(crate) mod history;
+mod likeness;
 pub(crate) mod lines;
 pub(crate) mod previous;
 mod problem;
+mod provisional;
 mod repeats;
+mod seeds;
 pub(crate) mod shards;
 mod stored;
 mod warning;
@@ -28,14 +32,16 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::slice;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
-use sim::{Case, Shrunk};
+use sim::Case;
 
 pub(crate) use self::error::{Error, catches_panics};
 pub(crate) use self::failures::{HandledFailure, Standing};
 use self::history::{Fixed, History};
 use self::previous::Previous;
 pub(crate) use self::problem::{Cause, Problem};
+use self::provisional::Provisional;
 use self::shards::Shards;
 pub(crate) use self::stored::StoredResult;
 pub(crate) use self::warning::Warning;
@@ -45,7 +51,7 @@ use crate::report::{Failed, HarnessError, Report};
 use crate::run::Runs;
 use crate::run::shrinking::ShrinkLimits;
 use crate::runner::Campaign;
-use crate::scenario::{CoverageGoal, Scenario};
+use crate::scenario::Scenario;
 
 /// The settings of a campaign over several scenarios.
 pub(crate) struct Pipeline<'a> {
@@ -57,6 +63,8 @@ pub(crate) struct Pipeline<'a> {
     pub(crate) stop: &'a AtomicBool,
     /// All scenarios share its time. Its other limits hold for each of them.
     pub(crate) campaign: Campaign,
+    /// The real time for one run of a seed or of a stored case.
+    pub(crate) seed_time: Option<Duration>,
     /// The cores of which a slow campaign may take the idle ones.
     pub(crate) idle_cores: Option<&'a Cores>,
     /// The folder for new cases.
@@ -106,19 +114,6 @@ pub(crate) trait Printer {
 
     /// Announces a problem.
     fn problem(&self, _: &Problem) {}
-
-    /// Returns a display for a long step. It is dropped after the step.
-    fn progress(&self) -> Box<dyn Fn(Progress<'_>) + Sync> {
-        Box::new(|_| {})
-    }
-}
-
-/// The state of a long step.
-#[derive(Clone, Copy)]
-pub(crate) enum Progress<'a> {
-    Stored { scenario: &'a str, done: usize, all: usize },
-    Seeds(&'a Report),
-    Shrinking { scenario: &'a str, signature: &'a str, shrunk: &'a Shrunk },
 }
 
 /// Everything that a campaign has found.
@@ -149,12 +144,12 @@ impl Pipeline<'_> {
         if !matches!(seeds, Seeds::Shard) {
             scenarios.iter().for_each(|scenario| self.run_corpus(scenario, &mut findings));
         }
-        let mut shrink_time = self.shrink_time;
+        let (mut shrink_time, provisional) = (self.shrink_time, Provisional::default());
         for (left, scenario) in (1..=scenarios.len()).rev().zip(scenarios) {
             let report = match seeds {
                 Seeds::Merged(shards) => self.merge(scenario, shards, &mut findings),
                 Seeds::All | Seeds::Shard if self.is_over(scenario, &findings) => continue,
-                Seeds::All | Seeds::Shard => self.run_seeds(scenario, left, &findings),
+                Seeds::All | Seeds::Shard => self.run_seeds(scenario, left, &findings, &provisional),
             };
             let warnings = if matches!(seeds, Seeds::Shard) {
                 Vec::new()
@@ -166,13 +161,20 @@ impl Pipeline<'_> {
             let mut result = ScenarioResult { scenario, report, warnings, failures, fixed, unchecked };
             // Only a new failure ends the campaign, so find out now whether it is known.
             if !self.campaign.keep_going {
-                self.handle_failures(slice::from_mut(&mut result), &failures_of(&findings.stored), &mut shrink_time);
+                let of_stored = failures_of(&findings.stored);
+                self.handle_failures(slice::from_mut(&mut result), &of_stored, &mut shrink_time, &provisional);
             }
             findings.scenarios.push(result);
         }
         if self.campaign.keep_going {
-            self.handle_failures(&mut findings.scenarios, &failures_of(&findings.stored), &mut shrink_time);
+            self.handle_failures(
+                &mut findings.scenarios,
+                &failures_of(&findings.stored),
+                &mut shrink_time,
+                &provisional,
+            );
         }
+        provisional.remove_except(&findings.failures().filter_map(HandledFailure::path).collect::<Vec<_>>());
         let untested: Vec<Problem> = findings.scenarios.iter().flat_map(|result| self.denied(result)).collect();
         untested.into_iter().for_each(|problem| self.add(problem, &mut findings));
         findings
@@ -192,35 +194,6 @@ impl Pipeline<'_> {
         has_failed || findings.problems.iter().any(ends) || self.stop.load(Ordering::Relaxed)
     }
 
-    /// Runs the seeds of one of the scenarios that are `left`.
-    fn run_seeds(&self, scenario: &Scenario, left: usize, findings: &Findings<'_>) -> Report {
-        // Scenarios that finish early leave their time to the later ones.
-        let spent = findings.scenarios.iter().map(|result| result.report.wall_time).sum();
-        let time = self.campaign.time.map(|time| time.saturating_sub(spent) / u32::try_from(left).unwrap_or(u32::MAX));
-        // Known failures must not hide new ones, so continue after them.
-        let has_known = findings.cases_of(scenario).any(|stored| stored.is_known);
-        let keep_going =
-            self.campaign.keep_going || scenario.keeps_going() || (has_known && scenario.expected.must_fail.is_none());
-        let show = self.printer.progress();
-        let campaign = Campaign { time, keep_going, ..self.campaign_of(scenario) };
-        let show = |report: &Report| show(Progress::Seeds(report));
-        match (self.rules, campaign.seeds) {
-            (Rules::Test { seeks_goals: true, .. }, Some(planned)) if self.awaited(scenario).is_none() => {
-                // More seeds would not help a campaign that has tested nothing, or that has failed.
-                let is_enough = |report: &Report| {
-                    report.seeds >= planned
-                        && (!report.coverage.has_open_label()
-                            || (!has_known && report.unaccepted().next().is_some())
-                            || report.lacks_contact()
-                            || report.symptoms().any(|it| it.is_vacuous()))
-                };
-                let longer = Campaign { seeds: Some(CoverageGoal::NEEDS_SEEDS), ..campaign };
-                longer.run_until(scenario, self.watchdog, self.stop, &show, &is_enough, self.idle_cores)
-            }
-            _ => campaign.run_until(scenario, self.watchdog, self.stop, &show, &|_| false, self.idle_cores),
-        }
-    }
-
     /// Returns the report of a scenario from its parts, and adds their problems.
     fn merge(&self, scenario: &Scenario, shards: &Shards, findings: &mut Findings<'_>) -> Report {
         let (parts, faults) = shards.of(scenario.name(), self.campaign.seeds.unwrap_or_default());
@@ -236,9 +209,10 @@ impl Pipeline<'_> {
     fn add_problems(&self, scenario: &Scenario, report: &Report, findings: &mut Findings<'_>) {
         let (seeds, base) = (report.seeds, self.campaign.base);
         let bug = report.error.clone().map(|HarnessError { seed, reason, .. }| Cause::Bug { seed, reason });
+        let begun = seeds + report.abandoned_seeds();
         let unsettled = match self.awaited(scenario) {
             Some(expected) => report.failures.is_empty().then_some(Cause::Unfailed { expected, seeds, base }),
-            None => report.undecided.clone().map(|undecided| Cause::Undecided { undecided, seeds }),
+            None => report.without_verdict().map(|undecided| Cause::Undecided { undecided, seeds: begun }),
         };
         bug.into_iter().chain(unsettled).for_each(|cause| self.add(Problem::of(scenario, cause), findings));
     }

@@ -21,6 +21,11 @@ const EVENT_CHARS_MAX: usize = 120;
 impl Pipeline<'_> {
     /// Returns a warning about the first seed whose second run has another digest.
     pub(super) fn repeat_seeds(&self, scenario: &Scenario, report: &Report) -> Option<Warning> {
+        // The run that confirms a failure shows the same, and `--no-shrink` asks for a quick end.
+        if self.shrink_time.is_none() && report.unaccepted().next().is_some() {
+            return None;
+        }
+        let _phase = self.watchdog.progress().phase(format!("{}: running a few seeds twice", scenario.name()));
         let goes_on = || scenario.spec().has_executables() && !self.stop.load(Ordering::Relaxed);
         let (runs, count) = (self.runs(scenario), (report.seeds / SEEDS_PER_REPEAT).max(1));
         report.first_passed.iter().take(count as usize).take_while(|_| goes_on()).find_map(|sample| {

@@ -38,10 +38,13 @@ impl Shards {
         for copies in all.chunk_by(|(one, _), (other, _)| one == other) {
             let ((shard, part), times) = (copies[0], copies.len());
             let share = shard.share(seeds);
-            if part.seeds < share {
-                faults.push(ShardFault::Short { shard, seeds: part.seeds, share });
+            let seeds = part.seeds + part.abandoned.as_ref().map_or(0, |abandoned| abandoned.runs);
+            if seeds < share {
+                faults.push(ShardFault::Short { shard, seeds, share });
             }
-            if copies.iter().any(|(_, copy)| copy.seeds == part.seeds && copy.digest != part.digest) {
+            // Two copies can abandon different seeds.
+            let is_whole = |copy: &ShardReport| copy.seeds == part.seeds && copy.abandoned.is_none();
+            if is_whole(part) && copies.iter().any(|(_, copy)| is_whole(copy) && copy.digest != part.digest) {
                 faults.push(ShardFault::Conflicting { shard, times });
             } else if times > 1 {
                 faults.push(ShardFault::Repeated { shard, times });

@@ -1,21 +1,28 @@
 //! Runs the stored cases of a campaign.
 
-use std::io::{self, Write};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
 
-use super::{Cause, Findings, HandledFailure, Pipeline, Problem, Progress, Rules, Standing};
+use super::effort::Effort;
+use super::likeness::Likeness;
+use super::lines::found_line;
+use super::provisional::Provisional;
+use super::seeds::run_time;
+use super::{Cause, Findings, HandledFailure, Pipeline, Problem, Rules, Standing};
+use crate::corpus::variations::{Variations, Varied};
 use crate::corpus::{self, CaseStatus};
+use crate::environment::{Abandoned, within};
 use crate::run::{Expect, Failure, StoredCase};
 use crate::scenario::Scenario;
-use crate::story::FailureReport;
 
 /// The result of a stored case.
 pub(crate) struct StoredResult {
     pub(crate) scenario: String,
     pub(crate) path: PathBuf,
     pub(crate) should_pass: bool,
-    /// Whether it shows its known failure.
-    pub(crate) is_known: bool,
+    /// The signature of its known failure, if it shows that.
+    pub(crate) known: Option<String>,
     /// An unexpected failure.
     pub(crate) failure: Option<HandledFailure>,
 }
@@ -27,14 +34,14 @@ impl Pipeline<'_> {
             self.add(Problem::of(scenario, Cause::Unlisted { folder, error }), findings);
             Vec::new()
         });
-        let all = paths.len();
-        for (done, path) in paths.into_iter().enumerate() {
-            // The display ends at once, because the run may print a line.
-            self.printer.progress()(Progress::Stored { scenario: scenario.name(), done, all });
+        let (all, progress) = (paths.len(), self.watchdog.progress());
+        let text = |done| format!("{}: {done} of {all} stored cases", scenario.name());
+        let phase = progress.phase(text(0));
+        for (done, path) in paths.into_iter().enumerate().take_while(|_| !self.stop.load(Ordering::Relaxed)) {
+            phase.update(|| text(done));
             match corpus::read(&path) {
                 Ok(stored) => match corpus::skipped(scenario, &stored) {
-                    // A test runner would hide the line of `eprintln!`, because the test passes.
-                    Some(reason) => _ = writeln!(io::stderr(), "sim: {}: {reason}", self.place.shown(&path).display()),
+                    Some(reason) => progress.print(&format!("{}: {reason}", self.place.shown(&path).display())),
                     None => self.run_stored(scenario, &path, stored, findings),
                 },
                 Err(unreadable) => self.add(Problem::of(scenario, Cause::Unreadable(unreadable)), findings),
@@ -55,9 +62,24 @@ impl Pipeline<'_> {
     ) {
         stored.case.ignored_properties.extend(scenario.own(&self.campaign.ignored_properties));
         let (case, should_pass) = (self.place.shown(path).to_owned(), stored.expect == Expect::Pass);
-        let judged = match corpus::judge(&self.runs(scenario), &stored) {
+        let (runs, run_time) = (self.runs(scenario), run_time(self.seed_time, self.campaign.time));
+        let (status, outcome) = match within(move |age| age >= run_time, || corpus::judge(&runs, &stored)) {
+            Ok(judged) => judged,
+            Err(Abandoned { is_interrupted: true, .. }) => return,
+            Err(Abandoned { reason, .. }) => (CaseStatus::Undecided(reason), None),
+        };
+        let vary = |outcome| Variations { runs, stored: &stored, outcome, run_time, stop: self.stop };
+        let varied = outcome.as_ref().and_then(|outcome| vary(outcome).search(path, self.place));
+        let judged = match status {
+            _ if let Some(varied) = varied => Ok((false, Some(self.varied_failure(scenario, varied)))),
             CaseStatus::AsExpected { known } => Ok((known, None)),
-            CaseStatus::Failed(failure) => Ok((false, Some(self.stored_failure(scenario, path, &stored, *failure)))),
+            CaseStatus::Failed(failure) => {
+                self.announce(scenario, &failure, path);
+                let likeness = Likeness::of(&failure);
+                let has_report = findings.failures().any(|it| it.standing == Standing::New && it.likeness == likeness);
+                let effort = self.effort(self.shrink_time).after_alike(has_report);
+                Ok((false, Some(self.stored_failure(scenario, path, &stored, *failure, effort))))
+            }
             CaseStatus::Stale(reason) => Err(Cause::Stale { case, reason }),
             CaseStatus::Undecided(reason) => Err(Cause::UndecidedCase { case, reason }),
             CaseStatus::Bug(reason) => Err(Cause::BugInCase { case, reason }),
@@ -66,8 +88,10 @@ impl Pipeline<'_> {
             Ok((is_known, failure)) => {
                 // A case with an accepted failure neither passes nor documents anything.
                 let (should_pass, is_known) = (should_pass && !is_known, is_known && !should_pass);
+                let violation = outcome.as_ref().and_then(|outcome| outcome.violation());
+                let known = violation.filter(|_| is_known).map(|violation| violation.signature.clone());
                 let (scenario, path) = (scenario.name().to_owned(), path.to_owned());
-                findings.stored.push(StoredResult { scenario, path, should_pass, is_known, failure });
+                findings.stored.push(StoredResult { scenario, path, should_pass, known, failure });
             }
             Err(cause) => self.add(Problem::of(scenario, cause), findings),
         }
@@ -80,10 +104,27 @@ impl Pipeline<'_> {
             let stored = corpus::read(&path).ok().filter(|stored| stored.shrunk.is_some())?;
             let today = self.runs(scenario).today(&stored)?;
             let is_same = today.seed() == failure.seed() && today.shows(&failure.signature, &failure.identity);
-            is_same.then(|| self.stored_failure(scenario, &path, &stored, today))
+            is_same.then(|| self.stored_failure(scenario, &path, &stored, today, Effort::Full(None)))
         };
         let earlier = [&self.place.corpus, &self.place.scratch].into_iter().find_map(shrunk_before);
-        earlier.unwrap_or_else(|| self.store(scenario, failure, None, self.shrink_time))
+        earlier.unwrap_or_else(|| {
+            self.store(scenario, failure, None, self.effort(self.shrink_time), &Provisional::default())
+        })
+    }
+
+    /// Tells of a failure whose report waits for all seeds.
+    fn announce(&self, scenario: &Scenario, failure: &Failure, path: &Path) {
+        if self.goes_on(scenario) {
+            self.watchdog.progress().print(&found_line(failure, self.place.shown(path).display()));
+        }
+    }
+
+    fn varied_failure(&self, scenario: &Scenario, Varied { failure, found, case }: Varied) -> HandledFailure {
+        case.iter().for_each(|path| self.announce(scenario, &failure, path));
+        let replay = self.printer.replay_case(case.as_deref().unwrap_or(Path::new("case.json")), &BTreeSet::new());
+        let explanation =
+            Effort::Full(None).explain(&self.runs(scenario), &failure, None, None, Some(found.clone()), &replay);
+        self.handled(failure, case, replay, Some(found), explanation)
     }
 
     fn stored_failure(
@@ -92,20 +133,21 @@ impl Pipeline<'_> {
         path: &Path,
         stored: &StoredCase,
         failure: Failure,
+        effort: Effort,
     ) -> HandledFailure {
         let found = Some(corpus::history(stored));
         if let Rules::Test { shrinks_stored: true, .. } = self.rules {
             // The case should pass, so no document excuses its failure.
             return HandledFailure {
                 standing: Standing::New,
-                ..self.store(scenario, failure, found, self.shrink_time)
+                ..self.store(scenario, failure, found, self.effort(self.shrink_time), &Provisional::default())
             };
         }
         let runs = self.runs(scenario);
         let replay = self.printer.replay_case(path, &scenario.own(&self.campaign.ignored_properties));
-        let failure = failure.confirmed(&runs);
-        let report = FailureReport::of(&runs, &failure, found.clone(), &replay);
-        let mut handled = self.handled(failure, Ok(path.to_owned()), replay, found, report).with_needs(&runs, None);
+        let (failure, rerun) = effort.confirm(&runs, failure);
+        let explanation = effort.explain(&runs, &failure, rerun, None, found.clone(), &replay);
+        let mut handled = self.handled(failure, Ok(path.to_owned()), replay, found, explanation);
         if let Some(first_seen) = self.previous.first_seen(scenario.name(), path) {
             handled.date_back(first_seen);
         }

@@ -75,6 +75,8 @@ pub struct Report {
     pub divergences: Vec<String>,
     /// The number of seeds that no shard of a merge has.
     pub missing_seeds: u64,
+    /// The seeds that took too long. They are in no other field.
+    pub(crate) abandoned: Option<Undecided>,
     /// A seed that failed while idle cores helped, and not alone.
     pub(crate) unrepeated: Option<sim::Hex>,
     /// The first fresh seeds without a failure. A merge keeps only those that ran differently.
@@ -193,6 +195,7 @@ impl Report {
             error: None,
             behaviours: Behaviours::default(),
             divergences: Vec::new(),
+            abandoned: None,
             unrepeated: None,
             missing_seeds: 0,
             first_passed: Vec::new(),
@@ -215,6 +218,16 @@ impl Report {
     /// Returns the number of operations with an answer. A rejection is none.
     pub(crate) fn answered(&self) -> u64 {
         self.total("responded").saturating_sub(self.total(UNANSWERED))
+    }
+
+    /// Returns the number of seeds that took too long.
+    pub(crate) fn abandoned_seeds(&self) -> u64 {
+        self.abandoned.as_ref().map_or(0, |abandoned| abandoned.runs)
+    }
+
+    /// Returns the undecided runs together with the abandoned ones.
+    pub(crate) fn without_verdict(&self) -> Option<Undecided> {
+        Undecided::sum(self.undecided.clone(), self.abandoned.clone())
     }
 
     /// Returns the failures that the scenario accepts, each with the name and the reason of its known failure.
@@ -310,6 +323,14 @@ impl Report {
             Some(known) => known.hits += hits,
             None => self.failures.push(Failed { seed: failure.seed(), failure, index, hits }),
         }
+    }
+}
+
+impl Undecided {
+    /// Adds up the runs. The lowest seed stays.
+    pub(crate) fn sum(one: Option<Undecided>, other: Option<Undecided>) -> Option<Undecided> {
+        let runs = one.iter().chain(&other).map(|part| part.runs).sum();
+        one.into_iter().chain(other).min_by_key(|part| part.index).map(|first| Undecided { runs, ..first })
     }
 }
 

@@ -28,6 +28,8 @@ pub struct ShardReport {
     properties: BTreeMap<String, u64>,
     recoveries: BTreeMap<String, Recoveries>,
     undecided: Option<Undecided>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) abandoned: Option<Undecided>,
     /// [`Unrecoverable`] has a static reason, so it cannot be read from a file.
     unrecoverable: Option<Undecided>,
     error: Option<HarnessError>,
@@ -75,6 +77,7 @@ impl Report {
             properties: owned(&self.properties),
             recoveries: owned(&self.recoveries),
             undecided: self.undecided.clone(),
+            abandoned: self.abandoned.clone(),
             unrecoverable: self.unrecoverable.map(unrecoverable),
             error: self.error.clone(),
             reached: self.coverage.reached(),
@@ -106,11 +109,8 @@ impl Report {
 
     /// Adds the undecided and the unrecoverable runs. The lowest seed of each stays.
     fn add_stuck(&mut self, part: &ShardReport) {
-        if let Some(added) = &part.undecided {
-            let runs = added.runs + self.undecided.as_ref().map_or(0, |own| own.runs);
-            let first = self.undecided.take().filter(|own| own.index < added.index).unwrap_or_else(|| added.clone());
-            self.undecided = Some(Undecided { runs, ..first });
-        }
+        self.undecided = Undecided::sum(self.undecided.take(), part.undecided.clone());
+        self.abandoned = Undecided::sum(self.abandoned.take(), part.abandoned.clone());
         if let Some(Undecided { runs, seed, index, reason }) = &part.unrecoverable {
             let runs = runs + self.unrecoverable.map_or(0, |own| own.runs);
             let added = || Unrecoverable { runs, seed: *seed, index: *index, reason: reason.clone().leak() };

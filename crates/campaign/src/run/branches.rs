@@ -53,6 +53,8 @@ pub(crate) struct Search {
 impl Branches<'_> {
     /// Measures the failure rate along the run, whose events have these times.
     pub(crate) fn search(&self, mut times: Vec<Time>) -> Result<Likelihood, RunError> {
+        let text = format!("{}: running branches of {}", self.runs.scenario.name(), self.violation.signature);
+        let _phase = self.runs.watchdog.progress().main_phase(text);
         times.dedup();
         let (mut failed, memo) = (BTreeMap::new(), Memo::default());
         let mut rate = |index: usize| -> Result<u32, RunError> {

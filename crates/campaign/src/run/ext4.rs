@@ -42,10 +42,13 @@ pub(super) fn is_open(runs: &Runs<'_>, failure: &Failure) -> bool {
 
 /// Whether the failure disappears if its crashes keep all unsynced data and names. The answer can take one run.
 pub(crate) fn needs_loss(runs: &Runs<'_>, failure: &Failure) -> bool {
-    let case = &failure.stored.case;
+    may_lose(failure) && again(runs, failure, keeping(failure.stored.case.clone(), ALL_PPM)).is_none()
+}
+
+/// Whether a crash has struck that can lose unsynced data.
+pub(crate) fn may_lose(failure: &Failure) -> bool {
     let has_crash = failure.struck.iter().any(|item| is_crash(item.action()));
-    let may_lose = case.knobs.get(UNSYNCED_KEPT_PPM).is_some_and(|kept| *kept < ALL_PPM);
-    has_crash && may_lose && again(runs, failure, keeping(case.clone(), ALL_PPM)).is_none()
+    has_crash && failure.stored.case.knobs.get(UNSYNCED_KEPT_PPM).is_some_and(|kept| *kept < ALL_PPM)
 }
 
 /// Whether an action can lose unsynced data.
@@ -55,6 +58,7 @@ pub(super) fn is_crash(action: Action) -> bool {
 
 /// Returns the same failure of a case with the model of ext4. After the first few variations, each needs the consent of `goes_on`.
 pub(super) fn find(runs: &Runs<'_>, failure: &Failure, goes_on: &dyn Fn() -> bool) -> Result<Failure, NotOnExt4> {
+    let _phase = failure.phase(runs, "looking on ext4 for");
     let (mut other, mut failed) = (None, 0);
     for number in 0..VARIATIONS {
         if number as usize > KEPT_PPM.len() && !goes_on() {

@@ -4,10 +4,12 @@ use std::fmt;
 use std::time::Duration;
 
 use sim::internal::labels::is_reserved;
-use sim::{Case, Class, Digest, End, Item, ItemOutcome, Outcome, Seed, Time};
+use sim::{Case, Class, Digest, End, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time};
 
 use super::Runs;
 use super::stored::{Expect, StoredCase};
+use crate::environment::progress::Phase;
+use crate::environment::wants_backtraces;
 use crate::scenario::{DIVERGENCE, Scenario};
 use crate::sorting::sort_by_key;
 
@@ -37,6 +39,20 @@ pub struct Failure {
     pub shrink_time: Option<Duration>,
     /// The case with its fired items, reached labels and expected result.
     pub stored: Box<StoredCase>,
+}
+
+/// A further run of a failing case.
+pub(crate) struct Rerun {
+    pub(crate) outcome: Outcome,
+    /// Its trace, if it has kept one, and then also the backtrace of its panic.
+    pub(crate) records: Option<Vec<Record>>,
+    pub(crate) backtrace: Option<String>,
+}
+
+impl From<Outcome> for Rerun {
+    fn from(outcome: Outcome) -> Rerun {
+        Rerun { outcome, records: None, backtrace: None }
+    }
 }
 
 /// The class of a failure.
@@ -113,17 +129,46 @@ impl Failure {
 
     /// Runs the case again, and records its inputs. If the second run differs, the difference replaces the failure, because no result is
     /// reliable then.
-    pub(crate) fn confirmed(mut self, runs: &Runs<'_>) -> Failure {
-        let again = runs.recording_inputs(&mut self.stored.case, |case| runs.run(case));
-        let Ok(again) = again else { return self.diverged("the second was refused".into()) };
-        match again.violation() {
+    pub(crate) fn confirmed(self, runs: &Runs<'_>) -> Failure {
+        self.confirmed_by(runs, RunOptions::default()).0
+    }
+
+    /// [Confirms](Self::confirmed) the failure, and returns the run for its report.
+    pub(crate) fn confirmed_for_report(self, runs: &Runs<'_>) -> (Failure, Option<Rerun>) {
+        // Executables need another run for their logs. A state machine does not, and its trace can have millions of records.
+        if !runs.scenario.spec().has_executables() {
+            let (failure, outcome) = self.confirmed_by(runs, RunOptions::default());
+            return (failure, outcome.map(Rerun::from));
+        }
+        let (mut records, mut backtrace) = (Vec::new(), None);
+        let options = RunOptions {
+            trace: Some(&mut |record: &Record| records.push(record.clone())),
+            backtrace: Some(&mut backtrace).filter(|_| wants_backtraces()),
+            ..RunOptions::default()
+        };
+        let (failure, outcome) = self.confirmed_by(runs, options);
+        (failure, outcome.map(|outcome| Rerun { outcome, records: Some(records), backtrace }))
+    }
+
+    fn confirmed_by(mut self, runs: &Runs<'_>, options: RunOptions<'_>) -> (Failure, Option<Outcome>) {
+        let _phase = self.phase(runs, "confirming");
+        let again = runs.recording_inputs(&mut self.stored.case, |case| runs.run_with(case, options));
+        let Ok(again) = again else { return (self.diverged("the second was refused".into()), None) };
+        let failure = match again.violation() {
             Some(violation) if violation.signature == self.signature && again.digest == self.digest => self,
             Some(violation) => {
                 let second = format!("the second {} with digest {}", violation.signature, again.digest);
                 self.diverged(second)
             }
             None => self.diverged(format!("the second nothing, with digest {}", again.digest)),
-        }
+        };
+        (failure, Some(again))
+    }
+
+    /// Begins a phase of the work on this failure, such as `explaining`.
+    pub(crate) fn phase<'a>(&self, runs: &Runs<'a>, work: &str) -> Phase<'a> {
+        let (scenario, signature, seed) = (runs.scenario.name(), &self.signature, self.seed());
+        runs.watchdog.progress().phase(format!("{scenario}: {work} {signature} of seed {seed}"))
     }
 
     fn diverged(self, second: String) -> Failure {

@@ -4,7 +4,6 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::io::{self, Write};
 
 use sim::{Case, FINGERPRINT_PREFIX, INPUT_PREFIX, Outcome};
 
@@ -67,10 +66,9 @@ impl Runs<'_> {
         outcome
     }
 
-    /// Prints a line if real files have changed since a case was stored. `outcome` is that of its present run.
-    pub(crate) fn warn_of_inputs(&self, stored: &StoredCase, outcome: &Outcome) {
-        let Some(inputs) = self.scenario.constant::<RealInputs>() else { return };
-        let Case { scenario, seed, knobs, .. } = &stored.case;
+    /// Describes each real file that has changed since a case was stored.
+    pub(crate) fn changed_inputs(&self, case: &Case) -> Vec<String> {
+        let Some(inputs) = self.scenario.constant::<RealInputs>() else { return Vec::new() };
         let describe = |(knob, then): (&String, &u64)| {
             let name = knob.strip_prefix(INPUT_PREFIX)?;
             match (*then, (inputs.fingerprint)(name)) {
@@ -80,7 +78,13 @@ impl Runs<'_> {
                 _ => Some(format!("{name:?} has changed")),
             }
         };
-        let mut changes: Vec<String> = knobs.iter().filter_map(describe).collect();
+        case.knobs.iter().filter_map(describe).collect()
+    }
+
+    /// Prints a line if real files have changed since a case was stored. `outcome` is that of its present run.
+    pub(crate) fn warn_of_inputs(&self, stored: &StoredCase, outcome: &Outcome) {
+        let Case { scenario, seed, .. } = &stored.case;
+        let mut changes = self.changed_inputs(&stored.case);
         if changes.is_empty() {
             return;
         }
@@ -91,7 +95,6 @@ impl Runs<'_> {
             (Some(_), None) => "the stored failure passes with other real files, so its run can differ without a fix",
             _ => "the case was recorded with other real files, so its run can differ",
         };
-        // A test runner would hide the line of `eprintln!` if the test passes.
-        let _ = writeln!(io::stderr(), "sim: {scenario}  seed {seed}: {news}: {}", changes.join(", "));
+        self.watchdog.progress().print(&format!("{scenario}  seed {seed}: {news}: {}", changes.join(", ")));
     }
 }

@@ -141,7 +141,7 @@ mod tests {
         assert_eq!(seen(), [true]);
 
         let failure = Failure::of(&scenario, &case.into(), &outcome).unwrap();
-        ShrinkLimits::from(Shrinking::new(jobs)).shrink(&runs, failure, &AtomicBool::new(false), &|_| {});
+        ShrinkLimits::from(Shrinking::new(jobs)).shrink(&runs, failure, &AtomicBool::new(false));
         assert_eq!(seen(), [true, false], "the last run confirms the result");
     }
 }

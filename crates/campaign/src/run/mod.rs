@@ -16,9 +16,11 @@ use std::fmt;
 use std::io::{self, Write};
 use std::num::NonZeroU64;
 use std::panic::{self, AssertUnwindSafe};
+use std::sync::Arc;
 
 use sim::file_system::ShowDisk;
-use sim::{Case, CaseError, NOT_SIMULATED, Outcome, Record, RunOptions};
+use sim::internal::LiveTrace;
+use sim::{Case, CaseError, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions};
 
 pub use self::failure::{Failure, FailureClass};
 pub use self::inputs::RealInputs;
@@ -68,6 +70,13 @@ impl Runs<'_> {
         self.run_with(case, RunOptions { trace: Some(trace), ..RunOptions::default() })
     }
 
+    /// Runs a case with a [live](LiveTrace) trace.
+    #[cfg(feature = "cli")]
+    pub(crate) fn run_live(&self, case: &Case, trace: &mut dyn FnMut(&Record)) -> Result<Outcome, RunError> {
+        let options = RunOptions { trace: Some(trace), ..RunOptions::default() };
+        self.unless_at_limit(case, self.run_watched(case, options, None, Some(LiveTrace))?)
+    }
+
     /// Runs a case, and also returns its trace.
     pub(crate) fn run_recorded(&self, case: &Case) -> Result<(Outcome, Vec<Record>), RunError> {
         let mut records = Vec::new();
@@ -99,7 +108,11 @@ impl Runs<'_> {
     }
 
     pub(crate) fn run_with(&self, case: &Case, options: RunOptions<'_>) -> Result<Outcome, RunError> {
-        let outcome = self.run_variant(case, options)?;
+        self.unless_at_limit(case, self.run_variant(case, options)?)
+    }
+
+    /// Turns the outcome of a call that is not simulated into an error.
+    fn unless_at_limit(&self, case: &Case, outcome: Outcome) -> Result<Outcome, RunError> {
         let limit_of = |outcome: &Outcome| {
             let limit = outcome.violation().filter(|violation| violation.signature == NOT_SIMULATED)?;
             Some(limit.explanation.replace('\n', "\n  "))
@@ -123,19 +136,35 @@ impl Runs<'_> {
         options: RunOptions<'_>,
         show: Option<&mut ShowDisk<'_>>,
     ) -> Result<Outcome, RunError> {
+        self.run_watched(case, options, show, None)
+    }
+
+    fn run_watched(
+        &self,
+        case: &Case,
+        options: RunOptions<'_>,
+        show: Option<&mut ShowDisk<'_>>,
+        live: Option<LiveTrace>,
+    ) -> Result<Outcome, RunError> {
         let RunOptions { fates, features, until_heal, backtrace, break_at, .. } = options;
         // Only Linux tells whether a debugger is attached, but here the user has announced one.
         let watch = break_at.is_none().then(|| self.watchdog.watch(&case.scenario, case.seed));
-        let pulse = watch.as_ref().map(|watch| &*watch.pulse);
+        let pulse = watch.as_ref().map(|watch| &watch.signs.pulse);
+        let add = |context: &mut RunContext| {
+            watch.iter().for_each(|watch| context.insert(Arc::clone(&watch.signs.probe)));
+            live.into_iter().for_each(|live| context.insert(Arc::new(live)));
+        };
         // A `&mut dyn` can be cast to a shorter lifetime, but an `Option` of one cannot.
         let trace = options.trace.map(|trace| trace as &mut dyn FnMut(&Record));
         let mut options = RunOptions { trace, pulse, fates, features, until_heal, backtrace, break_at };
         // The engine catches panics of hosted code, so a panic here is a bug of the harness.
-        let run = panic::catch_unwind(AssertUnwindSafe(|| self.scenario.run_showing_disks(case, &mut options, show)));
-        match run {
-            Ok(outcome) => outcome.map_err(RunError::Case),
-            Err(payload) => Err(RunError::Bug(message(payload.as_ref()))),
+        let run = AssertUnwindSafe(|| self.scenario.run_with_constants(add, case, &mut options, show));
+        let outcome = panic::catch_unwind(run).map_err(|payload| RunError::Bug(message(payload.as_ref())))?;
+        let outcome = outcome.map_err(RunError::Case)?;
+        if outcome.violation().is_some_and(|violation| violation.signature == HALTED) {
+            watch.iter().for_each(|watch| watch.halted());
         }
+        Ok(outcome)
     }
 }
 

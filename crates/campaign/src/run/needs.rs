@@ -49,6 +49,7 @@ impl Needs {
         if failure.class == FailureClass::Divergence {
             return None;
         }
+        let _phase = failure.phase(runs, "explaining");
         let (mut ready, mut died_unready) = (BTreeSet::new(), false);
         let mut observe = |record: &Record| match (&record.what, record.node.filter(|node| !node.is_client())) {
             (Event::Fact(fact), Some(node)) if fact.label == "ready" => _ = ready.insert(node),
@@ -61,6 +62,25 @@ impl Needs {
             _ => {}
         };
         let outcome = runs.run_traced(&failure.stored.case, &mut observe).ok()?;
+        let mut needs = Needs::without_restarts(failure, &outcome);
+        // A kill closes connections and so shifts the timing. The failure may then come after the heal, which the shrinker has moved close.
+        let with_kills = with_kills(failure.stored.case.clone()).into();
+        let is_kill_enough = || runs.today(&with_kills).is_some_and(|found| found.repeats(failure));
+        if let Some(restart) = restart(failure, &outcome, tried, &is_kill_enough, &|| ext4::needs_loss(runs, failure)) {
+            needs.all.insert(restart);
+            needs.all.extend((died_unready && needs_cold_start(runs, failure)).then_some(Need::FirstBoot));
+        }
+        Some(needs)
+    }
+
+    /// Returns all that has struck in this run of the failure. It takes no further run, so milder faults may do.
+    pub(crate) fn at_most(failure: &Failure, outcome: &Outcome) -> Option<Needs> {
+        let mut needs = Needs { is_minimal: false, ..Needs::without_restarts(failure, outcome) };
+        needs.all.extend(restart(failure, outcome, None, &|| false, &|| ext4::may_lose(failure)));
+        (failure.class != FailureClass::Divergence).then_some(needs)
+    }
+
+    fn without_restarts(failure: &Failure, outcome: &Outcome) -> Needs {
         let fired = outcome.faults.iter().filter(|(_, count)| count.fired > 0).map(|(kind, _)| *kind);
         let planned = failure.struck.iter().filter_map(|item| Item::decode(item).kind());
         let mut all: BTreeSet<Need> = fired.chain(planned).filter_map(Need::of_kind).collect();
@@ -70,11 +90,7 @@ impl Needs {
             Action::ChangeVersion(_) => Some(Need::Upgrade),
             _ => None,
         }));
-        if let Some(restart) = restart(runs, failure, &outcome, tried) {
-            all.insert(restart);
-            all.extend((died_unready && needs_cold_start(runs, failure)).then_some(Need::FirstBoot));
-        }
-        Some(Needs { all, is_minimal: failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal) })
+        Needs { all, is_minimal: failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal) }
     }
 
     /// Sorts the most ordinary failures first.
@@ -92,11 +108,15 @@ impl Needs {
 }
 
 /// Returns the mildest end of a process that is known to show the failure, if its plan ends any.
-fn restart(runs: &Runs<'_>, failure: &Failure, outcome: &Outcome, tried: Option<&NotOnExt4>) -> Option<Need> {
+fn restart(
+    failure: &Failure,
+    outcome: &Outcome,
+    tried: Option<&NotOnExt4>,
+    is_kill_enough: &dyn Fn() -> bool,
+    needs_loss: &dyn Fn() -> bool,
+) -> Option<Need> {
     let case = &failure.stored.case;
     let has = |fault| failure.struck.iter().any(|item| item.action() == Action::Inject(fault));
-    // A kill closes connections and so shifts the timing. The failure may then come after the heal, which the shrinker has moved close.
-    let is_kill_enough = || runs.today(&with_kills(case.clone()).into()).is_some_and(|found| found.repeats(failure));
     if !has(Fault::Crash) && !has(Fault::PowerLoss) {
         let signals = [(KILL_CHILD_PPM, Need::KilledChild), (SIGTERM_PPM, Need::Sigterm)];
         let signal = signals.into_iter().find(|(label, _)| outcome.reached.contains_key(label));
@@ -104,7 +124,7 @@ fn restart(runs: &Runs<'_>, failure: &Failure, outcome: &Outcome, tried: Option<
     }
     Some(match case.crash_model() {
         _ if is_kill_enough() => Need::Kill,
-        _ if tried.is_none() && !ext4::needs_loss(runs, failure) => Need::CleanCrash,
+        _ if tried.is_none() && !needs_loss() => Need::CleanCrash,
         Some(CrashModel::Ext4) => Need::PowerLossOnExt4,
         _ if tried.is_some_and(|tried| tried.failed == 0) => Need::WeakerDisk,
         _ => Need::PowerLoss,

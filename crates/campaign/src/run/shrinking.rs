@@ -12,8 +12,10 @@ use super::ext4::{self, NotOnExt4};
 use super::failure::{Failure, FailureClass};
 use super::stored::StoredCase;
 use super::{Memo, RunError, Runs};
+use crate::environment::progress::Phase;
 use crate::environment::settings::ShrinkVariables;
 use crate::environment::wall::Stopwatch;
+use crate::environment::{GRACE, within};
 
 /// The limits of a search for a smaller case.
 #[derive(Clone, Copy, Debug)]
@@ -76,15 +78,9 @@ impl ShrinkLimits {
 
     /// Returns the smallest case with the same failure, and prefers one with the crash model of ext4. Also returns what was tried in
     /// vain for that.
-    pub(crate) fn shrink(
-        &self,
-        runs: &Runs<'_>,
-        failure: Failure,
-        stop: &AtomicBool,
-        progress: &(dyn Fn(&Shrunk) + Sync),
-    ) -> (Failure, Option<NotOnExt4>) {
+    pub(crate) fn shrink(&self, runs: &Runs<'_>, failure: Failure, stop: &AtomicBool) -> (Failure, Option<NotOnExt4>) {
         let budget = ShrinkBudget::of(*self);
-        let small = self.search(runs, failure, stop, progress);
+        let small = self.search(runs, failure, stop);
         let is_stopped = || stop.load(Ordering::Relaxed);
         if small.class == FailureClass::Divergence || is_stopped() || !ext4::is_open(runs, &small) {
             return (small, None);
@@ -94,29 +90,16 @@ impl ShrinkLimits {
         match ext4::find(runs, &small, &|| !is_stopped() && started.elapsed() < self.usual.time) {
             Ok(mut found) => {
                 let before = found.stored.shrunk.take();
-                (
-                    continued(
-                        budget.left().search(runs, found.confirmed(runs), stop, progress),
-                        before,
-                        small.shrink_time,
-                    ),
-                    None,
-                )
+                (continued(budget.left().search(runs, found.confirmed(runs), stop), before, small.shrink_time), None)
             }
             Err(tried) => (small, Some(tried)),
         }
     }
 
-    /// Searches for the smallest case with the same failure, until `stop` is set. Calls `progress` after each run.
+    /// Searches for the smallest case with the same failure, until `stop` is set.
     /// Returns the original failure if the case does not fail again or is nondeterministic. A harness error ends the
     /// search with the best case so far.
-    fn search(
-        &self,
-        runs: &Runs<'_>,
-        failure: Failure,
-        stop: &AtomicBool,
-        progress: &(dyn Fn(&Shrunk) + Sync),
-    ) -> Failure {
+    fn search(&self, runs: &Runs<'_>, failure: Failure, stop: &AtomicBool) -> Failure {
         if failure.class == FailureClass::Divergence {
             return failure;
         }
@@ -131,7 +114,8 @@ impl ShrinkLimits {
             started: Stopwatch::start(),
             limits: *self,
             stop,
-            progress,
+            phase: failure.phase(runs, "shrinking"),
+            signature,
             failed: AtomicBool::new(false),
         };
         thread::scope(|scope| {
@@ -141,7 +125,7 @@ impl ShrinkLimits {
             search.work();
         });
         let wall_time = search.started.elapsed();
-        let shrinker = search.shrinker.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let shrinker = search.into_shrinker();
         let smallest = shrinker.best().and_then(|(case, outcome)| {
             // The smaller case keeps the note, expected result and origin.
             let stored = StoredCase { case: case.clone(), shrunk: shrinker.shrunk(), ..(**stored).clone() };
@@ -151,7 +135,7 @@ impl ShrinkLimits {
             // The processes may share a static, or read a thread-local of the test. Such a scenario is deterministic on one thread.
             Some(smallest) if smallest.class == FailureClass::Divergence && self.usual.jobs > NonZeroUsize::MIN => {
                 let usual = Shrinking { jobs: NonZeroUsize::MIN, ..self.usual };
-                ShrinkLimits { usual, ..*self }.search(runs, failure, stop, progress)
+                ShrinkLimits { usual, ..*self }.search(runs, failure, stop)
             }
             Some(smallest) => Failure { shrink_time: Some(wall_time), ..smallest },
             None => failure,
@@ -218,24 +202,33 @@ struct Search<'a> {
     started: Stopwatch,
     limits: ShrinkLimits,
     stop: &'a AtomicBool,
-    progress: &'a (dyn Fn(&Shrunk) + Sync),
-    /// Whether the harness failed in a run.
+    phase: Phase<'a>,
+    signature: &'a str,
+    /// Whether the harness failed in a run, or has abandoned one.
     failed: AtomicBool,
 }
 
 impl Search<'_> {
     fn work(&self) {
         while let Some(candidate) = self.next() {
-            let run = self.memo.run(|| self.runs.run_variant(&candidate.case, candidate.options()));
+            // Without one of its faults, a case can take for ever.
+            let time = self.limits.usual.time.max(self.limits.first_runs_time).saturating_sub(self.started.elapsed());
+            let run = || self.memo.run(|| self.runs.run_variant(&candidate.case, candidate.options()));
+            let run = within(move |age| age >= time.saturating_add(GRACE), run);
             let mut shrinker = self.shrinker();
             match run {
-                Ok(outcome) => shrinker.report(&candidate, Ok(self.without_other_fault(outcome))),
-                Err(RunError::Case(error)) => shrinker.report(&candidate, Err(error)),
-                Err(RunError::Bug(_)) => self.failed.store(true, Ordering::Relaxed),
+                Ok(Ok(outcome)) => shrinker.report(&candidate, Ok(self.without_other_fault(outcome))),
+                Ok(Err(RunError::Case(error))) => shrinker.report(&candidate, Err(error)),
+                Ok(Err(RunError::Bug(_))) | Err(_) => self.failed.store(true, Ordering::Relaxed),
             }
             let so_far = shrinker.shrunk();
             drop(shrinker);
-            so_far.iter().for_each(self.progress);
+            if let Some(Shrunk { from, to, runs, .. }) = so_far {
+                let (scenario, signature) = (self.runs.scenario.name(), self.signature);
+                self.phase.update(|| {
+                    format!("{scenario}: shrinking {signature}, {} -> {} faults, {runs} runs", from.faults, to.faults)
+                });
+            }
             self.reported.notify_all();
         }
         self.reported.notify_all();
@@ -265,6 +258,10 @@ impl Search<'_> {
             }
             shrinker = self.reported.wait(shrinker).unwrap_or_else(PoisonError::into_inner);
         }
+    }
+
+    fn into_shrinker(self) -> Shrinker {
+        self.shrinker.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn shrinker(&self) -> MutexGuard<'_, Shrinker> {

@@ -118,7 +118,7 @@ impl Scenario {
     /// # Errors
     /// Returns a [`CaseError`] without a run if the case does not fit the scenario.
     pub fn run(&self, case: &Case, options: &mut RunOptions<'_>) -> Result<Outcome, CaseError> {
-        self.run_showing_disks(case, options, None)
+        (self.run)(&self.context, case, options, None)
     }
 
     /// Runs a case with further constants.
@@ -132,15 +132,6 @@ impl Scenario {
         let mut context = self.context.clone();
         add(&mut context);
         (self.run)(&context, case, options, show)
-    }
-
-    pub(crate) fn run_showing_disks(
-        &self,
-        case: &Case,
-        options: &mut RunOptions<'_>,
-        show: Option<&mut ShowDisk<'_>>,
-    ) -> Result<Outcome, CaseError> {
-        (self.run)(&self.context, case, options, show)
     }
 }
 

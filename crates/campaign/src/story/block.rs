@@ -6,6 +6,7 @@ use std::time::Duration;
 use sim::{Item, Network, Shrunk, Story, Time};
 
 use super::Strikes;
+use crate::environment::with_subcommand;
 use crate::quantity::{Percent, Span};
 use crate::run::{Failure, StoredCase};
 use crate::sorting::sort_by_key;
@@ -127,7 +128,7 @@ impl Block<'_> {
 fn view_command(replay: &str) -> String {
     match replay.strip_prefix("SIM_") {
         Some(_) => format!("SIM_VIEW=target/sim/run.html {replay}"),
-        None => replay.replacen(" replay ", " view ", 1),
+        None => with_subcommand(replay, "view"),
     }
 }
 
@@ -135,7 +136,7 @@ fn view_command(replay: &str) -> String {
 fn shrink_command(replay: &str) -> String {
     match replay.strip_prefix("SIM_CASE=") {
         Some(_) => format!("SIM_SHRINK=300 {replay}"),
-        None => format!("{} --time 5m", replay.replacen(" replay ", " shrink ", 1)),
+        None => format!("{} --time 5m", with_subcommand(replay, "shrink")),
     }
 }
 

@@ -2,15 +2,17 @@
 
 use sim::CrashModel;
 
-use crate::run::ext4::{NotOnExt4, needs_loss};
-use crate::run::{Failure, Runs};
+use crate::run::Failure;
+use crate::run::ext4::NotOnExt4;
 
 /// Tells whether the failure happens on ext4, as far as this is known. A failure that needs no loss of unsynced data has no model.
-pub(super) fn model_line(runs: &Runs<'_>, failure: &Failure, tried: Option<NotOnExt4>) -> Option<String> {
+pub(super) fn model_line(
+    failure: &Failure,
+    tried: Option<NotOnExt4>,
+    needs_loss: impl FnOnce() -> bool,
+) -> Option<String> {
     match (failure.stored.case.crash_model(), tried) {
-        (Some(CrashModel::Ext4), _) => {
-            needs_loss(runs, failure).then(|| "also on ext4; this case has the ext4 model".to_owned())
-        }
+        (Some(CrashModel::Ext4), _) => needs_loss().then(|| "also on ext4; this case has the ext4 model".to_owned()),
         (model, Some(NotOnExt4 { variations, other, failed })) => {
             let model = model.map_or("default".to_owned(), |model| model.to_string());
             let result = match other {
@@ -22,7 +24,7 @@ pub(super) fn model_line(runs: &Runs<'_>, failure: &Failure, tried: Option<NotOn
             };
             Some(format!("{result}; this case has the {model} model"))
         }
-        (Some(model), None) => needs_loss(runs, failure).then(|| format!("this case has the {model} model")),
+        (Some(model), None) => needs_loss().then(|| format!("this case has the {model} model")),
         (None, None) => None,
     }
 }

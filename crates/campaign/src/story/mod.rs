@@ -11,7 +11,7 @@ mod threads;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use sim::{Class, Event, Item, NodeNames, Outcome, PlanEvent, Record, RunOptions, Story, StoryTeller, Target, Time};
+use sim::{Class, Event, Item, NodeNames, PlanEvent, Record, RunOptions, Story, StoryTeller, Target, Time};
 
 use self::block::Block;
 use self::output::LastLines;
@@ -19,7 +19,8 @@ pub(crate) use self::restarts::Restarts;
 use self::threads::Threads;
 use crate::environment::wants_backtraces;
 use crate::logs::{Kinds, plain};
-use crate::run::ext4::NotOnExt4;
+use crate::run::ext4::{NotOnExt4, may_lose, needs_loss};
+use crate::run::failure::Rerun;
 use crate::run::{Failure, Runs};
 
 /// Log lines fill a report up to this length.
@@ -71,15 +72,48 @@ impl FailureReport {
         found: Option<String>,
         replay: &str,
     ) -> FailureReport {
+        let _phase = failure.phase(runs, "explaining");
+        let rerun = runs.run(&failure.stored.case).ok().map(Rerun::from);
+        let model = || crash::model_line(failure, tried, || needs_loss(runs, failure));
+        FailureReport::tell(runs, failure, rerun.as_ref(), model, found, replay)
+    }
+
+    /// Creates the [report](Self::of) with one run besides the one that has [confirmed](Failure::confirmed_for_report) the failure.
+    pub(crate) fn after_confirming(
+        runs: &Runs<'_>,
+        failure: &Failure,
+        rerun: &Rerun,
+        found: Option<String>,
+        replay: &str,
+    ) -> FailureReport {
+        let _phase = failure.phase(runs, "explaining");
+        let model = || crash::model_line(failure, None, || may_lose(failure));
+        FailureReport::tell(runs, failure, Some(rerun), model, found, replay)
+    }
+
+    /// Creates a report without a run, and so without a story.
+    pub(crate) fn brief(failure: &Failure, found: Option<&str>, replay: &str) -> FailureReport {
+        let found = found.map(|found| format!("\n  found:  {found}")).unwrap_or_default();
+        let block = plain(&format!("{failure}{found}\n  replay: {replay}"));
+        FailureReport { story: None, backtrace: None, waits: None, block }
+    }
+
+    fn tell(
+        runs: &Runs<'_>,
+        failure: &Failure,
+        rerun: Option<&Rerun>,
+        model: impl FnOnce() -> Option<String>,
+        found: Option<String>,
+        replay: &str,
+    ) -> FailureReport {
         let mut strikes = Strikes::of(&failure.stored.case.plan.items);
         let mut seen = Seen::default();
-        let outcome = runs.run(&failure.stored.case).ok();
-        let tell = |outcome| story(runs, failure, outcome, &mut strikes, &mut seen);
-        let (story, output) = outcome.as_ref().and_then(tell).unzip();
+        let outcome = rerun.map(|rerun| &rerun.outcome);
+        let (story, output) = rerun.and_then(|rerun| story(runs, failure, rerun, &mut strikes, &mut seen)).unzip();
         let Seen { restarts, threads, names, printed, backtrace } = seen;
-        let obstacles = outcome.map(|outcome| obstacles::lines(&failure.stored.case, &outcome)).unwrap_or_default();
+        let obstacles = outcome.map(|outcome| obstacles::lines(&failure.stored.case, outcome)).unwrap_or_default();
         let output = &output.unwrap_or_default();
-        let model = story.as_ref().and_then(|_| crash::model_line(runs, failure, tried));
+        let model = story.as_ref().and_then(|_| model());
         let has_files = restarts.follow_a_crash_with_files();
         let schedule = threads.schedule(&failure.stored.case);
         let block = Block {
@@ -139,10 +173,11 @@ struct Seen {
 fn story(
     runs: &Runs<'_>,
     failure: &Failure,
-    outcome: &Outcome,
+    rerun: &Rerun,
     strikes: &mut Strikes<'_>,
     Seen { restarts, threads, names, printed, backtrace }: &mut Seen,
 ) -> Option<(Story, Vec<String>)> {
+    let outcome = &rerun.outcome;
     let violation = outcome.violation().filter(|violation| violation.signature == failure.signature)?;
     let mut teller = StoryTeller::about(violation);
     if failure.struck.len() <= block::items_shown(failure) {
@@ -166,10 +201,15 @@ fn story(
         }
         teller.hear(record);
     };
-    // Only this run keeps a backtrace, because a campaign can have thousands of panics.
-    let backtrace = Some(backtrace).filter(|_| violation.class == Class::Panic && wants_backtraces());
-    let options = RunOptions { trace: Some(&mut observe), backtrace, ..RunOptions::default() };
-    runs.run_with(&failure.stored.case, options).ok()?;
+    if let Some(records) = &rerun.records {
+        records.iter().for_each(observe);
+        *backtrace = rerun.backtrace.clone().filter(|_| violation.class == Class::Panic);
+    } else {
+        // Only this run keeps a backtrace, because a campaign can have thousands of panics.
+        let backtrace = Some(backtrace).filter(|_| violation.class == Class::Panic && wants_backtraces());
+        let options = RunOptions { trace: Some(&mut observe), backtrace, ..RunOptions::default() };
+        runs.run_with(&failure.stored.case, options).ok()?;
+    }
     let mut story = teller.tell();
     story.lines.iter_mut().for_each(|line| line.text = plain(&line.text));
     Some((story, output.into_lines()))

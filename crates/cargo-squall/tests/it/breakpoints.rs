@@ -49,9 +49,14 @@ fn the_seed_decides_the_random_numbers_of_the_processor() {
 fn spin_loops_give_way_and_the_case_stores_their_heads() {
     let folder = machine();
     describe(&folder, "", "'poll_under_mutex', 'wait_with_mutex', 'spin_in_child', 'read_counter_in_child'");
-    let learned = rest(&trace(&folder, 1), "digest");
+    let replay = "squall replay s.toml --trace jsonl";
+    let first = folder.run(&format!("{replay} --seed 1 --save case.json --logs first"));
+    // A trace either goes on through all attempts, or begins again with its heading.
+    let last_trace = |ended: &Ended| ended.text.rsplit_once("{\"format\"").map(|(_, trace)| trace.to_owned());
+    let second = folder.run(&format!("mv first logs; {replay} case.json --logs first"));
+    assert_eq!(last_trace(first.shows(0, ", digest ")), last_trace(&second));
+    folder.run("diff -r first logs").shows(0, "");
     folder.run("grep -c sim.learned.spin case.json").shows(0, "3");
-    assert_eq!(rest(&folder.run("squall replay s.toml case.json"), "digest"), learned);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Runs that learn a knob, and start again with it.
 
 use std::borrow::Cow;
-use std::cell::Cell;
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use crate::case::fit::CaseError;
@@ -15,7 +15,7 @@ const REPEATS_MAX: usize = 64;
 
 thread_local! {
     /// The knob for which a process has ended the run of this thread.
-    static ASKED: Cell<Option<(String, u64)>> = const { Cell::new(None) };
+    static ASKED: RefCell<Option<(String, u64)>> = const { RefCell::new(None) };
 }
 
 /// Abandons the run. Its case runs again from the start with this knob, which [`Io::learned_knobs`](crate::Io::learned_knobs) lists.
@@ -31,6 +31,11 @@ pub fn repeat_with_knob(name: &str, value: u64) -> ! {
     assert!(is_learned(name), "expected the name of a learned knob; received `{name}`");
     ASKED.set(Some((name.to_owned(), value)));
     not_simulated(&format!("cannot repeat its run once more for the knob `{name}`"), "")
+}
+
+/// Whether the present attempt has ended for a knob.
+pub(super) fn is_asked() -> bool {
+    ASKED.with_borrow(Option::is_some)
 }
 
 impl Outcome {

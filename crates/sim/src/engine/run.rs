@@ -9,10 +9,12 @@ use crate::case::spec::Spec;
 use crate::case::stored::Case;
 use crate::case::stored::knobs::is_learned;
 use crate::case::stored::labels::ASSERTION_PREFIX;
-use crate::engine::learning::settle;
+use crate::engine::learning::{is_asked, settle};
 use crate::engine::outcome::{Activity, End, Outcome};
 use crate::engine::panics;
+use crate::engine::probe::Probe;
 use crate::engine::process::file_system::ShowDisk;
+use crate::engine::relay::{LiveTrace, Relay};
 use crate::engine::system::{System, Types};
 use crate::engine::world::{FoundDisks, Phase, Shell, State, Stuck, World};
 use crate::event::Record;
@@ -87,7 +89,7 @@ impl<T: Types> System<T> {
     ) -> Result<Outcome, CaseError> {
         let mut disks = show.is_some().then(Vec::new);
         let mut attempt = |case: &Case, options: &mut RunOptions<'_>| self.attempt(context, case, options, &mut disks);
-        let outcome = last_attempt(&self.spec, case, options, &mut attempt)?;
+        let outcome = last_attempt(&self.spec, context, case, options, &mut attempt)?;
         if let Some(show) = show {
             show_disks(&disks, show);
         }
@@ -105,12 +107,13 @@ impl<T: Types> System<T> {
         let mut world = World::with_context(self, case, context.clone())?;
         prepare(world.state_mut(), options);
         world.state_mut().found_disks = disks.is_some().then(Vec::new);
-        drive(&mut world, options, None);
+        let probe = context.get::<Probe>();
+        drive(&mut world, options, probe.as_deref(), None);
         // While the clients finish, the system is busy again, and a property such as "at rest" no longer holds.
         let recoveries = recoveries(&world);
         if let Some(until) = world.state().finish_by().filter(|_| !options.until_heal) {
-            drive(&mut world, options, Some(until));
-            await_answers(&mut world, options, until);
+            drive(&mut world, options, probe.as_deref(), Some(until));
+            await_answers(&mut world, options, probe.as_deref(), until);
         }
         *disks = world.state_mut().found_disks.take();
         Ok(finish(&mut world, recoveries, options))
@@ -119,9 +122,11 @@ impl<T: Types> System<T> {
 
 type Attempt<'a> = dyn FnMut(&Case, &mut RunOptions<'_>) -> Result<Outcome, CaseError> + 'a;
 
-/// Runs a case until it [learns](crate::repeat_with_knob) nothing more. A trace and a debugger see only that attempt.
+/// Runs a case until it [learns](crate::repeat_with_knob) nothing more. A debugger sees only that attempt, and so does a trace
+/// unless it is [live](LiveTrace).
 fn last_attempt(
     spec: &Spec,
+    context: &RunContext,
     case: &Case,
     options: &mut RunOptions<'_>,
     attempt: &mut Attempt<'_>,
@@ -137,22 +142,28 @@ fn last_attempt(
         outcome.reached.extend(first.reached.into_iter().filter(|(name, _)| is_learned(name)));
         return Ok(outcome);
     }
-    let mut records = Vec::new();
+    let RunOptions { trace: Some(trace), backtrace, .. } = options else { unreachable!("it has no debugger") };
+    let (mut relay, is_live) = (Relay::default(), context.get::<LiveTrace>().is_some());
     let outcome = settle(case, &mut |case| {
-        records.clear();
-        let (mut keep, backtrace) = (|record: &Record| records.push(record.clone()), options.backtrace.as_deref_mut());
+        relay.begin_attempt();
+        let mut keep = |record: &Record| {
+            relay.take(record);
+            // The next attempt goes on where this one breaks off.
+            if is_live && !is_asked() {
+                relay.pass(trace);
+            }
+        };
+        let backtrace = backtrace.as_deref_mut();
         attempt(
             case,
             &mut RunOptions { trace: Some(&mut keep), pulse, fates, features, until_heal, backtrace, break_at: None },
         )
     })?;
-    if let Some(trace) = &mut options.trace {
-        for record in &records {
-            // A slow reader of the trace must not look like a call that hangs.
-            pulse.inspect(|pulse| pulse.store(record.event, Ordering::Relaxed));
-            trace(record);
-        }
-    }
+    relay.finish(&mut |record| {
+        // A slow reader of the trace must not look like a call that hangs.
+        pulse.inspect(|pulse| pulse.store(record.event, Ordering::Relaxed));
+        trace(record);
+    });
     Ok(outcome)
 }
 
@@ -171,7 +182,7 @@ fn prepare(state: &mut State, options: &RunOptions<'_>) {
 /// The timed driver: fires the earliest event until the run has made its progress. With `finish_by`, it goes on until the clients
 /// have finished, or until this time.
 #[inline(never)]
-fn drive<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>, finish_by: Option<Time>) {
+fn drive<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>, probe: Option<&Probe>, finish_by: Option<Time>) {
     while world.violation().is_none() {
         let phase = world.state().phase();
         if phase != Phase::Safety && (options.until_heal || phase == Phase::Over && has_finished(world, finish_by)) {
@@ -187,16 +198,19 @@ fn drive<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>, finish_by
         if let Some(trace) = &mut options.trace {
             pass_records(world.state_mut(), trace);
         }
+        if let Some(probe) = probe.filter(|probe| probe.is_asked()) {
+            world.state_mut().answer_probe(probe);
+        }
     }
 }
 
 /// Gives a client that still asks in vain at the end of its time some more, and then fails the run.
-fn await_answers<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>, finish_by: Time) {
+fn await_answers<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>, probe: Option<&Probe>, finish_by: Time) {
     for second in 1..=PATIENCE.as_secs() {
         if world.state().unserved(finish_by).is_none() {
             return;
         }
-        drive(world, options, Some(finish_by + Duration::from_secs(second)));
+        drive(world, options, probe, Some(finish_by + Duration::from_secs(second)));
     }
     <dyn Shell>::fail_if_unserved(world, finish_by, PATIENCE);
     if let Some(trace) = &mut options.trace {

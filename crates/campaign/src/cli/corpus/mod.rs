@@ -6,12 +6,15 @@ mod prune;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
 use sim::{Size, Time};
 
 use super::args::Ignored;
 use super::replay::ignoring;
 use super::{CommandResult, Context, Exit};
+use crate::corpus::variations::{Variations, Varied};
 use crate::corpus::{self, CaseStatus};
 use crate::run::{Found, Runs, StoredCase};
 use crate::scenario::Scenario;
@@ -84,7 +87,21 @@ impl Context<'_> {
         }
         stored.case.ignored_properties.extend(ignored.iter().cloned());
         let runs = Runs { scenario, watchdog: &self.watchdog };
-        match corpus::judge(&runs, &stored) {
+        let phase = self.watchdog.progress().main_phase(format!("running {shown}"));
+        let (status, outcome) = corpus::judge(&runs, &stored);
+        drop(phase);
+        let (run_time, stop) = (Duration::MAX, &AtomicBool::new(false));
+        let vary = |outcome| Variations { runs, stored: &stored, outcome, run_time, stop }.search(path, &self.place);
+        if let Some(Varied { failure, found, case }) = outcome.as_ref().and_then(vary) {
+            let file = case.unwrap_or_else(|error| {
+                let text = corpus::render(&failure.stored);
+                eprint!("sim: cannot write the variation: {error}; to replay it, save this as case.json\n{text}");
+                "case.json".into()
+            });
+            eprintln!("{}", FailureReport::of(&runs, &failure, Some(found), &self.replay_line(&file)));
+            return failure.class.into();
+        }
+        match status {
             CaseStatus::AsExpected { known } => {
                 print_line!("{shown}: {}", if known { "known failure" } else { "as expected" });
                 Exit::Clean

@@ -91,9 +91,9 @@ struct ScenarioDocument<'a> {
     failures: Vec<FailureDocument<'a>>,
     /// Absent without such runs.
     #[serde(skip_serializing_if = "Option::is_none")]
-    beyond_help: Option<StuckDocument<'a>>,
+    beyond_help: Option<StuckDocument>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    undecided: Option<StuckDocument<'a>>,
+    undecided: Option<StuckDocument>,
     silence: SilenceDocument,
     fixed: Vec<FixedDocument<'a>>,
     /// The data for `--previous`.
@@ -123,11 +123,11 @@ struct FixedDocument<'a> {
 
 /// Unrecoverable or undecided runs.
 #[derive(Serialize)]
-struct StuckDocument<'a> {
+struct StuckDocument {
     seeds: u64,
     /// The seed of the first one.
     seed: String,
-    reason: &'a str,
+    reason: String,
 }
 
 #[derive(Serialize)]
@@ -265,6 +265,7 @@ impl Fuzzed<'_> {
         self.definition.seeds?;
         let (mut words, night) = (self.definition.words(), self.pipeline.campaign.base.night());
         words.extend((night > 0).then(|| format!("--night={night}")));
+        words.extend(self.pipeline.campaign.events.map(|events| format!("--events={events}")));
         words.extend(self.pipeline.campaign.guided.then(|| "--guided".into()));
         words.extend(self.pipeline.campaign.keep_going.then(|| "--keep-going".into()));
         Some(format!("{} fuzz {}", self.context.program.name, shell_line(&words)))
@@ -409,12 +410,12 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         beyond_help: report.unrecoverable.as_ref().map(|stuck| StuckDocument {
             seeds: stuck.runs,
             seed: stuck.seed.to_string(),
-            reason: stuck.reason,
+            reason: stuck.reason.to_owned(),
         }),
-        undecided: report.undecided.as_ref().map(|stuck| StuckDocument {
+        undecided: report.without_verdict().map(|stuck| StuckDocument {
             seeds: stuck.runs,
             seed: stuck.seed.to_string(),
-            reason: &stuck.reason,
+            reason: stuck.reason,
         }),
         silence: SilenceDocument { fresh_seeds, unique_seeds, lines: report.silence() },
         fixed: fixed.iter().map(fixed_document).collect(),

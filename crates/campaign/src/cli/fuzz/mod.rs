@@ -128,6 +128,7 @@ impl Context<'_> {
             place,
             watchdog,
             stop: &interruption(),
+            seed_time: definition.seed_time,
             campaign,
             // In the corpus, the case of a shard would fail a second time in the merge.
             directory: out.unwrap_or_else(|| if is_shard { &place.scratch } else { &place.corpus }.clone()),

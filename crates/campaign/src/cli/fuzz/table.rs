@@ -117,7 +117,7 @@ fn properties_and_goals(out: &mut dyn Write, report: &Report) -> io::Result<()> 
     list(out, "; ignored", report.ignored_properties.iter().map(String::as_str))?;
     writeln!(out)?;
     goals(out, report)?;
-    if let Some(undecided) = &report.undecided {
+    if let Some(undecided) = report.without_verdict() {
         let (runs, seed, reason) = (undecided.runs, undecided.seed, &undecided.reason);
         writeln!(out, "  {runs} seeds were undecided, the first {seed}: {reason}")?;
     }

@@ -7,14 +7,13 @@ use std::path::Path;
 
 use sim::{Case, FaultKind};
 
-use super::super::progress::ProgressLine;
 use super::super::replay::ignoring;
 use super::super::{Context, Exit};
 use super::{Fuzzed, table};
 use crate::corpus::Unreadable;
 use crate::environment::Place;
 use crate::pipeline::groups::Group;
-use crate::pipeline::{Cause, HandledFailure, Printer, Problem, Progress, ScenarioResult, Standing, Warning};
+use crate::pipeline::{Cause, HandledFailure, Printer, Problem, ScenarioResult, Standing, Warning};
 use crate::report::{Failed, Report};
 use crate::run::Failure;
 use crate::runner::Campaign;
@@ -65,19 +64,8 @@ impl Printer for Terminal<'_> {
             _ => message(problem, &self.context.place),
         };
         if self.printed.borrow_mut().insert(line.clone()) {
-            eprintln!("sim: {line}");
+            self.context.watchdog.progress().print(&line);
         }
-    }
-
-    fn progress(&self) -> Box<dyn Fn(Progress<'_>) + Sync> {
-        let line = ProgressLine::new();
-        Box::new(move |progress| match progress {
-            Progress::Stored { scenario, done, all } => {
-                line.show(|| format!("{scenario}: {done} of {all} stored cases"))
-            }
-            Progress::Seeds(report) => line.campaign(report),
-            Progress::Shrinking { scenario, signature, shrunk } => line.shrinking(scenario, signature, shrunk),
-        })
     }
 }
 

@@ -226,6 +226,7 @@ impl Process {
         let mut watchdog = Watchdog::default();
         loop {
             let received = place.receive(Turn::Engine, output, || {
+                self.tenant.nursery.inspector.keep_waiting();
                 let ended = excess().or_else(|| self.tenant.lose(&mut patience));
                 if ended.is_none() && place.is_watched() {
                     watchdog.poll(place.pid(), patience.used());

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::{Due, Input, Phase, Shell, State};
 use crate::engine::halt::{HALTED, Halt};
+use crate::engine::probe::Probe;
 use crate::engine::process::Signal;
 use crate::judge::check::Class;
 use crate::judge::survival::Service;
@@ -32,6 +33,18 @@ impl State {
     pub(super) fn schedule_halt(&mut self) {
         if let Some(halt) = self.cluster.context.get::<Halt>() {
             self.schedule(halt.at, Due::Halt);
+        }
+    }
+
+    /// Tells a probe of the event that has just ended, and halts if the run is abandoned.
+    #[cold]
+    pub(crate) fn answer_probe(&mut self, probe: &Probe) {
+        let step = self.observer.step;
+        let called = self.hosts.iter().find(|host| host.state.last_step == step.number).map(|host| host.state.id);
+        let halted = self.observer.violation.as_ref().and_then(|violation| violation.node);
+        probe.answer(step.time, called.or(halted));
+        if probe.is_abandoned() {
+            self.end_by_halt(String::new());
         }
     }
 

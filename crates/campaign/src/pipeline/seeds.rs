@@ -1,0 +1,130 @@
+//! Runs the fresh seeds of a scenario, and tells of each failure and each abandoned seed at once.
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use sim::Seed;
+
+use super::likeness::ALIKE_MAX;
+use super::lines::found_line;
+use super::provisional::Provisional;
+use super::{Findings, Pipeline, Rules};
+use crate::environment::GRACE;
+use crate::environment::progress::{BRIEF, Phase};
+use crate::quantity::{Quantity, Span};
+use crate::report::Report;
+use crate::run::Failure;
+use crate::runner::{Campaign, Control};
+use crate::scenario::{CoverageGoal, Scenario};
+
+impl Pipeline<'_> {
+    /// Runs the seeds of one of the scenarios that are `left`.
+    pub(super) fn run_seeds(
+        &self,
+        scenario: &Scenario,
+        left: usize,
+        findings: &Findings<'_>,
+        provisional: &Provisional,
+    ) -> Report {
+        // Scenarios that finish early leave their time to the later ones.
+        let spent = findings.scenarios.iter().map(|result| result.report.wall_time).sum();
+        let time = self.campaign.time.map(|time| time.saturating_sub(spent) / u32::try_from(left).unwrap_or(u32::MAX));
+        // Known failures must not hide new ones, so continue after them.
+        let known: Vec<&str> = findings.cases_of(scenario).filter_map(|stored| stored.known.as_deref()).collect();
+        let has_known = !known.is_empty();
+        let keep_going = self.goes_on(scenario) || (has_known && scenario.expected.must_fail.is_none());
+        let campaign = Campaign { time, keep_going, ..self.campaign_of(scenario) };
+
+        let (name, progress) = (scenario.name(), self.watchdog.progress());
+        let phase = progress.main_phase(format!("{name}: 0 seeds"));
+        if let (Some(time), None) = (time, self.seed_time) {
+            let line = format!("{name}: the time is over; the seeds in flight get {} more", Span(GRACE));
+            phase.notice(time.saturating_add(BRIEF), line + ", or the limit of --seed-time");
+        }
+        let (directory, scratch, by) = (&self.directory, &self.place.scratch, &self.finder);
+        let (place, is_asked_to_go_on) = (self.place, self.goes_on(scenario));
+        let stores = self.awaited(scenario).is_none() && (is_asked_to_go_on || !self.is_test());
+        let on_failure = |failure: &Failure| {
+            // Only its shrunk case tells whether it is known. Until then it must not turn the corpus red.
+            let may_be_known = known.contains(&failure.signature.as_str());
+            let directory = if may_be_known { scratch } else { directory };
+            let Some(written) = stores.then(|| provisional.store(failure, directory, by)).flatten() else { return };
+            let case = match written {
+                Ok(path) => place.shown(&path).display().to_string(),
+                Err(error) => format!("cannot write its case: {error}"),
+            };
+            let line = found_line(failure, case);
+            // Otherwise its report follows at once, unless a lower seed is slow.
+            if is_asked_to_go_on || keep_going && !may_be_known {
+                progress.print(&line);
+            } else {
+                phase.notice(BRIEF, line);
+            }
+        };
+        let abandoned = AtomicUsize::new(0);
+        let on_abandoned = |seed: Seed, reason: &str| {
+            if abandoned.fetch_add(1, Ordering::Relaxed) < ALIKE_MAX {
+                progress.print(&format!("{name}  seed {seed}: {reason}"));
+            }
+        };
+        let seed_time = self.seed_time;
+        let control = Control {
+            progress: &|report| show(&phase, report),
+            cores: self.idle_cores,
+            seed_time: &|elapsed| run_time(seed_time, time.map(|time| time.saturating_sub(elapsed))),
+            on_failure: &on_failure,
+            on_abandoned: &on_abandoned,
+            ..Control::new(self.watchdog, self.stop)
+        };
+        match (self.rules, campaign.seeds) {
+            (Rules::Test { seeks_goals: true, .. }, Some(planned)) if self.awaited(scenario).is_none() => {
+                // More seeds would not help a campaign that has tested nothing, or that has failed.
+                let is_enough = |report: &Report| {
+                    report.seeds >= planned
+                        && (!report.coverage.has_open_label()
+                            || (!has_known && report.unaccepted().next().is_some())
+                            || report.lacks_contact()
+                            || report.symptoms().any(|it| it.is_vacuous()))
+                };
+                let longer = Campaign { seeds: Some(CoverageGoal::NEEDS_SEEDS), ..campaign };
+                longer.run_with(scenario, Control { is_enough: &is_enough, ..control })
+            }
+            _ => campaign.run_with(scenario, control),
+        }
+    }
+
+    /// Whether the user has asked to go on after a failure.
+    pub(super) fn goes_on(&self, scenario: &Scenario) -> bool {
+        self.campaign.keep_going || scenario.keeps_going()
+    }
+}
+
+/// Returns the real time for a run that begins when the campaign has this time `left`.
+pub(super) fn run_time(seed_time: Option<Duration>, left: Option<Duration>) -> Duration {
+    seed_time.or(left.map(|left| left.saturating_add(GRACE))).unwrap_or(Duration::MAX)
+}
+
+fn show(phase: &Phase<'_>, report: &Report) {
+    phase.update(|| {
+        let (seeds, events) = (Quantity(report.seeds), Quantity(report.events));
+        let failed: u64 = report.unaccepted().map(|failed| failed.hits).sum();
+        let known: u64 = report.accepted().map(|(_, failed)| failed.hits).sum();
+        let counts = [(failed, "failed"), (known, "known"), (report.abandoned_seeds(), "abandoned")];
+        let counts = counts.into_iter().filter(|(count, _)| *count > 0);
+        let counts: String = counts.map(|(count, what)| format!(", {count} {what}")).collect();
+        format!("{}: {seeds} seeds, {events} events{counts}", report.scenario)
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn limit_of_a_seed_replaces_the_grace() {
+        let (minute, hour) = (Duration::from_secs(60), Duration::from_secs(3_600));
+        assert_eq!(run_time(None, None), Duration::MAX);
+        assert_eq!(run_time(None, Some(minute)), minute + GRACE);
+        assert_eq!([run_time(Some(hour), Some(minute)), run_time(Some(minute), Some(hour))], [hour, minute]);
+    }
+}

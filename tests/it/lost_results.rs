@@ -1,0 +1,132 @@
+//! A campaign loses no result to a kill, to a flood of failures, or to a seed without an end.
+
+use serde_json::Value;
+
+use crate::program::{Block, Desk, Ended};
+
+const FUZZ: &str = "alike fuzz --base 1";
+
+fn lines<'a>(text: &'a str, start: &str) -> Vec<&'a str> {
+    text.lines().filter_map(|line| line.trim_start().strip_prefix(start)).collect()
+}
+
+fn runs(ended: &Ended) -> usize {
+    lines(&ended.stdout, "run ").len()
+}
+
+fn scenario(desk: &Desk, file: &str) -> Value {
+    serde_json::from_str::<Value>(&desk.read(file)).expect("a report is JSON")["scenarios"][0].take()
+}
+
+#[test]
+fn killed_campaign_has_named_and_stored_each_failure() {
+    for options in ["--keep-going", "--keep-going --json report.json", "--shard 1/2 --json 1.json"] {
+        let desk = Desk::new("lost_results/killed");
+        let killed = desk.paste(&format!("KILL=4 {FUZZ} --seeds 100 --jobs 1 {options}"));
+        let found = lines(&killed.stderr, "sim: FOUND alike  alike::linearizability  seed ");
+        assert_eq!(found.len(), 3, "{killed:?}");
+        for (line, run) in found.into_iter().zip(lines(&killed.stdout, "run ")) {
+            let (seed, case) = line.split_once("  ").expect("a seed and a case");
+            let replayed = desk.paste(&format!("alike replay {case}"));
+            assert_eq!((replayed.exit, Block::at_the_end_of(&replayed.stderr).seed(), seed), (Some(1), run, run));
+        }
+    }
+}
+
+#[test]
+fn failure_is_stored_before_its_confirmation_and_a_failing_case_is_named_before_the_seeds() {
+    let desk = Desk::new("lost_results/early");
+    desk.paste(&format!("KILL=2 {FUZZ} --jobs 1"));
+    let case = desk.cases().pop().expect("the case of the first seed");
+    let killed = desk.paste(&format!("KILL=4 {FUZZ} --jobs 1 --keep-going --no-shrink"));
+    assert!(lines(&killed.stderr, "sim: FOUND ")[0].ends_with(&case), "{killed:?}");
+}
+
+#[test]
+fn alike_failures_flood_nothing_and_their_cases_do_not_depend_on_the_jobs() {
+    let [one, many] = [1, 8].map(|jobs| {
+        let desk = Desk::new(&format!("lost_results/flood_{jobs}"));
+        let ended = desk.paste(&format!("{FUZZ} --seeds 300 --jobs {jobs} --keep-going --no-shrink --json all.json"));
+        let counts = ["sim: FOUND ", "sim: FAILED ", "alike: "].map(|start| lines(&ended.stderr, start).len());
+        assert_eq!((ended.exit, counts, desk.cases().len()), (Some(1), [20, 1, 19], 20), "{}", ended.stderr);
+        let report = scenario(&desk, "all.json");
+        let hits = report["failures"].as_array().expect("a list").iter().filter_map(|it| it["hits"].as_u64());
+        assert_eq!(hits.sum::<u64>(), 300);
+        (desk.files(), Block::at_the_end_of(&ended.stderr))
+    });
+    assert_eq!(one, many);
+}
+
+#[test]
+fn without_shrinking_a_report_takes_at_most_two_runs_and_an_alike_failure_none() {
+    for kind in ["", "EXECUTABLES=1"] {
+        let desk = Desk::new("lost_results/runs");
+        // The second campaign meets the cases of the first one.
+        for _ in 0..2 {
+            let ended = desk.paste(&format!("{kind} {FUZZ} --seeds 53 --keep-going --no-shrink --out found"));
+            assert_eq!(lines(&ended.stderr, "sim: FAILED ").len(), 1, "{}", ended.stderr);
+            assert!((53 + 1..=53 + 2).contains(&runs(&ended)), "{kind}: {} runs", runs(&ended));
+            assert_eq!(desk.files().iter().filter(|file| file.ends_with(".json")).count(), 20);
+        }
+    }
+}
+
+#[test]
+fn endless_seed_is_named_and_undecided_and_enters_no_total() {
+    let desk = Desk::new("lost_results/endless");
+    let fuzz = format!("SOUND=1 ENDLESS=4 {FUZZ} --seeds 6 --seed-time 300ms");
+    let ended = desk.paste(&format!("{fuzz} --jobs 6 --json all.json"));
+    let named = lines(&ended.stderr, "sim: alike  seed ");
+    assert!(ended.exit == Some(5) && (1..6).contains(&named.len()), "{ended:?}");
+    assert!(named.iter().all(|line| line.ends_with("s of virtual time, busy in n2")), "{named:?}");
+    let whole = scenario(&desk, "all.json");
+    assert_eq!((&whole["undecided"]["seeds"], &whole["seeds"]), (&named.len().into(), &(6 - named.len()).into()));
+
+    // The shards abandon the same seeds at other events.
+    desk.paste(&format!("for i in 1 2; do {fuzz}1us --jobs 3 --shard $i/2 --json $i.json; done"));
+    let merged = desk.paste("SOUND=1 ENDLESS=4 alike merge 1.json 2.json --json merged.json");
+    assert_eq!(merged.exit, Some(5), "{merged:?}");
+    let merged = scenario(&desk, "merged.json");
+    assert_eq!([&merged["digest"], &merged["events"]], [&whole["digest"], &whole["events"]]);
+}
+
+#[test]
+fn endless_seed_hides_no_failure() {
+    let desk = Desk::new("lost_results/beside");
+    let ended = desk.paste(&format!("ENDLESS=4 {FUZZ} --seeds 6 --jobs 6 --seed-time 300ms --keep-going --no-shrink"));
+    assert!(ended.exit == Some(1) && ended.stderr.contains("sim: UNDECIDED alike  seed "), "{ended:?}");
+    assert_eq!(desk.cases().len() + lines(&ended.stderr, "sim: alike  seed ").len(), 6);
+}
+
+#[test]
+fn grace_is_stated_and_a_signal_ends_it() {
+    let desk = Desk::new("lost_results/grace");
+    let ended = desk.paste(&format!(
+        "mkfifo errors; ENDLESS=1 {FUZZ} --time 1ms --jobs 1 2> errors &
+        while read -r line; do echo \"$line\" >&2; case $line in *'time is over'*) kill $!; esac; done < errors; wait $!"
+    ));
+    let lines = lines(&ended.stderr, "sim: ");
+    assert!(ended.exit == Some(130) && lines[0].contains("the seeds in flight get 5.0 min more"), "{ended:?}");
+    assert!(lines[1].starts_with("interrupted: ") && lines[2].contains(": abandoned after "), "{lines:?}");
+}
+
+#[test]
+fn printed_commands_have_the_values_of_the_typed_one() {
+    let desk = Desk::new("lost_results/commands");
+    let block = Block::at_the_end_of(&desk.sim(&["fuzz", "canary", "--seeds", "200", "--base", "1"]).stderr);
+    let case = desk.read(&desk.cases()[0]);
+    let names = ["-it's.json", "a replay $b\n*.json", "\u{1b}[1m\t\\\"`.json"];
+    for (name, number) in names.into_iter().cycle().zip(0..9) {
+        desk.write(name, &case);
+        // These faults come after the failure, so only the saved case shows their times.
+        let random = sim::mix(1, number);
+        let item =
+            format!("at 99.{:09}s pause n1 for {}.{:03}us", random % 1_000_000_000, random >> 50, random % 1_000);
+        let path = desk.path.join(name).display().to_string();
+        let typed = desk.sim(&["replay", &path, "--with", &item, "--unbounded", "--save", "typed.json"]);
+        assert!(typed.stderr.contains(&block.heading), "{typed:?}");
+        let (_, printed) = typed.stderr.trim_end().rsplit_once("\n  replay: ").expect("a command");
+        let pasted = desk.paste(&format!("{printed} --save pasted.json"));
+        assert_eq!((pasted.stderr, desk.read("pasted.json")), (typed.stderr.clone(), desk.read("typed.json")));
+    }
+}

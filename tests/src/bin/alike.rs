@@ -1,0 +1,77 @@
+//! The command line with the scenario `alike`, which prints `run SEED` to stdout for each run. Each seed fails with the same symptom and
+//! another proof, unless `SOUND` is set.
+//!
+//! `ENDLESS=N` makes one seed of N take hours, `KILL=N` kills the process in run N, and `EXECUTABLES` gives it the reports of executables.
+
+use std::env;
+use std::process::{self, Command, ExitCode};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::thread;
+use std::time::Duration;
+
+use scenarios::canary::{Election, Message};
+use sim::{Case, Checker, Event, Faults, Flaw, Io, Judgement, NodeId, Observed, PlanEvent, Process, Refusal, Time};
+
+const LENGTH: Duration = Duration::from_secs(3_600);
+const STEP: Duration = Duration::from_millis(5);
+
+fn main() -> ExitCode {
+    let scenario = campaign::scenario::<Sleeper>("alike").nodes(2..=2).faults(Faults::none()).safety(LENGTH..=LENGTH);
+    let prefix = if variable("EXECUTABLES").is_some() { sim::FINGERPRINT_PREFIX } else { "" };
+    let scenario = scenario.knob(&format!("{prefix}server"), 1..=1).checker("linearizability", Reader::default());
+    campaign::cli::main("alike", &[scenario.build()], env::args_os().skip(1))
+}
+
+#[expect(clippy::disallowed_methods, reason = "the variables stand for changes of the code")]
+fn variable(name: &str) -> Option<u64> {
+    env::var(name).ok().map(|value| value.parse().expect("a number"))
+}
+
+/// In an endless seed, each step of n2 takes real time.
+struct Sleeper {
+    wakes_at: Option<Time>,
+}
+
+impl Process for Sleeper {
+    type Protocol = Election;
+
+    fn boot(io: &mut Io<'_, Election>) -> Result<Sleeper, Refusal> {
+        let is_endless = variable("ENDLESS").is_some_and(|seeds| io.draw("endless").is_multiple_of(seeds));
+        io.note("booted");
+        Ok(Sleeper { wakes_at: (is_endless && io.id() == NodeId::node(2)).then_some(Time::ZERO + STEP) })
+    }
+
+    fn on_message(&mut self, _: NodeId, _: Message, _: &mut Io<'_, Election>) {}
+
+    fn on_deadline(&mut self, io: &mut Io<'_, Election>) {
+        thread::park_timeout(STEP);
+        self.wakes_at = Some(io.now() + STEP);
+    }
+
+    fn next_deadline(&self) -> Option<Time> {
+        self.wakes_at
+    }
+}
+
+/// Fails at the heal.
+#[derive(Clone, Default)]
+struct Reader {
+    proof: String,
+}
+
+impl Checker<Election> for Reader {
+    fn begin(&mut self, case: &Case) {
+        static RUNS: AtomicU64 = AtomicU64::new(0);
+        if variable("KILL") == Some(RUNS.fetch_add(1, Ordering::Relaxed) + 1) {
+            Command::new("sh").args(["-c", &format!("kill -KILL {}", process::id())]).status().expect("a shell");
+        }
+        println!("run {}", case.seed);
+        self.proof = case.seed.0.to_le_bytes().map(|byte| char::from(b'g' + byte % 20)).into_iter().collect();
+    }
+
+    fn observe(&mut self, observed: &Observed<'_, Election>) -> Judgement {
+        let fails = matches!(observed.what, Event::Plan(PlanEvent::Healed { .. })) && variable("SOUND").is_none();
+        let explanation = || format!("a read saw nothing, but {} was written", self.proof);
+        Judgement::holds_if(!fails, || Flaw { explanation: explanation(), witnesses: Vec::new() })
+    }
+}
