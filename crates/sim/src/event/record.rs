@@ -10,7 +10,7 @@ use super::{
 
 use crate::case::parts::{SWITCH_NOTE, THREAD_NOTE};
 use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
-use crate::case::stored::labels::{KILLED, KILLED_AT_HEAL, VERSION_PREFIX, WARMED_UP};
+use crate::case::stored::labels::{KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL, VERSION_PREFIX, WARMED_UP};
 use crate::vocabulary::{Digest, Epoch, Hex, NodeId, Span, Status, Time};
 
 /// One line of a trace.
@@ -129,6 +129,9 @@ impl fmt::Display for TracedEvent {
             Event::Reached { label: KILLED } => f.write_str("is killed, because it still runs after SIGTERM"),
             Event::Reached { label: KILLED_AT_HEAL } => {
                 f.write_str("is killed, because the faults end during its shutdown")
+            }
+            Event::Reached { label: KILLED_AFTER_CHILD } => {
+                f.write_str("is killed for a restart, because it has lost a child process")
             }
             Event::Reached { label: WARMED_UP } => f.write_str("the warm-up ends, and the faults begin"),
             Event::Reached { label } => match label.strip_prefix(VERSION_PREFIX) {

@@ -51,7 +51,7 @@ pub struct Damage {
 
 impl NodeDamage {
     /// Whether the node can be healed: it has not refused to serve, and has no damage as a reason to do so.
-    fn is_able(&self) -> bool {
+    pub(crate) fn is_able(&self) -> bool {
         self.service != Service::Refused && !self.is_damaged
     }
 }

@@ -53,6 +53,8 @@ pub(crate) struct Settings {
     pub(crate) has_writeback: bool,
     /// Whether the stalls of disks outside of the core outlast the heal.
     pub(crate) has_lasting_stalls: bool,
+    /// Whether the engine's part of [`VERDICT_RULES`](crate::case::stored::knobs::VERDICT_RULES) applies.
+    pub(crate) has_verdict_rules: bool,
     /// The time from SIGTERM to the kill.
     pub(crate) grace_ns: u64,
     /// The first version of the nodes, counted back from the newest one.

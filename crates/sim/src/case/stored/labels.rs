@@ -54,6 +54,9 @@ pub(crate) const KILLED: &str = "sim.killed";
 /// The label for a process whose grace period the heal has cut short.
 pub(crate) const KILLED_AT_HEAL: &str = "sim.killed_at_heal";
 
+/// The label for a process that has lost a child, and has not exited by itself.
+pub(crate) const KILLED_AFTER_CHILD: &str = "sim.killed_after_child";
+
 /// The label for the end of the warm-up. Its record has no process.
 pub(crate) const WARMED_UP: &str = "sim.warmed_up";
 

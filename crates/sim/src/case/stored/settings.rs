@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::Case;
 use super::knobs::{
     BOOT_SEED, CRASH_MODEL, FINISH_NS, GRACE_NS, LASTING_STALLS, PLAN_STYLE, SERVICE_NS, SYNC_NS, THREAD_SCHEDULE,
-    UNSYNCED_KEPT_PPM, VERSIONS_BEHIND, WARM_UP_NS, WRITEBACK, is_choice,
+    UNSYNCED_KEPT_PPM, VERDICT_RULES, VERSIONS_BEHIND, WARM_UP_NS, WRITEBACK, is_choice,
 };
 use crate::case::model::{Settings, Speed};
 use crate::case::parts::{CrashModel, ThreadSchedule};
@@ -65,6 +65,7 @@ impl Case {
             crash_model: self.crash_model(),
             has_writeback: number(WRITEBACK) > 0,
             has_lasting_stalls: number(LASTING_STALLS) > 0,
+            has_verdict_rules: number(VERDICT_RULES) > 0,
             grace_ns: self.if_on(GRACE_NS).unwrap_or(DEFAULT_GRACE_NS),
             versions_behind: number(VERSIONS_BEHIND),
             warm_up: self.warm_up(),

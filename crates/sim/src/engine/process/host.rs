@@ -29,6 +29,8 @@ pub(crate) struct HostState {
     pub(crate) has_error: bool,
     /// Whether the stop is a part of the test.
     pub(crate) is_stop_planned: bool,
+    /// Whether the process has recovered from its failed requests, so that they do not excuse this stop.
+    pub(crate) is_disk_excuse_over: bool,
     /// The value of [`Io::ahead_until`](crate::Io::ahead_until).
     pub(crate) ahead_until: Time,
     /// Whether the current boot waits until its files are durable.

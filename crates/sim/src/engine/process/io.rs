@@ -342,3 +342,8 @@ pub fn set_unserved<P: Protocol>(is_unserved: bool, io: &mut Io<'_, P>) {
     let since = io.host.load.unserved_since.unwrap_or(io.run_time());
     io.host.load.unserved_since = (is_unserved && io.is_healed()).then_some(since);
 }
+
+/// Tells that the process has recovered from its failed requests. They then do not excuse the [stop](Io::stop) of this call.
+pub fn end_disk_excuse<P: Protocol>(io: &mut Io<'_, P>) {
+    io.host.is_disk_excuse_over = true;
+}

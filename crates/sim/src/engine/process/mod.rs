@@ -11,7 +11,7 @@ use std::marker::PhantomData;
 
 pub(crate) use self::effects::{Bytes, Effect, Effects, FileEffect, Rare};
 pub(crate) use self::host::{Cluster, HostState, Load};
-pub use self::io::{Io, set_unserved};
+pub use self::io::{Io, end_disk_excuse, set_unserved};
 use crate::vocabulary::{DiskError, Link, NodeId, Protocol, Refusal, Request, Status, Time};
 
 /// A process on a node: a core with an adapter, or any other code that acts only through [`Io`].

@@ -18,6 +18,7 @@ impl Due {
             Due::Item(_)
                 | Due::ItemEnd(_)
                 | Due::Kill(..)
+                | Due::RestartParent(..)
                 | Due::Remove(..)
                 | Due::Changed(_)
                 | Due::WarmUp(_)

@@ -31,6 +31,7 @@ impl dyn Shell {
         host.state.stopping = None;
         host.state.has_error = false;
         host.state.is_stop_planned = false;
+        host.state.is_disk_excuse_over = false;
         host.state.syncs_surviving = false;
         host.state.is_machine = false;
         host.state.has_new_disk = host.state.disk.mount();
@@ -146,7 +147,7 @@ impl dyn Shell {
         let is_changing = self.membership(slot) != Membership::Member;
         let may_stop = host.state.is_stop_planned
             || is_changing
-            || host.failed_requests > 0
+            || (host.failed_requests > 0 && !host.state.is_disk_excuse_over)
             || (was_asked && !host.state.has_error);
         let incarnation = host.state.incarnation;
         let was_terminating = self.end_termination(slot);
@@ -162,9 +163,10 @@ impl dyn Shell {
         }
     }
 
-    /// Counts an exit, and returns whether the supervisor backs off. It does so only in a case with a warm-up.
+    /// Counts an exit, and returns whether the supervisor backs off.
     fn count_exit(&mut self, slot: Slot) -> bool {
-        let (now, backs_off) = (self.now(), self.case.settings.warm_up.is_some() && !self.id(slot).is_client());
+        let (now, settings) = (self.now(), self.case.settings);
+        let backs_off = (settings.warm_up.is_some() || settings.has_verdict_rules) && !self.id(slot).is_client();
         let host = &mut self.hosts[slot];
         host.quick_exits = if host.clock.monotonic(now) < QUICK_EXIT { host.quick_exits + 1 } else { 0 };
         backs_off && host.quick_exits >= CRASH_LOOP_EXITS
@@ -188,6 +190,7 @@ impl dyn Shell {
         host.state.is_suspended = false;
         host.state.role = None;
         host.failed_requests = 0;
+        host.has_lost_child = false;
         host.ready_queued = false;
         host.stalled.clear();
         let (withheld, inbox) = (mem::take(&mut host.withheld), mem::take(&mut host.inbox));

@@ -23,11 +23,13 @@
 //! | | | `operator` | roles, commands, and changes of members |
 //! | | | `quiet` | periods without faults |
 //! | | | `signal` | graceful stops, and the signal after a pause |
+//! | | | `child` | stops that kill only a child, and the restart after them |
 //! | | | `versions` | upgrades and rollbacks |
 //! | | | `halt` | a run that stops at a moment, for a look into it |
 //! | | | `verdict` | failures found by the engine itself |
 
 mod aim;
+mod child;
 mod disk;
 mod fault;
 mod halt;
@@ -185,8 +187,10 @@ enum Due {
     Supervised(u16, u32),
     /// SIGTERM reaches a process.
     Terminate(u16),
-    /// A stop ends one child of this process.
-    KillChild(u16),
+    /// A stop ends one child of this process. The number is the position of its item.
+    KillChild(u16, u32),
+    /// The time ends in which this incarnation may do without its child.
+    RestartParent(u16, u32),
     /// The grace period of this incarnation ends.
     Kill(u16, u32),
     SessionBegins(u16, u16),
@@ -264,6 +268,8 @@ struct Host {
     status: Option<Status>,
     /// The graceful stop in progress.
     termination: Option<Termination>,
+    /// Whether it has lost a child, and waits for its restart.
+    has_lost_child: bool,
     /// Whether the current pause ends with SIGCONT.
     gets_continue: bool,
     /// Whether the end of the process at this moment would leave effects of its last call undone.
@@ -441,7 +447,8 @@ impl dyn Shell {
             Due::Failed(slot, request, error) => self.request_failed(slot as Slot, request, error),
             Due::Supervised(slot, incarnation) => self.supervised(slot as Slot, incarnation),
             Due::Terminate(slot) => self.deliver_terminate(slot as Slot),
-            Due::KillChild(slot) => self.kill_child(slot as Slot),
+            Due::KillChild(slot, item) => self.kill_child(slot as Slot, item as usize),
+            Due::RestartParent(slot, incarnation) => self.restart_parent(slot as Slot, incarnation),
             Due::Kill(slot, incarnation) => self.grace_ends(slot as Slot, incarnation),
             Due::SessionBegins(one, other) => self.session_begins(one as Slot, other as Slot),
             Due::SessionEnded(slot, peer, life) => self.session_ended(slot as Slot, peer as Slot, life),

@@ -40,6 +40,7 @@ impl dyn Shell {
                 self.item_ends(index);
             }
         }
+        self.restart_parents();
         self.network.calm();
         self.disk_chances.calm();
     }

@@ -12,7 +12,7 @@
 //! | another stop | it finds nothing to strike |
 
 use super::{Due, Input, Shell, Slot, State};
-use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGTERM_PPM};
+use crate::case::stored::knobs::{SIGCONT_PPM, SIGTERM_PPM};
 use crate::case::stored::labels::{KILLED, KILLED_AT_HEAL};
 use crate::engine::process::Signal;
 use crate::judge::survival::Service;
@@ -75,13 +75,6 @@ impl dyn Shell {
         }
     }
 
-    pub(super) fn kill_child(&mut self, slot: Slot) {
-        if self.hosts[slot].service == Service::Up && self.hosts[slot].state.has_children {
-            self.emit_reached(slot, KILL_CHILD_PPM);
-            self.call(slot, Input::Signal(Signal::KillChild));
-        }
-    }
-
     /// Delivers the signals of a process that has resumed.
     pub(super) fn deliver_after_pause(&mut self, slot: Slot, gets_continue: bool) {
         if gets_continue && self.hosts[slot].service == Service::Up {
@@ -107,7 +100,7 @@ impl dyn Shell {
         }
     }
 
-    fn kill(&mut self, slot: Slot, label: &'static str) {
+    pub(super) fn kill(&mut self, slot: Slot, label: &'static str) {
         self.emit_reached(slot, label);
         self.stop(slot);
     }

@@ -317,8 +317,8 @@ impl State {
     pub(super) fn damage(&self) -> Damage {
         let node = |host: &Host| NodeDamage {
             id: host.state.id,
-            // A process may end at any moment after SIGTERM.
-            service: if host.termination.is_some() { Service::Down } else { host.service },
+            // A process may end at any moment after SIGTERM, or after the kill of its child.
+            service: if host.termination.is_some() || host.has_lost_child { Service::Down } else { host.service },
             lost_unsynced: host.suffered.contains(FaultKind::UnsyncedLoss),
             is_failing: matches!(host.state.disk.condition(), Condition::Failing | Condition::Full),
             is_damaged: host.suffered.iter().any(|kind| kind.harm() == Harm::Damage),
@@ -393,6 +393,7 @@ impl Host {
                 stopping: None,
                 has_error: false,
                 is_stop_planned: false,
+                is_disk_excuse_over: false,
                 ahead_until: Time::ZERO,
                 syncs_surviving: false,
                 is_machine: false,
@@ -426,6 +427,7 @@ impl Host {
             suffered: FaultKinds::default(),
             status: None,
             termination: None,
+            has_lost_child: false,
             gets_continue: false,
             has_effects_left: false,
             requests_before_boot: 0,

@@ -14,6 +14,7 @@ use crate::engine::network::Route;
 use crate::engine::process::Effect;
 use crate::engine::system::Types;
 use crate::event::{Event, PlanEvent};
+use crate::judge::check::WarmUp;
 use crate::judge::property::Finding;
 use crate::judge::survival::{Permission, Service, Strike};
 use crate::vocabulary::{Address, Domain, Fact, Hex, NodeId, Request, Time};
@@ -244,6 +245,7 @@ impl dyn Shell {
     /// Ends the safety phase. A sufficient core is healed, and all other nodes stay as they are.
     pub(super) fn heal(&mut self) {
         self.kill_terminating();
+        self.kill_parents();
         let address = Address::new(0, 0, 0);
         let draw = self.cluster.mixer.decide(Domain::Heal, address);
         let core = match &self.case.plan.heal.core {
@@ -254,6 +256,7 @@ impl dyn Shell {
             Some(core) => core.clone(),
             None => self.heal_core(&self.damage(), draw),
         };
+        let core = self.with_all_until_set_up(core);
         self.phase = Phase::Healing;
         self.armed = ByName::default();
         self.aims = Aims::default();
@@ -279,6 +282,18 @@ impl dyn Shell {
         (0..self.cluster.nodes.len()).for_each(|slot| self.try_removal(slot));
         self.phase = Phase::Liveness(self.now());
         self.schedule_demands();
+    }
+
+    /// Adds all sound nodes to a core, if a cold start has not brought the cluster into service yet. A majority keeps a cluster running, but
+    /// cannot always create it: a stream with three replicas needs three nodes.
+    fn with_all_until_set_up(&self, mut core: Vec<NodeId>) -> Vec<NodeId> {
+        let settings = self.case.settings;
+        if settings.has_verdict_rules && settings.warm_up.is_none() && self.readiness() != WarmUp::Complete {
+            core.extend(self.damage().nodes.iter().filter(|node| node.is_able()).map(|node| node.id));
+            core.sort_unstable();
+            core.dedup();
+        }
+        core
     }
 
     /// Corrects all clocks, and ends all stalls and slowness, even outside of the core. No system can survive a node

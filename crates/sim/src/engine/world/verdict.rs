@@ -60,14 +60,18 @@ impl State {
         self.observer.fail(Violation { identity: refusal.0.clone(), node: Some(self.id(slot)), ..violation });
     }
 
-    /// A process stopped itself, and none of its disk requests had failed.
+    /// A process stopped itself without an excuse.
     #[cold]
     pub(super) fn fail_by_stop(&mut self, slot: Slot, reason: &str) {
         if self.observer.is_halted {
             return;
         }
         let id = self.id(slot);
-        let although = if id.is_client() { "" } else { ", although none of its disk requests had failed" };
+        let although = match self.hosts[slot].state.is_disk_excuse_over {
+            _ if id.is_client() => "",
+            true => ", although it had recovered from its disk errors",
+            false => ", although none of its disk requests had failed",
+        };
         let explanation = format!("{id} stopped{although}: {reason}");
         let violation = self.observer.violation(Class::Safety, "sim::stopped", explanation);
         self.observer.fail(Violation { identity: reason.to_owned(), node: Some(id), ..violation });

@@ -8,7 +8,9 @@ use super::disk::Unsynced;
 use super::events::Events;
 use super::files::Files;
 use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
-use crate::case::stored::labels::{KILLED, KILLED_AT_HEAL, OPERATOR_FACT, VERSION_PREFIX, WARMED_UP};
+use crate::case::stored::labels::{
+    KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL, OPERATOR_FACT, VERSION_PREFIX, WARMED_UP,
+};
 use crate::event::{DiskEvent, Event, Loss, PlanEvent, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::Violation;
 use crate::vocabulary::{NodeId, OperationId, Time};
@@ -175,7 +177,8 @@ fn is_state(event: &TracedEvent) -> bool {
         }
         Event::Clock(_)
         | Event::Reached {
-            label: SIGTERM_PPM | SIGSTOP_PPM | SIGCONT_PPM | KILL_CHILD_PPM | KILLED | KILLED_AT_HEAL,
+            label:
+                SIGTERM_PPM | SIGSTOP_PPM | SIGCONT_PPM | KILL_CHILD_PPM | KILLED | KILLED_AFTER_CHILD | KILLED_AT_HEAL,
         } => true,
         Event::Reached { label } => label.starts_with(VERSION_PREFIX),
         _ => false,

@@ -13,7 +13,7 @@ use super::phrase::{
 use super::{Draft, Rank, System};
 use crate::case::parts::{Family, FaultKind};
 use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
-use crate::case::stored::labels::{KILLED, KILLED_AT_HEAL};
+use crate::case::stored::labels::{KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL};
 use crate::event::{ClockEvent, Death, DiskEvent, Event, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::{NodeId, Time};
@@ -519,7 +519,10 @@ fn severity(event: &TracedEvent) -> Option<u64> {
         Event::Process(ProcessEvent::Paused | ProcessEvent::Resumed) => Some(1),
         Event::Process(ProcessEvent::Booted { incarnation: 1 } | ProcessEvent::Supervised { .. }) => None,
         Event::Reached { label: SIGSTOP_PPM | SIGCONT_PPM } => Some(1),
-        Event::Process(_) | Event::Reached { label: SIGTERM_PPM | KILL_CHILD_PPM | KILLED | KILLED_AT_HEAL } => Some(0),
+        Event::Process(_)
+        | Event::Reached { label: SIGTERM_PPM | KILL_CHILD_PPM | KILLED | KILLED_AFTER_CHILD | KILLED_AT_HEAL } => {
+            Some(0)
+        }
         Event::Disk(DiskEvent::Failed { .. } | DiskEvent::Rotted { .. } | DiskEvent::Misread { .. }) => Some(0),
         Event::Clock(ClockEvent::Rate { .. }) => Some(LIGHT),
         Event::Clock(ClockEvent::Jump { .. }) => Some(3),

@@ -51,7 +51,7 @@ impl dyn Shell {
             Fault::Crash | Fault::PowerLoss => self.crash(slot),
             Fault::Stop if may_spare && self.chooses(KILL_CHILD_PPM, item, slot) => {
                 self.items[item].spares_process = true;
-                self.schedule_after(0, Due::KillChild(slot as u16));
+                self.schedule_after(0, Due::KillChild(slot as u16, item as u32));
             }
             Fault::Stop if is_running && self.chooses(SIGTERM_PPM, item, slot) => self.terminate(slot, item),
             Fault::Stop => self.stop(slot),
