@@ -203,11 +203,14 @@ impl Messages {
 
     /// Judges an empty answer. Another open receive may hold the messages.
     fn find_loss(&self, Receive { key, began, .. }: Receive, now: Moment) -> Result<(), Flaw> {
-        let is_due =
-            self.healed_at.is_some_and(|healed_at| healed_at + self.patience + self.backoff <= began.witness.time);
+        // A message that is sent after the heal gets the same time as the others.
+        let is_due = |number: &u64| {
+            let since = self.healed_at.map(|healed_at| healed_at.max(self.messages[number].sent.witness.time));
+            since.is_some_and(|since| since + self.patience + self.backoff <= began.witness.time)
+        };
         let is_alone = || !self.open.values().any(|open| matches!(open, Open::Receive(other) if other.key == key));
         let Some((_, number)) =
-            self.first_awaited(key).filter(|(clock, _)| is_due && *clock < began.clock && is_alone())
+            self.first_awaited(key).filter(|(clock, number)| is_due(number) && *clock < began.clock && is_alone())
         else {
             return Ok(());
         };
