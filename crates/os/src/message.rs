@@ -258,12 +258,23 @@ pub struct Pause {
     pub accesses: Vec<Access>,
     /// Whether it has more than one process.
     pub has_children: bool,
+    /// The ports on which other machines can reach an executable, if they have changed since the last pause.
+    pub ports: Option<Vec<Port>>,
     /// The place of a loop in which a thread spins.
     pub spins_in: Option<String>,
     /// The connections whose acknowledgements can wait for the next step.
     pub patient: Patient,
     /// The name and the length of the file that the program read last, if the outputs end the program.
     pub last_read: Option<(String, u64)>,
+}
+
+/// A port that a program has chosen for a TCP listener, or for a UDP socket without a peer.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct Port {
+    /// Its number.
+    pub number: u16,
+    /// Otherwise it is one of UDP.
+    pub is_tcp: bool,
 }
 
 /// The sides of connections on which a bare acknowledgement would only stop or delay a timer, and not the next one of the node.

@@ -34,7 +34,7 @@ mod visit;
 use std::sync::Arc;
 
 use os::Ended;
-use os::disk::{DiskOutput, Mount};
+use os::disk::Mount;
 use os::message::{Boot, Exit, Input, JobId, JobOutput, Output, Panic, Pause, killed_by};
 use sim::internal::set_unserved;
 use sim::{Io, NodeId, OperationId, Process, Refusal, Request, SWITCHES, Signal, Stop, THREAD_NOTE, Time};
@@ -126,7 +126,7 @@ impl Process for Hosted {
     }
 
     fn on_disk(&mut self, request: Request, result: Result<(), sim::DiskError>, io: &mut Io<'_, Vocabulary>) {
-        self.exit_policy.has_disk_failed |= result.is_err();
+        self.exit_policy.on_synced(result.is_err(), io.now());
         self.has_synced = true;
         let synced = self.disk.synced(request, result);
         self.run(Some(synced), io);
@@ -198,7 +198,7 @@ impl Hosted {
             own: io.id(),
             addresses,
             transport: Transport::new(process, started_ns, io),
-            exit_policy: ExitPolicy::new(container.stop_signal),
+            exit_policy: ExitPolicy::new(container.stop_signal, io),
             disk: Disk::default(),
             printed: Printed::default(),
             scanner: is_executable.then(Scanner::default),
@@ -287,6 +287,12 @@ impl Hosted {
         self.exit_policy.stop(exit, ending, io);
     }
 
+    /// Lets go of a program that has ended without an exit code.
+    fn end_program(&mut self, io: &mut Io<'_, Vocabulary>) {
+        self.supervision = None;
+        self.printed.finish(io);
+    }
+
     /// Carries out the actions of one step.
     fn on_answer(&mut self, answer: Result<Pause, Ended>, io: &mut Io<'_, Vocabulary>) {
         let pause = answer.unwrap_or_else(|ended| {
@@ -316,6 +322,9 @@ impl Hosted {
                 self.printed.note(threads::note(switch), io);
             }
             output.into_iter().for_each(|output| self.carry_out(output, io));
+        }
+        if let (Some(ports), Some(supervision)) = (pause.ports, &mut self.supervision) {
+            supervision.supervisor.on_open_ports(ports, io);
         }
         self.fail_by_due_report(io);
         self.printed.end_call();
@@ -367,7 +376,7 @@ impl Hosted {
             Output::Absent(feature) => obstacles::count_absent(&feature, io),
             Output::Exhausted(quota) => obstacles::count_limit(quota, io),
             Output::Disk(output) => {
-                self.exit_policy.has_disk_failed |= matches!(output, DiskOutput::Failed(..));
+                self.exit_policy.on_disk(&output, io.now());
                 activity::on_disk(&output, io);
                 self.disk.carry_out(output, io.file_system());
             }
@@ -394,14 +403,20 @@ impl Hosted {
             Output::Tell(message) => self.listen(&message, io),
             Output::Panicked(panic) => self.fail(panic, io),
             Output::Killed { signal } if self.exit_policy.excuses_death_by(signal) => {
-                self.supervision = None;
-                self.printed.finish(io);
+                self.end_program(io);
                 io.stop("SIGTERM has no handler");
+            }
+            Output::Killed { signal } if self.exit_policy.excuses_all() => {
+                self.end_program(io);
+                io.stop_to_restart(killed_by(signal));
+            }
+            Output::Deadlocked { .. } if self.exit_policy.excuses_all() => {
+                self.end_program(io);
+                io.stop_to_restart("it hangs without its child");
             }
             // A linked program aborts only for a bug.
             Output::Killed { signal } if self.scanner.is_some() && self.exit_policy.excuses_abort(signal) => {
-                self.supervision = None;
-                self.printed.finish(io);
+                self.end_program(io);
                 io.stop_with_error(killed_by(signal));
             }
             Output::Killed { signal } => self.fail(Panic { message: killed_by(signal), ..Panic::default() }, io),

@@ -6,7 +6,7 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use os::message::{Exit, Job, JobId, JobOutput, Stream};
+use os::message::{Exit, Job, JobId, JobOutput, Port, Stream};
 use sim::{Io, Task, Time};
 
 use super::exit::Ending;
@@ -69,6 +69,9 @@ pub(crate) trait Supervisor: Send + Sync {
 
     /// Learns that the program has opened a port.
     fn on_port(&mut self, _: SocketAddr, _: &mut Io<'_, Vocabulary>) {}
+
+    /// Learns the ports that are open at the end of a step, if they have changed.
+    fn on_open_ports(&mut self, _: Vec<Port>, _: &mut Io<'_, Vocabulary>) {}
 
     fn on_job(&mut self, _: JobId, _: &JobOutput, _: &mut Io<'_, Vocabulary>) {}
 

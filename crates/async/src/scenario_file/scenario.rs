@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::Scenario;
+use sim::internal::knobs::WARM_UP_NS;
 use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority};
 
 use super::inputs::Inputs;
@@ -68,7 +69,7 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
         builder
             .clients::<Hosted>(description.client_machines.clone())
             .operations(1..=1)
-            .arrange(load::plan)
+            .arrange(if description.nodes.iter().any(Nodes::awaits_ports) { plan_with_ports } else { load::plan })
             .safety(description.duration.clone())
             .faults(faults.kinds.clone().with_spared(spared).with_operator(operator.clone()))
             .checks(properties::of(&description))
@@ -95,6 +96,12 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
         .build()
         .accepting(move |outcome| known::find(&known, outcome))
         .with_code_coverage(crate::code::report::measure)
+}
+
+/// The wait for a port that never opens takes `recover_within`, and the set-up must still have its time after that.
+fn plan_with_ports(case: &mut Case) {
+    load::plan(case);
+    case.knobs.get_mut(WARM_UP_NS).into_iter().for_each(|bound_ns| *bound_ns = bound_ns.saturating_mul(2));
 }
 
 fn group(nodes: &Nodes) -> Group {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use campaign::{Builder, Scenario};
-use sim::internal::knobs::FAILED_PAGES_PPM;
+use sim::internal::knobs::{FAILED_PAGES_PPM, VERDICT_RULES};
 use sim::{AllReturn, CRASH_MODEL, Checks, CrashModel, FaultKind, Plans, RunContext, SIGTERM_PPM};
 
 use super::driver::{Async, Blocking, FOLDER, Open, drive};
@@ -50,6 +50,8 @@ impl CrashTest {
                 .knob(SIGTERM_PPM, 0..=0)
                 // Hardly any engine without direct I/O survives this, so it would hide all other failures.
                 .knob(FAILED_PAGES_PPM, 0..=0)
+                // The workload reopens its store all the time. That is no crash loop, and a back-off would leave it no time to write.
+                .knob(VERDICT_RULES, 0..=0)
                 .safety(Duration::from_secs(1)..=Duration::from_secs(2))
                 .faults(plan::faults())
                 .triggers(&[OPENS, COMMITS, ACKNOWLEDGED])

@@ -24,6 +24,7 @@ mod pauses;
 mod plans;
 mod processes;
 mod promises;
+mod recovery;
 mod released;
 mod reports;
 mod sanitizers;

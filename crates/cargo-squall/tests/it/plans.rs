@@ -3,19 +3,19 @@
 use crate::folder::{Ended, Folder, service};
 
 /// Each seed has a warm-up, and only the faults that a test adds.
-const CALM: &str = "faults = { styles.long = 1, only = [] }\n";
+pub const CALM: &str = "faults = { styles.long = 1, only = [] }\n";
 
 /// Returns a scenario whose node runs a line of the shell.
-fn shell(line: &str) -> String {
+pub fn shell(line: &str) -> String {
     format!("nodes.db.command = ['sh', '-c', '{line}']\n")
 }
 
-fn trace(folder: &Folder, seed: u32, options: &str) -> Ended {
+pub fn trace(folder: &Folder, seed: u32, options: &str) -> Ended {
     folder.run(&format!("squall replay s.toml --scenario s --seed {seed} --trace text {options}"))
 }
 
 /// Returns the time of each line of a trace with this text.
-fn times_ms(trace: &Ended, text: &str) -> Vec<u64> {
+pub fn times_ms(trace: &Ended, text: &str) -> Vec<u64> {
     let mut now_ms = 0;
     let time = |line: &str| {
         let nanos = line.split_once("s ").and_then(|(time, _)| time.replace('.', "").parse::<u64>().ok());
@@ -25,7 +25,7 @@ fn times_ms(trace: &Ended, text: &str) -> Vec<u64> {
     trace.text.lines().filter_map(time).collect()
 }
 
-fn origin_ms(trace: &Ended) -> u64 {
+pub fn origin_ms(trace: &Ended) -> u64 {
     *times_ms(trace, "the faults begin").first().unwrap_or_else(|| panic!("no warm-up has ended:\n{}", trace.text))
 }
 
@@ -94,10 +94,10 @@ fn the_time_for_the_recovery_grows_by_the_longest_outage() {
 
 #[test]
 fn a_node_that_may_exit_restarts_and_backs_off() {
-    let scenario = format!("{CALM}duration = '20s'\n{}", shell("sleep 0.2; exit 3"));
+    let scenario = format!("{CALM}duration = '10s'\nrecover_within = '10s'\n{}", shell("sleep 0.2; exit 3"));
     trace(&Folder::with(scenario.clone() + "nodes.db.restart_codes = [1]"), 1, "").shows(1, "sim::stopped");
     let trace = trace(&Folder::with(scenario + "nodes.db.restart_codes = [1, 3]"), 1, "");
-    assert!((10..20).contains(&times_ms(trace.shows(0, ""), "boots again").len()), "{}", trace.text);
+    assert!((10..20).contains(&times_ms(trace.shows(2, "did not stay up"), "boots again").len()), "{}", trace.text);
 }
 
 #[test]
@@ -111,7 +111,7 @@ fn a_refused_client_backs_off_and_comes_back() {
 
 #[test]
 fn a_paused_client_keeps_its_process_and_a_scenario_can_spare_it() {
-    let slow = "['sh', '-c', 'while read line; do sleep 1; sleep 1; echo ok false; done']";
+    let slow = "['sh', '-c', 'while read line; do sleep 1; sleep 1; echo ok true; done']";
     let clients =
         format!("nodes.db.command = ['./service']\n[clients]\ncommand = {slow}\nmodel = 'lock'\ninterval = '100ms'\n");
     let options = "--with 'at 0.5s pause c1 for 8s' --ignore-property linearizability";
@@ -202,15 +202,6 @@ fn a_check_may_take_as_long_to_read_as_a_long_run_took_to_write() {
         clients.script = ['sh', '-c', 'while sleep 10; do echo >> written; done']
         check.command = ['sh', '-c', 'while read line; do sleep 10; done < written']";
     Folder::with(scenario).fuzz(2).shows(0, "check_passed");
-}
-
-#[test]
-fn a_wrapper_may_be_late_to_pass_on_the_kill_of_its_child() {
-    for (ending, code) in [("sleep 1; exit 1", 0), ("sleep 9; exit 137", 0), ("sleep 9; exit 1", 1)] {
-        let node = shell(&format!("sleep 999; {ending}"));
-        let folder = Folder::with(format!("{CALM}duration = '20s'\nknobs.'sim.os.kill_child_ppm' = 1000000\n{node}"));
-        trace(&folder, 1, "--with 'at 1s stop n1 for 1ms'").shows(code, "loses a child");
-    }
 }
 
 #[test]

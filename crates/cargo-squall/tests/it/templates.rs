@@ -108,9 +108,10 @@ fn eventually_kills_the_commands_and_finally_needs_their_own_end() {
     );
     assert_eq!(marks(&folder, &[driver, "4s crash n2 for 9s", eventually]), "setup +p +e -e");
     assert_eq!(marks(&folder, &[driver, "4s crash n2 for 2s", eventually]), "setup +p +e -e");
-    assert_eq!(marks(&folder, &[endless, eventually]), "setup +a");
+    for hanging in [&[endless, eventually][..], &[driver, endless, finally]] {
+        replay(&folder, hanging).shows(2, "n1 did not finish `t/anytime_a`");
+    }
     assert_eq!(marks(&folder, &[driver, finally]), "setup +p -p +z -z");
-    assert_eq!(marks(&folder, &[driver, endless, finally]), "setup +p +a -p");
     // The stop kills one process of the driver.
     for fault in ["2s crash n1 for 1s", "8s crash n1 for 1s", "2s stop n1 for 1s"] {
         assert_eq!(marks(&folder, &[driver, fault, finally]), "setup +p");

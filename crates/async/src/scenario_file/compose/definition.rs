@@ -1,13 +1,15 @@
 //! The keys of one service.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+
+use os::message::Port;
 
 use super::extension::ServiceKeys;
 use super::mapping::Keys;
 use super::mounts::{Declarations, Mount};
 use super::network::{Attachment, Networks};
 use super::variables::{PROJECT, Values, Variables};
-use super::words;
+use super::{ports, words};
 use crate::image::HealthCheck;
 use crate::scenario_file::keys::image::signal_of;
 use crate::scenario_file::keys::limits::bytes_of;
@@ -39,6 +41,8 @@ pub(super) struct Definition {
     pub(super) has_init: bool,
     pub(super) has_input: bool,
     pub(super) has_ports: bool,
+    /// Those of the container, from `ports` and `expose`.
+    pub(super) ports: BTreeSet<Port>,
     pub(super) is_read_only: bool,
     pub(super) memory_bytes: Located<Option<u64>>,
     pub(super) open_files: Located<Option<u64>>,
@@ -110,6 +114,7 @@ impl Definition {
             (None, Some(name)) => Located::new(&build.at, name),
             (None, None) => return Err(at.expected("an `image` or a `build`")),
         };
+        let ports = [keys.take("ports").one_or_more(), keys.take("expose").one_or_more()].concat();
         let definition = Definition {
             image,
             has_build,
@@ -125,7 +130,8 @@ impl Definition {
                 .read("a signal such as SIGINT", |name| signal_of(name).map(|_| name.to_owned()))?,
             has_init: keys.take("init").is_on()?,
             has_input: keys.take("stdin_open").is_on()? | keys.take("tty").is_on()?,
-            has_ports: keys.take("ports").one_or_more().len() + keys.take("expose").one_or_more().len() > 0,
+            has_ports: !ports.is_empty(),
+            ports: ports::read(&ports),
             is_read_only: keys.take("read_only").is_on()?,
             memory_bytes: memory(keys.take("mem_limit"), deploy.take("resources"))?,
             open_files: open_files(keys.take("ulimits").keys()?)?,

@@ -8,7 +8,7 @@
 //! | `antithesis` | test templates, and the conventions around them |
 //! | `extension` | the keys that only `x-squall` has |
 //! | `project` | the whole file, and the rules between its services |
-//! | `definition`, `mounts`, `network` | the keys of a service |
+//! | `definition`, `mounts`, `network`, `ports` | the keys of a service |
 //! | `yaml`, `mapping`, `variables`, `words` | the syntax |
 //! | `tests` | the comparison with Docker's reader |
 
@@ -19,6 +19,7 @@ mod files;
 mod mapping;
 mod mounts;
 mod network;
+mod ports;
 mod project;
 mod service;
 #[cfg(test)]

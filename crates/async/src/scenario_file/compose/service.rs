@@ -1,15 +1,15 @@
 //! Turns one service into a group. Its `x-squall` comes first, then its keys of Compose, and then its image.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use os::message::Runtime;
+use os::message::{Port, Runtime};
 use sim::TestCommand;
 
-use super::antithesis;
 use super::definition::{Condition, Definition, Restart};
 use super::files::FileSystem;
 use super::project::Project;
+use super::{antithesis, ports};
 use crate::launch::container::{Container, MEMORY_DEFAULT_BYTES};
 use crate::scenario_file::keys::Group;
 use crate::scenario_file::keys::limits::checked;
@@ -64,7 +64,13 @@ impl<'a> Parts<'a> {
             is_spared: self.is_spared(spares_drivers),
             restart_codes: own.restart_codes.iter().copied().chain(restart_codes(service.restart, life)).collect(),
             after,
-            service: Some(Service { life, started, has_input: service.has_input, volumes: self.files.volumes() }),
+            service: Some(Service {
+                life,
+                started,
+                has_input: service.has_input,
+                ports: self.ports(life),
+                volumes: self.files.volumes(),
+            }),
             ..own
         };
         Ok(Group { nodes, keys: self.keys, machine })
@@ -106,6 +112,16 @@ impl<'a> Parts<'a> {
             }
             false => Life::MayComplete,
         }
+    }
+
+    /// An image often exposes more ports than a project uses, so those of the file come first.
+    fn ports(&self, life: Life) -> Option<BTreeSet<Port>> {
+        if self.keys.ready.is_given || matches!(life, Life::OneShot | Life::MustComplete) {
+            return None;
+        }
+        let exposed = self.files.image.defaults.exposed_ports.iter().flatten().flat_map(|(text, _)| ports::parse(text));
+        let own = &self.definition().ports;
+        Some(if own.is_empty() { exposed.collect() } else { own.clone() })
     }
 
     fn machine(&self) -> Result<Machine, Mistake> {

@@ -65,6 +65,10 @@ fn compare_service(ours: &Definition, theirs: &Value) {
     }
 
     let list = |key: &str| theirs[key].as_array().into_iter().flatten();
+    let published = list("ports").map(|it| format!("{}/{}", it["target"], it["protocol"].as_str().unwrap()));
+    let ports = published.chain(list("expose").map(|it| it.as_str().unwrap().to_owned()));
+    assert_eq!(ours.ports, ports.flat_map(|text| super::ports::parse(&text)).collect());
+
     let volumes = list("volumes").map(|it| (it["target"].as_str(), (it["source"].as_str(), it["read_only"] == true)));
     let mounts = ours.mounts.iter().map(|it| (Some(&*it.target), (it.source.shared_path(), it.is_read_only)));
     assert_eq!(
@@ -98,6 +102,15 @@ fn public_files_read_as_in_docker() {
     }
     accepted.sort();
     assert_eq!(accepted, ["nats-exercise", "nats-raft-suite", "turso"]);
+}
+
+#[test]
+fn each_form_of_a_port_names_that_of_the_container() {
+    let text =
+        "[80, '8080:81', '[::1]:9000-9001:82-83/udp', { target: 84, protocol: udp }, { target: 85 }, '', 86/sctp]";
+    let entries = super::yaml::parse(text, &mut |text| Ok(text.into())).unwrap().one_or_more();
+    let ports = Vec::from_iter(super::ports::read(&entries).into_iter().map(|port| (port.number, port.is_tcp)));
+    assert_eq!(ports, [(80, true), (81, true), (82, false), (83, false), (84, false), (85, true)]);
 }
 
 #[test]

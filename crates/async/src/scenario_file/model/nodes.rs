@@ -1,9 +1,11 @@
 //! A group of nodes. A service of a Compose file is one too.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use os::disk::Owner;
+use os::message::Port;
 use regex_lite::Regex;
 use sim::Rollback;
 
@@ -61,6 +63,8 @@ pub(crate) struct Service {
     pub(crate) started: Vec<String>,
     /// Whether its stdin stays open.
     pub(crate) has_input: bool,
+    /// The ports that it declares. None if ports tell nothing about it: it has its own sign of readiness, or must complete.
+    pub(crate) ports: Option<BTreeSet<Port>>,
     pub(crate) volumes: Vec<Volume>,
 }
 
@@ -89,6 +93,15 @@ pub(crate) struct Volume {
 }
 
 impl Nodes {
+    pub(crate) fn ports(&self) -> Option<&BTreeSet<Port>> {
+        self.service.as_ref()?.ports.as_ref()
+    }
+
+    /// Whether its first readiness waits for its ports.
+    pub(crate) fn awaits_ports(&self) -> bool {
+        matches!(self.ready, Some(Ready::Uptime)) && self.ports().is_some_and(|ports| !ports.is_empty())
+    }
+
     pub(crate) fn life(&self) -> Life {
         self.service.as_ref().map_or(Life::Server, |service| service.life)
     }

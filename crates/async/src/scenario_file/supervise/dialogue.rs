@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use sim::{Io, OperationId, Time};
 
-use super::progress::{self, of_client, with_course};
+use super::progress::{self, POLL, of_client, with_course};
 use crate::diagnostics::ending::give_up;
+use crate::host::choices::has_verdict_rules;
 use crate::host::supervisor::Order;
 use crate::record::Recorded;
 use crate::scenario_file::model::clients::Workload;
 use crate::scenario_file::workload::agenda::Next;
-use crate::scenario_file::workload::{Request, Rest, goal_of};
+use crate::scenario_file::workload::{Request, Rest, final_write, goal_of};
 use crate::vocabulary::Vocabulary;
 
 /// The ordinals after the heal begin here, times the number of final reads.
@@ -19,14 +20,32 @@ const FIRST_FINAL: u32 = 1_000_000;
 /// The time between a final read without an answer and the next one.
 const RETRY: Duration = Duration::from_millis(250);
 
+/// The time between two final writes doubles this often. Each one without an answer may take effect later, and makes the check harder.
+const RETRY_DOUBLINGS_MAX: u32 = 3;
+
 /// Only a pause delays a deadline by more.
 const LATENESS_MAX: Duration = Duration::from_millis(10);
 
 const SHOWN_CHARACTERS_MAX: usize = 200;
 
+/// Why a client carries out an operation.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    Load,
+    FinalRead,
+    FinalWrite,
+    ReadBack,
+}
+
+struct Open {
+    id: OperationId,
+    request: Request,
+    purpose: Purpose,
+}
+
 pub(crate) struct Dialogue {
     workload: Workload,
-    open: Option<(OperationId, Request)>,
+    open: Option<Open>,
     /// The timeout of the open operation, or else the earliest time of the next one.
     pub(crate) deadline: Time,
 }
@@ -36,18 +55,38 @@ impl Dialogue {
         Dialogue { workload, open: None, deadline: Time::ZERO }
     }
 
-    /// Whether the client has read all data after the heal.
+    /// Whether the client has done its work after the heal.
     pub(crate) fn is_over(&self, io: &Io<'_, Vocabulary>) -> bool {
-        io.is_healed()
-            && self.open.is_none()
-            && of_client(io, |machine| machine.final_reads)
-                == with_course(io, |course| self.workload.model.final_reads(course, io))
+        io.is_healed() && self.open.is_none() && self.final_operation(io).is_none()
+    }
+
+    /// Returns the next operation after the heal, without taking it. A client reads all data, and then writes until some client has succeeded.
+    fn final_operation(&self, io: &Io<'_, Vocabulary>) -> Option<Open> {
+        let (model, client) = (self.workload.model, io.id());
+        let parts = with_course(io, |course| model.final_reads(course, io));
+        let demands_write = has_verdict_rules(io) && !progress::with(io, |progress| progress.has_final_write);
+        let (purpose, ordinal, free_ordinal) = of_client(io, |machine| {
+            machine.has_read = machine.final_reads == parts;
+            let (purpose, part) = match machine.has_read {
+                false => (Purpose::FinalRead, machine.final_reads),
+                true if machine.must_read_back => (Purpose::ReadBack, 0),
+                true if demands_write && parts > 0 => (Purpose::FinalWrite, 0),
+                true => return None,
+            };
+            Some((purpose, (FIRST_FINAL + machine.final_tries + 1) * parts + part, machine.free_ordinal))
+        })?;
+        let (id, free) = (OperationId { client, ordinal }, OperationId { client, ordinal: free_ordinal });
+        let request = with_course(io, |course| match purpose {
+            Purpose::FinalWrite => final_write::draw(&self.workload, id, free, course, io),
+            _ => model.draw(id, course, io),
+        })?;
+        Some(Open { id, request, purpose })
     }
 
     /// Takes a line from the program's stdout.
     pub(crate) fn hear(&mut self, line: &str, io: &mut Io<'_, Vocabulary>) {
         let shown: String = line.chars().take(SHOWN_CHARACTERS_MAX).collect();
-        let Some((id, request)) = self.open.take() else {
+        let Some(Open { id, request, purpose }) = self.open.take() else {
             give_up(
                 &format!("printed {shown:?} without an operation"),
                 "print only answers to stdout, and logs to stderr",
@@ -61,21 +100,39 @@ impl Dialogue {
         };
         if reply.is_returned() {
             progress::with(io, |progress| progress.has_answer = true);
-            io.count(goal_of(request.verb()), (id.ordinal < FIRST_FINAL && !io.is_warming_up()).into());
+            io.count(goal_of(request.verb()), (purpose == Purpose::Load && !io.is_warming_up()).into());
         }
-        self.answer(id, reply, &format!("printed {shown:?}"), io);
+        self.answer(id, purpose, reply, &format!("printed {shown:?}"), io);
     }
 
-    fn answer(&mut self, id: OperationId, reply: Recorded, what: &str, io: &mut Io<'_, Vocabulary>) {
-        let rest = (id.ordinal >= FIRST_FINAL)
-            .then(|| with_course(io, |course| self.workload.model.rest(id, &reply, course, io)));
-        let backoff = of_client(io, |machine| {
-            machine.final_reads += u32::from(rest == Some(Rest::Nothing));
-            machine.setback = (!reply.is_returned()).then(|| what.to_owned());
+    fn answer(&mut self, id: OperationId, purpose: Purpose, reply: Recorded, what: &str, io: &mut Io<'_, Vocabulary>) {
+        let rest = match purpose {
+            Purpose::Load => Rest::Ready,
+            Purpose::FinalWrite if final_write::has_succeeded(&reply) => Rest::Nothing,
+            Purpose::FinalWrite => Rest::Pending,
+            _ => with_course(io, |course| self.workload.model.rest(id, &reply, course, io)),
+        };
+        let is_done = rest == Rest::Nothing;
+        progress::with(io, |progress| progress.has_final_write |= purpose == Purpose::FinalWrite && is_done);
+        let wait = of_client(io, |machine| {
+            let mut doublings = 0;
+            match purpose {
+                Purpose::Load => {}
+                Purpose::FinalRead => machine.final_reads += u32::from(is_done),
+                Purpose::FinalWrite => {
+                    doublings = machine.final_writes.min(RETRY_DOUBLINGS_MAX);
+                    machine.final_writes += 1;
+                    machine.free_ordinal += 1;
+                    machine.must_read_back = is_done;
+                }
+                Purpose::ReadBack => machine.must_read_back = !is_done,
+            }
+            let has_failed = !reply.is_returned() || (purpose == Purpose::FinalWrite && !is_done);
+            machine.setback = has_failed.then(|| what.to_owned());
             machine.agenda.note_result(reply.is_returned());
-            machine.agenda.backoff()
+            if rest == Rest::Pending { RETRY * (1 << doublings) } else { machine.agenda.backoff().min(io.until_heal()) }
         });
-        self.deadline = io.now() + if rest == Some(Rest::Pending) { RETRY } else { backoff.min(io.until_heal()) };
+        self.deadline = io.now() + wait;
         io.respond(id, reply);
     }
 
@@ -89,32 +146,35 @@ impl Dialogue {
             self.deadline = io.now() + self.workload.timeout;
             return None;
         }
-        if let Some((id, request)) = self.open.take() {
+        if let Some(Open { id, request, purpose }) = self.open.take() {
             // A late answer would count for the next operation.
             let what = format!("printed no answer within {:?}, or did not flush it", self.workload.timeout);
-            self.answer(id, request.unknown(), &what, io);
+            self.answer(id, purpose, request.unknown(), &what, io);
             return Some(Order::Restart(what));
         }
-        let (id, request) = self.next(io)?;
-        let line = format!("{}\n", request.line);
-        io.invoke(id, request.operation.clone());
-        (self.open, self.deadline) = (Some((id, request)), io.now() + self.workload.timeout);
+        let open = if io.is_healed() { self.next_final(io) } else { self.next(io) }?;
+        let line = format!("{}\n", open.request.line);
+        io.invoke(open.id, open.request.operation.clone());
+        (self.open, self.deadline) = (Some(open), io.now() + self.workload.timeout);
         Some(Order::Write(line))
     }
 
-    /// Returns the operation that is due, or else sets the deadline.
-    fn next(&mut self, io: &Io<'_, Vocabulary>) -> Option<(OperationId, Request)> {
+    /// Takes the next operation after the heal, or else sets the deadline.
+    fn next_final(&mut self, io: &Io<'_, Vocabulary>) -> Option<Open> {
+        let open = self.final_operation(io).expect("a client without a final operation is over");
+        // A write could replace the wrong value that another client is about to read from its own replica.
+        if open.purpose == Purpose::FinalWrite && !progress::with(io, |progress| progress.has_final_reads()) {
+            self.deadline = io.now() + POLL;
+            return None;
+        }
+        of_client(io, |machine| machine.final_tries += 1);
+        Some(open)
+    }
+
+    /// Returns the operation that is due before the heal, or else sets the deadline.
+    fn next(&mut self, io: &Io<'_, Vocabulary>) -> Option<Open> {
         let (Workload { model, skip, .. }, client) = (&self.workload, io.id());
         let draw = |id| with_course(io, |course| model.draw(id, course, io));
-        if io.is_healed() {
-            let parts = with_course(io, |course| model.final_reads(course, io));
-            let ordinal = of_client(io, |machine| {
-                machine.final_tries += 1;
-                (FIRST_FINAL + machine.final_tries) * parts + machine.final_reads
-            });
-            let id = OperationId { client, ordinal };
-            return Some((id, draw(id).expect("a client without final reads is over")));
-        }
         let wait = loop {
             match progress::next_operation(io) {
                 Next::Due(ordinal) => {
@@ -123,7 +183,7 @@ impl Dialogue {
                     // Many servers answer a read of nothing long before they accept a write.
                     let proves_nothing = io.is_warming_up() && request.is_read();
                     if !proves_nothing && !skip.iter().any(|verb| verb == request.verb()) {
-                        return Some((id, request));
+                        return Some(Open { id, request, purpose: Purpose::Load });
                     }
                 }
                 Next::In(wait) => break wait,

@@ -7,6 +7,8 @@
 //! | `group` | the part of the model that the nodes of a group share |
 //! | `node` | the stages of a node |
 //! | `server` | the watch over a node's server |
+//! | `ports` | the ports that a server has opened, and must open again |
+//! | `stability` | whether a server has recovered for good |
 //! | `probe` | the command that tells whether a node is ready |
 //! | `operator` | actions, joins, removals and test commands |
 //! | `properties` | the checkers of a scenario |
@@ -28,10 +30,12 @@ pub(super) mod known;
 mod node;
 pub(super) mod operator;
 mod output;
+mod ports;
 mod probe;
 pub(super) mod progress;
 pub(super) mod properties;
 mod server;
+mod stability;
 mod turns;
 pub(super) mod view;
 mod volumes;

@@ -12,6 +12,7 @@ use super::progress::{self, NodeStage, POLL, READY, of_node, state};
 use super::properties::INIT;
 use super::{known, output, server, view};
 use crate::diagnostics::ending::after_line;
+use crate::host::choices::has_verdict_rules;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::launch::setup::Setup;
@@ -64,12 +65,19 @@ impl Servers {
     fn must_wait(&self, io: &Io<'_, Vocabulary>) -> bool {
         let Nodes { after, service, .. } = self.nodes();
         let started = service.as_ref().map_or(&[][..], |service| &service.started);
+        // The wait for a port can outlast a workload, which must not end before the faults.
+        let is_workload = self.nodes().life() == Life::MustComplete && has_verdict_rules(io);
+        let groups = self.description.nodes.iter().enumerate().filter(|(_, nodes)| is_workload && nodes.awaits_ports());
+        let mut opening = groups.flat_map(|(group, _)| self.description.layout.members(group)).peekable();
         // Docker needs time for each start. Without the wait, the order of names would decide whether a dependency is ahead.
-        let is_early = !started.is_empty() && io.incarnation() == 1 && io.now() == Time::ZERO;
+        let is_early =
+            (!started.is_empty() || opening.peek().is_some()) && io.incarnation() == 1 && io.now() == Time::ZERO;
         is_early
             || progress::with(io, |progress| {
                 self.description.members_of(after).any(|id| progress.is_starting(id))
                     || self.description.members_of(started).any(|id| !progress.has_run(id))
+                    || (!progress.has_run(io.id())
+                        && opening.any(|id| progress.has_run(id) && progress.is_starting(id)))
             })
     }
 }

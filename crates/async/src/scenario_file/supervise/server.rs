@@ -3,17 +3,20 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use os::message::{Exit, JobId, JobOutput, Stream};
+use os::message::{Exit, JobId, JobOutput, Port, Stream};
 use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
 use super::group::Servers;
 use super::known;
 use super::operator::{Tasks, TestCommands};
 use super::output::judge;
+use super::ports::Ports;
 use super::probe::{Probe, Verdict};
 use super::progress::{NodeStage, READY, is_in_service, next_look, of_node, state, with};
 use super::properties::INIT;
+use super::stability::Stability;
 use crate::diagnostics::ending::after_line;
+use crate::host::choices::has_verdict_rules;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::scenario_file::model::nodes::{Life, Nodes};
@@ -41,6 +44,7 @@ pub(super) fn watch(
     });
     Box::new(Watch {
         tests: TestCommands::new(&servers.description),
+        stability: has_verdict_rules(io).then(|| Stability::new(servers.clone(), io)),
         servers,
         is_first_boot,
         is_ready: false,
@@ -61,6 +65,8 @@ struct Watch {
     probe: Option<Probe>,
     tasks: Tasks,
     tests: TestCommands,
+    /// A case without the verdict rules has none.
+    stability: Option<Stability>,
     /// The health check of a service until the heal, and the next look for that.
     resting: Option<(Probe, Time)>,
     /// A service that has failed is not ready before this.
@@ -76,10 +82,11 @@ impl Watch {
         self.servers.nodes()
     }
 
-    /// The time at which it is ready without any sign.
+    /// The time at which a service without a health check is ready.
     fn ready_at(&self) -> Option<Time> {
+        let by_ports = self.stability.as_ref().map_or(Some(Time::ZERO), |stability| stability.ready_from)?;
         (!self.is_ready && matches!(self.nodes().ready, Some(Ready::Uptime)))
-            .then(|| Time::from_duration(self.uptime.max(UPTIME)))
+            .then(|| Time::from_duration(self.uptime.max(UPTIME)).max(by_ports))
     }
 
     fn note_setback(&self, setback: &str, io: &Io<'_, Vocabulary>) {
@@ -95,7 +102,17 @@ impl Watch {
             .take()
             .filter(|_| self.nodes().service.is_some() && !io.is_healed())
             .map(|probe| (probe, io.now()));
-        of_node(io, |node| node.probation = Duration::ZERO);
+        let has_been_ready = of_node(io, |node| {
+            node.probation = Duration::ZERO;
+            std::mem::replace(&mut node.has_been_ready, true)
+        });
+        if !has_been_ready
+            && self.stability.is_some()
+            && self.nodes().awaits_ports()
+            && let Some(unused) = Ports::unused(self.nodes(), io)
+        {
+            state(OPERATOR_FACT, 0, format_args!("has not opened {unused}, so the run goes on without it"), io);
+        }
         if io.membership(io.id()) != Membership::Joining || self.tasks.join(io) {
             self.enter_service(io);
         }
@@ -170,6 +187,12 @@ impl Supervisor for Watch {
         }
     }
 
+    fn on_open_ports(&mut self, open: Vec<Port>, io: &mut Io<'_, Vocabulary>) {
+        if let Some(stability) = &mut self.stability {
+            stability.on_open_ports(open, self.is_signalled, io);
+        }
+    }
+
     fn on_job(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
         self.tests.hear(job, output, io);
         if self.tasks.hear(job, output, io) {
@@ -209,6 +232,9 @@ impl Supervisor for Watch {
             of_node(io, |node| node.stage = stage);
             Ending::Planned
         } else if self.nodes().restart_codes.contains(&exit.code) {
+            if let Some(stability) = self.stability.as_mut().filter(|_| !self.is_signalled) {
+                stability.on_exit(exit.code, &ending, io);
+            }
             if self.nodes().service.is_some() {
                 self.note_setback(&ending, io);
                 // A program can try for some seconds before it gives up.
@@ -231,6 +257,7 @@ impl Supervisor for Watch {
     }
 
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        self.stability.iter_mut().for_each(|stability| stability.act(io));
         if (!self.is_ready && self.nodes().ready.is_none()) || self.ready_at().is_some_and(|time| time <= io.now()) {
             self.become_ready(io);
         }
@@ -238,7 +265,9 @@ impl Supervisor for Watch {
             self.probe = Some(probe);
         }
         self.resting.iter_mut().for_each(|(_, look)| *look = next_look(io));
-        self.tasks.act(io).or_else(|| self.tests.act(self.is_ready, io)).or_else(|| self.probe.as_mut()?.act(io.now()))
+        // A test command may rely on the server of its own container.
+        let is_intact = self.is_ready && !(self.is_signalled && self.stability.is_some());
+        self.tasks.act(io).or_else(|| self.tests.act(is_intact, io)).or_else(|| self.probe.as_mut()?.act(io.now()))
     }
 
     fn deadline(&self) -> Option<Time> {
@@ -248,6 +277,7 @@ impl Supervisor for Watch {
             .chain(self.tasks.deadline())
             .chain(self.tests.deadline)
             .chain(self.ready_at())
+            .chain(self.stability.as_ref().and_then(|stability| stability.deadline))
             .chain(self.resting.as_ref().map(|(_, look)| *look))
             .min()
     }

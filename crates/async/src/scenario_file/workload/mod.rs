@@ -3,11 +3,13 @@
 //! | module | holds |
 //! |---|---|
 //! | `agenda` | when a client's next operation is due |
+//! | `final_write` | the write after the heal |
 //! | `load` | the planned times of operations |
 //! | `messages` | the receivers of the model `messages` |
 //! | `key_sets` | the keys of transactions over time |
 
 pub(super) mod agenda;
+pub(super) mod final_write;
 mod key_sets;
 pub(super) mod load;
 mod messages;
@@ -32,7 +34,12 @@ use crate::scenario_file::model::clients::{Clients, Model, VALUE_BYTES_MAX, Work
 use crate::vocabulary::Vocabulary;
 
 /// The accounts 0 to 4 begin with 100 each.
-pub(crate) const BANK: Bank = Bank::new(5, 100);
+pub(crate) const BANK: Bank = Bank::new(ACCOUNTS, 100);
+const ACCOUNTS: u32 = 5;
+
+/// Examples of the answers to transactions.
+const LISTS: &str = "ok [[1, 2], []]";
+const VALUES: &str = "ok [1, null]";
 
 /// The coverage goal that a script runs before the heal.
 pub(crate) const SCRIPT_STARTED: &str = "script_started";
@@ -129,11 +136,11 @@ impl Model {
             Model::Lock => of_lock(Lock::operation(id, io)),
             Model::ListAppend => of_transaction::<Vec<u64>>(
                 key_sets::moved(Transaction::list_append(Draw::of(id, io)), id, course, io),
-                "ok [[1, 2], []]",
+                LISTS,
             ),
             Model::Registers => of_transaction::<Option<u64>>(
                 key_sets::moved(Transaction::registers(Draw::of(id, io)), id, course, io),
-                "ok [1, null]",
+                VALUES,
             ),
             Model::Bank => of_bank(BANK.operation(Draw::of(id, io))),
             Model::Messages => of_messages(messages::draw(id, course, io)?),

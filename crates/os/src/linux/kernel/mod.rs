@@ -80,7 +80,9 @@ use self::scheduler::Scheduler;
 use self::semaphores::Semaphores;
 use crate::choice::Choice;
 use crate::code::Breakpoints;
-use crate::message::{Behaviour, Boot, Input, JobOutput, Output, Patient, Pause, Quotas, Runtime, Step, Stream, Time};
+use crate::message::{
+    Behaviour, Boot, Input, JobOutput, Output, Patient, Pause, Port, Quotas, Runtime, Step, Stream, Time,
+};
 
 /// The operating system of one node.
 pub struct Kernel {
@@ -130,6 +132,8 @@ pub struct Kernel {
     pub is_asked: bool,
     /// Whether no thread may run.
     pub is_suspended: bool,
+    /// The open ports, as the engine knows them.
+    ports: Vec<Port>,
 }
 
 /// What `/proc` needs from the real process.
@@ -207,6 +211,7 @@ impl Kernel {
             scheduler: boot.schedule.map(|schedule| Scheduler::new(schedule, boot.seed)),
             is_asked: false,
             is_suspended: false,
+            ports: Vec::new(),
         };
         kernel.expect_heal(boot.until_heal_ns);
         kernel.process.limits[libc::RLIMIT_NOFILE as usize] = boot.quotas.open_files.map(u64::from);
@@ -427,6 +432,7 @@ impl Kernel {
             if self.is_suspended { self.machine.deadline() } else { deadlines.into_iter().flatten().min() };
         let (patient, spins_in) = (self.patient(deadline_ns), self.spins_in());
         let has_children = self.children().next().is_some();
+        let ports = self.changed_ports();
         let machine = &mut self.machine;
         let (switch_count, switches) = self.scheduler.as_mut().map(Scheduler::take_switches).unwrap_or_default();
         Pause {
@@ -437,10 +443,24 @@ impl Kernel {
             struck: std::mem::take(&mut machine.base.choices.struck),
             accesses: machine.files.real.take_accesses(),
             has_children,
+            ports,
             spins_in,
             patient,
             last_read: has_ended.then(|| machine.files.last_read()).flatten(),
         }
+    }
+
+    fn changed_ports(&mut self) -> Option<Vec<Port>> {
+        self.jobs.as_ref()?;
+        let open = || {
+            let tcp = self.machine.tcp.served_ports().map(|number| Port { number, is_tcp: true });
+            tcp.chain(self.machine.udp.served_ports().map(|number| Port { number, is_tcp: false }))
+        };
+        if open().eq(self.ports.iter().copied()) {
+            return None;
+        }
+        self.ports = open().collect();
+        Some(self.ports.clone())
     }
 
     /// Returns the acknowledgements for which a step would change nothing but a timer. A step can also continue a busy thread, end a

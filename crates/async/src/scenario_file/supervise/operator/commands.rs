@@ -9,6 +9,7 @@ use sim::{Io, OPERATOR_FACT, Task, Time};
 use super::tasks::FIRST_JOB;
 use super::transcript::Transcript;
 use super::{CANCELLED, goal_of_test};
+use crate::host::choices::has_verdict_rules;
 use crate::host::supervisor::Order;
 use crate::scenario_file::model::{Description, TEMPLATES};
 use crate::scenario_file::supervise::progress::{self, POLL, TURN_ENDED, state};
@@ -33,6 +34,8 @@ struct Running {
     /// Whether a fault may have killed one of its processes.
     is_disturbed: bool,
     is_killed: bool,
+    /// Whether it runs until the bound of the recovery, and then fails it.
+    must_end: bool,
 }
 
 impl TestCommands {
@@ -75,19 +78,23 @@ impl TestCommands {
         }
         self.deadline = Some(io.now() + POLL);
         let is_late = io.is_healed() && *self.patient_until.get_or_insert(io.now() + patience) <= io.now();
-        if let Some((id, job)) =
-            self.jobs.iter_mut().find(|(_, job)| (are_cancelled || is_late) && !job.is_killed && !job.turn.is_alone())
+        if let Some((id, job)) = self
+            .jobs
+            .iter_mut()
+            .find(|(_, job)| (are_cancelled || (is_late && !job.must_end)) && !job.is_killed && !job.turn.is_alone())
         {
             job.is_killed = true;
             io.count(CANCELLED, 1);
             return Some(Order::KillJob(*id));
         }
         let turn = is_ready.then(|| progress::with(io, |progress| progress.start_turn(io.id())))??;
+        // In `squall run`, a command can wait for its turn until little time is left.
+        let must_end = has_verdict_rules(io) && !io.is_healed();
         let id = JobId(FIRST_TEST + turn.number);
         state(OPERATOR_FACT, 0, format_args!("starts `{}`", turn.name), io);
         self.jobs.insert(
             id,
-            Running { turn, transcript: Transcript::new(turn.name), is_disturbed: false, is_killed: false },
+            Running { turn, transcript: Transcript::new(turn.name), is_disturbed: false, is_killed: false, must_end },
         );
         Some(Order::StartJob(Job { id, words: vec![format!("{TEMPLATES}/{}", turn.name)] }))
     }
@@ -98,7 +105,7 @@ impl TestCommands {
         else {
             return;
         };
-        let Running { turn: Turn { name, number, .. }, transcript, is_disturbed, is_killed } =
+        let Running { turn: Turn { name, number, .. }, transcript, is_disturbed, is_killed, .. } =
             self.jobs.remove(&id).expect("it has just ended");
         // A shell may exit with 0 after the kill of its child.
         if is_killed || is_disturbed {

@@ -1,6 +1,6 @@
 //! How far a client has come.
 
-use sim::NodeId;
+use sim::{Case, ClientLoad, NodeId};
 
 use crate::scenario_file::workload::agenda::Agenda;
 
@@ -14,6 +14,14 @@ pub(crate) struct Machine {
     /// The operations after the heal, and those of them that have read their part.
     pub(crate) final_tries: u32,
     pub(crate) final_reads: u32,
+    /// Whether it has read all its parts.
+    pub(crate) has_read: bool,
+    /// Its writes after the heal.
+    pub(crate) final_writes: u32,
+    /// Whether one of them has succeeded, and no read has followed.
+    pub(crate) must_read_back: bool,
+    /// The lowest ordinal that no operation has had.
+    pub(crate) free_ordinal: u32,
     /// The last thing that went wrong, as a sentence without its subject.
     pub(crate) setback: Option<String>,
 }
@@ -32,11 +40,17 @@ pub(crate) enum Stage {
 }
 
 impl Machine {
+    pub(super) fn new(case: &Case, load: &ClientLoad) -> Machine {
+        Machine { agenda: Agenda::new(case, load), free_ordinal: load.operations, ..Machine::default() }
+    }
+
     /// Says what the client has failed to do.
     pub(super) fn missing(&self, id: NodeId) -> String {
         let setback = self.setback.as_ref().map_or(String::new(), |setback| format!(" (it last {setback})"));
         match self.stage {
             Stage::Waiting | Stage::SettingUp => format!("the set-up on {id}{setback} did not succeed"),
+            Stage::Working if self.must_read_back => format!("{id}{setback} could not read its final write back"),
+            Stage::Working if self.has_read => format!("the service answered reads, but {id}{setback} could not write"),
             Stage::Working => format!("{id}{setback} got no answers to its final reads"),
             _ => format!("the check on {id} did not end"),
         }

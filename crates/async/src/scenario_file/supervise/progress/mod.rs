@@ -58,6 +58,8 @@ pub(crate) struct Progress {
     pub(crate) has_warm_up: bool,
     /// Whether an operation has had a result, or a node has sent data to a script.
     pub(crate) has_answer: bool,
+    /// Whether a write has succeeded after the heal.
+    pub(crate) has_final_write: bool,
     /// The highest ordinal that has been due.
     furthest_ordinal: u32,
     ledger: Option<Ledger>,
@@ -207,12 +209,24 @@ impl Progress {
         }
     }
 
+    /// The nodes that must recover.
+    fn healed(&self) -> impl Iterator<Item = &NodeId> {
+        self.core.iter().flatten().filter(|id| !self.changes.is_leaving(**id) && !self.changes.has_left(**id))
+    }
+
     fn unready(&self) -> Option<NodeId> {
-        self.slowest(
-            self.core.iter().flatten().filter(|id| {
-                !self.ready.contains(id) && !self.changes.is_leaving(**id) && !self.changes.has_left(**id)
-            }),
-        )
+        self.slowest(self.healed().filter(|id| !self.ready.contains(id)))
+    }
+
+    /// Returns a healed node that has not recovered for good.
+    fn unstable(&self) -> Option<NodeId> {
+        let is_unstable = |node: &Node| node.unstable.is_some() && !node.has_completed();
+        self.healed().copied().find(|id| self.nodes.get(id).is_some_and(is_unstable))
+    }
+
+    /// Whether all clients have read their data after the heal.
+    pub(crate) fn has_final_reads(&self) -> bool {
+        self.clients.values().all(|it| it.has_read || it.stage > Stage::Working)
     }
 
     /// Returns the first of these nodes that does not just wait for another one.
@@ -221,7 +235,7 @@ impl Progress {
     }
 
     fn never_ready(&self, id: NodeId) -> String {
-        format!("{id} {}", self.nodes.get(&id).and_then(|node| node.missing.as_deref()).unwrap_or("did not boot"))
+        format!("{id} {}", self.nodes.get(&id).and_then(Node::shortfall).unwrap_or("did not boot"))
     }
 
     /// Whether a node has never been ready, and still must be. One outside of the healed core may stay down.

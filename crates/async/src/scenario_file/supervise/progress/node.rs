@@ -1,6 +1,9 @@
 //! How far a node has come.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
+
+use os::message::Port;
 
 use crate::scenario_file::model::nodes::Life;
 
@@ -18,6 +21,13 @@ pub(crate) struct Node {
     pub(crate) probation: Duration,
     /// Why it is not ready, as a sentence without its subject.
     pub(crate) missing: Option<String>,
+    pub(crate) has_been_ready: bool,
+    /// The ports on which it has served.
+    pub(crate) ports: BTreeSet<Port>,
+    /// The time that its next try must last, and the reason as a sentence without its subject.
+    pub(crate) relapse: Option<(Duration, String)>,
+    /// Why it has not recovered for good, as such a sentence.
+    pub(crate) unstable: Option<String>,
 }
 
 /// A node never goes back to an earlier stage: after a wipe it runs `init` again, but stays `Started` for those that depend on it.
@@ -44,6 +54,12 @@ impl Node {
             self.stage = NodeStage::Initialising;
         }
         self.missing = Some(missing.into());
+    }
+
+    /// Says why it is not ready, or has not recovered. At each moment of a crash loop something else is missing.
+    pub(super) fn shortfall(&self) -> Option<&str> {
+        let relapse = self.relapse.as_ref().map(|(_, reason)| reason);
+        self.unstable.as_ref().or(relapse).or(self.missing.as_ref()).map(String::as_str)
     }
 
     pub(crate) fn has_started(&self) -> bool {

@@ -8,7 +8,6 @@ use sim::{
 use super::{Ledger, Machine, Node, NodeStage, Progress, READY, RECOVERY, Stage, TURN_ENDED};
 use crate::scenario_file::model::TurnRules;
 use crate::scenario_file::supervise::turns::Turns;
-use crate::scenario_file::workload::agenda::Agenda;
 use crate::vocabulary::Vocabulary;
 
 /// Demands that the healed nodes are ready, and that each client comes to its end.
@@ -40,7 +39,7 @@ impl Liveness<Vocabulary> for Recovered {
     fn begin(&mut self, case: &Case) {
         self.is_optional =
             case.unbounded || case.ignored_properties.contains(&format!("{}::{RECOVERY}", case.scenario));
-        let machine = |load| Machine { agenda: Agenda::new(case, load), ..Machine::default() };
+        let machine = |load| Machine::new(case, load);
         let spares = self.operator.spares(&case.nodes);
         *self.progress.lock() = Progress {
             starting_groups: (0..self.groups as u64).collect(),
@@ -100,17 +99,21 @@ impl Liveness<Vocabulary> for Recovered {
 
     fn met(&self) -> bool {
         let progress = self.progress.lock();
-        progress.has_recovered() && progress.spinning.is_empty() && progress.turns.open().next().is_none()
+        progress.has_recovered()
+            && progress.unstable().is_none()
+            && progress.spinning.is_empty()
+            && progress.turns.open().next().is_none()
     }
 
     fn missing(&self) -> String {
         let progress = self.progress.lock();
-        if let Some(node) = progress.unready() {
+        if let Some(node) = progress.unready().or_else(|| progress.unstable()) {
             return progress.never_ready(node);
         }
         // Those that wait or rest depend on the others.
         let is_busy = |stage| [Stage::SettingUp, Stage::Working, Stage::Checking].contains(&stage);
-        let busy = progress.clients.iter().find(|(_, it)| is_busy(it.stage));
+        let busy = progress.clients.iter().filter(|(_, it)| is_busy(it.stage));
+        let busy = busy.min_by_key(|(_, it)| it.stage == Stage::Working && it.has_read);
         let spin =
             progress.spinning.first_key_value().map(|(id, place)| format!("{id} did not leave its loop in {place}"));
         busy.map(|(id, machine)| machine.missing(*id))

@@ -205,6 +205,10 @@ impl Connections {
         Ok(())
     }
 
+    pub fn served_ports(&self) -> impl Iterator<Item = u16> {
+        self.listeners.iter().filter_map(|(_, id)| self.get(*id).endpoint.served_port())
+    }
+
     pub fn accept(&mut self, id: Id) -> Result<Id, Error> {
         let listener = self.get_mut(id);
         if listener.state != State::Listen {

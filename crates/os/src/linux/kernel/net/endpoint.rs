@@ -55,6 +55,12 @@ impl Endpoint {
         self.socket.options.domain
     }
 
+    /// The port of a server. One that the kernel has chosen would be another one after a restart.
+    pub fn served_port(&self) -> Option<u16> {
+        let is_served = self.keeps_port && self.peer.is_none() && !self.local.ip().to_canonical().is_loopback();
+        is_served.then(|| self.local.port())
+    }
+
     pub fn is_v6_only(&self) -> bool {
         self.socket.options.is_on(V6_ONLY)
     }

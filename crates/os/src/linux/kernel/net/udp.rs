@@ -226,6 +226,10 @@ impl Datagrams {
         self.sockets.get_mut(&id).expect("an open socket is known")
     }
 
+    pub fn served_ports(&self) -> impl Iterator<Item = u16> {
+        self.sockets.values().filter_map(|udp| udp.endpoint.served_port())
+    }
+
     pub fn close(&mut self, id: Id) {
         let mut udp = self.sockets.remove(&id).expect("a socket is closed once");
         self.ports.release(id, &mut udp.endpoint);

@@ -1,0 +1,33 @@
+//! The ports that a service declares, by `ports`, `expose` and the `EXPOSE` of its image.
+//!
+//! They only tell what to wait for. So an entry that names no port is left out, and is no mistake.
+
+use std::collections::BTreeSet;
+
+use os::message::Port;
+
+use crate::scenario_file::keys::tree::Node;
+
+/// Reads the entries of `ports` and `expose`, in their short and their long form.
+pub(super) fn read(entries: &[Node]) -> BTreeSet<Port> {
+    let text = |entry: &Node| {
+        let mut keys = entry.clone().keys_or("target").ok()?;
+        let target = keys.take("target").text().ok()?;
+        Some(keys.take("protocol").text().map_or(target.clone(), |protocol| format!("{target}/{protocol}")))
+    };
+    entries.iter().filter_map(text).flat_map(|text| parse(&text)).collect()
+}
+
+/// Returns the ports of the container in a text such as `127.0.0.1:8080-8081:80-81/udp`.
+pub(super) fn parse(text: &str) -> Vec<Port> {
+    let (numbers, protocol) = text.split_once('/').unwrap_or((text, "tcp"));
+    let own = numbers.rsplit(':').next().unwrap_or(numbers);
+    let (first, last) = own.split_once('-').unwrap_or((own, own));
+    let is_tcp = protocol.eq_ignore_ascii_case("tcp");
+    match (first.trim().parse::<u16>(), last.trim().parse()) {
+        (Ok(first), Ok(last)) if is_tcp || protocol.eq_ignore_ascii_case("udp") => {
+            (first..=last).map(|number| Port { number, is_tcp }).collect()
+        }
+        _ => Vec::new(),
+    }
+}
