@@ -34,15 +34,15 @@ impl Template {
         Template::parse(&mut text, false)
     }
 
-    /// Parses all of `rest`, or if it `is_inner`, as far as the closing brace.
+    /// Parses all of `rest`, or if it `is_inner`, as far as the closing brace. The braces of an inner text must come in pairs.
     fn parse(rest: &mut &str, is_inner: bool) -> Result<Template, Problem> {
-        let mut parts = Vec::new();
+        let (mut parts, mut open_braces) = (Vec::new(), 0_usize);
         let begins_word = |text: &str| text.starts_with(|first: char| first.is_ascii_lowercase());
         while let Some(letter) = rest.chars().next() {
             *rest = &rest[letter.len_utf8()..];
             let escaped = rest.strip_prefix('{').filter(|inner| begins_word(inner));
             let text = match (letter, escaped) {
-                ('}', _) if is_inner => return Ok(Template(parts)),
+                ('}', _) if is_inner && open_braces == 0 => return Ok(Template(parts)),
                 ('{', _) if begins_word(rest) => {
                     parts.push(Part::parse(rest, is_inner)?);
                     continue;
@@ -60,12 +60,17 @@ impl Template {
                 }
                 _ => letter.into(),
             };
+            open_braces = (open_braces + text.matches('{').count()).saturating_sub(text.matches('}').count());
             match parts.last_mut() {
                 Some(Part::Text(before)) => before.push_str(&text),
                 _ => parts.push(Part::Text(text)),
             }
         }
-        if is_inner { Err(Problem::expected("a `}` at the end of {GROUP: TEXT}")) } else { Ok(Template(parts)) }
+        if is_inner {
+            Err(Problem::expected("a `}` at the end of {GROUP: TEXT}, and one for each `{` within it"))
+        } else {
+            Ok(Template(parts))
+        }
     }
 
     /// Returns the template for a word of a command line. It keeps the placeholders that need no other table, and escapes other braces.
