@@ -4,6 +4,8 @@
 unset CARGO_MANIFEST_DIR
 SIM_DIR=$(cd "$bundle" && pwd)/sim-seeds
 export SIM_DIR
+# All shards of a scenario with the date `today` need the same one.
+export SIM_TODAY="${SIM_TODAY:-@TODAY@}"
 
 results=$bundle/nights/$night
 # Each program and campaign has a folder of its own, so a night never mixes the shards of two builds.

@@ -178,6 +178,8 @@ pub enum DiskOutput {
     Describe(FileId, Box<Attributes>),
     /// Moves the writes so far to the cache of the drive.
     WriteBack(FileId),
+    /// The program has closed a file for the first time since it truncated it to zero.
+    Close(FileId),
     /// Makes changes durable.
     Sync {
         /// The file or folder.

@@ -22,6 +22,11 @@ impl Ended {
         match self.0 {}
     }
 
+    /// Whether a limit of the real machine can be the cause.
+    pub fn may_be_of_host(&self) -> bool {
+        match self.0 {}
+    }
+
     /// Returns a sentence and a way out, if the reason is a limit of the harness.
     pub fn limit(&self) -> Option<(String, &'static str)> {
         match self.0 {}
@@ -103,6 +108,16 @@ pub fn start_with(_: Vec<CString>, _: Vec<CString>, _: Vec<CString>) {
 /// Is never called, because no node runs.
 pub fn exec(_: &std::path::Path) -> Exit {
     unreachable!("no node runs on this platform")
+}
+
+/// Is never called, because no node runs.
+pub fn cannot_start(_: crate::message::Subject, _: String, _: &str) -> ! {
+    unreachable!("no node runs on this platform")
+}
+
+/// Returns none, because no node runs.
+pub fn host_limits() -> Vec<String> {
+    Vec::new()
 }
 
 /// Returns none, because no node runs.

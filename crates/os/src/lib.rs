@@ -48,7 +48,8 @@ pub use platform::{
     Ended, Nursery, Process, Snapshot, exit, host_level, is_inside, printed_by, serve, tell, uptime, watch_panics,
 };
 pub use platform::{
-    arguments, call_name, copy_of_program, describe_real, exec, has_disk_error, is_instrumented, start_with, variables,
+    arguments, call_name, cannot_start, copy_of_program, describe_real, exec, has_disk_error, host_limits,
+    is_instrumented, start_with, variables,
 };
 
 /// The most arguments of a node, without the name of its program.

@@ -328,6 +328,24 @@ pub enum Output {
         /// The number of the signal.
         signal: i32,
     },
+    /// A signal has ended a process other than the first, and that is no routine.
+    ChildKilled {
+        /// Its id.
+        id: u32,
+        /// The name of its thread.
+        name: String,
+        /// The number of the signal.
+        signal: i32,
+    },
+    /// A program cannot start, because its set-up has a mistake. The node ends, unless it is that of a job.
+    CannotStart {
+        /// What is wrong.
+        subject: Subject,
+        /// Why, as a sentence without its subject.
+        reason: String,
+        /// What the user can do, as part of a sentence.
+        way_out: String,
+    },
     /// The program called a function that is not simulated. It answers the next step with its [`Backtrace`](Self::Backtrace).
     Unsupported {
         /// What the program did or needs, as a sentence without its subject.
@@ -352,6 +370,21 @@ pub enum Output {
     Exhausted(Quota),
     /// The state of the machine that its next process inherits, such as connections that are still closing.
     Remains(Vec<u8>),
+}
+
+/// The part of a set-up that keeps a program from starting.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Subject {
+    /// The executable of the first process.
+    Program,
+    /// The executable of a [`Job`], by its first word.
+    Job(String),
+    /// [`Boot::user`].
+    User,
+    /// [`Runtime::groups`].
+    Groups,
+    /// The working folder.
+    Folder,
 }
 
 /// An output of a program.
@@ -433,10 +466,15 @@ impl postcard::ser_flavors::Flavor for Appender<'_> {
 
 /// Returns a sentence about a process that a signal of Linux has ended.
 pub fn killed_by(signal: i32) -> String {
+    format!("the process was killed by {}", signal_text(signal))
+}
+
+/// Returns a text such as `signal 6 (SIGABRT)`.
+pub fn signal_text(signal: i32) -> String {
     const NAMES: [&str; 15] = [
         "HUP", "INT", "QUIT", "ILL", "TRAP", "ABRT", "BUS", "FPE", "KILL", "USR1", "SEGV", "USR2", "PIPE", "ALRM",
         "TERM",
     ];
     let name = usize::try_from(signal - 1).ok().and_then(|index| NAMES.get(index));
-    format!("the process was killed by signal {signal}{}", name.map_or(String::new(), |name| format!(" (SIG{name})")))
+    format!("signal {signal}{}", name.map_or(String::new(), |name| format!(" (SIG{name})")))
 }

@@ -11,3 +11,8 @@ pub use crate::judge::boxed::{BoxedChecks, BoxedSurvival};
 pub mod model {
     pub use crate::case::model::{Action, Cue, Item, Moment, Onset, Plan, Trigger};
 }
+
+/// Tells that a process has closed a file that it had truncated to zero.
+pub fn close_file<P: crate::Protocol>(disk: &mut crate::file_system::FileSystem<'_, '_, P>, file: crate::File) {
+    disk.close(file);
+}

@@ -8,14 +8,15 @@ use std::process::Termination;
 use std::thread;
 use std::time::Duration;
 
-use campaign::internal::{boxed, settled_by};
+use campaign::internal::{boxed, resolve_date, settled_by};
 use campaign::{Builder, Scenario};
 use oracle::bank::{Balanced, Bank};
 use oracle::isolation::{Isolation, Level};
 use oracle::linearizability::Model;
-use os::message::Exit;
+use os::message::{Exit, Subject};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use sim::internal::knobs::DATE_S;
 use sim::internal::labels::is_reserved;
 use sim::internal::{BoxedChecks, BoxedSurvival};
 use sim::{
@@ -183,6 +184,22 @@ where
     #[must_use]
     pub fn crash_model(self, model: CrashModel) -> Self {
         self.scenario(|builder| builder.crash_model(model))
+    }
+
+    /// Sets the wall clock at the start of fresh seeds: `"2026-03-01"`, `"2026-03-01T12:00:00Z"`, or `"today"`. By default it shows
+    /// 14 November 2023. A stored case keeps its own date.
+    ///
+    /// With `"today"`, a certificate that was issued before the test is valid. Printed commands then fix the date by `SIM_TODAY`.
+    ///
+    /// # Panics
+    /// Panics if the text is no such date from 1971 to 2199.
+    #[must_use]
+    #[track_caller]
+    pub fn date(self, date: &str) -> Self {
+        match resolve_date(date) {
+            Ok(date_s) => self.scenario(|builder| builder.knob(DATE_S, date_s..=date_s)),
+            Err(problem) => panic!("date: {problem}"),
+        }
     }
 
     /// Turns all [choices](sim::CHOICE_PREFIX) of the simulated Linux off in fresh seeds, also `SIGTERM` and `SIGCONT`. A later
@@ -378,8 +395,13 @@ impl Mains {
             };
             let main = main.expect("two different scenarios of one test need different names");
             let replaced = launch.executable.take().map(|path| Main::Executable(path.into()));
-            if let Err(error) = launch.carry_out() {
-                return error.to_string();
+            match launch.carry_out() {
+                Ok(()) => {}
+                // Only a scenario file replaces the program.
+                Err(error) if replaced.is_some() && !os::has_disk_error() => {
+                    os::cannot_start(Subject::Folder, error.to_string(), "choose a folder that its user may enter")
+                }
+                Err(error) => return error.to_string(),
             }
             os::exit(match replaced.as_ref().unwrap_or(main) {
                 Main::Linked(function) => function(place.expect("a process without a place is idle")),

@@ -44,6 +44,14 @@ pub fn give_up(limit: &str, way_out: &str, backtrace: &str) -> ! {
     sim::not_simulated(&format!("{limit}.\nway out: {way_out}"), backtrace)
 }
 
+/// Ends the run, because the real machine has refused something. A low limit of this process is then the most likely cause.
+pub fn give_up_on_host(limit: &str, way_out: &str) -> ! {
+    match &os::host_limits()[..] {
+        [] => give_up(limit, way_out, ""),
+        limits => give_up(limit, &format!("raise `{}`; or else {way_out}", limits.join("` or `")), ""),
+    }
+}
+
 /// Splits a backtrace into frames: a function, and a line with its place if that is known.
 fn frames(backtrace: &str) -> Vec<String> {
     let mut frames: Vec<String> = Vec::new();

@@ -7,6 +7,7 @@ use std::panic::{self, AssertUnwindSafe};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::Scenario;
+use campaign::internal::refuse_mistake;
 use os::inputs::{RESOLVER_FILE, hosts_file};
 use serde::{Deserialize, Serialize};
 use sim::{Io, NodeId, OperationId, RunContext};
@@ -15,6 +16,7 @@ use super::contacts::Contacts;
 use super::disk;
 use super::supervisor::{Supervised, Supervisor};
 use crate::launch::container::Container;
+use crate::launch::keys::Keys;
 use crate::launch::layout::Layout;
 use crate::launch::nurseries::Route;
 use crate::launch::runner::Runner;
@@ -75,6 +77,7 @@ pub(crate) struct Prepared {
     pub(crate) addresses: Addresses,
     pub(crate) boot_arguments: BootArguments,
     pub(crate) container: Container,
+    pub(crate) keys: Keys,
     pub(crate) is_executable: bool,
     pub(crate) supervisor: Option<Box<dyn Supervisor>>,
     pub(crate) contacts: Option<Contacts>,
@@ -96,15 +99,18 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
         io.context().get::<sim::internal::Probe>().inspect(|probe| probe.name(io.id(), &place.host().name));
     }
     let program = place.group().unwrap_or(io.scenario());
-    let (setup, supervisor) = match &blueprint.setups.supervised {
+    let (mut setup, supervisor) = match &blueprint.setups.supervised {
         Some(supervised) => (supervised.start)(&place, io),
         None => (blueprint.setup(io.id(), &place, io.context()), None),
     };
     let is_executable = setup.executable.is_some() || blueprint.is_executable(&place);
     let hosts = blueprint.hosts(&place, io);
+    let keys = std::mem::take(&mut setup.keys);
     let setup = setup.split(program, &hosts[0].0, is_executable);
-    let (launch, mut files, container) =
-        setup.unwrap_or_else(|mistake| sim::not_simulated(&format!("has a set-up with {mistake}"), ""));
+    let (launch, mut files, container) = setup.unwrap_or_else(|mistake| match &keys.program {
+        Some(key) => refuse_mistake(&format!("{key}: its machine has {mistake}")),
+        None => sim::not_simulated(&format!("has a set-up with {mistake}"), ""),
+    });
     if io.has_new_disk() {
         if container.image.is_some() {
             for (path, text) in [("/etc/hosts", hosts_file(&hosts)), ("/etc/resolv.conf", RESOLVER_FILE.into())] {
@@ -121,6 +127,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
         addresses: layout.addresses.clone(),
         boot_arguments: BootArguments { place: blueprint.setups.supervised.is_none().then_some(place), launch },
         container,
+        keys,
         is_executable,
         supervisor,
         contacts: counts_contacts.then(Contacts::default),

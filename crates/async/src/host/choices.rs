@@ -6,8 +6,8 @@ use campaign::Builder;
 use os::choice::Choice;
 use os::message::Behaviour;
 use sim::internal::knobs::{
-    DISK_ERROR_PPM, DISK_RECOVERY_PPM, FAILED_PAGES_PPM, LISTING_PPM, PREEMPTION_PPM, SHORT_WRITE_PPM, SPLIT_PPM,
-    SPURIOUS_WAKE_PPM, TIMER_SLACK_NS, VERDICT_RULES, WAKE_ORDER_PPM,
+    DELAYED_APPENDS, DISK_ERROR_PPM, DISK_RECOVERY_PPM, FAILED_PAGES_PPM, LISTING_PPM, PREEMPTION_PPM, SHORT_WRITE_PPM,
+    SPLIT_PPM, SPURIOUS_WAKE_PPM, TIMER_SLACK_NS, VERDICT_RULES, WAKE_ORDER_PPM,
 };
 use sim::{
     CHOICE_PREFIX, CRASH_MODEL, Checks, CrashModel, FULL_VDSO, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL,
@@ -27,8 +27,16 @@ pub(crate) const SCHEDULES: RangeInclusive<u64> =
     ThreadSchedule::RandomWalk.to_knob()..=ThreadSchedule::Starvation.to_knob();
 
 /// The knobs that are off in [classic](Plans::classic) seeds. Each new one belongs here.
-const NOT_CLASSIC: [&str; 7] =
-    [FULL_VDSO, WRITEBACK, sim::FIXED_FOLDER, SIGSTOP_PPM, PREEMPTION_PPM, PROCESSOR_LEVEL, VERDICT_RULES];
+const NOT_CLASSIC: [&str; 8] = [
+    DELAYED_APPENDS,
+    FULL_VDSO,
+    WRITEBACK,
+    sim::FIXED_FOLDER,
+    SIGSTOP_PPM,
+    PREEMPTION_PPM,
+    PROCESSOR_LEVEL,
+    VERDICT_RULES,
+];
 
 /// Returns the name of the knob, and the largest value of a fresh seed.
 fn knob(choice: Choice) -> (&'static str, u64) {

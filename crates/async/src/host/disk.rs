@@ -7,6 +7,7 @@ use os::message::{Boot, Input};
 use sim::file_system::{self, FileSystem, Kind, Stored};
 use sim::{Io, Protocol, Request};
 
+use super::choices::has_verdict_rules;
 use crate::launch::setup::{Files, Initial};
 
 /// The bytes in the message of a boot that are set aside for all but the data of a file.
@@ -23,6 +24,8 @@ pub(crate) struct Disk {
 /// Puts the files of a set-up on a new disk. Real files still show through the folders on their way.
 pub(crate) fn install<P: Protocol>(files: &Files, io: &mut Io<'_, P>) {
     let (wall_ns, mut inode) = (io.wall().as_nanos(), Attributes::root().inode);
+    let runs_binaries = has_verdict_rules(io);
+    let is_program = |bytes: &[u8]| bytes.starts_with(b"#!") || (runs_binaries && bytes.starts_with(b"\x7fELF"));
     let mut disk = io.file_system();
     for (path, initial) in files {
         let (mut folder, mut end) = (file_system::ROOT, 0);
@@ -35,7 +38,7 @@ pub(crate) fn install<P: Protocol>(files: &Files, io: &mut Io<'_, P>) {
                 inode += 1;
                 let (mode, real, bytes) = match initial {
                     Initial::File(bytes) if end == path.len() => {
-                        (Attributes::REGULAR | if bytes.starts_with(b"#!") { 0o111 } else { 0 }, None, &bytes[..])
+                        (Attributes::REGULAR | if is_program(bytes) { 0o111 } else { 0 }, None, &bytes[..])
                     }
                     _ if is_hidden || (matches!(initial, Initial::EmptyFolder) && end + 1 == path.len()) => {
                         (Attributes::FOLDER, None, &[][..])
@@ -104,6 +107,7 @@ impl Disk {
             DiskOutput::Punch(id, bytes) => disk.punch(files[&id], bytes),
             DiskOutput::Describe(id, attributes) => disk.set_attributes(files[&id], encode(&attributes)),
             DiskOutput::WriteBack(id) => disk.write_back(files[&id]),
+            DiskOutput::Close(id) => sim::internal::close_file(&mut disk, files[&id]),
             DiskOutput::Sync { file, scope, fails, ticket } => {
                 let (file, fails) = (files[&file], fails.map(for_engine));
                 let request = match scope {

@@ -35,7 +35,8 @@ use std::sync::Arc;
 
 use os::Ended;
 use os::disk::Mount;
-use os::message::{Boot, Exit, Input, JobId, JobOutput, Output, Panic, Pause, killed_by};
+use os::message::{Boot, Exit, Input, JobId, JobOutput, Output, Panic, Pause, Subject, killed_by, signal_text};
+use sim::internal::labels::CHILD_NOTE;
 use sim::internal::set_unserved;
 use sim::{Io, NodeId, OperationId, Process, Refusal, Request, SWITCHES, Signal, Stop, THREAD_NOTE, Time};
 
@@ -47,9 +48,10 @@ use self::listener::{OutputEvent, OutputListener};
 use self::supervisor::{Order, Supervision};
 use self::transport::{Transport, encode, is_healed, until_heal_ns};
 use crate::checks::{activity, assertions};
-use crate::diagnostics::ending::{frames_of_program, give_up, shortened};
+use crate::diagnostics::ending::{frames_of_program, give_up, give_up_on_host, shortened};
 use crate::diagnostics::output::Printed;
 use crate::diagnostics::sanitizer::{Report, Scanner};
+use crate::launch::keys::Keys;
 use crate::record::{Stated, Told, interned};
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::addresses::Addresses;
@@ -64,6 +66,7 @@ pub struct Hosted {
     addresses: Addresses,
     transport: Transport,
     exit_policy: ExitPolicy,
+    keys: Keys,
     disk: Disk,
     printed: Printed,
     /// Only an executable has one.
@@ -189,8 +192,17 @@ impl Process for Hosted {
 
 impl Hosted {
     fn start(started_ns: u64, remains: Option<Vec<u8>>, io: &mut Io<'_, Vocabulary>) -> Hosted {
-        let Prepared { process, hosts, addresses, boot_arguments, container, is_executable, supervisor, contacts } =
-            prepare(io);
+        let Prepared {
+            process,
+            hosts,
+            addresses,
+            boot_arguments,
+            container,
+            keys,
+            is_executable,
+            supervisor,
+            contacts,
+        } = prepare(io);
         choices::decide_failed_pages(io);
         io.set_finished(false);
         io.set_spared(supervisor.as_ref().is_some_and(|supervisor| supervisor.is_spared()));
@@ -199,6 +211,7 @@ impl Hosted {
             addresses,
             transport: Transport::new(process, started_ns, io),
             exit_policy: ExitPolicy::new(container.stop_signal, io),
+            keys,
             disk: Disk::default(),
             printed: Printed::default(),
             scanner: is_executable.then(Scanner::default),
@@ -299,6 +312,7 @@ impl Hosted {
             self.fail_by_any_report(io);
             self.printed.rescue(io);
             match ended.limit() {
+                Some((limit, way_out)) if ended.may_be_of_host() => give_up_on_host(&limit, way_out),
                 Some((limit, way_out)) => give_up(&limit, way_out, ""),
                 None => {
                     sim::panic_from("", 0, ended.suspect().map_or(ended.reason(), |it| breakpoints::learn(it, io)), "")
@@ -421,6 +435,12 @@ impl Hosted {
             }
             Output::Killed { signal } => self.fail(Panic { message: killed_by(signal), ..Panic::default() }, io),
             Output::Exited(exit) => self.exit(exit, io),
+            Output::ChildKilled { id, name, signal } => {
+                self.printed.note(format!("{CHILD_NOTE}{id} {name:?} was killed by {}", signal_text(signal)), io);
+            }
+            Output::CannotStart { subject: Subject::Job(_), .. }
+                if self.is_visited || !choices::has_verdict_rules(io) => {}
+            Output::CannotStart { subject, reason, way_out } => self.keys.refuse(&subject, &reason, &way_out, io.now()),
             Output::Unsupported { limit, way_out } => {
                 self.printed.rescue(io);
                 give_up(&limit, &way_out, &self.backtrace());

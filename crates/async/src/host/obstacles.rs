@@ -1,6 +1,7 @@
 //! Counts the absent calls and the limits that a program meets. A count is no event, so digests do not depend on it.
 
 use os::message::Quota;
+use sim::internal::labels::FIXED_LIMIT_SUFFIX;
 use sim::{ABSENT_PREFIX, Io, LIMIT_PREFIX, PROCESS_PREFIX};
 
 use crate::record::interned;
@@ -11,13 +12,13 @@ pub(super) fn count_absent(call: &str, io: &mut Io<'_, Vocabulary>) {
 }
 
 pub(super) fn count_limit(quota: Quota, io: &mut Io<'_, Vocabulary>) {
-    let (value, what) = match quota {
-        Quota::OpenFiles(value) => (value, "open files (limits.open_files)"),
-        Quota::Watches(value) => (value, "inotify watches (limits.watches)"),
-        Quota::Processes(value) => (value, "processes (fixed by the harness)"),
-        Quota::Threads(value) => (value, "threads (fixed by the harness)"),
+    let (value, what, origin) = match quota {
+        Quota::OpenFiles(value) => (value, "open files", " (limits.open_files)"),
+        Quota::Watches(value) => (value, "inotify watches", " (limits.watches)"),
+        Quota::Processes(value) => (value, "processes", FIXED_LIMIT_SUFFIX),
+        Quota::Threads(value) => (value, "threads", FIXED_LIMIT_SUFFIX),
     };
-    count(&format!("{LIMIT_PREFIX}{value} {what}"), io);
+    count(&format!("{LIMIT_PREFIX}{value} {what}{origin}"), io);
 }
 
 /// An outcome has only the sum over all processes, and a failure names each one.

@@ -55,6 +55,8 @@ struct Platform {
 pub(super) struct Configuration {
     #[serde(flatten)]
     platform: Platform,
+    /// Builders write any value here, and no runtime refuses one.
+    pub(super) created: Option<serde_json::Value>,
     pub(super) config: Option<Defaults>,
     pub(super) rootfs: Layers,
 }

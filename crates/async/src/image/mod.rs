@@ -23,6 +23,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::{fs, io};
 
+use campaign::internal::parse_date;
 use os::image::{Content, Entry, Listing, walk};
 use serde::{Deserialize, Serialize};
 
@@ -34,11 +35,16 @@ pub(crate) use self::mounts::Layer;
 /// The file of an unpacked image that has its [`Summary`].
 const SUMMARY: &str = "summary.json";
 
+/// Docker appeared in 2013. An earlier time of creation, such as 1970 or 1980, is the constant of a reproducible build.
+const FIRST_IMAGE_S: u64 = 1_356_998_400;
+
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Image {
     /// The digest of its configuration, which has those of its layers. It does not depend on their compression.
     pub(crate) digest: String,
     pub(crate) defaults: Defaults,
+    /// The time of its creation in seconds since 1970, if that is known.
+    pub(crate) created_s: Option<u64>,
     /// The real folders with its files. That of its mounts comes first.
     pub(crate) folders: Vec<String>,
     passwd: String,
@@ -55,7 +61,7 @@ impl Image {
     /// Opens the image with a name, or with a path from the folder of a scenario. An error is one line.
     pub(crate) fn open(name: &str, beside: &Path) -> io::Result<Image> {
         let (archive, manifest) = sources::find(name, beside)?;
-        let (digest, Configuration { config, rootfs, .. }) = manifest.configuration(&archive)?;
+        let (digest, Configuration { created, config, rootfs, .. }) = manifest.configuration(&archive)?;
         let folder = cache::entry(
             &folder_name(&digest),
             |folder| summary(folder).is_ok(),
@@ -72,6 +78,7 @@ impl Image {
         )?;
         Ok(Image {
             digest,
+            created_s: created.and_then(|time| parse_date(time.as_str()?)).filter(|time_s| *time_s >= FIRST_IMAGE_S),
             defaults: config.unwrap_or_default(),
             passwd: summary(&folder)?.passwd,
             folders: vec![folder.display().to_string()],

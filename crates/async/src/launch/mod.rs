@@ -9,11 +9,13 @@
 //! | `nurseries` | the copies of this program in which the nodes run |
 //! | `setup` | arguments, variables, the working folder and initial files |
 //! | `container` | the user and the limits |
+//! | `keys` | the keys of a scenario file behind a set-up |
 //! | `layout` | the group and the name of each node |
 
 pub(crate) mod container;
 pub(crate) mod fingerprints;
 pub(crate) mod inputs;
+pub(crate) mod keys;
 pub(crate) mod layout;
 pub(crate) mod nurseries;
 mod recording;

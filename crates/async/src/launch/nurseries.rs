@@ -7,7 +7,7 @@ use std::{env, thread};
 
 use os::Nursery;
 
-use crate::diagnostics::ending::give_up;
+use crate::diagnostics::ending::give_up_on_host;
 use crate::inspector::Library;
 
 /// The variable with the name of the program that a copy shall run.
@@ -67,7 +67,7 @@ impl Route {
         });
         nursery.unwrap_or_else(|error| {
             let limit = format!("cannot start a copy of this program: {error}");
-            give_up(&limit, "allow more processes and memory, or use fewer jobs", "")
+            give_up_on_host(&limit, "allow more processes and memory, or use fewer jobs")
         })
     }
 }

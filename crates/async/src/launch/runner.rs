@@ -9,7 +9,7 @@ use campaign::Memo;
 use os::{Ended, Nursery, Process};
 
 use super::recording::{Position, Recordings, check};
-use crate::diagnostics::ending::give_up;
+use crate::diagnostics::ending::give_up_on_host;
 
 /// A shorter replay is cheaper than a snapshot.
 const REPLAY_MIN: usize = 64;
@@ -60,7 +60,7 @@ impl Runner {
 
         process.exchange(message, answer).inspect_err(|ended| match ended.suspect() {
             Some(_) => self.position.iter().for_each(|position| position.record_spin(message, ended)),
-            // The OOM killer may have struck because of our snapshots, so the run repeats without them.
+            // Our snapshots may have called the OOM killer, or raised the measured memory. So the run repeats without them.
             None => Memo::spoil(),
         })?;
         self.position.take_if(|position| !position.record(message, answer));
@@ -83,6 +83,6 @@ fn catch_up(position: &Position, nursery: &'static Nursery, answer: &mut Vec<u8>
 
 fn boot(nursery: &'static Nursery) -> Process {
     nursery.boot().unwrap_or_else(|error| {
-        give_up(&format!("cannot start: {error}"), "allow more processes, or use fewer jobs", "")
+        give_up_on_host(&format!("cannot start: {error}"), "allow more processes, or use fewer jobs")
     })
 }

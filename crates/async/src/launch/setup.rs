@@ -8,6 +8,7 @@ use std::path::{Component, Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use super::container::{Container, ContainerError};
+use super::keys::Keys;
 use crate::checks::assertions::{DEVICE, VARIABLE};
 
 /// The largest file of a simulated disk.
@@ -50,6 +51,7 @@ pub struct Setup {
     /// What the process runs in place of its program.
     pub(crate) executable: Option<PathBuf>,
     pub(crate) container: Container,
+    pub(crate) keys: Keys,
 }
 
 impl Setup {
@@ -162,7 +164,7 @@ impl Setup {
         host: &str,
         is_executable: bool,
     ) -> Result<(Launch, Files, Container), SetupError> {
-        let Setup { arguments, variables, current_dir, files, executable, container } = self;
+        let Setup { arguments, variables, current_dir, files, executable, container, keys: _ } = self;
         container.check().map_err(SetupError::Container)?;
         if arguments.len() > os::ARGUMENTS_MAX {
             return Err(SetupError::TooManyArguments(arguments.len()));
@@ -258,7 +260,7 @@ fn text(what: &'static str, text: &OsStr) -> Result<CString, SetupError> {
     CString::new(text.as_encoded_bytes()).map_err(|_| SetupError::Nul { what, text: text.into() })
 }
 
-fn variable((name, value): &(impl AsRef<OsStr>, impl AsRef<OsStr>)) -> Result<CString, SetupError> {
+pub(crate) fn variable((name, value): &(impl AsRef<OsStr>, impl AsRef<OsStr>)) -> Result<CString, SetupError> {
     let name = name.as_ref();
     if name.is_empty() || name.as_encoded_bytes().contains(&b'=') {
         return Err(SetupError::VariableName(name.into()));
@@ -274,7 +276,7 @@ fn working_folder(path: &Path) -> Result<String, SetupError> {
 }
 
 /// Returns the one name that the simulated disk has for a path.
-fn absolute(path: &Path, current_dir: Option<&str>) -> Result<String, SetupError> {
+pub(crate) fn absolute(path: &Path, current_dir: Option<&str>) -> Result<String, SetupError> {
     let refused = |expected| Err(SetupError::Path { path: path.into(), expected });
     let whole: PathBuf = Path::new(current_dir.unwrap_or_default()).join(path).components().collect();
     match whole.to_str() {

@@ -30,6 +30,9 @@ pub(crate) enum Problem {
     /// The message of the parser for TOML or YAML.
     #[error("{0}")]
     Syntax(String),
+    /// The line of another module about a value.
+    #[error("{0}")]
+    Refused(String),
     #[error("expected {0}")]
     Expected(String),
     #[error("expected {expected}; received {received:.200}")]
@@ -168,7 +171,13 @@ impl From<io::Error> for Problem {
 
 impl fmt::Display for Mistake {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Mistake { at: Position { line, key }, problem } = self;
-        write!(f, "line {line}: {key}{}{problem}", if key.is_empty() { "" } else { ": " })
+        write!(f, "{}: {}", self.at, self.problem)
+    }
+}
+
+/// For example `line 4: nodes.db.count`.
+impl fmt::Display for Position {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "line {}{}{}", self.line, if self.key.is_empty() { "" } else { ": " }, self.key)
     }
 }

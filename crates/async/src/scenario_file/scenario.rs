@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::Scenario;
-use sim::internal::knobs::WARM_UP_NS;
+use sim::internal::knobs::{DATE_S, WARM_UP_NS};
 use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority};
 
 use super::inputs::Inputs;
@@ -49,6 +49,9 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
     let mut program = cluster_in(layout.clone(), name, groups).plans(plans(&description)).scenario(|mut builder| {
         for (name, values) in &description.knobs {
             builder = builder.knob(name, values.clone());
+        }
+        if let Some(date_s) = description.date_s {
+            builder = builder.knob(DATE_S, date_s..=date_s);
         }
         if let Some(level) = description.processor {
             builder = builder.knob(sim::PROCESSOR_LEVEL, level as u64..=level as u64);

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use campaign::{Builder, Scenario};
-use sim::internal::knobs::{FAILED_PAGES_PPM, VERDICT_RULES};
+use sim::internal::knobs::{DELAYED_APPENDS, FAILED_PAGES_PPM, VERDICT_RULES};
 use sim::{AllReturn, CRASH_MODEL, Checks, CrashModel, FaultKind, Plans, RunContext, SIGTERM_PPM};
 
 use super::driver::{Async, Blocking, FOLDER, Open, drive};
@@ -46,6 +46,8 @@ impl CrashTest {
                 .about("A storage engine keeps its acknowledged batches through crashes and disk errors.")
                 .knob(EMPTY_FOLDER, 0..=1)
                 .knob(CRASH_MODEL, CrashModel::Ext4.to_knob()..=CrashModel::Posix.to_knob())
+                // Classic plans would turn it off.
+                .knob(DELAYED_APPENDS, 1..=1)
                 // The node has no handler. The signal would only keep a stop from striking between two writes.
                 .knob(SIGTERM_PPM, 0..=0)
                 // Hardly any engine without direct I/O survives this, so it would hide all other failures.

@@ -60,3 +60,12 @@ fn random_numbers_depend_on_the_seed_and_the_node_alone() {
     assert_ne!(first.lines[0], first.lines[1]);
     assert_ne!(first.lines[0], other.lines[0]);
 }
+
+#[test]
+fn date_sets_the_wall_clock() {
+    let main = async |_| {
+        println!("{}", SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs());
+        std::future::pending::<()>().await;
+    };
+    assert_eq!(run::calmly(program("date", main).nodes(1..=1).date("2033-05-18T03:33:20Z")).lines, ["n1 2000000000"]);
+}

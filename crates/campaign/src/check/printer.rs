@@ -7,7 +7,7 @@ use std::thread;
 use sim::Case;
 
 use crate::environment::cargo::Build;
-use crate::environment::{Place, replay_command, shell_quoted};
+use crate::environment::{Place, date, replay_command, shell_quoted};
 use crate::pipeline::Printer;
 use crate::report::{Failed, Report};
 use crate::runner::Campaign;
@@ -79,7 +79,8 @@ impl Printer for Test<'_> {
     }
 
     fn replay_seed(&self, case: &Case) -> String {
-        self.replay(&format!("SIM_SEED={}", case.seed))
+        let date = date::assignment(case).map_or(String::new(), |date| format!(" {date}"));
+        self.replay(&format!("SIM_SEED={}{date}", case.seed))
     }
 
     fn origin(&self, campaign: &Campaign, _: &Report, failed: &Failed) -> Option<String> {

@@ -9,7 +9,7 @@ use std::{env, fs, io};
 use super::args::{BUNDLE, Engine, Jobs};
 use super::{CommandResult, Context, Exit, shell_line, shell_quoted};
 use crate::corpus;
-use crate::environment::Base;
+use crate::environment::{Base, date};
 
 /// The name of a file, and its text with places such as `@SHARDS@`.
 type Template = (&'static str, &'static str);
@@ -85,6 +85,7 @@ impl Context<'_> {
         let install = if self.program.host.is_some() { INSTALL } else { "" };
         let text = template
             .replace("@INSTALL@\n", install)
+            .replace("@TODAY@", &date::text(date::today_s()?))
             .replace("@BUNDLE@", BUNDLE)
             .replace("@SHARDS@", &jobs.shards.to_string())
             .replace("@NUMBERS@", &numbers.join(", "))

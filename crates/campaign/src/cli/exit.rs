@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use crate::pipeline::shards::ShardFault;
 use crate::pipeline::{Cause, Problem};
 use crate::run::FailureClass;
+use crate::run::mistake::is_mistake;
 
 /// The result of a command. Its number is the exit code.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -68,11 +69,16 @@ impl Exit {
         ORDER.into_iter().find(|exit| *exit == self || *exit == other).unwrap_or(self)
     }
 
+    /// Returns the result of a run that has ended with this message in place of an outcome.
+    pub(super) fn of_error(message: &str) -> Exit {
+        if is_mistake(message) { Exit::Usage } else { Exit::Bug }
+    }
+
     pub(super) fn of_problem(problem: &Problem) -> Exit {
         match problem.cause {
             Cause::Unlisted { .. } | Cause::Unreadable(_) | Cause::Stale { .. } => Exit::Corpus,
             Cause::UndecidedCase { .. } | Cause::Undecided { .. } => Exit::Undecided,
-            Cause::BugInCase { .. } | Cause::Bug { .. } => Exit::Bug,
+            Cause::BugInCase { ref reason, .. } | Cause::Bug { ref reason, .. } => Exit::of_error(reason),
             Cause::Unfailed { .. } | Cause::Untested { .. } => Exit::Missed,
             Cause::Shards(ShardFault::Missing { .. } | ShardFault::Short { .. }) => Exit::Incomplete,
             Cause::Shards(ShardFault::Conflicting { .. }) | Cause::Divergence { .. } => Exit::Divergence,

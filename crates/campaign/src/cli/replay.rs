@@ -11,7 +11,7 @@ use super::columns::Columns;
 use super::{CommandResult, Context, Exit};
 use crate::corpus::status::{lost, status_of};
 use crate::corpus::{self, CaseStatus, variations};
-use crate::environment::shell_quoted;
+use crate::environment::{date, shell_quoted};
 use crate::export::{Export, ExportError};
 use crate::logs::{LogFiles, plain};
 use crate::pipeline::Error;
@@ -45,7 +45,7 @@ impl Context<'_> {
             let files = logs.finish().map_err(|error| Error::io(&folder, error))?;
             eprintln!("\nsim: {} has {}", folder.display(), files.join(", "));
         }
-        if let Some(export) = export.filter(|_| exit != Exit::Bug) {
+        if let Some(export) = export.filter(|_| !matches!(exit, Exit::Bug | Exit::Usage)) {
             let lines = export.write(&Runs { scenario, watchdog: &self.watchdog }, &stored.case).map_err(refuse)?;
             eprintln!("\n{}", lines.join("\n"));
         }
@@ -75,7 +75,7 @@ impl Context<'_> {
             Err(RunError::Case(error)) => return Err(format!("{name}: {error}").into()),
             Err(RunError::Bug(message)) => {
                 eprintln!("sim: {}  seed {}: {message}", case.scenario, case.seed);
-                return Ok(Exit::Bug);
+                return Ok(Exit::of_error(&message));
             }
         };
         runs.warn_of_inputs(stored, &outcome);
@@ -136,7 +136,7 @@ impl Context<'_> {
             Some(_) => String::new(),
             None => format!(" --scenario {}", shell_quoted(scenario.as_ref())),
         };
-        let mut line = format!("{} replay{scenario} --seed {seed}", self.program.name);
+        let mut line = format!("{}{} replay{scenario} --seed {seed}", date::command_prefix(case), self.program.name);
         let without: Vec<&str> = without.iter().map(|kind| kind.name()).collect();
         if !without.is_empty() {
             line = format!("{line} --without {}", without.join(","));

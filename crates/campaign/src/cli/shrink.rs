@@ -28,7 +28,7 @@ impl Context<'_> {
             Err(RunError::Case(error)) => return Err(format!("{name}: {error}").into()),
             Err(RunError::Bug(message)) => {
                 eprintln!("sim: {}  seed {}: {message}", case.scenario, case.seed);
-                return Ok(Exit::Bug);
+                return Ok(Exit::of_error(&message));
             }
         };
         let Some(failure) = Failure::of(scenario, &stored, &outcome) else {

@@ -15,6 +15,7 @@ use sim::{Hex, Seed, Time};
 use super::args::{Twin, WhichSeeds};
 use super::handover::skip_to_marker;
 use super::{CommandResult, Context, Exit, Program};
+use crate::environment::date;
 use crate::environment::{Base, shell_quoted};
 use crate::quantity::Quantity;
 use crate::scenario::{DIVERGENCE, Scenario};
@@ -54,11 +55,12 @@ impl Context<'_> {
         let Difference { seed, event, time, lines: [first, second] } = difference;
         let (name, program) = (scenario.name(), self.program.name);
         let word = shell_quoted(name.as_ref());
+        let date = date::command_prefix(&scenario.spec().expand(*seed, &sim::Expansion::default()));
         format!(
             "sim: FAILED {name}  {DIVERGENCE}  seed {seed}  at {time}  event {event}\n  \
              first difference between two processes with this seed:\n    \
              1: {first}\n    2: {second}\n  \
-             replay: {program} twin {word} --seed {seed}"
+             replay: {date}{program} twin {word} --seed {seed}"
         )
     }
 }

@@ -8,11 +8,13 @@
 //! | `place`, `file` | the folder of the corpus, and atomic writes |
 //! | `wall`, `watchdog` | wall time, and the runs and calls that take too long; neither changes the result of a finished run |
 //! | `progress` | the display of phases, slow runs and signals |
+//! | `date` | the date at which runs begin, and `today` |
 //! | `cores` | the idle cores of the process |
 //! | `debugger` | whether a debugger is attached, and how to start one |
 
 pub(crate) mod cargo;
 pub(crate) mod cores;
+pub(crate) mod date;
 pub(crate) mod debugger;
 pub mod file;
 mod hint;

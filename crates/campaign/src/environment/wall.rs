@@ -1,4 +1,4 @@
-//! The only access to the wall clock. It limits the number of runs and never changes the result of one.
+//! Wall time. It limits the number of runs and never changes the result of one.
 
 use std::time::{Duration, Instant, SystemTime};
 

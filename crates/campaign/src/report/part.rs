@@ -50,9 +50,18 @@ pub(crate) struct Sample {
     pub(crate) digest: Hex,
     /// The signature of a failure, and the number of seeds with this failure.
     pub(crate) failure: Option<(String, u64)>,
-    /// The knobs that the run has learned.
+    /// The knobs that the run has learned, and the date of `today`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) learned: Vec<(String, u64)>,
+}
+
+impl ShardReport {
+    /// Lets the merge repeat the samples at the date for which `today` has stood in this shard.
+    #[cfg(feature = "cli")]
+    pub(crate) fn with_today(mut self, spec: &sim::Spec) -> ShardReport {
+        self.samples.iter_mut().for_each(|sample| sample.learned.extend(crate::environment::date::as_knob(spec)));
+        self
+    }
 }
 
 impl Report {

@@ -1,7 +1,7 @@
 //! Whether a failure also happens on ext4. Maintainers doubt a failure that only the letter of POSIX allows.
 
 use sim::internal::has_crash_models;
-use sim::internal::knobs::UNSYNCED_KEPT_PPM;
+use sim::internal::knobs::{DELAYED_APPENDS, UNSYNCED_KEPT_PPM};
 use sim::internal::model::{Action, Plan};
 use sim::{CRASH_MODEL, Case, CrashModel, Domain, Fault, Hex, NOT_SIMULATED, Outcome, RunOptions, WRITEBACK, mix};
 
@@ -87,8 +87,8 @@ pub(super) fn find(runs: &Runs<'_>, failure: &Failure, goes_on: &dyn Fn() -> boo
 fn variation(case: &Case, number: u32) -> Case {
     let mut case = case.clone();
     case.knobs.insert(CRASH_MODEL.to_owned(), CrashModel::Ext4.to_knob());
-    // The real ext4 has the clock, even if the failing case lacks it.
-    case.knobs.insert(WRITEBACK.to_owned(), 1);
+    // The real ext4 has the clock and delays appends, even if the failing case does not.
+    case.knobs.extend([WRITEBACK, DELAYED_APPENDS].map(|knob| (knob.to_owned(), 1)));
     let loses_all = case.knobs[UNSYNCED_KEPT_PPM] == 0;
     match number {
         0 => return case,

@@ -7,6 +7,7 @@ pub(crate) mod ext4;
 pub(crate) mod failure;
 mod inputs;
 mod memo;
+pub(crate) mod mistake;
 pub(crate) mod needs;
 pub(crate) mod shrinking;
 mod stored;
@@ -55,7 +56,9 @@ impl fmt::Display for RunError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             RunError::Case(error) => error.fmt(f),
-            RunError::Bug(message) if message.starts_with(LIMIT) => f.write_str(message),
+            RunError::Bug(message) if message.starts_with(LIMIT) || mistake::is_mistake(message) => {
+                f.write_str(message)
+            }
             RunError::Bug(message) => write!(f, "a bug of the harness: {message}"),
         }
     }
@@ -111,8 +114,11 @@ impl Runs<'_> {
         self.unless_at_limit(case, self.run_variant(case, options)?)
     }
 
-    /// Turns the outcome of a call that is not simulated into an error.
+    /// Turns the outcome of a call that is not simulated, or of a mistake in the scenario file, into an error.
     fn unless_at_limit(&self, case: &Case, outcome: Outcome) -> Result<Outcome, RunError> {
+        if let Some(line) = outcome.violation().and_then(mistake::mistake_of) {
+            return Err(RunError::Bug(line.to_owned()));
+        }
         let limit_of = |outcome: &Outcome| {
             let limit = outcome.violation().filter(|violation| violation.signature == NOT_SIMULATED)?;
             Some(limit.explanation.replace('\n', "\n  "))

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use oracle::bank::{Balanced, Bank, Banking};
 use oracle::isolation::{Isolation, Level, Transactional};
+use sim::internal::has_crash_models;
+use sim::internal::knobs::DELAYED_APPENDS;
 use sim::internal::{BoxedChecks, BoxedSurvival};
 use sim::{
     CRASH_MODEL, Case, Checker, Checks, CrashModel, Evaluated, FaultKind, Faults, Idle, Knob, Limits, Liveness,
@@ -333,7 +335,9 @@ where
     /// Panics if an [ignored property](Self::ignore_property) does not exist.
     #[track_caller]
     pub fn build(self) -> Scenario {
-        let Builder { mut system, about, expected, keep_going, default_seeds, room } = self;
+        let builder =
+            if has_crash_models(&self.system.spec) { self.default_knob(DELAYED_APPENDS, 1..=1) } else { self };
+        let Builder { mut system, about, expected, keep_going, default_seeds, room } = builder;
         room.apply(&mut system.spec);
         system.spec.faults = system.spec.faults.with_sequential_nodes(N::IS_SEQUENTIAL);
         let signature = |evaluated: &Evaluated| format!("{}::{}", system.spec.suite(), evaluated.property);

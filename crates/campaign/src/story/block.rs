@@ -27,6 +27,8 @@ pub(crate) struct Block<'a> {
     pub(crate) output: &'a [String],
     /// The lines about absent calls and reached limits.
     pub(crate) obstacles: Vec<String>,
+    /// Further possible causes, each with its title.
+    pub(crate) clues: Vec<(&'static str, String)>,
     /// The origin, such as "seed 17 of base 0x…".
     pub(crate) found: Option<String>,
     /// Whether it happens on ext4.
@@ -55,6 +57,7 @@ impl fmt::Display for Block<'_> {
             writeln!(f, "  output: {}", self.output.join("\n").replace('\n', "\n          "))?;
         }
         self.obstacles.iter().try_for_each(|line| writeln!(f, "  {line}"))?;
+        self.clues.iter().try_for_each(|(title, text)| writeln!(f, "  {title:7} {text}"))?;
         if let Some(found) = &self.found {
             writeln!(f, "  found:  {found}")?;
         }

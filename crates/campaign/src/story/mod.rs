@@ -1,6 +1,7 @@
 //! The report of a failure: the story of its cause, the log lines that matter, then a block with the main facts.
 
 mod block;
+mod clues;
 mod crash;
 mod excerpt;
 mod obstacles;
@@ -14,6 +15,7 @@ use std::fmt;
 use sim::{Class, Event, Item, NodeNames, PlanEvent, Record, RunOptions, Story, StoryTeller, Target, Time};
 
 use self::block::Block;
+pub use self::clues::Clues;
 use self::output::LastLines;
 pub(crate) use self::restarts::Restarts;
 use self::threads::Threads;
@@ -110,7 +112,10 @@ impl FailureReport {
         let mut seen = Seen::default();
         let outcome = rerun.map(|rerun| &rerun.outcome);
         let (story, output) = rerun.and_then(|rerun| story(runs, failure, rerun, &mut strikes, &mut seen)).unzip();
-        let Seen { restarts, threads, names, printed, backtrace } = seen;
+        let Seen { clues, restarts, threads, names, printed, backtrace } = seen;
+        let explanation = outcome.and_then(|it| it.violation()).map_or("", |violation| &violation.explanation);
+        let is_hosted = sim::internal::is_hosted(runs.scenario.spec());
+        let clues = if is_hosted { clues.lines(&failure.stored.case, explanation) } else { Vec::new() };
         let obstacles = outcome.map(|outcome| obstacles::lines(&failure.stored.case, outcome)).unwrap_or_default();
         let output = &output.unwrap_or_default();
         let model = story.as_ref().and_then(|_| model());
@@ -120,6 +125,7 @@ impl FailureReport {
             failure,
             output,
             obstacles,
+            clues,
             found,
             model,
             schedule,
@@ -162,6 +168,7 @@ impl fmt::Display for FailureReport {
 /// What the run for a story shows besides.
 #[derive(Default)]
 struct Seen {
+    clues: Clues,
     restarts: Restarts,
     threads: Threads,
     names: NodeNames,
@@ -175,7 +182,7 @@ fn story(
     failure: &Failure,
     rerun: &Rerun,
     strikes: &mut Strikes<'_>,
-    Seen { restarts, threads, names, printed, backtrace }: &mut Seen,
+    Seen { clues, restarts, threads, names, printed, backtrace }: &mut Seen,
 ) -> Option<(Story, Vec<String>)> {
     let outcome = &rerun.outcome;
     let violation = outcome.violation().filter(|violation| violation.signature == failure.signature)?;
@@ -191,6 +198,7 @@ fn story(
     threads.count(outcome);
     strikes.origin = outcome.plan_origin();
     let mut observe = |record: &Record| {
+        clues.observe(record);
         threads.observe(record);
         strikes.observe(record);
         restarts.observe(record);

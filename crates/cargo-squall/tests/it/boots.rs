@@ -107,7 +107,6 @@ fn many_jobs_resume_nodes_with_busy_children() {
 }
 
 #[test]
-#[ignore = "a known bug: the proportional set sizes omit the share of the snapshot"]
 fn pages_of_several_large_processes_count_for_the_limit_after_a_snapshot() {
     let folder = Folder::with(
         "duration = '60s'\nshare_boots = true\nfaults = { only = [], styles.storm = 1 }\nnodes.db = { command = ['./pages', 'twins'], limits.memory = '290m' }",
@@ -116,6 +115,15 @@ fn pages_of_several_large_processes_count_for_the_limit_after_a_snapshot() {
     folder
         .run("squall fuzz s.toml --base 1 --seeds 1 --shard 1/1 --json 1.json")
         .shows(70, "more memory than its limit");
+}
+
+#[test]
+fn node_just_below_its_limit_passes_with_snapshots() {
+    let folder = Folder::with(
+        "duration = '3s'\nshare_boots = true\nfaults = { only = [], styles.storm = 1 }\nnodes.db = { command = ['./pages', 'twins'], limits.memory = '380m' }",
+    );
+    folder.compile("pages", &[]);
+    folder.run("squall fuzz s.toml --base 1 --seeds 1 --shard 1/1 --json 1.json").shows(0, "");
 }
 
 #[test]

@@ -77,6 +77,13 @@ pub fn image(config: Value, layers: &[&[u8]]) -> Vec<u8> {
     saved(&configuration(&config, &layers), &layers)
 }
 
+/// Returns an image whose configuration has this time of creation.
+pub fn image_of(created: Value) -> Vec<u8> {
+    let mut configuration = configuration(&json!({}), &[&BASE]);
+    configuration["created"] = created;
+    saved(&configuration, &[&BASE])
+}
+
 fn shell(script: &str) -> Value {
     json!({"Cmd": ["sh", "-c", format!("{script}; exec sleep 9999")]})
 }

@@ -72,3 +72,44 @@ fn a_scenario_can_bring_its_own_accounts() {
         files = { "/etc/passwd" = "db:x:7:8::/:/bin/sh\n", "/etc/group" = "db:x:8:\nkeys:x:9:db\n" }"#;
     Folder::with("").calmly(scenario).shows(1, "uid=7(db) gid=8(db) groups=8(db),9(keys)");
 }
+
+#[test]
+fn limits_of_the_host_are_named_and_never_blamed_on_the_program() {
+    let folder = careless();
+    let under = |limit: &str, action: &str| {
+        folder.write("s.toml", format!("duration = '1s'\nnodes.db.command = ['./careless', '{action}', 'wait']"));
+        folder.run(&format!("ulimit {limit}; squall run s.toml"))
+    };
+    under("-v 64000000", "nap").shows(0, "all properties hold");
+    under("-v 64000000", "reserve").shows(70, "`ulimit -v`");
+    under("-v unlimited", "reserve").shows(0, "all properties hold");
+    under("-n 50", "nap").shows(70, "`ulimit -n 50`");
+    under("-f 1000", "nap").shows(70, "`ulimit -f ");
+}
+
+#[test]
+fn a_failure_after_a_fixed_limit_is_that_of_the_harness() {
+    let folder = careless();
+    let run = |last: &str| folder.calmly(&format!("nodes.db.command = ['./careless', 'swarm', '{last}']"));
+    run("exit").shows(70, "has reached the limit of 128 processes");
+    run("wait").shows(0, "");
+}
+
+#[test]
+fn a_copy_of_a_huge_sparse_file_ends_at_a_limit() {
+    let ended = careless().calmly("nodes.db.command = ['./careless', 'copy']");
+    ended.shows(70, "copy_file_range").shows(70, "more than 1 GiB of data in one file");
+}
+
+#[test]
+fn a_failure_names_a_child_that_a_signal_has_killed() {
+    let fails_after = |signal: &str| {
+        let script = format!("sh -c 'kill -{signal} $$'; seq 20; exec sleep 99");
+        Folder::with("").calmly(&format!("nodes.db.command = ['sh', '-c', {script:?}]\ncheck.command = ['false']"))
+    };
+    assert_eq!(
+        fails_after("SEGV").after("child:").split_once(" on ").unwrap().1,
+        "n1, process 2 \"sh\" was killed by signal 11 (SIGSEGV)"
+    );
+    assert!(!fails_after("TERM").shows(1, "FAILED").text.contains("child:"));
+}

@@ -144,3 +144,22 @@ fn by_default_a_client_may_depend_on_one_node() {
         service("counter", "sound").replace("{db.addresses}", "10.0.0.1").replace("ready =", "count = 3, ready =");
     Folder::with(scenario).fuzz(30).shows(0, "no failure in 30");
 }
+
+#[test]
+fn braces_within_a_repetition_stay_whole() {
+    let echo = |word: &str| {
+        let nodes = "nodes.db = { count = 2, command = ['sleep', '99'] }";
+        Folder::with(format!("duration = '1s'\n{nodes}\ncheck.command = ['echo', {word:?}]")).run("squall run s.toml")
+    };
+    echo("{db sep=' ': node { id: {number} }}").shows(0, "| node { id: 1 } node { id: 2 }\n");
+    echo(r#"[{db: {"a":{"n":{number}}}}]"#).shows(0, r#"| [{"a":{"n":1}},{"a":{"n":2}}]"#);
+    echo("{db: ${host}:{number}{{name}}}").shows(0, "| ${host}:1{name},${host}:2{name}\n");
+    echo("{db: { {number}}").shows(64, "check.command: expected a `}`");
+}
+
+#[test]
+fn a_script_runs_a_copied_binary() {
+    let folder = Folder::with("");
+    folder.run("mkdir tools; cp /bin/true tools").shows(0, "");
+    folder.calmly("copy = ['tools']\nnodes.db.command = ['sh', '-c', 'tools/true && exec sleep 99']").shows(0, "");
+}

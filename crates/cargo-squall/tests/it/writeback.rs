@@ -1,4 +1,4 @@
-//! A file that was never synced, and a crash some time later.
+//! Data that was never synced, and a crash some time later.
 
 use crate::folder::{Ended, Folder};
 
@@ -36,4 +36,34 @@ fn loss_of_an_old_file_is_not_blamed_on_ext4() {
 #[test]
 fn loss_of_a_young_file_is_also_on_ext4() {
     fuzz(1, "").shows(1, "also on ext4").shows(1, "a power loss on ext4");
+}
+
+/// Runs a campaign on ext4 that fails if a crash loses the word `tail` of the file `log`, although a later file has survived.
+fn fuzz_tail(script: &str, styles: &str) -> Ended {
+    let folder = Folder::with(format!(
+        "duration = '2s'
+        faults = {{ styles = {styles}, only = ['crash', 'unsynced_loss'], crash_model = 'ext4' }}
+        nodes.a = {{ command = ['sh', 'main.sh'], fail_on = 'LOST' }}"
+    ));
+    let write = format!("echo head > log; sync log .; {script}; : > later; sync later .");
+    folder.write(
+        "main.sh",
+        format!("if [ -e later ]; then grep -q tail log || echo LOST; else {write}; fi; exec sleep 9999"),
+    );
+    folder.fuzz(8)
+}
+
+#[test]
+fn sync_of_one_file_saves_no_append_to_another() {
+    for script in ["echo tail >> log", "exec 3> log; echo tail >&3"] {
+        fuzz_tail(script, "{ cold = 1 }").shows(1, "LOST");
+        fuzz_tail(script, "'classic'").shows(0, "no failure");
+    }
+}
+
+#[test]
+fn ext4_saves_what_is_synced_or_replaces_a_file() {
+    for script in ["echo tail >> log; sync -d log", "echo tail > log", "echo tail > new; mv new log"] {
+        fuzz_tail(script, "{ cold = 1 }").shows(0, "no failure");
+    }
 }

@@ -9,7 +9,7 @@ use crate::case::model;
 use crate::case::spec::Spec;
 use crate::case::stored::Case;
 use crate::case::stored::knobs::{
-    self, CRASH_MODEL, INSTRUMENTED, PLAN_STYLE, Row, Scope, free_knobs, is_fingerprint, is_recorded,
+    self, CRASH_MODEL, DATE_S, INSTRUMENTED, PLAN_STYLE, Row, Scope, free_knobs, is_fingerprint, is_recorded,
 };
 use crate::case::stored::labels::is_reserved;
 use crate::vocabulary::NodeId;
@@ -135,7 +135,7 @@ impl<'a> Knobs<'a> {
             .or_else(|| absent.find(|knob| knob.off.is_none()).map(|knob| format!("knob `{}` is missing", knob.name)))
             .or_else(|| self.0.iter().find_map(outside))
             .or_else(|| {
-                [CRASH_MODEL, PLAN_STYLE].into_iter().find_map(|name| outside(&Declared::of(knobs::row(name)?)))
+                [CRASH_MODEL, DATE_S, PLAN_STYLE].into_iter().find_map(|name| outside(&Declared::of(knobs::row(name)?)))
             })
     }
 

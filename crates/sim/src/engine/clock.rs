@@ -1,9 +1,11 @@
 //! The clocks of one machine. The monotonic clock has its own rate, and the wall clock can jump.
 
+use crate::case::stored::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S};
 use crate::vocabulary::{PPM, Time};
 
-/// The wall clock at the start of a run, 2023-11-14. It is far from 0, so code that confuses both clocks fails.
-const WALL_EPOCH_NS: u64 = 1_700_000_000_000_000_000;
+const SECOND_NS: i64 = 1_000_000_000;
+
+const WALL_EPOCH_NS: u64 = DATE_DEFAULT_S * SECOND_NS as u64;
 
 /// The clocks of one machine, as functions of the world's time.
 ///
@@ -16,11 +18,24 @@ pub(crate) struct Clock {
     shown_then: Time,
     rate_error_ppm: i32,
     wall_offset_ns: i64,
+    wall_offset_min_ns: i64,
 }
 
 impl Clock {
-    pub(crate) const RIGHT: Clock =
-        Clock { set_at: Time::ZERO, shown_then: Time::ZERO, rate_error_ppm: 0, wall_offset_ns: 0 };
+    pub(crate) const RIGHT: Clock = Clock {
+        set_at: Time::ZERO,
+        shown_then: Time::ZERO,
+        rate_error_ppm: 0,
+        wall_offset_ns: 0,
+        wall_offset_min_ns: i64::MIN,
+    };
+
+    /// Returns a right clock of a run that begins so many seconds after 1970.
+    pub(crate) fn at_date(date_s: u64) -> Clock {
+        let offset_ns = |date_s: u64| (date_s as i64 - DATE_DEFAULT_S as i64) * SECOND_NS;
+        let earliest_s = date_s.saturating_sub(DATE_LAG_MAX_S);
+        Clock { wall_offset_ns: offset_ns(date_s), wall_offset_min_ns: offset_ns(earliest_s), ..Clock::RIGHT }
+    }
 
     /// Restarts the monotonic clock for a boot.
     pub(crate) fn boot(&mut self, now: Time) {
@@ -39,8 +54,11 @@ impl Clock {
         self.rate_error_ppm
     }
 
-    pub(crate) fn jump_wall(&mut self, by_ns: i64) {
+    /// Returns the distance of the jump, which the date of the run can shorten.
+    pub(crate) fn jump_wall(&mut self, by_ns: i64) -> i64 {
+        let by_ns = by_ns.max(self.wall_offset_min_ns.saturating_sub(self.wall_offset_ns));
         self.wall_offset_ns = self.wall_offset_ns.saturating_add(by_ns);
+        by_ns
     }
 
     /// The monotonic time at `now`.
@@ -147,6 +165,17 @@ mod tests {
                 let before = Time::from_nanos(when.as_nanos() - 1);
                 assert!(clock.monotonic(before) < shown, "{rate_error_ppm} ppm");
             }
+        }
+    }
+
+    #[test]
+    fn no_jumps_put_a_clock_more_than_an_hour_behind_its_date() {
+        let seconds = |clock: &Clock| clock.wall(Time::ZERO).as_duration().as_secs();
+        for date_s in [40_000_000, 1_900_000_000, crate::case::stored::knobs::DATE_MAX_S] {
+            let mut clock = Clock::at_date(date_s);
+            assert_eq!(seconds(&clock), date_s);
+            let jumps = [-3_000, -3_000, -1, 7_200].map(|by_s| clock.jump_wall(by_s * SECOND_NS) / SECOND_NS);
+            assert_eq!((jumps, seconds(&clock)), ([-3_000, -600, 0, 7_200], date_s + 3_600));
         }
     }
 

@@ -8,7 +8,8 @@ use crate::case::parts::FaultKind;
 use crate::case::spec::Spec;
 use crate::case::stored::Case;
 use crate::case::stored::knobs::is_learned;
-use crate::case::stored::labels::ASSERTION_PREFIX;
+use crate::case::stored::labels::{ASSERTION_PREFIX, FIXED_LIMIT_SUFFIX, LIMIT_PREFIX};
+use crate::engine::halt::HALTED;
 use crate::engine::learning::{is_asked, settle};
 use crate::engine::outcome::{Activity, End, Outcome};
 use crate::engine::panics;
@@ -18,6 +19,7 @@ use crate::engine::relay::{LiveTrace, Relay};
 use crate::engine::system::{System, Types};
 use crate::engine::world::{FoundDisks, Phase, Shell, State, Stuck, World};
 use crate::event::Record;
+use crate::judge::check::Violation;
 use crate::judge::context::RunContext;
 use crate::judge::property::{Checks, Evaluated, Recovery};
 use crate::vocabulary::{Time, map_of};
@@ -240,6 +242,18 @@ fn pass_records(state: &mut State, trace: &mut dyn FnMut(&Record)) {
     state.observer.take_records().iter().for_each(trace);
 }
 
+/// A program has got an error that Linux would not have given it. It may cope, but if the run fails, that proves nothing.
+fn blame_fixed_limit<'a>(violation: &mut Violation, mut labels: impl Iterator<Item = &'a str>) {
+    let limit = labels.find_map(|label| label.strip_prefix(LIMIT_PREFIX)?.strip_suffix(FIXED_LIMIT_SUFFIX));
+    if let Some(limit) = limit.filter(|_| ![panics::NOT_SIMULATED, HALTED].contains(&violation.signature.as_str())) {
+        violation.explanation = format!(
+            "a program has reached the limit of {limit}, and the run has then failed: {}\nway out: configure fewer workers",
+            violation.explanation
+        );
+        (violation.signature, violation.identity) = (panics::NOT_SIMULATED.to_owned(), limit.to_owned());
+    }
+}
+
 fn finish(world: &mut (dyn Shell + 'static), mut recoveries: Vec<Recovery>, options: &mut RunOptions<'_>) -> Outcome {
     if world.breaks() {
         crate::sim_break(world.observer.step.number);
@@ -249,7 +263,7 @@ fn finish(world: &mut (dyn Shell + 'static), mut recoveries: Vec<Recovery>, opti
     }
     let (fates, features) = (world.take_fates(), world.observer.take_features());
     let (observer, tally) = (&world.observer, &world.observer.tally);
-    let end = match (&observer.violation, world.stuck()) {
+    let mut end = match (&observer.violation, world.stuck()) {
         (Some(violation), _) => End::Failed(violation.clone()),
         (None, Some(Stuck::Unrecoverable(reason))) => End::Unrecoverable(reason),
         (None, Some(Stuck::Unknown(reason))) => End::Undecided(reason.clone()),
@@ -265,6 +279,9 @@ fn finish(world: &mut (dyn Shell + 'static), mut recoveries: Vec<Recovery>, opti
     world.reached(&mut reached);
     world.add_measures(&mut reached);
     reached.retain(|label, _| !label.starts_with(ASSERTION_PREFIX) || !observer.ignores(label));
+    if let End::Failed(violation) = &mut end {
+        blame_fixed_limit(violation, reached.keys().copied());
+    }
     if end != End::Passed {
         recoveries.clear();
     }

@@ -5,10 +5,11 @@ use std::io::{self, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::cli::Exit;
+use campaign::internal::{Clues, mistake_of};
 use campaign::plain;
-use os::message::{Call, JobId, JobOutput, Output, Stream};
+use os::message::{Call, JobId, JobOutput, Output, Stream, signal_text};
 use sim::{
-    ABSENT_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, Class, Event, HALTED, LIMIT_PREFIX, NOT_SIMULATED, NodeId,
+    ABSENT_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, Case, Class, Event, HALTED, LIMIT_PREFIX, NOT_SIMULATED, NodeId,
     OPERATOR_FACT, Outcome, PlanEvent, ProcessEvent, Record, Seed, THREAD_NOTE, Time,
 };
 
@@ -40,16 +41,21 @@ impl ScenarioFile {
             actions: self.description.actions.iter().map(Action::goal).collect(),
             ..Summary::default()
         };
-        let outcome = self.run_calmly(seed, OutputListener { traces_calls, watch: Box::new(watch) }, &mut |record| {
-            summary.observe(record)
-        });
+        let (case, outcome) =
+            self.run_calmly(seed, OutputListener { traces_calls, watch: Box::new(watch) }, &mut |record| {
+                summary.observe(record)
+            });
         let mut console = console.lock().unwrap_or_else(PoisonError::into_inner);
         console.flush_all(outcome.time);
         if outcome.violation().is_some_and(|violation| violation.signature == HALTED) {
             return Exit::Interrupted;
         }
+        if let Some(line) = outcome.violation().and_then(mistake_of) {
+            eprintln!("sim: {line}");
+            return Exit::Usage;
+        }
         summary.answers = std::mem::take(&mut console.answers);
-        summary.print(&outcome, has_model)
+        summary.print(&case, &outcome, has_model)
     }
 }
 
@@ -114,6 +120,14 @@ impl Console {
                 self.flush(id, time);
                 self.print(id, time, '-', &exit.reason);
             }
+            OutputEvent::Output(Output::ChildKilled { id: child, name, signal }) => {
+                self.print(
+                    id,
+                    time,
+                    '-',
+                    &format!("the child process {child} {name:?} was killed by {}", signal_text(*signal)),
+                );
+            }
             OutputEvent::Write(path, true) if !std::mem::replace(&mut self.has_warned, true) => {
                 self.print(
                     id,
@@ -162,10 +176,12 @@ struct Summary {
     operations: Vec<String>,
     /// The goal of each action.
     actions: Vec<&'static str>,
+    clues: Clues,
 }
 
 impl Summary {
     fn observe(&mut self, record: &Record) {
+        self.clues.observe(record);
         if let Event::Plan(PlanEvent::Struck { item, withheld: Some(reason), .. }) = &record.what {
             self.operations.push(format!("cannot do `{item}`: {reason}"));
         }
@@ -188,7 +204,7 @@ impl Summary {
         }
     }
 
-    fn print(&self, outcome: &Outcome, has_model: bool) -> Exit {
+    fn print(&self, case: &Case, outcome: &Outcome, has_model: bool) -> Exit {
         let row = |title: &str, text: &str| eprintln!("  {title:9} {}", plain(text));
         let reached = |label| outcome.reached.get(label).copied().unwrap_or(0);
         let counted = |label| outcome.counts.get(label).copied().unwrap_or(0);
@@ -244,6 +260,9 @@ impl Summary {
             }
             None => (Exit::Clean, "all properties hold".into()),
         };
+        if exit != Exit::Clean {
+            self.clues.lines(case, &verdict).iter().for_each(|(title, text)| row(title, text));
+        }
         eprintln!("sim: {}", Vec::from_iter(verdict.lines().map(plain)).join("\n  "));
         exit
     }

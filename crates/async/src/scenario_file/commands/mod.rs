@@ -13,7 +13,7 @@ mod survey;
 
 use std::sync::Arc;
 
-use sim::{CHOICE_PREFIX, Expansion, FaultKind, Outcome, Record, RunOptions, Seed};
+use sim::{CHOICE_PREFIX, Case, Expansion, FaultKind, Outcome, Record, RunOptions, Seed};
 
 pub(super) use self::draft::InitError;
 use super::ScenarioFile;
@@ -22,7 +22,7 @@ use crate::host::listener::OutputListener;
 
 impl ScenarioFile {
     /// Runs a seed with a warm-up, and without faults, upgrades and optional choices of Linux. The operator does everything once.
-    fn run_calmly(mut self, seed: Seed, listener: OutputListener, trace: &mut dyn FnMut(&Record)) -> Outcome {
+    fn run_calmly(mut self, seed: Seed, listener: OutputListener, trace: &mut dyn FnMut(&Record)) -> (Case, Outcome) {
         self.description.rehearse();
         let operator = operator::of(&self.description);
         let scenario = self.build().with_constant(Arc::new(listener));
@@ -32,6 +32,7 @@ impl ScenarioFile {
             case.knobs.insert(choice.name.clone(), *choice.values.start());
         }
         let mut options = RunOptions { trace: Some(trace), ..RunOptions::default() };
-        scenario.run(&case, &mut options).expect("the case of a seed fits its scenario")
+        let outcome = scenario.run(&case, &mut options).expect("the case of a seed fits its scenario");
+        (case, outcome)
     }
 }

@@ -51,7 +51,7 @@ impl Survey {
         let watch = move |_, time, event: OutputEvent<'_>| {
             shared.lock().unwrap_or_else(PoisonError::into_inner).note(time, event)
         };
-        let outcome =
+        let (_, outcome) =
             file.run_calmly(Hex(1), OutputListener { traces_calls: true, watch: Box::new(watch) }, &mut |_| ());
         let mut survey = mem::take(&mut *survey.lock().unwrap_or_else(PoisonError::into_inner));
         survey.begun.flush(|_, line| survey.last_line = Some(line.to_owned()));

@@ -35,8 +35,8 @@ pub(super) struct Definition {
     /// A variable without a value removes that of the image.
     pub(super) environment: BTreeMap<String, Option<String>>,
     pub(super) user: Located<Option<String>>,
-    pub(super) groups: Vec<String>,
-    pub(super) working_dir: Option<String>,
+    pub(super) groups: Located<Vec<String>>,
+    pub(super) working_dir: Located<Option<String>>,
     pub(super) stop_signal: Option<String>,
     pub(super) has_init: bool,
     pub(super) has_input: bool,
@@ -123,8 +123,8 @@ impl Definition {
             entrypoint: keys.take("entrypoint").located(command)?,
             environment: environment(&mut keys, variables)?,
             user: keys.take("user").located(user)?,
-            groups: keys.take("group_add").texts()?,
-            working_dir: keys.take("working_dir").optional_text()?.filter(|path| !path.is_empty()),
+            groups: keys.take("group_add").located(|node| node.texts())?,
+            working_dir: keys.take("working_dir").located(|node| node.unless_empty().optional_text())?,
             stop_signal: keys
                 .take("stop_signal")
                 .read("a signal such as SIGINT", |name| signal_of(name).map(|_| name.to_owned()))?,

@@ -100,7 +100,7 @@ fn mounted(
 ) -> Result<Image, Mistake> {
     let (mut layer, mut defaults) = (Layer::above(base), base.defaults.clone());
     defaults.user = service.user.value.clone().or(defaults.user);
-    defaults.working_dir = service.working_dir.clone().or(defaults.working_dir);
+    defaults.working_dir = service.working_dir.value.clone().or(defaults.working_dir);
     defaults.stop_signal = service.stop_signal.clone().or(defaults.stop_signal);
     let is_kept = |variable: &String| !service.environment.contains_key(variable.split('=').next().unwrap_or_default());
     defaults.env.iter_mut().for_each(|env| env.retain(is_kept));
@@ -133,10 +133,10 @@ fn mounted(
         layer.mount(target, entry).map_err(|error| at.refuse(error))?;
     }
     let working = layer.make_folder(defaults.working_dir.as_deref().unwrap_or_default());
-    let mut image = working
-        .and(antithesis::add_files(&mut layer))
-        .and_then(|()| layer.finish())
-        .map_err(|error| service.at.refuse(error))?;
+    let origin = if service.working_dir.is_some() { &service.working_dir.at } else { &service.image.at };
+    working.map_err(|error| origin.refuse(error))?;
+    let mut image =
+        antithesis::add_files(&mut layer).and_then(|()| layer.finish()).map_err(|error| service.at.refuse(error))?;
     image.defaults = defaults;
     Ok(image)
 }

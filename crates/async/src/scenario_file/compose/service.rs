@@ -11,6 +11,7 @@ use super::files::FileSystem;
 use super::project::Project;
 use super::{antithesis, ports};
 use crate::launch::container::{Container, MEMORY_DEFAULT_BYTES};
+use crate::launch::keys::Keys;
 use crate::scenario_file::keys::Group;
 use crate::scenario_file::keys::limits::checked;
 use crate::scenario_file::keys::machine::{Machine, Scope};
@@ -48,7 +49,7 @@ impl<'a> Parts<'a> {
         let ready = match health_check {
             _ if life == Life::OneShot => Ready::Completion,
             Some((words, pace)) if !self.keys.ready.is_given => {
-                Ready::Command(scope.exec(&machine, &literal(&words, &service.health.at))?.into(), pace)
+                Ready::Command(scope.probe(&machine, &literal(&words, &service.health.at))?, pace)
             }
             _ => self.keys.ready(&machine, scope)?.unwrap_or(Ready::Uptime),
         };
@@ -133,7 +134,7 @@ impl<'a> Parts<'a> {
         let container = checked(Container { open_files, ..container }, &service.open_files.at)?;
         let container = checked(Container { user: service.user.value.clone(), ..container }, &service.user.at)?;
         let mounts = self.files.mount_points(service.is_read_only);
-        let runtime = Runtime { groups: service.groups.clone(), has_init: service.has_init, mounts };
+        let runtime = Runtime { groups: service.groups.value.clone(), has_init: service.has_init, mounts };
 
         let set = service.environment.iter().filter_map(|(name, value)| Some((name.clone(), value.clone()?)));
         let mut env = BTreeMap::from_iter(set);
@@ -145,6 +146,12 @@ impl<'a> Parts<'a> {
                 .map(|(name, text)| (name, Located::new(&service.at, Template::literal(&text))))
                 .collect(),
             container: Container { runtime, ..container },
+            keys: Keys {
+                user: service.user.as_ref().map(|_| service.user.at.to_string()),
+                groups: Some(service.groups.at.to_string()),
+                folder: service.working_dir.as_ref().map(|_| service.working_dir.at.to_string()),
+                ..Keys::default()
+            },
             is_service: true,
             ..Machine::default()
         })

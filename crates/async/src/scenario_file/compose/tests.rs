@@ -37,7 +37,7 @@ fn compare_service(ours: &Definition, theirs: &Value) {
     "entrypoint": *ours.entrypoint,
     "environment": Some(&ours.environment).filter(|all| !all.is_empty()),
     "user": *ours.user,
-    "group_add": Some(&ours.groups).filter(|all| !all.is_empty()),
+    "group_add": Some(&*ours.groups).filter(|all| !all.is_empty()),
     "hostname": ours.attachment.hostname,
     "init": ours.has_init.then_some(true),
     });

@@ -148,7 +148,7 @@ fn complete(node: &mut Node, depth: usize, substitute: &mut Substitute<'_>) -> R
     let Node { at, value } = node;
     check_depth(at, depth)?;
     let children: Vec<(Position, &mut Node)> = match value {
-        Value::Null | Value::Float(_) => Vec::new(),
+        Value::Null | Value::Float(_) | Value::Date(_) => Vec::new(),
         Value::Plain(text) | Value::Quoted(text) => {
             *text = substitute(text).map_err(|problem| at.refuse(problem))?;
             Vec::new()

@@ -8,6 +8,7 @@ use std::path::{Component, Path, PathBuf};
 use std::{env, fs, io};
 
 use serde::{Deserialize, Serialize};
+use sim::internal::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S, DATE_MAX_S};
 
 use self::local_files::LocalFiles;
 use super::mistake::Problem;
@@ -112,6 +113,14 @@ impl Inputs {
             _ => (key.clone(), image.digest.clone().into()),
         };
         self.copies.clone().into_iter().chain(self.images.iter().map(named)).collect()
+    }
+
+    /// Returns a date at which the certificates of all images are valid, however a clock jumps. None is the default date.
+    pub(crate) fn date_of_images(&self) -> Option<u64> {
+        let date_s = |image: &Image| image.created_s.map(|time_s| (time_s + 1 + DATE_LAG_MAX_S).min(DATE_MAX_S));
+        // An image of an unknown age must not move to the past with an old one.
+        let newest_s = self.images.values().map(|image| date_s(image).unwrap_or(DATE_DEFAULT_S)).max();
+        newest_s.filter(|date_s| *date_s != DATE_DEFAULT_S)
     }
 
     /// Prints each warning once.

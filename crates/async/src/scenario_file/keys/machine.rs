@@ -10,8 +10,10 @@ use super::tree::Node;
 use super::values::{Map, Word, executable_of};
 use crate::launch::container::Container;
 use crate::launch::fingerprints::Copies;
+use crate::launch::keys::Keys;
+use crate::launch::setup::{self, SetupError};
 use crate::scenario_file::inputs::Inputs;
-use crate::scenario_file::mistake::{Mistake, Position};
+use crate::scenario_file::mistake::{Mistake, Position, Problem};
 use crate::scenario_file::model::command::{Command, FOLDER};
 use crate::scenario_file::model::template::Template;
 
@@ -40,8 +42,34 @@ pub(crate) struct Machine {
     pub(crate) files: BTreeMap<String, Word>,
     pub(crate) folders: Vec<Word>,
     pub(crate) container: Container,
+    /// Where the file names its user, groups and working folder. Without a key, they are those of the image.
+    pub(crate) keys: Keys,
     /// A service has its mounts in place of copies of the files beside the scenario.
     pub(crate) is_service: bool,
+}
+
+impl Machine {
+    /// Returns the keys of a command with its program at one position. What has no key of its own comes from `origin`.
+    fn keys_with(&self, program: &Position, origin: &Position) -> Keys {
+        let or_origin = |key: &Option<String>| Some(key.clone().unwrap_or_else(|| origin.to_string()));
+        let Keys { user, groups, folder, .. } = &self.keys;
+        let (user, groups, folder) = (or_origin(user), or_origin(groups), or_origin(folder));
+        Keys { program: Some(program.to_string()), user, groups, folder, ..Keys::default() }
+    }
+
+    /// Refuses the variables and paths that no set-up can have.
+    fn check_setup(&self, command: &Command) -> Result<(), Mistake> {
+        let refuse = |word: &Word, error: SetupError| word.at.refuse(Problem::Refused(error.to_string()));
+        for (name, word) in &self.env {
+            setup::variable(&(name, "")).map_err(|error| refuse(word, error))?;
+        }
+        let folders = self.folders.iter().filter_map(|word| Some((word.plain()?, word)));
+        for (path, word) in self.files.iter().map(|(name, word)| (name.as_str(), word)).chain(folders) {
+            let path = command.on_disk(path);
+            setup::absolute(path.as_ref(), Some(&command.working_folder)).map_err(|error| refuse(word, error))?;
+        }
+        Ok(())
+    }
 }
 
 impl MachineKeys {
@@ -51,6 +79,7 @@ impl MachineKeys {
             env: self.env.value.clone(),
             files: self.files.value.clone(),
             container: Container { user: self.user.value.clone(), ..limits.container()? },
+            keys: Keys { user: self.user.is_given.then(|| self.user.at.to_string()), ..Keys::default() },
             ..Machine::default()
         })
     }
@@ -68,6 +97,11 @@ impl Scope<'_> {
     /// Returns a command that runs as with `docker exec`, and so without an entrypoint.
     pub(crate) fn exec(&mut self, machine: &Machine, words: &[Word]) -> Result<Command, Mistake> {
         self.main(machine, Some(&[]), Some(words), &words[0].at)
+    }
+
+    /// Returns such a command that asks if a node is ready.
+    pub(crate) fn probe(&mut self, machine: &Machine, words: &[Word]) -> Result<Box<Command>, Mistake> {
+        Ok(Box::new(Command { is_probe: true, ..self.exec(machine, words)? }))
     }
 
     /// Returns a server or a client. Its image supplies a missing entrypoint or command. `at` is the key of the command.
@@ -103,6 +137,7 @@ impl Scope<'_> {
             let first = words.first().ok_or_else(|| at.expected("a `command`, because there is no entrypoint"))?;
             (resolved.executable, resolved.arguments) = (executable_of(&words, &first.at)?, values(&words[1..]));
             resolved.path = resolved.executable.clone().into();
+            resolved.keys = machine.keys_with(&first.at, &name.at);
             resolved.working_folder = image.resolve(image.defaults.working_dir.as_deref().unwrap_or_default());
             resolved.image = Some(image.clone());
         } else if let Some([first, ..]) = entrypoint {
@@ -122,7 +157,9 @@ impl Scope<'_> {
                 (None, _) => Path::new(FOLDER).join(word).components().collect(),
             };
             resolved.working_folder = FOLDER.into();
+            resolved.keys = machine.keys_with(&words[0].at, at);
         }
+        machine.check_setup(&resolved)?;
         Ok(Command { copies, ..resolved })
     }
 

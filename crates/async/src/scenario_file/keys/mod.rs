@@ -44,7 +44,7 @@ use self::operator::ActionKeys;
 use self::server::ServerKeys;
 use self::table::{Kind, Located, Table, tables};
 use self::tree::Node;
-use self::values::{Between, Exec, Map, Named, OneOf, Within, is_plain, words};
+use self::values::{Between, Date, Exec, Map, Named, OneOf, Within, is_plain, words};
 use super::inputs::Inputs;
 use super::mistake::{Mistake, Position};
 use super::model::clients::OPERATIONS_MAX;
@@ -80,6 +80,9 @@ tables! {
         share_boots: Option<bool>,
         /// The level of [the virtual processor](../guides/servers/executables.md#the-processor). By default it is `"x86-64-v3"`.
         processor: Option<OneOf<Processor>>,
+        /// [The wall clock at the start](scenario-files.md#the-date) of each fresh seed: `2026-03-01`, `2026-03-01T12:00:00Z`, or `"today"`.
+        /// By default it is an hour after the creation of the newest image, or else 14 November 2023.
+        date: Option<Date>,
         /// Further files and folders beside this one, such as the modules that a script imports.
         copy: Vec<String>,
         /// A line of output that a campaign [must see](scenario-files.md#coverage-goals).
@@ -174,7 +177,9 @@ impl TopKeys {
         };
         // This leaves room for two timeouts, such as those of a split vote.
         let recovery = RECOVER_WITHIN + 2 * self.longest_timeout.unwrap_or_default() + cluster.start_time;
-        Ok(Description {
+        let follows_images = !faults.styles.is_classic();
+        let description = Description {
+            date_s: *self.date,
             duration: self.duration.value.clone(),
             is_open_ended: !self.duration.is_given,
             longest_timeout: *self.longest_timeout,
@@ -194,7 +199,10 @@ impl TopKeys {
             nodes: cluster.groups.into_iter().map(|group| group.nodes).collect(),
             tests: cluster.tests,
             turn_rules: cluster.turn_rules,
-        })
+        };
+        // Only now are the images of the clients open too.
+        let of_images = scope.inputs.date_of_images().filter(|_| follows_images);
+        Ok(Description { date_s: description.date_s.or(of_images), ..description })
     }
 
     fn check_faults(&self, faults: &Faults, cluster: &Cluster<'_>) -> Result<(), Mistake> {

@@ -75,7 +75,7 @@ impl ServerKeys {
             None => None,
             Some(Sign::Line(pattern)) => Some(Ready::Line(pattern.clone())),
             Some(Sign::Port(port)) => Some(Ready::Port(*port)),
-            Some(Sign::Command(words)) => Some(Ready::Command(scope.exec(machine, words)?.into(), Pace::USUAL)),
+            Some(Sign::Command(words)) => Some(Ready::Command(scope.probe(machine, words)?, Pace::USUAL)),
         })
     }
 }

@@ -20,6 +20,8 @@ pub(crate) enum Value {
     Quoted(String),
     /// In YAML it is a plain text, because Compose has no such type.
     Float(f64),
+    /// A date or a time of TOML. In YAML it is a plain text.
+    Date(String),
     List(Vec<Node>),
     Map(BTreeMap<String, Node>),
 }
@@ -47,7 +49,7 @@ impl Node {
     pub(crate) fn instead_of(&self, expected: impl Display) -> Mistake {
         let received = match &self.value {
             Value::Null => "no value".into(),
-            Value::Plain(text) => text.clone(),
+            Value::Plain(text) | Value::Date(text) => text.clone(),
             Value::Quoted(text) => format!("{text:?}"),
             Value::Float(number) => format!("{number:?}"),
             Value::List(_) => "a list".into(),

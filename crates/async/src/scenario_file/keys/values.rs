@@ -5,6 +5,7 @@ use std::marker::PhantomData;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use campaign::internal::resolve_date;
 use regex_lite::Regex;
 
 use super::released;
@@ -175,6 +176,20 @@ impl Kind for Duration {
     }
 }
 
+/// A date, a date with a time, or `today`. Its value is in seconds since 1970.
+pub(crate) struct Date;
+
+impl Kind for Date {
+    type Value = u64;
+
+    fn read(node: &Node) -> Result<u64, Mistake> {
+        let (Value::Date(text) | Value::Plain(text) | Value::Quoted(text)) = &node.value else {
+            return Err(node.instead_of("\"today\", or a date such as 2026-03-01"));
+        };
+        resolve_date(text).map_err(|line| node.at.refuse(Problem::Refused(line)))
+    }
+}
+
 impl Kind for Regex {
     type Value = Regex;
 
@@ -191,6 +206,7 @@ impl Kind for Template {
         let template = match &node.value {
             Value::Plain(text) | Value::Quoted(text) => Template::new(text),
             Value::Float(number) => Template::new(&format!("{number:?}")),
+            Value::Date(_) => return Err(node.at.expected("quotes around a date or a time of day")),
             _ => return Err(node.instead_of("a text or a number")),
         };
         template.map_err(|problem| node.at.refuse(problem))

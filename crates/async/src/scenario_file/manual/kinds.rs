@@ -10,7 +10,7 @@ use crate::scenario_file::keys::faults::{Styles, WeightKeys};
 use crate::scenario_file::keys::limits::{Amount, Size, User};
 use crate::scenario_file::keys::server::{Sign, SignKeys};
 use crate::scenario_file::keys::shape::{Described, Shape};
-use crate::scenario_file::keys::values::{Between, Exec, Line, Map, NAME_BYTES_MAX, Named, OneOf, Within, Words};
+use crate::scenario_file::keys::values::{Between, Date, Exec, Line, Map, NAME_BYTES_MAX, Named, OneOf, Within, Words};
 use crate::scenario_file::model::template::Template;
 
 /// The manual refers to another page for a longer list of words.
@@ -106,6 +106,7 @@ described! {
     bool: "boolean" {"type": "boolean"},
     String: "text" {"type": "string"},
     Duration: "time" {"type": "string"},
+    Date: "date" {"type": "string"},
     Regex: "pattern" {"type": "string"},
     Template: "text with placeholders" {"type": ["string", "number", "boolean"]},
     Line: "command" {"type": "array", "minItems": 1, "items": Template::shape().schema},

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use sim::Io;
 
@@ -13,11 +14,16 @@ use crate::host::real_files::has_fixed_folder;
 use crate::image::Image;
 use crate::launch::container::Container;
 use crate::launch::fingerprints::{Copies, interpreter};
+use crate::launch::keys::{JobKey, Keys};
 use crate::launch::setup::Setup;
 use crate::place::Place;
 use crate::vocabulary::Vocabulary;
 
 pub(crate) const FOLDER: &str = "/sim";
+
+/// The time in which an entrypoint may write the script of a probe, and in which it may link a tool into `PATH`.
+const PROBE_PATH_PATIENCE: Duration = Duration::from_secs(30);
+const PROBE_NAME_PATIENCE: Duration = Duration::from_secs(3);
 
 #[derive(Default)]
 pub(crate) struct Command {
@@ -35,6 +41,10 @@ pub(crate) struct Command {
     pub(crate) files: BTreeMap<String, Template>,
     pub(crate) folders: Vec<Template>,
     pub(crate) copies: Copies,
+    /// Where the file names its parts. It has no jobs.
+    pub(crate) keys: Keys,
+    /// Whether it asks if a node is ready.
+    pub(crate) is_probe: bool,
 }
 
 impl Command {
@@ -48,6 +58,7 @@ impl Command {
     /// Adds the files that the program needs.
     pub(crate) fn install(&self, mut setup: Setup, place: &Place) -> Setup {
         let Command { files, folders, .. } = self;
+        self.add_keys(&mut setup.keys);
         // A machine that only waits has the image too.
         match self.image {
             Some(_) => setup.container = self.container.clone(),
@@ -67,6 +78,7 @@ impl Command {
         let Command { env, container, .. } = self;
         setup.executable = Some(self.path_in_node(io).to_owned());
         setup.container = container.clone();
+        setup.keys = Keys { jobs: setup.keys.jobs, ..self.keys.clone() };
         let variables = env.iter().map(|(name, value)| (name, value.fill(place)));
         setup.args(self.arguments.iter().map(|word| word.fill(place))).envs(variables)
     }
@@ -77,8 +89,27 @@ impl Command {
         [self.path_in_node(io).display().to_string()].into_iter().chain(arguments).collect()
     }
 
+    /// Adds its key to those of the jobs. The first command of a machine also stands for that machine while it waits.
+    fn add_keys(&self, keys: &mut Keys) {
+        if keys.program.is_none() {
+            *keys = self.keys.clone();
+        }
+        let patience = match self.executable.contains('/') {
+            _ if !self.is_probe => Duration::ZERO,
+            true => PROBE_PATH_PATIENCE,
+            false => PROBE_NAME_PATIENCE,
+        };
+        let Some(key) = &self.keys.program else { return };
+        let fixed = self.local_file.as_ref().map(|(fixed, _)| fixed);
+        for word in fixed.into_iter().chain([&self.path]).map(|path| path.display().to_string()) {
+            if self.is_probe || !keys.jobs.contains_key(&word) {
+                keys.jobs.insert(word, JobKey::new(key.clone(), patience));
+            }
+        }
+    }
+
     /// An initial folder would hide a link of the image, such as `/var/run`, and part it from its target.
-    fn on_disk(&self, path: &str) -> String {
+    pub(crate) fn on_disk(&self, path: &str) -> String {
         self.image.as_ref().map_or_else(
             || path.to_owned(),
             |image| image.resolve(&Path::new(&self.working_folder).join(path).to_string_lossy()),

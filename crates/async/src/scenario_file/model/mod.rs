@@ -47,6 +47,8 @@ pub(crate) struct Description {
     pub(crate) shares_boots: Option<bool>,
     /// None leaves it to the host, like each knob that the file does not name.
     pub(crate) processor: Option<Processor>,
+    /// The wall clock at the start, in seconds since 1970, unless it is the default one.
+    pub(crate) date_s: Option<u64>,
     pub(crate) knobs: BTreeMap<String, RangeInclusive<u64>>,
     pub(crate) goals: Goals,
     /// In the order of their names.

@@ -40,7 +40,7 @@ impl Lines {
                     digits.as_str().parse().ok().filter(fits).ok_or_else(|| at.expected("a number of 64 bits"))?,
                 )
             }
-            DeValue::Datetime(_) => return Err(at.expected("quotes around a date or a time of day")),
+            DeValue::Datetime(date) => Value::Date(date.to_string()),
             DeValue::Array(items) => {
                 let items =
                     items.iter().map(|it| self.node(it.get_ref(), at.on_line(self.at(it.span().start)), depth + 1));

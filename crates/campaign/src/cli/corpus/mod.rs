@@ -123,7 +123,7 @@ impl Context<'_> {
             }
             CaseStatus::Bug(message) => {
                 eprintln!("sim: {shown}: {message}");
-                Exit::Bug
+                Exit::of_error(&message)
             }
         }
     }

@@ -308,7 +308,8 @@ impl Fuzzed<'_> {
 
     fn scenario<'a>(&self, result: &'a ScenarioResult<'_>) -> ScenarioDocument<'a> {
         let cases = self.findings.cases_of(result.scenario).count();
-        let mut document = scenario(result, cases, self.is_shard.then(|| result.report.part()));
+        let mut document =
+            scenario(result, cases, self.is_shard.then(|| result.report.part().with_today(result.scenario.spec())));
         document.failures.extend(result.report.accepted().map(|(_, failed)| self.accepted(failed)));
         document
     }

@@ -138,6 +138,12 @@ impl Context<'_> {
             options: definition.run_words(),
         };
         let findings = pipeline.run(selected, seeds);
+        // The pipeline has printed the one line about a mistake in the scenario file.
+        if findings.failures().next().is_none()
+            && findings.problems.iter().any(|it| Exit::of_problem(it) == Exit::Usage)
+        {
+            return Ok(Exit::Usage);
+        }
         let coverage = measuring.map(|finish| finish());
         Ok(Fuzzed { context: self, selected, definition, handling, is_shard, pipeline, findings, coverage }.conclude())
     }

@@ -1,9 +1,12 @@
 // Each argument is an action that meets a limit or a sanitizer. Then the program exits with 1.
+#define _GNU_SOURCE
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -18,6 +21,11 @@ static void watch(void) {
     int watcher = inotify_init(), count = 0;
     do sprintf(name, "%d", count++);
     while (!mkdir(name, 0700) && inotify_add_watch(watcher, name, IN_CREATE) >= 0);
+}
+
+static void copy_holes(void) {
+    int from = open("sparse", O_RDWR | O_CREAT, 0600);
+    if (!ftruncate(from, 1L << 40)) copy_file_range(from, NULL, creat("copy", 0600), NULL, 1L << 40, 0);
 }
 
 static int use_after_free(void) {
@@ -37,6 +45,9 @@ int main(int count, char **actions) {
         ON("watch") watch();
         // It has a bound, so that a broken limit does not harm the host.
         ON("leak") for (int step = 0; step < 1000; step++) fill(1), usleep(500);
+        ON("reserve") if (mmap(NULL, 1L << 37, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) == MAP_FAILED) abort();
+        ON("swarm") for (int child; (child = fork()) >= 0;) if (!child) pause();
+        ON("copy") copy_holes();
         ON("overflow") printf("%d\n", INT_MAX + count);
         ON("dangle") use_after_free();
     }

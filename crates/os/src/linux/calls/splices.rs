@@ -16,10 +16,11 @@ use crate::linux::kernel::error::{
     EAGAIN, EBADF, ECONNRESET, EFBIG, EINVAL, EISDIR, EOVERFLOW, EPIPE, ESPIPE, ETIMEDOUT, EXDEV, Error,
 };
 use crate::linux::kernel::files::data::Write;
-use crate::linux::kernel::files::{Content, LEN_MAX, OpenFile};
+use crate::linux::kernel::files::{Content, DATA_MAX, LEN_MAX, OpenFile};
 use crate::linux::kernel::machine::{Family, Kind, Object, Sink};
 use crate::linux::kernel::pipe::{PAGE_LEN, Page};
 use crate::linux::kernel::socket::{Incoming, Outgoing};
+use crate::linux::kernel::unsupported::Limit;
 use crate::linux::node::with;
 
 /// The most bytes of one attempt.
@@ -195,6 +196,16 @@ impl Transfer {
         })
     }
 
+    /// Refuses a copy that no file can hold, before it fills the memory. The holes of a source cost nothing, but their copy does.
+    fn check_size(&self, len: usize) -> Result<(), Error> {
+        let (Sort::Regular(source), Sort::Regular(_)) = (self.from.sort, self.to.sort) else { return Ok(()) };
+        with(|kernel| {
+            let there = kernel.machine.files.inode(source).len().saturating_sub(self.from.at as u64);
+            let room = kernel.process.writer().len_max.min(LEN_MAX).saturating_sub(self.to.at as u64);
+            if there.min(room).min(len as u64) > DATA_MAX { Err(Limit::HugeFile.into()) } else { Ok(()) }
+        })
+    }
+
     /// Moves bytes without a wait, so no other thread can take them from the source meanwhile. An error comes with its end.
     fn attempt(&mut self, kernel: &mut Kernel, len: usize) -> Result<usize, (Error, End)> {
         let (from, to) = (self.from, self.to);
@@ -228,6 +239,7 @@ impl Transfer {
             return Err(EINVAL);
         }
         let (start, len, mut done) = (self.to.at as u64, len.min(TRANSFER_MAX), 0);
+        self.check_size(len)?;
         // Even a call for no bytes waits for room in a pipe.
         while if self.to.is_pipe() { done == 0 } else { done < len } {
             let result = with(|kernel| self.attempt(kernel, len - done));
@@ -253,7 +265,8 @@ impl Transfer {
                 }
                 _ => {}
             }
-            if done == 0 {
+            // A short count would hide a limit of the harness.
+            if done == 0 || matches!(error, Error::Refused(_)) {
                 return Err(error);
             }
             break;

@@ -24,7 +24,7 @@ use super::server::{MEMORY, Order};
 use super::watchdog::Watchdog;
 use crate::code::{Inspector, Question};
 
-use crate::linux::host::memory::{Ended, Memory, Place, Turn};
+use crate::linux::host::memory::{Ended, Memory, PLACES, Place, Turn};
 use crate::linux::host::pinning::Pinned;
 use crate::linux::host::{real, tuning};
 use crate::linux::node::{self, forks, startup};
@@ -84,11 +84,12 @@ impl Nursery {
     /// Starts a process.
     ///
     /// # Errors
-    /// Returns the error of the connection to the nursery, which must have ended.
+    /// Returns the error of the connection to the nursery, which must have ended, or that it has too many processes.
     pub fn boot(&'static self) -> io::Result<Process> {
-        let (tenant, pinned) = (Tenant::new(self), Pinned::this_thread());
+        let full = || io::Error::other(format!("all jobs together have {PLACES} nodes and clients already"));
+        let (tenant, pinned) = (Tenant::new(self).ok_or_else(full)?, Pinned::this_thread());
         self.order(Order::Boot { place: tenant.number, cpu: pinned.cpu() as u16 })?;
-        Ok(Process { tenant, pinned, memory_limit: None })
+        Ok(Process { tenant, pinned, memory_limit: None, shared_bytes: 0 })
     }
 
     fn order(&self, order: Order) -> io::Result<()> {
@@ -148,9 +149,9 @@ struct Tenant {
 }
 
 impl Tenant {
-    fn new(nursery: &'static Nursery) -> Tenant {
-        let number = nursery.memory.take_place();
-        Tenant { nursery, number: number as u16, place: nursery.memory.place(number) }
+    fn new(nursery: &'static Nursery) -> Option<Tenant> {
+        let number = nursery.memory.take_place()?;
+        Some(Tenant { nursery, number: number as u16, place: nursery.memory.place(number) })
     }
 
     /// Returns a function that tells why the process will not answer.
@@ -186,7 +187,7 @@ impl Tenant {
     }
 
     fn fork(&mut self, cpu: usize) -> Option<Tenant> {
-        let fork = Tenant::new(self.nursery);
+        let fork = Tenant::new(self.nursery)?;
         let asked = self.place.ask_for_fork(fork.place, cpu, self.patience());
         let exists = fork.place.pid() != 0 && self.nursery.order(Order::Adopt { place: fork.number }).is_ok();
         (exists && asked.is_ok() && fork.place.await_fork(fork.patience()).is_ok()).then_some(fork)
@@ -205,10 +206,14 @@ pub struct Process {
     tenant: Tenant,
     pinned: Arc<Pinned>,
     memory_limit: Option<MemoryLimit>,
+    /// The most memory that it can share with snapshots.
+    shared_bytes: u64,
 }
 
 impl Process {
     /// Limits the resident memory of the process and its children together. An [exchange](Self::exchange) fails soon after they exceed it.
+    ///
+    /// After a snapshot, the measurement is only an upper bound. So the caller must confirm such a failure by a run without snapshots.
     pub fn with_memory_limit(self, bytes: Option<u64>) -> Process {
         Process { memory_limit: bytes.map(MemoryLimit::new), ..self }
     }
@@ -219,7 +224,7 @@ impl Process {
     /// Returns [`Ended`] if the process ends first.
     pub fn exchange(&mut self, input: &[u8], output: &mut Vec<u8>) -> Result<(), Ended> {
         let (place, mut patience) = (self.tenant.place, Patience::default());
-        let mut excess = || self.memory_limit.as_mut()?.check(place);
+        let mut excess = || self.memory_limit.as_mut()?.check(place, self.shared_bytes);
         tuning::apply();
         place.announce();
         place.send(Turn::Engine, input, self.tenant.patience())?;
@@ -249,7 +254,9 @@ impl Process {
     pub fn snapshot(&mut self, bytes_max: u64) -> Option<Snapshot> {
         let pid = self.tenant.place.pid();
         let bytes = Some(forks::size(pid)? + bytes_of_stubs(pid)).filter(|bytes| *bytes <= bytes_max)?;
-        Some(Snapshot { tenant: Mutex::new(self.tenant.fork(self.pinned.cpu())?), bytes })
+        let tenant = Mutex::new(self.tenant.fork(self.pinned.cpu())?);
+        self.shared_bytes += bytes;
+        Some(Snapshot { tenant, bytes, shared_bytes: self.shared_bytes })
     }
 }
 
@@ -257,6 +264,8 @@ impl Process {
 pub struct Snapshot {
     tenant: Mutex<Tenant>,
     bytes: u64,
+    /// The most memory that a process from it can share with all snapshots.
+    shared_bytes: u64,
 }
 
 impl Snapshot {
@@ -269,6 +278,6 @@ impl Snapshot {
     pub fn resume(&self) -> Option<Process> {
         let pinned = Pinned::this_thread();
         let tenant = self.tenant.lock().unwrap_or_else(PoisonError::into_inner).fork(pinned.cpu())?;
-        Some(Process { tenant, pinned, memory_limit: None })
+        Some(Process { tenant, pinned, memory_limit: None, shared_bytes: self.shared_bytes })
     }
 }

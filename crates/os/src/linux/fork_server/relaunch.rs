@@ -13,7 +13,7 @@ use std::os::unix::fs::FileExt;
 
 use libc::{MAP_ANONYMOUS, MAP_FIXED, MAP_PRIVATE, PROT_NONE, PROT_READ, PROT_WRITE};
 
-use crate::linux::host::real;
+use crate::linux::host::{limits, real};
 use crate::linux::kernel::error::EIO;
 use crate::linux::kernel::mm::PAGE_LEN;
 use crate::linux::loader::elf::{Elf, Segment};
@@ -93,14 +93,17 @@ unsafe fn relaunch(arguments: Vec<Vec<u8>>) -> io::Result<std::convert::Infallib
     // SAFETY: Linux gives no program these addresses, and the copies fit into the new stack.
     unsafe {
         let make = |[a, b, c, d, e, f, number]: Call| real::result(real::call(number as c_long, [a, b, c, d, e, f]));
-        // A limit for addresses refuses this one, and the loop below. Then only those of later maps differ between runs.
-        _ = make(map(FIXED_END - STACK_LEN_MAX - PAGE_LEN, STACK_LEN_MAX + PAGE_LEN, PROT_NONE, MAP_FIXED));
+        // The reservations would use up a limit for addresses. Without them, only those of later maps differ between runs.
+        let may_reserve = limits::soft(libc::RLIMIT_AS) == u64::MAX;
+        if may_reserve {
+            _ = make(map(FIXED_END - STACK_LEN_MAX - PAGE_LEN, STACK_LEN_MAX + PAGE_LEN, PROT_NONE, MAP_FIXED));
+        }
         make(map(FIXED_END - len, len, PROT_READ | PROT_WRITE, MAP_FIXED))
             .map_err(|error| io::Error::from_raw_os_error(error.number()))?;
         real::copy(stack.pointer, stack.bytes.as_ptr() as usize, stack.bytes.len());
         real::copy(calls_start, calls.as_ptr() as usize, size_of_val(&calls[..]));
         for len in (PAGE_LEN.ilog2()..FIXED_END.ilog2()).rev().map(|bits| 1 << bits) {
-            while let Ok(start) = make(map(0, len, PROT_NONE, 0)) {
+            while may_reserve && let Ok(start) = make(map(0, len, PROT_NONE, 0)) {
                 if start < FIXED_END {
                     real::call(libc::SYS_munmap, [start, len, 0, 0, 0, 0]);
                     break;

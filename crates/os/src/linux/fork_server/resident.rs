@@ -25,13 +25,13 @@ impl MemoryLimit {
         MemoryLimit { bytes, due_ms: now_ms() + INTERVAL_MIN_MS }
     }
 
-    /// Returns the end of the node, if a measurement is due and finds too much.
-    pub fn check(&mut self, place: &Place) -> Option<Ended> {
+    /// Returns the end of the node, if a measurement is due and finds too much. Snapshots can share `shared_bytes` with the node.
+    pub fn check(&mut self, place: &Place, shared_bytes: u64) -> Option<Ended> {
         let start_ms = now_ms();
         if start_ms < self.due_ms {
             return None;
         }
-        let is_exceeded = exceeds(place.own_pid().load(Ordering::Acquire), self.bytes);
+        let is_exceeded = exceeds(place.own_pid().load(Ordering::Acquire), shared_bytes, self.bytes);
         // Many processes with a large shared map need the slow measurement each time, and it must not dominate their run.
         let end_ms = now_ms();
         self.due_ms = end_ms + (10 * (end_ms - start_ms)).clamp(INTERVAL_MIN_MS, INTERVAL_MAX_MS);
@@ -40,13 +40,16 @@ impl MemoryLimit {
 }
 
 /// The pages of real files do not count, because the host can drop them. Page tables do: mere reads of a reservation fill them.
-fn exceeds(node: u32, limit: u64) -> bool {
+fn exceeds(node: u32, shared_bytes: u64, limit: u64) -> bool {
     let (pids, mirrored) = ([stubs_of(node), vec![node]].concat(), mirrored_bytes(node).unwrap_or(0));
     let sum = |file: &str, fields: &[&str]| pids.iter().filter_map(|pid| bytes(*pid, file, fields)).sum::<u64>();
     // A `memfd` or a segment has its pages even if no process maps them. Forks share pages, and only a slow walk over the page
-    // tables tells the share of each.
+    // tables tells the share of each. That omits the share of snapshots, which `shared_bytes` covers.
     sum("status", &["RssAnon:", "RssShmem:", "VmSwap:", "VmPTE:"]) + mirrored > limit
-        && sum("status", &["VmPTE:"]) + private_bytes(&pids) + sum("smaps_rollup", &["Pss_Shmem:"]).max(mirrored)
+        && sum("status", &["VmPTE:"])
+            + private_bytes(&pids)
+            + shared_bytes
+            + sum("smaps_rollup", &["Pss_Shmem:"]).max(mirrored)
             > limit
 }
 

@@ -11,7 +11,7 @@ use crate::linux::calls;
 use crate::linux::entry::traps;
 use crate::linux::host::memory::{Memory, PLACES, Place};
 use crate::linux::host::pinning::stay_on;
-use crate::linux::host::{heap, real, real_files, tuning};
+use crate::linux::host::{heap, limits, real, real_files, tuning};
 use crate::linux::node;
 
 /// The descriptor of the shared memory in the copy.
@@ -135,7 +135,7 @@ fn raise(memory: &Memory) -> Option<&'static Place> {
                 }
                 match u32::try_from(pid) {
                     Ok(pid) => memory.place(place.into()).occupy(pid),
-                    Err(_) => memory.place(place.into()).end(0),
+                    Err(_) => memory.place(place.into()).end(libc::W_EXITCODE(limits::REFUSED.into(), 0)),
                 }
                 children[usize::from(place)] = if pid > 0 { Child::Alive(pid) } else { Child::None };
             }

@@ -7,8 +7,8 @@ use std::os::fd::{AsRawFd, FromRawFd};
 use std::sync::atomic::{AtomicBool, AtomicIsize, AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use super::debugger;
 use super::real::{self, Scope, wait_on, wake};
+use super::{debugger, limits};
 use crate::code::Suspect;
 
 /// The number of places, each for one process.
@@ -16,6 +16,9 @@ pub const PLACES: usize = 1 << 10;
 
 /// The real time after which a waiting engine looks at the process.
 pub const POLL_MS: u64 = 250;
+
+/// The real time for which a boot waits for a free place.
+const PLACE_WAIT_MS: u32 = 10_000;
 
 /// The bytes that can be handed over at once. Longer messages take several turns.
 const BUFFER_LEN: usize = 64 * 1024 - size_of::<Head>();
@@ -90,7 +93,12 @@ impl Memory {
             }
             File::from_raw_fd(descriptor)
         };
-        file.set_len((PLACES * size_of::<Place>()) as u64)?;
+        let len = (PLACES * size_of::<Place>()) as u64;
+        // The call would end this process by `SIGXFSZ`.
+        if limits::soft(libc::RLIMIT_FSIZE) < len {
+            return Err(io::ErrorKind::FileTooLarge.into());
+        }
+        file.set_len(len)?;
         Memory::map(file)
     }
 
@@ -119,18 +127,18 @@ impl Memory {
         unsafe { &*self.places.add(number) }
     }
 
-    /// Takes a place that no process has.
-    pub fn take_place(&self) -> usize {
+    /// Takes a place that no process has. It waits a while, because the place of a killed process is free only after its death.
+    pub fn take_place(&self) -> Option<usize> {
         let free = |number: &usize| {
             let turn = &self.place(*number).head.turn;
             turn.compare_exchange(Turn::Nobody as u32, Turn::Engine as u32, Ordering::AcqRel, Ordering::Relaxed).is_ok()
         };
-        loop {
-            if let Some(number) = (0..PLACES).find(free) {
-                return number;
-            }
-            std::thread::yield_now();
-        }
+        (0..PLACE_WAIT_MS).find_map(|_| {
+            (0..PLACES).find(free).or_else(|| {
+                wait_on(&AtomicU32::new(0), 0, Some(1), Scope::Process);
+                None
+            })
+        })
     }
 }
 
@@ -161,6 +169,9 @@ pub enum Ended {
 impl Ended {
     /// Returns a sentence without its subject, and a way out, if the reason is a limit of the harness.
     pub fn limit(&self) -> Option<(String, &'static str)> {
+        const MORE_PROCESSES: &str = "allow more processes, or use fewer jobs";
+        const MORE_MEMORY: &str = "allow more memory, or use fewer jobs";
+        const LAST_WORDS: &str = "read its message above; unless it lacks memory, report it as a bug of Squall";
         match self {
             Ended::Blocked(call) => Some((
                 format!("waits in {call} of the real kernel, which is not simulated"),
@@ -178,8 +189,27 @@ impl Ended {
                 format!("cannot start, because {}", self.reason()),
                 "let the code before `check()` be quick, and do the same each time",
             )),
-            Ended::Status(_) | Ended::Busy(_) | Ended::Spins(_) => None,
+            // The exit of a program is a simulated call, so only the harness ends the real process.
+            Ended::Status(status) if libc::WIFEXITED(*status) => Some(match libc::WEXITSTATUS(*status) as u8 {
+                limits::REFUSED => ("needs a process or a thread, which this machine refuses".into(), MORE_PROCESSES),
+                code => (format!("has lost its simulated kernel, which has ended with exit code {code}"), LAST_WORDS),
+            }),
+            // The signals of a program are simulated too, apart from the faults of its instructions.
+            Ended::Status(status) => match libc::WTERMSIG(*status) {
+                libc::SIGKILL => Some(("was killed by this machine, perhaps for lack of memory".into(), MORE_MEMORY)),
+                libc::SIGXCPU => {
+                    Some(("needs more processor time than this machine allows".into(), "raise `ulimit -t`"))
+                }
+                libc::SIGXFSZ => Some(("maps a larger file than this machine allows".into(), "raise `ulimit -f`")),
+                _ => None,
+            },
+            Ended::Busy(_) | Ended::Spins(_) => None,
         }
+    }
+
+    /// Whether a limit of the real machine can be the cause.
+    pub fn may_be_of_host(&self) -> bool {
+        matches!(self, Ended::Status(_) | Ended::Unreadable(_) | Ended::Lost)
     }
 
     /// The loop in which a thread spins.

@@ -172,6 +172,8 @@ pub struct Base {
     pub entropy: Random,
     /// The actions since the last pause.
     pub outputs: Vec<Output>,
+    /// The bytes of the writes to files among them.
+    pub written_len: u64,
     /// The packets from this host to itself. They arrive before the call that sends them returns, as on Linux.
     pub looped: VecDeque<Packet>,
     /// The objects that have changed, with the events that concern their waiters.
@@ -188,6 +190,7 @@ impl Base {
             choices: Choices::new(boot.choices, boot.seed),
             entropy: Random(boot.seed),
             outputs: Vec::new(),
+            written_len: 0,
             looped: VecDeque::new(),
             woken: VecDeque::new(),
             last_id: 0,

@@ -16,7 +16,7 @@ use super::process::threads::{Awaited, Ending, Thread, ThreadId, thread_name};
 use super::process::timers::TimerId;
 use super::process::{Command, Process, ProcessId};
 use crate::disk::FileId;
-use crate::message::Quota;
+use crate::message::{Output, Quota};
 
 /// The exit signal of an orphan that `docker run --init` would reap. It leaves no zombie.
 const TO_INIT: c_int = -1;
@@ -159,6 +159,19 @@ impl Kernel {
             files.release(before, &mut self.machine.base);
         }
         self.close_descriptors(true);
+    }
+
+    /// Tells the engine if a signal is about to end the running child. Its parent may never say so.
+    pub fn tell_of(&mut self, death: Death) {
+        let Death::Killed(signal) = death else { return };
+        let is_routine = matches!(signal, libc::SIGHUP | libc::SIGINT | libc::SIGPIPE | libc::SIGTERM);
+        // The engine kills jobs itself, and hears of the end of their first process.
+        let is_known = self.process.job.is_some() && (signal == libc::SIGKILL || self.process.ties.parent == 0);
+        if !is_routine && !is_known {
+            let name = self.process.threads.alive.values().next().map(Thread::comm).unwrap_or_default();
+            let name = String::from_utf8_lossy(&name).trim_end_matches('\0').to_owned();
+            self.output(Output::ChildKilled { id: self.process.ties.id, name, signal });
+        }
     }
 
     /// Ends the running process, which is not the first one.

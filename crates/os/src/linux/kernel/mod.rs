@@ -81,7 +81,7 @@ use self::semaphores::Semaphores;
 use crate::choice::Choice;
 use crate::code::Breakpoints;
 use crate::message::{
-    Behaviour, Boot, Input, JobOutput, Output, Patient, Pause, Port, Quotas, Runtime, Step, Stream, Time,
+    Behaviour, Boot, Input, JobOutput, Output, Patient, Pause, Port, Quotas, Runtime, Step, Stream, Subject, Time,
 };
 
 /// The operating system of one node.
@@ -240,7 +240,7 @@ impl Kernel {
     }
 
     /// Gives the first process its user, and the files their owners. Returns false if the user does not exist.
-    pub fn log_in(&mut self, name: Option<&str>, runtime: &Runtime) -> bool {
+    pub fn log_in(&mut self, name: Option<&str>, runtime: &Runtime) -> Result<(), Subject> {
         let default = self.process.credentials.effective();
         let user = name.map_or(Some(default), |name| accounts::find(name, &self.machine.files));
         self.process.credentials = Credentials::of(user.unwrap_or(default));
@@ -254,7 +254,11 @@ impl Kernel {
         groups.dedup();
         self.machine.files.assign_to(user.unwrap_or(default));
         self.machine.files.attach(&runtime.mounts, &mut self.machine.base);
-        user.is_some() && added.len() == runtime.groups.len()
+        match user {
+            None => Err(Subject::User),
+            Some(_) if added.len() < runtime.groups.len() => Err(Subject::Groups),
+            Some(_) => Ok(()),
+        }
     }
 
     /// Carries out what follows from the last changes: packets to this host arrive, and waiters wake up.
@@ -435,6 +439,7 @@ impl Kernel {
         let ports = self.changed_ports();
         let machine = &mut self.machine;
         let (switch_count, switches) = self.scheduler.as_mut().map(Scheduler::take_switches).unwrap_or_default();
+        machine.base.written_len = 0;
         Pause {
             switch_count,
             switches,

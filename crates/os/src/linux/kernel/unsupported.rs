@@ -44,7 +44,11 @@ limits! {
         "use a lock that only waits and wakes, such as those of `std`", Numbered(&[1], ENOSYS);
     HostDescriptors: "more real files, mapped files and `memfd`s than the host lets one process open",
         "raise the hard limit of `ulimit -n`", Fatal;
+    HostMemory: "more memory than the host lets one process map",
+        "raise `ulimit -v` and `ulimit -d`, which limit the address space", Fatal;
     HugeFile: "more than 1 GiB of data in one file",
+        "configure smaller files", Fatal;
+    HugeStep: "more than 1 GiB of writes to files, without a wait in between",
         "configure smaller files", Fatal;
     InheritedDescriptor: "a socket, pipe or removed file that the test has opened",
         "open it within the program", Fatal;

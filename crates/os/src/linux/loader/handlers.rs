@@ -5,7 +5,7 @@ use std::ffi::{c_int, c_long};
 use super::{frames, processes, sharing, space, threads};
 use crate::linux::calls::Loader;
 use crate::linux::kernel::error::Error;
-use crate::linux::node::{Prelude, begin_call, handle_signals, kill, with};
+use crate::linux::node::{Prelude, begin_call, give_up_at, handle_signals, kill, with};
 use crate::linux::platform::coroutines::{self, Entry};
 use crate::linux::platform::platform;
 
@@ -42,7 +42,10 @@ impl Loader for Handlers {
         begin_change(libc::SYS_execve)?;
         let program = processes::read_program(arguments)?;
         with(|kernel| coroutines::outlive(kernel.process.threads.alive.keys().copied(), kernel.process.ties.id));
-        let guest = program.start().unwrap_or_else(|_| kill(libc::SIGSEGV));
+        let guest = program.start().unwrap_or_else(|error| match error {
+            Error::Refused(limit) => give_up_at(limit),
+            _ => kill(libc::SIGSEGV),
+        });
         coroutines::own(|own| *own = guest);
         Ok(0)
     }

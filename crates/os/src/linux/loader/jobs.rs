@@ -3,7 +3,7 @@
 use super::elf::Refusal;
 use super::entry;
 use super::processes::{Program, search_path};
-use crate::linux::kernel::error::ENOENT;
+use crate::linux::kernel::error::{ENOENT, Error};
 use crate::linux::kernel::jobs::CANNOT_RUN;
 use crate::linux::kernel::machine::Sink;
 use crate::linux::kernel::process::threads::ThreadId;
@@ -11,7 +11,7 @@ use crate::linux::kernel::vfs::Path;
 use crate::linux::node::{self, startup, with};
 use crate::linux::platform::coroutines::{self, Guest};
 use crate::linux::platform::spaces;
-use crate::message::Stream;
+use crate::message::{Output, Stream, Subject};
 
 /// The exit code of a shell for a command that does not exist.
 const NOT_FOUND: u8 = 127;
@@ -35,8 +35,14 @@ fn load() {
     });
     match find(&words).and_then(|program| Ok(program.start()?)) {
         Ok(guest) => coroutines::own(|own| *own = guest),
+        Err(Refusal { error: Error::Refused(limit), .. }) => node::give_up_at(limit),
         Err(Refusal { error, text }) => {
-            let line = format!("sim: cannot run {:?}: {text}\n", words[0]);
+            let reason = format!("cannot run {:?}: {text}", words[0]);
+            let line = format!("sim: {reason}\n");
+            if !node::has_disk_error() {
+                let (subject, way_out) = (Subject::Job(words[0].clone()), super::INSTALL.to_owned());
+                with(|kernel| kernel.output(Output::CannotStart { subject, reason, way_out }));
+            }
             with(|kernel| kernel.print(Sink { stream: Stream::Stderr, job: kernel.process.job }, line.into()));
             node::end(if error == ENOENT { NOT_FOUND } else { CANNOT_RUN }.into());
         }

@@ -46,12 +46,16 @@ use std::path::{Path, PathBuf};
 use self::elf::Refusal;
 pub use self::emulation::host_level;
 use self::processes::{Program, search_path};
+use crate::linux::kernel::error::Error;
 use crate::linux::kernel::files::encoding::path_text;
 use crate::linux::kernel::process::signals::{Action, SIGNAL_MAX};
 use crate::linux::kernel::vfs;
-use crate::linux::node::{give_up, has_disk_error, startup, with};
+use crate::linux::node::{cannot_start, give_up, give_up_at, has_disk_error, startup, with};
 use crate::linux::platform::coroutines;
-use crate::message::Exit;
+use crate::message::{Exit, Subject};
+
+/// The way out for a program that cannot start.
+const INSTALL: &str = "install it for x86-64, or correct the path";
 
 /// Replaces the program of this node by an executable or a script, with the arguments and variables of the node. A name without a slash is
 /// searched in `PATH`.
@@ -70,9 +74,8 @@ pub fn exec(program: &Path) -> Exit {
     match load(program) {
         Ok(()) => entry::resume(),
         Err(Refusal { text, .. }) if has_disk_error() => Exit::failed(format!("cannot load {program:?}: {text}")),
-        Err(Refusal { text, .. }) => {
-            give_up(format!("cannot run {program:?}: {text}"), "install it for x86-64, or correct the path")
-        }
+        Err(Refusal { error: Error::Refused(limit), .. }) => give_up_at(limit),
+        Err(Refusal { text, .. }) => cannot_start(Subject::Program, format!("cannot run {program:?}: {text}"), INSTALL),
     }
 }
 

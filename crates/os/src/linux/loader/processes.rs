@@ -19,7 +19,7 @@ use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::process::threads::{Awaited, Breaks, Wait};
 use crate::linux::kernel::process::{Command, ProcessId};
 use crate::linux::kernel::vfs::Path;
-use crate::linux::node::{give_up, lack, wait, with};
+use crate::linux::node::{give_up, give_up_at, lack, wait, with};
 use crate::linux::platform::coroutines::{self, Entry, Guest};
 use crate::linux::platform::mappings::{CLOCKS, active};
 use crate::linux::platform::{robust, spaces};
@@ -86,9 +86,12 @@ pub fn start(arguments @ [flags, _, parent_id, child_id, ..]: [usize; 6], entry:
 
 /// An error for the guest would make the run depend on the real machine.
 fn lack_process(error: Error) -> ! {
+    if let Error::Refused(limit) = error {
+        give_up_at(limit);
+    }
     give_up(
         format!("needs a process, which this machine refuses with error {}", error.number()),
-        "allow more, or use fewer jobs",
+        "raise `ulimit -u` or the limits of the container, or use fewer jobs",
     )
 }
 

@@ -5,13 +5,13 @@ use std::rc::Rc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use super::exit::exit;
-use super::failure::give_up;
+use super::failure::{cannot_start, give_up};
 use super::scheduling::on_probe;
 use super::startup;
 use super::state::{Role, install, move_to, set_role, with};
 use crate::linux::host::memory::{Place, Turn};
 use crate::linux::host::real::{self, Scope};
-use crate::linux::host::real_files;
+use crate::linux::host::{limits, real_files};
 use crate::linux::kernel::error::Error;
 use crate::linux::kernel::files::Folder;
 use crate::linux::kernel::identity::PROCESS_ID;
@@ -20,7 +20,7 @@ use crate::linux::kernel::process::Command;
 use crate::linux::kernel::process::signals::Action;
 use crate::linux::kernel::{Hooks, Kernel};
 use crate::linux::platform::{mappings, probes, signal_stack, spaces, turns};
-use crate::message::{Boot, Exit};
+use crate::message::{Boot, Exit, Subject};
 
 /// Runs a program in this process, which the nursery has just forked. `trap` begins to catch its system calls.
 pub fn run(
@@ -37,7 +37,7 @@ pub fn run(
     let heritage = real_files::heritage();
     // SAFETY: no other thread exists.
     unsafe { install(Kernel::boot(&mut boot, &real_files::Host, Hooks { linked_command, peek: spaces::peek })) };
-    let has_user = with(|kernel| kernel.log_in(boot.user.as_deref(), &boot.runtime));
+    let logged_in = with(|kernel| kernel.log_in(boot.user.as_deref(), &boot.runtime));
     with(|kernel| {
         mappings::set_active(Rc::clone(&kernel.process.space));
         // If an earlier process has removed the folder of the test, this one starts in the root.
@@ -74,21 +74,23 @@ pub fn run(
                 let limit = format!("needs seccomp, which this machine refuses with error {}", error.number());
                 give_up(limit, "use a kernel and a container that allow filters of seccomp");
             }
-            if !has_user {
-                let limit = match (boot.user.unwrap_or_default(), &boot.runtime.groups[..]) {
-                    (user, []) => format!("cannot start as the user {user:?}, which does not exist"),
-                    (user, groups) => format!("cannot start as {user:?} in {groups:?}: one of them does not exist"),
+            if let Err(subject) = logged_in {
+                let reason = match (&subject, boot.user.unwrap_or_default(), &boot.runtime.groups) {
+                    (Subject::User, user, _) => format!("cannot start as the user {user:?}, which does not exist"),
+                    (_, _, groups) => format!("cannot start in the groups {groups:?}: one of them does not exist"),
                 };
                 let accounts = if boot.real.image.is_some() {
                     "an account of its image"
                 } else {
                     "`root`, a system account of this machine"
                 };
-                give_up(limit, &format!("choose {accounts}, or a number"));
+                cannot_start(subject, reason, &format!("choose {accounts}, or a number"));
             }
             exit(Exit::failed(main(argument)));
         });
-        program.expect("a process can have a second thread");
+        if program.is_err() {
+            real::exit(limits::REFUSED);
+        }
         is_alone.store(1, Ordering::Release);
         real::wake(&is_alone, Scope::Process);
         loop {

@@ -1,13 +1,16 @@
 //! The end of a process, by its own call or by a signal.
 
 use std::ffi::c_int;
+use std::io;
 
-use super::failure::end_with_backtrace;
+use super::failure::{end_with_backtrace, give_up_at};
 use super::handover::pause_for_ever;
 use super::scheduling::next_thread;
-use super::state::{output, with};
+use super::state::{is_executable, output, with};
+use crate::linux::host::limits;
 use crate::linux::kernel::family::Death;
 use crate::linux::kernel::identity::PROCESS_ID;
+use crate::linux::kernel::unsupported::Limit;
 use crate::linux::platform::{coroutines, robust, spaces};
 use crate::message::{Exit, Output};
 
@@ -26,6 +29,12 @@ pub fn end(code: c_int) {
 
 /// Ends the running process by a signal.
 pub fn kill(signal: c_int) -> ! {
+    // An allocator aborts if it gets no memory.
+    let lacks_memory =
+        signal == libc::SIGABRT && !is_executable() && io::Error::last_os_error().kind() == io::ErrorKind::OutOfMemory;
+    if lacks_memory && limits::limits_memory() {
+        give_up_at(Limit::HostMemory);
+    }
     end_child(Death::Killed(signal));
     end_with_backtrace(Output::Killed { signal })
 }
@@ -36,6 +45,7 @@ fn end_child(death: Death) {
         let id = kernel.process.ties.id;
         robust::abandon_all(kernel);
         if id != PROCESS_ID {
+            kernel.tell_of(death);
             coroutines::outlive(kernel.process.threads.alive.keys().copied(), id);
             spaces::leave(kernel);
             kernel.exit(death);

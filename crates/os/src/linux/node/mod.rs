@@ -30,7 +30,7 @@ mod threads;
 
 pub use self::boot::run;
 pub use self::exit::{end, exit, kill};
-pub use self::failure::{end_with_backtrace, fail, give_up, refuse};
+pub use self::failure::{cannot_start, end_with_backtrace, fail, give_up, give_up_at, refuse};
 pub use self::handover::watched;
 pub use self::scheduling::{Prelude, begin_call, give_way, go_on, next_thread, rest, spin, wait};
 pub use self::signals::{Handler, handle_signals, handle_signals_and_block};

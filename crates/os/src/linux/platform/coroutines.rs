@@ -15,6 +15,7 @@ use crate::linux::host::{debugger, real};
 use crate::linux::kernel::error::Error;
 use crate::linux::kernel::process::signals::Action;
 use crate::linux::kernel::process::threads::ThreadId;
+use crate::linux::kernel::unsupported::Limit;
 
 const STACK_LEN: usize = 256 << 10;
 const GUARD_LEN: usize = 4_096;
@@ -366,7 +367,8 @@ impl Stack {
             let start = real::result(real::call(
                 libc::SYS_mmap,
                 [0, STACK_LEN, access as usize, flags as usize, usize::MAX, 0],
-            ))?;
+            ))
+            .or(Err(Limit::HostMemory))?;
             real::call(libc::SYS_mprotect, [start, GUARD_LEN, 0, 0, 0, 0]);
             Ok(Stack(start))
         }

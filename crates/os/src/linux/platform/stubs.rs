@@ -12,8 +12,8 @@ use super::coroutines::Guest;
 use super::mailbox::{BUFFER_LEN, Letter, Mailbox, Mapping, Order, PATCHES_MAX};
 use super::mirrors::mirror;
 use super::patches::{self, Patch};
-use crate::linux::host::real;
-use crate::linux::kernel::error::Error;
+use crate::linux::host::{limits, real};
+use crate::linux::kernel::error::{ENOMEM, Error};
 use crate::linux::kernel::family::PROCESSES_MAX;
 use crate::linux::kernel::unsupported::Limit;
 
@@ -113,7 +113,7 @@ pub fn selected() -> Option<u32> {
 pub unsafe fn call(number: c_long, arguments: [usize; 6]) -> Result<usize, Error> {
     let maps_file = number == libc::SYS_mmap && arguments[3] as c_int & libc::MAP_ANONYMOUS == 0;
     // SAFETY: the caller vouches for the arguments.
-    real::result(unsafe {
+    let result = real::result(unsafe {
         match mailbox() {
             Some(mailbox) if maps_file => match mailbox.ask(Order::Map(Mapping::new(arguments))) {
                 Mapping::UNREACHABLE => return Err(Limit::HostDescriptors.into()),
@@ -122,7 +122,13 @@ pub unsafe fn call(number: c_long, arguments: [usize; 6]) -> Result<usize, Error
             Some(mailbox) => mailbox.ask(Order::Call(number, arguments)),
             None => real::call(number, arguments),
         }
-    })
+    });
+    let needs_memory = matches!(number, libc::SYS_mmap | libc::SYS_mremap | libc::SYS_mprotect);
+    if result == Err(ENOMEM) && needs_memory && limits::limits_memory() {
+        Err(Limit::HostMemory.into())
+    } else {
+        result
+    }
 }
 
 /// Copies from the selected memory to this process, as [`real::copy`] does.

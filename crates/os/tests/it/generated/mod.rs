@@ -79,7 +79,7 @@
 //! | accesses to a map beyond the end of its file; growth of a map in place | they fault; it depends on the neighbours |
 //! | `RWF_NOWAIT`, full disks, locks that wait | they depend on the cache, on the machine, or on a second thread |
 //! | `sendfile` within one file; copies with `O_DIRECT` | Linux passes references to pages. The simulation copies, and needs no alignment |
-//! | a copy of a whole file of more than 4 MiB | it writes gigabytes, which the simulation keeps in memory; `files/huge_copy.txt` has an example |
+//! | a copy of a whole file of more than 4 MiB | Linux writes gigabytes, and the simulation ends at its limit for a file |
 //! | set-id bits under a watch | a change that clears them lacks its `IN_ATTRIB` in the simulation |
 //! | a memfd: holes, huge sizes, maps of a descriptor for reading | the simulation reports no holes, has the limit of ext4, and treats each shared map as one that may become writable |
 //! | except on ext4 with Linux 7.3 or later: times, holes, `fallocate`, `O_DIRECT`, `O_TMPFILE`, huge files, sizes and links of folders, set-id bits, locks after a map, copies, inotify, memfd, `RLIMIT_FSIZE`, recent flags, some errors | they depend on the file system, or on the version |

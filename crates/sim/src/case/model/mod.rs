@@ -51,6 +51,10 @@ pub(crate) struct Settings {
     pub(crate) unsynced_kept_ppm: u64,
     pub(crate) crash_model: Option<CrashModel>,
     pub(crate) has_writeback: bool,
+    /// Whether ext4 needs a writeback for each append.
+    pub(crate) delays_appends: bool,
+    /// The wall clock at the start, in seconds since 1970, unless it is the default one.
+    pub(crate) date_s: Option<u64>,
     /// Whether the stalls of disks outside of the core outlast the heal.
     pub(crate) has_lasting_stalls: bool,
     /// Whether the engine's part of [`VERDICT_RULES`](crate::case::stored::knobs::VERDICT_RULES) applies.

@@ -56,6 +56,15 @@ macro_rules! knobs {
 const MINUTE_NS: u64 = 60_000_000_000;
 const ALWAYS: u64 = PPM as u64;
 
+/// The wall clock at the start of a run without [`DATE_S`]. It is far from 0, so code that confuses both clocks fails.
+pub const DATE_DEFAULT_S: u64 = 1_700_000_000;
+
+/// The end of the year 2199. Many programs count nanoseconds in 63 bits, which last until 2262.
+pub const DATE_MAX_S: u64 = 7_258_118_399;
+
+/// The most that a wall clock is behind in a run with [`DATE_S`]. So what was issued this long before the date is always valid.
+pub const DATE_LAG_MAX_S: u64 = 3_600;
+
 knobs! {
     /// The time for which each call keeps a process busy.
     SERVICE_NS = "sim.service_ns" { scope: Scope::Every, max: Some(MINUTE_NS), is_shrunk: true }
@@ -68,6 +77,12 @@ knobs! {
     CRASH_MODEL = "sim.crash_model" { scope: Scope::Free, max: Some(CrashModel::Posix.to_knob()) }
     /// At 1, names are durable after 5 s without a sync, and data after 35 s. The crash model of POSIX ignores it.
     WRITEBACK = "sim.writeback" { scope: Scope::Free, max: Some(1) }
+    /// At 1, a commit of the journal of ext4 saves no append: neither one to the last block of a file, nor one to a truncated file that
+    /// is still open.
+    DELAYED_APPENDS = "sim.delayed_appends" { scope: Scope::Free, max: Some(1) }
+    /// The wall clock at the start of the run, in seconds since 1970. No jump then puts a clock more than an hour behind. At 0 the run
+    /// begins on 14 November 2023.
+    DATE_S = "sim.date_s" { scope: Scope::Free, max: Some(DATE_MAX_S), is_of_boot: true }
     /// At 1, the heal ends the stalls of disks only in its core. The system must then replace a leader that is alive and cannot write.
     LASTING_STALLS = "sim.lasting_stalls" { is_shrunk: true }
     /// The time from `SIGTERM` to the kill. At 0 it is 2 s.

@@ -31,6 +31,12 @@ pub const ABSENT_PREFIX: &str = "sim.absent.";
 /// Begins the counted label of a limit at which a call of a program has failed. The rest describes the limit.
 pub const LIMIT_PREFIX: &str = "sim.limit.";
 
+/// Ends such a label if no scenario can raise the limit. A failure of the run is then none of the program.
+pub const FIXED_LIMIT_SUFFIX: &str = " (fixed by the harness)";
+
+/// Begins the note about a child process that a signal has killed.
+pub const CHILD_NOTE: &str = "sim: the child process ";
+
 /// Begins a counted label that tells which process has counted another one, such as `sim.on.n1.sim.absent.ptrace`.
 pub const PROCESS_PREFIX: &str = "sim.on.";
 

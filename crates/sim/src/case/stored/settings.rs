@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::Case;
 use super::knobs::{
-    BOOT_SEED, CRASH_MODEL, FINISH_NS, GRACE_NS, LASTING_STALLS, PLAN_STYLE, SERVICE_NS, SYNC_NS, THREAD_SCHEDULE,
-    UNSYNCED_KEPT_PPM, VERDICT_RULES, VERSIONS_BEHIND, WARM_UP_NS, WRITEBACK, is_choice,
+    BOOT_SEED, CRASH_MODEL, DATE_S, DELAYED_APPENDS, FINISH_NS, GRACE_NS, LASTING_STALLS, PLAN_STYLE, SERVICE_NS,
+    SYNC_NS, THREAD_SCHEDULE, UNSYNCED_KEPT_PPM, VERDICT_RULES, VERSIONS_BEHIND, WARM_UP_NS, WRITEBACK, is_choice,
 };
 use crate::case::model::{Settings, Speed};
 use crate::case::parts::{CrashModel, ThreadSchedule};
@@ -64,6 +64,8 @@ impl Case {
             unsynced_kept_ppm: self.unsynced_kept_ppm(),
             crash_model: self.crash_model(),
             has_writeback: number(WRITEBACK) > 0,
+            delays_appends: number(DELAYED_APPENDS) > 0,
+            date_s: self.if_on(DATE_S),
             has_lasting_stalls: number(LASTING_STALLS) > 0,
             has_verdict_rules: number(VERDICT_RULES) > 0,
             grace_ns: self.if_on(GRACE_NS).unwrap_or(DEFAULT_GRACE_NS),

@@ -94,6 +94,11 @@ impl<F> Disk<F> {
         self.directory.see(entry, action)
     }
 
+    /// The bytes of all unsynced writes to a file.
+    pub(crate) fn unsynced_len(&self, file: File) -> usize {
+        self.inode(file.0).cache.len()
+    }
+
     pub(crate) fn punch(&mut self, request: Request, range: Range<u64>) {
         self.inode_mut(request.file).punch(request, range);
     }

@@ -61,8 +61,18 @@ pub(super) struct History {
     pub(super) created: Option<Stamp>,
     /// The stamp of the last change to its names or attributes.
     pub(super) changed: Stamp,
-    /// Whether this process has truncated it to zero.
-    pub(super) is_rewritten: bool,
+    pub(super) flush: Flush,
+}
+
+/// When `auto_da_alloc` writes a file that this process has truncated to zero.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub(super) enum Flush {
+    /// It has not truncated the file.
+    #[default]
+    Never,
+    /// At the next close, as Linux does.
+    AtClose,
+    AtEachWrite,
 }
 
 #[derive(Clone, Copy)]
@@ -197,7 +207,7 @@ impl Inode {
             self.dirty_again(request, at..at + len, false);
         }
         self.push(request, Change::Write { at, len }, bytes);
-        if self.history.is_rewritten {
+        if self.history.flush == Flush::AtEachWrite {
             self.push(request, Change::Flush, &[]);
         }
     }

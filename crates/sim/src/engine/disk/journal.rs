@@ -4,7 +4,7 @@ use super::Disk;
 use super::crash::Rules;
 use super::dice::{ATTRIBUTES, Dice, Grain, JOURNAL, METADATA, Place};
 use super::files::Scope;
-use super::inode::Change;
+use super::inode::{Change, Flush};
 use super::stamp::Stamp;
 use super::tree::{Action, DIRECTORY, Edit};
 use crate::case::parts::CrashModel;
@@ -100,6 +100,24 @@ impl<F> Disk<F> {
         self.begin_write_back(request);
     }
 
+    /// Notes that the process has closed a file after this request.
+    pub(crate) fn close(&mut self, request: Request) {
+        let flush = &mut self.inode_mut(request.file).history.flush;
+        if *flush == Flush::AtClose {
+            *flush = Flush::Never;
+            self.begin_write_back(request);
+        }
+    }
+
+    /// Linux closes the files of a process that has ended.
+    pub(super) fn close_all(&mut self) {
+        for file in 0..self.inodes.len() as u16 {
+            if let Some(last) = self.inode(file).pending.back() {
+                self.close(last.request);
+            }
+        }
+    }
+
     /// On ext4, the writes to a file up to this request then precede all later metadata.
     fn begin_write_back(&mut self, request: Request) {
         if self.model == Some(CrashModel::Ext4) && !self.inode(request.file).pending.is_empty() {
@@ -132,9 +150,13 @@ impl<F> Disk<F> {
                 stamps.retain(|stamp| *stamp > self.committed);
                 stamps.sort_unstable();
                 stamps.dedup();
-                Rules::Ext4(draw_last(&stamps, DIRECTORY, JOURNAL, dice).max(self.committed))
+                self.ext4_rules(draw_last(&stamps, DIRECTORY, JOURNAL, dice).max(self.committed))
             }
         }
+    }
+
+    pub(super) fn ext4_rules(&self, journal: Stamp) -> Rules {
+        Rules::Ext4 { journal, delays_appends: self.delays_appends }
     }
 
     /// Decides the fate of all unsynced changes of names. Returns the first lost one.
@@ -142,7 +164,7 @@ impl<F> Disk<F> {
         let place = |request| Place { file: DIRECTORY, sector: METADATA, request };
         let through = match rules {
             Rules::Ordered => return self.directory.keep_prefix(|request| dice.keeps(place(request))),
-            Rules::Ext4(journal) => journal,
+            Rules::Ext4 { journal, .. } => journal,
             // A decision for each change would seldom keep many of them, as a journal does.
             Rules::Posix if dice.grain() == Grain::Write => {
                 draw_last(&self.directory.requests().map(Stamp::of).collect::<Vec<_>>(), DIRECTORY, JOURNAL, dice)
@@ -156,7 +178,7 @@ impl<F> Disk<F> {
     pub(super) fn crash_attributes(&mut self, rules: Rules, dice: &mut Dice<'_>) {
         for (inode, file) in self.inodes.iter_mut().zip(0..).chain([(&mut self.root, DIRECTORY)]) {
             let through = match rules {
-                Rules::Ext4(journal) => journal,
+                Rules::Ext4 { journal, .. } => journal,
                 Rules::Ordered | Rules::Posix => {
                     draw_last(&inode.attributes.stamps().collect::<Vec<_>>(), file, ATTRIBUTES, dice)
                 }

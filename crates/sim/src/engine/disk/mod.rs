@@ -47,16 +47,18 @@ use self::directory::Directory;
 use self::files::Asked;
 pub use self::files::{Scope, Stored};
 pub(crate) use self::flusher::Flusher;
-use self::inode::Inode;
 pub use self::inode::Kind;
 pub(crate) use self::inode::WriteTrap;
+use self::inode::{Flush, Inode};
 pub(crate) use self::losses::Blow;
 use self::marks::Marks;
 use self::misread::Misreading;
 pub(crate) use self::misread::{Misread, ReadTrap};
 pub(crate) use self::stamp::Stamp;
 pub(crate) use self::tree::{Action, DIRECTORY, Edit, Entry};
+use crate::case::model::Settings;
 use crate::case::parts::CrashModel;
+use crate::engine::panics::not_simulated;
 use crate::event::NameChange;
 use crate::vocabulary::{DiskError, Request, below, mix};
 
@@ -75,6 +77,8 @@ impl Request {
 #[derive(Clone)]
 pub(crate) struct Disk<F> {
     model: Option<CrashModel>,
+    /// Whether the case has [`DELAYED_APPENDS`](crate::internal::knobs::DELAYED_APPENDS).
+    delays_appends: bool,
     /// Whether the process uses [`Io::file_system`](crate::Io::file_system).
     has_folders: bool,
     inodes: Vec<Inode>,
@@ -157,9 +161,14 @@ impl<F> CrashLosses<F> {
 }
 
 impl<F> Disk<F> {
+    pub(crate) fn of(settings: &Settings) -> Disk<F> {
+        Disk { delays_appends: settings.delays_appends, ..Disk::new(settings.crash_model) }
+    }
+
     pub(crate) fn new(model: Option<CrashModel>) -> Disk<F> {
         Disk {
             model,
+            delays_appends: false,
             has_folders: false,
             inodes: Vec::new(),
             root: Inode::new(Kind::Folder, Vec::new()),
@@ -198,7 +207,10 @@ impl<F> Disk<F> {
             self.inodes.push(inode);
             self.inodes.len() as u16 - 1
         } else {
-            let file = self.free.pop_front().expect("a disk has at most 65534 files");
+            let file = self.free.pop_front().unwrap_or_else(|| {
+                let limit = format!("needs more than {} files and folders on its disk", Request::DISK);
+                not_simulated(&format!("{limit}.\nway out: configure fewer files"), "")
+            });
             self.inodes[usize::from(file)] = inode;
             file
         };
@@ -231,7 +243,7 @@ impl<F> Disk<F> {
         self.directory.forget();
         self.asked.clear();
         self.ended = None;
-        self.inodes.iter_mut().for_each(|inode| inode.history.is_rewritten = false);
+        self.inodes.iter_mut().for_each(|inode| inode.history.flush = Flush::Never);
         if self.has_folders {
             self.directory.release_unreachable();
             self.free_orphans();
@@ -292,7 +304,11 @@ impl<F> Disk<F> {
         self.fail_after_unreported(request)?;
         let inode = &mut self.inodes[request.file as usize];
         inode.resize(request, len);
-        inode.history.is_rewritten |= len == 0 && self.model == Some(CrashModel::Ext4);
+        if len == 0 && self.model == Some(CrashModel::Ext4) {
+            // A state machine closes no file.
+            inode.history.flush =
+                if self.delays_appends && self.has_folders { Flush::AtClose } else { Flush::AtEachWrite };
+        }
         Ok(())
     }
 
@@ -397,6 +413,7 @@ impl<F> Disk<F> {
     /// about all changes that the next boot can find.
     pub(crate) fn lose_process(&mut self) -> Vec<F> {
         self.finish_tied_syncs();
+        self.close_all();
         self.directory.forget();
         let first_lost = self.first_lost();
         let mut found = Vec::new();
@@ -442,8 +459,8 @@ impl<F> Disk<F> {
 
     /// Removes all files.
     pub(crate) fn wipe(&mut self) {
-        let Disk { model, has_folders, requests, condition, episode, .. } = *self;
-        *self = Disk { has_folders, requests, condition, episode, ..Disk::new(model) };
+        let Disk { model, delays_appends, has_folders, requests, condition, episode, .. } = *self;
+        *self = Disk { delays_appends, has_folders, requests, condition, episode, ..Disk::new(model) };
     }
 
     /// Flips a random durable bit. Returns its file and its offset, or nothing if there are no durable bytes.
@@ -539,7 +556,7 @@ impl<F> Disk<F> {
     /// Fails a sync. The fate of its writes is decided now, and no later sync repeats them.
     fn fail(&mut self, sync: Request, facts: &mut Vec<F>, dice: &mut Dice<'_>) {
         let is_ext4 = self.model == Some(CrashModel::Ext4);
-        let rules = if is_ext4 && sync.file != DIRECTORY { Rules::Ext4(self.committed) } else { Rules::Ordered };
+        let rules = if is_ext4 && sync.file != DIRECTORY { self.ext4_rules(self.committed) } else { Rules::Ordered };
         let first = self.resolve(sync.file, rules, &mut CrashLosses::none(), dice);
         if is_ext4 && sync.file == DIRECTORY {
             // The names that have survived are in one journal with all other metadata.

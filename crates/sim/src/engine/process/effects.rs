@@ -75,6 +75,8 @@ pub(crate) enum FileEffect {
     },
     /// It has the number of the last request before it.
     WriteBack(Request),
+    /// The same.
+    Close(Request),
     Release(File),
     Failed(Request, DiskError),
     /// Ends this episode of the disk's condition.

@@ -9,6 +9,7 @@ use super::effects::{Bytes, Effect, FileEffect, Rare};
 use super::io::Io;
 use crate::engine::disk::{Action, DIRECTORY, Entry, File};
 pub use crate::engine::disk::{Kind, Scope, Stored};
+use crate::engine::panics::not_simulated;
 use crate::event::NameChange;
 use crate::vocabulary::{DiskError, NodeId, Protocol, Request};
 
@@ -20,6 +21,9 @@ pub type ShowDisk<'a> = dyn FnMut(NodeId, u32, &[Stored<'_>]) + 'a;
 
 /// The limit of ext4 for the length of a file.
 const LEN_MAX: u64 = 16 << 40;
+
+/// A crash can leave any version of a sector, so the disk keeps each unsynced write in memory.
+const UNSYNCED_LEN_MAX: usize = 2 << 30;
 
 /// The disk of a node, during one call of its process.
 pub struct FileSystem<'a, 'b, P: Protocol> {
@@ -78,8 +82,7 @@ impl<P: Protocol> FileSystem<'_, '_, P> {
 
     /// Creates a file without a name. It is no request and no event.
     ///
-    /// # Panics
-    /// If the disk has 65,534 files that are not [freed](Self::release).
+    /// The run ends at a [limit](not_simulated) if the disk has 65,534 files that are not [freed](Self::release).
     pub fn create(&mut self, kind: Kind, attributes: Vec<u8>) -> File {
         self.io.host.disk.create(kind, attributes)
     }
@@ -129,6 +132,10 @@ impl<P: Protocol> FileSystem<'_, '_, P> {
     #[track_caller]
     pub fn write(&mut self, file: File, at: u64, bytes: &[u8]) {
         assert_fits(at.saturating_add(bytes.len() as u64));
+        if self.io.host.disk.unsynced_len(file) > UNSYNCED_LEN_MAX {
+            let limit = format!("has written more than {} GiB to one file without a sync", UNSYNCED_LEN_MAX >> 30);
+            not_simulated(&format!("{limit}.\nway out: write less in this test, or sync the file"), "");
+        }
         let request = self.request(file);
         let bytes = Bytes::appended(&mut self.io.effects.bytes, bytes);
         self.io.effects.list.push(Effect::Write { request, at, bytes });
@@ -163,8 +170,12 @@ impl<P: Protocol> FileSystem<'_, '_, P> {
 
     /// Tells that the writes to a file have reached the cache of the drive. That makes nothing durable, and is no request.
     pub fn write_back(&mut self, file: File) {
-        let (incarnation, number) = (self.io.host.incarnation, self.io.host.disk.requests() as u32);
-        self.push(FileEffect::WriteBack(Request { incarnation, number, file: file.0 }));
+        self.push(FileEffect::WriteBack(self.last_request(file)));
+    }
+
+    /// Tells that the process has closed a file. ext4 then writes one that was truncated to zero. That is no request.
+    pub(crate) fn close(&mut self, file: File) {
+        self.push(FileEffect::Close(self.last_request(file)));
     }
 
     /// Syncs a file or a folder. [`Process::on_disk`](crate::Process::on_disk) receives the result.
@@ -242,6 +253,11 @@ impl<P: Protocol> FileSystem<'_, '_, P> {
 
     fn request(&mut self, file: File) -> Request {
         self.io.host.disk.next_request(self.io.host.incarnation, file)
+    }
+
+    /// The last request of the disk, as one on this file.
+    fn last_request(&self, file: File) -> Request {
+        Request { incarnation: self.io.host.incarnation, number: self.io.host.disk.requests() as u32, file: file.0 }
     }
 
     fn push(&mut self, effect: FileEffect) {

@@ -89,6 +89,7 @@ impl State {
                 self.date_change(slot, stamp);
             }
             FileEffect::WriteBack(request) => host.state.disk.write_back(request),
+            FileEffect::Close(request) => host.state.disk.close(request),
             FileEffect::Release(file) => host.state.disk.release(file),
             FileEffect::Failed(request, error) => {
                 host.failed_requests += 1;

@@ -279,7 +279,8 @@ proptest! {
     fn a_crash_leaves_a_legal_state(steps in prop::collection::vec(step(), 0..30), model in select(&MODELS[..]), seed: u64) {
         let (script, reference) = accepted(&steps, model);
         for kept_ppm in [0, 300_000, 700_000] {
-            reference.check_crash(&left_by(&script, &case(model, seed, kept_ppm, [crash()])));
+            let case = super::delaying_appends(case(model, seed, kept_ppm, [crash()]), seed.is_multiple_of(2));
+            reference.check_crash(&left_by(&script, &case));
         }
         reference.check_nothing_lost(&left_by(&script, &case(model, seed, 1_000_000, [crash()])));
     }

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use sim::CrashModel;
 use sim::file_system::Scope;
+use sim::{CrashModel, Fault};
 
 use super::Step::{Create, Exchange, Folder, Mode, Punch, Remove, Rename, Resize, Sync, Write};
-use super::{Files, Found, MODELS, Path, Step, case, crash, durable, left_by};
+use super::{Files, Found, MODELS, Path, Step, case, crash, delaying_appends, durable, left_by, strike};
 
 const SEEDS: u64 = 400;
 const HALF_SECTOR: usize = 256;
@@ -260,4 +260,25 @@ fn write_back_before_a_rename() {
     });
     let script = [write_back, Rename("t", "f"), fsync("")];
     assert_states(SECTOR, &[&new("t"), &script], ["f=, f=n", "f=n", "f=, f=., f=?, f=n"]);
+}
+
+#[test]
+fn ext4_that_delays_appends_does_not_save_one_with_the_sync_of_another_file() {
+    let append = [Write("f", 512, cells("a", SECTOR))];
+    let script = [&old("f")[..], &append, &new("g"), &[fsync("g"), fsync("")]].concat();
+    let states = |delays: bool| {
+        let case = |seed| delaying_appends(case(Some(CrashModel::Ext4), seed, 500_000, [crash()]), delays);
+        (0..SEEDS).map(|seed| shown(&left_by(&script, &case(seed)), SECTOR)).collect::<BTreeSet<_>>()
+    };
+    assert_eq!(states(false), ["f=oa g=n".to_owned()].into());
+    assert_eq!(states(true), ["f=o g=n", "f=oa g=n"].map(String::from).into());
+}
+
+#[test]
+fn stop_closes_a_rewritten_file_on_ext4() {
+    let script = [&old("f")[..], &[Resize("f", 0), Write("f", 0, cells("n", SECTOR)), fsync("")]].concat();
+    let case = |items: Vec<_>| delaying_appends(case(Some(CrashModel::Ext4), 1, 0, items), true);
+    let left = |items| shown(&left_by(&script, &case(items)), SECTOR);
+    assert_eq!(left(vec![crash()]), "f=");
+    assert_eq!(left(vec![strike(400, Fault::Stop, 1), crash()]), "f=n");
 }

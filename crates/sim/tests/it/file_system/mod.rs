@@ -222,6 +222,11 @@ fn case(model: Option<CrashModel>, seed: u64, kept_ppm: u64, items: impl IntoIte
     Case { seed: Hex(seed), ..case }
 }
 
+fn delaying_appends(mut case: Case, is_on: bool) -> Case {
+    case.knobs.insert(sim::internal::knobs::DELAYED_APPENDS.to_owned(), is_on.into());
+    case
+}
+
 fn crash() -> Item {
     strike(500, Fault::Crash, 1)
 }

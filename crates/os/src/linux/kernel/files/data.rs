@@ -7,7 +7,7 @@ use std::rc::Rc;
 use super::host::Mirror;
 use super::inode::Inode;
 use super::pages::{PAGE_LEN, Pages, pages_of, pages_within, subtract, unite};
-use super::{Content, DATA_MAX, Files, LEN_MAX, Need, OpenFile, disk};
+use super::{Content, DATA_MAX, Files, LEN_MAX, Need, OpenFile, STEP_DATA_MAX, disk};
 use crate::choice::Choice;
 use crate::disk::{DiskError, DiskOutput, FileId};
 use crate::linux::kernel::base::events::when;
@@ -117,6 +117,7 @@ impl Files {
             _ if start >= writer.len_max => return Err(Error::FileSize),
             _ if start >= LEN_MAX => return Err(EFBIG),
             len if self.inode(file).pages.count() * PAGE_LEN + len > DATA_MAX => return Err(Limit::HugeFile.into()),
+            len if base.written_len + len > STEP_DATA_MAX => return Err(Limit::HugeStep.into()),
             _ => self.store(file, base)?,
         }
         self.note_write(file, writer.credentials, base);
@@ -138,6 +139,7 @@ impl Files {
             return inode.pages.resize(inode.len().max(at + bytes.len() as u64));
         }
         inode.pages.write(at, &bytes);
+        base.written_len += bytes.len() as u64;
         disk(base, DiskOutput::Write(file, at, bytes.into()));
     }
 
@@ -241,6 +243,7 @@ impl Files {
         inode.pages.resize(len);
         inode.mirror.iter().for_each(|mirror| mirror.resize(len));
         if inode.is_stored {
+            inode.is_rewritten |= len == 0;
             disk(base, DiskOutput::Resize(file, len));
         }
     }

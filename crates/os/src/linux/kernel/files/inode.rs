@@ -43,6 +43,8 @@ pub struct Inode {
     pub is_linkable: bool,
     /// Whether `rmdir` has removed it. ext4 then sets its length to 0, which a rename onto it does not.
     pub is_emptied: bool,
+    /// Whether it was truncated to zero, and not closed since.
+    pub is_rewritten: bool,
     /// The real file, while somebody holds this one.
     pub real: Option<Box<dyn RealFile>>,
     /// The memory of its maps, while somebody holds it.
@@ -71,6 +73,7 @@ impl Inode {
             may_change: false,
             is_linkable: false,
             is_emptied: false,
+            is_rewritten: false,
             real: None,
             mirror: None,
             is_starved: false,

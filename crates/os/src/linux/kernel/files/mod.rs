@@ -54,6 +54,9 @@ pub const LEN_MAX: u64 = (1 << 44) - pages::PAGE_LEN;
 /// The most data in one file, because all of it is in memory. Holes do not count.
 pub const DATA_MAX: u64 = 1 << 30;
 
+/// The most data that a node writes between two pauses. The engine gets all of it at once, and needs several copies.
+pub const STEP_DATA_MAX: u64 = 1 << 30;
+
 /// The pages of the disk. Half of them are free, unless it is full.
 pub const DISK_PAGES: u64 = 1 << 24;
 
@@ -236,6 +239,9 @@ impl Files {
     pub fn close(&mut self, object: Id, open: &OpenFile, base: &mut Base) {
         if let Some(file) = open.id() {
             self.locks.close(file, object, base);
+            if std::mem::take(&mut self.inode_mut(file).is_rewritten) {
+                disk(base, DiskOutput::Close(file));
+            }
             if let Some(opening) = self.inode_mut(file).openings.remove(&open.number) {
                 self.release(opening.entry.0, base);
             }

@@ -1,6 +1,7 @@
 //! A crash of ext4 with `data=ordered`, `delalloc` and `auto_da_alloc`.
 //!
-//! Each state must be one that the real ext4 can leave. In doubt, this model keeps more.
+//! Each state must be one that the real ext4 can leave. In doubt, this model keeps more. An append to the last block is the exception:
+//! Linux commits its length without its data, and the model loses both, as Linux does if the append begins a block.
 
 use super::Wreck;
 use crate::engine::disk::content::{PAGE_LEN, SECTOR_LEN, units};
@@ -28,7 +29,7 @@ impl Inode {
 
 impl Wreck<'_> {
     /// The metadata up to `journal` survives. New blocks need it, and overwrites do not.
-    pub(super) fn crash_as_ext4(&mut self, journal: Stamp, dice: &mut Dice<'_>) {
+    pub(super) fn crash_as_ext4(&mut self, journal: Stamp, delays_appends: bool, dice: &mut Dice<'_>) {
         let covered = self.changes.partition_point(|(pending, _)| pending.stamp() <= journal);
         self.metadata = covered;
         let removals = self.removals(false);
@@ -42,7 +43,7 @@ impl Wreck<'_> {
         let pages: Vec<(u64, bool)> = (self.pages.keys())
             .map(|page| (*page, page * PAGE_LEN < stable_len && self.content.page(*page).is_some()))
             .collect();
-        let (sized_len, len) = self.draw_appends(&pages, allocated, sized, dice);
+        let (sized_len, len) = self.draw_appends(&pages, allocated, sized, delays_appends, dice);
         let lost_removals = self.lost_removals();
         for (page, is_in_place) in pages {
             let is_appended = sized_len < len && sized_len < (page + 1) * PAGE_LEN && page * PAGE_LEN < len;
@@ -68,7 +69,14 @@ impl Wreck<'_> {
     /// Chooses how far the file has grown after the changes before `sized`. Returns the length after these, and the chosen one.
     ///
     /// The page cache writes whole pages, in the order of the file. So the file ends with a page, or with the last covered write.
-    fn draw_appends(&self, pages: &[(u64, bool)], allocated: usize, sized: usize, dice: &mut Dice<'_>) -> (u64, u64) {
+    fn draw_appends(
+        &self,
+        pages: &[(u64, bool)],
+        allocated: usize,
+        sized: usize,
+        delays_appends: bool,
+        dice: &mut Dice<'_>,
+    ) -> (u64, u64) {
         let length_before = |end: usize| (0..end).fold(self.old_len, |len, index| self.change(index).length_after(len));
         let (sized_len, full_len) = (length_before(sized), length_before(self.metadata));
         let mut lengths = vec![sized_len];
@@ -78,8 +86,8 @@ impl Wreck<'_> {
             if !is_written || end <= sized_len {
                 continue;
             }
-            // An append to a block that is allocated already enters the journal at once.
-            if page * PAGE_LEN < sized_len && (*is_in_place || writes[0] < allocated) {
+            // Older cases save an append to an allocated block with the journal.
+            if !delays_appends && page * PAGE_LEN < sized_len && (*is_in_place || writes[0] < allocated) {
                 lengths.clear();
             }
             lengths.push(end);

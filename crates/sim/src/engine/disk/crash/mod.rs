@@ -22,8 +22,11 @@ use crate::vocabulary::{Request, below, mix};
 pub(super) enum Rules {
     /// Those without a [`CrashModel`](crate::CrashModel).
     Ordered,
-    /// Those of ext4, whose journal has survived up to this stamp.
-    Ext4(Stamp),
+    /// Those of ext4, whose journal has survived up to a stamp.
+    Ext4 {
+        journal: Stamp,
+        delays_appends: bool,
+    },
     Posix,
 }
 
@@ -54,7 +57,7 @@ impl Inode {
         let mut wreck = Wreck::new(file, with_bytes(&changes, &bytes), &mut self.durable);
         match rules {
             Rules::Ordered => wreck.crash_in_order(dice),
-            Rules::Ext4(journal) => wreck.crash_as_ext4(journal, dice),
+            Rules::Ext4 { journal, delays_appends } => wreck.crash_as_ext4(journal, delays_appends, dice),
             Rules::Posix => wreck.crash_as_posix(dice),
         }
         let outcome = (wreck.resolved(), wreck.torn);

@@ -52,7 +52,7 @@ impl State {
         match fault {
             Fault::ClockRate { error_ppm } => self.set_clock_rate(slot, error_ppm),
             Fault::WallJump { by_ns } => {
-                self.hosts[slot].clock.jump_wall(by_ns);
+                let by_ns = self.hosts[slot].clock.jump_wall(by_ns);
                 self.note(slot, &Event::Clock(ClockEvent::Jump { by_ns }));
             }
             _ => unreachable!("{NOT_A_CLOCK_FAULT}: {fault:?}"),
