@@ -16,6 +16,7 @@ use std::{fmt, iter, thread};
 use sim::{Case, Digest, Evaluated, Expansion, RunOptions, Seed};
 
 use crate::environment::cores::Cores;
+use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, Base, Watchdog, within};
 use crate::report::{Failed, HarnessError, Report, Run, Sample, ShardReport, Undecided};
@@ -363,11 +364,11 @@ impl<'b> Worker<'_, 'b> {
                 while self.run_next(None) {
                     let idle = || self.control.cores?.take_idle(self.started.elapsed());
                     for core in iter::from_fn(idle).take(HELPERS_PER_SEED) {
-                        scope.spawn(move || while !core.is_wanted() && self.run_next(Some(witness)) {});
+                        spawn_in(scope, move || while !core.is_wanted() && self.run_next(Some(witness)) {});
                     }
                 }
             }
-            jobs => (0..jobs).for_each(|_| _ = scope.spawn(|| while self.run_next(None) {})),
+            jobs => (0..jobs).for_each(|_| _ = spawn_in(scope, || while self.run_next(None) {})),
         });
     }
 

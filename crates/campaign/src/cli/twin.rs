@@ -15,8 +15,7 @@ use sim::{Hex, Seed, Time};
 use super::args::{Twin, WhichSeeds};
 use super::handover::skip_to_marker;
 use super::{CommandResult, Context, Exit, Program};
-use crate::environment::date;
-use crate::environment::{Base, shell_quoted};
+use crate::environment::{Base, date, shell_quoted};
 use crate::quantity::Quantity;
 use crate::scenario::{DIVERGENCE, Scenario};
 

@@ -9,7 +9,7 @@
 //! | `wall`, `watchdog` | wall time, and the runs and calls that take too long; neither changes the result of a finished run |
 //! | `progress` | the display of phases, slow runs and signals |
 //! | `date` | the date at which runs begin, and `today` |
-//! | `cores` | the idle cores of the process |
+//! | `cores`, `threads` | the idle cores of the process, and the start of a thread |
 //! | `debugger` | whether a debugger is attached, and how to start one |
 
 pub(crate) mod cargo;
@@ -22,6 +22,7 @@ mod place;
 pub(crate) mod progress;
 mod seed;
 pub(crate) mod settings;
+pub(crate) mod threads;
 pub(crate) mod wall;
 mod watchdog;
 

@@ -8,7 +8,7 @@ use std::cell::RefCell;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak, mpsc};
 use std::time::Duration;
-use std::{fmt, process, thread};
+use std::{fmt, process};
 
 use sim::Seed;
 use sim::internal::Probe;
@@ -24,7 +24,7 @@ pub const STEP_LIMIT: Duration = Duration::from_secs(60);
 pub(crate) const GRACE: Duration = Duration::from_secs(300);
 
 /// The exit code after a hanging call.
-const EXIT_CODE: i32 = 70;
+pub(super) const EXIT_CODE: i32 = 70;
 
 /// The time between two rounds. The watchdog counts rounds, because the time on a clock includes the stops of a debugger and the sleep
 /// of a laptop.
@@ -134,7 +134,7 @@ impl Watchdog {
         let (alive, dropped) = mpsc::channel::<()>();
         let (runs, display, round) = (Arc::clone(&watched), Arc::clone(&progress), ROUND.min(limit / ROUNDS_MIN));
         #[expect(clippy::disallowed_methods, reason = "the watchdog runs outside of the simulation")]
-        thread::spawn(move || {
+        super::threads::spawn(move || {
             while dropped.recv_timeout(round) == Err(mpsc::RecvTimeoutError::Timeout) {
                 if !debugger::is_attached() {
                     let slow = make_round(&mut lock(&runs), round, limit);

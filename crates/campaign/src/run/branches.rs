@@ -14,6 +14,7 @@ use sim::{Case, Domain, Hex, ItemOutcome, Outcome, RunOptions, Seed, Spec, Targe
 
 use super::triage::normalized;
 use super::{Memo, RunError, Runs};
+use crate::environment::threads::spawn_in;
 
 /// The moments of the first overview, equally spaced in events.
 const MOMENTS: usize = 12;
@@ -113,7 +114,7 @@ impl Branches<'_> {
             }
         };
         thread::scope(|scope| {
-            let workers: Vec<_> = (0..self.search.jobs.get()).map(|_| scope.spawn(work)).collect();
+            let workers: Vec<_> = (0..self.search.jobs.get()).map(|_| spawn_in(scope, work)).collect();
             workers.into_iter().map(|worker| worker.join().expect("a bug in a run is an error")).sum()
         })
     }

@@ -14,6 +14,7 @@ use super::stored::StoredCase;
 use super::{Memo, RunError, Runs};
 use crate::environment::progress::Phase;
 use crate::environment::settings::ShrinkVariables;
+use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{GRACE, within};
 
@@ -120,7 +121,7 @@ impl ShrinkLimits {
         };
         thread::scope(|scope| {
             for _ in 1..self.usual.jobs.get() {
-                scope.spawn(|| search.work());
+                spawn_in(scope, || search.work());
             }
             search.work();
         });

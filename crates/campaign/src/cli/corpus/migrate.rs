@@ -53,7 +53,7 @@ impl Context<'_> {
                     CaseStatus::Stale(reason) => (reason, Exit::Corpus),
                     CaseStatus::Failed(failure) => (format!("it fails with {}", failure.signature), Exit::Corpus),
                     CaseStatus::Undecided(reason) => (format!("undecided: {reason}"), Exit::Undecided),
-                    CaseStatus::Bug(message) => (message, Exit::Bug),
+                    CaseStatus::Bug(message) => (message.clone(), Exit::of_error(&message)),
                     CaseStatus::AsExpected { .. } => unreachable!("a case with the expected result was updated"),
                 };
                 eprintln!("sim: UNCHANGED {shown}: {reason}");

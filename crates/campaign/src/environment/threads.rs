@@ -1,0 +1,24 @@
+//! The threads of a campaign. If the machine refuses one, that is a limit of the harness, and no panic.
+
+use std::thread::{Builder, Scope, ScopedJoinHandle};
+use std::{io, process};
+
+use super::watchdog::EXIT_CODE;
+
+/// Starts a thread that nobody waits for.
+pub(crate) fn spawn(work: impl FnOnce() + Send + 'static) {
+    drop(Builder::new().spawn(work).unwrap_or_else(|error| give_up(&error)));
+}
+
+/// Starts a thread within a scope.
+pub(crate) fn spawn_in<'scope, T: Send + 'scope>(
+    scope: &'scope Scope<'scope, '_>,
+    work: impl FnOnce() -> T + Send + 'scope,
+) -> ScopedJoinHandle<'scope, T> {
+    Builder::new().spawn_scoped(scope, work).unwrap_or_else(|error| give_up(&error))
+}
+
+fn give_up(error: &io::Error) -> ! {
+    eprintln!("sim: this machine refuses a thread: {error}; raise `ulimit -u` or `ulimit -v`, or use fewer jobs");
+    process::exit(EXIT_CODE)
+}
