@@ -35,4 +35,5 @@ mod starts;
 mod templates;
 mod unstartable;
 mod variations;
+mod verdicts;
 mod writeback;

@@ -1,0 +1,95 @@
+//! The counter in scenario files and Compose files.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use serde_json::{Value, json};
+use tar::EntryType::Regular;
+
+use super::service::TRY_AGAIN;
+use super::{Start, Trial, Verdict};
+use crate::folder::{Folder, SQUALL};
+use crate::images::{self, archive, image, layer_with};
+
+pub fn model() -> impl Fn(Trial<'_>) -> Verdict {
+    toml("clients = { count = 2, command = ['COUNTER', 'forward', 'db1'], model = 'counter', interval = '200ms' }")
+}
+
+pub fn script() -> impl Fn(Trial<'_>) -> Verdict {
+    toml("clients.script = ['COUNTER', 'add', 'db1']\ncheck.command = ['COUNTER', 'check', 'db1']")
+}
+
+pub fn test_commands() -> impl Fn(Trial<'_>) -> Verdict {
+    compose("workload: { image: db, command: [sleep, '9999'], volumes: ['./t:/opt/antithesis/test/v1/t'] }")
+}
+
+pub fn compose_alone() -> impl Fn(Trial<'_>) -> Verdict {
+    compose("")
+}
+
+fn toml(clients: &'static str) -> impl Fn(Trial<'_>) -> Verdict {
+    let (folder, counter) = (Folder::with(""), counter().display().to_string());
+    move |trial| {
+        let scenario = format!(
+            "duration = '3s'
+            recover_within = '20s'
+            faults.with = ['io_error']
+            nodes.db = {{ command = {}, ready.port = 7000, restart_codes = [{TRY_AGAIN}] }}
+            {clients}",
+            command(trial)
+        );
+        folder.write("s.toml", scenario.replace("COUNTER", &counter));
+        fuzz(&folder, "squall fuzz s.toml", trial)
+    }
+}
+
+fn compose(other_service: &'static str) -> impl Fn(Trial<'_>) -> Verdict {
+    let folder = Folder::with("");
+    folder.run("mkdir images t").shows(0, "");
+    let libraries = layer_with(&[&counter().display().to_string()]);
+    let program = archive(0, [("bin/counter", Regular, fs::read(counter()).expect("`cargo test` builds `counter`"))]);
+    folder.write("images/db.tar", image(json!({}), &[&libraries, &program]));
+    folder.write("t/parallel_driver_add", "#!/bin/sh\nexec counter add-some db");
+    folder.write("t/eventually_check", "#!/bin/sh\nexec counter check db");
+    folder.run("chmod +x t/*").shows(0, "");
+    move |trial| {
+        let file = format!(
+            "x-squall: {{ duration: 3s, recover_within: 20s, faults: {{ with: [io_error] }}, setup_complete: false }}
+services:
+  db: {{ image: db, command: {}, ports: [7000], restart: on-failure }}
+  {other_service}",
+            command(trial)
+        );
+        folder.write("c.yaml", file.replace("COUNTER", "counter"));
+        fuzz(&folder, &format!("{} fuzz c.yaml", images::SQUALL), trial)
+    }
+}
+
+fn counter() -> PathBuf {
+    Path::new(SQUALL).with_file_name("examples").join("counter")
+}
+
+/// Returns a list that is valid in TOML and in YAML.
+fn command(Trial { flaw, start, .. }: Trial<'_>) -> Value {
+    let serve = format!("\"COUNTER\" serve {flaw}");
+    match start {
+        Start::Plain => json!(["COUNTER", "serve", flaw]),
+        Start::Wrapped => json!(["sh", "-c", format!("{serve} || exit")]),
+        Start::WithHelper => json!(["sh", "-c", format!("sleep 9999 & exec {serve}")]),
+        Start::Slow => json!(["sh", "-c", format!("sleep 3; exec {serve}")]),
+    }
+}
+
+fn fuzz(folder: &Folder, command: &str, Trial { base, seeds, .. }: Trial<'_>) -> Verdict {
+    let options = format!("--base {base} --seeds {seeds} --jobs 1 --no-shrink --out found --json report.json");
+    let ended = folder.run(&format!("rm -rf found report.json; {command} {options}"));
+    assert!(matches!(ended.code, Some(0..=2)), "{:?}\n{}", ended.code, ended.text);
+    let report: Value = serde_json::from_slice(&fs::read(folder.0.join("report.json")).unwrap()).unwrap();
+    let (scenario, text) = (&report["scenarios"][0], |value: &Value| value.as_str().unwrap().to_owned());
+    let failure = scenario["failures"]
+        .get(0)
+        .map(|it| (text(&it["signature"]), format!("seed {}: {}", text(&it["seed"]), text(&it["message"]))));
+    assert_eq!(failure.is_none(), ended.code == Some(0), "{}", ended.text);
+    let warnings = scenario["warnings"].as_array().unwrap().iter().map(|warning| text(&warning["kind"])).collect();
+    Verdict { failure, seeds: scenario["seeds"].as_u64().unwrap(), warnings }
+}

@@ -1,0 +1,117 @@
+//! The table of verdicts. The tests read it from the manual, so the page cannot promise more than they show.
+//!
+//! A new form of scenario takes a column there, and a line in `forms!`. A new flaw takes a row, and a branch in the counter.
+
+mod files;
+mod program;
+#[path = "../guests/counter/service.rs"]
+mod service;
+
+use std::fs;
+use std::path::Path;
+
+use effort::effort;
+
+/// A flaw must show within this number of seeds.
+const SEEDS_MAX: u64 = 200;
+
+/// How the server starts.
+#[derive(Clone, Copy, Debug)]
+enum Start {
+    Plain,
+    Wrapped,
+    WithHelper,
+    Slow,
+}
+
+impl Start {
+    const ALL: [Start; 4] = [Start::Plain, Start::Wrapped, Start::WithHelper, Start::Slow];
+}
+
+/// One campaign.
+#[derive(Clone, Copy)]
+struct Trial<'a> {
+    flaw: &'a str,
+    start: Start,
+    base: u64,
+    seeds: u64,
+}
+
+#[derive(Debug)]
+struct Verdict {
+    /// The signature of the first failure, and its explanation.
+    failure: Option<(String, String)>,
+    seeds: u64,
+    /// The kinds of its warnings.
+    warnings: Vec<String>,
+}
+
+/// Declares the tests of each column, with the function that prepares its campaigns, and the warnings of the correct server.
+macro_rules! forms {
+    ($($name:ident: $column:literal, $prepare:path, $warnings:expr;)*) => {
+        const COLUMNS: &[&str] = &[$($column),*];
+        $(mod $name {
+            use super::*;
+
+            #[test]
+            fn each_flaw_fails_by_its_property() {
+                assert_red($column, $prepare());
+            }
+
+            #[test]
+            fn correct_server_passes_with_each_start() {
+                assert_green($warnings, $prepare());
+            }
+        })*
+    };
+}
+
+forms! {
+    model: "model", files::model, &[];
+    script: "script", files::script, &[];
+    test_commands: "Compose with test commands", files::test_commands, &[];
+    compose_alone: "Compose alone", files::compose_alone, &["no_traffic"];
+    rust: "Rust", program::form, &[];
+}
+
+fn assert_red(column: &str, run: impl Fn(Trial<'_>) -> Verdict) {
+    let position = COLUMNS.iter().position(|name| *name == column).expect("each form has a column");
+    let mut wrong = Vec::new();
+    for (flaw, cells) in table() {
+        let Some(expected) = code_in(&cells[position]) else { continue };
+        let verdict = run(Trial { flaw: &flaw, start: Start::Plain, base: 1, seeds: SEEDS_MAX });
+        println!("{flaw}: {verdict:?}");
+        if verdict.failure.as_ref().and_then(|(signature, _)| signature.rsplit("::").next()) != Some(expected) {
+            wrong.push(format!("{flaw}: expected `{expected}`; received {verdict:?}"));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+fn assert_green(warnings: &[&str], run: impl Fn(Trial<'_>) -> Verdict) {
+    let seeds = effort(5, 75);
+    for (base, start) in (1..).zip(Start::ALL) {
+        let verdict = run(Trial { flaw: "none", start, base, seeds });
+        let is_usual = |kind: &String| kind == "few_seeds" || warnings.contains(&kind.as_str());
+        let is_green = verdict.failure.is_none() && verdict.seeds == seeds && verdict.warnings.iter().all(is_usual);
+        assert!(is_green, "{start:?}, base {base}: {verdict:?}");
+    }
+}
+
+/// Returns each flaw with its cells. A cell has a property in backquotes, or else the reason why it does not apply.
+fn table() -> Vec<(String, Vec<String>)> {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/guides/checking/verdicts.md");
+    let page = fs::read_to_string(path).expect("the manual has this page");
+    let lines = page.lines().skip_while(|line| !line.starts_with("| flaw |")).take_while(|line| !line.is_empty());
+    let mut rows =
+        lines.map(|line| Vec::from_iter(line.split_terminator('|').skip(1).map(|cell| cell.trim().to_owned())));
+    assert_eq!(rows.next().expect("the page has the table")[2..], *COLUMNS);
+    let rows = rows.skip(1).map(|row| (code_in(&row[0]).expect("a flaw").to_owned(), row[2..].to_vec()));
+    let table = Vec::from_iter(rows);
+    assert!(table.len() >= 12 && table.iter().all(|(_, cells)| cells.iter().all(|cell| !cell.is_empty())));
+    table
+}
+
+fn code_in(cell: &str) -> Option<&str> {
+    cell.strip_prefix('`')?.strip_suffix('`')
+}
