@@ -33,19 +33,19 @@ impl LogFiles {
             (Event::Process(ProcessEvent::Supervised { .. }), _) => return,
             // A log alone does not show why it breaks off.
             (Event::Process(event), _) => plain(&format!("sim: {event}")),
+            // The note with the name of a node follows the line about its first boot.
+            (Event::Note { .. }, _) => return self.attempt(|logs| logs.rename(node)),
             _ => return,
         };
-        if self.result.is_ok() {
-            let text: String = lines.split('\n').map(|line| format!("{:?}  {line}\n", record.time)).collect();
-            self.result = self.append(node, &text);
-        }
+        let text: String = lines.split('\n').map(|line| format!("{:?}  {line}\n", record.time)).collect();
+        self.attempt(|logs| logs.append(node, &text));
     }
 
     /// Removes the files of an attempt that the run has given up.
     pub(crate) fn start_again(&mut self) {
-        if self.result.is_ok() {
-            self.result = mem::take(&mut self.files).values().try_for_each(|it| fs::remove_file(self.folder.join(it)));
-        }
+        self.attempt(|logs| {
+            mem::take(&mut logs.files).values().try_for_each(|it| fs::remove_file(logs.folder.join(it)))
+        });
     }
 
     /// Returns the names of the files.
@@ -53,15 +53,31 @@ impl LogFiles {
         self.result.map(|()| self.files.into_values().collect())
     }
 
-    fn append(&mut self, node: NodeId, text: &str) -> io::Result<()> {
-        let name = format!("{}.log", self.names.of(node).unwrap_or(&node.to_string()));
-        let path = self.folder.join(&name);
-        match self.files.insert(node, name.clone()) {
-            None => return fs::write(path, text),
-            // A node tells its name after the line about its first boot.
-            Some(before) if before != name => fs::rename(self.folder.join(before), &path)?,
-            Some(_) => {}
+    /// Changes the files, unless an earlier change has failed.
+    fn attempt(&mut self, change: impl FnOnce(&mut LogFiles) -> io::Result<()>) {
+        if self.result.is_ok() {
+            self.result = change(self);
         }
-        File::options().append(true).open(path)?.write_all(text.as_bytes())
+    }
+
+    fn append(&mut self, node: NodeId, text: &str) -> io::Result<()> {
+        self.rename(node)?;
+        let name = self.name(node);
+        let path = self.folder.join(&name);
+        match self.files.insert(node, name) {
+            None => fs::write(path, text),
+            Some(_) => File::options().append(true).open(path)?.write_all(text.as_bytes()),
+        }
+    }
+
+    /// Gives the file of a process its present name.
+    fn rename(&mut self, node: NodeId) -> io::Result<()> {
+        let name = self.name(node);
+        let Some(file) = self.files.get_mut(&node).filter(|file| **file != name) else { return Ok(()) };
+        fs::rename(self.folder.join(mem::replace(file, name.clone())), self.folder.join(name))
+    }
+
+    fn name(&self, node: NodeId) -> String {
+        format!("{}.log", self.names.of(node).unwrap_or(&node.to_string()))
     }
 }
