@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use sim::internal::is_hosted;
 use sim::internal::model::{Action, Plan};
-use sim::{Case, DROPPED_SWITCHES, Domain, Hex, LEARNED_PREFIX, Outcome, RunOptions, mix};
+use sim::{Case, DROPPED_SWITCHES, Domain, FINGERPRINT_PREFIX, Hex, LEARNED_PREFIX, Outcome, RunOptions, mix};
 
 use super::{with_origin, write};
 use crate::environment::progress::SLOW;
@@ -105,6 +105,8 @@ fn variation(mut case: Case, number: u64) -> Case {
     DOMAINS.into_iter().for_each(|domain| renew(case.salts.entry(domain).or_insert(Hex(0))));
     // The shrinker has chosen them for one schedule. In any other they only remove switches that the race needs.
     case.knobs.remove(DROPPED_SWITCHES);
+    // It was never recorded, so it needs no warning about other versions of the files.
+    case.knobs.retain(|name, _| !name.starts_with(FINGERPRINT_PREFIX));
     let random = mix(case.seed.0, number);
     let bits = SHIFT_BITS.start + random % (SHIFT_BITS.end - SHIFT_BITS.start);
     let shift = Duration::from_nanos(if number.is_multiple_of(2) { random >> (64 - bits) } else { 0 });

@@ -46,7 +46,7 @@ fn race_that_passes_by_chance_fails_in_a_variation_that_replays() {
 fn fixed_race_passes() {
     let folder = with_stored_race();
     build(&folder, 0, true);
-    folder.run(CHECK).shows(0, "as expected");
+    assert_eq!(folder.run(CHECK).shows(0, "as expected").text.matches("other versions").count(), 1);
 }
 
 #[test]
