@@ -72,6 +72,16 @@ fn answers_without_written_data_get_a_warning() {
 }
 
 #[test]
+fn broker_that_delivers_nothing_passes_at_most_once_with_a_warning() {
+    let client = "while read -r verb _; do test $verb = send && echo ok || echo ok []; done";
+    let ended = fuzz(&format!(
+        "duration = '1s'\nfaults.only = []\nnodes.db.command = ['sleep', '99']
+        clients = {{ command = ['sh', '-c', '{client}'], model = 'messages', delivery = 'at-most-once', interval = '200ms' }}"
+    ));
+    assert_eq!(kinds(&ended), ["no_data_read"]);
+}
+
+#[test]
 fn crashes_that_can_lose_nothing_get_a_warning() {
     for (only, expected) in [
         ("'crash'", &["no_unsynced_loss"][..]),
