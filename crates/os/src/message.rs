@@ -184,6 +184,8 @@ pub enum Input {
     KillChild {
         /// Selects it.
         random: u64,
+        /// Whether the engine restarts the program later. Until then it may hang, as on a lock that the child has held.
+        restarts: bool,
     },
     /// Starts a further process beside an executable.
     StartJob(Job),

@@ -17,8 +17,8 @@ const ROOM: usize = 512;
 #[derive(Default)]
 pub(crate) struct Disk {
     files: BTreeMap<FileId, sim::File>,
-    /// The tickets of the syncs that have not ended yet.
-    syncs: BTreeMap<Request, u64>,
+    /// The files and the tickets of the syncs that have not ended yet.
+    syncs: BTreeMap<Request, (FileId, u64)>,
 }
 
 /// Puts the files of a set-up on a new disk. Real files still show through the folders on their way.
@@ -78,10 +78,10 @@ impl Disk {
         (Disk { files: ids.into_iter().map(|(file, id)| (id, file)).collect(), syncs: BTreeMap::new() }, message)
     }
 
-    /// Returns the input for the program at the end of a sync.
-    pub(crate) fn synced(&mut self, request: Request, result: Result<(), sim::DiskError>) -> Input {
-        let ticket = self.syncs.remove(&request).expect("the disk reports only on syncs");
-        Input::Synced { ticket, error: result.err().map(for_node) }
+    /// Returns the file of a sync that has ended, and the input for the program.
+    pub(crate) fn synced(&mut self, request: Request, result: Result<(), sim::DiskError>) -> (FileId, Input) {
+        let (file, ticket) = self.syncs.remove(&request).expect("the disk reports only on syncs");
+        (file, Input::Synced { ticket, error: result.err().map(for_node) })
     }
 
     fn entry<'a>(&self, (folder, name): &'a Entry) -> (sim::File, &'a str) {
@@ -108,8 +108,8 @@ impl Disk {
             DiskOutput::Describe(id, attributes) => disk.set_attributes(files[&id], encode(&attributes)),
             DiskOutput::WriteBack(id) => disk.write_back(files[&id]),
             DiskOutput::Close(id) => sim::internal::close_file(&mut disk, files[&id]),
-            DiskOutput::Sync { file, scope, fails, ticket } => {
-                let (file, fails) = (files[&file], fails.map(for_engine));
+            DiskOutput::Sync { file: id, scope, fails, ticket } => {
+                let (file, fails) = (files[&id], fails.map(for_engine));
                 let request = match scope {
                     Scope::All => disk.sync(file, file_system::Scope::All, fails),
                     Scope::Data => disk.sync(file, file_system::Scope::Data, fails),
@@ -117,7 +117,7 @@ impl Disk {
                     Scope::Write(bytes) => disk.sync_write(file, bytes, fails),
                     Scope::Disk => disk.sync(file, file_system::Scope::Disk, fails),
                 };
-                self.syncs.insert(request, ticket);
+                self.syncs.insert(request, (id, ticket));
             }
             DiskOutput::Release(id) => disk.release(self.files.remove(&id).expect("a node releases a file once")),
             DiskOutput::Failed(id, error) => disk.failed(files[&id], for_engine(error)),

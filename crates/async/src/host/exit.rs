@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use os::disk::DiskOutput;
+use os::disk::FileId;
 use os::message::Exit;
 use sim::{Io, Signal, Time};
 
 use super::choices::has_verdict_rules;
+use super::disk_errors::DiskErrors;
 use crate::vocabulary::Vocabulary;
 
 const SIGABRT: i32 = 6;
@@ -18,11 +19,6 @@ const GIVING_UP: Duration = Duration::from_secs(2);
 
 /// The exit code by which a shell passes on the `SIGKILL` of its child. It names its cause, so it may come at any later time.
 const CHILD_KILLED: u8 = 128 + 9;
-
-/// A program has recovered from a disk error after this many good syncs, or after it has used its disk in this many seconds. A shutdown
-/// that the error has caused can also sync some files, and take some time.
-const RECOVERY_SYNCS: u32 = 64;
-const RECOVERY_SECONDS: u32 = 20;
 
 /// What the end of a program means.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -42,29 +38,13 @@ impl Ending {
     }
 }
 
-/// What a program has done since its last disk error.
-#[derive(Default)]
-struct SinceError {
-    syncs: u32,
-    /// The seconds in which it has written or synced. The time since the error would include a pause.
-    seconds: u32,
-    next_second: Time,
-}
-
-impl SinceError {
-    /// A shutdown can sync many files at once, so the syncs must take more than a second.
-    fn has_recovered(&self) -> bool {
-        (self.syncs >= RECOVERY_SYNCS && self.seconds > 1) || self.seconds >= RECOVERY_SECONDS
-    }
-}
-
 /// Remembers the signals and errors that excuse the end of one boot.
 #[derive(Default)]
 pub(super) struct ExitPolicy {
     /// It takes the place of `SIGTERM`.
     stop_signal: Option<i32>,
     has_got_sigterm: bool,
-    since_error: Option<SinceError>,
+    disk_errors: DiskErrors,
     has_verdict_rules: bool,
     /// Until then, the kill of a child excuses an exit.
     may_give_up_until: Option<Time>,
@@ -86,27 +66,19 @@ impl ExitPolicy {
         }
     }
 
-    pub(super) fn on_disk(&mut self, output: &DiskOutput, now: Time) {
-        match output {
-            DiskOutput::Failed(..) => self.since_error = Some(SinceError::default()),
-            DiskOutput::Write(..) => self.note_success(0, now),
-            _ => {}
+    pub(super) fn on_disk_error(&mut self, file: FileId) {
+        self.disk_errors.on_error(file);
+    }
+
+    pub(super) fn on_synced(&mut self, file: FileId, is_good: bool, now: Time) {
+        if !is_good {
+            self.disk_errors.on_error(file);
+        } else if self.has_verdict_rules {
+            self.disk_errors.on_good_sync(file, now);
         }
     }
 
-    pub(super) fn on_synced(&mut self, has_failed: bool, now: Time) {
-        if has_failed { self.since_error = Some(SinceError::default()) } else { self.note_success(1, now) }
-    }
-
-    fn note_success(&mut self, syncs: u32, now: Time) {
-        let Some(since) = self.since_error.as_mut().filter(|_| self.has_verdict_rules) else { return };
-        since.syncs = since.syncs.saturating_add(syncs);
-        if since.next_second <= now {
-            (since.seconds, since.next_second) = (since.seconds + 1, now + Duration::from_secs(1));
-        }
-    }
-
-    /// Whether the kill of a child excuses each end. The parent may die of `SIGPIPE`, or wait for ever for a lock of its child.
+    /// Whether the kill of a child excuses each end. The parent may die of `SIGPIPE`, for example.
     pub(super) fn excuses_all(&self) -> bool {
         self.has_verdict_rules && self.may_give_up_until.is_some()
     }
@@ -118,7 +90,7 @@ impl ExitPolicy {
 
     /// Whether a server has given up after a disk error. PostgreSQL and InnoDB do that with `abort`.
     pub(super) fn excuses_abort(&self, signal: i32) -> bool {
-        signal == SIGABRT && self.since_error.as_ref().is_some_and(|since| !since.has_recovered())
+        signal == SIGABRT && self.disk_errors.are_excuse()
     }
 
     /// Reports an exit to the engine. `ending` is its meaning unless the kill of a child excuses it.
@@ -136,7 +108,7 @@ impl ExitPolicy {
                 "sim: this exit follows SIGTERM; if it is an orderly shutdown, set `sigterm_code = {code}`"
             ));
         }
-        if self.since_error.as_ref().is_some_and(SinceError::has_recovered) {
+        if self.disk_errors.has_recovered() {
             sim::internal::end_disk_excuse(io);
         }
         match ending {

@@ -8,6 +8,7 @@
 //! | `visit` | the command of `squall exec` |
 //! | `listener` | shows the programs to a command while they run |
 //! | `exit` | which ends of a program are failures |
+//! | `disk_errors` | whether a program has recovered from its disk errors |
 //! | `transport` | the messages to and from its process |
 //! | `disk` | the files of a program on the disk of the engine |
 //! | `breakpoints` | the breakpoints of an executable, and the spin loops that a case learns |
@@ -22,6 +23,7 @@ mod breakpoints;
 pub(crate) mod choices;
 mod contacts;
 pub(crate) mod disk;
+mod disk_errors;
 pub(crate) mod exit;
 pub(crate) mod listener;
 mod obstacles;
@@ -34,7 +36,7 @@ mod visit;
 use std::sync::Arc;
 
 use os::Ended;
-use os::disk::Mount;
+use os::disk::{DiskOutput, Mount};
 use os::message::{Boot, Exit, Input, JobId, JobOutput, Output, Panic, Pause, Subject, killed_by, signal_text};
 use sim::internal::labels::CHILD_NOTE;
 use sim::internal::set_unserved;
@@ -129,9 +131,9 @@ impl Process for Hosted {
     }
 
     fn on_disk(&mut self, request: Request, result: Result<(), sim::DiskError>, io: &mut Io<'_, Vocabulary>) {
-        self.exit_policy.on_synced(result.is_err(), io.now());
+        let (file, synced) = self.disk.synced(request, result);
+        self.exit_policy.on_synced(file, result.is_ok(), io.now());
         self.has_synced = true;
-        let synced = self.disk.synced(request, result);
         self.run(Some(synced), io);
     }
 
@@ -143,7 +145,9 @@ impl Process for Hosted {
         }
         let input = match signal {
             Signal::Terminate => Input::Terminate(self.exit_policy.stop_signal()),
-            Signal::KillChild => Input::KillChild { random: io.draw("child") },
+            Signal::KillChild => {
+                Input::KillChild { random: io.draw("child"), restarts: self.exit_policy.excuses_all() }
+            }
             Signal::Visit => {
                 self.is_visited = true;
                 visit::start(self.has_image, io)
@@ -390,7 +394,9 @@ impl Hosted {
             Output::Absent(feature) => obstacles::count_absent(&feature, io),
             Output::Exhausted(quota) => obstacles::count_limit(quota, io),
             Output::Disk(output) => {
-                self.exit_policy.on_disk(&output, io.now());
+                if let DiskOutput::Failed(file, _) = output {
+                    self.exit_policy.on_disk_error(file);
+                }
                 activity::on_disk(&output, io);
                 self.disk.carry_out(output, io.file_system());
             }
@@ -423,10 +429,6 @@ impl Hosted {
             Output::Killed { signal } if self.exit_policy.excuses_all() => {
                 self.end_program(io);
                 io.stop_to_restart(killed_by(signal));
-            }
-            Output::Deadlocked { .. } if self.exit_policy.excuses_all() => {
-                self.end_program(io);
-                io.stop_to_restart("it hangs without its child");
             }
             // A linked program aborts only for a bug.
             Output::Killed { signal } if self.scanner.is_some() && self.exit_policy.excuses_abort(signal) => {

@@ -97,6 +97,7 @@ fn a_service_must_listen_on_an_earlier_port_again() {
         (format!("ports: [80], {}", once("sleep 12; /listener 80 999")), crash, 0, "has recovered"),
         (format!("ports: [80], x-squall: {{ ready: {{ command: [stat, /] }} }}, {}", once("sleep 999")), crash, 0, ""),
         ("command: [sleep 2; /listener 80 1; sleep 999]".into(), "", 0, ""),
+        ("command: [/listener 80 3; sleep 999]".into(), "", 0, ""),
     ] {
         compose(&folder, &keys, "", options).shows(code, part);
     }
@@ -125,6 +126,13 @@ fn a_crash_loop_is_no_recovery_and_a_single_restart_is() {
 }
 
 #[test]
+fn one_longer_try_does_not_end_a_crash_loop() {
+    let node = shell("if rmdir short; then sleep 0.1; else mkdir short; sleep 1.5; fi; exit 1");
+    let keys = "duration = '3s'\nrecover_within = '10s'\nnodes.db.restart_codes = [1]";
+    trace(&Folder::with(format!("{CALM}{keys}\n{node}")), 1, "").shows(2, "n1 did not stay up");
+}
+
+#[test]
 fn a_job_may_repeat_itself_by_its_restart_policy() {
     compose(&with_listener(project("")), "restart: always, command: [sleep 2]", "", "").shows(0, "all properties hold");
 }
@@ -143,14 +151,15 @@ fn a_disk_error_excuses_an_end_only_until_the_program_has_recovered() {
     let folder = Folder::with("");
     folder.compile("relapse", &[]);
     for (arguments, code, part) in [
-        ("10, 300, 'exit'", 0, "exit(1)"),
-        ("100, 0, 'abort'", 0, "SIGABRT"),
-        ("100, 20, 'abort'", 1, "SIGABRT"),
-        ("100, 20, 'exit'", 1, "although it had recovered from its disk errors"),
-        ("25, 1000, 'exit'", 1, "although it had recovered from its disk errors"),
+        ("'data', 5, 300, 'exit'", 0, "exit(1)"),
+        ("'other', 15, 300, 'exit'", 0, "exit(1)"),
+        ("'log', 25, 1000, 'exit'", 0, "exit(1)"),
+        ("'other', 100, 0, 'abort'", 0, "SIGABRT"),
+        ("'data', 15, 100, 'abort'", 1, "SIGABRT"),
+        ("'other', 100, 20, 'exit'", 1, "although it had recovered from its disk errors"),
+        ("'other', 25, 1000, 'exit'", 1, "although it had recovered from its disk errors"),
     ] {
-        // Without a pause it would sync for the whole run.
-        let seconds = if arguments.contains(" 0,") { 2 } else { 30 };
+        let seconds = if arguments.contains("1000") { 30 } else { 7 - 5 * u32::from(arguments.contains(" 0,")) };
         folder.write("s.toml", format!("{CALM}duration = '{seconds}s'\nnodes.db.command = ['./relapse', {arguments}]"));
         trace(&folder, 1, "--with 'at 0.1s fail the syncs of n1 for 1.2s'").shows(code, part);
     }
@@ -167,6 +176,17 @@ fn a_node_may_end_in_any_way_after_the_kill_of_its_child_and_is_else_restarted()
         let ended = trace(&folder, 1, "--with 'at 1s stop n1 for 1ms'");
         let restarts = times_ms(ended.shows(0, "loses a child"), "boots again");
         assert_eq!(Vec::from_iter(restarts.iter().map(|ms| ms / 1_000)), [restart_s], "{reaction}");
+    }
+}
+
+#[test]
+fn a_node_may_hang_after_the_kill_of_its_child() {
+    let folder = Folder::with("");
+    folder.compile("abandoned", &["-pthread"]);
+    for way in ["spin", "yield", "wait"] {
+        let keys = "duration = '13s'\nknobs.'sim.os.kill_child_ppm' = 1000000";
+        folder.write("s.toml", format!("{CALM}{keys}\nnodes.db.command = ['./abandoned', '{way}']"));
+        folder.run("squall replay s.toml --seed 1 --with 'at 1s stop n1 for 11s'").shows(0, "all properties hold");
     }
 }
 

@@ -243,9 +243,12 @@ fn pass_records(state: &mut State, trace: &mut dyn FnMut(&Record)) {
 }
 
 /// A program has got an error that Linux would not have given it. It may cope, but if the run fails, that proves nothing.
+///
+/// No refused `fork` explains a memory error, or answers that contradict each other. These have several witnesses.
 fn blame_fixed_limit<'a>(violation: &mut Violation, mut labels: impl Iterator<Item = &'a str>) {
     let limit = labels.find_map(|label| label.strip_prefix(LIMIT_PREFIX)?.strip_suffix(FIXED_LIMIT_SUFFIX));
-    if let Some(limit) = limit.filter(|_| ![panics::NOT_SIMULATED, HALTED].contains(&violation.signature.as_str())) {
+    let stands = [panics::NOT_SIMULATED, panics::SANITIZER, HALTED].contains(&violation.signature.as_str());
+    if let Some(limit) = limit.filter(|_| !stands && violation.witnesses.len() < 2) {
         violation.explanation = format!(
             "a program has reached the limit of {limit}, and the run has then failed: {}\nway out: configure fewer workers",
             violation.explanation

@@ -21,7 +21,7 @@ const NEXT_PORT: Duration = Duration::from_secs(5);
 pub(super) struct Ports {
     /// Those that count.
     open: BTreeSet<Port>,
-    /// Those that have first opened during the faults, and that nobody has declared. They may serve only one request.
+    /// Those that this boot has opened first, and that nobody has declared. They may serve only a set-up, or one request.
     transient: BTreeSet<Port>,
     /// The time at which a declared port has last opened.
     opened_at: Time,
@@ -45,12 +45,12 @@ impl Ports {
                 let is_new = node.ports.insert(*port);
                 if is_declared(nodes, port) {
                     self.opened_at = io.now();
-                } else if is_new && !io.is_warming_up() {
+                } else if is_new {
                     self.transient.insert(*port);
                 }
             }
-            for port in self.open.difference(&open).filter(|port| !is_declared(nodes, port) && !is_signalled) {
-                if self.transient.remove(port) || io.is_warming_up() {
+            for port in self.open.difference(&open) {
+                if !is_signalled && self.transient.remove(port) {
                     node.ports.remove(port);
                 }
             }

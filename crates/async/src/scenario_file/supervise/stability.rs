@@ -1,7 +1,7 @@
 //! Whether a server has recovered for good. One in a crash loop is ready for a moment after each start.
 //!
-//! A *try* lasts while the server runs and listens. If one ends without a fault, the next one must last twice as long. So it does not matter
-//! who restarts the server: the harness, or a loop in its own wrapper script.
+//! A *try* lasts while the server runs and listens. If one ends without a fault, the next one must last twice as long as the longest such
+//! try. So it does not matter who restarts the server: the harness, or a loop in its own wrapper script.
 
 use std::time::Duration;
 
@@ -68,9 +68,12 @@ impl Stability {
     fn end_try(&mut self, ending: &str, io: &Io<'_, Vocabulary>) {
         let Some(since) = self.since.take() else { return };
         let (lasted, longest) = (io.now() - since, self.servers.description.recover_within / 2);
-        let relapse = (lasted < longest)
-            .then(|| ((2 * lasted).max(UPTIME).min(longest), format!("did not stay up (it last {ending})")));
-        of_node(io, |node| node.relapse = relapse);
+        of_node(io, |node| {
+            node.relapse = (lasted < longest).then(|| format!("did not stay up (it last {ending})"));
+            if node.relapse.is_some() {
+                node.trial = node.trial.max(2 * lasted).max(UPTIME).min(longest);
+            }
+        });
     }
 
     /// Begins or ends a try, and tells the run what is missing.
@@ -86,9 +89,11 @@ impl Stability {
             (self.since, self.deadline) = (None, None);
             of_node(io, |node| node.unstable = Some(format!("did not listen on {closed} again")));
         } else if self.since.is_none() {
-            let (wait, reason) = of_node(io, |node| node.relapse.clone()).unzip();
-            (self.since, self.deadline) = (Some(io.now()), Some(io.now() + wait.unwrap_or(Duration::ZERO)));
-            of_node(io, |node| node.unstable = reason.or(node.unstable.take()));
+            let trial = of_node(io, |node| {
+                node.unstable = node.relapse.clone().or(node.unstable.take());
+                if node.relapse.is_some() { node.trial } else { Duration::ZERO }
+            });
+            (self.since, self.deadline) = (Some(io.now()), Some(io.now() + trial));
         }
     }
 }

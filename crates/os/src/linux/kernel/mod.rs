@@ -132,6 +132,8 @@ pub struct Kernel {
     pub is_asked: bool,
     /// Whether no thread may run.
     pub is_suspended: bool,
+    /// Whether it waits for its restart after the kill of a child.
+    may_hang: bool,
     /// The open ports, as the engine knows them.
     ports: Vec<Port>,
 }
@@ -211,6 +213,7 @@ impl Kernel {
             scheduler: boot.schedule.map(|schedule| Scheduler::new(schedule, boot.seed)),
             is_asked: false,
             is_suspended: false,
+            may_hang: false,
             ports: Vec::new(),
         };
         kernel.expect_heal(boot.until_heal_ns);
@@ -352,7 +355,7 @@ impl Kernel {
         let any_waits = |is_meant: fn(&Wait) -> bool| self.processes().any(|it| it.threads.any_waits(is_meant));
         let awaits_disk = any_waits(|wait| matches!(wait.on, Awaited::Sync(_)));
         let awaits_time = || any_waits(|wait| wait.until.is_some() && wait.on != Awaited::Input);
-        if awaits_disk || (self.polls >= POLLS_MAX && awaits_time()) {
+        if awaits_disk || self.may_hang || (self.polls >= POLLS_MAX && awaits_time()) {
             let until = Some(self.machine.base.after(REST_NS));
             return Spin::Rests(Wait { on: Awaited::Input, until, breaks: Breaks::ForHandlers });
         }
@@ -543,7 +546,10 @@ impl Kernel {
                 }
                 self.machine.announce_signal();
             }
-            Input::KillChild { random } => self.kill_child(random),
+            Input::KillChild { random, restarts } => {
+                self.may_hang = restarts;
+                self.kill_child(random);
+            }
             Input::Kill { resets } => {
                 if resets {
                     self.machine.tcp.reset_all(&mut self.machine.base);

@@ -33,7 +33,7 @@ impl Kernel {
     /// Ends a time slice of the running thread in a spin loop.
     pub fn end_slice(&mut self, place: &str, state: u64) -> Spin {
         self.has_spun = true;
-        let is_alone = self.is_alone();
+        let is_alone = self.is_alone() && !self.may_hang;
         let spin = self.process.threads.own().spin.get_or_insert_default();
         place.clone_into(&mut spin.place);
         if std::mem::replace(&mut spin.state, state) != state {
@@ -49,7 +49,7 @@ impl Kernel {
         let time_ns = (spin.slept_ns / GROWTH)
             .clamp(SLEEP_MIN_NS, SLEEPS_MAX_NS[usize::from(spin.slept_ns - spin.changed_ns >= SECOND_NS)]);
         spin.slept_ns += time_ns;
-        if !self.has_faults {
+        if !self.has_faults && !self.may_hang {
             spin.calm_ns += time_ns;
             spin.stuck_ns += time_ns;
         }

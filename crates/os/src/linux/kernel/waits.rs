@@ -27,7 +27,7 @@ impl Kernel {
             || self.process.alarms().next().is_some()
             || !self.machine.notices.is_empty()
             || self.runnable() > 0;
-        if goes_on || self.scheduler.is_none() || !self.others.is_empty() {
+        if goes_on || self.may_hang || self.scheduler.is_none() || !self.others.is_empty() {
             return None;
         }
         let needs_mutex = |id| matches!(threads.wait_of(id), Some(Wait { on: Awaited::Futex(at, _), .. }) if threads.is_mutex(id, at));

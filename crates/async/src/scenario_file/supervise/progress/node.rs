@@ -24,8 +24,10 @@ pub(crate) struct Node {
     pub(crate) has_been_ready: bool,
     /// The ports on which it has served.
     pub(crate) ports: BTreeSet<Port>,
-    /// The time that its next try must last, and the reason as a sentence without its subject.
-    pub(crate) relapse: Option<(Duration, String)>,
+    /// The time that it must stay up after a relapse.
+    pub(crate) trial: Duration,
+    /// The end of its last try, as a sentence without its subject, until it has passed its trial.
+    pub(crate) relapse: Option<String>,
     /// Why it has not recovered for good, as such a sentence.
     pub(crate) unstable: Option<String>,
 }
@@ -58,8 +60,7 @@ impl Node {
 
     /// Says why it is not ready, or has not recovered. At each moment of a crash loop something else is missing.
     pub(super) fn shortfall(&self) -> Option<&str> {
-        let relapse = self.relapse.as_ref().map(|(_, reason)| reason);
-        self.unstable.as_ref().or(relapse).or(self.missing.as_ref()).map(String::as_str)
+        self.unstable.as_ref().or(self.relapse.as_ref()).or(self.missing.as_ref()).map(String::as_str)
     }
 
     pub(crate) fn has_started(&self) -> bool {
