@@ -133,7 +133,6 @@ impl Watchdog {
         let (watched, progress) = (Arc::new(Mutex::new(Vec::new())), Arc::new(Progress::new(audience)));
         let (alive, dropped) = mpsc::channel::<()>();
         let (runs, display, round) = (Arc::clone(&watched), Arc::clone(&progress), ROUND.min(limit / ROUNDS_MIN));
-        #[expect(clippy::disallowed_methods, reason = "the watchdog runs outside of the simulation")]
         super::threads::spawn(move || {
             while dropped.recv_timeout(round) == Err(mpsc::RecvTimeoutError::Timeout) {
                 if !debugger::is_attached() {
