@@ -6,6 +6,9 @@ use crate::program::{Block, Desk, Ended};
 
 const FUZZ: &str = "alike fuzz --base 1";
 
+/// A healthy seed takes a few milliseconds.
+const SEED_TIME: &str = "--seed-time 3s";
+
 fn lines<'a>(text: &'a str, start: &str) -> Vec<&'a str> {
     text.lines().filter_map(|line| line.trim_start().strip_prefix(start)).collect()
 }
@@ -74,7 +77,7 @@ fn without_shrinking_a_report_takes_at_most_two_runs_and_an_alike_failure_none()
 #[test]
 fn endless_seed_is_named_and_undecided_and_enters_no_total() {
     let desk = Desk::new("lost_results/endless");
-    let fuzz = format!("SOUND=1 ENDLESS=4 {FUZZ} --seeds 6 --seed-time 300ms");
+    let fuzz = format!("SOUND=1 ENDLESS=4 {FUZZ} --seeds 6 {SEED_TIME}");
     let ended = desk.paste(&format!("{fuzz} --jobs 6 --json all.json"));
     let named = lines(&ended.stderr, "sim: alike  seed ");
     assert!(ended.exit == Some(5) && (1..6).contains(&named.len()), "{ended:?}");
@@ -83,7 +86,7 @@ fn endless_seed_is_named_and_undecided_and_enters_no_total() {
     assert_eq!((&whole["undecided"]["seeds"], &whole["seeds"]), (&named.len().into(), &(6 - named.len()).into()));
 
     // The shards abandon the same seeds at other events.
-    desk.paste(&format!("for i in 1 2; do {fuzz}1us --jobs 3 --shard $i/2 --json $i.json; done"));
+    desk.paste(&format!("for i in 1 2; do {fuzz}1us --jobs 3 --shard $i/2 --json $i.json & done; wait"));
     let merged = desk.paste("SOUND=1 ENDLESS=4 alike merge 1.json 2.json --json merged.json");
     assert_eq!(merged.exit, Some(5), "{merged:?}");
     let merged = scenario(&desk, "merged.json");
@@ -93,7 +96,7 @@ fn endless_seed_is_named_and_undecided_and_enters_no_total() {
 #[test]
 fn endless_seed_hides_no_failure() {
     let desk = Desk::new("lost_results/beside");
-    let ended = desk.paste(&format!("ENDLESS=4 {FUZZ} --seeds 6 --jobs 6 --seed-time 300ms --keep-going --no-shrink"));
+    let ended = desk.paste(&format!("ENDLESS=4 {FUZZ} --seeds 6 --jobs 6 {SEED_TIME} --keep-going --no-shrink"));
     assert!(ended.exit == Some(1) && ended.stderr.contains("sim: UNDECIDED alike  seed "), "{ended:?}");
     assert_eq!(desk.cases().len() + lines(&ended.stderr, "sim: alike  seed ").len(), 6);
 }
@@ -108,6 +111,45 @@ fn grace_is_stated_and_a_signal_ends_it() {
     let lines = lines(&ended.stderr, "sim: ");
     assert!(ended.exit == Some(130) && lines[0].contains("the seeds in flight get 5.0 min more"), "{ended:?}");
     assert!(lines[1].starts_with("interrupted: ") && lines[2].contains(": abandoned after "), "{lines:?}");
+}
+
+#[test]
+fn case_of_a_seed_beyond_the_end_of_the_report_is_kept() {
+    let desk = Desk::new("lost_results/beyond");
+    let first = desk.paste(&format!("SOUND=1 {FUZZ} --seeds 1"));
+    let first = u64::from_str_radix(&lines(&first.stdout, "run 0x")[0].replace('_', ""), 16).expect("a seed");
+    let ended = desk.paste(&format!("WAITS={first} {FUZZ} --seeds 3 --events 1 --keep-going --jobs 2"));
+    let (found, kept) = (lines(&ended.stderr, "sim: FOUND "), lines(&ended.stderr, "sim: alike: the results lack "));
+    assert!(!found.is_empty() && found.len() == desk.cases().len(), "{ended:?}");
+    assert!(desk.cases().iter().all(|case| kept[0].contains(case)), "{ended:?}");
+}
+
+#[test]
+fn signal_ends_the_runs_for_a_report_and_the_files_are_written() {
+    let desk = Desk::new("lost_results/signal");
+    let ended = desk.paste(&format!("SIGNAL=2 {FUZZ} --seeds 1 --json all.json --junit all.xml --html pages"));
+    assert_eq!(scenario(&desk, "all.json")["failures"][0]["signature"], "alike::linearizability", "{ended:?}");
+    assert!(desk.read("all.xml").contains("a read saw nothing") && ended.stderr.contains("sim: FAILED "), "{ended:?}");
+    assert_eq!(desk.paste(&format!("alike replay {}", desk.cases()[0])).exit, Some(1));
+}
+
+#[test]
+fn signal_ends_a_merge() {
+    let desk = Desk::new("lost_results/signal_in_merge");
+    desk.paste(&format!("{FUZZ} --seeds 9 --shard 1/1 --json 1.json"));
+    let merged = desk.paste("SIGNAL=1 alike merge 1.json --json merged.json");
+    assert!(merged.exit == Some(130) && runs(&merged) < 9, "{merged:?}");
+    assert_eq!(merged.stderr.matches("the interrupted merge lacks it").count(), 9);
+    assert_eq!(scenario(&desk, "merged.json")["seeds"], 9);
+}
+
+#[test]
+fn trace_of_a_state_machine_is_written_before_the_end_of_the_run() {
+    let desk = Desk::new("lost_results/trace");
+    let ended = desk.paste(
+        "mkfifo trace; ENDLESS=1 alike replay --seed 1 --trace jsonl > trace & grep -m 1 booted trace; kill -KILL $!",
+    );
+    assert!(ended.stdout.contains("booted"), "{ended:?}");
 }
 
 #[test]

@@ -16,9 +16,10 @@ use std::{fmt, iter, thread};
 use sim::{Case, Digest, Evaluated, Expansion, RunOptions, Seed};
 
 use crate::environment::cores::Cores;
+use crate::environment::progress::INTERRUPTED;
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
-use crate::environment::{Abandoned, Base, Watchdog, within};
+use crate::environment::{Abandoned, Base, Watchdog, unless_interrupted, within};
 use crate::report::{Failed, HarnessError, Report, Run, Sample, ShardReport, Undecided};
 use crate::run::archive::{Archive, Explored, GENERATION};
 use crate::run::boots::{self, Boots};
@@ -241,7 +242,20 @@ impl Campaign {
         let phase = watchdog.progress().phase(text(0));
         for (done, sample @ Sample { index, digest, failure, learned }) in samples.iter().copied().enumerate() {
             phase.update(|| text(done));
-            let again = self.run_seed(Runs { scenario, watchdog }, &Archive::default(), *index, learned);
+            // After a signal, the remaining time belongs to the failures.
+            if failure.is_none() && INTERRUPTED.load(Ordering::Relaxed) {
+                continue;
+            }
+            let again = || self.run_seed(Runs { scenario, watchdog }, &Archive::default(), *index, learned);
+            let Some(again) = unless_interrupted(again) else {
+                if let Some((signature, _)) = failure {
+                    let (name, seed) = (scenario.name(), self.seed(scenario, *index));
+                    watchdog.progress().print(&format!(
+                        "{name}  seed {seed}: showed {signature} in its shard, and the interrupted merge lacks it"
+                    ));
+                }
+                continue;
+            };
             let again = again.ok().filter(|again| again.outcome.digest.as_u64() == digest.0).map(|again| again.failure);
             match (failure, again) {
                 (None, Some(None)) => {}

@@ -2,6 +2,7 @@
 //! another proof, unless `SOUND` is set.
 //!
 //! `ENDLESS=N` makes one seed of N take hours, `KILL=N` kills the process in run N, and `EXECUTABLES` gives it the reports of executables.
+//! `SIGNAL=N` sends `SIGTERM` in run N, from which on each run takes hours. The seed `WAITS` passes, once two other runs have begun.
 
 use std::env;
 use std::process::{self, Command, ExitCode};
@@ -14,6 +15,8 @@ use sim::{Case, Checker, Event, Faults, Flaw, Io, Judgement, NodeId, Observed, P
 
 const LENGTH: Duration = Duration::from_secs(3_600);
 const STEP: Duration = Duration::from_millis(5);
+
+static RUNS: AtomicU64 = AtomicU64::new(0);
 
 fn main() -> ExitCode {
     let scenario = campaign::scenario::<Sleeper>("alike").nodes(2..=2).faults(Faults::none()).safety(LENGTH..=LENGTH);
@@ -36,7 +39,8 @@ impl Process for Sleeper {
     type Protocol = Election;
 
     fn boot(io: &mut Io<'_, Election>) -> Result<Sleeper, Refusal> {
-        let is_endless = variable("ENDLESS").is_some_and(|seeds| io.draw("endless").is_multiple_of(seeds));
+        let is_endless = variable("ENDLESS").is_some_and(|seeds| io.draw("endless").is_multiple_of(seeds))
+            || variable("SIGNAL").is_some_and(|run| RUNS.load(Ordering::Relaxed) >= run);
         io.note("booted");
         Ok(Sleeper { wakes_at: (is_endless && io.id() == NodeId::node(2)).then_some(Time::ZERO + STEP) })
     }
@@ -57,20 +61,32 @@ impl Process for Sleeper {
 #[derive(Clone, Default)]
 struct Reader {
     proof: String,
+    waits: bool,
 }
 
 impl Checker<Election> for Reader {
     fn begin(&mut self, case: &Case) {
-        static RUNS: AtomicU64 = AtomicU64::new(0);
-        if variable("KILL") == Some(RUNS.fetch_add(1, Ordering::Relaxed) + 1) {
-            Command::new("sh").args(["-c", &format!("kill -KILL {}", process::id())]).status().expect("a shell");
+        let run = RUNS.fetch_add(1, Ordering::Relaxed) + 1;
+        for (name, signal) in [("KILL", "KILL"), ("SIGNAL", "TERM")] {
+            if variable(name) == Some(run) {
+                Command::new("sh")
+                    .args(["-c", &format!("kill -{signal} {}", process::id())])
+                    .status()
+                    .expect("a shell");
+            }
+        }
+        self.waits = variable("WAITS") == Some(case.seed.0);
+        while self.waits && RUNS.load(Ordering::Relaxed) < 3 {
+            thread::park_timeout(STEP);
         }
         println!("run {}", case.seed);
         self.proof = case.seed.0.to_le_bytes().map(|byte| char::from(b'g' + byte % 20)).into_iter().collect();
     }
 
     fn observe(&mut self, observed: &Observed<'_, Election>) -> Judgement {
-        let fails = matches!(observed.what, Event::Plan(PlanEvent::Healed { .. })) && variable("SOUND").is_none();
+        let fails = matches!(observed.what, Event::Plan(PlanEvent::Healed { .. }))
+            && variable("SOUND").is_none()
+            && !self.waits;
         let explanation = || format!("a read saw nothing, but {} was written", self.proof);
         Judgement::holds_if(!fails, || Flaw { explanation: explanation(), witnesses: Vec::new() })
     }

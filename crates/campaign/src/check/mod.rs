@@ -202,7 +202,7 @@ impl Check<'_> {
             return Ok(line);
         }
         let mut findings = Findings::default();
-        self.pipeline.run_stored(self.scenario, path, stored, &mut findings);
+        self.pipeline.run_stored(self.scenario, path, stored, None, &mut findings);
         self.passed(&findings)?;
         Ok(format!("{} passed", self.pipeline.place.shown(path).display()))
     }

@@ -82,7 +82,7 @@ impl Exit {
             Cause::Unfailed { .. } | Cause::Untested { .. } => Exit::Missed,
             Cause::Shards(ShardFault::Missing { .. } | ShardFault::Short { .. }) => Exit::Incomplete,
             Cause::Shards(ShardFault::Conflicting { .. }) | Cause::Divergence { .. } => Exit::Divergence,
-            Cause::Shards(ShardFault::Repeated { .. }) => Exit::Clean,
+            Cause::Shards(ShardFault::Repeated { .. } | ShardFault::Days(_)) => Exit::Clean,
         }
     }
 }

@@ -37,6 +37,7 @@ mod replay;
 pub mod results;
 mod select;
 mod shrink;
+mod trace;
 pub(crate) mod tree;
 mod twin;
 mod view;

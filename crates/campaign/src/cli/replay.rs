@@ -1,14 +1,12 @@
 //! The command `replay` runs one case.
 
+use std::fs;
 use std::path::Path;
-use std::{fs, io};
 
-use serde::Serialize;
-use sim::{Case, End, FaultKind, FileNames, Outcome, Record, Seed};
+use sim::{Case, End, FaultKind, Outcome};
 
 use super::args::{Replay, TraceForm, WhichCase};
-use super::columns::Columns;
-use super::{CommandResult, Context, Exit};
+use super::{CommandResult, Context, Exit, trace};
 use crate::corpus::status::{lost, status_of};
 use crate::corpus::{self, CaseStatus, variations};
 use crate::environment::{date, shell_quoted};
@@ -66,7 +64,7 @@ impl Context<'_> {
         let runs = Runs { scenario, watchdog: &self.watchdog };
         let run = |case: &Case| match arguments.break_at {
             Some(event) => runs.run_to_break(case, event),
-            None => run(&runs, case, arguments.trace, logs),
+            None => trace::run(&runs, case, arguments.trace, logs),
         };
         let mut saved = stored.clone();
         let ran = if arguments.save.is_some() { runs.recording_inputs(&mut saved.case, run) } else { run(case) };
@@ -160,65 +158,6 @@ fn is_sought(failure: &Failure, arguments: &Replay, found: Option<&Found>) -> bo
 /// Returns the options that ignore these properties.
 pub(super) fn ignoring<'a>(properties: impl IntoIterator<Item = &'a String>) -> String {
     properties.into_iter().map(|property| format!(" --ignore-property {}", shell_quoted(property.as_ref()))).collect()
-}
-
-/// The format number of `--trace jsonl`.
-const TRACE_FORMAT: u32 = 1;
-
-/// The first line of `--trace jsonl`.
-#[derive(Serialize)]
-struct TraceHeading<'a> {
-    format: u32,
-    scenario: &'a str,
-    seed: Seed,
-}
-
-fn run(
-    runs: &Runs<'_>,
-    case: &Case,
-    form: Option<TraceForm>,
-    mut logs: Option<&mut LogFiles>,
-) -> Result<Outcome, RunError> {
-    if form.is_none() && logs.is_none() {
-        return runs.run(case);
-    }
-    let (mut trace, mut last_event) = (form.map(|form| Trace::begin(form, case)), 0);
-    runs.run_live(case, &mut |record| {
-        if record.is_first() && record.event <= last_event {
-            eprintln!("sim: the run starts again, because it has found a spin loop");
-            trace = form.map(|form| Trace::begin(form, case));
-            logs.iter_mut().for_each(|logs| logs.start_again());
-        }
-        last_event = record.event;
-        logs.iter_mut().for_each(|logs| logs.observe(record));
-        trace.iter_mut().for_each(|trace| trace.print(record));
-    })
-}
-
-/// The output of `--trace`. It ignores a closed pipe, such as that of `head`, so the exit code stays correct.
-struct Trace {
-    form: TraceForm,
-    columns: Option<Columns>,
-    names: FileNames,
-}
-
-impl Trace {
-    fn begin(form: TraceForm, case: &Case) -> Trace {
-        if let TraceForm::Jsonl = form {
-            let heading = TraceHeading { format: TRACE_FORMAT, scenario: &case.scenario, seed: case.seed };
-            print_line!("{}", serde_json::to_string(&heading).expect("a heading is plain data"));
-        }
-        let columns = if let TraceForm::Columns = form { Columns::begin(case, &mut io::stdout()).ok() } else { None };
-        Trace { form, columns, names: FileNames::default() }
-    }
-
-    fn print(&mut self, record: &Record) {
-        match (self.form, &mut self.columns) {
-            (TraceForm::Jsonl, _) => print_line!("{}", serde_json::to_string(record).expect("a record is plain data")),
-            (_, Some(columns)) => drop(columns.add(record, &mut io::stdout().lock())),
-            _ => print_line!("{}", plain(&self.names.line(record))),
-        }
-    }
 }
 
 fn save(path: &Path, scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Result<(), String> {

@@ -3,19 +3,21 @@
 //! One more system call shifts all later decisions of the simulated Linux. So the case of a race usually passes after an edit that has
 //! fixed nothing. Its variations keep the nodes, the workload, the faults and the knobs, which still make the race likely.
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
+use std::{fs, io};
 
 use sim::internal::is_hosted;
 use sim::internal::model::{Action, Plan};
 use sim::{Case, DROPPED_SWITCHES, Domain, FINGERPRINT_PREFIX, Hex, LEARNED_PREFIX, Outcome, RunOptions, mix};
 
-use super::{with_origin, write};
+use super::known::is_known;
+use super::{CaseStatus, render, with_origin, write};
 use crate::environment::progress::SLOW;
-use crate::environment::{Place, within};
-use crate::run::{Expect, Failure, Memo, Runs, StoredCase};
+use crate::environment::wall::Stopwatch;
+use crate::environment::{Abandoned, GRACE, Place, file, within};
+use crate::run::{Expect, Failure, Found, Memo, Runs, StoredCase};
 
 /// The number of variations. They miss a race that shows in one run of 100 less often than once in 100 times.
 const VARIATIONS: u64 = 500;
@@ -24,11 +26,34 @@ const VARIATIONS: u64 = 500;
 const EVENTS_MAX: u64 = 100_000;
 const VARIATIONS_MIN: u64 = 10;
 
+/// Without another limit, a variation gets the [`GRACE`], and this multiple of the real time of its case.
+const SLOWDOWN_MAX: u32 = 10;
+
 /// The decisions that depend on the timing of a program.
 const DOMAINS: [Domain; 5] = [Domain::Draw, Domain::Latency, Domain::Disk, Domain::Unsynced, Domain::Torn];
 
 /// The plan moves by less than 2^24 ns, about 17 ms.
 const SHIFT_BITS: std::ops::Range<u64> = 12..25;
+
+/// What the variations of a case have shown.
+pub(crate) enum Verdict {
+    /// None of those that ran has the recorded failure.
+    Clean,
+    Failed(Box<Varied>),
+    /// One of them was abandoned.
+    Undecided(String),
+}
+
+impl Verdict {
+    /// Returns the status of a case whose own run had this one, and the failure that counts instead.
+    pub(crate) fn with_status(self, status: CaseStatus) -> (CaseStatus, Option<Varied>) {
+        match (self, status) {
+            (Verdict::Failed(varied), status) => (status, Some(*varied)),
+            (Verdict::Undecided(reason), CaseStatus::AsExpected { .. }) => (CaseStatus::Undecided(reason), None),
+            (Verdict::Clean | Verdict::Undecided(_), status) => (status, None),
+        }
+    }
+}
 
 /// The confirmed failure of a variation.
 pub(crate) struct Varied {
@@ -39,7 +64,7 @@ pub(crate) struct Varied {
     pub(crate) case: io::Result<PathBuf>,
 }
 
-/// Notes in a case that this run of it passes because of a fix. It needs no variations while its run and its inputs stay the same.
+/// Notes in a case that this run of it passes because of a fix. It needs no variations while its digest stays the same.
 #[cfg(feature = "cli")]
 pub(crate) fn accept(scenario: &crate::scenario::Scenario, stored: &mut StoredCase, outcome: &Outcome) {
     if stored.found.is_some() && is_hosted(scenario.spec()) {
@@ -52,49 +77,109 @@ pub(crate) struct Variations<'a> {
     pub(crate) runs: Runs<'a>,
     pub(crate) stored: &'a StoredCase,
     pub(crate) outcome: &'a Outcome,
-    /// The real time for each run.
-    pub(crate) run_time: Duration,
+    /// The real time of that run.
+    pub(crate) took: Duration,
+    /// The real time for each variation.
+    pub(crate) seed_time: Option<Duration>,
+    /// The time after which no further variation starts.
+    pub(crate) time: Option<Duration>,
     pub(crate) stop: &'a AtomicBool,
 }
 
 impl Variations<'_> {
-    /// Returns the first variation with the recorded failure, if the case at `path` has passed and may have done so by chance.
-    pub(crate) fn search(&self, path: &Path, place: &Place) -> Option<Varied> {
-        let Variations { runs, stored, outcome, run_time, stop } = *self;
-        let found = stored.found.as_ref().filter(|found| self.are_needed(&found.signature))?;
-        let count = (EVENTS_MAX / outcome.events.max(1)).clamp(VARIATIONS_MIN, VARIATIONS);
-        let text = |done| format!("{} passes; {done} of its {count} variations", place.shown(path).display());
-        let (phase, memo) = (runs.watchdog.progress().phase(text(0)), Memo::for_warm_ups(1));
+    /// Looks for the recorded failure, if the case at `path` has passed and may have done so by chance. It goes on where the last search
+    /// has ended.
+    pub(crate) fn search(&self, path: &Path, place: &Place) -> Verdict {
+        let Some(found) = self.stored.found.as_ref().filter(|found| self.are_needed(&found.signature)) else {
+            return Verdict::Clean;
+        };
+        let scratch = place.scratch.join(self.runs.scenario.name()).join(path.file_name().unwrap_or_default());
+        let mut tally = Tally::read(scratch.with_extension("variations"), self.stored, self.outcome);
+        let before = tally.clean;
+        let verdict = self.run_rest(found, place.shown(path), &scratch, place, &mut tally.clean);
+        if tally.clean > before {
+            tally.write();
+        }
+        verdict
+    }
+
+    /// Runs the variations after the `clean` ones, and counts them in. `scratch` is the name of the case outside of the corpus.
+    fn run_rest(&self, found: &Found, shown: &Path, scratch: &Path, place: &Place, clean: &mut u64) -> Verdict {
+        let Variations { runs, stored, outcome, took, seed_time, time, stop } = *self;
+        let (count, shown) = ((EVENTS_MAX / outcome.events.max(1)).clamp(VARIATIONS_MIN, VARIATIONS), shown.display());
+        let text = |done| format!("{shown} passes; {done} of its {count} variations");
+        let (phase, memo) = (runs.watchdog.progress().phase(text(*clean)), Memo::for_warm_ups(1));
         phase.notice(SLOW, "if the failure is fixed, `replay CASE --save CASE` spares its case the variations".into());
-        for number in (1..=count).take_while(|_| !stop.load(Ordering::Relaxed)) {
+        let (started, run_time) = (Stopwatch::start(), seed_time.unwrap_or(GRACE + took * SLOWDOWN_MAX));
+        while *clean < count && !stop.load(Ordering::Relaxed) {
+            if time.is_some_and(|time| started.elapsed() >= time) {
+                runs.watchdog
+                    .progress()
+                    .print(&(text(*clean) + " have run within --time, and the next campaign goes on"));
+                break;
+            }
+            let number = *clean + 1;
             let case = variation(stored.case.clone().with_learned(outcome), number);
             let run = || memo.run(|| runs.run_variant(&case, RunOptions::default()));
-            // A variation without an end shows nothing, and the next one would take as long.
-            let Ok(outcome) = within(move |age| age >= run_time, run).ok()? else { continue };
-            let failure = Failure::of(runs.scenario, &StoredCase { case, shrunk: None, ..stored.clone() }, &outcome);
-            let is_same = |it: &Failure| it.shows(&found.signature, &found.identity) && it.accepted().is_none();
-            if let Some(failure) = failure.filter(is_same) {
-                let (failure, shown) = (failure.confirmed(&runs), place.shown(path).display());
-                let found = format!("not fixed: {shown} passes by chance, and this is its variation {number}");
-                let name = path.with_extension("variation.json");
-                let file = place.scratch.join(runs.scenario.name()).join(name.file_name().unwrap_or_default());
+            let outcome = match within(move |age| age >= run_time, run) {
+                Ok(outcome) => outcome.ok(),
+                Err(Abandoned { is_interrupted: true, .. }) => break,
+                // The next one would probably take as long.
+                Err(Abandoned { reason, .. }) => {
+                    return Verdict::Undecided(format!("it passes, but its variation {number} was {reason}"));
+                }
+            };
+            let varied = StoredCase { case, shrunk: None, ..stored.clone() };
+            let failure = outcome.and_then(|outcome| Failure::of(runs.scenario, &varied, &outcome));
+            if let Some(failure) =
+                failure.filter(|it| it.shows(&found.signature, &found.identity) && it.accepted().is_none())
+            {
+                // The known case would excuse each later failure that counts, too.
+                if is_known(&failure, &place.corpus, &runs) {
+                    break;
+                }
+                let (failure, file) = (failure.confirmed(&runs), scratch.with_extension("variation.json"));
+                let found = format!("{shown} passes, but its variation {number} fails with the same property");
                 let case = write(&file, &with_origin(&failure, "a variation")).map(|()| file);
-                return Some(Varied { failure, found, case });
+                return Verdict::Failed(Box::new(Varied { failure, found, case }));
             }
+            *clean = number;
             phase.update(|| text(number));
         }
-        None
+        Verdict::Clean
     }
 
     /// The decisions about a state machine have keys, so an edit leaves its run as it was.
     fn are_needed(&self, signature: &str) -> bool {
         let Variations { runs, stored, outcome, .. } = self;
-        let is_accepted = || stored.case.knobs.get(&accepted_knob()) == Some(&fingerprint(outcome));
         is_hosted(runs.scenario.spec())
             && stored.expect == Expect::Pass
             && outcome.violation().is_none()
             && !runs.scenario.ignored(&stored.case).contains(signature)
-            && !(is_accepted() && runs.changed_inputs(&stored.case).is_empty())
+            && stored.case.knobs.get(&accepted_knob()) != Some(&fingerprint(outcome))
+    }
+}
+
+/// The number of clean variations of a case, which a file keeps between commands. It holds while the case and its digest stay the same.
+struct Tally {
+    path: PathBuf,
+    key: Hex,
+    clean: u64,
+}
+
+impl Tally {
+    fn read(path: PathBuf, stored: &StoredCase, outcome: &Outcome) -> Tally {
+        let key = Hex(render(stored).bytes().fold(outcome.digest.as_u64(), |key, byte| mix(key, byte.into())));
+        let text = fs::read_to_string(&path).unwrap_or_default();
+        let clean = text.strip_prefix(&key.to_string()).and_then(|clean| clean.trim().parse().ok());
+        Tally { path, key, clean: clean.unwrap_or(0) }
+    }
+
+    /// Errors are ignored, because they only cost time.
+    fn write(&self) {
+        let Tally { path, key, clean } = self;
+        _ = path.parent().map(fs::create_dir_all);
+        _ = file::write(path, &format!("{key} {clean}\n"));
     }
 }
 

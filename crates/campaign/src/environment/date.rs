@@ -66,7 +66,12 @@ pub(crate) fn of(case: &Case) -> u64 {
 /// Returns the assignment with which the seed of a case expands to the same date on another day, if that depends on the day.
 pub(crate) fn assignment(case: &Case) -> Option<String> {
     let date_s = case.knobs.get(DATE_S).filter(|_| TODAY_S.get().is_some())?;
-    Some(format!("{VARIABLE}={}", text(*date_s)))
+    Some(fixing(*date_s))
+}
+
+/// Returns the assignment that fixes `today`.
+pub(crate) fn fixing(today_s: u64) -> String {
+    format!("{VARIABLE}={}", text(today_s))
 }
 
 /// The same, for the start of a command line.
@@ -78,7 +83,8 @@ pub(crate) fn command_prefix(case: &Case) -> String {
 /// Returns the date of `today` as a knob, if a scenario uses it. The merge of a shard may run on another day.
 #[cfg(feature = "cli")]
 pub(crate) fn as_knob(spec: &sim::Spec) -> Option<(String, u64)> {
-    let knob = spec.knobs.iter().find(|knob| knob.name == DATE_S).filter(|_| TODAY_S.get().is_some())?;
+    let knob =
+        spec.knobs.iter().find(|knob| knob.name == DATE_S).filter(|knob| TODAY_S.get() == Some(knob.values.start()))?;
     Some((knob.name.clone(), *knob.values.start()))
 }
 

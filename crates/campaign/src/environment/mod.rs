@@ -31,5 +31,5 @@ pub use self::place::{Place, shell_quoted};
 pub use self::seed::{Base, parse_seed};
 pub use self::settings::{DEFAULT_SEEDS, Only, Settings};
 pub(crate) use self::settings::{has_seed_count, wants_backtraces};
-pub(crate) use self::watchdog::{Abandoned, GRACE, show_progress, within};
+pub(crate) use self::watchdog::{Abandoned, GRACE, show_progress, unless_interrupted, within};
 pub use self::watchdog::{STEP_LIMIT, Watchdog, halt_if_abandoned};

@@ -5,7 +5,7 @@
 //! scenario and the seed, and ends the process. It rests while a debugger is attached.
 
 use std::cell::RefCell;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak, mpsc};
 use std::time::Duration;
 use std::{fmt, process};
@@ -15,6 +15,7 @@ use sim::internal::Probe;
 
 use super::debugger;
 use super::progress::{Audience, INTERRUPTED, Progress, SLOW};
+use super::wall::Stopwatch;
 use crate::quantity::Span;
 
 /// The maximum duration of one call.
@@ -35,6 +36,12 @@ const ROUNDS_MIN: u32 = 8;
 
 /// The time that a run with a limit gets after a signal. Docker and GitHub kill a job 10 s after its first signal.
 const SIGNAL_GRACE: Duration = Duration::from_secs(2);
+
+/// The time that all such runs together get after a signal.
+const SIGNAL_LIMIT: Duration = Duration::from_secs(4);
+
+/// Whether that time is over.
+static IS_LATE: AtomicBool = AtomicBool::new(false);
 
 /// A pulse has the number of the event below this bit, and from it on the progress within a call.
 const PROGRESS: u64 = 1 << 40;
@@ -115,10 +122,15 @@ pub(crate) fn within<T>(
     is_overdue: impl Fn(Duration) -> bool + Send + Sync + 'static,
     work: impl FnOnce() -> T,
 ) -> Result<T, Abandoned> {
-    let outer = LIMIT.replace(Some(Arc::new(is_overdue)));
+    let (outer, earlier) = (LIMIT.replace(Some(Arc::new(is_overdue))), ABANDONED.take());
     let result = work();
     LIMIT.set(outer);
-    ABANDONED.take().map_or(Ok(result), Err)
+    ABANDONED.replace(earlier).map_or(Ok(result), Err)
+}
+
+/// Does some work with runs that only a signal limits. Returns `None` if the results cannot wait for it.
+pub(crate) fn unless_interrupted<T>(work: impl FnOnce() -> T) -> Option<T> {
+    if IS_LATE.load(Ordering::Relaxed) { None } else { within(|_| false, work).ok() }
 }
 
 impl Watchdog {
@@ -134,7 +146,14 @@ impl Watchdog {
         let (alive, dropped) = mpsc::channel::<()>();
         let (runs, display, round) = (Arc::clone(&watched), Arc::clone(&progress), ROUND.min(limit / ROUNDS_MIN));
         super::threads::spawn(move || {
+            let mut signal = None;
             while dropped.recv_timeout(round) == Err(mpsc::RecvTimeoutError::Timeout) {
+                // Whoever has sent the signal waits by the clock, so rounds would not do.
+                if INTERRUPTED.load(Ordering::Relaxed)
+                    && signal.get_or_insert_with(Stopwatch::start).elapsed() >= SIGNAL_LIMIT
+                {
+                    IS_LATE.store(true, Ordering::Relaxed);
+                }
                 if !debugger::is_attached() {
                     let slow = make_round(&mut lock(&runs), round, limit);
                     display.show(slow);
@@ -171,7 +190,7 @@ impl Watch<'_> {
         let watched = lock(&self.watchdog.watched);
         let own = watched.iter().find(|watched| Arc::ptr_eq(&watched.signs, &self.signs));
         if let Some(own) = own.filter(|_| self.signs.probe.is_abandoned()) {
-            let (is_interrupted, reason) = (own.interrupted >= SIGNAL_GRACE, format!("abandoned after {own}"));
+            let (is_interrupted, reason) = (own.is_interrupted(), format!("abandoned after {own}"));
             ABANDONED.with_borrow_mut(|first| _ = first.get_or_insert(Abandoned { is_interrupted, reason }));
         }
     }
@@ -184,6 +203,10 @@ impl Drop for Watch<'_> {
 }
 
 impl Watched {
+    fn is_interrupted(&self) -> bool {
+        self.interrupted >= SIGNAL_GRACE || IS_LATE.load(Ordering::Relaxed)
+    }
+
     /// Adds a round, and abandons the run if it is overdue.
     fn grow_older(&mut self, round: Duration) {
         let age = *self.age.insert(self.age.map_or(Duration::ZERO, |age| age + round));
@@ -194,7 +217,7 @@ impl Watched {
             self.interrupted += round;
         }
         match &self.limit {
-            Some(is_overdue) if is_overdue(age) || self.interrupted >= SIGNAL_GRACE => self.signs.probe.abandon(),
+            Some(is_overdue) if is_overdue(age) || self.is_interrupted() => self.signs.probe.abandon(),
             _ => self.signs.probe.sample(),
         }
     }

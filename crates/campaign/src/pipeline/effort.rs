@@ -1,6 +1,7 @@
 //! The runs that a failure gets for its report. One run of a real cluster can take minutes.
 
 use super::lines::add_needs;
+use crate::environment::unless_interrupted;
 use crate::run::ext4::NotOnExt4;
 use crate::run::failure::Rerun;
 use crate::run::needs::Needs;
@@ -43,7 +44,7 @@ impl Effort {
         }
     }
 
-    /// Creates the report. `tried` is what the shrinking has tried on ext4.
+    /// Creates the report, or a brief one if a signal leaves no time for its runs. `tried` is what the shrinking has tried on ext4.
     pub(super) fn explain(
         self,
         runs: &Runs<'_>,
@@ -53,17 +54,19 @@ impl Effort {
         found: Option<String>,
         replay: &str,
     ) -> Explanation {
-        let (mut report, needs) = match (self, &rerun) {
-            (Effort::NoRun, _) => (FailureReport::brief(failure, found.as_deref(), replay), None),
-            (_, Some(rerun)) => (
-                FailureReport::after_confirming(runs, failure, rerun, found, replay),
+        let tell = || match &rerun {
+            Some(rerun) => (
+                FailureReport::after_confirming(runs, failure, rerun, found.clone(), replay),
                 Needs::at_most(failure, &rerun.outcome),
             ),
-            (_, None) => (
-                FailureReport::after_shrinking(runs, failure, tried.clone(), found, replay),
+            None => (
+                FailureReport::after_shrinking(runs, failure, tried.clone(), found.clone(), replay),
                 Needs::of(runs, failure, tried.as_ref()),
             ),
         };
+        let told = if matches!(self, Effort::NoRun) { None } else { unless_interrupted(tell) };
+        let (mut report, needs) =
+            told.unwrap_or_else(|| (FailureReport::brief(failure, found.as_deref(), replay), None));
         add_needs(&mut report.block, needs.as_ref());
         let (on_ext4, is_brief) = (tried.and_then(|tried| tried.other), matches!(self, Effort::NoRun));
         Explanation { report, needs, on_ext4, is_brief }

@@ -14,6 +14,7 @@ use super::provisional::Provisional;
 use super::{Pipeline, ScenarioResult};
 use crate::corpus;
 use crate::corpus::store::{CaseStore, StoreError, StoredFailure};
+use crate::environment::unless_interrupted;
 use crate::report::Report;
 use crate::run::ext4;
 use crate::run::needs::Needs;
@@ -204,7 +205,8 @@ impl Pipeline<'_> {
         let run = |stored: &StoredCase| {
             self.runs(scenario).run(&stored.case).ok().map(|it| (Failure::of(scenario, stored, &it), it.end))
         };
-        let (failures, ends): (Vec<_>, Vec<_>) = [&history.case, &of_seed].into_iter().filter_map(run).unzip();
+        let both = unless_interrupted(|| [&history.case, &of_seed].into_iter().filter_map(run).unzip());
+        let (failures, ends): (Vec<_>, Vec<_>) = both.unwrap_or_default();
         if let Some(failure) = failures.into_iter().flatten().find(|failure| history.key.is_shown_by(failure)) {
             history.add_failing(evidence, 0);
             let found = Some("only by the case of the last campaign".to_owned());

@@ -46,6 +46,7 @@ use self::shards::Shards;
 pub(crate) use self::stored::StoredResult;
 pub(crate) use self::warning::Warning;
 use crate::environment::cores::Cores;
+use crate::environment::wall::Stopwatch;
 use crate::environment::{Place, Watchdog};
 use crate::report::{Failed, HarnessError, Report};
 use crate::run::Runs;
@@ -142,7 +143,11 @@ impl Pipeline<'_> {
     pub(crate) fn run<'a>(&self, scenarios: &[&'a Scenario], seeds: Seeds<'_>) -> Findings<'a> {
         let mut findings = Findings::default();
         if !matches!(seeds, Seeds::Shard) {
-            scenarios.iter().for_each(|scenario| self.run_corpus(scenario, &mut findings));
+            // Variations have a time of their own, so that fresh seeds keep theirs.
+            let started = Stopwatch::start();
+            for (left, scenario) in (1..=scenarios.len()).rev().zip(scenarios) {
+                self.run_corpus(scenario, share(self.campaign.time, started.elapsed(), left), &mut findings);
+            }
         }
         let (mut shrink_time, provisional) = (self.shrink_time, Provisional::default());
         for (left, scenario) in (1..=scenarios.len()).rev().zip(scenarios) {
@@ -174,7 +179,7 @@ impl Pipeline<'_> {
                 &provisional,
             );
         }
-        provisional.remove_except(&findings.failures().filter_map(HandledFailure::path).collect::<Vec<_>>());
+        self.clear_provisional(&provisional, &findings);
         let untested: Vec<Problem> = findings.scenarios.iter().flat_map(|result| self.denied(result)).collect();
         untested.into_iter().for_each(|problem| self.add(problem, &mut findings));
         findings
@@ -236,6 +241,11 @@ impl Pipeline<'_> {
     fn is_test(&self) -> bool {
         matches!(self.rules, Rules::Test { .. })
     }
+}
+
+/// Returns an equal share of the remaining time for one of the parts that are `left`.
+fn share(time: Option<Duration>, spent: Duration, left: usize) -> Option<Duration> {
+    time.map(|time| time.saturating_sub(spent) / u32::try_from(left).unwrap_or(u32::MAX))
 }
 
 fn failures_of(stored: &[StoredResult]) -> Vec<&HandledFailure> {

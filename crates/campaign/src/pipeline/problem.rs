@@ -54,9 +54,10 @@ impl Problem {
         matches!(self.cause, Cause::Bug { .. } | Cause::BugInCase { .. })
     }
 
-    /// Whether it fails the campaign. Engines run a shard twice if they lose sight of it, and that does no harm.
+    /// Whether it fails the campaign. Engines run a shard twice if they lose sight of it, and that does no harm. The results of
+    /// shards with different dates hold too.
     pub(super) fn counts(&self) -> bool {
-        !matches!(self.cause, Cause::Shards(ShardFault::Repeated { .. }))
+        !matches!(self.cause, Cause::Shards(ShardFault::Repeated { .. } | ShardFault::Days(_)))
     }
 }
 

@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use sim::{Case, Digest, Event, FileNames, Record};
 
 use super::{Pipeline, Warning};
+use crate::environment::unless_interrupted;
 use crate::report::Report;
 use crate::run::Runs;
 use crate::scenario::Scenario;
@@ -31,8 +32,11 @@ impl Pipeline<'_> {
         report.first_passed.iter().take(count as usize).take_while(|_| goes_on()).find_map(|sample| {
             let mut case = self.case_of(scenario, self.campaign.seed(scenario, sample.index));
             case.knobs.extend(sample.learned.iter().cloned());
-            let again = runs.run(&case).ok().filter(|again| again.digest.as_u64() != sample.digest.0)?;
-            let (seed, place) = (case.seed, first_difference(&runs, &case.with_learned(&again)));
+            let again = unless_interrupted(|| runs.run(&case))?
+                .ok()
+                .filter(|again| again.digest.as_u64() != sample.digest.0)?;
+            let (seed, place) =
+                (case.seed, unless_interrupted(|| first_difference(&runs, &case.with_learned(&again)))?);
             let place = place.unwrap_or_else(|| "but further ones agree: a real file may have changed".into());
             Some(Warning::Nondeterministic(format!("two runs of seed {seed} differ {place}")))
         })

@@ -8,7 +8,7 @@ use sim::Seed;
 use super::likeness::ALIKE_MAX;
 use super::lines::found_line;
 use super::provisional::Provisional;
-use super::{Findings, Pipeline, Rules};
+use super::{Findings, Pipeline, Rules, share};
 use crate::environment::GRACE;
 use crate::environment::progress::{BRIEF, Phase};
 use crate::quantity::{Quantity, Span};
@@ -28,7 +28,7 @@ impl Pipeline<'_> {
     ) -> Report {
         // Scenarios that finish early leave their time to the later ones.
         let spent = findings.scenarios.iter().map(|result| result.report.wall_time).sum();
-        let time = self.campaign.time.map(|time| time.saturating_sub(spent) / u32::try_from(left).unwrap_or(u32::MAX));
+        let time = share(self.campaign.time, spent, left);
         // Known failures must not hide new ones, so continue after them.
         let known: Vec<&str> = findings.cases_of(scenario).filter_map(|stored| stored.known.as_deref()).collect();
         let has_known = !known.is_empty();

@@ -1,8 +1,12 @@
 //! The shards of one campaign, and the faults in their set.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::fmt;
 
+use sim::internal::knobs::DATE_S;
+
+use crate::environment::date;
 use crate::report::ShardReport;
 use crate::runner::Shard;
 use crate::sorting::sort_by_key;
@@ -25,9 +29,18 @@ pub(crate) enum ShardFault {
     Repeated { shard: Shard, times: usize },
     /// A shard came several times, with different digests.
     Conflicting { shard: Shard, times: usize },
+    /// `today` has stood for these different dates.
+    Days(BTreeSet<u64>),
 }
 
 impl Shards {
+    /// Returns the dates for which `today` has stood in the shards of a scenario.
+    pub(crate) fn days(&self, scenario: &str) -> BTreeSet<u64> {
+        let own = self.parts.iter().filter(|(name, ..)| name == scenario);
+        let knobs = own.flat_map(|(.., part)| &part.samples).flat_map(|sample| &sample.learned);
+        knobs.filter(|(name, _)| name == DATE_S).map(|(_, date_s)| *date_s).collect()
+    }
+
     /// Returns one part for each shard with results for this scenario, and the faults of the others.
     pub(super) fn of(&self, scenario: &str, seeds: u64) -> (Vec<&ShardReport>, Vec<ShardFault>) {
         let own = self.parts.iter().filter(|(name, ..)| name == scenario);
@@ -55,6 +68,7 @@ impl Shards {
         if (present.len() as u64) < self.count {
             faults.push(ShardFault::Missing { present, count: self.count });
         }
+        faults.extend(Some(self.days(scenario)).filter(|days| days.len() > 1).map(ShardFault::Days));
         (parts, faults)
     }
 }
@@ -66,6 +80,10 @@ impl fmt::Display for ShardFault {
                 (number, 1) => write!(f, "shard {number}/{count} is missing"),
                 (numbers, _) => write!(f, "shards {numbers} of {count} are missing"),
             },
+            ShardFault::Days(days) => {
+                let days = days.iter().copied().map(date::text).collect::<Vec<_>>().join(", ");
+                write!(f, "the shards ran at different dates, {days}: give all of them the same SIM_TODAY")
+            }
             ShardFault::Short { shard, seeds, share } => {
                 write!(f, "shard {shard} has only {seeds} of its {share} seeds")
             }

@@ -3,15 +3,17 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use super::effort::Effort;
 use super::likeness::Likeness;
 use super::lines::found_line;
 use super::provisional::Provisional;
 use super::seeds::run_time;
-use super::{Cause, Findings, HandledFailure, Pipeline, Problem, Rules, Standing};
-use crate::corpus::variations::{Variations, Varied};
+use super::{Cause, Findings, HandledFailure, Pipeline, Problem, Rules, Standing, share};
+use crate::corpus::variations::{Variations, Varied, Verdict};
 use crate::corpus::{self, CaseStatus};
+use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, within};
 use crate::run::{Expect, Failure, StoredCase};
 use crate::scenario::Scenario;
@@ -28,7 +30,8 @@ pub(crate) struct StoredResult {
 }
 
 impl Pipeline<'_> {
-    pub(super) fn run_corpus(&self, scenario: &Scenario, findings: &mut Findings<'_>) {
+    /// Runs the stored cases of a scenario. Their variations share the `time`.
+    pub(super) fn run_corpus(&self, scenario: &Scenario, time: Option<Duration>, findings: &mut Findings<'_>) {
         let paths = corpus::list(&self.place.corpus, scenario.name()).unwrap_or_else(|error| {
             let folder = self.place.corpus.join(scenario.name());
             self.add(Problem::of(scenario, Cause::Unlisted { folder, error }), findings);
@@ -36,13 +39,15 @@ impl Pipeline<'_> {
         });
         let (all, progress) = (paths.len(), self.watchdog.progress());
         let text = |done| format!("{}: {done} of {all} stored cases", scenario.name());
-        let phase = progress.phase(text(0));
+        let (phase, started) = (progress.phase(text(0)), Stopwatch::start());
         for (done, path) in paths.into_iter().enumerate().take_while(|_| !self.stop.load(Ordering::Relaxed)) {
             phase.update(|| text(done));
             match corpus::read(&path) {
                 Ok(stored) => match corpus::skipped(scenario, &stored) {
                     Some(reason) => progress.print(&format!("{}: {reason}", self.place.shown(&path).display())),
-                    None => self.run_stored(scenario, &path, stored, findings),
+                    None => {
+                        self.run_stored(scenario, &path, stored, share(time, started.elapsed(), all - done), findings)
+                    }
                 },
                 Err(unreadable) => self.add(Problem::of(scenario, Cause::Unreadable(unreadable)), findings),
             }
@@ -52,24 +57,28 @@ impl Pipeline<'_> {
         }
     }
 
-    /// Runs one stored case, and adds its result or its problem.
+    /// Runs one stored case, and adds its result or its problem. No variation starts after the `time`.
     pub(crate) fn run_stored(
         &self,
         scenario: &Scenario,
         path: &Path,
         mut stored: StoredCase,
+        time: Option<Duration>,
         findings: &mut Findings<'_>,
     ) {
         stored.case.ignored_properties.extend(scenario.own(&self.campaign.ignored_properties));
         let (case, should_pass) = (self.place.shown(path).to_owned(), stored.expect == Expect::Pass);
         let (runs, run_time) = (self.runs(scenario), run_time(self.seed_time, self.campaign.time));
+        let started = Stopwatch::start();
         let (status, outcome) = match within(move |age| age >= run_time, || corpus::judge(&runs, &stored)) {
             Ok(judged) => judged,
             Err(Abandoned { is_interrupted: true, .. }) => return,
             Err(Abandoned { reason, .. }) => (CaseStatus::Undecided(reason), None),
         };
-        let vary = |outcome| Variations { runs, stored: &stored, outcome, run_time, stop: self.stop };
-        let varied = outcome.as_ref().and_then(|outcome| vary(outcome).search(path, self.place));
+        let (took, seed_time) = (started.elapsed(), self.seed_time);
+        let vary = |outcome| Variations { runs, stored: &stored, outcome, took, seed_time, time, stop: self.stop };
+        let verdict = outcome.as_ref().map_or(Verdict::Clean, |outcome| vary(outcome).search(path, self.place));
+        let (status, varied) = verdict.with_status(status);
         let judged = match status {
             _ if let Some(varied) = varied => Ok((false, Some(self.varied_failure(scenario, varied)))),
             CaseStatus::AsExpected { known } => Ok((known, None)),

@@ -9,7 +9,7 @@ use sim::{Case, Class, Digest, End, Item, ItemOutcome, Outcome, Record, RunOptio
 use super::Runs;
 use super::stored::{Expect, StoredCase};
 use crate::environment::progress::Phase;
-use crate::environment::wants_backtraces;
+use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::scenario::{DIVERGENCE, Scenario};
 use crate::sorting::sort_by_key;
 
@@ -128,7 +128,7 @@ impl Failure {
     }
 
     /// Runs the case again, and records its inputs. If the second run differs, the difference replaces the failure, because no result is
-    /// reliable then.
+    /// reliable then. After a signal it may stay unconfirmed.
     pub(crate) fn confirmed(self, runs: &Runs<'_>) -> Failure {
         self.confirmed_by(runs, RunOptions::default()).0
     }
@@ -152,7 +152,10 @@ impl Failure {
 
     fn confirmed_by(mut self, runs: &Runs<'_>, options: RunOptions<'_>) -> (Failure, Option<Outcome>) {
         let _phase = self.phase(runs, "confirming");
-        let again = runs.recording_inputs(&mut self.stored.case, |case| runs.run_with(case, options));
+        let mut case = self.stored.case.clone();
+        let again = unless_interrupted(|| runs.recording_inputs(&mut case, |case| runs.run_with(case, options)));
+        let Some(again) = again else { return (self, None) };
+        self.stored.case = case;
         let Ok(again) = again else { return (self.diverged("the second was refused".into()), None) };
         let failure = match again.violation() {
             Some(violation) if violation.signature == self.signature && again.digest == self.digest => self,

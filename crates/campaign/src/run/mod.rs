@@ -29,7 +29,7 @@ pub use self::memo::Memo;
 pub use self::shrinking::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
 pub use self::stored::{CASE_FORMAT, Expect, Found, StoredCase};
 pub(crate) use self::triage::{FailureKey, normalized};
-use crate::environment::{Watchdog, debugger};
+use crate::environment::{Watchdog, debugger, unless_interrupted};
 use crate::scenario::Scenario;
 
 /// Runs cases of one scenario.
@@ -88,7 +88,7 @@ impl Runs<'_> {
 
     /// Runs a stored case and returns its current failure.
     pub(crate) fn today(&self, stored: &StoredCase) -> Option<Failure> {
-        let outcome = self.run(&stored.case).ok()?;
+        let outcome = unless_interrupted(|| self.run(&stored.case))?.ok()?;
         Failure::of(self.scenario, stored, &outcome)
     }
 

@@ -16,7 +16,7 @@ use crate::environment::progress::Phase;
 use crate::environment::settings::ShrinkVariables;
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
-use crate::environment::{GRACE, within};
+use crate::environment::{GRACE, unless_interrupted, within};
 
 /// The limits of a search for a smaller case.
 #[derive(Clone, Copy, Debug)]
@@ -83,17 +83,22 @@ impl ShrinkLimits {
         let budget = ShrinkBudget::of(*self);
         let small = self.search(runs, failure, stop);
         let is_stopped = || stop.load(Ordering::Relaxed);
-        if small.class == FailureClass::Divergence || is_stopped() || !ext4::is_open(runs, &small) {
+        if small.class == FailureClass::Divergence
+            || is_stopped()
+            || unless_interrupted(|| ext4::is_open(runs, &small)) != Some(true)
+        {
             return (small, None);
         }
         // A slow program has used up the time, and deserves an answer too.
         let started = Stopwatch::start();
-        match ext4::find(runs, &small, &|| !is_stopped() && started.elapsed() < self.usual.time) {
-            Ok(mut found) => {
+        match unless_interrupted(|| ext4::find(runs, &small, &|| !is_stopped() && started.elapsed() < self.usual.time))
+        {
+            Some(Ok(mut found)) => {
                 let before = found.stored.shrunk.take();
                 (continued(budget.left().search(runs, found.confirmed(runs), stop), before, small.shrink_time), None)
             }
-            Err(tried) => (small, Some(tried)),
+            Some(Err(tried)) => (small, Some(tried)),
+            None => (small, None),
         }
     }
 

@@ -51,11 +51,13 @@ fn spin_loops_give_way_and_the_case_stores_their_heads() {
     describe(&folder, "", "'poll_under_mutex', 'wait_with_mutex', 'spin_in_child', 'read_counter_in_child'");
     let replay = "squall replay s.toml --trace jsonl";
     let first = folder.run(&format!("{replay} --seed 1 --save case.json --logs first"));
-    // A trace either goes on through all attempts, or begins again with its heading.
-    let last_trace = |ended: &Ended| ended.text.rsplit_once("{\"format\"").map(|(_, trace)| trace.to_owned());
+    let trace = |ended: &Ended| ended.text.lines().filter(|line| line.starts_with('{')).collect::<Vec<_>>().join("\n");
+    assert_eq!(first.text.matches("{\"format\"").count(), 1);
     let second = folder.run(&format!("mv first logs; {replay} case.json --logs first"));
-    assert_eq!(last_trace(first.shows(0, ", digest ")), last_trace(&second));
+    assert_eq!(trace(first.shows(0, ", digest ")), trace(&second));
     folder.run("diff -r first logs").shows(0, "");
+    // These logs are written during each attempt.
+    folder.run("squall replay s.toml --seed 1 --logs live && diff -r live logs").shows(0, "");
     folder.run("grep -c sim.learned.spin case.json").shows(0, "3");
 }
 

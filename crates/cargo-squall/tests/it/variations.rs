@@ -31,15 +31,17 @@ fn race_that_passes_by_chance_fails_in_a_variation_that_replays() {
     hide_race(&folder);
     for command in [CHECK, "squall fuzz s.toml --seeds 1 --no-shrink"] {
         let ended = folder.run(command);
-        ended.shows(1, "passes by chance, and this is its variation ");
+        ended.shows(1, "fails with the same property");
         folder.run(ended.after("replay:")).shows(1, ended.after("sim: FAILED"));
     }
     assert_eq!(folder.run("ls sim-seeds/s/*.json").text.lines().count(), 1);
 
-    // The user can call it fixed, until the next edit.
+    // The user can call it fixed, until an edit changes its run.
     folder.run("squall replay s.toml sim-seeds/s/*.json --save sim-seeds/s/*.json").shows(0, "");
     folder.run(CHECK).shows(0, "as expected");
-    folder.run(&format!("echo >> tickets; {CHECK}")).shows(1, "passes by chance");
+    folder.run(&format!("echo >> tickets; {CHECK}")).shows(0, "as expected");
+    build(&folder, 13, false);
+    folder.run(CHECK).shows(1, "SIGABRT");
 }
 
 #[test]
@@ -55,4 +57,63 @@ fn variation_with_another_failure_does_not_count() {
     folder.run("sed -i 's/sim::panic/s::output/' sim-seeds/s/*.json").shows(0, "");
     hide_race(&folder);
     folder.run(CHECK).shows(0, "as expected");
+}
+
+#[test]
+fn known_case_excuses_a_variation() {
+    let folder = with_stored_race();
+    hide_race(&folder);
+    folder.run(CHECK).shows(1, "fails with the same property");
+    let known = r#"s/"expect": "pass"/"expect": {"known": "sim::panic", "finding": "race.md"}/"#;
+    folder.run(&format!("sed '{known}' target/sim/cases/s/*.variation.json > sim-seeds/s/known.json")).shows(0, "");
+    folder.run(CHECK).shows(0, "known failure").shows(0, "as expected");
+}
+
+#[test]
+fn variations_end_with_the_time_and_clean_ones_run_once() {
+    let folder = with_stored_race();
+    build(&folder, 0, true);
+    let is_cut_short = || {
+        let ended = folder.run("squall fuzz s.toml --base 1 --time 1ms");
+        ended.shows(0, "passed").text.contains("variations have run within --time")
+    };
+    assert!(is_cut_short());
+    folder.run(CHECK).shows(0, "as expected");
+    assert!(!is_cut_short());
+    build(&folder, 1, true);
+    assert!(is_cut_short());
+}
+
+#[test]
+fn endless_variation_is_undecided() {
+    let scenario = |script: &str| {
+        format!(
+            "duration = '50ms'\nfaults.only = []\nnodes.a = {{ command = ['sh', '-c', '{script}'], fail_on = 'BUG' }}"
+        )
+    };
+    let luck = "luck=$(od -An -N8 -tx8 /dev/urandom)";
+    let folder = Folder::with(scenario(&format!("{luck}; echo BUG $luck.; sleep 99")));
+    let found = folder.run("squall fuzz s.toml --base 1 --seeds 1 --no-shrink");
+    let (_, rest) = found.shows(1, "BUG ").text.split_once("BUG ").expect("it has just been seen");
+    // Only the stored run has its own random number, and comes to rest.
+    folder.write("s.toml", scenario(&format!("{luck}; while [ $luck != {} ]; do :; done; sleep 99", &rest[..16])));
+    let fuzz = |seconds| folder.run(&format!("squall fuzz s.toml --base 1 --seeds 1 --seed-time {seconds}s"));
+    let ended = [2, 8].into_iter().map(fuzz).find(|it| it.text.contains("it passes, but its variation "));
+    ended.expect("a line names the variation").shows(5, "UNDECIDED");
+}
+
+#[test]
+fn command_of_a_campaign_has_its_date_and_a_merge_warns_of_two() {
+    let folder = Folder::with("date = 'today'\nduration = '50ms'\nfaults.only = []\nnodes.a.command = ['sleep', '99']");
+    let on = |day: u32, line: &str| folder.run(&format!("export SIM_TODAY=2031-03-0{day}; squall {line}"));
+    let command = |file: &str| folder.run(&format!("grep '\"command\"' {file}"));
+    for (day, shard, file) in [(1, 1, "a"), (1, 2, "b"), (2, 2, "c")] {
+        on(day, &format!("fuzz s.toml --base 1 --seeds 2 --shard {shard}/2 --json {file}")).shows(0, "");
+    }
+    assert!(!on(3, "merge s.toml a b --json ab").shows(0, "").text.contains("different dates"));
+    for file in ["a", "ab"] {
+        command(file).shows(0, "env SIM_TODAY=2031-03-01T00:00:00Z squall ");
+    }
+    on(3, "merge s.toml a c --json ac").shows(0, "different dates, 2031-03-01T00:00:00Z, 2031-03-02T00:00:00Z");
+    assert_eq!(command("ac").text, "");
 }

@@ -7,15 +7,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
-use std::time::Duration;
 
 use sim::{Size, Time};
 
 use super::args::Ignored;
 use super::replay::ignoring;
 use super::{CommandResult, Context, Exit};
-use crate::corpus::variations::{Variations, Varied};
+use crate::corpus::variations::{Variations, Varied, Verdict};
 use crate::corpus::{self, CaseStatus};
+use crate::environment::wall::Stopwatch;
 use crate::run::{Found, Runs, StoredCase};
 use crate::scenario::Scenario;
 use crate::story::FailureReport;
@@ -88,11 +88,14 @@ impl Context<'_> {
         stored.case.ignored_properties.extend(ignored.iter().cloned());
         let runs = Runs { scenario, watchdog: &self.watchdog };
         let phase = self.watchdog.progress().main_phase(format!("running {shown}"));
+        let started = Stopwatch::start();
         let (status, outcome) = corpus::judge(&runs, &stored);
         drop(phase);
-        let (run_time, stop) = (Duration::MAX, &AtomicBool::new(false));
-        let vary = |outcome| Variations { runs, stored: &stored, outcome, run_time, stop }.search(path, &self.place);
-        if let Some(Varied { failure, found, case }) = outcome.as_ref().and_then(vary) {
+        let (took, stop) = (started.elapsed(), &AtomicBool::new(false));
+        let vary = |outcome| Variations { runs, stored: &stored, outcome, took, seed_time: None, time: None, stop };
+        let verdict = outcome.as_ref().map_or(Verdict::Clean, |outcome| vary(outcome).search(path, &self.place));
+        let (status, varied) = verdict.with_status(status);
+        if let Some(Varied { failure, found, case }) = varied {
             let file = case.unwrap_or_else(|error| {
                 let text = corpus::render(&failure.stored);
                 eprint!("sim: cannot write the variation: {error}; to replay it, save this as case.json\n{text}");

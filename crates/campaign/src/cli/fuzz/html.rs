@@ -10,6 +10,7 @@ use std::{fs, io, slice};
 use super::super::results::text::{escaped, printable};
 use super::terminal::message;
 use super::{Fuzzed, table};
+use crate::environment::unless_interrupted;
 use crate::pipeline::history::Fixed;
 use crate::pipeline::{Error, HandledFailure, ScenarioResult, Standing};
 use crate::scenario::Scenario;
@@ -55,18 +56,21 @@ impl Fuzzed<'_> {
         failures
     }
 
-    /// Writes the page of a failure, and returns an item with a link to it.
+    /// Writes the page of a failure, and returns an item with a link to it. A signal can leave no time for the page.
     fn write_failure(&self, directory: &Path, scenario: &Scenario, handled: &HandledFailure) -> Result<String, Error> {
         let HandledFailure { failure, replay, .. } = handled;
         // Two scenarios can fail with the same signature at the same seed.
         let name = format!("{}-{}-{}", scenario.name(), failure.signature.replace("::", "-"), failure.seed());
         let name = file_name(&name);
-        let page = view::page(&self.pipeline.runs(scenario), &failure.stored, replay, None);
-        let (page, _) = page.map_err(Error::Run)?;
-        write(&directory.join(&name), &page)?;
-        let (signature, explanation) = (escaped(&failure.signature), lines(&failure.explanation));
-        let (link, state, replay) = (link(&name), escaped(&handled.state()), escaped(replay));
-        Ok(format!("<li><a href=\"{link}\">{signature}</a> <b>{state}</b>{explanation}<pre>{replay}</pre></li>\n"))
+        let (mut signature, explanation) = (escaped(&failure.signature), lines(&failure.explanation));
+        if let Some(page) =
+            unless_interrupted(|| view::page(&self.pipeline.runs(scenario), &failure.stored, replay, None))
+        {
+            write(&directory.join(&name), &page.map_err(Error::Run)?.0)?;
+            signature = format!("<a href=\"{}\">{signature}</a>", link(&name));
+        }
+        let (state, replay) = (escaped(&handled.state()), escaped(replay));
+        Ok(format!("<li>{signature} <b>{state}</b>{explanation}<pre>{replay}</pre></li>\n"))
     }
 
     fn details(&self, result: &ScenarioResult<'_>) -> String {

@@ -12,7 +12,7 @@ use super::super::{Exit, shell_line};
 use super::Fuzzed;
 use super::terminal::message;
 use crate::code_coverage::CodeCoverage;
-use crate::environment::file;
+use crate::environment::{date, file};
 use crate::pipeline::history::{Fixed, History};
 use crate::pipeline::{Error, Findings, HandledFailure, Problem, ScenarioResult, Standing, StoredResult};
 use crate::report::median_seed::MedianSeed;
@@ -31,7 +31,7 @@ struct Document<'a> {
     night: u32,
     /// The options that all shards share.
     arguments: Vec<String>,
-    /// The command that runs the same seeds in one process. Absent without `--seeds`.
+    /// The command that runs the same seeds in one process. Absent without `--seeds`, and for shards with different dates.
     #[serde(skip_serializing_if = "Option::is_none")]
     command: Option<String>,
     jobs: usize,
@@ -260,15 +260,16 @@ impl Fuzzed<'_> {
         serde_json::to_string_pretty(&Document { coverage, ..self.document(exit) }).map_err(Error::Json)
     }
 
-    /// Returns the command that runs the same seeds in one process, if the campaign has a number of seeds.
+    /// Returns the command that runs the same seeds in one process, if the campaign has a number of seeds and one date.
     pub(super) fn command(&self) -> Option<String> {
-        self.definition.seeds?;
+        self.definition.seeds.filter(|_| self.days.len() <= 1)?;
+        let today = self.days.first().map(|today_s| format!("env {} ", date::fixing(*today_s))).unwrap_or_default();
         let (mut words, night) = (self.definition.words(), self.pipeline.campaign.base.night());
         words.extend((night > 0).then(|| format!("--night={night}")));
         words.extend(self.pipeline.campaign.events.map(|events| format!("--events={events}")));
         words.extend(self.pipeline.campaign.guided.then(|| "--guided".into()));
         words.extend(self.pipeline.campaign.keep_going.then(|| "--keep-going".into()));
-        Some(format!("{} fuzz {}", self.context.program.name, shell_line(&words)))
+        Some(format!("{today}{} fuzz {}", self.context.program.name, shell_line(&words)))
     }
 
     fn document(&self, exit: Exit) -> Document<'_> {

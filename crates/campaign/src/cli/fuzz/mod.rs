@@ -12,6 +12,7 @@ mod merge;
 mod table;
 mod terminal;
 
+use std::collections::BTreeSet;
 use std::num::NonZeroU64;
 use std::path::{self, Path, PathBuf};
 use std::sync::atomic::Ordering;
@@ -25,7 +26,7 @@ use super::progress::interruption;
 use super::{CommandResult, Context, Exit, coverage, jobs};
 use crate::code_coverage::CodeCoverage;
 use crate::environment::settings::check_budgets;
-use crate::environment::{Base, file};
+use crate::environment::{Base, date, file};
 use crate::pipeline::previous::Previous;
 use crate::pipeline::{Error, Findings, Pipeline, Rules, Seeds};
 use crate::run::shrinking::ShrinkLimits;
@@ -145,7 +146,13 @@ impl Context<'_> {
             return Ok(Exit::Usage);
         }
         let coverage = measuring.map(|finish| finish());
-        Ok(Fuzzed { context: self, selected, definition, handling, is_shard, pipeline, findings, coverage }.conclude())
+        let days = selected.iter().flat_map(|scenario| match seeds {
+            Seeds::Merged(shards) => shards.days(scenario.name()),
+            Seeds::All | Seeds::Shard => date::as_knob(scenario.spec()).into_iter().map(|(_, date_s)| date_s).collect(),
+        });
+        let days = days.collect();
+        Ok(Fuzzed { context: self, selected, definition, handling, is_shard, days, pipeline, findings, coverage }
+            .conclude())
     }
 }
 
@@ -184,6 +191,8 @@ struct Fuzzed<'a> {
     handling: &'a Handling,
     /// Whether a merge will follow.
     is_shard: bool,
+    /// The dates for which `today` has stood. Only shards can have several.
+    days: BTreeSet<u64>,
     pipeline: Pipeline<'a>,
     findings: Findings<'a>,
     coverage: Option<CodeCoverage>,
