@@ -45,7 +45,7 @@ impl Pipeline<'_> {
         let (place, is_asked_to_go_on) = (self.place, self.goes_on(scenario));
         let stores = self.awaited(scenario).is_none() && (is_asked_to_go_on || !self.is_test());
         let on_failure = |failure: &Failure| {
-            // Only its shrunk case tells whether it is known. Until then it must not turn the corpus red.
+            // Only its shrunk case tells whether it is known. Until then it must not turn the corpus red, or look like news.
             let may_be_known = known.contains(&failure.signature.as_str());
             let directory = if may_be_known { scratch } else { directory };
             let Some(written) = stores.then(|| provisional.store(failure, directory, by)).flatten() else { return };
@@ -54,10 +54,10 @@ impl Pipeline<'_> {
                 Err(error) => format!("cannot write its case: {error}"),
             };
             let line = found_line(failure, case);
-            // Otherwise its report follows at once, unless a lower seed is slow.
             if is_asked_to_go_on || keep_going && !may_be_known {
                 progress.print(&line);
-            } else {
+            } else if !may_be_known {
+                // Its report follows at once, unless a lower seed is slow.
                 phase.notice(BRIEF, line);
             }
         };
