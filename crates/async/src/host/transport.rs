@@ -1,10 +1,12 @@
 //! The messages between the engine and the process of a node, and the translation between their clocks.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use os::Ended;
 use os::message::{Answer, Input, Output, Patient, Pause, Step, Time as Clocks};
 use os::packet::Packet;
+use sim::internal::Probe;
 use sim::{Io, Time};
 
 use super::{choices, disk};
@@ -17,6 +19,7 @@ const HEAL_HORIZON: Duration = Duration::from_secs(3);
 
 /// The connection to the process of one boot. It does not interpret the actions of the program.
 pub(super) struct Transport {
+    probe: Option<Arc<Probe>>,
     process: Runner,
     /// The time for which the machine had been up when this program started.
     pub(super) started_ns: u64,
@@ -36,6 +39,7 @@ pub(super) struct Transport {
 impl Transport {
     pub(super) fn new(process: Runner, started_ns: u64, io: &Io<'_, Vocabulary>) -> Transport {
         Transport {
+            probe: io.context().get(),
             process,
             started_ns,
             wakes_at: None,
@@ -94,6 +98,7 @@ impl Transport {
 
     /// Lets the node run until it waits.
     pub(super) fn exchange(&mut self, message: &[u8], io: &mut Io<'_, Vocabulary>) -> Result<Pause, Ended> {
+        self.probe.iter().for_each(|probe| probe.call(io.id(), io.run_time()));
         self.process.exchange(message, &mut self.received)?;
         let Answer { mut pause, monotonic_ns } =
             postcard::from_bytes(&self.received).expect("the process sends an `Answer`");

@@ -3,7 +3,8 @@
 use std::thread::{Builder, Scope, ScopedJoinHandle};
 use std::{io, process};
 
-use super::watchdog::EXIT_CODE;
+/// The exit code at a limit of the harness, such as a hanging call.
+pub(super) const EXIT_CODE: i32 = 70;
 
 /// Starts a thread that nobody waits for.
 pub(crate) fn spawn(work: impl FnOnce() + Send + 'static) {

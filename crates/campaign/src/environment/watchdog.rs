@@ -24,9 +24,6 @@ pub const STEP_LIMIT: Duration = Duration::from_secs(60);
 /// The time that the runs in flight get after the time of a campaign or a search. One seed of a real cluster can take minutes.
 pub(crate) const GRACE: Duration = Duration::from_secs(300);
 
-/// The exit code after a hanging call.
-pub(super) const EXIT_CODE: i32 = 70;
-
 /// The time between two rounds. The watchdog counts rounds, because the time on a clock includes the stops of a debugger and the sleep
 /// of a laptop.
 const ROUND: Duration = Duration::from_millis(100);
@@ -249,7 +246,7 @@ fn make_round(all: &mut [Watched], round: Duration, limit: Duration) -> Option<(
             eprintln!(
                 "sim: WATCHDOG {scenario}  seed {seed}  the call after event {event} did not return within {limit:?}"
             );
-            process::exit(EXIT_CODE);
+            process::exit(super::threads::EXIT_CODE);
         }
     }
     let mut slow = all.iter().filter(|watched| watched.age >= Some(SLOW));

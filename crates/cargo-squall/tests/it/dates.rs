@@ -85,3 +85,19 @@ fn cases_commands_shards_and_bundles_keep_their_today() {
     folder.run("bundle/shard 7 1").shows(0, first_day);
     folder.run("export SIM_TODAY=soon; squall run s.toml").shows(64, "SIM_TODAY: expected a date");
 }
+
+#[test]
+fn command_of_a_campaign_has_its_date_and_a_merge_warns_of_two() {
+    let folder = Folder::with("date = 'today'\nduration = '50ms'\nfaults.only = []\nnodes.a.command = ['sleep', '99']");
+    let on = |day: u32, line: &str| folder.run(&format!("export SIM_TODAY=2031-03-0{day}; squall {line}"));
+    let command = |file: &str| folder.run(&format!("grep '\"command\"' {file}"));
+    for (day, shard, file) in [(1, 1, "a"), (1, 2, "b"), (2, 2, "c")] {
+        on(day, &format!("fuzz s.toml --base 1 --seeds 2 --shard {shard}/2 --json {file}")).shows(0, "");
+    }
+    assert!(!on(3, "merge s.toml a b --json ab").shows(0, "").text.contains("different dates"));
+    for file in ["a", "ab"] {
+        command(file).shows(0, "env SIM_TODAY=2031-03-01T00:00:00Z squall ");
+    }
+    on(3, "merge s.toml a c --json ac").shows(0, "different dates, 2031-03-01T00:00:00Z, 2031-03-02T00:00:00Z");
+    assert_eq!(command("ac").text, "");
+}

@@ -18,6 +18,8 @@ pub struct Probe {
 #[derive(Debug, Default)]
 struct Seen {
     time: Time,
+    /// The hosted program that has been called last.
+    called: Option<NodeId>,
     samples: BTreeMap<NodeId, u64>,
     names: BTreeMap<NodeId, String>,
 }
@@ -44,7 +46,13 @@ impl Probe {
         self.seen().names.insert(id, name.to_owned());
     }
 
-    /// The virtual time of the last sample.
+    /// Notes the call of a hosted program. It can take minutes, and no sample is answered meanwhile.
+    pub fn call(&self, id: NodeId, time: Time) {
+        let mut seen = self.seen();
+        (seen.called, seen.time) = (Some(id), time);
+    }
+
+    /// The virtual time of the last sample or call.
     pub fn time(&self) -> Time {
         self.seen().time
     }
@@ -52,7 +60,9 @@ impl Probe {
     /// The process with the most samples, such as `n2 db2`.
     pub fn busiest(&self) -> Option<String> {
         let seen = self.seen();
-        let (id, _) = seen.samples.iter().max_by_key(|(_, samples)| **samples)?;
+        let mut samples = seen.samples.clone();
+        seen.called.into_iter().for_each(|id| *samples.entry(id).or_default() += self.pending.load(Ordering::SeqCst));
+        let (id, _) = samples.iter().max_by_key(|(_, samples)| **samples)?;
         Some(seen.names.get(id).map_or_else(|| id.to_string(), |name| format!("{id} {name}")))
     }
 
@@ -70,5 +80,20 @@ impl Probe {
 
     fn seen(&self) -> MutexGuard<'_, Seen> {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_call_that_has_not_returned_gives_the_time_and_the_busy_process() {
+        let (probe, later) = (Probe::default(), Time::from_nanos(7));
+        probe.sample();
+        probe.answer(Time::ZERO, Some(NodeId::node(1)));
+        probe.call(NodeId::node(2), later);
+        (0..2).for_each(|_| probe.sample());
+        assert_eq!((probe.time(), probe.busiest().as_deref()), (later, Some("n2")));
     }
 }

@@ -18,7 +18,7 @@ const CALM_MAX_NS: u64 = 60 * SECOND_NS;
 const LONELY_SLICES_MAX: u32 = 1 << 16;
 
 impl Kernel {
-    /// Whether only the running thread can ever change the memory of the node.
+    /// Whether only the running thread can ever change the memory of the node. A restart does so too.
     pub fn is_alone(&self) -> bool {
         let can_end = |wait: &Wait| {
             wait.until.is_some()
@@ -27,13 +27,13 @@ impl Kernel {
         let can_act = |process: &Process| {
             process.threads.any_waits(can_end) || process.timers.iter().any(|it| it.timer.next.is_some())
         };
-        self.runnable() == 0 && self.machine.notices.is_empty() && !self.processes().any(can_act)
+        !self.may_hang && self.runnable() == 0 && self.machine.notices.is_empty() && !self.processes().any(can_act)
     }
 
     /// Ends a time slice of the running thread in a spin loop.
     pub fn end_slice(&mut self, place: &str, state: u64) -> Spin {
         self.has_spun = true;
-        let is_alone = self.is_alone() && !self.may_hang;
+        let is_alone = self.is_alone();
         let spin = self.process.threads.own().spin.get_or_insert_default();
         place.clone_into(&mut spin.place);
         if std::mem::replace(&mut spin.state, state) != state {
