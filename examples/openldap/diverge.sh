@@ -39,6 +39,7 @@ done
 printf 'dn: o=test\nobjectClass: organization\n' | slapadd -f 1.conf -S 1 -w
 start 1 && start 2 && sleep 2
 
+add 1 first && sleep 1
 add 2 before && sleep 1
 stop 1 TERM
 add 2 meanwhile
