@@ -30,6 +30,7 @@ pub(crate) struct JobKey {
 }
 
 impl JobKey {
+    #[cfg(feature = "toml")]
     pub(crate) fn new(key: String, patience: Duration) -> JobKey {
         JobKey { key, patience, missing_since: None }
     }

@@ -5,7 +5,7 @@
 //! | 1 | `stored` | runs the stored cases |
 //! | 2 | `seeds`, `provisional`, `shards` | runs the fresh seeds and stores each failure at once, or merges the shards that ran them |
 //! | 3 | `warning`, `repeats` | judges whether the seeds tested enough, and runs a few of them twice |
-//! | 4 | `failures`, `effort`, `history`, `previous`, `likeness`, `lines` | compares each failure with the last campaign, then shrinks and stores it |
+//! | 4 | `failures`, `effort`, `history`, `previous`, `likeness`, `lines`, `leftovers` | compares each failure with the last campaign, then shrinks and stores it |
 //!
 //! The pipeline prints only its progress. A test and the command line each bring a [`Printer`], and put the findings into words, in the order of `groups`.
 //! An [`Error`] means that they cannot do what the user asked for. A [`Problem`] is a finding, like a failure.
@@ -17,6 +17,7 @@ mod error;
 pub(crate) mod failures;
 pub(crate) mod groups;
 pub(crate) mod history;
+mod leftovers;
 mod likeness;
 pub(crate) mod lines;
 pub(crate) mod previous;

@@ -1,16 +1,13 @@
 //! The cases that a campaign stores while its seeds still run, so that a kill loses no failure.
 //!
 //! Which seed shows a failure first depends on the threads. So these files decide nothing: the final cases replace them.
-//! A file stays if no final case stands for it, because the report has ended before its seed.
 
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::{fs, io};
 
 use super::likeness::{ALIKE_MAX, Likeness};
-use super::{Findings, HandledFailure, Pipeline, ScenarioResult};
 use crate::corpus;
-use crate::environment::progress::BRIEF;
 use crate::run::{Failure, FailureKey};
 
 /// The most failures of one signature with such a case. A text with a random word makes each failure unlike all others.
@@ -51,7 +48,7 @@ impl Provisional {
     }
 
     /// Gives up the files of a scenario, with their failures.
-    fn take(&self, scenario: &str) -> Vec<(FailureKey, PathBuf)> {
+    pub(super) fn take(&self, scenario: &str) -> Vec<(FailureKey, PathBuf)> {
         let mut entries = self.entries();
         let own = entries.iter_mut().filter(|entry| entry.scenario == scenario);
         own.filter_map(|entry| Some((entry.key.clone(), entry.path.take()?))).collect()
@@ -60,45 +57,6 @@ impl Provisional {
     fn entries(&self) -> MutexGuard<'_, Vec<Entry>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
-
-impl Pipeline<'_> {
-    /// Removes the files whose failures the reports have, and names the others.
-    pub(super) fn clear_provisional(&self, provisional: &Provisional, findings: &Findings<'_>) {
-        let finals: Vec<&Path> = findings.failures().filter_map(HandledFailure::path).collect();
-        for ScenarioResult { scenario, report, failures, .. } in &findings.scenarios {
-            // No line has named these files, and the corpus of a quick failure should not depend on the number of jobs.
-            let moves =
-                !self.goes_on(scenario) && failures.iter().any(HandledFailure::counts) && report.wall_time < BRIEF;
-            let (scratch, mut kept) = (self.place.scratch.join(scenario.name()), Vec::new());
-            for (key, path) in provisional.take(scenario.name()) {
-                if finals.contains(&path.as_path()) || !path.exists() {
-                    continue;
-                }
-                if report.failures.iter().any(|failed| FailureKey::of(&failed.failure) == key) {
-                    // A further case of a failure does no harm.
-                    _ = fs::remove_file(path);
-                } else {
-                    let moved = moves.then(|| move_to(&scratch, &path).ok()).flatten();
-                    kept.push(self.place.shown(&moved.unwrap_or(path)).display().to_string());
-                }
-            }
-            if !kept.is_empty() {
-                let (name, kept) = (scenario.name(), kept.join(", "));
-                self.watchdog.progress().print(&format!(
-                    "{name}: the results lack the failures of later seeds, whose cases are kept: {kept}"
-                ));
-            }
-        }
-    }
-}
-
-/// Moves a file to a folder, which may be on another file system.
-fn move_to(folder: &Path, file: &Path) -> io::Result<PathBuf> {
-    let moved = folder.join(file.file_name().unwrap_or_default());
-    fs::create_dir_all(folder)?;
-    fs::rename(file, &moved).or_else(|_| fs::copy(file, &moved).and_then(|_| fs::remove_file(file)))?;
-    Ok(moved)
 }
 
 /// Returns the file with this run, and whether it is new. The name of the seed may belong to the case of an earlier campaign.
