@@ -17,6 +17,12 @@ use crate::vocabulary::packet::Packet;
 #[derive(Clone, Debug)]
 pub struct Linearizable<M: Model> {
     checker: Linearizability<M>,
+    answers: Answers<M>,
+}
+
+/// Looks for an answer with data.
+#[derive(Clone, Debug)]
+struct Answers<M: Model> {
     /// The outputs that an empty object would give to the open operations, until an answer has shown data.
     of_empty: BTreeMap<OperationId, M::Output>,
     /// Whether an answer has shown data. It is unknown before the first one.
@@ -25,7 +31,8 @@ pub struct Linearizable<M: Model> {
 
 impl<M: Model> Default for Linearizable<M> {
     fn default() -> Linearizable<M> {
-        Linearizable { checker: Linearizability::default(), of_empty: BTreeMap::new(), has_data: None }
+        let answers = Answers { of_empty: BTreeMap::new(), has_data: None };
+        Linearizable { checker: Linearizability::default(), answers }
     }
 }
 
@@ -59,15 +66,15 @@ where
         match observed.what {
             Event::Invoked { id, operation } => {
                 let operation: M::Operation = operation.expect();
-                if self.has_data != Some(true) {
-                    self.of_empty.insert(*id, M::default().apply(&operation));
+                if self.answers.has_data != Some(true) {
+                    self.answers.of_empty.insert(*id, M::default().apply(&operation));
                 }
                 self.judge(observed, &Event::Invoked { id: *id, operation: &operation })
             }
             Event::Responded { id, reply } => {
                 let reply: Answer<M::Output> = reply.expect();
-                if let (Some(of_empty), Answer::Returned(output)) = (self.of_empty.remove(id), &reply) {
-                    *self.has_data.get_or_insert(false) |= *output != of_empty;
+                if let (Some(of_empty), Answer::Returned(output)) = (self.answers.of_empty.remove(id), &reply) {
+                    *self.answers.has_data.get_or_insert(false) |= *output != of_empty;
                 }
                 self.judge(observed, &Event::Responded { id: *id, reply: &reply })
             }
@@ -83,7 +90,7 @@ where
 
     fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>) {
         Checker::<Typed<M>>::add_counts(&self.checker, counts);
-        counts.extend(self.has_data.map(|has_data| Gap::NoDataRead.count(!has_data)));
+        counts.extend(self.answers.has_data.map(|has_data| Gap::NoDataRead.count(!has_data)));
     }
 }
 
