@@ -22,7 +22,7 @@ impl Pipeline<'_> {
                     continue;
                 }
                 if report.failures.iter().any(|failed| FailureKey::of(&failed.failure) == key) {
-                    // A further case of a failure does no harm.
+                    // An error is ignored, because a second case of one failure does no harm.
                     _ = fs::remove_file(path);
                 } else {
                     let moved = moves.then(|| move_to(&scratch, &path).ok()).flatten();

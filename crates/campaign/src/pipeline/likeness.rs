@@ -7,7 +7,7 @@ use crate::run::{Failure, normalized};
 /// The most alike failures that get a line and a case of their own. Further ones only count.
 pub(super) const ALIKE_MAX: usize = 20;
 
-/// Failures are alike if it is equal. Their explanations can still differ in the proof.
+/// Two failures are alike if their `Likeness` is equal. Their explanations can still differ in the proof.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Likeness {
     scenario: String,

@@ -19,7 +19,7 @@ const NEXT_PORT: Duration = Duration::from_secs(5);
 /// The ports of one boot.
 #[derive(Default)]
 pub(super) struct Ports {
-    /// Those that count.
+    /// The open ports that are declared, or that the server itself listens on.
     open: BTreeSet<Port>,
     /// Those that this boot has opened first, and that nobody has declared. They may serve only a set-up, or one request.
     transient: BTreeSet<Port>,
@@ -35,7 +35,7 @@ fn is_declared(nodes: &Nodes, port: &Port) -> bool {
 impl Ports {
     /// Takes the ports that are open now. `is_signalled` tells whether a fault may have closed the others.
     pub(super) fn update(&mut self, nodes: &Nodes, open: Vec<Port>, is_signalled: bool, io: &Io<'_, Vocabulary>) {
-        // A listener of a command is none of the server, and a resolver binds ports of UDP for a moment.
+        // An undeclared port may belong to a test command or an action. One of UDP may belong to a single DNS query.
         let has_command = with(io, |it| it.turns.involves(io.id()) || it.operating.contains(&io.id()));
         of_node(io, |node| {
             let is_new_listener = |port: &Port| port.is_tcp && nodes.ports().is_some() && !has_command;
@@ -58,7 +58,7 @@ impl Ports {
         });
     }
 
-    /// Names the earlier ports of the server, unless one of them is open. A declared one counts before all others.
+    /// Names the earlier ports of the server, unless one of them is open. If any of them is declared, the others do not count.
     pub(super) fn closed(&self, nodes: &Nodes, io: &Io<'_, Vocabulary>) -> Option<String> {
         of_node(io, |node| {
             let has_declared = node.ports.iter().any(|port| is_declared(nodes, port));

@@ -1,7 +1,7 @@
 //! Whether a server has recovered for good. One in a crash loop is ready for a moment after each start.
 //!
 //! A *try* lasts while the server runs and listens. If one ends without a fault, the next one must last twice as long as the longest such
-//! try. So it does not matter who restarts the server: the harness, or a loop in its own wrapper script.
+//! try. This also finds a loop within a wrapper script, but only if the server closes a port that `ports` tracks.
 
 use std::time::Duration;
 
@@ -58,13 +58,13 @@ impl Stability {
         if self.deadline.take_if(|deadline| *deadline <= io.now()).is_none() {
             return;
         }
-        // The end of a run needs an event.
+        // The engine evaluates a liveness property only at an event, so this fact lets the run end.
         if of_node(io, |node| (node.relapse.take(), node.unstable.take()).1.is_some()) && io.is_healed() {
             state(OPERATOR_FACT, 0, format_args!("has recovered"), io);
         }
     }
 
-    /// A long try is no part of a loop, and the recovery would have no time for a longer one.
+    /// A try that has lasted half of `recover_within` does not count as a crash loop, because the run has no time for one twice as long.
     fn end_try(&mut self, ending: &str, io: &Io<'_, Vocabulary>) {
         let Some(since) = self.since.take() else { return };
         let (lasted, longest) = (io.now() - since, self.servers.description.recover_within / 2);

@@ -34,7 +34,7 @@ struct Running {
     /// Whether a fault may have killed one of its processes.
     is_disturbed: bool,
     is_killed: bool,
-    /// Whether it runs until the bound of the recovery, and then fails it.
+    /// Whether a hang violates `recovery`. Otherwise the command is killed without a failure.
     must_end: bool,
 }
 
@@ -88,7 +88,7 @@ impl TestCommands {
             return Some(Order::KillJob(*id));
         }
         let turn = is_ready.then(|| progress::with(io, |progress| progress.start_turn(io.id())))??;
-        // In `squall run`, a command can wait for its turn until little time is left.
+        // Only `squall run` starts a driver after the heal. It may have too little time left, so it gets no blame.
         let must_end = has_verdict_rules(io) && !io.is_healed();
         let id = JobId(FIRST_TEST + turn.number);
         state(OPERATOR_FACT, 0, format_args!("starts `{}`", turn.name), io);
