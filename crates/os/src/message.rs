@@ -187,6 +187,20 @@ pub enum Input {
         /// Whether the engine restarts the program later. Until then it may hang, as on a lock that the child has held.
         restarts: bool,
     },
+    /// Resets TCP connections, as if the peer had done so. The peer gets no segment.
+    Reset {
+        /// The other host.
+        peer: Ipv4Addr,
+        /// The [fingerprint](Connection::fingerprint) of one connection, or else all of them.
+        connection: Option<u64>,
+    },
+    /// Holds the next thread that begins some [work](Output::Work), until a time from now or the end of the faults.
+    Hold {
+        /// The beginning of the name of this work.
+        work: String,
+        /// That time.
+        lasts_ns: u64,
+    },
     /// Starts a further process beside an executable.
     StartJob(Job),
     /// Kills all processes of a job.
@@ -252,6 +266,8 @@ pub struct Pause {
     pub outputs: Vec<Output>,
     /// How often each choice has struck since the last pause, in the order of [`Choice::ALL`], if any has.
     pub struck: Option<[u32; Choice::ALL.len()]>,
+    /// The number of system calls since the last pause.
+    pub calls: u32,
     /// The number of switches since the last pause.
     pub switch_count: u64,
     /// The last ones of them.
@@ -302,6 +318,10 @@ impl Patient {
 pub enum Output {
     /// Sends a packet to other hosts.
     Packet(Packet),
+    /// The next packets begin a message on a TCP connection.
+    Message(Message),
+    /// A child process or a background thread begins to work after a rest. This is the name of the work.
+    Work(String),
     /// An action on the disk.
     Disk(DiskOutput),
     /// The program printed this text.
@@ -372,6 +392,33 @@ pub enum Output {
     Exhausted(Quota),
     /// The state of the machine that its next process inherits, such as connections that are still closing.
     Remains(Vec<u8>),
+}
+
+/// The start of a message to another host, as the program has written it. Segments can begin anywhere.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Message {
+    /// The receiver.
+    pub peer: Ipv4Addr,
+    /// Its connection.
+    pub connection: Connection,
+    /// Its place in the dialogue.
+    pub turn: Turn,
+    /// Its first bytes. An answer has those of its request.
+    #[serde(with = "serde_bytes")]
+    pub head: Vec<u8>,
+    /// The length of the write, or that of the request.
+    pub len: u32,
+}
+
+/// The place of a [`Message`] in the dialogue of its connection.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Turn {
+    /// It comes from the side that has opened the connection.
+    Request,
+    /// It is the first one of the other side after a request.
+    Answer,
+    /// It is a later one of that side, as in a subscription.
+    Push,
 }
 
 /// The part of a set-up that keeps a program from starting.

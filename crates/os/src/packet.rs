@@ -76,6 +76,14 @@ pub struct Connection {
     pub port: u16,
 }
 
+impl Connection {
+    /// Returns a number that tells it from the other connections between two hosts.
+    pub fn fingerprint(&self) -> u64 {
+        (u64::from(self.opener.to_bits()) << 32 | u64::from(self.boot)).wrapping_mul(0x9e37_79b9_7f4a_7c15)
+            ^ self.number
+    }
+}
+
 /// The content of a segment.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Content {

@@ -12,6 +12,15 @@ pub mod model {
     pub use crate::case::model::{Action, Cue, Item, Moment, Onset, Plan, Trigger};
 }
 
+/// The points of a run, and the variants that strike them.
+pub mod sweep {
+    pub use crate::case::point::{CHILD_WORK, Occurrence, Passage, PointClass, PointKind, START_OF, THREAD_WORK};
+    pub use crate::case::variant::{Base, HEAL_HORIZON_NS, Strike, Sweeps, is_variant, struck_points};
+    pub use crate::engine::point_log::PointLog;
+    pub use crate::engine::process::Interference;
+    pub use crate::engine::process::points::{add_work, pass_point, take_interference, watches_points};
+}
+
 /// Tells that a process has closed a file that it had truncated to zero.
 pub fn close_file<P: crate::Protocol>(disk: &mut crate::file_system::FileSystem<'_, '_, P>, file: crate::File) {
     disk.close(file);

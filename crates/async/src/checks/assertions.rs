@@ -11,6 +11,7 @@ use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, OPERATOR_FACT, Obse
 use super::malformed;
 use super::records::{Piece, Splitter};
 use crate::diagnostics::ending::{give_up, shortened};
+use crate::host::points::pass_goal;
 use crate::record::{Recorded, Stated, interned};
 use crate::vocabulary::Vocabulary;
 
@@ -146,6 +147,10 @@ impl Assertion {
         if self.must_hit {
             io.declare_goal(name);
             io.count(name, u64::from(self.hit && is_met));
+        }
+        // One that always holds would be a point of each request.
+        if self.hit && is_met && !matches!(self.assert_type, Kind::Always) {
+            pass_goal(name, io);
         }
         if self.hit && is_broken {
             let Assertion { display_type, message, location, details, .. } = self;

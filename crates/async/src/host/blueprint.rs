@@ -14,6 +14,7 @@ use sim::{Io, NodeId, OperationId, RunContext};
 
 use super::contacts::Contacts;
 use super::disk;
+use super::points::Points;
 use super::supervisor::{Supervised, Supervisor};
 use crate::launch::container::Container;
 use crate::launch::keys::Keys;
@@ -81,6 +82,7 @@ pub(crate) struct Prepared {
     pub(crate) is_executable: bool,
     pub(crate) supervisor: Option<Box<dyn Supervisor>>,
     pub(crate) contacts: Option<Contacts>,
+    pub(crate) points: Option<Points>,
 }
 
 /// Starts a process, and puts the initial files on a new disk. A mistake in the set-up ends the run.
@@ -131,6 +133,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
         is_executable,
         supervisor,
         contacts: counts_contacts.then(Contacts::default),
+        points: Points::new(layout, io),
     }
 }
 

@@ -8,6 +8,7 @@ use sim::file_system::{self, FileSystem, Kind, Stored};
 use sim::{Io, Protocol, Request};
 
 use super::choices::has_verdict_rules;
+use super::points;
 use crate::launch::setup::{Files, Initial};
 
 /// The bytes in the message of a boot that are set aside for all but the data of a file.
@@ -58,11 +59,20 @@ pub(crate) fn trouble<P: Protocol>(io: &mut Io<'_, P>) -> Option<DiskError> {
 }
 
 impl Disk {
-    /// Adds the files that have survived to a boot, and encodes it.
-    pub(crate) fn boot<P: Protocol>(boot: Boot<'_>, io: &mut Io<'_, P>) -> (Disk, Vec<u8>) {
+    /// Adds the files that have survived to a boot, and encodes it. `names` learns their names.
+    pub(crate) fn boot<P: Protocol>(
+        boot: Boot<'_>,
+        names: Option<&mut points::Files>,
+        io: &mut Io<'_, P>,
+    ) -> (Disk, Vec<u8>) {
         let (trouble, disk) = (trouble(io), io.file_system());
         let stored = disk.surviving();
         let ids: BTreeMap<sim::File, FileId> = stored.iter().map(|stored| stored.file).zip(0..).collect();
+        if let Some(names) = names {
+            for Stored { file: folder, entries, .. } in &stored {
+                entries.iter().for_each(|(name, file)| names.name(&(ids[folder], (*name).to_owned()), ids[file]));
+            }
+        }
         // A buffer that grows would copy the data again.
         let room =
             stored.iter().map(|stored| ROOM + stored.pages.iter().map(|(_, bytes)| bytes.len() + 8).sum::<usize>());

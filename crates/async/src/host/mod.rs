@@ -16,6 +16,7 @@
 //! | `choices` | the choices of the simulated Linux, as knobs |
 //! | `threads` | the schedule of a program's threads |
 //! | `contacts` | counts whether clients reach the nodes |
+//! | `points` | the keys of its actions, for the sweep |
 //! | `obstacles` | counts the absent calls and the limits that a program meets |
 
 pub(crate) mod blueprint;
@@ -27,6 +28,7 @@ mod disk_errors;
 pub(crate) mod exit;
 pub(crate) mod listener;
 mod obstacles;
+pub(crate) mod points;
 pub(crate) mod real_files;
 pub(crate) mod supervisor;
 mod threads;
@@ -40,6 +42,7 @@ use os::disk::{DiskOutput, Mount};
 use os::message::{Boot, Exit, Input, JobId, JobOutput, Output, Panic, Pause, Subject, killed_by, signal_text};
 use sim::internal::labels::CHILD_NOTE;
 use sim::internal::set_unserved;
+use sim::internal::sweep::{Interference, add_work, take_interference};
 use sim::{Io, NodeId, OperationId, Process, Refusal, Request, SWITCHES, Signal, Stop, THREAD_NOTE, Time};
 
 use self::blueprint::{Prepared, prepare};
@@ -47,6 +50,7 @@ use self::contacts::Contacts;
 use self::disk::Disk;
 use self::exit::{Ending, ExitPolicy};
 use self::listener::{OutputEvent, OutputListener};
+use self::points::Points;
 use self::supervisor::{Order, Supervision};
 use self::transport::{Transport, encode, is_healed, until_heal_ns};
 use crate::checks::{activity, assertions};
@@ -59,6 +63,10 @@ use crate::vocabulary::Vocabulary;
 use crate::vocabulary::addresses::Addresses;
 use crate::vocabulary::packet::Packet;
 use crate::vocabulary::wire::{self, Receivers};
+
+/// The [work](add_work) of a step and of a boot, in system calls. It has only to be right within a factor of two.
+const STEP_WORK: u64 = 10;
+const BOOT_WORK: u64 = 5_000;
 
 /// A hosted program, on a node or as a client. It runs in an operating system process of its own, from a boot to the next crash.
 ///
@@ -78,6 +86,8 @@ pub struct Hosted {
     supervision: Option<Supervision>,
     /// Only a scenario with executables counts them.
     contacts: Option<Contacts>,
+    /// Only a run that watches its points has them.
+    points: Option<Points>,
     listener: Option<Arc<OutputListener>>,
     /// Whether it runs the command of `squall exec`.
     is_visited: bool,
@@ -152,6 +162,12 @@ impl Process for Hosted {
                 self.is_visited = true;
                 visit::start(self.has_image, io)
             }
+            Signal::Task if let Some(interference) = take_interference(io) => match interference {
+                Interference::Reset { peer, connection } => Input::Reset { peer: self.addresses.of(peer), connection },
+                Interference::Hold { work, lasts_ns } => {
+                    Input::Hold { work, lasts_ns: lasts_ns.min(io.until_heal().as_nanos() as u64) }
+                }
+            },
             Signal::Task => {
                 if let (Some(task), Some(supervision)) = (io.take_task(), &mut self.supervision) {
                     supervision.supervisor.on_task(task, io);
@@ -206,7 +222,9 @@ impl Hosted {
             is_executable,
             supervisor,
             contacts,
+            points,
         } = prepare(io);
+        add_work(io, BOOT_WORK);
         choices::decide_failed_pages(io);
         io.set_finished(false);
         io.set_spared(supervisor.as_ref().is_some_and(|supervisor| supervisor.is_spared()));
@@ -222,6 +240,7 @@ impl Hosted {
             assertions: assertions::Reader::new(choices::has_verdict_rules(io)),
             supervision: supervisor.map(Supervision::new),
             contacts,
+            points,
             listener: io.context().get(),
             is_visited: false,
             has_synced: false,
@@ -250,7 +269,7 @@ impl Hosted {
             disk: Mount { is_ext4: behaviour.is_ext4, ..Mount::default() },
             argument: encode(&boot_arguments),
         };
-        let (disk, message) = Disk::boot(boot, io);
+        let (disk, message) = Disk::boot(boot, hosted.points.as_mut().map(|points| &mut points.files), io);
         hosted.disk = disk;
         let answer = hosted.transport.exchange(&message, io);
         hosted.on_answer(answer, io);
@@ -323,6 +342,7 @@ impl Hosted {
                 }
             }
         });
+        add_work(io, STEP_WORK + u64::from(pause.calls));
         io.set_has_children(pause.has_children);
         if let Some(supervision) = &mut self.supervision {
             supervision.on_spin(pause.spins_in, io);
@@ -391,6 +411,8 @@ impl Hosted {
         }
         match output {
             Output::Packet(packet) => self.send(packet, io),
+            Output::Message(message) => self.points.iter().for_each(|points| points.on_message(&message, io)),
+            Output::Work(work) => self.points.iter().for_each(|points| points.on_work(&work, io)),
             Output::Absent(feature) => obstacles::count_absent(&feature, io),
             Output::Exhausted(quota) => obstacles::count_limit(quota, io),
             Output::Disk(output) => {
@@ -398,6 +420,7 @@ impl Hosted {
                     self.exit_policy.on_disk_error(file);
                 }
                 activity::on_disk(&output, io);
+                self.points.iter_mut().for_each(|points| points.on_disk(&output, io));
                 self.disk.carry_out(output, io.file_system());
             }
             Output::Print(stream, text) => {
@@ -474,6 +497,9 @@ impl Hosted {
         if matches!(packet, os::packet::Packet::Datagram(_)) && contacts::has_data(&packet) {
             self.supervision.iter_mut().for_each(|it| it.supervisor.on_data(io));
         }
+        if let (os::packet::Packet::Datagram(datagram), Some(points)) = (&packet, &self.points) {
+            points.on_datagram(datagram, io);
+        }
         if contacts::is_answer(&packet) {
             io.answers(std::mem::take(&mut self.has_synced));
         }
@@ -493,7 +519,10 @@ impl Hosted {
         let id = |ordinal| OperationId { client: self.own, ordinal };
         match postcard::from_bytes(message).expect("the program uses this crate") {
             Told::Fact { label, subject, value } => io.fact(Stated::new(&label, subject, value)),
-            Told::Reached(label) => io.reached(interned(&label)),
+            Told::Reached(label) => {
+                io.reached(interned(&label));
+                points::pass_goal(&label, io);
+            }
             Told::Invoked { ordinal, operation } => {
                 set_unserved(choices::has_verdict_rules(io), io);
                 io.invoke(id(ordinal), operation);

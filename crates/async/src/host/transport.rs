@@ -7,6 +7,7 @@ use os::Ended;
 use os::message::{Answer, Input, Output, Patient, Pause, Step, Time as Clocks};
 use os::packet::Packet;
 use sim::internal::Probe;
+use sim::internal::sweep::HEAL_HORIZON_NS;
 use sim::{Io, Time};
 
 use super::{choices, disk};
@@ -15,7 +16,7 @@ use crate::vocabulary::Vocabulary;
 
 /// The most that a node learns of the time until the heal. It exceeds the longest starvation, so it changes no run. With the exact
 /// time in each step, two cases with different heals could share no recording.
-const HEAL_HORIZON: Duration = Duration::from_secs(3);
+const HEAL_HORIZON: Duration = Duration::from_nanos(HEAL_HORIZON_NS);
 
 /// The connection to the process of one boot. It does not interpret the actions of the program.
 pub(super) struct Transport {

@@ -1,10 +1,12 @@
 //! The messages and answers of earlier boots, as a tree, and the snapshots along its paths. Both share one budget of memory.
 
+use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use campaign::Memo;
 use os::{Ended, Process, Snapshot};
+use sim::content_hash;
 
 use crate::diagnostics::ending::give_up;
 
@@ -35,7 +37,7 @@ impl Recordings {
         if lock(&newest).is_full() {
             *newest = Tree::new(self.budget);
         }
-        Position { tree: Arc::clone(&newest), at: ROOT }
+        Position { tree: Arc::clone(&newest), at: ROOT, boot: None }
     }
 }
 
@@ -157,13 +159,23 @@ impl<S: Clone> Snapshots<S> {
 pub(super) struct Position {
     tree: Arc<Mutex<Tree>>,
     at: usize,
+    /// The message of the boot, if no process has had it. The tree has only its hash, because it contains the whole disk.
+    boot: Option<Arc<[u8]>>,
 }
 
 impl Position {
+    /// Returns what the tree keeps of the next message.
+    fn kept<'a>(&self, message: &'a [u8]) -> Cow<'a, [u8]> {
+        if self.at == ROOT { content_hash(message).to_le_bytes().to_vec().into() } else { message.into() }
+    }
+
     /// Takes the recorded answer to a message, if there is one.
     pub(super) fn follow(&mut self, message: &[u8], answer: &mut Vec<u8>) -> bool {
-        let tree = lock(&self.tree);
-        let Some(child) = tree.child(self.at, message) else { return false };
+        let (kept, tree) = (self.kept(message), lock(&self.tree));
+        let Some(child) = tree.child(self.at, &kept) else { return false };
+        if self.at == ROOT {
+            self.boot = Some(message.into());
+        }
         answer.clear();
         answer.extend_from_slice(&tree.nodes[child].exchange.answer);
         self.at = child;
@@ -187,19 +199,24 @@ impl Position {
 
     /// Returns false if the tree is full.
     pub(super) fn record(&mut self, message: &[u8], answer: &[u8]) -> bool {
-        let mut tree = lock(&self.tree);
+        let (kept, mut tree) = (self.kept(message), lock(&self.tree));
         // Another thread may have come first.
-        self.at = tree.child(self.at, message).unwrap_or_else(|| tree.add(self.at, message, answer));
+        self.at = tree.child(self.at, &kept).unwrap_or_else(|| tree.add(self.at, &kept, answer));
         check(answer, &tree.nodes[self.at].exchange.answer);
         !tree.is_full()
     }
 
     /// Resumes the last snapshot on the way here, if there is one. Also returns the exchanges after it, the last one first.
-    pub(super) fn resume(&self) -> (Option<Process>, Vec<Exchange>) {
+    pub(super) fn resume(&mut self) -> (Option<Process>, Vec<Exchange>) {
         let snapshot = lock(&self.tree).last_snapshot(self.at);
         let (from, process) = snapshot.and_then(|(at, snapshot)| Some((at, snapshot.resume()?))).unzip();
         let tree = lock(&self.tree);
-        (process, tree.path(from.unwrap_or(ROOT), self.at).map(|at| tree.nodes[at].exchange.clone()).collect())
+        let mut missed =
+            Vec::from_iter(tree.path(from.unwrap_or(ROOT), self.at).map(|at| tree.nodes[at].exchange.clone()));
+        if let (Some(boot), Some(first), None) = (self.boot.take(), missed.last_mut(), from) {
+            first.message = boot;
+        }
+        (process, missed)
     }
 
     /// Takes a snapshot of the process that is here, unless there is one or it does not fit.

@@ -69,7 +69,11 @@ impl Runner {
 }
 
 /// Returns a process that has had all messages so far, and the number of those that it had to replay.
-fn catch_up(position: &Position, nursery: &'static Nursery, answer: &mut Vec<u8>) -> Result<(Process, usize), Ended> {
+fn catch_up(
+    position: &mut Position,
+    nursery: &'static Nursery,
+    answer: &mut Vec<u8>,
+) -> Result<(Process, usize), Ended> {
     let (process, missed) = position.resume();
     let mut process = process.unwrap_or_else(|| boot(nursery));
     for exchange in missed.iter().rev() {

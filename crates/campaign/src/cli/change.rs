@@ -98,7 +98,9 @@ fn parse(text: &str) -> Option<Item> {
     let of_kinds = FaultKind::ALL.into_iter().filter_map(|kind| fault(kind, words));
     Action::verbs().filter_map(of_verb).chain(of_kinds).find_map(|(action, object)| {
         let (command, object) = match action {
-            Action::Run => object.split_once(" on ").map(|(command, object)| (Some(command), object))?,
+            Action::Run | Action::Hold => {
+                object.rsplit_once(" on ").map(|(command, object)| (Some(command), object))?
+            }
             _ => (None, object),
         };
         let role = object.strip_prefix("the ").filter(|role| !role.contains(' '));
@@ -161,6 +163,8 @@ mod tests {
             "at 2.000s run step-down on the leader",
             "at 2.000s cut off the leader for 50ms",
             "at 2.000s replace n2",
+            "at 2.000s hold a child process on n1 for 5.000s",
+            "at 2.000s reset the session c1->n2",
             "at 0.000s clog n1->n2 for 10us",
             "at 2.000s let the syncs of n1 lie for 2.000s",
             "at 2.000s flip a bit on the disk of n1",

@@ -5,11 +5,13 @@
 //!
 //! | module | holds |
 //! |---|---|
+//! | `variant` | the case of an earlier run with one more fault, at a point |
 //! | `swarm` | the expansion of a seed |
 //! | `fit` | whether a case fits its scenario |
 //! | `spec`, `style`, `boot_seed` | what a scenario says about its seeds |
 //! | `operator`, `template`, `upgrades` | what it says about commands, members and versions |
 //! | `stored` | the stored form, its conversion from and to the model, and all reserved ids, labels and knobs |
+//! | `point` | the moments at which a sweep strikes |
 //! | `model` | a case in types, without any encoding |
 //! | `parts` | the released values that are the same in both forms |
 //! | `stream` | random words for the expansion |
@@ -19,6 +21,7 @@ pub(crate) mod fit;
 pub(crate) mod model;
 pub(crate) mod operator;
 pub(crate) mod parts;
+pub(crate) mod point;
 pub(crate) mod spec;
 pub(crate) mod stored;
 mod stream;
@@ -26,3 +29,4 @@ pub(crate) mod style;
 mod swarm;
 pub(crate) mod template;
 pub(crate) mod upgrades;
+pub(crate) mod variant;

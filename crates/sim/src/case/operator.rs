@@ -164,7 +164,7 @@ impl Operator {
 
     /// Returns why an item does not fit. A stored case must not pass just because its command has a new name.
     pub(crate) fn refusal(&self, item: &Item) -> Option<String> {
-        let (command, role) = (item.command.as_deref(), item.role.as_deref());
+        let (command, role) = (item.command.as_deref().filter(|_| item.action == Action::Run), item.role.as_deref());
         let missing = if let Some(command) = command.filter(|command| self.position_of(command).is_none()) {
             format!("action {command:?}")
         } else if let Some(role) = role.filter(|role| self.roles.iter().all(|(name, _)| name != role)) {

@@ -227,7 +227,7 @@ pub struct Faults {
     pub(super) has_lone_restarts: bool,
     pub(super) has_sequential_nodes: bool,
     pub(crate) versions: Vec<Versions>,
-    pub(super) spared: Vec<NodeId>,
+    pub(crate) spared: Vec<NodeId>,
     pub(crate) operator: Operator,
     /// Only hosted programs have them.
     pub(crate) plans: Option<Plans>,

@@ -75,11 +75,12 @@ pub struct Plans {
     pub(crate) warm_up: Option<Duration>,
     /// None without boot seeds.
     pub(super) load_knobs: Option<&'static [&'static str]>,
-    pub(super) pauses_clients: bool,
+    pub(crate) pauses_clients: bool,
     pub(super) is_open_ended: bool,
     pub(super) strikes_at_lines: bool,
     pub(super) strikes_at_answers: bool,
     pub(super) heavy: Option<HeavyLoad>,
+    pub(super) sweeps: bool,
 }
 
 impl Default for Plans {
@@ -102,6 +103,7 @@ impl Plans {
             strikes_at_lines: false,
             strikes_at_answers: false,
             heavy: None,
+            sweeps: false,
         }
     }
 
@@ -125,6 +127,14 @@ impl Plans {
     /// Names the longest timeout of the system, so that most long faults exceed it. Without it, each seed makes a guess.
     pub fn longest_timeout(self, timeout: Duration) -> Plans {
         Plans { longest_timeout: Some(timeout), ..self }
+    }
+
+    /// Turns the sweep on: beside its fresh seeds, a campaign then strikes each distinct sync, request or answer of these seeds, the
+    /// rarest first. That about doubles its work. Fresh seeds also reset single connections, and hold background threads.
+    ///
+    /// [Classic](Self::classic) seeds have no sweep.
+    pub fn sweep(self) -> Plans {
+        Plans { sweeps: true, ..self }
     }
 
     /// Lets the faults wait for [`Checks::readiness`](crate::Checks::readiness), within this bound.
@@ -177,6 +187,11 @@ impl Plans {
     /// Whether the seeds are [classic](Self::classic).
     pub fn is_classic(&self) -> bool {
         self.weights.iter().all(|weight| *weight == 0)
+    }
+
+    /// Only the clients of a scenario file can follow a warm-up.
+    pub(super) fn is_of_file(&self) -> bool {
+        self.warm_up.is_some()
     }
 
     pub(super) fn may_warm_up(&self) -> bool {

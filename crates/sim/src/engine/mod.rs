@@ -12,6 +12,7 @@ pub(crate) mod notes;
 pub(crate) mod observer;
 pub(crate) mod outcome;
 pub(crate) mod panics;
+pub(crate) mod point_log;
 pub(crate) mod probe;
 pub(crate) mod process;
 pub(crate) mod queue;

@@ -3,6 +3,7 @@
 use regex_lite::Regex;
 use sim::Io;
 
+use crate::host::points::pass_goal;
 use crate::record::interned;
 use crate::vocabulary::Vocabulary;
 
@@ -24,7 +25,10 @@ impl Goals {
 
     /// Counts the goals that a line reaches. That is no event, so a new goal changes no run.
     pub(crate) fn hear(&self, line: &str, io: &mut Io<'_, Vocabulary>) {
-        self.0.iter().for_each(|(label, pattern)| io.count(label, pattern.is_match(line).into()));
+        for (label, _) in self.0.iter().filter(|(_, pattern)| pattern.is_match(line)) {
+            io.count(label, 1);
+            pass_goal(label, io);
+        }
     }
 }
 

@@ -18,6 +18,7 @@ use super::stability::Stability;
 use crate::diagnostics::ending::after_line;
 use crate::host::choices::has_verdict_rules;
 use crate::host::exit::Ending;
+use crate::host::points::pass_line;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::scenario_file::model::nodes::{Life, Nodes};
 use crate::scenario_file::model::readiness::{Ready, UPTIME};
@@ -167,6 +168,7 @@ impl Supervisor for Watch {
         }
         if !self.nodes().is_spared {
             io.printed(|| template(line));
+            pass_line(&self.nodes().name, line, io);
         }
         if !self.is_ready && matches!(&self.nodes().ready, Some(Ready::Line(pattern)) if pattern.is_match(line)) {
             self.become_ready(io);

@@ -7,6 +7,7 @@
 //! | here | the passing of time, and the exchange with the engine |
 //! | `vfs` | paths, mounts, and the files of `/proc`, `/sys` and `/dev` |
 //! | `suspension` | a kernel whose processes are paused |
+//! | `background` | the start of background work, and its hold |
 //! | `scheduler`, `waits` | the choice of the next thread; deadlocks |
 //! | `spins` | the threads that wait in a loop without calls |
 //! | `robust` | the mutexes that a thread holds at its end |
@@ -31,6 +32,7 @@
 #![forbid(unsafe_code)]
 
 pub mod accounts;
+mod background;
 pub mod base;
 pub mod counters;
 pub mod credentials;
@@ -64,6 +66,7 @@ mod waits;
 use std::iter::once;
 use std::ops::Range;
 
+use self::background::Hold;
 use self::base::{Choices, Deadline, Id, MILLISECOND_NS, Random};
 use self::credentials::Credentials;
 use self::device::Device;
@@ -134,6 +137,11 @@ pub struct Kernel {
     pub is_suspended: bool,
     /// Whether it waits for its restart after the kill of a child.
     may_hang: bool,
+    /// The holds that wait for their work, and whether any has found it.
+    holds: Vec<Hold>,
+    has_held: bool,
+    /// The calls since the last pause.
+    calls: u32,
     /// The open ports, as the engine knows them.
     ports: Vec<Port>,
 }
@@ -214,6 +222,9 @@ impl Kernel {
             is_asked: false,
             is_suspended: false,
             may_hang: false,
+            holds: Vec::new(),
+            has_held: false,
+            calls: 0,
             ports: Vec::new(),
         };
         kernel.expect_heal(boot.until_heal_ns);
@@ -296,6 +307,7 @@ impl Kernel {
     pub fn charge(&mut self, defers: bool) -> bool {
         let time_ns = CALL_NS.start + self.order.draw() % (CALL_NS.end - CALL_NS.start);
         self.spend(time_ns);
+        self.calls = self.calls.saturating_add(1);
         self.deferred = if defers { (self.deferred + 1) % DEFERRED_MAX } else { 0 };
         self.deferred == 0 && self.is_ahead()
     }
@@ -444,6 +456,7 @@ impl Kernel {
         let (switch_count, switches) = self.scheduler.as_mut().map(Scheduler::take_switches).unwrap_or_default();
         machine.base.written_len = 0;
         Pause {
+            calls: std::mem::take(&mut self.calls),
             switch_count,
             switches,
             deadline_ns,
@@ -497,6 +510,9 @@ impl Kernel {
         self.machine.base.time = Time { monotonic_ns: time.monotonic_ns + ahead_ns, wall_ns: time.wall_ns + ahead_ns };
         (self.stepped_ns, self.engine_ns) = (self.machine.base.now(), time.monotonic_ns);
         self.expect_heal(until_heal_ns);
+        if !self.has_faults {
+            self.end_holds();
+        }
         for input in inputs {
             (self.reads, self.polls) = (0, 0);
             self.wake(Awaited::Input);
@@ -557,6 +573,8 @@ impl Kernel {
                 self.end_process();
                 self.machine.close_all();
             }
+            Input::Reset { peer, connection } => self.machine.tcp.reset(peer, connection, &mut self.machine.base),
+            Input::Hold { work, lasts_ns } => self.expect_work(work, lasts_ns),
             Input::StartJob(job) => self.start_job(job),
             Input::KillJob(job) => self.kill_job(job),
             Input::EndWarmUp(behaviour) => self.end_warm_up(*behaviour),

@@ -36,6 +36,9 @@ pub fn begin_call(number: c_long, prelude: Prelude) {
         }
     });
     go_on(is_ahead, turn);
+    if prelude == Prelude::All {
+        go_on(false, with(|kernel| kernel.begin_work(number)));
+    }
     if prelude == Prelude::All && mappings::is_dirty() {
         with(mappings::take_stores);
     }

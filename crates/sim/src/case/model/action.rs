@@ -17,6 +17,8 @@ pub enum Action {
     Run,
     /// Begins a change of a group's members.
     ChangeMember(MemberStep),
+    /// Holds the next child process or thread that begins some background work. The rest of its node goes on.
+    Hold,
 }
 
 /// A change of a group's members.
@@ -42,13 +44,14 @@ pub enum VersionStep {
 }
 
 /// The actions that no [`Fault`] names, each with its words in a printed plan.
-const VERBS: [(Action, &str); 6] = [
+const VERBS: [(Action, &str); 7] = [
     (Action::ChangeVersion(VersionStep::Upgrade), VersionStep::Upgrade.verb()),
     (Action::ChangeVersion(VersionStep::Rollback), VersionStep::Rollback.verb()),
     (Action::Run, "run"),
     (Action::ChangeMember(MemberStep::Add), "add"),
     (Action::ChangeMember(MemberStep::Remove), "remove"),
     (Action::ChangeMember(MemberStep::Replace), "replace"),
+    (Action::Hold, "hold"),
 ];
 
 impl Action {
@@ -66,6 +69,7 @@ impl Action {
         match self {
             Action::Inject(fault) => Some(fault),
             Action::ChangeVersion(_) => Some(Fault::Stop),
+            Action::Hold => Some(Fault::Pause),
             Action::Reseed(..) | Action::Run | Action::ChangeMember(_) => None,
         }
     }

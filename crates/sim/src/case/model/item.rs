@@ -3,8 +3,8 @@
 use std::slice;
 
 use super::action::Action;
-use super::onset::Onset;
-use crate::case::parts::{Fault, FaultKind, Target, TargetShape};
+use super::onset::{Cue, Onset, Trigger};
+use crate::case::parts::{Fault, FaultKind, Point, Target, TargetShape};
 use crate::vocabulary::{Hex, NodeId};
 
 /// A decoded [`Item`](crate::Item).
@@ -12,11 +12,11 @@ use crate::vocabulary::{Hex, NodeId};
 pub struct Item {
     /// The id within the plan. It keys the random decisions about the item, and has no other meaning.
     pub id: u32,
-    /// The time or the trigger. An item with a command or a role has no trigger.
+    /// The time or the trigger. An item with a command or a role waits for nothing but a point.
     pub onset: Onset,
     /// What it does.
     pub action: Action,
-    /// The command of [`Action::Run`].
+    /// The command of [`Action::Run`], or the beginning of the name of the work of [`Action::Hold`].
     pub command: Option<String>,
     /// What it acts on.
     pub target: Target,
@@ -73,6 +73,11 @@ impl Item {
         self.fault().is_some_and(Fault::lasts)
     }
 
+    /// The key of the point for which it waits.
+    pub fn point(&self) -> Option<&str> {
+        if let Some(Cue::Point(key)) = self.onset.cue() { Some(key) } else { None }
+    }
+
     pub(crate) fn aim(&self) -> Aim<'_> {
         match &self.target {
             Target::Node(id) => Aim::Processes(slice::from_ref(id)),
@@ -99,6 +104,8 @@ impl Item {
             Action::Inject(fault) => fault,
             Action::ChangeVersion(_) => Fault::Stop,
             Action::Reseed(domain, salt) => Fault::Reseed { domain, salt },
+            Action::Hold if self.onset.trigger.is_none() && self.command.is_some() => Fault::Pause,
+            Action::Hold => return Some(format!("item {id}: expected a time, and the work to hold")),
             Action::Run | Action::ChangeMember(_) if self.fits_operator() => return None,
             Action::Run | Action::ChangeMember(_) => {
                 return Some(format!("item {id}: expected a time, one process or role, and no duration"));
@@ -108,23 +115,32 @@ impl Item {
     }
 
     fn fits(&self, fault: Fault) -> bool {
-        let has_only_time = self.onset.trigger.is_none() && self.command.is_none() && self.role.is_none();
+        let has_only_time = self.onset.trigger.is_none() && self.role.is_none();
         match (fault.target_shape(), &self.target) {
             (Some(TargetShape::Groups), Target::Between { one, other }) => !one.iter().any(|id| other.contains(id)),
             (Some(TargetShape::Session | TargetShape::Links), Target::Link { from, to }) => from != to,
+            (Some(TargetShape::Session), Target::Subject) => self.point().is_some(),
             (Some(TargetShape::Groups | TargetShape::Session), _) => false,
             (Some(_), Target::Node(_) | Target::Nodes(_) | Target::AllBut(_)) => true,
             (Some(_), Target::Subject) => !has_only_time,
             (None, Target::All) => matches!(fault, Fault::Reseed { .. }),
-            (None, Target::Message { .. }) => matches!(fault, Fault::Message(_)) && has_only_time,
+            (None, Target::Message { .. }) => {
+                matches!(fault, Fault::Message(_)) && has_only_time && self.command.is_none()
+            }
             _ => false,
         }
     }
 
     fn fits_operator(&self) -> bool {
-        let has_target =
-            if self.role.is_some() { self.target == Target::Subject } else { matches!(self.target, Target::Node(_)) };
-        self.onset.trigger.is_none()
+        // A process cannot take a task between two of its effects.
+        let follows_point = self.action == Action::Run
+            && matches!(self.onset.trigger, Some(Trigger { cue: Cue::Point(_), point: Point::AfterNs(_), .. }));
+        let has_target = match self.target {
+            Target::Subject => self.role.is_some() || follows_point,
+            Target::Node(_) => self.role.is_none(),
+            _ => false,
+        };
+        (self.onset.trigger.is_none() || follows_point)
             && has_target
             && self.lasts_ns.is_none()
             && self.command.is_some() == (self.action == Action::Run)

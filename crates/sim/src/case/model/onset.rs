@@ -36,6 +36,8 @@ pub enum Cue {
     Moment(Moment),
     /// A line of output with this template, or else a rare one.
     Line(Option<String>),
+    /// A [point](crate::internal::sweep::Passage) with this key.
+    Point(String),
 }
 
 /// A kind of disk request or answer that a plan item can wait for.
@@ -81,6 +83,7 @@ impl fmt::Display for Trigger {
         match (cue, node) {
             (Cue::Moment(moment), _) => moment.write(f, nth, node, point),
             (Cue::Line(template), _) => write_line(f, template.as_deref(), nth, node, point),
+            (Cue::Point(key), _) => write_point(f, key, nth, node, point),
             (Cue::Fact(fact), Some(node)) => write!(f, "on {fact}({node})#{nth}"),
             (Cue::Fact(fact), None) => write!(f, "on {fact}#{nth}"),
         }
@@ -131,15 +134,30 @@ fn write_line(
     write_ordinal(f, nth, &template.map_or("rare line".into(), |template| format!("line {template:?}")), node)
 }
 
-fn write_ordinal(f: &mut fmt::Formatter<'_>, nth: u32, noun: &str, node: Option<NodeId>) -> fmt::Result {
-    let suffix = match (nth % 100, nth % 10) {
+/// Prints the trigger of a point: ``before db's sync of `#.snap` ``.
+fn write_point(f: &mut fmt::Formatter<'_>, key: &str, nth: u32, node: Option<NodeId>, point: Point) -> fmt::Result {
+    match point {
+        Point::Effects(0) => write!(f, "before {key}"),
+        Point::Effects(1) | Point::AfterNs(0) => write!(f, "after {key}"),
+        Point::Effects(count) => write!(f, "{} after {key}", requests(count - 1)),
+        Point::AfterNs(nanos) => write!(f, "{} after {key}", Span(nanos)),
+    }?;
+    node.map_or(Ok(()), |node| write!(f, " on {node}"))?;
+    if nth > 1 { write!(f, " the {nth}{} time", suffix(nth)) } else { Ok(()) }
+}
+
+fn suffix(nth: u32) -> &'static str {
+    match (nth % 100, nth % 10) {
         (11..=13, _) => "th",
         (_, 1) => "st",
         (_, 2) => "nd",
         (_, 3) => "rd",
         _ => "th",
-    };
-    write!(f, " the {nth}{suffix} {noun} of ")?;
+    }
+}
+
+fn write_ordinal(f: &mut fmt::Formatter<'_>, nth: u32, noun: &str, node: Option<NodeId>) -> fmt::Result {
+    write!(f, " the {nth}{} {noun} of ", suffix(nth))?;
     match node {
         Some(node) => write!(f, "{node}"),
         None => f.write_str("any node"),

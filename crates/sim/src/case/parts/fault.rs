@@ -259,6 +259,11 @@ impl FaultKind {
             || !matches!(self.harm(), Harm::None | Harm::Damage)
     }
 
+    /// Whether the struck process restarts.
+    pub(crate) const fn ends_process(self) -> bool {
+        matches!(self.harm(), Harm::Reboot | Harm::Restart) || matches!(self, FaultKind::Wipe)
+    }
+
     /// Whether it needs a disk with files.
     pub const fn is_of_disks(self) -> bool {
         matches!(self.family(), Family::Disk)

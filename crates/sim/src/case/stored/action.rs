@@ -17,7 +17,7 @@ use crate::case::parts::{Fault, Target};
 use crate::vocabulary::{Domain, Hex};
 
 /// A new action is one more row. Its tag is any word of eight bytes, and never changes.
-static BY_TAG: [(Action, Hex); 7] = [
+static BY_TAG: [(Action, Hex); 8] = [
     // Under the id of an upgrade, its own fault would be one.
     (Action::Inject(Fault::Stop), tag(b"stop    ")),
     (Action::ChangeVersion(VersionStep::Upgrade), tag(b"upgrade ")),
@@ -26,6 +26,7 @@ static BY_TAG: [(Action, Hex); 7] = [
     (Action::ChangeMember(MemberStep::Add), tag(b"add     ")),
     (Action::ChangeMember(MemberStep::Remove), tag(b"remove  ")),
     (Action::ChangeMember(MemberStep::Replace), tag(b"replace ")),
+    (Action::Hold, tag(b"hold    ")),
 ];
 
 /// This table gets no new row.

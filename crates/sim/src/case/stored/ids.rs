@@ -24,6 +24,12 @@ pub(super) const REMOVALS: RangeInclusive<u32> = 11_601..=11_700;
 pub(super) const REPLACEMENTS: RangeInclusive<u32> = 11_701..=11_800;
 /// Faults that wait for an answer.
 pub(in crate::case) const AT_ANSWERS: RangeInclusive<u32> = 11_801..=11_820;
+/// Resets of single connections.
+pub(in crate::case) const RESETS: RangeInclusive<u32> = 11_821..=11_830;
+/// Holds of background work.
+pub(in crate::case) const HOLDS: RangeInclusive<u32> = 11_831..=11_840;
+/// The faults that a sweep adds to a seed. Their number limits how often a variant is swept in turn.
+pub(in crate::case) const SWEPT: RangeInclusive<u32> = 11_841..=11_844;
 // The ids up to 12,000 are free too.
 pub(super) const UPGRADES: RangeInclusive<u32> = 12_001..=16_000;
 pub(super) const ROLLBACKS: RangeInclusive<u32> = 16_001..=20_000;

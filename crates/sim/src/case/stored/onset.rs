@@ -14,6 +14,8 @@ use crate::vocabulary::{NodeId, Time};
 const NAMES_PREFIX: &str = "sim.at:";
 /// The label is `sim.line:TEMPLATE`. Without a template, it stands for any rare line.
 const LINE_PREFIX: &str = "sim.line:";
+/// The label is `sim.point:KEY`. An item with names has their label first, and then this one in a line of its own.
+const POINT_PREFIX: &str = "sim.point:";
 
 /// A new moment is one more row.
 const MOMENTS: [(Moment, &str); 7] = [
@@ -72,25 +74,35 @@ impl<'a> Names<'a> {
         if self == Names::default() {
             return When::At { at_ns: time };
         }
-        let fact = format!("{NAMES_PREFIX}{}@{}", self.command.unwrap_or_default(), self.role.unwrap_or_default());
-        When::On { fact, node: None, from_ns: time, nth: 1, point: Point::Effects(0) }
+        When::On { fact: self.label(), node: None, from_ns: time, nth: 1, point: Point::Effects(0) }
+    }
+
+    fn label(self) -> String {
+        format!("{NAMES_PREFIX}{}@{}", self.command.unwrap_or_default(), self.role.unwrap_or_default())
     }
 }
 
 pub(super) fn decode(when: &When) -> (Onset, Names<'_>) {
     match *when {
         When::At { at_ns } => (Onset::at(at_ns), Names::default()),
-        When::On { ref fact, node, from_ns, nth, point } => match names(fact) {
-            Some(names) => (Onset::at(from_ns), names),
-            None => (Onset::on(Trigger { cue: cue(fact), node, nth, point }, from_ns), Names::default()),
-        },
+        When::On { ref fact, node, from_ns, nth, point } => {
+            let on = |label| Onset::on(Trigger { cue: cue(label), node, nth, point }, from_ns);
+            let lines = fact.rsplit_once('\n').filter(|(_, last)| last.starts_with(POINT_PREFIX));
+            match (lines.and_then(|(first, last)| Some((names(first)?, last))), names(fact)) {
+                (Some((names, label)), _) => (on(label), names),
+                (None, Some(names)) => (Onset::at(from_ns), names),
+                (None, None) => (on(fact), Names::default()),
+            }
+        }
     }
 }
 
 pub(super) fn encode(Onset { time, trigger }: Onset, names: Names<'_>) -> When {
     let Some(Trigger { cue, node, nth, point }) = trigger else { return names.at(time) };
-    assert_eq!(names, Names::default(), "an item with a trigger has no names");
-    When::On { fact: label(cue), node, from_ns: time, nth, point }
+    let has_names = names != Names::default();
+    assert!(!has_names || matches!(cue, Cue::Point(_)), "an item with names waits for nothing but a point");
+    let fact = if has_names { format!("{}\n{}", names.label(), label(cue)) } else { label(cue) };
+    When::On { fact, node, from_ns: time, nth, point }
 }
 
 fn names(label: &str) -> Option<Names<'_>> {
@@ -102,6 +114,9 @@ fn cue(label: &str) -> Cue {
     if let Some(template) = label.strip_prefix(LINE_PREFIX) {
         return Cue::Line(unless_empty(template).map(str::to_owned));
     }
+    if let Some(key) = label.strip_prefix(POINT_PREFIX) {
+        return Cue::Point(key.to_owned());
+    }
     let row = MOMENTS.iter().find(|(_, own)| *own == label);
     row.map_or_else(|| Cue::Fact(label.to_owned()), |(moment, _)| Cue::Moment(*moment))
 }
@@ -111,6 +126,7 @@ fn label(cue: Cue) -> String {
         Cue::Fact(label) => label,
         Cue::Moment(moment) => MOMENTS.iter().find(|(own, _)| *own == moment).expect("a moment has a row").1.to_owned(),
         Cue::Line(template) => format!("{LINE_PREFIX}{}", template.unwrap_or_default()),
+        Cue::Point(key) => format!("{POINT_PREFIX}{key}"),
     }
 }
 

@@ -112,7 +112,7 @@ impl Item {
 
     /// The command that it runs.
     pub(crate) fn command(&self) -> Option<&str> {
-        onset::decode(&self.when).1.command
+        onset::decode(&self.when).1.command.filter(|_| self.action() == Action::Run)
     }
 
     fn refusal(&self, nodes: &[NodeId], clients: &[NodeId]) -> Option<String> {

@@ -57,7 +57,7 @@ impl Case {
         self
     }
 
-    pub(super) fn settings(&self) -> Settings {
+    pub(in crate::case) fn settings(&self) -> Settings {
         let number = |name| self.if_on(name).unwrap_or(0);
         Settings {
             speed: Speed { service_ns: number(SERVICE_NS), sync_ns: number(SYNC_NS) },

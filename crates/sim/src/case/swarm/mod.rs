@@ -13,15 +13,17 @@
 //! | `template` | test commands |
 //! | `aimed` | faults that wait for a disk request |
 //! | `signs` | faults that aim at a role, at a line of output, at an answer, or into the work of the operator |
+//! | `interference` | resets of single connections, and holds of background work |
 //! | `restarts` | the items that stay within a limit for restarts |
 //! | `targets` | the struck nodes, and the shapes of partitions |
 
 mod aimed;
 mod bursts;
 mod heavy;
+mod interference;
 mod long;
 mod operator;
-mod restarts;
+pub(super) mod restarts;
 mod short;
 mod signs;
 mod targets;
@@ -43,7 +45,7 @@ use crate::case::stored::knobs::{
     BOOT_SEED, PLAN_STYLE, SERVICE_NS, SYNC_NS, THREAD_SCHEDULE, UNSYNCED_KEPT_PPM, VERSIONS_BEHIND, WARM_UP_NS,
     is_choice,
 };
-use crate::case::stored::{self, Case};
+use crate::case::stored::{self, Case, ids};
 use crate::case::stream::Stream;
 use crate::case::style::{PlanStyle, Plans};
 use crate::case::upgrades;
@@ -86,6 +88,8 @@ impl Spec {
             let kinds = self.fault_kinds(expansion);
             case.plan.items.retain(|item| match item.action() {
                 Action::ChangeVersion(_) if upgrades_first => true,
+                // A server without TCP has no connection, so resets are no kind that a campaign must see.
+                _ if ids::RESETS.contains(&item.id) => true,
                 action => action.kind().is_none_or(|kind| kinds.contains(&kind)),
             });
         }
@@ -337,7 +341,7 @@ impl<'a> Draw<'a> {
     ) -> Plan {
         let mut plan = self.main_faults(nodes, clients, safety_ns);
         // Only scenario files have an operator and lines.
-        if self.plans.warm_up.is_some() {
+        if self.plans.is_of_file() {
             // The other items must stay where they are if a kind is disabled.
             let main = Draw { expansion: &Expansion::default(), ..*self }.main_faults(nodes, clients, safety_ns);
             let of_operator = operate(&main);
@@ -353,6 +357,7 @@ impl<'a> Draw<'a> {
         if let Some(most) = self.plans.restarts_max {
             limit_restarts(&mut plan.items, most, &mut self.stream("swarm", "restarts"));
         }
+        plan.items.extend(self.interference(nodes, plan.heal.at_ns));
         plan
     }
 

@@ -1,7 +1,7 @@
 //! The limit for the restarts of a seed.
 
 use crate::case::model::{Aim, Item};
-use crate::case::parts::{FaultKind, Harm};
+use crate::case::parts::FaultKind;
 use crate::case::stream::Stream;
 
 /// Keeps a random part of the restarts. The first ones would all be of one kind, and none of them aimed.
@@ -13,10 +13,9 @@ pub(super) fn limit_restarts(items: &mut Vec<Item>, most: u32, stream: &mut Stre
 }
 
 /// The number of restarts that a drawn item can cause.
-fn restarts(item: &Item) -> usize {
-    let restarts = |kind: FaultKind| matches!(kind.harm(), Harm::Reboot | Harm::Restart) || kind == FaultKind::Wipe;
+pub(in crate::case) fn restarts(item: &Item) -> usize {
     match item.aim() {
-        _ if !item.kind().is_some_and(restarts) => 0,
+        _ if !item.kind().is_some_and(FaultKind::ends_process) => 0,
         Aim::Processes(ids) => ids.len(),
         _ => 1,
     }

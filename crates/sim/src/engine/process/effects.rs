@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use crate::case::model::Moment;
+use crate::case::point::Passage;
 use crate::engine::disk::{Edit, File, Stamp};
 use crate::event::NameChange;
 use crate::vocabulary::{DiskError, NodeId, OperationId, Protocol, Request};
@@ -55,6 +56,8 @@ pub(crate) enum Rare {
     Line(String),
     /// The next message is an answer.
     Answer(Moment),
+    /// The next action is at a point.
+    Point(Passage),
     /// This node has joined or left.
     Changed(NodeId),
     /// No fault may be in force for this many milliseconds.

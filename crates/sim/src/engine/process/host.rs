@@ -1,11 +1,13 @@
 //! The state that a call of a process can reach.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use crate::case::operator::{Membership, Task};
 use crate::case::parts::ClientLoad;
 use crate::engine::by_name::ByName;
 use crate::engine::disk::{Disk, File};
+use crate::engine::point_log::PointLog;
 use crate::engine::tickets::Ticket;
 use crate::judge::context::RunContext;
 use crate::vocabulary::{Mixer, NodeId, Seed, Time};
@@ -46,6 +48,7 @@ pub(crate) struct HostState {
     /// The role of this incarnation, and the time of the world at which it got it.
     pub(crate) role: Option<(&'static str, Time)>,
     pub(crate) task: Option<Task>,
+    pub(crate) interference: Option<Interference>,
 
     /// Whether this incarnation is the first one with its disk.
     pub(crate) has_new_disk: bool,
@@ -55,6 +58,25 @@ pub(crate) struct HostState {
     pub(crate) unnamed: Vec<File>,
     /// The sums of [`Io::count`](crate::Io::count), over all incarnations.
     pub(crate) counts: BTreeMap<&'static str, u64>,
+}
+
+/// A fault that the kernel of a hosted program carries out.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Interference {
+    /// Resets TCP connections, without a segment for the other end.
+    Reset {
+        /// The other end.
+        peer: NodeId,
+        /// The [number](crate::internal::sweep::Passage::connection) of one connection, or else all of them.
+        connection: Option<u64>,
+    },
+    /// Holds the next child process or thread that begins some work.
+    Hold {
+        /// The beginning of the name of this work.
+        work: String,
+        /// The time from now until the hold ends.
+        lasts_ns: u64,
+    },
 }
 
 /// The operations of one client.
@@ -131,6 +153,9 @@ pub(crate) struct Cluster {
     pub(crate) outsiders: BTreeMap<NodeId, Membership>,
     /// Whether any plan item waits for a line or an answer.
     pub(crate) awaits_output: bool,
+    /// Whether any plan item waits for a point, or the run has a log of points.
+    pub(crate) watches_points: bool,
+    pub(crate) point_log: Option<Arc<PointLog>>,
     /// As a field of `Io`, it would cost each call of a process a store.
     pub(crate) context: RunContext,
 }

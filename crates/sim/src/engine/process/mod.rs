@@ -6,10 +6,12 @@ mod files;
 mod host;
 mod io;
 mod operator;
+pub(crate) mod points;
 
 use std::marker::PhantomData;
 
 pub(crate) use self::effects::{Bytes, Effect, Effects, FileEffect, Rare};
+pub use self::host::Interference;
 pub(crate) use self::host::{Cluster, HostState, Load};
 pub use self::io::{Io, end_disk_excuse, set_unserved};
 use crate::vocabulary::{DiskError, Link, NodeId, Protocol, Refusal, Request, Status, Time};
@@ -129,7 +131,7 @@ pub enum Signal {
     /// The moment of a [`Halt`](crate::Halt) has come.
     #[doc(hidden)]
     Visit,
-    /// The operator has a [task](Io::take_task) for the process.
+    /// The operator has a [task](Io::take_task) for the process, or the plan has a fault that only the process can carry out.
     #[doc(hidden)]
     Task,
 }

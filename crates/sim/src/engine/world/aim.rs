@@ -3,7 +3,7 @@
 //! An item first counts the requests of its [`Moment`]. One of them sets it off. If its point is a number of effects, it then follows
 //! that process, also through later steps, and counts all its disk requests. It is never due if the process ends before.
 
-use super::{Due, Slot, State};
+use super::{Due, Shell, Slot, State};
 use crate::case::model::Moment;
 use crate::case::parts::Point;
 use crate::engine::process::{Effect, FileEffect, Rare};
@@ -28,6 +28,7 @@ pub(super) fn request_of<P: Protocol>(effect: &Effect<P>) -> Option<(Request, Op
             | Rare::Stop(_)
             | Rare::Line(_)
             | Rare::Answer(_)
+            | Rare::Point(_)
             | Rare::Changed(_)
             | Rare::Quiet(_) => None,
         },
@@ -85,6 +86,18 @@ impl Aims {
     }
 }
 
+impl dyn Shell {
+    /// Counts a line, an answer or a point. Adds the items that strike before the next action to `due`.
+    pub(super) fn count_output(&mut self, slot: Slot, effect: &Rare, due: &mut Vec<usize>) {
+        match effect {
+            Rare::Line(template) => self.count_line(slot, template, due),
+            Rare::Answer(moment) if slot < self.cluster.nodes.len() => self.count_answer(slot, *moment, due),
+            Rare::Point(passage) => self.pass_point(slot, passage, due),
+            _ => {}
+        }
+    }
+}
+
 impl State {
     /// Counts a request that is about to be carried out. Adds the items that strike before it to `due`.
     pub(super) fn before_request(
@@ -117,21 +130,13 @@ impl State {
         }
     }
 
-    /// Counts a line or an answer. Adds the items that strike before the next action to `due`.
-    pub(super) fn count_output(&mut self, slot: Slot, effect: &Rare, due: &mut Vec<usize>) {
-        match effect {
-            Rare::Line(template) => self.count_line(slot, template, due),
-            Rare::Answer(moment) if slot < self.cluster.nodes.len() => {
-                let now = self.now();
-                for aim in
-                    self.aims.waiting.iter_mut().filter(|aim| aim.from <= now && aim.slot.is_none_or(|own| own == slot))
-                {
-                    aim.left -= u32::from([*moment, Moment::Answer].contains(&aim.moment));
-                }
-                self.set_off_aims(slot, self.hosts[slot].state.incarnation, due);
-            }
-            _ => {}
+    fn count_answer(&mut self, slot: Slot, moment: Moment, due: &mut Vec<usize>) {
+        let now = self.now();
+        for aim in self.aims.waiting.iter_mut().filter(|aim| aim.from <= now && aim.slot.is_none_or(|own| own == slot))
+        {
+            aim.left -= u32::from([moment, Moment::Answer].contains(&aim.moment));
         }
+        self.set_off_aims(slot, self.hosts[slot].state.incarnation, due);
     }
 
     #[cold]

@@ -92,7 +92,7 @@ impl dyn Shell {
             Rare::Note(line) => self.emit(slot, Event::Note { text: line }),
             Rare::Stop(reason) => self.stop_itself(slot, &reason),
             // The world has counted it.
-            Rare::Line(_) | Rare::Answer(_) => {}
+            Rare::Line(_) | Rare::Answer(_) | Rare::Point(_) => {}
             // A boot or a death must not begin between two effects.
             Rare::Quiet(millis) => self.schedule_after(0, Due::Quiet(millis)),
             Rare::Changed(id) => {

@@ -20,6 +20,8 @@
 //! | | | `fault` | the effects of planned faults |
 //! | | | `aim` | plan items that wait for a disk request |
 //! | | | `lines` | plan items that wait for a line of output |
+//! | | | `points` | plan items that wait for a point, and the record of all points |
+//! | | | `interference` | resets of TCP connections, and holds of background work |
 //! | | | `operator` | roles, commands, and changes of members |
 //! | | | `quiet` | periods without faults |
 //! | | | `signal` | graceful stops, and the signal after a pause |
@@ -33,12 +35,14 @@ mod child;
 mod disk;
 mod fault;
 mod halt;
+mod interference;
 mod life;
 mod lines;
 mod links;
 mod machine;
 mod message;
 mod operator;
+mod points;
 mod quiet;
 mod shell;
 mod signal;
@@ -82,6 +86,7 @@ use crate::vocabulary::{
 use self::aim::Aims;
 use self::disk::DiskChances;
 use self::lines::Lines;
+use self::points::Awaiting;
 pub(crate) use self::shell::Shell;
 use self::signal::Termination;
 use self::strike::{Armed, ItemState};
@@ -122,6 +127,7 @@ pub(crate) struct State {
     armed: ByName<String, Armed>,
     aims: Aims,
     lines: Lines,
+    awaiting: Vec<Awaiting>,
     case: Arc<Case>,
     /// The time after the heal in which clients may finish their work.
     finish_within: Option<Duration>,
@@ -189,6 +195,8 @@ enum Due {
     Terminate(u16),
     /// A stop ends one child of this process. The number is the position of its item.
     KillChild(u16, u32),
+    /// A reset or a hold reaches this process. The number is the position of its item.
+    Interfere(u16, u32),
     /// The time ends in which this incarnation may do without its child.
     RestartParent(u16, u32),
     /// The grace period of this incarnation ends.
@@ -448,6 +456,7 @@ impl dyn Shell {
             Due::Supervised(slot, incarnation) => self.supervised(slot as Slot, incarnation),
             Due::Terminate(slot) => self.deliver_terminate(slot as Slot),
             Due::KillChild(slot, item) => self.kill_child(slot as Slot, item as usize),
+            Due::Interfere(slot, item) => self.interfere(slot as Slot, item as usize),
             Due::RestartParent(slot, incarnation) => self.restart_parent(slot as Slot, incarnation),
             Due::Kill(slot, incarnation) => self.grace_ends(slot as Slot, incarnation),
             Due::SessionBegins(one, other) => self.session_begins(one as Slot, other as Slot),

@@ -88,7 +88,7 @@ impl dyn Shell {
     pub(super) fn operate(&mut self, index: usize, subject: Option<Slot>) {
         let case = Arc::clone(&self.case);
         let item = &case.plan.items[index];
-        let slots = self.targets(item, subject);
+        let slots = self.targets(index, subject);
         let objection = match (slots.first(), item.action) {
             (None, _) => Some("no node has this role"),
             (Some(slot), Action::ChangeMember(step)) => self.objection_to_change(step, *slot),

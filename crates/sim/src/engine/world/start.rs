@@ -7,6 +7,7 @@ use std::mem;
 use std::sync::Arc;
 
 use super::aim::Counting;
+use super::points::Awaiting;
 use super::{Due, Shell, State};
 use crate::case::boot_seed;
 use crate::case::model::{Action, Aim, Cue, Item, Trigger};
@@ -86,6 +87,7 @@ impl State {
                         self.aims.add(Counting { item: index, moment: *moment, slot, from, left: *nth, point: *point });
                     }
                     Cue::Line(_) => self.lines.add(index, from),
+                    Cue::Point(_) => self.awaiting.push(Awaiting { item: index, from, left: *nth }),
                     Cue::Fact(label) => self.armed.entry(label.clone()).add(index, from),
                 },
             }

@@ -23,6 +23,7 @@ use crate::engine::network::Network;
 use crate::engine::notes;
 use crate::engine::observer::Observer;
 use crate::engine::outcome::Fates;
+use crate::engine::point_log::PointLog;
 use crate::engine::process::{Cluster, HostState, Load};
 use crate::engine::queue::Queue;
 use crate::event::Event;
@@ -36,6 +37,7 @@ impl State {
         let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
         let ids: Vec<NodeId> = case.nodes.iter().chain(&clients).copied().collect();
         let ignored = &spec.ignored_properties | &case.ignored_properties;
+        let point_log = context.get::<PointLog>().inspect(|log| log.clear());
         let mut state = State {
             observer: Observer::new(spec.suite(), ignored),
             queue: Queue::new(),
@@ -64,6 +66,8 @@ impl State {
                 awaits_output: case.plan.items.iter().any(|item| {
                     matches!(item.onset.cue(), Some(Cue::Line(_) | Cue::Moment(Moment::Answer | Moment::SyncedAnswer)))
                 }),
+                watches_points: point_log.is_some() || case.plan.items.iter().any(|item| item.point().is_some()),
+                point_log,
                 context,
             }),
             speed: settings.speed,
@@ -79,6 +83,7 @@ impl State {
             armed: ByName::default(),
             aims: Aims::default(),
             lines: Lines::default(),
+            awaiting: Vec::new(),
             phase: Phase::Safety,
             core: None,
             stuck: None,
@@ -402,6 +407,7 @@ impl Host {
                 is_spared: false,
                 role: None,
                 task: None,
+                interference: None,
 
                 has_new_disk: false,
                 installed: Vec::new(),

@@ -221,7 +221,7 @@ impl<S: Types> World<S> {
             // A fact describes the process's memory, and that had changed before the fault struck.
             if (states_facts && matches!(effect, Effect::Fact(_))) || (!gone && goes_on) {
                 if let Effect::Rare(rare) = &effect {
-                    self.state.count_output(slot, rare, &mut aimed);
+                    self.body().count_output(slot, rare, &mut aimed);
                 }
                 self.carry_out(slot, effect);
                 if let Some((request, _)) = request {

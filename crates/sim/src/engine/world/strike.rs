@@ -31,7 +31,9 @@ pub(super) struct ItemState {
     pub(super) struck: Vec<(Slot, u32)>,
     /// The cut or clogged links.
     pub(super) links: Vec<Route>,
-    /// Whether a stop has ended only a child, so that there is no outage.
+    /// The other end and the number of the connection at its point.
+    pub(super) connection: Option<(Slot, u64)>,
+    /// Whether it has struck only a child, a thread or a connection, so that there is no outage.
     pub(super) spares_process: bool,
 }
 
@@ -43,6 +45,7 @@ impl Default for ItemState {
             subject: None,
             struck: Vec::new(),
             links: Vec::new(),
+            connection: None,
             spares_process: false,
         }
     }
@@ -81,6 +84,7 @@ impl<S: Types> World<S> {
         };
         effects.iter().any(is_awaited)
             || self.state.cluster.awaits_output
+            || self.state.cluster.watches_points
             || (self.state.aims.from <= self.state.now() && effects.iter().any(|effect| request_of(effect).is_some()))
     }
 
@@ -151,14 +155,16 @@ impl State {
         }
     }
 
-    pub(super) fn targets(&self, item: &Item, subject: Option<Slot>) -> Vec<Slot> {
-        let nodes = 0..self.cluster.nodes.len();
+    pub(super) fn targets(&self, index: usize, subject: Option<Slot>) -> Vec<Slot> {
+        let (item, nodes) = (&self.case.plan.items[index], 0..self.cluster.nodes.len());
+        let resets = item.fault() == Some(Fault::SessionReset) && self.has_connections();
         match item.aim() {
             Aim::Processes(ids) => ids.iter().filter_map(|id| self.slot(*id)).collect(),
             Aim::Between(one, other) => one.iter().chain(other).filter_map(|id| self.slot(*id)).collect(),
             Aim::OtherNodes(ids) => nodes.filter(|slot| !ids.contains(&self.id(*slot))).collect(),
+            Aim::Subject if resets => subject.into_iter().chain(self.items[index].connection.map(|it| it.0)).collect(),
             Aim::Subject => subject.into_iter().collect(),
-            Aim::Link(from, to) if self.network.has_sessions() || item.fault() == Some(Fault::Clog) => {
+            Aim::Link(from, to) if resets || self.network.has_sessions() || item.fault() == Some(Fault::Clog) => {
                 [from, to].into_iter().filter_map(|id| self.slot(id)).collect()
             }
             Aim::Link(..) | Aim::Message { .. } => Vec::new(),
@@ -196,16 +202,19 @@ impl dyn Shell {
             Action::Reseed(domain, salt) => return self.reseed(index, domain, salt),
             Action::ChangeVersion(step) => Some(step).filter(|_| !self.faults.versions.is_empty()),
             Action::Run | Action::ChangeMember(_) => return self.operate(index, subject),
-            Action::Inject(_) => None,
+            Action::Inject(_) | Action::Hold => None,
         };
         let Some((fault, kind)) = item.fault().zip(item.kind()) else { return };
-        let mut slots = self.targets(item, subject);
+        let mut slots = self.targets(index, subject);
         // At its end, this item restarts or resumes only the processes it struck. The others belong to another item.
         let objection = step.and_then(|step| slots.iter().find_map(|slot| self.objection(step, *slot)));
         let objection = objection.or(self.is_quiet().then_some("a process has stopped the faults"));
         slots.retain(|slot| objection.is_none() && self.can_strike(kind, *slot));
         slots.sort_unstable();
         slots.dedup();
+        if kind == FaultKind::SessionReset && slots.len() < 2 {
+            slots.clear();
+        }
         let outcome = match self.permission(kind, &slots) {
             // This is not a decision of the survival budget, so it does not count as withheld.
             _ if slots.is_empty() => ItemOutcome::Withheld(objection.unwrap_or("there was nothing to strike")),
@@ -216,6 +225,9 @@ impl dyn Shell {
         self.emit_strike(item, &slots, outcome);
         if matches!(outcome, ItemOutcome::Withheld(_)) {
             return;
+        }
+        if self.is_interference(item.action) {
+            return self.begin_interference(index, &slots);
         }
         if let Some(step) = step {
             slots.iter().for_each(|slot| self.take_step(step, *slot));

@@ -335,10 +335,14 @@ fn operations(best: &Best) -> Vec<Edit> {
 fn triggers(case: &Case) -> Vec<Edit> {
     /// It is longer than a sync of a fresh seed.
     const LATER_NS: u64 = 20_000_000;
-    let edits = |&Item { id: item, onset: Onset { time, ref trigger }, .. }: &Item| match trigger {
+    let edits = |&Item { id: item, onset: Onset { time, ref trigger }, action, .. }: &Item| match trigger {
         // An item with a role keeps it, because it stays right when an edit lets another node lead.
         None => Vec::new(),
-        Some(Trigger { cue: Cue::Moment(_) | Cue::Line(_), .. }) => vec![
+        // Only its point tells which connection it resets.
+        Some(Trigger { cue: Cue::Point(_), .. }) if action == Action::Inject(Fault::SessionReset) => {
+            vec![Edit::FirstFact(item)]
+        }
+        Some(Trigger { cue: Cue::Moment(_) | Cue::Line(_) | Cue::Point(_), .. }) => vec![
             Edit::Time { item, after_ns: LATER_NS },
             Edit::FirstFact(item),
             Edit::TimeForCount { item, after_ns: 0 },

@@ -381,6 +381,18 @@ impl Connections {
         }
     }
 
+    /// Resets one connection with a host, or all of them, as a firewall between the two does. Handshakes are left alone.
+    pub fn reset(&mut self, peer: Ipv4Addr, fingerprint: Option<u64>, base: &mut Base) {
+        let sides = self.sides.iter().filter(|((it, _), _)| fingerprint.is_none_or(|own| own == it.fingerprint()));
+        let is_struck = |tcp: &Tcp| {
+            tcp.transport.as_ref().is_some_and(|transport| transport.peer == peer)
+                && !matches!(tcp.state, State::SynSent | State::TimeWait)
+        };
+        for id in sides.map(|(_, id)| *id).filter(|id| is_struck(self.get(*id))).collect::<Vec<Id>>() {
+            self.change(id, base, |tcp, base| tcp.take_content(Content::Reset, base));
+        }
+    }
+
     /// Takes a segment from a host.
     pub fn take(&mut self, from: Ipv4Addr, segment: Segment, base: &mut Base) {
         let side = (segment.connection, !segment.from_opener);

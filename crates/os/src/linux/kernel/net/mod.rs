@@ -8,11 +8,13 @@
 //! | `netlink` | the lists of interfaces, addresses and routes |
 //! | `udp` | all UDP sockets |
 //! | `transport` | one side of a TCP connection on the wire |
+//! | `dialogue` | the requests and answers on a connection |
 //! | `tcp` | one TCP socket |
 //! | `connections` | all TCP sockets |
 
 pub mod address;
 pub mod connections;
+mod dialogue;
 pub mod endpoint;
 pub mod interface;
 pub mod netlink;

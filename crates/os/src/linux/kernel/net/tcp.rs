@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
+use super::dialogue::Dialogue;
 use super::endpoint::Endpoint;
 use super::transport::Transport;
 use crate::choice::Choice;
@@ -68,6 +69,7 @@ pub struct Tcp {
     pub due: Option<u64>,
     /// Whether a writer may wait for room.
     was_full: bool,
+    dialogue: Dialogue,
 }
 
 /// The bytes that a peer may be ahead of the reader. Linux reserves the other half of the buffer for its own structures.
@@ -91,6 +93,7 @@ impl Tcp {
             listener: None,
             due: None,
             was_full: false,
+            dialogue: Dialogue::default(),
         }
     }
 
@@ -169,7 +172,9 @@ impl Tcp {
             // An edge-triggered writer waits after a short write.
             base.wake(self.id, WRITABLE);
         }
-        transport.unsent.extend(message.bytes.take(len)?);
+        let bytes = message.bytes.take(len)?;
+        self.dialogue.say(&bytes, message.bytes.left(), transport, base);
+        transport.unsent.extend(bytes);
         transport.corked_until = is_corked.then(|| transport.corked_until.unwrap_or(base.now() + CORK_NS));
         transport.flush(base);
         Ok(len)
@@ -302,7 +307,7 @@ impl Tcp {
         base.wake(self.id, ANY);
     }
 
-    fn take_content(&mut self, content: Content, base: &mut Base) {
+    pub fn take_content(&mut self, content: Content, base: &mut Base) {
         match (content, self.state) {
             (Content::Reset, State::SynSent) => self.end(Some(ECONNREFUSED), base),
             (Content::Reset, State::CloseWait) => self.end(Some(EPIPE), base),
@@ -316,6 +321,7 @@ impl Tcp {
                 self.end(Some(ECONNRESET), base);
             }
             (Content::Bytes(bytes), _) => {
+                self.dialogue.hear(&bytes);
                 self.received.extend(bytes);
                 if self.is_readable() {
                     base.wake(self.id, READABLE);

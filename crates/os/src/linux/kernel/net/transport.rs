@@ -43,7 +43,7 @@ pub struct TimedOut;
 pub struct Transport {
     pub side: Side,
     own: Ipv4Addr,
-    peer: Ipv4Addr,
+    pub peer: Ipv4Addr,
     /// The boot of the process that accepted the connection; 0 while it is unknown.
     pub acceptor: u32,
 

@@ -49,6 +49,8 @@ pub struct Thread {
     pub mask: u64,
     /// Its processor time.
     pub busy_ns: u64,
+    /// The monotonic time of its last call that counts as background work.
+    pub worked_ns: Option<u64>,
     /// The reason why its last wait ended.
     pub ending: Ending,
     /// The objects of its last `poll` or `select`.
@@ -98,7 +100,7 @@ pub enum Awaited {
     Input,
     /// The next time slice of its spin loop.
     Slice,
-    /// The end of its starvation.
+    /// The end of its starvation, or of its hold.
     Turn,
     /// Nothing but the time.
     Time,

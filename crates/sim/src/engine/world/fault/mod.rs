@@ -13,6 +13,7 @@ use super::{Shell, Slot};
 use crate::case::model::{Action, Cue, Item, Onset, Trigger};
 use crate::case::operator::Membership;
 use crate::case::parts::{Family, Fault, FaultKind, Point, Target};
+use crate::judge::survival::Service;
 use crate::vocabulary::{Span, Time};
 
 impl dyn Shell {
@@ -20,6 +21,9 @@ impl dyn Shell {
     /// end would end both.
     pub(super) fn can_strike(&self, kind: FaultKind, slot: Slot) -> bool {
         match kind.family() {
+            Family::Link if kind == FaultKind::SessionReset && self.has_connections() => {
+                self.hosts[slot].service == Service::Up
+            }
             Family::Link => true,
             _ if self.hosts[slot].state.is_spared || self.membership(slot) == Membership::Spare => false,
             Family::Process => self.can_strike_process(kind, slot),
@@ -122,6 +126,9 @@ impl Item {
     fn write_action(&self, f: &mut fmt::Formatter<'_>, target: &dyn fmt::Display) -> fmt::Result {
         let verb = || self.action.verb().expect("each other action has a verb");
         match (self.action, &self.command) {
+            (Action::Inject(Fault::SessionReset), _) if self.target == Target::Subject => {
+                f.write_str("reset its connection")
+            }
             (Action::Inject(fault), _) => fault.write(f, target),
             (Action::Reseed(domain, _), _) => write!(f, "reseed {domain}"),
             (_, Some(command)) => write!(f, "{} {command} on {target}", verb()),

@@ -49,6 +49,8 @@ impl dyn Shell {
         let may_spare = is_running && self.hosts[slot].state.has_children && is_injected;
         match fault {
             Fault::Crash | Fault::PowerLoss => self.crash(slot),
+            // A graceful stop would let the process finish what it does at the point.
+            Fault::Stop if self.case.plan.items[item].point().is_some() => self.stop(slot),
             Fault::Stop if may_spare && self.chooses(KILL_CHILD_PPM, item, slot) => {
                 self.items[item].spares_process = true;
                 self.schedule_after(0, Due::KillChild(slot as u16, item as u32));

@@ -1,0 +1,140 @@
+//! Fault points: the moments of a run at which a program does something that a fault can interrupt.
+//!
+//! Few of them differ. Each has a *key* in plain words, such as ``db's sync of `#.snap` ``, and moments with the same key count as one point.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::case::parts::FaultKinds;
+use crate::vocabulary::{NodeId, Time};
+
+/// The key with which a plan item waits for any point on a connection.
+pub(crate) const ANY_MESSAGE: &str = "any request or answer";
+
+/// Begins the name of the background work of a child process.
+pub const CHILD_WORK: &str = "a child process";
+
+/// Begins the name of the background work of another thread than the main one.
+pub const THREAD_WORK: &str = "a thread";
+
+/// Stands between the group and the name of the work, in the key of a [`PointKind::Work`].
+pub const START_OF: &str = "'s start of ";
+
+/// What a program does at a point. It decides which faults can strike there.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum PointKind {
+    /// A sync, by its file and the operations before it.
+    Sync,
+    /// The same sync, by its file and the role of its node. A stall lasts for many operations, so their order does not matter to it.
+    Wait,
+    /// A write, a truncation, a rename or a removal.
+    Change,
+    /// A message from the side that has opened the connection.
+    Request,
+    /// A message from the other side.
+    Answer,
+    /// A child process or a background thread begins to work.
+    Work,
+    /// A coverage goal.
+    Goal,
+    /// A line of output.
+    Line,
+}
+
+/// The kinds of point that a report counts together.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PointClass {
+    /// Operations on files.
+    Files,
+    /// Requests and answers.
+    Messages,
+    /// The starts of background work.
+    Background,
+    /// Coverage goals and lines of output.
+    Logs,
+}
+
+/// A process is at a point.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Passage {
+    /// What it does there.
+    pub kind: PointKind,
+    /// The key, as a noun phrase in one line.
+    pub key: String,
+    /// The receiver of a message.
+    pub peer: Option<NodeId>,
+    /// The TCP connection of a message, by a number that both ends know.
+    pub connection: Option<u64>,
+}
+
+/// One occurrence of a point in a run.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Occurrence {
+    pub(crate) passage: Passage,
+    pub(crate) subject: NodeId,
+    /// It counts from the origin of the plan.
+    pub(crate) time: Time,
+    /// The occurrence is the `nth` one of its key from this time on.
+    pub(crate) from: Time,
+    pub(crate) nth: u32,
+    /// The faults that the survival budget would allow there, for the subject and for its peer.
+    pub(crate) allowed: [FaultKinds; 2],
+    pub(crate) work: u64,
+}
+
+impl PointKind {
+    pub(crate) const COUNT: usize = PointKind::Line as usize + 1;
+
+    /// Returns the class under which a report counts it.
+    pub fn class(self) -> PointClass {
+        match self {
+            PointKind::Sync | PointKind::Wait | PointKind::Change => PointClass::Files,
+            PointKind::Request | PointKind::Answer => PointClass::Messages,
+            PointKind::Work => PointClass::Background,
+            PointKind::Goal | PointKind::Line => PointClass::Logs,
+        }
+    }
+}
+
+/// Its name in JSON.
+impl fmt::Display for PointClass {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            PointClass::Files => "files",
+            PointClass::Messages => "messages",
+            PointClass::Background => "background",
+            PointClass::Logs => "logs",
+        })
+    }
+}
+
+impl Passage {
+    /// Describes a point without a peer.
+    pub fn new(kind: PointKind, key: String) -> Passage {
+        Passage { kind, key, peer: None, connection: None }
+    }
+}
+
+impl Occurrence {
+    /// The kind of its point.
+    pub fn kind(&self) -> PointKind {
+        self.passage.kind
+    }
+
+    /// The key of its point.
+    pub fn key(&self) -> &str {
+        &self.passage.key
+    }
+
+    /// Its time in the plan.
+    pub fn time(&self) -> Time {
+        self.time
+    }
+
+    /// The [work](crate::internal::sweep::add_work) of the run before it.
+    pub fn work(&self) -> u64 {
+        self.work
+    }
+}

@@ -1,0 +1,91 @@
+//! The [points](crate::case::point) of one run. Recording them changes no event.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use crate::case::point::{Occurrence, Passage, PointKind};
+use crate::vocabulary::{Seed, Time, below, content_hash, mix};
+
+/// The keys of one kind in a run. A program with more of them prints or sends random text.
+const KEYS_MAX: usize = 1_024;
+
+/// The k-th occurrence of a key replaces the kept one with a chance of 1 in this many times k. An early one costs less to reach.
+const EARLY_BIAS: u64 = 2;
+
+/// A constant of the [context](crate::RunContext) of one run, which receives its points.
+#[derive(Debug)]
+pub struct PointLog {
+    /// It selects among the occurrences of a key.
+    seed: Seed,
+    /// The points before this time of the plan are those of another run.
+    from: Time,
+    work: AtomicU64,
+    keys: Mutex<[BTreeMap<String, Key>; PointKind::COUNT]>,
+}
+
+#[derive(Debug, Default)]
+struct Key {
+    /// The time of the last occurrence, and the number of those at this time.
+    last: Time,
+    nth: u32,
+    /// The time since which there have been no others.
+    from: Time,
+    count: u64,
+    kept: Option<Occurrence>,
+}
+
+impl PointLog {
+    /// Creates a log for the points from this time of the plan on.
+    pub fn new(seed: Seed, from: Time) -> PointLog {
+        PointLog { seed, from, work: AtomicU64::new(0), keys: Mutex::default() }
+    }
+
+    /// The [work](crate::internal::sweep::add_work) of the run.
+    pub fn work(&self) -> u64 {
+        self.work.load(Ordering::Relaxed)
+    }
+
+    /// Takes one occurrence of each key, with the number of all.
+    pub fn take(&self) -> Vec<(Occurrence, u64)> {
+        let keys = std::mem::take(&mut *self.keys()).into_iter().flat_map(BTreeMap::into_values);
+        keys.filter_map(|key| Some((key.kept?, key.count))).collect()
+    }
+
+    /// Forgets an earlier attempt at the run.
+    pub(crate) fn clear(&self) {
+        self.work.store(0, Ordering::Relaxed);
+        *self.keys() = Default::default();
+    }
+
+    pub(crate) fn add_work(&self, work: u64) {
+        self.work.fetch_add(work, Ordering::Relaxed);
+    }
+
+    /// Counts a passage. If the log keeps it, `describe` gets its [`Occurrence::from`] and [`Occurrence::nth`].
+    pub(crate) fn add(&self, passage: &Passage, time: Time, describe: impl FnOnce(Time, u32) -> Occurrence) {
+        let keys = &mut self.keys()[passage.kind as usize];
+        let has_room = keys.len() < KEYS_MAX;
+        let key = match keys.get_mut(&passage.key) {
+            Some(key) => key,
+            None if has_room => keys.entry(passage.key.clone()).or_default(),
+            None => return,
+        };
+        if key.nth > 0 && key.last < time {
+            (key.from, key.nth) = (key.last.plus_nanos(1), 0);
+        }
+        (key.last, key.nth) = (time, key.nth + 1);
+        if time < self.from {
+            return;
+        }
+        key.count += 1;
+        let word = || mix(mix(self.seed.0, content_hash(&passage.key)), key.count);
+        if key.count == 1 || below(word(), EARLY_BIAS * key.count) == 0 {
+            key.kept = Some(describe(key.from, key.nth));
+        }
+    }
+
+    fn keys(&self) -> MutexGuard<'_, [BTreeMap<String, Key>; PointKind::COUNT]> {
+        self.keys.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

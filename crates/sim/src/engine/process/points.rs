@@ -1,0 +1,32 @@
+//! The interface of a hosted program to [points](crate::case::point), and to the faults within its machine.
+
+use super::effects::{Effect, Rare};
+use super::host::Interference;
+use super::io::Io;
+use crate::case::point::Passage;
+use crate::vocabulary::Protocol;
+
+/// Whether the run records its points, or has a plan item that waits for one. It holds for the whole run.
+pub fn watches_points<P: Protocol>(io: &Io<'_, P>) -> bool {
+    io.cluster.watches_points
+}
+
+/// Reports that the next action of this process is at a point. Most runs never ask for its description.
+pub fn pass_point<P: Protocol>(io: &mut Io<'_, P>, passage: impl FnOnce(Option<&str>) -> Passage) {
+    if io.cluster.watches_points && !io.healed && !io.is_warming_up() && !io.is_spared() {
+        let passage = passage(io.host.role.map(|(role, _)| role));
+        io.effects.list.push(Effect::Rare(Box::new(Rare::Point(passage))));
+    }
+}
+
+/// Adds to the work of the run: a count that grows as its CPU time does, but is the same on each machine. A shared warm-up is none.
+pub fn add_work<P: Protocol>(io: &Io<'_, P>, work: u64) {
+    if let Some(log) = io.cluster.point_log.as_ref().filter(|_| !io.follows_boot_seed()) {
+        log.add_work(work);
+    }
+}
+
+/// Returns the fault of a [`Signal::Task`](crate::Signal::Task), if that is no task of the operator.
+pub fn take_interference<P: Protocol>(io: &mut Io<'_, P>) -> Option<Interference> {
+    io.host.interference.take()
+}

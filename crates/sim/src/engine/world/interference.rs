@@ -1,0 +1,47 @@
+//! Faults that the kernel of a hosted program carries out: the reset of TCP connections, and the holding of background work.
+
+use super::{Due, Input, Shell, Slot, State};
+use crate::case::model::{Action, Aim};
+use crate::case::parts::Fault;
+use crate::engine::process::{Interference, Signal};
+use crate::judge::survival::Service;
+
+impl State {
+    /// Whether the processes are hosted programs, which have TCP connections in place of sessions.
+    pub(super) fn has_connections(&self) -> bool {
+        self.faults.plans.is_some()
+    }
+
+    /// Whether an item is such a fault.
+    pub(super) fn is_interference(&self, action: Action) -> bool {
+        action == Action::Hold || (action == Action::Inject(Fault::SessionReset) && self.has_connections())
+    }
+
+    /// Lets an item reach these processes. That takes an event of its own, because the item may strike between two effects. A reset
+    /// reaches both ends before the next message does.
+    pub(super) fn begin_interference(&mut self, item: usize, slots: &[Slot]) {
+        self.items[item].spares_process = true;
+        slots.iter().for_each(|slot| self.schedule_after(0, Due::Interfere(*slot as u16, item as u32)));
+    }
+}
+
+impl dyn Shell {
+    pub(super) fn interfere(&mut self, slot: Slot, index: usize) {
+        let (item, state) = (&self.case.plan.items[index], &self.items[index]);
+        let interference = match item.action {
+            Action::Hold => Interference::Hold {
+                work: item.command.clone().expect("a hold names its work"),
+                lasts_ns: item.lasts_ns.unwrap_or(u64::MAX),
+            },
+            _ => {
+                let peer = self.targets(index, state.subject).into_iter().find(|end| *end != slot);
+                let connection = state.connection.filter(|_| item.aim() == Aim::Subject).map(|(_, number)| number);
+                Interference::Reset { peer: self.id(peer.expect("a reset has two ends")), connection }
+            }
+        };
+        if self.hosts[slot].service == Service::Up {
+            self.hosts[slot].state.interference = Some(interference);
+            self.call(slot, Input::Signal(Signal::Task));
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! Plan items that wait for a [point](crate::case::point), and the record of all points.
+
+use std::sync::Arc;
+
+use super::{Shell, Slot};
+use crate::case::model::{Cue, Trigger};
+use crate::case::parts::{FaultKind, FaultKinds};
+use crate::case::point::{ANY_MESSAGE, Occurrence, Passage};
+use crate::judge::survival::Permission;
+use crate::vocabulary::Time;
+
+/// The faults that a variant can have.
+const KINDS: [FaultKind; 7] = [
+    FaultKind::Crash,
+    FaultKind::Stop,
+    FaultKind::Pause,
+    FaultKind::Partition,
+    FaultKind::SessionReset,
+    FaultKind::DiskStall,
+    FaultKind::IoError,
+];
+
+/// An item that waits for its point.
+#[derive(Clone)]
+pub(super) struct Awaiting {
+    pub(super) item: usize,
+    pub(super) from: Time,
+    /// The number of passages until it is set off.
+    pub(super) left: u32,
+}
+
+impl dyn Shell {
+    /// Counts the passage of a process. Adds the items that strike before its next action to `due`.
+    #[cold]
+    pub(super) fn pass_point(&mut self, slot: Slot, passage: &Passage, due: &mut Vec<usize>) {
+        self.record_point(slot, passage);
+        if self.awaiting.is_empty() {
+            return;
+        }
+        let (case, now, id) = (Arc::clone(&self.case), self.now(), self.id(slot));
+        let mut all = std::mem::take(&mut self.awaiting);
+        all.retain_mut(|awaiting| {
+            let Some(Trigger { cue: Cue::Point(key), node, point, .. }) = &case.plan.items[awaiting.item].onset.trigger
+            else {
+                unreachable!("the item waits for a point")
+            };
+            let is_its_key = *key == passage.key || (key == ANY_MESSAGE && passage.connection.is_some());
+            awaiting.left -= u32::from(is_its_key && awaiting.from <= now && node.is_none_or(|node| node == id));
+            if awaiting.left == 0 {
+                let peer = passage.peer.and_then(|peer| self.slot(peer));
+                self.items[awaiting.item].connection = peer.zip(passage.connection);
+                let incarnation = self.hosts[slot].state.incarnation;
+                self.set_off_at(*point, awaiting.item, (slot, incarnation), due);
+            }
+            awaiting.left > 0
+        });
+        self.awaiting = all;
+    }
+
+    fn record_point(&self, slot: Slot, passage: &Passage) {
+        let (Some(log), Some(origin)) = (&self.cluster.point_log, self.cluster.origin) else { return };
+        let time = Time::from_duration(self.now() - origin);
+        log.add(passage, time, |from, nth| {
+            let peer = passage.peer.and_then(|peer| self.slot(peer));
+            let allowed =
+                [Some(slot), peer].map(|slot| slot.map_or(FaultKinds::NONE, |slot| self.allowed_faults(slot)));
+            Occurrence { passage: passage.clone(), subject: self.id(slot), time, from, nth, allowed, work: log.work() }
+        });
+    }
+
+    /// Returns the faults that a fresh seed could aim at a process now, and that would strike it.
+    fn allowed_faults(&self, slot: Slot) -> FaultKinds {
+        let id = self.id(slot);
+        let is_target = |kind: FaultKind| match kind {
+            _ if self.is_quiet() => false,
+            FaultKind::SessionReset => true,
+            FaultKind::Pause if id.is_client() => self.faults.plans.is_some_and(|plans| plans.pauses_clients),
+            _ => !id.is_client() && !self.faults.spared.contains(&id),
+        };
+        let strikes = |kind| self.can_strike(kind, slot) && matches!(self.permission(kind, &[slot]), Permission::Fire);
+        KINDS.into_iter().filter(|kind| is_target(*kind) && strikes(*kind)).fold(FaultKinds::NONE, FaultKinds::with)
+    }
+}
