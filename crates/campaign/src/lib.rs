@@ -101,6 +101,7 @@
 //! | `story` | the report of a failure |
 //! | `logs` | the lines that the processes of one run print |
 //! | `runner` | many seeds on several threads |
+//! | `sweep` | the variants that strike the points of these seeds |
 //! | `report` | the merged results: coverage, health, recovery times, behaviours |
 //! | `run` | one run: its case, its inputs, its failure, and the shrinker |
 //! | `scenario` | a system under test with its expectations |
@@ -129,6 +130,7 @@ mod runner;
 mod scenario;
 mod sorting;
 mod story;
+mod sweep;
 mod view;
 
 pub use environment::{Base, DEFAULT_SEEDS, Only, Place, STEP_LIMIT, Settings, Watchdog, file, parse_seed};

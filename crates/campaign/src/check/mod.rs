@@ -20,8 +20,8 @@ use crate::export::{Export, ExportError};
 use crate::pipeline::groups::Group;
 use crate::pipeline::previous::Previous;
 use crate::pipeline::{
-    Cause, Error, Findings, HandledFailure, Pipeline, Printer, Problem, Rules, ScenarioResult, Seeds, Warning,
-    catches_panics,
+    Cause, Error, Findings, HandledFailure, Pipeline, Printer, Problem, Rules, ScenarioResult, Seeds, Sweeping,
+    Warning, catches_panics,
 };
 use crate::quantity::{Quantity, Span};
 use crate::run::shrinking::ShrinkLimits;
@@ -117,6 +117,7 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
         printer: test,
         place,
         watchdog: &Watchdog::with_audience(STEP_LIMIT, Audience::Test),
+        sweeping: Sweeping::IfAsked,
         seed_time: None,
         stop: &AtomicBool::new(false),
         campaign: Campaign { jobs: settings.jobs, ..Campaign::new(base, seeds) },
@@ -173,9 +174,10 @@ impl Check<'_> {
         }
         line += &cases;
         for (known, failed) in report.accepted() {
-            let _ = write!(line, "\n  known in {} of {} seeds: {known}", failed.hits, report.seeds);
+            let _ = write!(line, "\n  known in {} of {}: {known}", failed.hits, report.all_runs());
         }
         report.median_seed().iter().for_each(|median| _ = write!(line, "\n{}: {median}", report.scenario));
+        report.swept.iter().for_each(|swept| _ = write!(line, "\n{}: {}", report.scenario, swept.line()));
         report.system_lines().iter().for_each(|system| _ = write!(line, "\n  {system}"));
         for warning in warnings.iter().filter(|warning| {
             matches!(

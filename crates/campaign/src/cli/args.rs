@@ -117,7 +117,7 @@ pub struct Fuzz {
     #[arg(conflicts_with_all = ["time", "events", "guided", "previous"])]
     pub(super) shard: Option<Shard>,
     /// Branch from runs that reached new combinations of states and events
-    #[arg(long, conflicts_with = "previous", help_heading = SEEDS)]
+    #[arg(long, conflicts_with_all = ["previous", "sweep"], help_heading = SEEDS)]
     pub(super) guided: bool,
     #[command(flatten)]
     pub(super) handling: Handling,
@@ -185,6 +185,12 @@ pub(super) struct Definition {
     /// A number or a commit hash that selects the seeds [default: random; 0 for a night]
     #[arg(long, value_name = "S", value_parser = Base::parse, help_heading = SEEDS)]
     pub(super) base: Option<Base>,
+    /// Also strike each distinct point of the seeds [default: for a file, without --seeds or --events]
+    #[arg(long, overrides_with = "no_sweep", help_heading = SEEDS)]
+    pub(super) sweep: bool,
+    /// Run only fresh seeds
+    #[arg(long, help_heading = SEEDS)]
+    pub(super) no_sweep: bool,
     /// Leave out these fault kinds, such as crash,partition
     #[arg(long, value_name = "KIND", value_parser = fault_kind, num_args = 1.., value_delimiter = ',')]
     #[arg(help_heading = CHECKS)]
@@ -220,6 +226,8 @@ impl Definition {
         let compact = |time| humantime::format_duration(time).to_string().replace(' ', "");
         words.extend(self.seed_time.map(|time| format!("--seed-time={}", compact(time))));
         words.extend(self.base.map(|base| format!("--base={}", base.number())));
+        words.extend(self.sweep.then(|| "--sweep".into()));
+        words.extend(self.no_sweep.then(|| "--no-sweep".into()));
         words.extend(self.no_shrink.then(|| "--no-shrink".into()));
         words.extend(self.deny_miss.then(|| "--deny-miss".into()));
         words.extend(self.allow.iter().map(|check| format!("--allow={check}")));

@@ -108,7 +108,7 @@ impl Variations<'_> {
         let Variations { runs, stored, outcome, took, seed_time, time, stop } = *self;
         let (count, shown) = ((EVENTS_MAX / outcome.events.max(1)).clamp(VARIATIONS_MIN, VARIATIONS), shown.display());
         let text = |done| format!("{shown} passes; {done} of its {count} variations");
-        let (phase, memo) = (runs.watchdog.progress().phase(text(*clean)), Memo::for_warm_ups(1));
+        let (phase, memo) = (runs.watchdog.progress().phase(text(*clean)), Memo::shared_by(1, false));
         phase.notice(SLOW, "if the failure is fixed, `replay CASE --save CASE` spares its case the variations".into());
         let (started, run_time) = (Stopwatch::start(), seed_time.unwrap_or(GRACE + took * SLOWDOWN_MAX));
         while *clean < count && !stop.load(Ordering::Relaxed) {

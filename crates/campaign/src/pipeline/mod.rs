@@ -43,6 +43,7 @@ use self::history::{Fixed, History};
 use self::previous::Previous;
 pub(crate) use self::problem::{Cause, Problem};
 use self::provisional::Provisional;
+pub(crate) use self::seeds::Sweeping;
 use self::shards::Shards;
 pub(crate) use self::stored::StoredResult;
 pub(crate) use self::warning::Warning;
@@ -65,6 +66,8 @@ pub(crate) struct Pipeline<'a> {
     pub(crate) stop: &'a AtomicBool,
     /// All scenarios share its time. Its other limits hold for each of them.
     pub(crate) campaign: Campaign,
+    /// The scenarios that get a sweep.
+    pub(crate) sweeping: Sweeping,
     /// The real time for one run of a seed or of a stored case.
     pub(crate) seed_time: Option<Duration>,
     /// The cores of which a slow campaign may take the idle ones.
@@ -215,7 +218,7 @@ impl Pipeline<'_> {
     fn add_problems(&self, scenario: &Scenario, report: &Report, findings: &mut Findings<'_>) {
         let (seeds, base) = (report.seeds, self.campaign.base);
         let bug = report.error.clone().map(|HarnessError { seed, reason, .. }| Cause::Bug { seed, reason });
-        let begun = seeds + report.abandoned_seeds();
+        let begun = report.runs() + report.abandoned_seeds();
         let unsettled = match self.awaited(scenario) {
             Some(expected) => report.failures.is_empty().then_some(Cause::Unfailed { expected, seeds, base }),
             None => report.without_verdict().map(|undecided| Cause::Undecided { undecided, seeds: begun }),

@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use sim::Seed;
+use sim::internal::sweep::Sweeps;
 
 use super::likeness::ALIKE_MAX;
 use super::lines::found_line;
@@ -16,6 +17,27 @@ use crate::report::Report;
 use crate::run::Failure;
 use crate::runner::{Campaign, Control};
 use crate::scenario::{CoverageGoal, Scenario};
+
+/// What the user has said about the sweep.
+#[derive(Clone, Copy)]
+pub(crate) enum Sweeping {
+    Off,
+    /// The campaign has a number of seeds or events, which a sweep would double. So its scenario must ask for one.
+    IfAsked,
+    /// Only its time limits it.
+    ByDefault,
+    On,
+}
+
+impl Sweeping {
+    fn applies(self, scenario: &Scenario) -> bool {
+        match (Sweeps::of(scenario.spec()), self) {
+            (Sweeps::Never, _) | (_, Sweeping::Off) => false,
+            (Sweeps::Always, _) | (_, Sweeping::On) | (Sweeps::WithinTime, Sweeping::ByDefault) => true,
+            _ => false,
+        }
+    }
+}
 
 impl Pipeline<'_> {
     /// Runs the seeds of one of the scenarios that are `left`.
@@ -70,6 +92,7 @@ impl Pipeline<'_> {
         let seed_time = self.seed_time;
         let control = Control {
             progress: &|report| show(&phase, report),
+            sweeps: self.sweeping.applies(scenario),
             cores: self.idle_cores,
             seed_time: &|elapsed| run_time(seed_time, time.map(|time| time.saturating_sub(elapsed))),
             on_failure: &on_failure,
@@ -109,7 +132,9 @@ fn show(phase: &Phase<'_>, report: &Report) {
         let (seeds, events) = (Quantity(report.seeds), Quantity(report.events));
         let failed: u64 = report.unaccepted().map(|failed| failed.hits).sum();
         let known: u64 = report.accepted().map(|(_, failed)| failed.hits).sum();
-        let counts = [(failed, "failed"), (known, "known"), (report.abandoned_seeds(), "abandoned")];
+        let variants = report.runs() - report.seeds;
+        let counts =
+            [(variants, "variants"), (failed, "failed"), (known, "known"), (report.abandoned_seeds(), "abandoned")];
         let counts = counts.into_iter().filter(|(count, _)| *count > 0);
         let counts: String = counts.map(|(count, what)| format!(", {count} {what}")).collect();
         format!("{}: {seeds} seeds, {events} events{counts}", report.scenario)

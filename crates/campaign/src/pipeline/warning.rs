@@ -46,12 +46,12 @@ impl Warning {
         all.extend(report.unexpectedly_unrecoverable().map(|stuck| Warning::Unrecoverable { runs: stuck.runs, seeds }));
         all.extend(report.unrepeated.map(Warning::Unrepeated));
         // A run that failed had no time for its final reads.
-        let failed: u64 = report.failures.iter().map(|failed| failed.hits).sum();
-        let runs = report.counts.get(UNREAD).map_or(0, |count| count.seeds).saturating_sub(failed);
+        let runs = report.counts.get(UNREAD).map_or(0, |count| count.seeds).saturating_sub(report.failed_seeds());
         if runs * 2 > seeds {
             all.push(Warning::UnreadWrites { runs, seeds });
         }
         let runs: u64 = report.accepted().map(|(_, failed)| failed.hits).sum();
+        let runs = runs.saturating_sub(report.swept.as_ref().map_or(0, |swept| swept.known));
         if runs * 2 > seeds {
             all.push(Warning::MostlyKnown { runs, seeds });
         }

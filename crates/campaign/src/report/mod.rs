@@ -12,6 +12,7 @@ pub(crate) mod median_seed;
 mod part;
 pub(crate) mod recovery;
 pub(crate) mod silence;
+pub(crate) mod swept;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -29,9 +30,11 @@ use self::median_seed::SeedFigures;
 pub(crate) use self::part::Sample;
 pub use self::part::ShardReport;
 pub use self::recovery::{Closest, Recoveries};
+use self::swept::Swept;
 use crate::run::archive::Explored;
 use crate::run::{Failure, FailureKey};
 use crate::scenario::{HealthCheck, Scenario};
+use crate::sweep::{Survey, Variant};
 
 /// The most passing seeds that a campaign runs twice.
 const PASSED_SAMPLES: usize = 3;
@@ -81,6 +84,8 @@ pub struct Report {
     pub(crate) unrepeated: Option<sim::Hex>,
     /// The first fresh seeds without a failure. A merge keeps only those that ran differently.
     pub(crate) first_passed: Vec<Sample>,
+    /// Only a campaign with a sweep has it.
+    pub(crate) swept: Option<Swept>,
     figures: SeedFigures,
     pub(crate) coverage: Coverage,
     pub(crate) health_data: HealthData,
@@ -172,6 +177,9 @@ pub(crate) struct Run {
     pub(crate) failure: Option<Failure>,
     /// The run for the archive of a guided campaign.
     pub(crate) explored: Option<Explored>,
+    /// What it tells a sweep, and the variant that it is.
+    pub(crate) survey: Option<Survey>,
+    pub(crate) variant: Option<Variant>,
 }
 
 impl Report {
@@ -199,6 +207,7 @@ impl Report {
             unrepeated: None,
             missing_seeds: 0,
             first_passed: Vec::new(),
+            swept: None,
             figures: SeedFigures::default(),
             coverage: Coverage::new(scenario.spec(), &scenario.expected, expansion),
             health_data: HealthData::new(scenario, expansion, allowed),
@@ -218,6 +227,22 @@ impl Report {
     /// Returns the number of operations with an answer. A rejection is none.
     pub(crate) fn answered(&self) -> u64 {
         self.total("responded").saturating_sub(self.total(UNANSWERED))
+    }
+
+    /// Returns the number of seeds and variants.
+    pub(crate) fn runs(&self) -> u64 {
+        self.seeds + self.swept.as_ref().map_or(0, |swept| swept.variants)
+    }
+
+    /// Returns that number with its noun, such as `40 seeds`.
+    pub(crate) fn all_runs(&self) -> String {
+        format!("{} {}", self.runs(), if self.runs() == self.seeds { "seeds" } else { "runs" })
+    }
+
+    /// Returns the number of seeds with a failure, without the variants.
+    pub(crate) fn failed_seeds(&self) -> u64 {
+        let failed: u64 = self.failures.iter().map(|failed| failed.hits).sum();
+        failed.saturating_sub(self.swept.as_ref().map_or(0, |swept| swept.failed))
     }
 
     /// Returns the number of seeds that took too long.
@@ -265,7 +290,7 @@ impl Report {
 
     /// Adds the next run.
     pub(crate) fn take(&mut self, run: Run) {
-        let Run { index, seed, is_fresh, kinds, outcome, failure, explored: _ } = run;
+        let Run { index, seed, is_fresh, kinds, outcome, failure, .. } = run;
         self.seeds += 1;
         self.events += outcome.events;
         self.virtual_time += outcome.time.as_duration();
@@ -310,10 +335,20 @@ impl Report {
             Some(failure) => self.take_failure(failure, index, 1),
             None if is_fresh && self.first_passed.len() < PASSED_SAMPLES => {
                 let (digest, learned) = (Hex(outcome.digest.as_u64()), outcome.learned_knobs().collect());
-                self.first_passed.push(Sample { index, digest, failure: None, learned });
+                self.first_passed.push(Sample { index, digest, failure: None, learned, variant: None });
             }
             None => {}
         }
+    }
+
+    /// Adds the next variant of a sweep. It is no sample of the scenario's seeds, so it enters none of their figures.
+    pub(crate) fn take_variant(&mut self, Run { index, seed, outcome, failure, .. }: Run, variant: &Variant) {
+        self.swept.get_or_insert_default().take(&outcome, failure.as_ref());
+        if let End::Undecided(reason) = &outcome.end {
+            let reason = format!("{reason}, {}", variant.describe());
+            self.undecided.get_or_insert(Undecided { runs: 0, seed, index, reason }).runs += 1;
+        }
+        failure.into_iter().for_each(|failure| self.take_failure(failure, index, 1));
     }
 
     /// Adds a failure of `hits` seeds. Call this in the order of the indexes.

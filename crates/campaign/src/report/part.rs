@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use sim::internal::sweep::is_variant;
 use sim::{Digest, FaultKind, Hex};
 
 use super::coverage::Reached;
 use super::health::Signs;
 use super::median_seed::SeedFigures;
+use super::swept::Swept;
 use super::{Behaviours, Count, FaultTotal, HarnessError, Recoveries, Report, Undecided, Unrecoverable};
+use crate::run::StoredCase;
 use crate::sorting::map_of;
 
 /// The results of one shard for one scenario. [`Campaign::merge`](crate::Campaign::merge) adds them up. Only the same version of this crate
@@ -39,6 +42,8 @@ pub struct ShardReport {
     /// The shards of earlier versions lack it.
     #[serde(default)]
     figures: SeedFigures,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    swept: Option<Swept>,
     /// The first run without a failure, and the first run of each failure.
     pub(crate) samples: Vec<Sample>,
 }
@@ -53,6 +58,9 @@ pub(crate) struct Sample {
     /// The knobs that the run has learned, and the date of `today`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) learned: Vec<(String, u64)>,
+    /// The case of a variant, to which no seed expands.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) variant: Option<Box<StoredCase>>,
 }
 
 impl ShardReport {
@@ -72,6 +80,7 @@ impl Report {
             digest: Hex(failed.failure.digest.as_u64()),
             failure: Some((failed.failure.signature.clone(), failed.hits)),
             learned: failed.failure.learned_knobs(),
+            variant: is_variant(&failed.failure.stored.case).then(|| failed.failure.stored.clone()),
         });
         let unrecoverable =
             |Unrecoverable { runs, seed, index, reason }| Undecided { runs, seed, index, reason: reason.into() };
@@ -93,6 +102,7 @@ impl Report {
             signs: self.health_data.signs,
             behaviours: self.behaviours.clone(),
             figures: self.figures.clone(),
+            swept: self.swept.clone(),
             samples: self.first_passed.iter().take(1).cloned().chain(failures).collect(),
         }
     }
@@ -112,6 +122,7 @@ impl Report {
         self.health_data.signs.merge(part.signs);
         self.behaviours.merge(&part.behaviours);
         self.figures.merge(&part.figures);
+        part.swept.iter().for_each(|swept| self.swept.get_or_insert_default().merge(swept));
         self.error = self.error.take().into_iter().chain(part.error.clone()).min_by_key(|error| error.seed);
         self.add_stuck(part);
     }

@@ -12,9 +12,8 @@ impl Report {
         if !self.divergences.is_empty() || self.missing_seeds > 0 {
             return 0;
         }
-        let failed: u64 = self.failures.iter().map(|failed| failed.hits).sum();
         let undecided = self.undecided.as_ref().map_or(0, |undecided| undecided.runs);
-        self.behaviours.seeds().saturating_sub(failed + undecided)
+        self.behaviours.seeds().saturating_sub(self.failed_seeds() + undecided)
     }
 
     /// Returns sentences about further seeds: the chance of a new behaviour, and a bound on the rate of failures if there was none.

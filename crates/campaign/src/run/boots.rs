@@ -4,7 +4,7 @@
 //! long one each of many shards has several seeds for a boot.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use sim::{Seed, Spec};
 
@@ -27,15 +27,32 @@ fn boot_of(index: u64) -> u64 {
 }
 
 /// The snapshots of a campaign.
-#[derive(Default)]
-pub(crate) struct Boots(Mutex<BTreeMap<u64, Memo>>);
+pub(crate) struct Boots {
+    memos: Mutex<BTreeMap<u64, Memo>>,
+    /// The variants of a sweep share more than the warm-up with their seeds, and may start after the first seeds of the next round.
+    sweeps: bool,
+}
 
 impl Boots {
+    pub(crate) fn new(sweeps: bool) -> Boots {
+        Boots { memos: Mutex::default(), sweeps }
+    }
+
     /// Returns the memo for the seed at an index. Those of earlier rounds end with their last run.
     pub(crate) fn memo(&self, index: u64) -> Memo {
-        let mut memos = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        memos.retain(|boot, _| *boot >= index.isqrt());
-        memos.entry(boot_of(index)).or_insert_with(|| Memo::for_warm_ups(KEPT)).clone()
+        let (mut memos, behind) = (self.memos(), u64::from(self.sweeps));
+        memos.retain(|boot, _| *boot + behind >= index.isqrt());
+        memos.entry(boot_of(index)).or_insert_with(|| Memo::shared_by(KEPT + behind, self.sweeps)).clone()
+    }
+
+    /// Returns the memo that has recorded the seed at an index, or else the latest one.
+    pub(crate) fn memo_of_variant(&self, index: u64) -> Memo {
+        let memos = self.memos();
+        memos.get(&boot_of(index)).or(memos.values().next_back()).expect("a variant follows its seed").clone()
+    }
+
+    fn memos(&self) -> MutexGuard<'_, BTreeMap<u64, Memo>> {
+        self.memos.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -46,10 +63,10 @@ mod tests {
     #[test]
     fn each_boot_runs_a_round_before_its_other_seeds_and_two_are_kept() {
         assert_eq!(Vec::from_iter((0..11).map(boot_of)), [1, 2, 1, 1, 3, 2, 2, 2, 2, 4, 3]);
-        let boots = Boots::default();
+        let boots = Boots::new(false);
         for index in 0..1_000 {
             boots.memo(index);
-            assert!(boots.0.lock().unwrap().len() as u64 <= KEPT, "{index}");
+            assert!(boots.memos().len() as u64 <= KEPT, "{index}");
         }
     }
 }

@@ -39,9 +39,9 @@ impl Memo {
         Memo::new(bytes_max, true)
     }
 
-    /// Returns a memo for the seeds of one boot. `count` such memos share the budget.
-    pub(crate) fn for_warm_ups(count: u64) -> Memo {
-        Memo::new(snapshot_bytes() / count, false)
+    /// Returns a memo for the seeds of one boot. `count` such memos share the budget. Only a search records more than warm-ups.
+    pub(crate) fn shared_by(count: u64, is_search: bool) -> Memo {
+        Memo::new(snapshot_bytes() / count, is_search)
     }
 
     fn new(bytes_max: u64, is_search: bool) -> Memo {

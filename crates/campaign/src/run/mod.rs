@@ -20,7 +20,9 @@ use std::panic::{self, AssertUnwindSafe};
 use std::sync::Arc;
 
 use sim::file_system::ShowDisk;
+#[cfg(feature = "cli")]
 use sim::internal::LiveTrace;
+use sim::internal::sweep::PointLog;
 use sim::{Case, CaseError, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions};
 
 pub use self::failure::{Failure, FailureClass};
@@ -77,7 +79,16 @@ impl Runs<'_> {
     #[cfg(feature = "cli")]
     pub(crate) fn run_live(&self, case: &Case, trace: &mut dyn FnMut(&Record)) -> Result<Outcome, RunError> {
         let options = RunOptions { trace: Some(trace), ..RunOptions::default() };
-        self.unless_at_limit(case, self.run_watched(case, options, None, Some(LiveTrace))?)
+        self.unless_at_limit(
+            case,
+            self.run_watched(case, options, None, &|context| context.insert(Arc::new(LiveTrace)))?,
+        )
+    }
+
+    /// Runs a case, whose points go to a log.
+    pub(crate) fn run_logging_points(&self, case: &Case, log: &Arc<PointLog>) -> Result<Outcome, RunError> {
+        let add = |context: &mut RunContext| context.insert(Arc::clone(log));
+        self.unless_at_limit(case, self.run_watched(case, RunOptions::default(), None, &add)?)
     }
 
     /// Runs a case, and also returns its trace.
@@ -142,7 +153,7 @@ impl Runs<'_> {
         options: RunOptions<'_>,
         show: Option<&mut ShowDisk<'_>>,
     ) -> Result<Outcome, RunError> {
-        self.run_watched(case, options, show, None)
+        self.run_watched(case, options, show, &|_| {})
     }
 
     fn run_watched(
@@ -150,7 +161,7 @@ impl Runs<'_> {
         case: &Case,
         options: RunOptions<'_>,
         show: Option<&mut ShowDisk<'_>>,
-        live: Option<LiveTrace>,
+        add_constants: &dyn Fn(&mut RunContext),
     ) -> Result<Outcome, RunError> {
         let RunOptions { fates, features, until_heal, backtrace, break_at, .. } = options;
         // Only Linux tells whether a debugger is attached, but here the user has announced one.
@@ -158,7 +169,7 @@ impl Runs<'_> {
         let pulse = watch.as_ref().map(|watch| &watch.signs.pulse);
         let add = |context: &mut RunContext| {
             watch.iter().for_each(|watch| context.insert(Arc::clone(&watch.signs.probe)));
-            live.into_iter().for_each(|live| context.insert(Arc::new(live)));
+            add_constants(context);
         };
         // A `&mut dyn` can be cast to a shorter lifetime, but an `Option` of one cannot.
         let trace = options.trace.map(|trace| trace as &mut dyn FnMut(&Record));

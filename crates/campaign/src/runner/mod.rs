@@ -5,16 +5,21 @@
 //! exception: a seed that exceeds it is abandoned, and enters no total.
 //!
 //! A guided campaign runs in generations. The cases of a generation follow from the archive as it was at its beginning.
+//! A [sweep](crate::sweep) puts variants between the seeds, which count in the same way.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod queue;
+
+use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 use std::{fmt, iter, thread};
 
-use sim::{Case, Digest, Evaluated, Expansion, RunOptions, Seed};
+use sim::internal::sweep::{PointLog, is_variant};
+use sim::{Case, Digest, Evaluated, Expansion, RunOptions, Seed, Time};
 
+use self::queue::{NoRun, Queue, Task};
 use crate::environment::cores::Cores;
 use crate::environment::progress::INTERRUPTED;
 use crate::environment::threads::spawn_in;
@@ -26,12 +31,10 @@ use crate::run::boots::{self, Boots};
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::{HealthCheck, Scenario};
 use crate::sorting::sort_by_key;
+use crate::sweep::{Survey, Sweep, Variant};
 
 /// The idle cores that a campaign takes after one seed. A thread without a seed returns its core at once, so this also ends the loop.
 const HELPERS_PER_SEED: usize = 4;
-
-/// A position that no seed has.
-const NO_FAILURE: u64 = u64::MAX;
 
 /// The settings of a campaign for one scenario.
 #[derive(Clone, Debug)]
@@ -70,6 +73,8 @@ pub(crate) struct Control<'a> {
     pub(crate) stop: &'a AtomicBool,
     /// Ends the campaign with the first seed after which it holds.
     pub(crate) is_enough: &'a (dyn Fn(&Report) -> bool + Sync),
+    /// Whether variants strike the points of the seeds.
+    pub(crate) sweeps: bool,
     /// A campaign with one job also uses the idle ones.
     pub(crate) cores: Option<&'a Cores>,
     /// Returns the real time for a seed that begins at this time of the campaign.
@@ -87,6 +92,7 @@ impl<'a> Control<'a> {
             watchdog,
             stop,
             is_enough: &|_| false,
+            sweeps: false,
             cores: None,
             seed_time: &|_| Duration::MAX,
             progress: &|_| {},
@@ -172,19 +178,12 @@ impl Campaign {
     pub(crate) fn run_with(&self, scenario: &Scenario, control: Control<'_>) -> Report {
         let Control { watchdog, is_enough, .. } = control;
         let ends = |report: &Report| self.events.is_some_and(|events| report.events >= events) || is_enough(report);
-        let mut shared = Mutex::new(Shared {
-            next: 0,
-            end: if self.guided { GENERATION } else { u64::MAX },
-            explored: Vec::new(),
-            folded: 0,
-            failed_at: Arc::new(AtomicU64::new(NO_FAILURE)),
-            waiting: BTreeMap::new(),
-            is_enough: &ends,
-            report: self.empty_report(scenario),
-        });
+        let sweep = control.sweeps.then(|| Sweep::new(scenario.spec(), &self.expansion)).flatten();
+        let (sweeps, ended) = (sweep.is_some(), Condvar::new());
+        let mut queue = Mutex::new(Queue::new(self, sweep, &ends, self.empty_report(scenario)));
         let runs = Runs { scenario, watchdog };
         let started = Stopwatch::start();
-        let (mut archive, boots, witness) = (Archive::default(), Boots::default(), OnceLock::new());
+        let (mut archive, boots, witness) = (Archive::default(), Boots::new(sweeps), OnceLock::new());
         loop {
             Worker {
                 campaign: self,
@@ -193,26 +192,30 @@ impl Campaign {
                 boots: &boots,
                 control,
                 started: &started,
-                shared: &shared,
+                sweeps,
+                queue: &queue,
+                ended: &ended,
             }
             .run_generation(&witness);
-            let shared = shared.get_mut().unwrap_or_else(PoisonError::into_inner);
+            let queue = queue.get_mut().unwrap_or_else(PoisonError::into_inner);
             // The generation is incomplete, so a limit or a failure has ended the campaign.
-            if shared.next < shared.end {
+            if queue.started < queue.end {
                 break;
             }
-            shared.explored.drain(..).for_each(|run| archive.add(run));
-            shared.end += GENERATION;
+            queue.explored.drain(..).for_each(|run| archive.add(run));
+            queue.end += GENERATION;
         }
-        let shared = shared.into_inner().unwrap_or_else(PoisonError::into_inner);
-        let mut report = shared.report;
+        let mut report = queue.into_inner().unwrap_or_else(PoisonError::into_inner).into_report();
         drop(boots);
         // A checker may read a thread-local of its test, or share a static with another run.
         if let Some(witness) = witness.get() {
-            let again = |index, learned: &[_]| self.run_seed(runs, &archive, index, learned);
-            let repeats = |failed: &Failed| {
-                again(failed.index, &failed.failure.learned_knobs())
-                    .is_ok_and(|run| run.failure.is_some_and(|it| it.digest == failed.failure.digest))
+            let again = |index, learned: &[_]| self.run_seed(runs, &archive, index, learned, None);
+            let repeats = |Failed { failure, index, .. }: &Failed| {
+                let again = match &failure.stored.case {
+                    case if is_variant(case) => self.run_case(runs, case.clone(), *index, None),
+                    _ => again(*index, &failure.learned_knobs()),
+                };
+                again.is_ok_and(|run| run.failure.is_some_and(|it| it.digest == failure.digest))
             };
             let unrepeated =
                 report.failures.iter().find(|failed| !repeats(failed)).map(|it| self.seed(scenario, it.index));
@@ -240,13 +243,17 @@ impl Campaign {
         sort_by_key(&mut samples, |sample| sample.index);
         let text = |done| format!("{}: repeating {done} of {} seeds of the shards", scenario.name(), samples.len());
         let phase = watchdog.progress().phase(text(0));
-        for (done, sample @ Sample { index, digest, failure, learned }) in samples.iter().copied().enumerate() {
+        for (done, sample @ Sample { index, digest, failure, learned, variant }) in samples.iter().copied().enumerate()
+        {
             phase.update(|| text(done));
             // After a signal, the remaining time belongs to the failures.
             if failure.is_none() && INTERRUPTED.load(Ordering::Relaxed) {
                 continue;
             }
-            let again = || self.run_seed(Runs { scenario, watchdog }, &Archive::default(), *index, learned);
+            let again = || match variant {
+                Some(stored) => self.run_case(Runs { scenario, watchdog }, stored.case.clone(), *index, None),
+                None => self.run_seed(Runs { scenario, watchdog }, &Archive::default(), *index, learned, None),
+            };
             let Some(again) = unless_interrupted(again) else {
                 if let Some((signature, _)) = failure {
                     let (name, seed) = (scenario.name(), self.seed(scenario, *index));
@@ -297,48 +304,36 @@ impl Campaign {
         archive: &Archive,
         index: u64,
         learned: &[(String, u64)],
+        log: Option<PointLog>,
     ) -> Result<Run, RunError> {
         let (spec, seed) = (runs.scenario.spec(), self.seed(runs.scenario, index));
         let variant = archive.variant(spec, &self.expansion, seed);
         let is_fresh = variant.is_none();
         let mut case = self.with_options(variant.unwrap_or_else(|| spec.expand(seed, &self.expansion)));
         case.knobs.extend(learned.iter().cloned());
-        let outcome = runs.run_with(&case, RunOptions { features: self.guided, ..RunOptions::default() })?;
-        let kinds = case.fault_kinds();
+        Ok(Run { is_fresh, ..self.run_case(runs, case, index, log)? })
+    }
+
+    /// Runs a case that comes from the seed at an index. With a log, the run has a survey for the sweep.
+    fn run_case(&self, runs: Runs<'_>, case: Case, index: u64, log: Option<PointLog>) -> Result<Run, RunError> {
+        let log = log.map(Arc::new);
+        let outcome = match &log {
+            Some(log) => runs.run_logging_points(&case, log)?,
+            None => runs.run_with(&case, RunOptions { features: self.guided, ..RunOptions::default() })?,
+        };
+        let (seed, kinds) = (self.seed(runs.scenario, index), case.fault_kinds());
         let stored = case.into();
         let failure = Failure::of(runs.scenario, &stored, &outcome);
-        // Most variants of a failed run would show the same failure.
-        let explored =
-            (self.guided && failure.is_none()).then(|| Explored::new(stored.case.with_learned(&outcome), &outcome));
-        Ok(Run { index, seed, is_fresh, kinds, outcome, failure, explored })
+        let (survey, explored) = match log {
+            Some(log) => (Some(Survey::new(stored.case, &outcome, &log)), None),
+            // Most variants of a failed run would show the same failure.
+            None if self.guided && failure.is_none() => {
+                (None, Some(Explored::new(stored.case.with_learned(&outcome), &outcome)))
+            }
+            None => (None, None),
+        };
+        Ok(Run { index, seed, is_fresh: false, kinds, outcome, failure, explored, survey, variant: None })
     }
-}
-
-/// The state shared by the workers. Positions count the seeds of this shard from 0.
-struct Shared<'a> {
-    next: u64,
-    /// The end of the current generation.
-    end: u64,
-    /// The merged runs of a guided campaign in this generation.
-    explored: Vec<Explored>,
-    /// The next position to merge into the report.
-    folded: u64,
-    /// The lowest failed position, if a failure ends the campaign. The watchdog abandons the runs of higher ones.
-    failed_at: Arc<AtomicU64>,
-    /// Finished positions, waiting for a lower one.
-    waiting: BTreeMap<u64, Result<Run, NoRun>>,
-    /// Whether the merged runs end the campaign. Later runs do not count, even if they are finished.
-    is_enough: &'a (dyn Fn(&Report) -> bool + Sync),
-    report: Report,
-}
-
-/// The reason why a seed has no run.
-enum NoRun {
-    Error(HarnessError),
-    /// It took too long.
-    Abandoned(Undecided),
-    /// A signal or the failure of a lower seed has ended the campaign.
-    Cancelled,
 }
 
 /// What a run on an idle core has tested. The thread of the test must see the same.
@@ -366,7 +361,22 @@ struct Worker<'a, 'b> {
     boots: &'a Boots,
     control: Control<'a>,
     started: &'a Stopwatch,
-    shared: &'a Mutex<Shared<'b>>,
+    sweeps: bool,
+    queue: &'a Mutex<Queue<'b>>,
+    /// Tells the idle workers of a sweep that a run has ended.
+    ended: &'a Condvar,
+}
+
+/// Counts a run as ended, even if its worker panics. The others would wait for ever.
+struct Running<'a, 'b>(&'a Worker<'a, 'b>);
+
+impl Drop for Running<'_, '_> {
+    fn drop(&mut self) {
+        self.0.queue().running -= 1;
+        if self.0.sweeps {
+            self.0.ended.notify_all();
+        }
+    }
 }
 
 impl<'b> Worker<'_, 'b> {
@@ -388,94 +398,75 @@ impl<'b> Worker<'_, 'b> {
 
     /// Returns false if the campaign is over.
     fn run_next(&self, witness: Option<&OnceLock<Witness>>) -> bool {
-        let Some((position, index, failed_at)) = self.next() else { return false };
+        let Some(Task { position, index, variant, failed_at }) = self.next() else { return false };
+        let _running = Running(self);
         let (scenario, time) = (self.runs.scenario, (self.control.seed_time)(self.started.elapsed()));
         let is_needless = move || position > failed_at.load(Ordering::Relaxed);
-        let run = || self.campaign.run_seed(self.runs, self.archive, index, &[]);
-        let run = || if scenario.spec().has_boot_seeds() { self.boots.memo(index).run(run) } else { run() };
         let is_cancelled = is_needless.clone();
-        let run = within(move |age| age >= time || is_cancelled(), run);
-        if let (Some(witness), Ok(run)) = (witness, &run) {
+        let run = within(move |age| age >= time || is_cancelled(), || self.run(index, variant.as_ref()));
+        if let (Some(witness), Ok(run), None) = (witness, &run, &variant) {
             witness.get_or_init(|| Witness::of(index, run));
         }
         let seed = || self.campaign.seed(scenario, index);
+        let with_place = |reason: String| match &variant {
+            Some(variant) => format!("{reason}, {}", variant.describe()),
+            None => reason,
+        };
         let run = match run {
             _ if is_needless() => Err(NoRun::Cancelled),
             Ok(Ok(run)) => {
                 run.failure.iter().filter(|failure| failure.accepted().is_none()).for_each(self.control.on_failure);
-                Ok(run)
+                Ok(Run { variant, ..run })
             }
             Ok(Err(error)) => {
-                let (scenario, seed, reason) = (scenario.name().to_owned(), seed(), error.to_string());
+                let (scenario, seed, reason) = (scenario.name().to_owned(), seed(), with_place(error.to_string()));
                 Err(NoRun::Error(HarnessError { scenario, seed, reason }))
             }
             Err(Abandoned { is_interrupted, reason }) => {
-                (self.control.on_abandoned)(seed(), &reason);
-                let undecided = Undecided { runs: 1, seed: seed(), index, reason };
+                let undecided = Undecided { runs: 1, seed: seed(), index, reason: with_place(reason) };
+                (self.control.on_abandoned)(seed(), &undecided.reason);
                 Err(if is_interrupted { NoRun::Cancelled } else { NoRun::Abandoned(undecided) })
             }
         };
-        self.finish(position, run);
+        let mut queue = self.queue();
+        queue.finish(position, run);
+        (self.control.progress)(&queue.report);
         true
     }
 
-    fn shared(&self) -> MutexGuard<'_, Shared<'b>> {
-        self.shared.lock().unwrap_or_else(PoisonError::into_inner)
+    fn run(&self, index: u64, variant: Option<&Variant>) -> Result<Run, RunError> {
+        let Worker { campaign, runs, archive, boots, .. } = *self;
+        if let Some(variant) = variant {
+            let run = || campaign.run_case(runs, variant.case.clone(), index, Some(variant.log()));
+            return boots.memo_of_variant(index).run(run);
+        }
+        let log = || self.sweeps.then(|| PointLog::new(campaign.seed(runs.scenario, index), Time::ZERO));
+        let run = || campaign.run_seed(runs, archive, index, &[], log());
+        if self.sweeps || runs.scenario.spec().has_boot_seeds() { boots.memo(index).run(run) } else { run() }
     }
 
-    /// Returns the next position, the index of its seed and the lowest failed position, or `None` if the campaign is over.
-    fn next(&self) -> Option<(u64, u64, Arc<AtomicU64>)> {
-        let mut shared = self.shared();
-        // A scenario without any seed would pass.
-        let out_of_time = shared.next > 0 && self.campaign.time.is_some_and(|time| self.started.elapsed() >= time);
-        let is_over = shared.failed_at.load(Ordering::Relaxed) != NO_FAILURE || (shared.is_enough)(&shared.report);
-        if out_of_time || self.control.stop.load(Ordering::Relaxed) || is_over {
-            return None;
-        }
-        let Shard { first, of } = self.campaign.shard;
-        let position = shared.next;
-        let index = first + position * of;
-        if position >= shared.end || self.campaign.seeds.is_some_and(|seeds| index >= seeds) {
-            return None;
-        }
-        shared.next += 1;
-        Some((position, index, Arc::clone(&shared.failed_at)))
+    fn queue(&self) -> MutexGuard<'_, Queue<'b>> {
+        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn finish(&self, position: u64, run: Result<Run, NoRun>) {
-        let mut shared = self.shared();
-        let ends = match &run {
-            Ok(run) => run.failure.as_ref().is_some_and(|it| it.accepted().is_none()) && !self.campaign.keep_going,
-            // Runs after a harness error prove nothing.
-            Err(NoRun::Error(_)) => true,
-            Err(NoRun::Abandoned(_) | NoRun::Cancelled) => false,
-        };
-        if ends {
-            shared.failed_at.fetch_min(position, Ordering::Relaxed);
-        }
-        shared.waiting.insert(position, run);
-        shared.fold();
-        (self.control.progress)(&shared.report);
-    }
-}
-
-impl Shared<'_> {
-    /// Merges finished runs in order, up to the lowest failed position.
-    fn fold(&mut self) {
-        while self.folded <= self.failed_at.load(Ordering::Relaxed) && !(self.is_enough)(&self.report) {
-            let Some(run) = self.waiting.remove(&self.folded) else { break };
-            match run {
-                Ok(mut run) => {
-                    self.explored.extend(run.explored.take());
-                    self.report.take(run);
-                }
-                Err(NoRun::Error(error)) => self.report.error = Some(error),
-                Err(NoRun::Abandoned(seed)) => {
-                    self.report.abandoned = Undecided::sum(self.report.abandoned.take(), Some(seed));
-                }
-                Err(NoRun::Cancelled) => {}
+    /// Returns the next run, or `None` if the campaign is over.
+    fn next(&self) -> Option<Task> {
+        let mut queue = self.queue();
+        loop {
+            // A scenario without any seed would pass.
+            let out_of_time =
+                queue.started > 0 && self.campaign.time.is_some_and(|time| self.started.elapsed() >= time);
+            if out_of_time || self.control.stop.load(Ordering::Relaxed) {
+                queue.close();
+                return None;
             }
-            self.folded += 1;
+            match queue.next() {
+                // The end of another run may bring further variants.
+                None if self.sweeps && queue.running > 0 => {
+                    queue = self.ended.wait(queue).unwrap_or_else(PoisonError::into_inner);
+                }
+                task => return task,
+            }
         }
     }
 }

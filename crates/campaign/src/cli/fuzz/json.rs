@@ -17,6 +17,7 @@ use crate::pipeline::history::{Fixed, History};
 use crate::pipeline::{Error, Findings, HandledFailure, Problem, ScenarioResult, Standing, StoredResult};
 use crate::report::median_seed::MedianSeed;
 use crate::report::recovery::nanos;
+use crate::report::swept::{ClassTotal, Swept};
 use crate::report::{Closest, Failed, GoalTotal, Recoveries, ShardReport};
 use crate::run::{Failure, normalized};
 use crate::sorting::{map_of, sort_by_key};
@@ -74,6 +75,9 @@ struct ScenarioDocument<'a> {
     /// Absent for state machines.
     #[serde(skip_serializing_if = "Option::is_none")]
     median_seed: Option<MedianSeed>,
+    /// Absent without a sweep.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sweep: Option<SweepDocument<'a>>,
     counts: Object<CountDocument>,
     /// Absent if no choice struck.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -101,6 +105,21 @@ struct ScenarioDocument<'a> {
     /// The data for `merge`. Only shards have it.
     #[serde(skip_serializing_if = "Option::is_none")]
     part: Option<ShardReport>,
+}
+
+#[derive(Serialize)]
+struct SweepDocument<'a> {
+    line: String,
+    classes: Object<ClassTotal>,
+    #[serde(flatten)]
+    swept: &'a Swept,
+}
+
+impl SweepDocument<'_> {
+    fn of(swept: &Swept) -> SweepDocument<'_> {
+        let classes = swept.classes().into_iter().map(|(class, total)| (class.to_string(), total));
+        SweepDocument { line: swept.line(), classes: Object(classes.collect()), swept }
+    }
 }
 
 #[derive(Serialize)]
@@ -398,6 +417,7 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         wall_ns: nanos(report.wall_time),
         digest: report.digest.to_string(),
         median_seed: report.median_seed(),
+        sweep: report.swept.as_ref().map(SweepDocument::of),
         counts: Object::of(counts.collect()),
         choices: map_of(report.choices()),
         absent_calls: report.absent_calls().collect(),

@@ -28,7 +28,7 @@ use crate::code_coverage::CodeCoverage;
 use crate::environment::settings::check_budgets;
 use crate::environment::{Base, date, file};
 use crate::pipeline::previous::Previous;
-use crate::pipeline::{Error, Findings, Pipeline, Rules, Seeds};
+use crate::pipeline::{Error, Findings, Pipeline, Rules, Seeds, Sweeping};
 use crate::run::shrinking::ShrinkLimits;
 use crate::runner::{Campaign, Shard};
 use crate::scenario::Scenario;
@@ -129,6 +129,7 @@ impl Context<'_> {
             place,
             watchdog,
             stop: &interruption(),
+            sweeping: sweeping(&definition, &campaign),
             seed_time: definition.seed_time,
             campaign,
             // In the corpus, the case of a shard would fail a second time in the merge.
@@ -153,6 +154,15 @@ impl Context<'_> {
         let days = days.collect();
         Ok(Fuzzed { context: self, selected, definition, handling, is_shard, days, pipeline, findings, coverage }
             .conclude())
+    }
+}
+
+fn sweeping(definition: &Definition, campaign: &Campaign) -> Sweeping {
+    match campaign.seeds.or(campaign.events) {
+        _ if definition.no_sweep || campaign.guided => Sweeping::Off,
+        _ if definition.sweep => Sweeping::On,
+        Some(_) => Sweeping::IfAsked,
+        None => Sweeping::ByDefault,
     }
 }
 

@@ -6,6 +6,7 @@ use crate::environment::Base;
 use crate::pipeline::{HandledFailure, ScenarioResult, Standing, Warning};
 use crate::quantity::{Quantity, ShortSpan, Span};
 use crate::report::labels::is_of_system;
+use crate::report::swept::{Swept, SweptPoint};
 use crate::report::{Closest, GoalState, GoalTotal, Report, Sought, Unrecoverable};
 
 /// Prints one line per scenario, then the details of each one.
@@ -36,6 +37,7 @@ pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult<'
     }
     for ScenarioResult { report, warnings, .. } in results {
         report.median_seed().iter().try_for_each(|median| writeln!(out, "{}: {median}", report.scenario))?;
+        report.swept.iter().try_for_each(|swept| writeln!(out, "{}: {}", report.scenario, swept.line()))?;
         // No table shows these warnings.
         for warning in warnings
             .iter()
@@ -58,6 +60,7 @@ fn details(out: &mut dyn Write, base: Base, result: &ScenarioResult<'_>) -> io::
     counts(out, report)?;
     report.system_lines().iter().try_for_each(|line| writeln!(out, "  {line}"))?;
     recoveries(out, report)?;
+    report.swept.iter().try_for_each(|swept| points(out, swept))?;
     properties_and_goals(out, report)?;
     failures.iter().try_for_each(|handled| failure(out, report, handled))?;
     for symptom in report.symptoms() {
@@ -88,6 +91,19 @@ fn counts(out: &mut dyn Write, report: &Report) -> io::Result<()> {
     for (name, count) in report.counts.iter().filter(|(name, count)| count.total > 0 && !is_of_system(name)) {
         let (total, median) = (Quantity(count.total), Quantity(report.median(name)));
         writeln!(out, "  {name:<30} {total:>9} {median:>9} {:>9}", share(count.seeds, report.seeds))?;
+    }
+    Ok(())
+}
+
+/// Prints the points of each class, the rarest first, each with the number of strikes of each fault.
+fn points(out: &mut dyn Write, swept: &Swept) -> io::Result<()> {
+    for of_class in swept.points.chunk_by(|one, other| one.class == other.class) {
+        writeln!(out, "  {:>9} {:>9}  points of {}", "seen", "struck", of_class[0].class)?;
+        for SweptPoint { point, seen, faults, .. } in of_class {
+            let (seen, struck) = (Quantity(*seen), Quantity(faults.values().sum()));
+            let faults: Vec<String> = faults.iter().map(|(name, struck)| format!("{name} {struck}")).collect();
+            writeln!(out, "  {seen:>9} {struck:>9}  {point}: {}", faults.join(", "))?;
+        }
     }
     Ok(())
 }
@@ -156,7 +172,7 @@ fn failure(out: &mut dyn Write, report: &Report, handled: &HandledFailure) -> io
     let HandledFailure { failure, seed, hits, standing, .. } = handled;
     match hits {
         0 => write!(out, "  {} failed only in its case", failure.signature)?,
-        _ => write!(out, "  {} failed {hits} of {} seeds, the first {seed}", failure.signature, report.seeds)?,
+        _ => write!(out, "  {} failed {hits} of {}, the first {seed}", failure.signature, report.all_runs())?,
     }
     if *standing != Standing::New || failure.finding().is_some() {
         write!(out, ", {}", handled.state())?;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::path::Path;
 
+use sim::internal::sweep::{is_variant, struck_points};
 use sim::{Case, FaultKind};
 
 use super::super::replay::ignoring;
@@ -39,8 +40,8 @@ impl Printer for Terminal<'_> {
     }
 
     fn replay_seed(&self, case: &Case) -> String {
-        // No seed expands to the case of a guided run.
-        match self.guided {
+        // No seed expands to the case of a guided run, or to a variant.
+        match self.guided || is_variant(case) {
             true => self.context.replay_line(Path::new("case.json")),
             false => self.context.replay_seed_line(case, &self.without),
         }
@@ -51,9 +52,14 @@ impl Printer for Terminal<'_> {
         let run = if campaign.guided { "guided run" } else { "seed" };
         let seen = match failed.hits {
             1 => String::new(),
-            hits => format!("; seen in {hits} of {} {run}s", report.seeds),
+            hits if campaign.guided => format!("; seen in {hits} of {} {run}s", report.seeds),
+            hits => format!("; seen in {hits} of {}", report.all_runs()),
         };
-        Some(format!("{run} {} of base {}{expected}{seen}", failed.index + 1, campaign.base))
+        let origin = format!("{run} {} of base {}", failed.index + 1, campaign.base);
+        Some(match struck_points(&failed.failure.stored.case).join(", and then at ") {
+            points if points.is_empty() => format!("{origin}{expected}{seen}"),
+            points => format!("by the sweep of {origin}, at {points}{expected}{seen}"),
+        })
     }
 
     fn problem(&self, problem: &Problem) {
@@ -105,7 +111,7 @@ impl Fuzzed<'_> {
         for handled in self.findings.failures() {
             let Err(error) = &handled.case else { continue };
             eprint!("sim: cannot write a case to {directory}: {error}\n{}", handled.case_text(&self.pipeline.finder));
-            if self.pipeline.campaign.guided {
+            if self.pipeline.campaign.guided || is_variant(&handled.failure.stored.case) {
                 eprintln!("sim: to replay this case, save it as case.json");
             }
         }
@@ -115,8 +121,8 @@ impl Fuzzed<'_> {
     pub(super) fn print_failures(&self) {
         for ScenarioResult { report, .. } in &self.findings.scenarios {
             for (known, Failed { failure, hits, .. }) in report.accepted() {
-                let Report { scenario, seeds, .. } = report;
-                eprintln!("sim: KNOWN {scenario}  {}  {hits} of {seeds} seeds  {known}", failure.signature);
+                let (scenario, runs) = (&report.scenario, report.all_runs());
+                eprintln!("sim: KNOWN {scenario}  {}  {hits} of {runs}  {known}", failure.signature);
                 self.replay_accepted(failure).iter().for_each(|replay| eprintln!("  replay: {replay}"));
             }
         }
@@ -127,9 +133,10 @@ impl Fuzzed<'_> {
         }
     }
 
-    /// An accepted failure has no file, and that of a guided run no seed either.
+    /// An accepted failure has no file, and that of a guided run or a variant no seed either.
     pub(super) fn replay_accepted(&self, failure: &Failure) -> Option<String> {
-        (!self.pipeline.campaign.guided).then(|| self.pipeline.printer.replay_seed(&failure.stored.case))
+        let case = &failure.stored.case;
+        (!self.pipeline.campaign.guided && !is_variant(case)).then(|| self.pipeline.printer.replay_seed(case))
     }
 
     /// Only a new failure gets its story, because the others would hide it.

@@ -59,8 +59,9 @@ impl Results {
             let _ = writeln!(text, "{:width$}{}", "total", total.text());
         }
         text.push('\n');
-        for Scenario { name, median_seed, .. } in &self.scenarios {
+        for Scenario { name, median_seed, rest, .. } in &self.scenarios {
             median_seed.iter().for_each(|median| _ = writeln!(text, "{name}: {median}"));
+            rest.get("sweep").into_iter().for_each(|it| _ = writeln!(text, "{name}: {}", string(it.get("line"))));
         }
         let known = self.scenarios.iter().flat_map(|scenario| &scenario.failures).filter(|it| it.known).count();
         let mut groups = self.groups();

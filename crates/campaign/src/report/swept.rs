@@ -1,0 +1,108 @@
+//! What a sweep has done, and what it has left.
+
+use std::collections::BTreeMap;
+use std::fmt::Write;
+
+use serde::{Deserialize, Serialize};
+use sim::internal::sweep::PointClass;
+use sim::{Hex, Outcome};
+
+use crate::run::Failure;
+use crate::sorting::sort_by_key;
+
+/// The results of the variants of a campaign. The other figures of its report are those of the fresh seeds, except for the failures.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Swept {
+    pub(crate) variants: u64,
+    /// The variants with a failure, and those of them with one that the scenario accepts.
+    pub(crate) failed: u64,
+    pub(crate) known: u64,
+    /// The sum of their digests.
+    digest: Hex,
+    /// By class, and the rarest first.
+    pub(crate) points: Vec<SweptPoint>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct SweptPoint {
+    pub(crate) class: PointClass,
+    pub(crate) point: String,
+    /// The number of its occurrences.
+    pub(crate) seen: u64,
+    /// How often each possible fault has struck it.
+    pub(crate) faults: BTreeMap<String, u64>,
+}
+
+/// The progress in one class of points.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct ClassTotal {
+    /// The points that some fault has struck, and all.
+    swept: u64,
+    known: u64,
+    /// The same for the pairs of a point and a fault.
+    swept_pairs: u64,
+    known_pairs: u64,
+}
+
+impl Swept {
+    pub(crate) fn take(&mut self, outcome: &Outcome, failure: Option<&Failure>) {
+        self.variants += 1;
+        self.failed += u64::from(failure.is_some());
+        self.known += u64::from(failure.is_some_and(|failure| failure.accepted().is_some()));
+        self.digest.0 = self.digest.0.wrapping_add(outcome.digest.as_u64());
+    }
+
+    /// Adds the sweep of a shard.
+    pub(super) fn merge(&mut self, other: &Swept) {
+        self.variants += other.variants;
+        self.failed += other.failed;
+        self.known += other.known;
+        self.digest.0 = self.digest.0.wrapping_add(other.digest.0);
+        self.add_points(other.points.iter().cloned());
+    }
+
+    /// Takes the union with further points.
+    pub(crate) fn add_points(&mut self, points: impl Iterator<Item = SweptPoint>) {
+        self.points.extend(points);
+        sort_by_key(&mut self.points, |point| (point.class, point.point.clone()));
+        self.points.dedup_by(|later, first| {
+            let is_same = (later.class, &later.point) == (first.class, &first.point);
+            if is_same {
+                first.seen += later.seen;
+                later.faults.iter().for_each(|(name, struck)| *first.faults.entry(name.clone()).or_default() += struck);
+            }
+            is_same
+        });
+        sort_by_key(&mut self.points, |point| (point.class, point.seen, point.point.clone()));
+    }
+
+    pub(crate) fn classes(&self) -> BTreeMap<PointClass, ClassTotal> {
+        let mut classes = BTreeMap::<PointClass, ClassTotal>::new();
+        for SweptPoint { class, faults, .. } in &self.points {
+            let (total, swept) = (classes.entry(*class).or_default(), faults.values().filter(|it| **it > 0).count());
+            total.swept += u64::from(swept > 0);
+            total.known += 1;
+            total.swept_pairs += swept as u64;
+            total.known_pairs += faults.len() as u64;
+        }
+        classes
+    }
+
+    /// Returns the progress in one line.
+    pub(crate) fn line(&self) -> String {
+        let classes = self.classes();
+        let mut line = format!("{} variants swept", self.variants);
+        for (position, (class, ClassTotal { swept, known, .. })) in classes.iter().enumerate() {
+            let _ = match position {
+                0 => write!(line, " {swept} of {known} points of {class}"),
+                _ => write!(line, ", {swept} of {known} of {class}"),
+            };
+        }
+        let (swept, known) =
+            classes.values().fold((0, 0), |(swept, known), it| (swept + it.swept_pairs, known + it.known_pairs));
+        match known {
+            0 => "the sweep has found no point at which a fault can strike".to_owned(),
+            _ => format!("{line}, with {swept} of their {known} faults"),
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! The order of the runs of a campaign: which one starts next, and how their results enter the report.
+//!
+//! Each run has a position. The variants of a sweep follow the last seed of their generation, and cannot start before all earlier runs
+//! have ended. A thread that would have to wait for them takes a later seed instead.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use super::Campaign;
+use crate::report::{HarnessError, Report, Run, Undecided};
+use crate::run::archive::{Explored, GENERATION};
+use crate::sweep::{Sweep, Variant};
+
+/// The distance between the positions of two seeds. The variants lie between them.
+const STRIDE: u64 = 1 << 20;
+
+/// A position that no run has.
+const NO_FAILURE: u64 = u64::MAX;
+
+/// The state shared by the workers.
+pub(super) struct Queue<'a> {
+    campaign: &'a Campaign,
+    /// The number of the seeds of this shard that have started.
+    pub(super) started: u64,
+    /// That number at the end of the current generation of a guided campaign.
+    pub(super) end: u64,
+    /// Its merged runs in this generation.
+    pub(super) explored: Vec<Explored>,
+    /// The runs that have started, and not ended.
+    pub(super) running: usize,
+    sweep: Option<Sweep<'a>>,
+    /// The variants that wait for a thread, with their positions.
+    ready: VecDeque<(u64, Variant)>,
+    /// The position of the last variant so far.
+    last_variant: u64,
+    /// The next position to merge into the report.
+    folded: u64,
+    /// The lowest failed position, if a failure ends the campaign. The watchdog abandons the runs of higher ones.
+    failed_at: Arc<AtomicU64>,
+    /// Finished positions, waiting for a lower one.
+    waiting: BTreeMap<u64, Result<Run, NoRun>>,
+    /// Whether the time or a signal has ended the campaign.
+    is_closed: bool,
+    /// Whether the merged runs end the campaign. Later runs do not count, even if they are finished.
+    is_enough: &'a (dyn Fn(&Report) -> bool + Sync),
+    pub(super) report: Report,
+}
+
+/// A run for a worker.
+pub(super) struct Task {
+    pub(super) position: u64,
+    /// The index of its seed in the campaign.
+    pub(super) index: u64,
+    pub(super) variant: Option<Variant>,
+    pub(super) failed_at: Arc<AtomicU64>,
+}
+
+/// The reason why a task has no run.
+pub(super) enum NoRun {
+    Error(HarnessError),
+    /// It took too long.
+    Abandoned(Undecided),
+    /// A signal or the failure at a lower position has ended the campaign.
+    Cancelled,
+}
+
+impl<'a> Queue<'a> {
+    pub(super) fn new(
+        campaign: &'a Campaign,
+        sweep: Option<Sweep<'a>>,
+        is_enough: &'a (dyn Fn(&Report) -> bool + Sync),
+        mut report: Report,
+    ) -> Queue<'a> {
+        report.swept = sweep.as_ref().map(|_| Default::default());
+        Queue {
+            campaign,
+            started: 0,
+            end: if campaign.guided { GENERATION } else { u64::MAX },
+            explored: Vec::new(),
+            running: 0,
+            sweep,
+            ready: VecDeque::new(),
+            last_variant: 0,
+            folded: 0,
+            failed_at: Arc::new(AtomicU64::new(NO_FAILURE)),
+            waiting: BTreeMap::new(),
+            is_closed: false,
+            is_enough,
+            report,
+        }
+    }
+
+    /// Returns the run with the lowest position that can start now.
+    pub(super) fn next(&mut self) -> Option<Task> {
+        if self.is_closed || (self.is_enough)(&self.report) {
+            return None;
+        }
+        let (position, index, variant) = match self.ready.pop_front() {
+            Some((position, variant)) => (position, variant.index, Some(variant)),
+            None => (self.started * STRIDE, self.index(self.started).filter(|_| self.started < self.end)?, None),
+        };
+        if position > self.failed_at.load(Ordering::Relaxed) {
+            return None;
+        }
+        self.started += u64::from(variant.is_none());
+        self.running += 1;
+        Some(Task { position, index, variant, failed_at: Arc::clone(&self.failed_at) })
+    }
+
+    /// Lets no further run start. The seeds that have overtaken a variant still count.
+    pub(super) fn close(&mut self) {
+        self.is_closed = true;
+        self.waiting.extend(self.ready.drain(..).map(|(position, _)| (position, Err(NoRun::Cancelled))));
+        self.fold();
+    }
+
+    pub(super) fn finish(&mut self, position: u64, run: Result<Run, NoRun>) {
+        let ends = match &run {
+            Ok(run) => run.failure.as_ref().is_some_and(|it| it.accepted().is_none()) && !self.campaign.keep_going,
+            // Runs after a harness error prove nothing.
+            Err(NoRun::Error(_)) => true,
+            Err(NoRun::Abandoned(_) | NoRun::Cancelled) => false,
+        };
+        if ends {
+            self.failed_at.fetch_min(position, Ordering::Relaxed);
+        }
+        self.waiting.insert(position, run);
+        self.fold();
+    }
+
+    pub(super) fn into_report(mut self) -> Report {
+        self.report.swept.iter_mut().zip(self.sweep).for_each(|(swept, sweep)| swept.add_points(sweep.points()));
+        self.report
+    }
+
+    /// Returns the index in the campaign of a seed of this shard, unless the campaign ends before it.
+    fn index(&self, number: u64) -> Option<u64> {
+        let Campaign { shard, seeds, .. } = self.campaign;
+        Some(shard.first + number * shard.of).filter(|index| seeds.is_none_or(|seeds| *index < seeds))
+    }
+
+    /// Merges finished runs in order, up to the lowest failed position.
+    fn fold(&mut self) {
+        while self.folded <= self.failed_at.load(Ordering::Relaxed) && !(self.is_enough)(&self.report) {
+            let Some(run) = self.waiting.remove(&self.folded) else { break };
+            match run {
+                Ok(run) => self.take(run),
+                Err(NoRun::Error(error)) => self.report.error = Some(error),
+                Err(NoRun::Abandoned(seed)) => {
+                    self.report.abandoned = Undecided::sum(self.report.abandoned.take(), Some(seed));
+                }
+                Err(NoRun::Cancelled) => {}
+            }
+            if self.folded.is_multiple_of(STRIDE) && !self.is_closed {
+                self.plan_variants(self.folded / STRIDE);
+            }
+            self.folded =
+                if self.folded < self.last_variant { self.folded + 1 } else { (self.folded | (STRIDE - 1)) + 1 };
+        }
+    }
+
+    fn take(&mut self, mut run: Run) {
+        self.explored.extend(run.explored.take());
+        match (&mut self.sweep, run.survey.take(), run.variant.take()) {
+            (Some(sweep), Some(survey), Some(variant)) => {
+                sweep.take_variant(&variant, &run.outcome, survey);
+                return self.report.take_variant(run, &variant);
+            }
+            (Some(sweep), Some(survey), None) => sweep.take_seed(run.index, survey),
+            _ => {}
+        }
+        self.report.take(run);
+    }
+
+    /// Plans the variants after a seed of this shard, if it is the last one of its generation.
+    fn plan_variants(&mut self, number: u64) {
+        let [own, next] = [number, number + 1].map(|number| self.index(number).map(Sweep::generation));
+        if let Some(sweep) = self.sweep.as_mut().filter(|_| own != next) {
+            let positions = self.folded + 1..self.folded + STRIDE;
+            self.ready.extend(positions.zip(sweep.plan(self.campaign.base.seed(0))));
+            self.last_variant = self.folded + self.ready.len() as u64;
+        }
+    }
+}

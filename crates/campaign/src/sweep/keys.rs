@@ -1,0 +1,123 @@
+//! Keeps the number of keys small, although a program prints or sends random text, or names each file anew.
+//!
+//! The keys form a tree of words, as in the log parser Drain. Where too many different words follow the same beginning, they count as
+//! one, and the key ends there. Random text never repeats, so a word that does is still admitted.
+
+use std::collections::BTreeMap;
+
+use sim::content_hash;
+
+/// The different words after one beginning, beyond which they are probably data.
+const BRANCHES_MAX: usize = 32;
+
+/// The words in a tree. With a small vocabulary, random text has few branches at each place, but has them at all places.
+const WORDS_MAX: usize = 4_096;
+
+/// The words that wait for their repetition.
+const STRANGERS_MAX: usize = 4_096;
+
+/// Stands for the rest of a key.
+const REST: &str = "…";
+
+#[derive(Default)]
+pub(super) struct Keys {
+    root: Word,
+    len: usize,
+    /// The round in which each of them was seen, by the hash of its key so far.
+    strangers: BTreeMap<u64, u64>,
+}
+
+#[derive(Default)]
+struct Word {
+    next: BTreeMap<String, Word>,
+    /// The round in which it was seen first, unless another one has had it too.
+    only_round: Option<u64>,
+    /// Whether it has had too many branches.
+    precedes_data: bool,
+}
+
+impl Keys {
+    /// Returns the key under which a key counts. Runs of the same round can share random text, because they share their boot.
+    ///
+    /// `forget` gets the beginning of the earlier keys that turn out to be data.
+    pub(super) fn add(&mut self, key: &str, round: u64, forget: &mut dyn FnMut(&str)) -> String {
+        let (mut at, mut start) = (&mut self.root, 0);
+        for text in key.split(' ') {
+            let (before, so_far) = (&key[..start], &key[..start + text.len()]);
+            if !at.next.contains_key(text) {
+                if !at.precedes_data && at.next.len() == BRANCHES_MAX {
+                    at.precedes_data = true;
+                    for (text, word) in at.next.extract_if(.., |_, word| word.only_round.is_some()) {
+                        let begun = format!("{before}{text}");
+                        self.strangers.extend(word.only_round.map(|round| (content_hash(begun.as_str()), round)));
+                        self.len -= word.len();
+                        forget(&begun);
+                    }
+                }
+                if self.strangers.len() >= STRANGERS_MAX {
+                    self.strangers.clear();
+                }
+                let is_data = at.precedes_data && *self.strangers.entry(content_hash(so_far)).or_insert(round) == round;
+                if is_data || self.len >= WORDS_MAX {
+                    return format!("{before}{REST}");
+                }
+                self.len += 1;
+            }
+            at = at.next.entry(text.to_owned()).or_insert_with(|| Word { only_round: Some(round), ..Word::default() });
+            at.only_round.take_if(|first| *first != round);
+            start += text.len() + 1;
+        }
+        key.to_owned()
+    }
+}
+
+impl Word {
+    fn len(&self) -> usize {
+        1 + self.next.values().map(Word::len).sum::<usize>()
+    }
+}
+
+/// Whether a key has these words first.
+pub(super) fn begins_with(key: &str, words: &str) -> bool {
+    key.strip_prefix(words).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    /// Returns the keys that remain of these, which come with their rounds.
+    fn kept(all: impl Iterator<Item = (String, u64)>) -> BTreeSet<String> {
+        let (mut keys, mut kept) = (Keys::default(), BTreeSet::<String>::new());
+        for (key, round) in all {
+            let key = keys.add(&key, round, &mut |begun| kept.retain(|key| !begins_with(key, begun)));
+            kept.insert(key);
+        }
+        kept
+    }
+
+    #[test]
+    fn random_words_become_one_key_and_leave_the_others_alone() {
+        let noise = (0..10_000).map(|number| (format!("got w{number} from x{number}"), number / 100));
+        let real = ["saved a snapshot", "got nothing"].map(|key| [(key.to_owned(), 100), (key.to_owned(), 101)]);
+        let keys = kept(noise.chain(real.concat()));
+        assert_eq!(Vec::from_iter(keys), ["got nothing", "got …", "saved a snapshot"]);
+    }
+
+    #[test]
+    fn many_words_that_repeat_keep_their_keys() {
+        let keys = kept((0..2).flat_map(|round| (0..100).map(move |number| (format!("log w{number} done"), round))));
+        assert_eq!(keys.iter().filter(|key| key.ends_with(" done")).count(), 100);
+    }
+
+    #[test]
+    fn random_sentences_of_few_words_stay_within_the_limit() {
+        let sentence =
+            |number: u64| (0..8).map(|at| format!("w{}", sim::mix(number, at) % 16)).collect::<Vec<_>>().join(" ");
+        let [some, more] =
+            [20_000, 40_000].map(|count| kept((0..count).map(|number| (sentence(number), number))).len());
+        assert!(some <= more && more <= 2 * WORDS_MAX, "{some}, {more}");
+    }
+}
