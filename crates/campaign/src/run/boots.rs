@@ -26,6 +26,16 @@ fn boot_of(index: u64) -> u64 {
     round + u64::from(index == round * round)
 }
 
+/// Whether the seed at an index is the first one with its boot seed.
+pub(crate) fn boots(index: u64) -> bool {
+    boot_of(index) > index.isqrt()
+}
+
+/// Whether a sweep still has the recording of the seed at an index, when the seed at the `latest` one has begun.
+pub(crate) fn is_recorded(index: u64, latest: u64) -> bool {
+    boot_of(index) + 1 >= latest.isqrt()
+}
+
 /// The snapshots of a campaign.
 pub(crate) struct Boots {
     memos: Mutex<BTreeMap<u64, Memo>>,

@@ -18,6 +18,7 @@ use sim::{Case, Expansion, Hex, ItemOutcome, Outcome, Seed, Spec, Time, content_
 
 use self::keys::{Keys, begins_with};
 use crate::report::swept::SweptPoint;
+use crate::run::boots;
 use crate::sorting::sort_by_key;
 
 /// The occurrences of a point that are kept from fresh seeds. The latest ones still have their snapshots.
@@ -26,8 +27,8 @@ const PLACES_OF_SEEDS: usize = 2;
 /// The most variants for each fresh seed, however little they cost.
 const VARIANTS_PER_SEED_MAX: u64 = 16;
 
-/// A variant replays the processes that were alive at its point, from their last snapshots. That is about this part of the work so far.
-const REPLAYED_PART: u64 = 3;
+/// The usual length of a variant after its point.
+const TAIL_MS: u64 = 6_000;
 
 /// The state of a sweep.
 pub(crate) struct Sweep<'a> {
@@ -40,6 +41,9 @@ pub(crate) struct Sweep<'a> {
     variants: Account,
     /// The variants so far, with those that still run.
     planned: u64,
+    /// The index of the last seed, and the work of a shared warm-up.
+    latest: u64,
+    boot_work: u64,
 }
 
 #[derive(Default)]
@@ -77,8 +81,17 @@ struct Place {
     /// The index of the seed of this run.
     index: u64,
     at: Occurrence,
+    /// The estimated work of a variant after it.
+    tail: u64,
     /// The strikes that it admits, and has not had.
     open: Vec<usize>,
+}
+
+/// The variants of one generation, while they are planned.
+struct Batch<'a> {
+    /// The seed of the campaign.
+    base: Seed,
+    planned: &'a [Variant],
 }
 
 /// A run that strikes one point.
@@ -86,7 +99,10 @@ pub(crate) struct Variant {
     pub(crate) case: Case,
     /// The index of its seed in the campaign.
     pub(crate) index: u64,
+    base: Arc<Base>,
     at: Occurrence,
+    /// The estimated work of reaching it.
+    approach: u64,
     /// The key under which the point counts, and the position of the strike.
     key: String,
     strike: usize,
@@ -98,6 +114,9 @@ pub(crate) struct Variant {
 /// What a run tells the sweep.
 pub(crate) struct Survey {
     work: u64,
+    boot_work: u64,
+    /// The work of a tail at the pace of this run.
+    tail: u64,
     /// None after a failure, which most variants would only repeat.
     base: Option<Base>,
     points: Vec<(Occurrence, u64)>,
@@ -106,7 +125,15 @@ pub(crate) struct Survey {
 impl Survey {
     pub(crate) fn new(case: Case, outcome: &Outcome, log: &PointLog) -> Survey {
         let base = || Base::new(case.with_learned(outcome), &outcome.items, outcome.plan_origin());
-        Survey { work: log.work(), base: outcome.violation().is_none().then(base), points: log.take() }
+        let tail =
+            log.work() * TAIL_MS / (outcome.plan_time(outcome.time).as_duration().as_millis() as u64).max(TAIL_MS);
+        Survey {
+            tail,
+            work: log.work(),
+            boot_work: log.boot_work(),
+            base: outcome.violation().is_none().then(base),
+            points: log.take(),
+        }
     }
 }
 
@@ -127,7 +154,17 @@ impl<'a> Sweep<'a> {
     pub(crate) fn new(spec: &'a Spec, expansion: &Expansion) -> Option<Sweep<'a>> {
         let strikes = Some(Strike::all(spec, expansion)).filter(|strikes| !strikes.is_empty())?;
         let (charges, seeds, variants) = (vec![0; strikes.len()], Account::default(), Account::default());
-        Some(Sweep { spec, strikes, charges, kinds: BTreeMap::new(), seeds, variants, planned: 0 })
+        Some(Sweep {
+            spec,
+            strikes,
+            charges,
+            kinds: BTreeMap::new(),
+            seeds,
+            variants,
+            planned: 0,
+            latest: 0,
+            boot_work: 0,
+        })
     }
 
     /// Returns the generation of the seed at an index. Two of them make a [round](crate::run::boots) of seeds with one boot.
@@ -137,7 +174,8 @@ impl<'a> Sweep<'a> {
 
     /// Takes the next fresh seed.
     pub(crate) fn take_seed(&mut self, index: u64, survey: Survey) {
-        self.seeds.add(survey.work);
+        self.seeds.add(survey.work + if boots::boots(index) { survey.boot_work } else { 0 });
+        (self.latest, self.boot_work) = (index, self.boot_work.max(survey.boot_work));
         self.take_points(index, survey, |point, place| {
             point.of_seeds.drain(..(point.of_seeds.len() + 1).saturating_sub(PLACES_OF_SEEDS));
             point.of_seeds.push(place);
@@ -146,8 +184,8 @@ impl<'a> Sweep<'a> {
 
     /// Takes the next variant.
     pub(crate) fn take_variant(&mut self, variant: &Variant, outcome: &Outcome, survey: Survey) {
-        let Variant { index, at, key, strike, item, .. } = variant;
-        self.variants.add(survey.work.saturating_sub(at.work()) + at.work() / REPLAYED_PART);
+        let Variant { index, at, approach, key, strike, item, .. } = variant;
+        self.variants.add(survey.work.saturating_sub(at.work()) + approach);
         let point = self.kinds.get_mut(&at.kind()).and_then(|kind| kind.points.get_mut(key));
         if let Some(tries) = point.and_then(|point| point.tries.get_mut(strike)) {
             tries.struck += u64::from(matches!(outcome.items[*item], ItemOutcome::Fired(_)));
@@ -155,7 +193,7 @@ impl<'a> Sweep<'a> {
         self.take_points(*index, survey, |point, place| point.of_variant = Some(place));
     }
 
-    fn take_points(&mut self, index: u64, Survey { base, points, .. }: Survey, keep: fn(&mut Point, Place)) {
+    fn take_points(&mut self, index: u64, Survey { tail, base, points, .. }: Survey, keep: fn(&mut Point, Place)) {
         let base = base.map(Arc::new);
         for (at, count) in points {
             let Kind { keys, points } = self.kinds.entry(at.kind()).or_default();
@@ -167,7 +205,7 @@ impl<'a> Sweep<'a> {
             let open: Vec<usize> = (0..self.strikes.len()).filter(admits).collect();
             open.iter().for_each(|strike| _ = point.tries.entry(*strike).or_default());
             if !open.is_empty() {
-                keep(point, Place { base: Arc::clone(base), index, at, open });
+                keep(point, Place { base: Arc::clone(base), index, at, tail, open });
             }
         }
     }
@@ -180,44 +218,59 @@ impl<'a> Sweep<'a> {
         let mean = (variants.work + work / (3 * seeds).max(1)) / (variants.runs + 1);
         let affordable = work.saturating_sub(variants.work) / mean.max(1);
         let count = affordable.min((seeds * VARIANTS_PER_SEED_MAX).saturating_sub(self.planned));
-        let mut planned: Vec<Variant> = (0..count).map_while(|_| self.next_variant(base)).collect();
+        let mut planned = Vec::new();
+        while (planned.len() as u64) < count
+            && let Some(variant) = self.next_variant(&Batch { base, planned: &planned })
+        {
+            planned.push(variant);
+        }
         sort_by_key(&mut planned, |variant| (variant.index, variant.at.time()));
         planned
     }
 
     /// The strikes take turns by their weights, so a kind of point with many keys starves no other one. A repetition is charged more,
     /// which leaves more to the strikes that still have new points.
-    fn next_variant(&mut self, base: Seed) -> Option<Variant> {
+    fn next_variant(&mut self, batch: &Batch<'_>) -> Option<Variant> {
         let mut turns: Vec<usize> = (0..self.strikes.len()).collect();
         sort_by_key(&mut turns, |strike| (self.charges[*strike] + 1) * 1_000 / self.strikes[*strike].weight);
-        let (strike, key) = turns.into_iter().find_map(|strike| Some((strike, self.next_point(strike, base)?)))?;
-        let point = self.kinds.get_mut(&self.strikes[strike].kind)?.points.get_mut(&key)?;
-        let tries = point.tries.entry(strike).or_default();
+        let (strike, (key, place)) = turns.into_iter().find_map(|it| Some((it, self.next_place(it, batch)?)))?;
+        let (key, approach) = (key.to_owned(), self.approach(place, batch));
+        let (base, index, at) = (Arc::clone(&place.base), place.index, place.at.clone());
+
+        let point = self.kinds.get_mut(&at.kind())?.points.get_mut(&key)?;
+        let places = point.of_seeds.iter_mut().chain(&mut point.of_variant);
+        places.filter(|it| Arc::ptr_eq(&it.base, &base)).for_each(|it| it.open.retain(|other| *other != strike));
+        let tries = point.tries.get_mut(&strike)?;
         self.charges[strike] += 2 + tries.planned;
         tries.planned += 1;
-        // Every other try takes a variant, which has had a fault just before.
-        let prefers_variant = tries.planned.is_multiple_of(2);
-        let places =
-            point.of_seeds.iter_mut().map(|it| (false, it)).chain(point.of_variant.iter_mut().map(|it| (true, it)));
-        let open = places.filter(|(_, place)| place.open.contains(&strike));
-        let (_, place) = open.min_by_key(|(is_variant, place)| (*is_variant != prefers_variant, place.at.work()))?;
-        place.open.retain(|other| *other != strike);
-
         self.planned += 1;
-        let seed = Hex(mix(mix(base.0, place.index), self.planned));
-        let (case, item) = place.base.variant(self.spec, &place.at, &self.strikes[strike], seed);
-        Some(Variant { case, index: place.index, at: place.at.clone(), key, strike, item, seed })
+
+        let seed = Hex(mix(mix(batch.base.0, index), self.planned));
+        let (case, item) = base.variant(self.spec, &at, &self.strikes[strike], seed);
+        Some(Variant { case, index, base, at, approach, key, strike, item, seed })
     }
 
-    /// Returns the point that a strike has tried least, and among those the rarest.
-    fn next_point(&self, strike: usize, base: Seed) -> Option<String> {
+    /// Returns the point that a strike has tried least, and among those the rarest one for its cost, with the place to strike.
+    fn next_place(&self, strike: usize, batch: &Batch<'_>) -> Option<(&str, &Place)> {
         let points = self.kinds.get(&self.strikes[strike].kind)?.points.iter();
-        let is_open =
-            |point: &Point| point.of_seeds.iter().chain(&point.of_variant).any(|it| it.open.contains(&strike));
-        let rank = |(key, point): &(&String, &Point)| {
-            (point.tries[&strike].planned, point.seen, mix(base.0, content_hash(&(key, strike))))
+        let places = points.flat_map(|(key, point)| {
+            let open = point.of_seeds.iter().chain(&point.of_variant).filter(|place| place.open.contains(&strike));
+            open.map(move |place| (key.as_str(), point, place))
+        });
+        let rank = |(key, point, place): &(&str, &Point, &Place)| {
+            // Counts span many more orders of magnitude than costs do.
+            let price = u128::from(point.seen) * u128::from(place.tail + self.approach(place, batch)).pow(2);
+            // All that a first boot does is rare, and cold starts are full of faults anyway.
+            (point.tries[&strike].planned, place.base.is_cold(), price, mix(batch.base.0, content_hash(&(key, strike))))
         };
-        points.filter(|(_, point)| is_open(point)).min_by_key(rank).map(|(key, _)| key.clone())
+        places.min_by_key(rank).map(|(key, _, place)| (key, place))
+    }
+
+    /// Estimates the work of reaching a place: a replay from the nearest snapshot, or the whole run so far.
+    fn approach(&self, Place { base, index, at, .. }: &Place, batch: &Batch<'_>) -> u64 {
+        let alone = if boots::is_recorded(*index, self.latest) { at.live_work() } else { self.boot_work + at.work() };
+        let others = batch.planned.iter().filter(|other| Arc::ptr_eq(&other.base, base));
+        others.map(|other| other.at.work().abs_diff(at.work())).fold(alone, u64::min)
     }
 
     /// Returns the points at which some fault can strike.

@@ -82,6 +82,7 @@ pub struct Occurrence {
     /// The faults that the survival budget would allow there, for the subject and for its peer.
     pub(crate) allowed: [FaultKinds; 2],
     pub(crate) work: u64,
+    pub(crate) live_work: u64,
 }
 
 impl PointKind {
@@ -136,5 +137,10 @@ impl Occurrence {
     /// The [work](crate::internal::sweep::add_work) of the run before it.
     pub fn work(&self) -> u64 {
         self.work
+    }
+
+    /// The part of that work that the present processes have done. A variant replays no others.
+    pub fn live_work(&self) -> u64 {
+        self.live_work
     }
 }

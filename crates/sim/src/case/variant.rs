@@ -1,6 +1,6 @@
 //! Variants: the case of an earlier run up to one of its [points](super::point), one more fault, and a short tail.
 
-use std::ops::RangeInclusive;
+use std::ops::{Range, RangeInclusive};
 
 use super::model::{Action, Cue, Item, Onset, Plan, Trigger};
 use super::operator::Site;
@@ -19,12 +19,15 @@ const SECOND: u64 = 1_000_000_000;
 /// The time until a node restarts. Its peers notice the shorter outages only by their connections.
 const DOWN_NS: RangeInclusive<u64> = 100 * MILLISECOND..=1_500 * MILLISECOND;
 /// The length of a fault that must outlast a timeout, if the scenario names none.
-const LONG_NS: RangeInclusive<u64> = 10 * SECOND..=20 * SECOND;
+const LONG_NS: RangeInclusive<u64> = 8 * SECOND..=16 * SECOND;
 /// The shortest disk errors fail only the sync at the point.
 const ERROR_NS: RangeInclusive<u64> = MILLISECOND..=64 * MILLISECOND;
 
 /// The time from the end of the fault to the heal. Later variants strike the recovery within it.
 const RECOVERY_NS: u64 = 2 * SECOND;
+
+/// During the fault, the gap between two operations is at least this part of their distance from its start or its end.
+const THINNING: u32 = 4;
 
 /// A node learns of the heal this long before it. With an earlier heal, the run could part from its base before the point.
 pub const HEAL_HORIZON_NS: u64 = 3 * SECOND;
@@ -184,6 +187,11 @@ impl Base {
         Base { case, items }
     }
 
+    /// Whether its faults begin with the first boot.
+    pub fn is_cold(&self) -> bool {
+        self.case.warm_up().is_none()
+    }
+
     /// Whether a variant can have this fault at this occurrence.
     pub fn admits(&self, spec: &Spec, at: &Occurrence, strike: &Strike) -> bool {
         let own = || self.before(at).filter(|item| ids::SWEPT.contains(&item.id));
@@ -200,10 +208,11 @@ impl Base {
     pub fn variant(&self, spec: &Spec, at: &Occurrence, strike: &Strike, seed: Seed) -> (Case, usize) {
         let (mut case, plans) = (self.case.clone(), plans(spec));
         let added = self.items_of(spec, at, strike.blow, &mut Stream::new(seed, "sweep", "lengths"));
-        let end = |item: &Item| item.onset.time.max(at.time).plus_nanos(item.lasts_ns.unwrap_or(0) + RECOVERY_NS);
+        let end = |item: &Item| item.onset.time.max(at.time).plus_nanos(item.lasts_ns.unwrap_or(0));
+        let fault = at.time..added.iter().map(end).fold(at.time, Time::max);
         // A program in Rust learns the time of the heal at its boot, and paces its clients by it.
         let heal = match plans.is_of_file() {
-            true => added.iter().map(end).fold(at.time.plus_nanos(HEAL_HORIZON_NS), Time::max),
+            true => fault.end.plus_nanos(RECOVERY_NS).max(at.time.plus_nanos(HEAL_HORIZON_NS)),
             false => case.plan.heal.at_ns,
         };
         let mut items: Vec<Item> = self.before(at).cloned().collect();
@@ -213,7 +222,7 @@ impl Base {
         items.extend(added.into_iter().map(|item| Item { id: free.next().expect("the base admits it"), ..item }));
         case.plan.heal.at_ns = heal;
         case.plan = Plan { heal: case.plan.heal, items }.encode();
-        case.workload.clients.iter_mut().for_each(|load| end_load(load, heal));
+        case.workload.clients.iter_mut().for_each(|load| thin_load(load, &fault, heal));
         (case, position)
     }
 
@@ -284,10 +293,20 @@ fn plans(spec: &Spec) -> Plans {
     spec.faults.plans.expect("only hosted programs have points")
 }
 
-/// Removes the operations that are planned for the time after the heal.
-fn end_load(load: &mut ClientLoad, heal: Time) {
+/// Removes the operations that are planned for the time after the heal, and most of those in the middle of a long fault.
+fn thin_load(load: &mut ClientLoad, fault: &Range<Time>, heal: Time) {
     if let Some((&end, _)) = load.starts_ns.iter().find(|(_, start)| **start >= heal) {
         load.operations = end;
         load.starts_ns.split_off(&end);
+        load.omitted.retain(|ordinal| *ordinal < end);
     }
+    let mut last = fault.start;
+    let thinned = load.starts_ns.extract_if(.., |_, start| {
+        let is_close =
+            fault.contains(start) && (*start - last) * THINNING < (*start - fault.start).min(fault.end - *start);
+        last = if is_close { last } else { *start };
+        is_close
+    });
+    load.omitted.extend(thinned.map(|(ordinal, _)| ordinal));
+    load.omitted.sort_unstable();
 }

@@ -11,7 +11,7 @@ use crate::vocabulary::{Seed, Time, below, content_hash, mix};
 const KEYS_MAX: usize = 1_024;
 
 /// The k-th occurrence of a key replaces the kept one with a chance of 1 in this many times k. An early one costs less to reach.
-const EARLY_BIAS: u64 = 2;
+const EARLY_BIAS: u64 = 3;
 
 /// A constant of the [context](crate::RunContext) of one run, which receives its points.
 #[derive(Debug)]
@@ -21,6 +21,7 @@ pub struct PointLog {
     /// The points before this time of the plan are those of another run.
     from: Time,
     work: AtomicU64,
+    boot_work: AtomicU64,
     keys: Mutex<[BTreeMap<String, Key>; PointKind::COUNT]>,
 }
 
@@ -38,12 +39,17 @@ struct Key {
 impl PointLog {
     /// Creates a log for the points from this time of the plan on.
     pub fn new(seed: Seed, from: Time) -> PointLog {
-        PointLog { seed, from, work: AtomicU64::new(0), keys: Mutex::default() }
+        PointLog { seed, from, work: AtomicU64::new(0), boot_work: AtomicU64::new(0), keys: Mutex::default() }
     }
 
-    /// The [work](crate::internal::sweep::add_work) of the run.
+    /// The [work](crate::internal::sweep::add_work) of the run, without that of a shared warm-up.
     pub fn work(&self) -> u64 {
         self.work.load(Ordering::Relaxed)
+    }
+
+    /// The work of that warm-up.
+    pub fn boot_work(&self) -> u64 {
+        self.boot_work.load(Ordering::Relaxed)
     }
 
     /// Takes one occurrence of each key, with the number of all.
@@ -54,12 +60,12 @@ impl PointLog {
 
     /// Forgets an earlier attempt at the run.
     pub(crate) fn clear(&self) {
-        self.work.store(0, Ordering::Relaxed);
+        [&self.work, &self.boot_work].into_iter().for_each(|work| work.store(0, Ordering::Relaxed));
         *self.keys() = Default::default();
     }
 
-    pub(crate) fn add_work(&self, work: u64) {
-        self.work.fetch_add(work, Ordering::Relaxed);
+    pub(crate) fn add_work(&self, work: u64, is_shared: bool) {
+        if is_shared { &self.boot_work } else { &self.work }.fetch_add(work, Ordering::Relaxed);
     }
 
     /// Counts a passage. If the log keeps it, `describe` gets its [`Occurrence::from`] and [`Occurrence::nth`].

@@ -49,6 +49,8 @@ pub(crate) struct HostState {
     pub(crate) role: Option<(&'static str, Time)>,
     pub(crate) task: Option<Task>,
     pub(crate) interference: Option<Interference>,
+    /// An incarnation, and its [work](crate::internal::sweep::add_work) since its boot or the end of a shared warm-up.
+    pub(crate) work: (u32, u64),
 
     /// Whether this incarnation is the first one with its disk.
     pub(crate) has_new_disk: bool,

@@ -19,10 +19,13 @@ pub fn pass_point<P: Protocol>(io: &mut Io<'_, P>, passage: impl FnOnce(Option<&
     }
 }
 
-/// Adds to the work of the run: a count that grows as its CPU time does, but is the same on each machine. A shared warm-up is none.
-pub fn add_work<P: Protocol>(io: &Io<'_, P>, work: u64) {
-    if let Some(log) = io.cluster.point_log.as_ref().filter(|_| !io.follows_boot_seed()) {
-        log.add_work(work);
+/// Adds to the work of the run: a count that grows as its CPU time does, but is the same on each machine.
+pub fn add_work<P: Protocol>(io: &mut Io<'_, P>, work: u64) {
+    if let Some(log) = &io.cluster.point_log {
+        log.add_work(work, io.follows_boot_seed());
+        let (incarnation, before) = io.host.work;
+        let is_kept = incarnation == io.host.incarnation && !io.follows_boot_seed();
+        io.host.work = (io.host.incarnation, if is_kept { before + work } else { work });
     }
 }
 

@@ -64,7 +64,8 @@ impl dyn Shell {
             let peer = passage.peer.and_then(|peer| self.slot(peer));
             let allowed =
                 [Some(slot), peer].map(|slot| slot.map_or(FaultKinds::NONE, |slot| self.allowed_faults(slot)));
-            Occurrence { passage: passage.clone(), subject: self.id(slot), time, from, nth, allowed, work: log.work() }
+            let (work, live_work) = (log.work(), self.hosts.iter().map(|host| host.state.work.1).sum());
+            Occurrence { passage: passage.clone(), subject: self.id(slot), time, from, nth, allowed, work, live_work }
         });
     }
 

@@ -408,6 +408,7 @@ impl Host {
                 role: None,
                 task: None,
                 interference: None,
+                work: (0, 0),
 
                 has_new_disk: false,
                 installed: Vec::new(),

@@ -1,5 +1,7 @@
 //! Finds the requests and answers in the bytes of a TCP connection. It knows no protocol, only who has written last.
 
+use std::mem;
+
 use serde::{Deserialize, Serialize};
 
 use super::transport::Transport;
@@ -14,36 +16,55 @@ const GAP_NS: u64 = MILLISECOND_NS;
 
 #[derive(Default, Serialize, Deserialize)]
 pub struct Dialogue {
-    /// The first bytes that have arrived since the last write, and the number of all.
-    heard: Vec<u8>,
-    heard_len: usize,
+    /// What has arrived since the last write.
+    heard: Head,
+    /// A message whose head a short write has cut. A part of a head would look like a new kind of message.
+    unfinished: Option<(Turn, Head)>,
     /// The time from which a write begins a message, even if nothing has arrived.
     silent_from_ns: u64,
     /// Whether the last write has left bytes behind.
     is_cut: bool,
 }
 
+/// The first bytes of a message, and the number of all.
+#[derive(Default, Serialize, Deserialize)]
+struct Head {
+    bytes: Vec<u8>,
+    len: usize,
+}
+
+impl Head {
+    fn add(&mut self, bytes: &[u8]) {
+        self.bytes.extend_from_slice(&bytes[..bytes.len().min(HEAD_MAX - self.bytes.len())]);
+        self.len += bytes.len();
+    }
+}
+
 impl Dialogue {
     pub fn hear(&mut self, bytes: &[u8]) {
-        self.heard.extend(bytes.iter().take(HEAD_MAX - self.heard.len()));
-        self.heard_len += bytes.len();
+        self.heard.add(bytes);
     }
 
-    /// Takes the accepted bytes of a write, and tells the engine if they begin a message.
+    /// Takes the accepted bytes of a write, and tells the engine if they complete the head of a message.
     pub fn say(&mut self, bytes: &[u8], left: usize, transport: &Transport, base: &mut Base) {
-        let begins = !self.is_cut && (self.heard_len > 0 || base.now() >= self.silent_from_ns);
-        if begins && !bytes.is_empty() && !transport.is_local() {
-            let (connection, is_opener) = transport.side;
-            let own = (&bytes[..bytes.len().min(HEAD_MAX)], bytes.len() + left);
-            let (turn, (head, len)) = match (is_opener, self.heard_len) {
-                (true, _) => (Turn::Request, own),
-                (false, 0) => (Turn::Push, own),
-                (false, _) => (Turn::Answer, (&self.heard[..], self.heard_len)),
-            };
-            let (peer, head, len) = (transport.peer, head.to_vec(), len.try_into().unwrap_or(u32::MAX));
-            base.outputs.push(Output::Message(Message { peer, connection, turn, head, len }));
+        let (heard, (connection, is_opener)) = (mem::take(&mut self.heard), transport.side);
+        let begins = !self.is_cut && (heard.len > 0 || base.now() >= self.silent_from_ns);
+        (self.silent_from_ns, self.is_cut) = (base.now() + GAP_NS, left > 0);
+        let (turn, mut head) = match self.unfinished.take() {
+            Some(unfinished) => unfinished,
+            None if !begins || bytes.is_empty() || transport.is_local() => return,
+            None if is_opener => (Turn::Request, Head::default()),
+            None if heard.len == 0 => (Turn::Push, Head::default()),
+            None => (Turn::Answer, heard),
+        };
+        if turn != Turn::Answer {
+            head.add(bytes);
+            if left > 0 && head.len < HEAD_MAX {
+                return self.unfinished = Some((turn, head));
+            }
+            head.len += left;
         }
-        self.heard.clear();
-        (self.heard_len, self.silent_from_ns, self.is_cut) = (0, base.now() + GAP_NS, left > 0);
+        let (peer, len) = (transport.peer, head.len.try_into().unwrap_or(u32::MAX));
+        base.outputs.push(Output::Message(Message { peer, connection, turn, head: head.bytes, len }));
     }
 }
