@@ -164,7 +164,13 @@ impl Pipeline<'_> {
         let _phase =
             self.watchdog.progress().phase(format!("{}: running the failures of the last campaign", scenario.name()));
         let (range, options) = (self.campaign.base.to_string(), self.options.clone());
-        let evidence = Evidence { range, options, seeds: report.runs(), clean: report.clean_seeds() };
+        let evidence = Evidence {
+            range,
+            options,
+            seeds: report.runs(),
+            clean: report.clean_seeds(),
+            clean_swept: report.clean_swept_runs(),
+        };
         let open = self.previous.histories(scenario.name()).filter(|old| !old.is_closed(&evidence));
         let (mut earlier, mut compared): (Vec<History>, _) = (open.cloned().collect(), Compared::default());
         for failed in report.unaccepted() {

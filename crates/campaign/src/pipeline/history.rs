@@ -5,6 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use sim::Seed;
+use sim::internal::sweep::is_variant;
 
 use crate::report::silence::RULE_OF_THREE;
 use crate::run::{Expect, Failure, FailureKey, StoredCase};
@@ -37,6 +38,8 @@ pub(crate) struct Evidence {
     pub(crate) options: Vec<String>,
     pub(crate) seeds: u64,
     pub(crate) clean: u64,
+    /// The clean runs of a campaign with a sweep. Seeds alone say nothing about a bug that only a variant has shown.
+    pub(crate) clean_swept: u64,
 }
 
 /// A failure of an earlier campaign that neither its case nor a fresh seed shows now.
@@ -86,7 +89,8 @@ impl History {
 
     /// Adds a campaign after the fix.
     pub(crate) fn add_clean(&mut self, evidence: &Evidence) {
-        let clean = if self.options == evidence.options { evidence.clean } else { 0 };
+        let clean = if is_variant(&self.case.case) { evidence.clean_swept } else { evidence.clean };
+        let clean = if self.options == evidence.options { clean } else { 0 };
         let known = self.clean.entry(evidence.range.clone()).or_default();
         *known = clean.max(*known);
     }

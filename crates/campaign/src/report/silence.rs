@@ -13,7 +13,14 @@ impl Report {
             return 0;
         }
         let undecided = self.undecided.as_ref().map_or(0, |undecided| undecided.runs);
+        let undecided = undecided.saturating_sub(self.swept.as_ref().map_or(0, |swept| swept.undecided));
         self.behaviours.seeds().saturating_sub(self.failed_seeds() + undecided)
+    }
+
+    /// Returns the same for the seeds and the variants of a sweep together, and 0 without a sweep.
+    pub(crate) fn clean_swept_runs(&self) -> u64 {
+        let swept = self.swept.as_ref().filter(|_| self.clean_seeds() > 0);
+        swept.map_or(0, |swept| self.clean_seeds() + swept.variants.saturating_sub(swept.failed + swept.undecided))
     }
 
     /// Returns sentences about further seeds: the chance of a new behaviour, and a bound on the rate of failures if there was none.

@@ -5,7 +5,7 @@ use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
 use sim::internal::sweep::PointClass;
-use sim::{Hex, Outcome};
+use sim::{End, Hex, Outcome};
 
 use crate::run::Failure;
 use crate::sorting::sort_by_key;
@@ -17,6 +17,8 @@ pub(crate) struct Swept {
     /// The variants with a failure, and those of them with one that the scenario accepts.
     pub(crate) failed: u64,
     pub(crate) known: u64,
+    /// The variants without a verdict.
+    pub(crate) undecided: u64,
     /// The sum of their digests.
     digest: Hex,
     /// By class, and the rarest first.
@@ -49,6 +51,7 @@ impl Swept {
         self.variants += 1;
         self.failed += u64::from(failure.is_some());
         self.known += u64::from(failure.is_some_and(|failure| failure.accepted().is_some()));
+        self.undecided += u64::from(matches!(outcome.end, End::Undecided(_)));
         self.digest.0 = self.digest.0.wrapping_add(outcome.digest.as_u64());
     }
 
@@ -57,6 +60,7 @@ impl Swept {
         self.variants += other.variants;
         self.failed += other.failed;
         self.known += other.known;
+        self.undecided += other.undecided;
         self.digest.0 = self.digest.0.wrapping_add(other.digest.0);
         self.add_points(other.points.iter().cloned());
     }
@@ -91,7 +95,7 @@ impl Swept {
     /// Returns the progress in one line.
     pub(crate) fn line(&self) -> String {
         let classes = self.classes();
-        let mut line = format!("{} variants swept", self.variants);
+        let mut line = format!("{} variant{} swept", self.variants, if self.variants == 1 { "" } else { "s" });
         for (position, (class, ClassTotal { swept, known, .. })) in classes.iter().enumerate() {
             let _ = match position {
                 0 => write!(line, " {swept} of {known} points of {class}"),

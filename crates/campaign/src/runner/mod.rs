@@ -398,12 +398,12 @@ impl<'b> Worker<'_, 'b> {
 
     /// Returns false if the campaign is over.
     fn run_next(&self, witness: Option<&OnceLock<Witness>>) -> bool {
-        let Some(Task { position, index, variant, failed_at }) = self.next() else { return false };
+        let Some(Task { position, index, mut variant, failed_at }) = self.next() else { return false };
         let _running = Running(self);
         let (scenario, time) = (self.runs.scenario, (self.control.seed_time)(self.started.elapsed()));
         let is_needless = move || position > failed_at.load(Ordering::Relaxed);
         let is_cancelled = is_needless.clone();
-        let run = within(move |age| age >= time || is_cancelled(), || self.run(index, variant.as_ref()));
+        let run = within(move |age| age >= time || is_cancelled(), || self.run(index, variant.as_mut()));
         if let (Some(witness), Ok(run), None) = (witness, &run, &variant) {
             witness.get_or_init(|| Witness::of(index, run));
         }
@@ -434,11 +434,15 @@ impl<'b> Worker<'_, 'b> {
         true
     }
 
-    fn run(&self, index: u64, variant: Option<&Variant>) -> Result<Run, RunError> {
+    fn run(&self, index: u64, variant: Option<&mut Variant>) -> Result<Run, RunError> {
         let Worker { campaign, runs, archive, boots, .. } = *self;
         if let Some(variant) = variant {
-            let run = || campaign.run_case(runs, variant.case.clone(), index, Some(variant.log()));
-            return boots.memo_of_variant(index).run(run);
+            let run = |variant: &Variant| {
+                let run = || campaign.run_case(runs, variant.case.clone(), index, Some(variant.log()));
+                boots.memo_of_variant(index).run(run)
+            };
+            let short = run(variant)?;
+            return if variant.lengthen(&short.outcome) { run(variant) } else { Ok(short) };
         }
         let log = || self.sweeps.then(|| PointLog::new(campaign.seed(runs.scenario, index), Time::ZERO));
         let run = || campaign.run_seed(runs, archive, index, &[], log());

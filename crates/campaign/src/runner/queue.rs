@@ -1,7 +1,8 @@
 //! The order of the runs of a campaign: which one starts next, and how their results enter the report.
 //!
 //! Each run has a position. The variants of a sweep follow the last seed of their generation, and cannot start before all earlier runs
-//! have ended. A thread that would have to wait for them takes a later seed instead.
+//! have ended. A thread that would have to wait for them takes a later seed instead, but only one: otherwise many jobs would
+//! spend a short campaign on seeds alone.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -98,6 +99,7 @@ impl<'a> Queue<'a> {
         }
         let (position, index, variant) = match self.ready.pop_front() {
             Some((position, variant)) => (position, variant.index, Some(variant)),
+            None if self.is_ahead_of_variants() => return None,
             None => (self.started * STRIDE, self.index(self.started).filter(|_| self.started < self.end)?, None),
         };
         if position > self.failed_at.load(Ordering::Relaxed) {
@@ -132,6 +134,12 @@ impl<'a> Queue<'a> {
     pub(super) fn into_report(mut self) -> Report {
         self.report.swept.iter_mut().zip(self.sweep).for_each(|(swept, sweep)| swept.add_points(sweep.points()));
         self.report
+    }
+
+    /// Whether a variant is the next run to merge, and each job has taken a later seed.
+    fn is_ahead_of_variants(&self) -> bool {
+        !self.folded.is_multiple_of(STRIDE)
+            && self.started - self.folded.div_ceil(STRIDE) >= self.campaign.jobs.get() as u64
     }
 
     /// Returns the index in the campaign of a seed of this shard, unless the campaign ends before it.

@@ -23,7 +23,7 @@ const REST: &str = "…";
 pub(super) struct Keys {
     root: Word,
     len: usize,
-    /// The round in which each of them was seen, by the hash of its key so far.
+    /// The round in which each of them was seen, by its [hash](stranger).
     strangers: BTreeMap<u64, u64>,
 }
 
@@ -43,23 +43,26 @@ impl Keys {
     pub(super) fn add(&mut self, key: &str, round: u64, forget: &mut dyn FnMut(&str)) -> String {
         let (mut at, mut start) = (&mut self.root, 0);
         for text in key.split(' ') {
-            let (before, so_far) = (&key[..start], &key[..start + text.len()]);
+            let before = &key[..start];
             if !at.next.contains_key(text) {
                 if !at.precedes_data && at.next.len() == BRANCHES_MAX {
                     at.precedes_data = true;
                     for (text, word) in at.next.extract_if(.., |_, word| word.only_round.is_some()) {
-                        let begun = format!("{before}{text}");
-                        self.strangers.extend(word.only_round.map(|round| (content_hash(begun.as_str()), round)));
+                        self.strangers.extend(word.only_round.map(|round| (stranger(before, &text), round)));
                         self.len -= word.len();
-                        forget(&begun);
+                        forget(&format!("{before}{text}"));
                     }
                 }
                 if self.strangers.len() >= STRANGERS_MAX {
                     self.strangers.clear();
                 }
-                let is_data = at.precedes_data && *self.strangers.entry(content_hash(so_far)).or_insert(round) == round;
+                let hash = stranger(before, text);
+                if at.precedes_data {
+                    self.strangers.entry(hash).or_insert(round);
+                }
+                let is_data = self.strangers.get(&hash) == Some(&round);
                 if is_data || self.len >= WORDS_MAX {
-                    return format!("{before}{REST}");
+                    return format!("{before}{REST}{}", "\"".repeat(before.matches('"').count() % 2));
                 }
                 self.len += 1;
             }
@@ -75,6 +78,11 @@ impl Word {
     fn len(&self) -> usize {
         1 + self.next.values().map(Word::len).sum::<usize>()
     }
+}
+
+/// Hashes a word with its place. The name of a file has none: if it is random in one key, it is so in all.
+fn stranger(before: &str, word: &str) -> u64 {
+    if word.starts_with('`') { content_hash(word.trim_end_matches(')')) } else { content_hash(&(before, word)) }
 }
 
 /// Whether a key has these words first.

@@ -13,8 +13,8 @@ mod keys;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim::internal::sweep::{Base, Occurrence, PointKind, PointLog, Strike};
-use sim::{Case, Expansion, Hex, ItemOutcome, Outcome, Seed, Spec, Time, content_hash, mix};
+use sim::internal::sweep::{Base, Occurrence, PointClass, PointKind, PointLog, Strike, Tail};
+use sim::{Case, End, Expansion, Hex, ItemOutcome, Outcome, Seed, Spec, Time, content_hash, mix};
 
 use self::keys::{Keys, begins_with};
 use crate::report::swept::SweptPoint;
@@ -36,7 +36,8 @@ pub(crate) struct Sweep<'a> {
     strikes: Vec<Strike>,
     /// What each strike has been charged for its variants.
     charges: Vec<u64>,
-    kinds: BTreeMap<PointKind, Kind>,
+    keys: BTreeMap<PointClass, Keys>,
+    points: BTreeMap<PointKind, BTreeMap<String, Point>>,
     seeds: Account,
     variants: Account,
     /// The variants so far, with those that still run.
@@ -50,13 +51,6 @@ pub(crate) struct Sweep<'a> {
 struct Account {
     runs: u64,
     work: u64,
-}
-
-/// The points of one kind.
-#[derive(Default)]
-struct Kind {
-    keys: Keys,
-    points: BTreeMap<String, Point>,
 }
 
 #[derive(Default)]
@@ -108,6 +102,8 @@ pub(crate) struct Variant {
     strike: usize,
     /// The position of the plan item of the strike.
     item: usize,
+    /// Its case and this position with a [whole tail](Tail::Whole), if that is longer.
+    whole: Option<(Case, usize)>,
     seed: Seed,
 }
 
@@ -143,6 +139,13 @@ impl Variant {
         PointLog::new(self.seed, Time::from_nanos(self.at.time().as_nanos() + 1))
     }
 
+    /// Gives it a whole tail if its early heal may be the cause of this outcome, and says whether it must run again. A check can need a
+    /// file that the workload writes after ten seconds.
+    pub(crate) fn lengthen(&mut self, outcome: &Outcome) -> bool {
+        let is_doubtful = outcome.end != End::Passed && outcome.plan_time(outcome.time) >= self.case.plan.heal.at_ns;
+        self.whole.take_if(|_| is_doubtful).map(|whole| (self.case, self.item) = whole).is_some()
+    }
+
     /// Names it in a message about its seed.
     pub(crate) fn describe(&self) -> String {
         format!("in its variant `{}`", self.case.plan.items[self.item])
@@ -158,7 +161,8 @@ impl<'a> Sweep<'a> {
             spec,
             strikes,
             charges,
-            kinds: BTreeMap::new(),
+            keys: BTreeMap::new(),
+            points: BTreeMap::new(),
             seeds,
             variants,
             planned: 0,
@@ -186,19 +190,22 @@ impl<'a> Sweep<'a> {
     pub(crate) fn take_variant(&mut self, variant: &Variant, outcome: &Outcome, survey: Survey) {
         let Variant { index, at, approach, key, strike, item, .. } = variant;
         self.variants.add(survey.work.saturating_sub(at.work()) + approach);
-        let point = self.kinds.get_mut(&at.kind()).and_then(|kind| kind.points.get_mut(key));
+        let point = self.points.get_mut(&at.kind()).and_then(|points| points.get_mut(key));
         if let Some(tries) = point.and_then(|point| point.tries.get_mut(strike)) {
             tries.struck += u64::from(matches!(outcome.items[*item], ItemOutcome::Fired(_)));
         }
         self.take_points(*index, survey, |point, place| point.of_variant = Some(place));
     }
 
-    fn take_points(&mut self, index: u64, Survey { tail, base, points, .. }: Survey, keep: fn(&mut Point, Place)) {
+    fn take_points(&mut self, index: u64, Survey { tail, base, mut points, .. }: Survey, keep: fn(&mut Point, Place)) {
         let base = base.map(Arc::new);
+        // The short keys show which names are random.
+        sort_by_key(&mut points, |(at, _)| at.key().len());
         for (at, count) in points {
-            let Kind { keys, points } = self.kinds.entry(at.kind()).or_default();
-            let key = keys.add(at.key(), index.isqrt(), &mut |data| points.retain(|key, _| !begins_with(key, data)));
-            let point = points.entry(key).or_default();
+            let forget =
+                &mut |data: &str| self.points.values_mut().for_each(|it| it.retain(|key, _| !begins_with(key, data)));
+            let key = self.keys.entry(at.kind().class()).or_default().add(at.key(), index.isqrt(), forget);
+            let point = self.points.entry(at.kind()).or_default().entry(key).or_default();
             point.seen += count;
             let Some(base) = &base else { continue };
             let admits = |strike: &usize| base.admits(self.spec, &at, &self.strikes[*strike]);
@@ -237,7 +244,7 @@ impl<'a> Sweep<'a> {
         let (key, approach) = (key.to_owned(), self.approach(place, batch));
         let (base, index, at) = (Arc::clone(&place.base), place.index, place.at.clone());
 
-        let point = self.kinds.get_mut(&at.kind())?.points.get_mut(&key)?;
+        let point = self.points.get_mut(&at.kind())?.get_mut(&key)?;
         let places = point.of_seeds.iter_mut().chain(&mut point.of_variant);
         places.filter(|it| Arc::ptr_eq(&it.base, &base)).for_each(|it| it.open.retain(|other| *other != strike));
         let tries = point.tries.get_mut(&strike)?;
@@ -246,13 +253,15 @@ impl<'a> Sweep<'a> {
         self.planned += 1;
 
         let seed = Hex(mix(mix(batch.base.0, index), self.planned));
-        let (case, item) = base.variant(self.spec, &at, &self.strikes[strike], seed);
-        Some(Variant { case, index, base, at, approach, key, strike, item, seed })
+        let [(case, item), whole] =
+            [Tail::Short, Tail::Whole].map(|tail| base.variant(self.spec, &at, &self.strikes[strike], seed, tail));
+        let whole = (whole.0.plan.heal.at_ns > case.plan.heal.at_ns).then_some(whole);
+        Some(Variant { case, index, base, at, approach, key, strike, item, whole, seed })
     }
 
     /// Returns the point that a strike has tried least, and among those the rarest one for its cost, with the place to strike.
     fn next_place(&self, strike: usize, batch: &Batch<'_>) -> Option<(&str, &Place)> {
-        let points = self.kinds.get(&self.strikes[strike].kind)?.points.iter();
+        let points = self.points.get(&self.strikes[strike].kind)?.iter();
         let places = points.flat_map(|(key, point)| {
             let open = point.of_seeds.iter().chain(&point.of_variant).filter(|place| place.open.contains(&strike));
             open.map(move |place| (key.as_str(), point, place))
@@ -275,7 +284,7 @@ impl<'a> Sweep<'a> {
 
     /// Returns the points at which some fault can strike.
     pub(crate) fn points(&self) -> impl Iterator<Item = SweptPoint> {
-        let points = self.kinds.iter().flat_map(|(kind, all)| all.points.iter().map(move |point| (*kind, point)));
+        let points = self.points.iter().flat_map(|(kind, all)| all.iter().map(move |point| (*kind, point)));
         points.filter(|(_, (_, point))| !point.tries.is_empty()).map(|(kind, (key, point))| {
             let faults = point.tries.iter().map(|(strike, tries)| (self.strikes[*strike].name.clone(), tries.struck));
             SweptPoint { class: kind.class(), point: key.clone(), seen: point.seen, faults: faults.collect() }

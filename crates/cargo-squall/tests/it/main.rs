@@ -32,6 +32,7 @@ mod sanitizers;
 mod scenarios;
 mod schema;
 mod starts;
+mod sweep;
 mod templates;
 mod unstartable;
 mod variations;

@@ -148,7 +148,7 @@ impl Spec {
         self.faults.class(kind) != FaultClass::Excluded && !expansion.without.contains(&kind)
     }
 
-    fn knob(&self, name: &str) -> Option<&Knob> {
+    pub(super) fn knob(&self, name: &str) -> Option<&Knob> {
         self.knobs.iter().find(|knob| knob.name == name)
     }
 }

@@ -7,6 +7,7 @@ use super::operator::Site;
 use super::parts::{ClientLoad, Fault, FaultKind, ItemOutcome, Point, Target};
 use super::point::{Occurrence, PointKind, START_OF};
 use super::spec::{Expansion, Spec};
+use super::stored::knobs::SIGTERM_PPM;
 use super::stored::{Case, ids};
 use super::stream::Stream;
 use super::style::Plans;
@@ -99,6 +100,15 @@ pub struct Base {
     items: Vec<(Item, Option<Time>)>,
 }
 
+/// The end of a variant.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Tail {
+    /// It heals soon after its fault.
+    Short,
+    /// It lasts at least as long as the shortest fresh seed, on which a final check may rely.
+    Whole,
+}
+
 /// Whether a campaign of a scenario sweeps.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Sweeps {
@@ -142,7 +152,10 @@ pub fn struck_points(case: &Case) -> Vec<String> {
 impl Strike {
     /// Returns those that the faults of a scenario allow.
     pub fn all(spec: &Spec, expansion: &Expansion) -> Vec<Strike> {
-        let allows = |blow: &Blow| blow.kinds().into_iter().flatten().all(|kind| spec.allows(kind, expansion));
+        // A stop at a point is SIGKILL, which a scenario with only graceful stops has ruled out.
+        let is_graceful = spec.knob(SIGTERM_PPM).is_some_and(|knob| *knob.values.start() >= 1_000_000);
+        let allows = |kind| spec.allows(kind, expansion) && !(is_graceful && kind == FaultKind::Stop);
+        let allows = |blow: &Blow| blow.kinds().into_iter().flatten().all(allows);
         let faults = BLOWS.into_iter().filter(|(_, blow, ..)| allows(blow));
         let faults = faults.map(|(kind, blow, name, weight)| Strike { kind, name: name.to_owned(), weight, blow });
         let commands = spec.faults.operator.commands.iter().enumerate().filter(|(_, (_, site))| site.test().is_none());
@@ -150,7 +163,8 @@ impl Strike {
             let (name, blow) = (format!("run {command}"), Blow::Run(position));
             [PointKind::Goal, PointKind::Line].map(|kind| Strike { kind, name: name.clone(), weight: RUN_WEIGHT, blow })
         });
-        faults.chain(runs).collect()
+        let has_lines = spec.faults.plans.is_some_and(|plans| plans.strikes_at_lines);
+        faults.chain(runs).filter(|strike| strike.kind != PointKind::Line || has_lines).collect()
     }
 }
 
@@ -205,15 +219,17 @@ impl Base {
     }
 
     /// Returns the variant with a fault that it [admits](Self::admits), and the position of its new item. The seed draws the lengths.
-    pub fn variant(&self, spec: &Spec, at: &Occurrence, strike: &Strike, seed: Seed) -> (Case, usize) {
+    pub fn variant(&self, spec: &Spec, at: &Occurrence, strike: &Strike, seed: Seed, tail: Tail) -> (Case, usize) {
         let (mut case, plans) = (self.case.clone(), plans(spec));
         let added = self.items_of(spec, at, strike.blow, &mut Stream::new(seed, "sweep", "lengths"));
         let end = |item: &Item| item.onset.time.max(at.time).plus_nanos(item.lasts_ns.unwrap_or(0));
         let fault = at.time..added.iter().map(end).fold(at.time, Time::max);
         // A program in Rust learns the time of the heal at its boot, and paces its clients by it.
-        let heal = match plans.is_of_file() {
-            true => fault.end.plus_nanos(RECOVERY_NS).max(at.time.plus_nanos(HEAL_HORIZON_NS)),
-            false => case.plan.heal.at_ns,
+        let early = fault.end.plus_nanos(RECOVERY_NS).max(at.time.plus_nanos(HEAL_HORIZON_NS));
+        let heal = match tail {
+            _ if !plans.is_of_file() => case.plan.heal.at_ns,
+            Tail::Short => early.min(self.latest_heal(spec)),
+            Tail::Whole => early.min(self.latest_heal(spec)).max(Time::from_duration(*spec.safety.start())),
         };
         let mut items: Vec<Item> = self.before(at).cloned().collect();
         let mut free = ids::SWEPT.filter(|id| self.before(at).all(|item| item.id != *id));
@@ -224,6 +240,15 @@ impl Base {
         case.plan = Plan { heal: case.plan.heal, items }.encode();
         case.workload.clients.iter_mut().for_each(|load| thin_load(load, &fault, heal));
         (case, position)
+    }
+
+    /// A scenario may survive only faults that fit into its `duration`, such as stalls below the time of a lease.
+    fn latest_heal(&self, spec: &Spec) -> Time {
+        match plans(spec) {
+            plans if !plans.is_of_file() => self.case.plan.heal.at_ns,
+            plans if plans.is_open_ended => Time::from_nanos(u64::MAX),
+            _ => Time::from_duration(*spec.safety.end()).max(self.case.plan.heal.at_ns),
+        }
     }
 
     /// The items that have struck until an occurrence.
@@ -252,6 +277,7 @@ impl Base {
             }
             None => stream.between(&LONG_NS),
         };
+        let long_ns = long_ns.min(self.latest_heal(spec).as_nanos().saturating_sub(at.time.as_nanos()).max(2));
         let (down_ns, error_ns) = (stream.between(&DOWN_NS), stream.octaves(&ERROR_NS));
         let inject = |fault, onset, target| {
             let lasts_ns = match fault {

@@ -1,6 +1,7 @@
 //! The [points](crate::case::point) of one run. Recording them changes no event.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -9,6 +10,9 @@ use crate::vocabulary::{Seed, Time, below, content_hash, mix};
 
 /// The keys of one kind in a run. A program with more of them prints or sends random text.
 const KEYS_MAX: usize = 1_024;
+
+/// The keys that a full log drops at once.
+const EVICTED: usize = KEYS_MAX / 4;
 
 /// The k-th occurrence of a key replaces the kept one with a chance of 1 in this many times k. An early one costs less to reach.
 const EARLY_BIAS: u64 = 3;
@@ -71,12 +75,15 @@ impl PointLog {
     /// Counts a passage. If the log keeps it, `describe` gets its [`Occurrence::from`] and [`Occurrence::nth`].
     pub(crate) fn add(&self, passage: &Passage, time: Time, describe: impl FnOnce(Time, u32) -> Occurrence) {
         let keys = &mut self.keys()[passage.kind as usize];
-        let has_room = keys.len() < KEYS_MAX;
-        let key = match keys.get_mut(&passage.key) {
-            Some(key) => key,
-            None if has_room => keys.entry(passage.key.clone()).or_default(),
-            None => return,
-        };
+        if !keys.contains_key(&passage.key) {
+            // An evicted key may return, and its trigger must not take an earlier occurrence.
+            let from = if keys.len() >= KEYS_MAX - EVICTED { time } else { Time::ZERO };
+            if keys.len() == KEYS_MAX {
+                evict(keys, self.seed);
+            }
+            keys.insert(passage.key.clone(), Key { from, ..Key::default() });
+        }
+        let key = keys.get_mut(&passage.key).expect("it was inserted");
         if key.nth > 0 && key.last < time {
             (key.from, key.nth) = (key.last.plus_nanos(1), 0);
         }
@@ -94,4 +101,19 @@ impl PointLog {
     fn keys(&self) -> MutexGuard<'_, [BTreeMap<String, Key>; PointKind::COUNT]> {
         self.keys.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Drops the keys that look most like random text: many others have their number of words, and part from them at the same word.
+fn evict(keys: &mut BTreeMap<String, Key>, seed: Seed) {
+    let words: Vec<Vec<&str>> = keys.keys().map(|key| key.split(' ').collect()).collect();
+    let crowd = |at: usize| {
+        let shared = |other: &Vec<&str>| other.iter().zip(&words[at]).take_while(|(one, other)| one == other).count();
+        let neighbours = [at.wrapping_sub(1), at + 1].into_iter().filter_map(|at| words.get(at));
+        (&words[at][..neighbours.map(shared).max().unwrap_or(0)], words[at].len())
+    };
+    let mut sizes = BTreeMap::<_, usize>::new();
+    (0..words.len()).for_each(|at| *sizes.entry(crowd(at)).or_default() += 1);
+    let rank = |(at, key): (usize, &String)| (Reverse(sizes[&crowd(at)]), mix(seed.0, content_hash(key)), key.clone());
+    let ranked: BTreeSet<_> = keys.keys().enumerate().map(rank).collect();
+    ranked.into_iter().take(EVICTED).for_each(|(.., key)| _ = keys.remove(&key));
 }

@@ -119,6 +119,9 @@ pub(crate) fn pass_goal(label: &str, io: &mut Io<'_, Vocabulary>) {
 /// Passes the point of a line that a node of this group has printed.
 #[cfg(feature = "toml")]
 pub(crate) fn pass_line(group: &str, line: &str, io: &mut Io<'_, Vocabulary>) {
+    if line.trim().is_empty() {
+        return;
+    }
     pass_point(io, |_| {
         let template = campaign::line_template(line);
         let words: Vec<&str> = template.split(' ').take(LINE_WORDS_MAX).map(words::clipped).collect();

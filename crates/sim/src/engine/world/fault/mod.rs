@@ -88,12 +88,14 @@ impl Fault {
 
 impl fmt::Display for Item {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // The name of a point can be a long phrase.
+        let comma = if self.point().is_some() { "," } else { "" };
         match &self.onset {
             // A message gets its fate when it is sent, so the time of the item has no meaning.
             Onset { trigger: None, .. } if matches!(self.target, Target::Message { .. }) => {}
             Onset { trigger: None, time } => write!(f, "at {time} ")?,
-            Onset { trigger: Some(trigger), time: Time::ZERO } => write!(f, "{trigger} ")?,
-            Onset { trigger: Some(trigger), time } => write!(f, "{trigger} from {time} ")?,
+            Onset { trigger: Some(trigger), time: Time::ZERO } => write!(f, "{trigger}{comma} ")?,
+            Onset { trigger: Some(trigger), time } => write!(f, "{trigger} from {time}{comma} ")?,
         }
         match &self.role {
             Some(role) => self.write_action(f, &format_args!("the {role}"))?,
@@ -125,10 +127,11 @@ impl Item {
 
     fn write_action(&self, f: &mut fmt::Formatter<'_>, target: &dyn fmt::Display) -> fmt::Result {
         let verb = || self.action.verb().expect("each other action has a verb");
+        let is_at_point = self.target == Target::Subject && self.point().is_some();
         match (self.action, &self.command) {
-            (Action::Inject(Fault::SessionReset), _) if self.target == Target::Subject => {
-                f.write_str("reset its connection")
-            }
+            (Action::Inject(Fault::SessionReset), _) if is_at_point => f.write_str("reset its connection"),
+            (Action::Inject(Fault::DiskStall), _) if is_at_point => f.write_str("stall its disk"),
+            (Action::Inject(Fault::IoError), _) if is_at_point => f.write_str("fail its syncs"),
             (Action::Inject(fault), _) => fault.write(f, target),
             (Action::Reseed(domain, _), _) => write!(f, "reseed {domain}"),
             (_, Some(command)) => write!(f, "{} {command} on {target}", verb()),

@@ -1,0 +1,209 @@
+//! The sweep strikes the rare moments of a server, and blames no correct one.
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use serde_json::Value;
+
+use crate::folder::Folder;
+
+const FUZZ: &str = "squall fuzz s.toml --base 1 --out found";
+const CRASHES: &str = "only = ['crash', 'unsynced_loss'], max_restarts = 3";
+const ALL: &str = "without = ['torn_write', 'wall_jump']";
+
+/// Returns a folder with the guest `phases`.
+fn counter(flaw: &str, faults: &str) -> Folder {
+    let folder = Folder::with(format!(
+        r#"duration = "6s"
+faults = {{ crash_model = "ext4", styles.long = 1, at_lines = false, {faults} }}
+clients = {{ script = ["./phases", "ask", "{{db.addresses}}", "{flaw}"] }}
+nodes.db = {{ command = ["./phases", "serve", "{flaw}"], folders = ["/data"], ready = "listening", fail_on = "BUG" }}"#
+    ));
+    folder.compile("phases", &[]);
+    folder
+}
+
+fn with_lines(folder: Folder) -> Folder {
+    folder.run("sed -i 's/at_lines = false, //' s.toml");
+    folder
+}
+
+/// Runs a campaign, and returns the part of its JSON about the scenario.
+fn report(folder: &Folder, options: &str) -> Value {
+    let ended = folder.run(&format!("{FUZZ} {options} --no-shrink --json report.json"));
+    read(folder, "report.json").unwrap_or_else(|| panic!("{ended:?}"))
+}
+
+fn read(folder: &Folder, name: &str) -> Option<Value> {
+    let mut report: Value = serde_json::from_slice(&fs::read(folder.0.join(name)).ok()?).ok()?;
+    Some(report["scenarios"][0].take())
+}
+
+fn points(report: &Value) -> impl Iterator<Item = &Value> {
+    report["sweep"]["points"].as_array().expect("a sweep").iter()
+}
+
+fn keys(report: &Value) -> BTreeSet<&str> {
+    points(report).map(|point| point["point"].as_str().unwrap()).collect()
+}
+
+/// Returns the names of the faults that have struck some point.
+fn struck(report: &Value) -> BTreeSet<&str> {
+    let faults = points(report).flat_map(|point| point["faults"].as_object().unwrap());
+    faults.filter(|(_, count)| **count != 0).map(|(name, _)| name.as_str()).collect()
+}
+
+#[test]
+fn crash_within_a_compaction_is_found_named_shrunk_and_replayed() {
+    let folder = counter("order", CRASHES);
+    folder.run(&format!("{FUZZ} --seeds 6")).shows(0, "passed");
+    let found = folder.run(&format!("{FUZZ} --seeds 6 --sweep"));
+    found.shows(1, "after the line \"lost\"").shows(1, "found:  by the sweep of seed ");
+    let plan = found.after("plan:");
+    assert!(plan.contains("db's ") && plan.contains("`snapshot") && !plan.contains(" · "), "{plan}");
+    let replayed = folder.run(found.after("replay:"));
+    assert_eq!(replayed.shows(1, "").after("sim: FAILED"), found.after("sim: FAILED"));
+}
+
+#[test]
+fn lost_answer_to_a_rare_request_is_found() {
+    let found = counter("retry", "only = ['session_reset']").run(&format!("{FUZZ} --seeds 4 --sweep --no-shrink"));
+    found.shows(1, "after the line \"twice\"");
+    found.shows(1, "before db:7000's answer to a client's request \"PAY\", reset its connection");
+}
+
+#[test]
+fn held_child_is_found() {
+    let found = counter("child", "only = ['pause']").run(&format!("{FUZZ} --seeds 4 --sweep --no-shrink"));
+    found.shows(1, "BUG: two exports at once").shows(1, "hold a child process");
+}
+
+#[test]
+fn correct_server_passes_each_fault_of_the_sweep() {
+    let report = report(&with_lines(counter("none", ALL)), "--seeds 40 --sweep --keep-going");
+    assert_eq!(report["failures"], Value::Array(Vec::new()));
+    let expected = "crash, crash after it, crash before it, crash the receiver, cut off, hold, hold and crash, kill, \
+        pause the sender, reset, stall";
+    assert_eq!(Vec::from_iter(struck(&report)).join(", "), expected);
+    // Only a restart prints this line after the warm-up.
+    assert!(keys(&report).contains("db's line \"listening\""), "{:?}", keys(&report));
+}
+
+#[test]
+fn variants_have_only_the_faults_of_their_scenario() {
+    let folder = counter("none", "only = ['stop', 'disk_stall']");
+    assert_eq!(struck(&report(&folder, "--seeds 6 --sweep")), ["kill", "stall"].into());
+    assert_eq!(struck(&report(&folder, "--seeds 6 --sweep --without disk_stall")), ["kill"].into());
+    // The budget of a majority lets a single node have no outage.
+    folder.run("sed -i 's/stop/crash/; s/ready =/survival = \"majority\", &/' s.toml");
+    assert!(!struck(&report(&folder, "--seeds 6 --sweep")).iter().any(|fault| fault.contains("crash")));
+    folder.run("sed -i 's/survival = \"majority\", //; s/only =/max_restarts = 0, &/' s.toml");
+    assert_eq!(struck(&report(&folder, "--seeds 6 --sweep")), ["stall"].into());
+}
+
+#[test]
+fn jobs_and_snapshots_change_no_variant_and_the_sweep_no_seed() {
+    let folder = counter("none", ALL);
+    let [one, three, plain] =
+        ["--sweep --jobs 1", "--sweep --jobs 3", ""].map(|it| report(&folder, &format!("--seeds 9 {it}")));
+    folder
+        .run(&format!("export SIM_SNAPSHOT_MIB=0; {FUZZ} --seeds 9 --sweep --json cold.json"))
+        .shows(0, "variants swept");
+    assert!(one["sweep"]["variants"].as_u64() >= Some(4), "{}", one["sweep"]);
+    assert_eq!([&three["sweep"], &read(&folder, "cold.json").unwrap()["sweep"]], [&one["sweep"]; 2]);
+    assert_eq!((&plain["sweep"], &plain["digest"]), (&Value::Null, &one["digest"]));
+}
+
+#[test]
+fn only_a_campaign_by_time_sweeps_unasked_and_a_classic_one_never() {
+    let folder = counter("none", CRASHES);
+    let sweeps = |options| !report(&folder, options)["sweep"].is_null();
+    assert_eq!(
+        ["--time 1ms", "--time 1ms --no-sweep", "--events 1", "--time 1ms --guided"].map(sweeps),
+        [true, false, false, false]
+    );
+    folder.run("sed -i 's/styles.long = 1/styles = \"classic\"/' s.toml");
+    assert!(!sweeps("--seeds 1 --sweep"));
+}
+
+#[test]
+fn merge_has_the_union_of_the_points_and_the_failure_of_a_variant() {
+    let folder = counter("order", CRASHES);
+    folder.run(&format!("for i in 1 2; do {FUZZ}-$i --seeds 12 --sweep --shard $i/2 --json $i.json; done"));
+    folder.run("squall merge s.toml 1.json 2.json --json all.json").shows(1, "found:  by the sweep of seed ");
+    let [one, other, all] = ["1.json", "2.json", "all.json"].map(|name| read(&folder, name).unwrap());
+    assert_eq!(keys(&all), &keys(&one) | &keys(&other));
+    let variants = |report: &Value| report["sweep"]["variants"].as_u64().unwrap();
+    assert_eq!(variants(&all), variants(&one) + variants(&other));
+}
+
+#[test]
+fn random_text_and_files_make_few_points() {
+    let report = report(&with_lines(counter("noise", CRASHES)), "--seeds 9 --sweep");
+    let keys = keys(&report);
+    assert!(keys.len() < 50 && keys.contains("db's line …"), "{keys:#?}");
+    let compaction = points(&report).find(|point| point["point"] == "db's rename to `snapshot`");
+    assert!(compaction.is_some_and(|point| point["faults"]["crash"] != 0), "{compaction:?}");
+}
+
+#[test]
+fn reset_ends_a_connection_with_both_ends_alive_and_a_hold_ends_with_the_heal() {
+    let folder = counter("none", "only = []");
+    let trace = |item: &str| folder.run(&format!("squall replay s.toml --seed 1 --trace text --with '{item}'"));
+    let connections = |item| trace(item).shows(0, "").text.matches("-> n1 tcp 7000 connects").count();
+    assert_eq!(connections("at 1s reset the session c1->n1"), connections("at 1s pause n1 for 1ms") + 1);
+    let exports = |item| trace(item).shows(0, "").text.matches("/data/export").count();
+    assert!(exports("at 1s hold a child process on n1 for 1000s") <= exports("at 1s pause n1 for 1ms"));
+}
+
+#[test]
+fn fresh_seeds_reset_and_hold_unless_their_kinds_are_off() {
+    let folder = counter("none", ALL);
+    let plans = |options: &str| {
+        folder.run(&format!("for i in $(seq 12); do squall explain s.toml --seed $i {options}; done")).text
+    };
+    let has_both = |text: String| ["reset its connection", "hold a "].map(|fault| text.contains(fault));
+    assert_eq!([plans(""), plans("--without session_reset,pause")].map(has_both), [[true; 2], [false; 2]]);
+}
+
+/// Returns a folder with a server in the shell, which syncs a file twice a second.
+fn ticker(keys: &str, each: &str) -> Folder {
+    let command =
+        format!("trap 'rm up; exit' TERM; ls up; touch up; echo ready; while sleep 0.5; do {each}; sync up; done");
+    let folder = Folder::with(format!(
+        r#"faults.styles.storm = 1
+{keys}
+nodes.db = {{ command = ["sh", "tick.sh"], ready = "^ready", fail_on = "^up$|late" }}"#
+    ));
+    fs::write(folder.0.join("tick.sh"), command).unwrap();
+    folder
+}
+
+#[test]
+fn variant_that_fails_only_by_its_early_heal_is_no_failure() {
+    let check = r#"check.command = ["sh", "-c", "test $(cat ticks | wc -l) -gt 9"]"#;
+    let client = r#"clients.script = ["sh", "-c", "while sleep 1; do echo >> ticks; done"]"#;
+    let server =
+        r#"nodes.db = { command = ["sh", "-c", "echo ready; while sleep 1; do echo tick; done"], ready = "ready" }"#;
+    let scenario =
+        format!("duration = '12s'\nfaults = {{ only = ['crash'], styles.long = 1 }}\n{check}\n{client}\n{server}");
+    let report = report(&Folder::with(scenario), "--seeds 2 --sweep");
+    assert!(report["sweep"]["variants"] != 0 && report["sweep"]["failed"] == 0, "{report}");
+}
+
+#[test]
+fn variant_keeps_to_the_duration_and_to_graceful_stops() {
+    let slow = "begun=$(date +%s); echo >> up; sync up; [ $(date +%s) -lt $((begun + 5)) ] || echo late";
+    let stalls = report(&ticker("duration = '2s'\nfaults.only = ['disk_stall']", slow), "--seeds 3 --sweep");
+    assert_eq!((struck(&stalls), &stalls["sweep"]["failed"]), (["stall"].into(), &0.into()));
+    let knobs = "knobs = { 'sim.os.sigterm_ppm' = 1000000, 'sim.os.kill_child_ppm' = 0 }";
+    let graceful = ticker(&format!("duration = '2s'\nfaults.only = ['stop']\n{knobs}"), "echo >> up");
+    graceful.run(&format!("{FUZZ} --seeds 3 --sweep")).shows(0, "passed");
+}
+
+#[test]
+fn rare_line_after_a_flood_of_random_ones_is_a_point() {
+    let flood = "tr -dc g-z < /dev/urandom | head -c 12000 | fold -w 8; echo; echo received a snapshot; exec sleep 99";
+    let report = report(&ticker("duration = '2s'\nfaults.only = ['crash']", flood), "--seeds 5 --sweep");
+    assert!(keys(&report).contains("db's line \"received a snapshot\""), "{:?}", keys(&report));
+}
