@@ -28,6 +28,7 @@ mod snapshots;
 mod stops;
 mod storage;
 mod streams;
+mod sweep;
 mod system_calls;
 mod tcp;
 mod threads;

@@ -85,6 +85,6 @@ impl Printer for Test<'_> {
 
     fn origin(&self, campaign: &Campaign, _: &Report, failed: &Failed) -> Option<String> {
         let origin = format!("seed {} of base {}", failed.index + 1, campaign.base);
-        self.scenario.expected.must_fail.is_none().then_some(origin)
+        self.scenario.expected.must_fail.is_none().then(|| failed.origin(origin))
     }
 }

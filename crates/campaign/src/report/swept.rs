@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
-use sim::internal::sweep::PointClass;
+use sim::internal::sweep::{PointClass, struck_points};
 use sim::{End, Hex, Outcome};
 
+use super::Failed;
 use crate::run::Failure;
 use crate::sorting::sort_by_key;
 
@@ -44,6 +45,16 @@ pub(crate) struct ClassTotal {
     /// The same for the pairs of a point and a fault.
     swept_pairs: u64,
     known_pairs: u64,
+}
+
+impl Failed {
+    /// Returns the origin of its seed, with the points of the sweep if it is a variant.
+    pub(crate) fn origin(&self, of_seed: String) -> String {
+        match struck_points(&self.failure.stored.case).join(", and then at ") {
+            points if points.is_empty() => of_seed,
+            points => format!("by the sweep of {of_seed}, at {points}"),
+        }
+    }
 }
 
 impl Swept {

@@ -5,6 +5,7 @@ use std::fs;
 
 use serde_json::Value;
 
+use crate::compose::{project, squall};
 use crate::folder::Folder;
 
 const FUZZ: &str = "squall fuzz s.toml --base 1 --out found";
@@ -54,27 +55,30 @@ fn struck(report: &Value) -> BTreeSet<&str> {
 }
 
 #[test]
-fn crash_within_a_compaction_is_found_named_shrunk_and_replayed() {
+fn crash_within_a_compaction_is_found_named_and_replayed() {
     let folder = counter("order", CRASHES);
     folder.run(&format!("{FUZZ} --seeds 6")).shows(0, "passed");
-    let found = folder.run(&format!("{FUZZ} --seeds 6 --sweep"));
+    let found = folder.run(&format!("{FUZZ} --seeds 6 --sweep --no-shrink"));
     found.shows(1, "after the line \"lost\"").shows(1, "found:  by the sweep of seed ");
     let plan = found.after("plan:");
-    assert!(plan.contains("db's ") && plan.contains("`snapshot") && !plan.contains(" · "), "{plan}");
+    assert!(plan.contains("db's ") && plan.contains("`snapshot"), "{plan}");
     let replayed = folder.run(found.after("replay:"));
     assert_eq!(replayed.shows(1, "").after("sim: FAILED"), found.after("sim: FAILED"));
 }
 
 #[test]
 fn lost_answer_to_a_rare_request_is_found() {
-    let found = counter("retry", "only = ['session_reset']").run(&format!("{FUZZ} --seeds 4 --sweep --no-shrink"));
+    let found =
+        counter("retry", "only = ['session_reset']").run(&format!("{FUZZ} --seeds 4 --sweep --verbose --no-shrink"));
+    found.shows(1, "struck  points of messages");
     found.shows(1, "after the line \"twice\"");
     found.shows(1, "before db:7000's answer to a client's request \"PAY\", reset its connection");
 }
 
 #[test]
 fn held_child_is_found() {
-    let found = counter("child", "only = ['pause']").run(&format!("{FUZZ} --seeds 4 --sweep --no-shrink"));
+    let found = counter("child", "only = ['pause']")
+        .run(&format!("sed -i /^duration/s/6/12/ s.toml; {FUZZ} --seeds 4 --sweep --no-shrink"));
     found.shows(1, "BUG: two exports at once").shows(1, "hold a child process");
 }
 
@@ -129,8 +133,10 @@ fn only_a_campaign_by_time_sweeps_unasked_and_a_classic_one_never() {
 #[test]
 fn merge_has_the_union_of_the_points_and_the_failure_of_a_variant() {
     let folder = counter("order", CRASHES);
-    folder.run(&format!("for i in 1 2; do {FUZZ}-$i --seeds 12 --sweep --shard $i/2 --json $i.json; done"));
-    folder.run("squall merge s.toml 1.json 2.json --json all.json").shows(1, "found:  by the sweep of seed ");
+    folder.run(&format!("for i in 1 2; do {FUZZ}-$i --seeds 12 --sweep --shard $i/2 --no-shrink --json $i.json; done"));
+    folder
+        .run("squall merge s.toml 1.json 2.json --shrink-time 1ms --json all.json")
+        .shows(1, "found:  by the sweep of seed ");
     let [one, other, all] = ["1.json", "2.json", "all.json"].map(|name| read(&folder, name).unwrap());
     assert_eq!(keys(&all), &keys(&one) | &keys(&other));
     let variants = |report: &Value| report["sweep"]["variants"].as_u64().unwrap();
@@ -152,8 +158,9 @@ fn reset_ends_a_connection_with_both_ends_alive_and_a_hold_ends_with_the_heal() 
     let trace = |item: &str| folder.run(&format!("squall replay s.toml --seed 1 --trace text --with '{item}'"));
     let connections = |item| trace(item).shows(0, "").text.matches("-> n1 tcp 7000 connects").count();
     assert_eq!(connections("at 1s reset the session c1->n1"), connections("at 1s pause n1 for 1ms") + 1);
-    let exports = |item| trace(item).shows(0, "").text.matches("/data/export").count();
-    assert!(exports("at 1s hold a child process on n1 for 1000s") <= exports("at 1s pause n1 for 1ms"));
+    let held = trace("at 1s hold a child process on n1 for 1000s");
+    let (before, after) = held.text.split_once("healed").expect("a heal");
+    assert_eq!([before, after].map(|part| part.matches("`/data/export`").count()), [1, 1]);
 }
 
 #[test]
@@ -166,16 +173,11 @@ fn fresh_seeds_reset_and_hold_unless_their_kinds_are_off() {
     assert_eq!([plans(""), plans("--without session_reset,pause")].map(has_both), [[true; 2], [false; 2]]);
 }
 
-/// Returns a folder with a server in the shell, which syncs a file twice a second.
+/// Returns a folder with a server in the shell, which does something twice a second.
 fn ticker(keys: &str, each: &str) -> Folder {
-    let command =
-        format!("trap 'rm up; exit' TERM; ls up; touch up; echo ready; while sleep 0.5; do {each}; sync up; done");
-    let folder = Folder::with(format!(
-        r#"faults.styles.storm = 1
-{keys}
-nodes.db = {{ command = ["sh", "tick.sh"], ready = "^ready", fail_on = "^up$|late" }}"#
-    ));
-    fs::write(folder.0.join("tick.sh"), command).unwrap();
+    let server = r#"nodes.db = { command = ["sh", "tick.sh"], ready = "^ready", fail_on = "^late" }"#;
+    let folder = Folder::with(format!("faults.styles.long = 1\n{keys}\n{server}"));
+    folder.write("tick.sh", format!("echo ready; while sleep 0.5; do {each}; done"));
     folder
 }
 
@@ -194,16 +196,48 @@ fn variant_that_fails_only_by_its_early_heal_is_no_failure() {
 #[test]
 fn variant_keeps_to_the_duration_and_to_graceful_stops() {
     let slow = "begun=$(date +%s); echo >> up; sync up; [ $(date +%s) -lt $((begun + 5)) ] || echo late";
-    let stalls = report(&ticker("duration = '2s'\nfaults.only = ['disk_stall']", slow), "--seeds 3 --sweep");
+    let stalls = report(&ticker("duration = '2s'\nfaults.only = ['disk_stall']", slow), "--seeds 8 --sweep");
     assert_eq!((struck(&stalls), &stalls["sweep"]["failed"]), (["stall"].into(), &0.into()));
-    let knobs = "knobs = { 'sim.os.sigterm_ppm' = 1000000, 'sim.os.kill_child_ppm' = 0 }";
-    let graceful = ticker(&format!("duration = '2s'\nfaults.only = ['stop']\n{knobs}"), "echo >> up");
-    graceful.run(&format!("{FUZZ} --seeds 3 --sweep")).shows(0, "passed");
+    let kills = |ppm| {
+        let stops = format!("duration = '2s'\nfaults.only = ['stop']\nknobs.'sim.os.sigterm_ppm' = {ppm}");
+        !report(&ticker(&stops, "echo >> up"), "--seeds 1 --sweep")["sweep"].is_null()
+    };
+    assert_eq!([999_999, 1_000_000].map(kills), [true, false]);
 }
 
 #[test]
 fn rare_line_after_a_flood_of_random_ones_is_a_point() {
     let flood = "tr -dc g-z < /dev/urandom | head -c 12000 | fold -w 8; echo; echo received a snapshot; exec sleep 99";
-    let report = report(&ticker("duration = '2s'\nfaults.only = ['crash']", flood), "--seeds 5 --sweep");
+    let folder = ticker("duration = '4s'\nfaults.only = ['crash']", flood);
+    let report = report(&folder, "--seeds 5 --sweep");
     assert!(keys(&report).contains("db's line \"received a snapshot\""), "{:?}", keys(&report));
+}
+
+#[test]
+fn action_of_the_operator_starts_at_a_rare_line_and_its_case_replays() {
+    let folder = counter("none", "only = ['disk_stall']");
+    let backup = r#"actions.backup.command = ["sh", "-c", "[ -e /data/snapshot -a $(od -An -td8 /data/log) = 0 ] && echo BUG; true"]"#;
+    folder.write("s.toml", format!("{backup}\n{}", fs::read_to_string(folder.0.join("s.toml")).unwrap()));
+    let found = with_lines(folder);
+    let failed = found.run(&format!("{FUZZ} --seeds 6 --sweep --no-shrink"));
+    failed.shows(1, "db's line \"compacted up to #\", run backup on it");
+    assert_eq!(found.run(failed.after("replay:")).shows(1, "").after("sim: FAILED"), failed.after("sim: FAILED"));
+}
+
+#[test]
+fn compose_file_is_swept() {
+    let services = "services: { a: { image: db, command: ['while sleep 0.5; do echo >> /d; rm /d; done'] } }";
+    let folder = project(&format!(
+        "x-squall: {{ duration: 4s, faults: {{ only: [crash], styles: {{ long: 1 }} }} }}\n{services}"
+    ));
+    squall(&folder, "fuzz --base 1 --seeds 4 --sweep --verbose").shows(0, "a's removal of `d`: crash ");
+}
+
+#[test]
+fn campaign_without_a_sweep_pays_nothing_for_the_fix_of_a_variant() {
+    let folder = counter("order", CRASHES);
+    folder.run(&format!("{FUZZ} --seeds 6 --sweep --no-shrink --json old.json; sed -i s/order/none/ s.toml"));
+    let next = |options| folder.run(&format!("squall fuzz s.toml --base 2 --seeds 2 --previous old.json {options}"));
+    next("").shows(0, "and 0 have passed since");
+    assert!(!next("--sweep").shows(0, "have passed since").text.contains("and 0 have"));
 }

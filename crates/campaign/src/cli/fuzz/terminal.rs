@@ -56,10 +56,7 @@ impl Printer for Terminal<'_> {
             hits => format!("; seen in {hits} of {}", report.all_runs()),
         };
         let origin = format!("{run} {} of base {}", failed.index + 1, campaign.base);
-        Some(match struck_points(&failed.failure.stored.case).join(", and then at ") {
-            points if points.is_empty() => format!("{origin}{expected}{seen}"),
-            points => format!("by the sweep of {origin}, at {points}{expected}{seen}"),
-        })
+        Some(format!("{}{expected}{seen}", failed.origin(origin)))
     }
 
     fn problem(&self, problem: &Problem) {
