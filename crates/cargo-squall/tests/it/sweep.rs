@@ -241,3 +241,11 @@ fn campaign_without_a_sweep_pays_nothing_for_the_fix_of_a_variant() {
     next("").shows(0, "and 0 have passed since");
     assert!(!next("--sweep").shows(0, "have passed since").text.contains("and 0 have"));
 }
+
+#[test]
+fn sync_in_a_new_role_is_a_point_of_its_own() {
+    let folder = ticker("duration = '4s'\nfaults.only = ['disk_stall']", "echo >> log; sync log");
+    folder.run("sed -i 's/fail_on/roles.leader = \"^ready\", &/' s.toml");
+    let report = report(&folder, "--seeds 4 --sweep");
+    assert_eq!(keys(&report), ["db's sync of `log` as leader", "db's sync of `log` as new leader"].into());
+}

@@ -4,6 +4,7 @@
 //! the last two operations of its node.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use os::disk::{DiskOutput, Entry, FileId, Scope};
 use sim::Io;
@@ -11,6 +12,9 @@ use sim::internal::sweep::{Passage, PointKind, pass_point};
 
 use super::words::file_template;
 use crate::vocabulary::Vocabulary;
+
+/// A change of role brings syncs of its own. In an idle cluster they would be most of those of a leader, which has not begun to lead yet.
+const NEW_ROLE: Duration = Duration::from_secs(1);
 
 pub(crate) struct Files {
     entries: BTreeMap<Entry, FileId>,
@@ -109,7 +113,8 @@ impl Files {
             Passage::new(PointKind::Sync, format!("{group}'s {operation} (after {earlier})"))
         });
         pass_point(io, |role| {
-            let role = role.map(|role| format!(" as {role}")).unwrap_or_default();
+            let role = role.map(|(role, age)| format!(" as {}{role}", if age < NEW_ROLE { "new " } else { "" }));
+            let role = role.unwrap_or_default();
             Passage::new(PointKind::Wait, format!("{group}'s {operation}{role}"))
         });
         self.remember(&operation);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::path::Path;
 
-use sim::internal::sweep::{is_variant, struck_points};
+use sim::internal::sweep::is_variant;
 use sim::{Case, FaultKind};
 
 use super::super::replay::ignoring;

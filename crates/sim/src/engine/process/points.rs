@@ -1,5 +1,7 @@
 //! The interface of a hosted program to [points](crate::case::point), and to the faults within its machine.
 
+use std::time::Duration;
+
 use super::effects::{Effect, Rare};
 use super::host::Interference;
 use super::io::Io;
@@ -11,10 +13,11 @@ pub fn watches_points<P: Protocol>(io: &Io<'_, P>) -> bool {
     io.cluster.watches_points
 }
 
-/// Reports that the next action of this process is at a point. Most runs never ask for its description.
-pub fn pass_point<P: Protocol>(io: &mut Io<'_, P>, passage: impl FnOnce(Option<&str>) -> Passage) {
+/// Reports that the next action of this process is at a point. Most runs never ask for its description, which gets the role of the
+/// process, and the time for which it has had it.
+pub fn pass_point<P: Protocol>(io: &mut Io<'_, P>, passage: impl FnOnce(Option<(&str, Duration)>) -> Passage) {
     if io.cluster.watches_points && !io.healed && !io.is_warming_up() && !io.is_spared() {
-        let passage = passage(io.host.role.map(|(role, _)| role));
+        let passage = passage(io.host.role.map(|(role, since)| (role, io.run_time() - since)));
         io.effects.list.push(Effect::Rare(Box::new(Rare::Point(passage))));
     }
 }
