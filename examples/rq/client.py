@@ -97,6 +97,8 @@ def check() -> None:
                 del jobs[name]
         return not jobs
 
+    # The maintenance takes a lock that expires by the wall clock of Redis. After a jump back, it can last for hours.
+    is_postponed = REDIS.ttl(QUEUE.registry_cleaning_key) > SETTLE_S - 60
     # The check does no maintenance itself: the manual leaves that to the workers.
     wait(SETTLE_S, settle)
     started = {name: job for name, job in jobs.items() if status(job) == "started"}
@@ -105,9 +107,9 @@ def check() -> None:
     always("a finished job has its result", wrong)
     # "Every job that doesn't execute successfully is stored" in the FailedJobRegistry.
     lost = [f"{name} is {status(job)}" for name, job in jobs.items() if name not in started]
-    always("an accepted job finishes or fails", lost)
+    always("an accepted job finishes or fails", [] if is_postponed else lost)
     # "If the worker gets killed while a job is running, it will eventually end up in FailedJobRegistry".
-    always("an abandoned job fails", [name for name, job in started.items() if is_overdue(job)])
+    always("an abandoned job fails", [name for name, job in started.items() if is_overdue(job) and not is_postponed])
 
 
 def is_overdue(job: Any) -> bool:
