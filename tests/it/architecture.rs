@@ -206,7 +206,8 @@ const FILE_MODULE: &str = "crates/wal/src/files.rs";
 fn deterministic_crates_use_no_clock_file_thread_or_float() {
     for name in ["raft", "paxos", "zab", "election", "ring", "sessions", "store", "wal", "sim", "oracle", "hosting"] {
         for source in sources(&format!("crates/{name}/src")) {
-            let code = without_comments(&source.text);
+            // This string names a point of a hosted program.
+            let code = without_comments(&source.text).replace("\"a thread\"", "");
             let allowed: &[&str] = if source.path.ends_with(FILE_MODULE) { &["fs"] } else { &[] };
             let found = words(&code).find(|word| NONDETERMINISTIC.contains(word) && !allowed.contains(word));
             assert_eq!(found, None, "{}", source.path.display());

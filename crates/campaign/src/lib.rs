@@ -101,8 +101,8 @@
 //! | `story` | the report of a failure |
 //! | `logs` | the lines that the processes of one run print |
 //! | `runner` | many seeds on several threads |
-//! | `sweep` | the variants that strike the points of these seeds |
 //! | `report` | the merged results: coverage, health, recovery times, behaviours |
+//! | `sweep` | the variants that strike the points of seeds |
 //! | `run` | one run: its case, its inputs, its failure, and the shrinker |
 //! | `scenario` | a system under test with its expectations |
 //! | `code_coverage` | the lines and functions that a campaign has run |

@@ -6,12 +6,12 @@
 use serde::Deserialize;
 use serde_json::Value;
 use sim::internal::labels::RESERVED_PREFIX;
+use sim::internal::sweep::{Passage, PointKind, pass_point};
 use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, OPERATOR_FACT, Observed, content_hash};
 
 use super::malformed;
 use super::records::{Piece, Splitter};
 use crate::diagnostics::ending::{give_up, shortened};
-use crate::host::points::pass_goal;
 use crate::record::{Recorded, Stated, interned};
 use crate::vocabulary::Vocabulary;
 
@@ -195,6 +195,11 @@ impl Checks<Vocabulary> for Assertions {
             found.push(Finding { property, flaw: Flaw { explanation, witnesses } });
         }
     }
+}
+
+/// Passes the point of a coverage goal or of an assertion, by its label.
+pub(crate) fn pass_goal(label: &str, io: &mut Io<'_, Vocabulary>) {
+    pass_point(io, |_| Passage::new(PointKind::Goal, format!("the goal `{}`", label.replace(char::is_control, " "))));
 }
 
 #[cfg(test)]

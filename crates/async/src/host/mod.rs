@@ -53,6 +53,7 @@ use self::listener::{OutputEvent, OutputListener};
 use self::points::Points;
 use self::supervisor::{Order, Supervision};
 use self::transport::{Transport, encode, is_healed, until_heal_ns};
+use crate::checks::assertions::pass_goal;
 use crate::checks::{activity, assertions};
 use crate::diagnostics::ending::{frames_of_program, give_up, give_up_on_host, shortened};
 use crate::diagnostics::output::Printed;
@@ -521,7 +522,7 @@ impl Hosted {
             Told::Fact { label, subject, value } => io.fact(Stated::new(&label, subject, value)),
             Told::Reached(label) => {
                 io.reached(interned(&label));
-                points::pass_goal(&label, io);
+                pass_goal(&label, io);
             }
             Told::Invoked { ordinal, operation } => {
                 set_unserved(choices::has_verdict_rules(io), io);

@@ -10,6 +10,7 @@ use sim::{End, Hex, Outcome};
 use super::Failed;
 use crate::run::Failure;
 use crate::sorting::sort_by_key;
+use crate::sweep::SweptPoint;
 
 /// The results of the variants of a campaign. The other figures of its report are those of the fresh seeds, except for the failures.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -24,16 +25,6 @@ pub(crate) struct Swept {
     digest: Hex,
     /// By class, and the rarest first.
     pub(crate) points: Vec<SweptPoint>,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct SweptPoint {
-    pub(crate) class: PointClass,
-    pub(crate) point: String,
-    /// The number of its occurrences.
-    pub(crate) seen: u64,
-    /// How often each possible fault has struck it.
-    pub(crate) faults: BTreeMap<String, u64>,
 }
 
 /// The progress in one class of points.

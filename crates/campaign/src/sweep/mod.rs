@@ -13,11 +13,11 @@ mod keys;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
 use sim::internal::sweep::{Base, Occurrence, PointClass, PointKind, PointLog, Strike, Tail};
 use sim::{Case, End, Expansion, Hex, ItemOutcome, Outcome, Seed, Spec, Time, content_hash, mix};
 
 use self::keys::{Keys, begins_with};
-use crate::report::swept::SweptPoint;
 use crate::run::boots;
 use crate::sorting::sort_by_key;
 
@@ -105,6 +105,17 @@ pub(crate) struct Variant {
     /// Its case and this position with a [whole tail](Tail::Whole), if that is longer.
     whole: Option<(Case, usize)>,
     seed: Seed,
+}
+
+/// A point in a report.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct SweptPoint {
+    pub(crate) class: PointClass,
+    pub(crate) point: String,
+    /// The number of its occurrences.
+    pub(crate) seen: u64,
+    /// How often each possible fault has struck it.
+    pub(crate) faults: BTreeMap<String, u64>,
 }
 
 /// What a run tells the sweep.

@@ -4,7 +4,7 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | here | the keys of messages, background work, goals and lines |
+//! | here | the keys of messages, background work and lines |
 //! | `files` | the keys of operations on files |
 //! | `words` | what all messages of one kind have in common |
 
@@ -109,11 +109,6 @@ impl Points {
             Passage { kind, key, peer: Some(peer), connection }
         });
     }
-}
-
-/// Passes the point of a coverage goal or of an assertion, by its label.
-pub(crate) fn pass_goal(label: &str, io: &mut Io<'_, Vocabulary>) {
-    pass_point(io, |_| Passage::new(PointKind::Goal, format!("the goal `{}`", label.replace(char::is_control, " "))));
 }
 
 /// Passes the point of a line that a node of this group has printed.

@@ -3,7 +3,7 @@
 use regex_lite::Regex;
 use sim::Io;
 
-use crate::host::points::pass_goal;
+use crate::checks::assertions::pass_goal;
 use crate::record::interned;
 use crate::vocabulary::Vocabulary;
 

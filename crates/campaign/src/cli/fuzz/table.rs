@@ -6,8 +6,9 @@ use crate::environment::Base;
 use crate::pipeline::{HandledFailure, ScenarioResult, Standing, Warning};
 use crate::quantity::{Quantity, ShortSpan, Span};
 use crate::report::labels::is_of_system;
-use crate::report::swept::{Swept, SweptPoint};
+use crate::report::swept::Swept;
 use crate::report::{Closest, GoalState, GoalTotal, Report, Sought, Unrecoverable};
+use crate::sweep::SweptPoint;
 
 /// Prints one line per scenario, then the details of each one.
 ///
