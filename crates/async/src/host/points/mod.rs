@@ -29,6 +29,7 @@ use crate::vocabulary::addresses::Addresses;
 const EPHEMERAL_PORTS: u16 = 32_768;
 
 /// A longer template of a line mostly goes on with data.
+#[cfg(feature = "toml")]
 const LINE_WORDS_MAX: usize = 16;
 
 /// The points of one boot.
