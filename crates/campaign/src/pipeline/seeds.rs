@@ -24,7 +24,7 @@ pub(crate) enum Sweeping {
     Off,
     /// The campaign has a number of seeds or events, which a sweep would double. So its scenario must ask for one.
     IfAsked,
-    /// Only its time limits it.
+    /// The campaign has only a time limit, so scenario files and Compose files get a sweep.
     ByDefault,
     On,
 }

@@ -189,7 +189,7 @@ impl Plans {
         self.weights.iter().all(|weight| *weight == 0)
     }
 
-    /// Only the clients of a scenario file can follow a warm-up.
+    /// Whether these are the plans of a scenario file or a Compose file. No others have a warm-up.
     pub(super) fn is_of_file(&self) -> bool {
         self.warm_up.is_some()
     }

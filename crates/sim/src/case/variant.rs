@@ -33,7 +33,7 @@ const THINNING: u32 = 4;
 /// A node learns of the heal this long before it. With an earlier heal, the run could part from its base before the point.
 pub const HEAL_HORIZON_NS: u64 = 3 * SECOND;
 
-/// A fault at a point.
+/// What a [`Strike`] does at its point.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Blow {
     /// Strikes the process at the point.
@@ -116,7 +116,7 @@ pub enum Sweeps {
     Never,
     /// Only `--sweep` turns it on.
     OnRequest,
-    /// A campaign that only its time limits does.
+    /// It sweeps if the campaign has no number of seeds or events.
     WithinTime,
     /// The scenario has [asked for it](Plans::sweep).
     Always,
