@@ -6,8 +6,7 @@ use crate::digest::Digest;
 use crate::error::ConfigError;
 use crate::id::NodeId;
 
-/// The settings of one node, validated by [`Raft::new`](crate::Raft::new). There are no defaults, because a wrong guess
-/// about timing would show only under load.
+/// The settings of one node, validated by [`Raft::new`](crate::Raft::new). [`Config::new`] has values for one data centre.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
     /// This node's id.
@@ -78,6 +77,40 @@ const PPM: u32 = 1_000_000;
 impl Config {
     /// The longest accepted election timeout: one day.
     pub const LONGEST_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
+
+    /// Returns settings for a cluster in one data centre: a heartbeat every 100 ms, election timeouts of 1 to 2 s, PreVote and
+    /// CheckQuorum, and no leases. A round trip and a sync together must take far less than a second.
+    ///
+    /// The arguments are the fields that have no safe default. Each start of a node needs a new [`incarnation`](Self::incarnation).
+    ///
+    /// ```
+    /// use raft::{Config, NodeId};
+    ///
+    /// let config = Config { trailing_entries: 100_000, ..Config::new(NodeId(1), 1, [1, 2, 3].map(NodeId)) };
+    /// # assert!(config.pre_vote);
+    /// ```
+    #[must_use]
+    pub fn new(id: NodeId, incarnation: u64, founders: impl IntoIterator<Item = NodeId>) -> Self {
+        Self {
+            id,
+            incarnation,
+            founders: founders.into_iter().collect(),
+            election_timeout_min: Duration::from_secs(1),
+            election_timeout_max: Duration::from_secs(2),
+            election_delay: Duration::ZERO,
+            heartbeat_interval: Duration::from_millis(100),
+            max_entries_per_append: 256,
+            max_entries_in_flight: 4_096,
+            max_message_bytes: 1 << 20,
+            max_bytes_in_flight: 8 << 20,
+            max_uncommitted_bytes: 64 << 20,
+            trailing_entries: 5_000,
+            pre_vote: true,
+            check_quorum: true,
+            lease_drift_ppm: None,
+            seed: 0,
+        }
+    }
 
     /// Rejects invalid settings.
     pub(crate) fn check(&self) -> Result<(), ConfigError> {

@@ -4,6 +4,15 @@
 //! the returned [`Effects`]: bytes to make durable, messages to send, entries to apply. "Raft §…" cites *In Search of
 //! an Understandable Consensus Algorithm* (Ongaro and Ousterhout 2014). "Dissertation §…" cites Ongaro's dissertation.
 //!
+//! # Installation
+//!
+//! The package is `squall-raft`, and its library is `raft`. If you also use the package `raft`, rename this one:
+//!
+//! ```toml
+//! [dependencies]
+//! squall_raft = { package = "squall-raft", version = "0.1" }
+//! ```
+//!
 //! # A cluster in memory
 //!
 //! ```
@@ -44,28 +53,9 @@
 //! }
 //!
 //! let voters = [1, 2, 3].map(NodeId);
-//! let config = |id| Config {
-//!     id,
-//!     incarnation: 1,
-//!     founders: voters.to_vec(),
-//!     election_timeout_min: Duration::from_millis(150),
-//!     election_timeout_max: Duration::from_millis(300),
-//!     election_delay: Duration::ZERO,
-//!     heartbeat_interval: Duration::from_millis(50),
-//!     max_entries_per_append: 64,
-//!     max_entries_in_flight: 256,
-//!     max_message_bytes: 65_536,
-//!     max_bytes_in_flight: 1 << 20,
-//!     max_uncommitted_bytes: 1 << 20,
-//!     trailing_entries: 1_000,
-//!     pre_vote: true,
-//!     check_quorum: true,
-//!     lease_drift_ppm: None,
-//!     seed: 1,
-//! };
 //! let mut nodes = Vec::new();
 //! for id in voters {
-//!     nodes.push(Raft::new(Duration::ZERO, config(id), Recovered::default())?);
+//!     nodes.push(Raft::new(Duration::ZERO, Config::new(id, 1, voters), Recovered::default())?);
 //! }
 //! let mut network = Network::new();
 //!
