@@ -35,6 +35,12 @@ impl NodeId {
         &self.0
     }
 
+    /// Returns the name as text, or `None` if it is not UTF-8.
+    #[must_use]
+    pub fn as_str(&self) -> Option<&str> {
+        str::from_utf8(&self.0).ok()
+    }
+
     /// Returns the length as encoded by the scheme.
     pub(crate) fn len_u16(&self) -> u16 {
         u16::try_from(self.0.len()).expect("invariant: a name is at most LONGEST bytes long")

@@ -7,26 +7,36 @@
 //! owners.
 //!
 //! ```
-//! use ring::{Error, Member, NodeId, Ring};
+//! use ring::{NodeId, Ring};
 //!
-//! let member = |id: &str, vnodes| Ok::<_, Error>(Member { id: NodeId::new(id)?, vnodes });
-//! let ring = Ring::new([member("ada", 128)?, member("bob", 128)?, member("eve", 256)?])?;
-//! assert_eq!(ring.owner(b"apples").map(NodeId::as_bytes), Some(&b"eve"[..]));
-//! assert_eq!(ring.preference_list(b"apples", 2).len(), 2, "the owner and the next node");
+//! let ring = Ring::from_names(["ada", "bob", "eve"])?;
+//! assert_eq!(ring.owner_of("apples").and_then(NodeId::as_str), Some("eve"));
+//! assert_eq!(ring.nodes_of("apples").take(2).count(), 2, "the owner and the next node");
 //!
 //! // A node joins. The plan contains all moves, and each of them goes to the new node.
-//! let dan = NodeId::new("dan")?;
-//! let grown = ring.with_node(dan.clone(), 128)?;
+//! let grown = ring.with_name("dan")?;
 //! let plan = ring.diff(&grown);
-//! assert!(plan.moves().iter().all(|movement| movement.to.as_ref() == Some(&dan)));
+//! assert!(plan.moves().iter().all(|movement| movement.to.as_ref().and_then(NodeId::as_str) == Some("dan")));
 //!
 //! // The node leaves again. The ring then equals the original, including all tokens.
-//! assert_eq!(grown.without_node(&dan)?, ring);
-//! assert_eq!(grown.without_node(&dan)?.digest(), ring.digest());
+//! assert_eq!(grown.without_name("dan")?, ring);
+//! assert_eq!(grown.without_name("dan")?.digest(), ring.digest());
 //! # Ok::<(), ring::Error>(())
 //! ```
 //!
-//! A [`Layout`] adds zones and a number of replicas to a ring. A [`ReplicaPlan`] compares two layouts.
+//! [`Ring::new`] takes members with weights. A [`Layout`] adds zones and a number of replicas to a ring. A [`ReplicaPlan`]
+//! compares two layouts.
+//!
+//! # Installation
+//!
+//! The package is `squall-ring`, and its library is `ring`, like the library for cryptography. If you depend on both, rename
+//! this one, and write `use hash_ring::Ring`:
+//!
+//! ```toml
+//! [dependencies]
+//! hash_ring = { package = "squall-ring", version = "0.1" }
+//! ring = "0.17"
+//! ```
 //!
 //! # Guarantees
 //!
@@ -88,7 +98,7 @@ pub use member::Member;
 pub use plan::{Move, MovementPlan};
 pub use position::{KeyRange, Position};
 pub use replica_plan::{ReplicaMove, ReplicaPlan, WrongMove};
-pub use ring::{MAX_TOKENS, Ring};
+pub use ring::{DEFAULT_VNODES, MAX_TOKENS, Ring};
 pub use scheme::{Scheme, V1};
 pub use table::Token;
 pub use walk::Walk;

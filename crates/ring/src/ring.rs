@@ -18,14 +18,17 @@ use crate::walk::Walk;
 /// virtual nodes may come from a configuration file, and a typing error must not exhaust the memory.
 pub const MAX_TOKENS: u32 = 1 << 23;
 
+/// The number of virtual nodes of a member that has only a name. Its share of the keys then has a standard deviation of about 9 %.
+pub const DEFAULT_VNODES: u32 = 128;
+
 /// The number of keys that [`Ring::owners`] hashes before it searches.
 const BATCH_LEN: usize = 32;
 
 /// An immutable snapshot that assigns keys to nodes. It depends only on its members.
 ///
-/// - **Construction**: [`Ring::new`], [`Ring::with_scheme`]; the [`Default`] has no members.
-/// - **Changes**: [`Ring::with_node`], [`Ring::without_node`], [`Ring::with_vnodes`]. Each returns a new snapshot, in
-///   time linear in the number of tokens.
+/// - **Construction**: [`Ring::from_names`], [`Ring::new`], [`Ring::with_scheme`]; the [`Default`] has no members.
+/// - **Changes**: [`Ring::with_name`], [`Ring::without_name`], [`Ring::with_node`], [`Ring::without_node`],
+///   [`Ring::with_vnodes`]. Each returns a new snapshot, in time linear in the number of tokens.
 /// - **Getters**: all other methods.
 ///
 /// Cloning shares all data. Two rings are equal if their members are equal; then their tokens are equal too.
@@ -44,6 +47,16 @@ impl Ring {
     /// See [`Ring::with_scheme`].
     pub fn new(members: impl IntoIterator<Item = Member>) -> Result<Self, Error> {
         Self::with_scheme(members)
+    }
+
+    /// Creates a ring of nodes with these names, and [`DEFAULT_VNODES`] virtual nodes for each.
+    ///
+    /// # Errors
+    ///
+    /// See [`NodeId::new`] and [`Ring::with_scheme`].
+    pub fn from_names(names: impl IntoIterator<Item: AsRef<[u8]>>) -> Result<Self, Error> {
+        let member = |name| Ok(Member { id: NodeId::new(name)?, vnodes: DEFAULT_VNODES });
+        Self::new(names.into_iter().map(member).collect::<Result<Vec<Member>, Error>>()?)
     }
 }
 
@@ -118,6 +131,24 @@ impl<S: Scheme> Ring<S> {
         Ok(Self::of(members, table))
     }
 
+    /// Returns this ring with another node, which has [`DEFAULT_VNODES`] virtual nodes.
+    ///
+    /// # Errors
+    ///
+    /// See [`NodeId::new`] and [`Ring::with_node`].
+    pub fn with_name(&self, name: impl AsRef<[u8]>) -> Result<Self, Error> {
+        self.with_node(NodeId::new(name)?, DEFAULT_VNODES)
+    }
+
+    /// Returns this ring without the node of this name.
+    ///
+    /// # Errors
+    ///
+    /// See [`NodeId::new`] and [`Ring::without_node`].
+    pub fn without_name(&self, name: impl AsRef<[u8]>) -> Result<Self, Error> {
+        self.without_node(&NodeId::new(name)?)
+    }
+
     /// Returns the members, in ascending order of id.
     #[must_use]
     pub fn members(&self) -> &[Member] {
@@ -162,6 +193,18 @@ impl<S: Scheme> Ring<S> {
     #[must_use]
     pub fn owner(&self, key: &[u8]) -> Option<&NodeId> {
         self.owner_at(S::key_position(key))
+    }
+
+    /// Returns the [`owner`](Self::owner) of a key of any type, such as text.
+    #[must_use]
+    pub fn owner_of(&self, key: impl AsRef<[u8]>) -> Option<&NodeId> {
+        self.owner(key.as_ref())
+    }
+
+    /// Returns all members in clockwise order from a key of any type. The first ones are its [preference list](Self::preference_list).
+    #[must_use]
+    pub fn nodes_of(&self, key: impl AsRef<[u8]>) -> Walk<'_> {
+        self.walk(S::key_position(key.as_ref()))
     }
 
     /// Returns the [`owner`](Self::owner) of each key, in order. This is faster for large rings: it hashes several keys first, so
