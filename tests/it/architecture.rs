@@ -46,16 +46,11 @@ const RULES: [Rule; 23] = [
         outside: Anything,
     },
     // The engine knows no system under test, and has no dependency that could make two runs differ.
-    Rule { name: "sim", inside: &[], outside: Only(&["rand_chacha", "serde"]) },
+    Rule { name: "sim", inside: &[], outside: Only(&["crc32c", "rand_chacha", "serde"]) },
     // Checkers work for any implementation, so they know no core.
     Rule { name: "oracle", inside: &["sim"], outside: Only(&["serde"]) },
-    // All adapters share this crate, so it knows no core. The checksum is for records on disk. The loggers are
-    // optional.
-    Rule {
-        name: "hosting",
-        inside: &["oracle", "sim"],
-        outside: Only(&["crc32c", "log", "slog", "tracing-subscriber"]),
-    },
+    // All adapters share this crate, so it knows no core. The loggers are optional.
+    Rule { name: "hosting", inside: &["oracle", "sim"], outside: Only(&["log", "slog", "tracing-subscriber"]) },
     Rule { name: "campaign", inside: &["oracle", "sim"], outside: Anything },
     // The simulated operating system knows no engine, so that the engine needs no `unsafe` code.
     Rule { name: "os", inside: &[], outside: Only(&["libc", "postcard", "serde", "serde_bytes"]) },

@@ -2,8 +2,10 @@
 //!
 //! | module | content |
 //! |---|---|
+//! | `actors` | the short form of a test: actors, closures as properties, and given seeds |
 //! | `architecture` | rules for dependencies and sources |
 //! | `bad_input` | unusable input: one line on stderr, an exit code, and no effect |
+//! | `cached_facts` | a fact about bytes that only the page cache has |
 //! | `choices` | choices of the operating system in reports and failures |
 //! | `commands` | exit codes, failure blocks and files of the commands |
 //! | `coverage` | coverage goals and health checks |
@@ -41,8 +43,10 @@
 //!
 //! Slow tests are in `xtask/tests/slow`, because they compile other projects.
 
+mod actors;
 mod architecture;
 mod bad_input;
+mod cached_facts;
 mod choices;
 mod commands;
 mod coverage;

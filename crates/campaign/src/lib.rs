@@ -73,10 +73,11 @@
 //! |---|---|
 //! | `SIM_SEED=0x…` | runs only this seed. Its failure is shrunk only once |
 //! | `SIM_CASE=path` | runs only this case, in the test of its scenario |
+//! | `SIM_TRACE=1` | prints each event of the reported failure, or of the run of `SIM_SEED` or `SIM_CASE` |
 //! | `SIM_BREAK=963` | stops the run of `SIM_SEED` or `SIM_CASE` at this event, in a debugger |
 //! | `SIM_VIEW=run.html` | writes a page that shows the run of `SIM_SEED` or `SIM_CASE` |
 //! | `SIM_EXPORT_DISK=path` | writes the files that each restart in the run of `SIM_SEED` or `SIM_CASE` has found |
-//! | `SIM_SEEDS=1000` | number of fresh seeds for each test; 200 by default |
+//! | `SIM_SEEDS=1000` | number of fresh seeds for each test; by default 200, or as many as its [time](Builder::time) allows |
 //! | `SIM_SHRINK=300` | time for shrinking a failure, in seconds; by default 10, and up to 60 for a slow program. With it, stored failures are shrunk too. 0 turns shrinking off |
 //! | `SIM_JOBS=4` | number of threads for each `check()`; by default 1 for the seeds, more for a slow hosted program while cores are idle, and all cores for shrinking |
 //! | `SIM_BASE=…` | source of the fresh seeds: a number or a commit hash; random by default |
@@ -91,7 +92,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `internal` | names for the other crates of Squall, which any version may change |
-//! | `check` | `check()` for tests; `cargo squall` can hand it a command |
+//! | `check` | `check()` for tests, to which `cargo squall` can hand a command; given seeds for other test tools |
 //! | `cli` | feature `cli`: the commands |
 //! | `pipeline` | the way of `check()`, `fuzz` and `merge` through stored cases, fresh seeds and their failures |
 //! | `corpus` | the stored cases |
@@ -133,6 +134,7 @@ mod story;
 mod sweep;
 mod view;
 
+pub use check::{CheckError, SeedRun};
 pub use environment::{Base, DEFAULT_SEEDS, Only, Place, STEP_LIMIT, Settings, Watchdog, file, parse_seed};
 pub use halt::Visit;
 pub use logs::plain;

@@ -110,17 +110,18 @@
 //! |---|---|
 //! | `client` | [`Client`], and the trait [`Workload`] |
 //! | `generator` | [`Generator`]: random operations for each model of `oracle::linearizability` |
-//! | `journal` | [`Journal`]: records in files that only grow |
 //! | [`logs`] | loggers that write into the trace, each with a feature |
 //! | `log_state` | [`LogState`]: the state of a replicated log as facts |
+//!
+//! [`Journal`] keeps records in files that only grow. It is also the log of each [`Actor`](sim::Actor).
 
 mod client;
 mod generator;
-mod journal;
 mod log_state;
 pub mod logs;
 
 pub use client::{Client, Next, Pending, Workload, any_node};
 pub use generator::{Generator, KEYS};
-pub use journal::{Found, Journal, Tail};
 pub use log_state::LogState;
+#[doc(inline)]
+pub use sim::internal::{Found, Journal, Tail};

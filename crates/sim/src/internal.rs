@@ -2,7 +2,9 @@
 
 pub use crate::case::spec::{has_crash_models, is_hosted, is_instrumented};
 pub use crate::case::stored::{knobs, labels};
+pub use crate::engine::closures::{EachFact, NodeProperty};
 pub use crate::engine::probe::Probe;
+pub use crate::engine::process::journal::{Found, Journal, Tail};
 pub use crate::engine::process::{end_disk_excuse, set_unserved};
 pub use crate::engine::relay::LiveTrace;
 pub use crate::judge::boxed::{BoxedChecks, BoxedSurvival};

@@ -145,12 +145,13 @@ pub use case::stored::labels::{
 pub use case::stored::{Case, Item, Plan, When};
 pub use case::style::{PlanStyle, Plans};
 pub use case::upgrades::Rollback;
+pub use engine::closures::Statement;
 pub use engine::disk::File;
 pub use engine::features::Feature;
 pub use engine::notes::{note, takes_notes};
 pub use engine::outcome::{Activity, End, Fates, FaultCount, Outcome};
 pub use engine::panics::{DEADLOCK, NOT_SIMULATED, fail_by_deadlock, keeps_backtrace, not_simulated, panic_from};
-pub use engine::process::{Idle, Io, MessageOf, Process, Signal, Stop};
+pub use engine::process::{Actor, ActorIo, Idle, Io, MessageOf, Process, Signal, Stop};
 pub use engine::run::RunOptions;
 pub use engine::system::{System, Types};
 pub use engine::timers::Timers;
@@ -172,7 +173,8 @@ pub use judge::survival::{
 };
 pub use vocabulary::{
     Channel, ContentHasher, Digest, DiskError, Domain, Epoch, Fact, Hex, Link, NoFact, NodeId, OperationId, Payload,
-    Protocol, Refusal, Request, Salts, Seed, Status, Time, content_hash, hash_printed, mix, sample,
+    Plain, PlainProtocol, Protocol, Refusal, Request, Salts, Seed, Status, Time, content_hash, hash_printed, mix,
+    sample,
 };
 
 /// A place for breakpoints. A run with [`RunOptions::break_at`] calls it before that event.

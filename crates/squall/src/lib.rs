@@ -8,7 +8,8 @@
 //! | task | names |
 //! |---|---|
 //! | build a scenario and check it | [`scenario`], [`Builder`], [`Scenario`], [`Limits`], [`HealthCheck`] |
-//! | define the messages and facts | [`Protocol`], [`Payload`], [`Channel`], [`Fact`], [`NoFact`] |
+//! | write a simple protocol | [`Actor`], [`ActorIo`], [`Builder::always`], [`Builder::eventually`], [`Builder::each_fact`], [`Statement`] |
+//! | define the messages and facts | [`Protocol`], [`Payload`], [`Channel`], [`Fact`], [`NoFact`], [`Plain`], [`PlainProtocol`] |
 //! | write a process | [`Process`], [`Io`], [`NodeId`], [`OperationId`], [`Time`], [`Timers`], [`Status`], [`Refusal`], [`note`] |
 //! | handle the end of a process | [`Signal`], [`Stop`], [`SIGTERM_PPM`], [`SIGCONT_PPM`], [`GRACE_NS`] |
 //! | use the disk | [`File`], [`Request`], [`DiskError`] |
@@ -17,7 +18,8 @@
 //! | read the events of a run | [`Observed`], [`LiveEvent`], [`Event`], [`PlanEvent`] |
 //! | choose the faults | [`Faults`], [`FaultKind`], [`FaultClass`], [`Fault`] |
 //! | limit the damage | [`Survival`], [`AllReturn`], [`StaticMajority`], [`DurableMajority`], [`struct@MajorityReturns`], [`Damage`], [`Strike`], [`Permission`], [`Recoverable`] |
-//! | run a case from your own tool | [`Case`], [`RunOptions`], [`Outcome`] |
+//! | use proptest or insta | [`Scenario::try_check`], [`CheckError`], [`Scenario::run_seed`], [`SeedRun`] |
+//! | run a case from your own tool | [`Case`], [`Expansion`], [`Hex`], [`RunOptions`], [`Outcome`], [`End`], [`Record`] |
 //! | use a ready-made checker | [`oracle`]: linearizability, transactions, replicated logs, rings, group membership |
 //! | use a ready-made part | [`hosting`]: a client that retries, workloads, a journal on disk, loggers |
 //!
@@ -26,67 +28,32 @@
 //! ```
 //! use std::time::Duration;
 //!
-//! use squall::{Checker, Io, Judgement, NodeId, Observed, Process, Protocol, Refusal, Time};
+//! use squall::{Actor, ActorIo, NoFact, NodeId};
 //!
-//! // The system: each node greets every other node once.
-//! #[derive(Clone, Debug, Hash)]
-//! struct Greeting;
-//! impl squall::Payload for Greeting {}
+//! // The system: the nodes gossip until all know the largest number.
+//! #[derive(Debug)]
+//! struct Node(u64);
 //!
-//! #[derive(Clone, Debug, Hash)]
-//! struct Greeted(NodeId);
-//! impl squall::Fact for Greeted {
-//!     fn label(&self) -> &'static str {
-//!         "greeted"
+//! impl Actor for Node {
+//!     type Message = u64;
+//!     type Fact = NoFact;
+//!
+//!     fn boot(io: &mut ActorIo<'_, Self>) -> Node {
+//!         io.set_timer(Duration::ZERO);
+//!         Node(io.draw("number"))
 //!     }
-//! }
-//!
-//! struct Hello;
-//! impl Protocol for Hello {
-//!     type Message = Greeting;
-//!     type Fact = Greeted;
-//!     type Operation = ();
-//!     type Reply = ();
-//! }
-//!
-//! struct Greeter;
-//! impl Process for Greeter {
-//!     type Protocol = Hello;
-//!     fn boot(io: &mut Io<'_, Hello>) -> Result<Self, Refusal> {
-//!         for peer in io.nodes().to_vec() {
-//!             if peer != io.id() {
-//!                 io.send(peer, Greeting);
-//!             }
-//!         }
-//!         Ok(Greeter)
+//!     fn on_message(&mut self, _: NodeId, number: u64, _: &mut ActorIo<'_, Self>) {
+//!         self.0 = self.0.max(number);
 //!     }
-//!     fn on_message(&mut self, from: NodeId, _: Greeting, io: &mut Io<'_, Hello>) {
-//!         io.fact(Greeted(from));
-//!     }
-//!     fn on_deadline(&mut self, _: &mut Io<'_, Hello>) {}
-//!     fn next_deadline(&self) -> Option<Time> {
-//!         None
-//!     }
-//! }
-//!
-//! // The property: no node greets itself.
-//! #[derive(Clone, Default)]
-//! struct NeverItself;
-//! impl Checker<Hello> for NeverItself {
-//!     fn observe(&mut self, observed: &Observed<'_, Hello>) -> Judgement {
-//!         let Some(Greeted(from)) = observed.fact() else { return Judgement::Irrelevant };
-//!         Judgement::holds_if(*from != observed.node, || squall::Flaw {
-//!             explanation: format!("{from} greeted itself"),
-//!             witnesses: vec![observed.witness(0)],
-//!         })
+//!     fn on_timer(&mut self, io: &mut ActorIo<'_, Self>) {
+//!         io.broadcast(self.0);
+//!         io.set_timer(Duration::from_millis(200));
 //!     }
 //! }
 //!
 //! // In a project, put this into a `#[test]`.
-//! squall::scenario::<Greeter>("hello")
-//!     .nodes(2..=4)
-//!     .safety(Duration::from_millis(100)..=Duration::from_secs(1))
-//!     .checker("never_itself", NeverItself)
+//! squall::scenario::<Node>("gossip")
+//!     .eventually("all_agree", Duration::from_secs(10), |nodes| nodes.iter().all(|node| node.0 == nodes[0].0))
 //!     .check();
 //! ```
 //!
@@ -117,17 +84,18 @@
 #[doc(no_inline)]
 pub use campaign::cli;
 #[doc(inline)]
-pub use campaign::{Builder, HealthCheck, Scenario, scenario};
+pub use campaign::{Builder, CheckError, HealthCheck, Scenario, SeedRun, scenario};
 pub use hosting;
 pub use oracle;
 #[doc(inline)]
 pub use sim::{
-    AllReturn, CRASH_MODEL, Case, Channel, Checker, Checks, CrashModel, Damage, DiskError, DurableMajority, Event,
-    Fact, Fault, FaultClass, FaultKind, Faults, File, Flaw, GRACE_NS, Io, Judgement, Limits, LiveEvent, Liveness,
-    MajorityReturns, NoFact, NodeId, ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, Observed, OperationId,
-    Outcome, Payload, Permission, PlanEvent, Process, Protocol, Recoverable, Refusal, Request, RunOptions, SIGCONT_PPM,
-    SIGTERM_PPM, Signal, StaticMajority, Status, Steady, Stop, Strike, Survival, Time, Timers, Witness, content_hash,
-    hash_printed, note, sample,
+    Actor, ActorIo, AllReturn, CRASH_MODEL, Case, Channel, Checker, Checks, CrashModel, Damage, DiskError,
+    DurableMajority, End, Event, Expansion, Fact, Fault, FaultClass, FaultKind, Faults, File, Flaw, GRACE_NS, Hex, Io,
+    Judgement, Limits, LiveEvent, Liveness, MajorityReturns, NoFact, NodeId, ON_RECOVERY, ON_RENAME, ON_RESIZE,
+    ON_SYNC, ON_WRITE, Observed, OperationId, Outcome, Payload, Permission, Plain, PlainProtocol, PlanEvent, Process,
+    Protocol, Record, Recoverable, Refusal, Request, RunOptions, SIGCONT_PPM, SIGTERM_PPM, Signal, Statement,
+    StaticMajority, Status, Steady, Stop, Strike, Survival, Time, Timers, Witness, content_hash, hash_printed, note,
+    sample,
 };
 
 // The first names of these types also mean something else, in this crate or in one that it works with.

@@ -1,7 +1,11 @@
 //! A test that fails: `check()` of a canary whose failure nobody expects.
 
 fn main() {
-    let mut scenario = scenarios::canary::scenario().build();
+    let mut canary = scenarios::canary::scenario();
+    if std::env::args().nth(1).is_some_and(|mode| mode == "without-restarts") {
+        canary = canary.without_restarts();
+    }
+    let mut scenario = canary.build();
     scenario.expected.must_fail = None;
     scenario.check();
 }

@@ -1,6 +1,7 @@
 //! `Scenario::check`: runs the pipeline inside an ordinary `#[test]`, and prints one line or one failure.
 
 mod printer;
+mod seeds;
 
 use std::any::Any;
 use std::collections::BTreeSet;
@@ -9,12 +10,14 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::{env, io, panic, thread};
 
-use sim::{Checks, End, Expansion, Process, Seed, Survival};
+use sim::{Case, Checks, End, Expansion, Process, Seed, Survival};
 
 use self::printer::Test;
+use self::seeds::trace_of;
+pub use self::seeds::{CheckError, SeedRun};
 use crate::environment::cores::Cores;
 use crate::environment::progress::Audience;
-use crate::environment::settings::{ShrinkVariables, export_folder};
+use crate::environment::settings::{ShrinkVariables, export_folder, wants_trace};
 use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog, has_seed_count};
 use crate::export::{Export, ExportError};
 use crate::pipeline::groups::Group;
@@ -27,13 +30,15 @@ use crate::quantity::{Quantity, Span};
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, RunError, StoredCase};
 use crate::runner::Campaign;
-use crate::scenario::{Builder, Scenario};
+use crate::scenario::{Builder, Scenario, TestBudget};
 use crate::story::FailureReport;
 use crate::{corpus, view};
 
 impl Scenario {
     /// Runs the stored cases, then 200 fresh seeds, on the calling thread. While a label of [`goals`](Builder::goals) is missing, it
-    /// runs up to 1000. A failure is shrunk on all cores.
+    /// runs up to 1000. [`time`](Builder::time) sets a budget of time instead. A failure is shrunk on all cores, and stored.
+    ///
+    /// Inside `proptest!`, use [`try_check`](Self::try_check): the case that one input stores would not fit the next one.
     ///
     /// The `SIM_*` variables change this; the [crate's documentation](crate) lists them. A scenario with an [expected
     /// failure](crate::Expectations::must_fail) passes if the fresh seeds fail with exactly this signature.
@@ -93,7 +98,13 @@ impl From<ExportError> for Red {
 
 impl From<&Problem> for Red {
     fn from(problem: &Problem) -> Red {
-        Red(format!("sim: {problem}"))
+        let advice = match &problem.cause {
+            Cause::Stale { reason, .. } if reason.starts_with("knob ") => {
+                "\n  if this test varies its scenario, as in `proptest!`, delete the case and call `try_check`"
+            }
+            _ => "",
+        };
+        Red(format!("sim: {problem}{advice}"))
     }
 }
 
@@ -103,6 +114,7 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
     let settings = &Settings::from_env().map_err(Error::Line)?;
     let place = &Place::find(settings.dir.as_deref()).map_err(Error::Line)?;
     let export = export_folder(&settings.only).map_err(Error::Line)?.map(|folder| place.root.join(folder));
+    let wants_trace = wants_trace().map_err(Error::Line)?;
     catches_panics()?;
     Error::if_oversize(scenario)?;
     let test = &Test { scenario, place, package: env::var("CARGO_PKG_NAME").ok(), name };
@@ -110,7 +122,8 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
     let _own_core = Cores::of_process().take();
     // A state machine may read thread-locals of its test, or share statics with another run. A hosted program has its own processes.
     let is_hosted = sim::internal::is_hosted(scenario.spec());
-    let seeds = if has_seed_count() { settings.seeds } else { scenario.default_seeds };
+    let budget = if has_seed_count() { TestBudget { seeds: settings.seeds, time: None } } else { scenario.budget };
+    let seeds = budget.time.is_none().then_some(budget.seeds);
     let pipeline = &Pipeline {
         idle_cores: (is_hosted && ShrinkVariables::from_env().jobs.is_none()).then(Cores::of_process),
         rules: Rules::Test { shrinks_stored: settings.shrink.is_some(), seeks_goals: !has_seed_count() },
@@ -120,14 +133,14 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
         sweeping: Sweeping::IfAsked,
         seed_time: None,
         stop: &AtomicBool::new(false),
-        campaign: Campaign { jobs: settings.jobs, ..Campaign::new(base, seeds) },
+        campaign: Campaign { jobs: settings.jobs, seeds, time: budget.time, ..Campaign::new(base, budget.seeds) },
         directory: if settings.persist { &place.corpus } else { &place.scratch }.clone(),
         finder: test.name.as_ref().map_or_else(|| "a test".to_owned(), |name| format!("test {name}")),
         shrink_time: ShrinkLimits::of_test(),
         previous: Previous::default(),
         options: Vec::new(),
     };
-    let check = Check { scenario, settings, export, test, pipeline };
+    let check = Check { scenario, settings, export, wants_trace, test, pipeline };
     let line = match &settings.only {
         Only::Everything => check.run_everything(),
         Only::Case(path) => check.run_case(&place.resolve(path)),
@@ -140,6 +153,7 @@ struct Check<'a> {
     scenario: &'a Scenario,
     settings: &'a Settings,
     export: Option<PathBuf>,
+    wants_trace: bool,
     test: &'a Test<'a>,
     pipeline: &'a Pipeline<'a>,
 }
@@ -192,6 +206,9 @@ impl Check<'_> {
         }) {
             let _ = write!(line, "\n  health: {warning}");
         }
+        for goal in report.coverage.goals().filter(|goal| goal.is_open_label()) {
+            let _ = write!(line, "\n  health: {}", report.describe(goal));
+        }
         Ok(line)
     }
 
@@ -204,8 +221,9 @@ impl Check<'_> {
             return Ok(line);
         }
         let mut findings = Findings::default();
-        self.pipeline.run_stored(self.scenario, path, stored, None, &mut findings);
+        self.pipeline.run_stored(self.scenario, path, stored.clone(), None, &mut findings);
         self.passed(&findings)?;
+        self.print_trace(&stored.case);
         Ok(format!("{} passed", self.pipeline.place.shown(path).display()))
     }
 
@@ -216,7 +234,11 @@ impl Check<'_> {
             return Ok(line);
         }
         let outcome = pipeline.runs(scenario).run(&stored.case).map_err(|error| self.bug(seed, &error))?;
-        match (Failure::of(scenario, &stored, &outcome), &outcome.end) {
+        let failure = Failure::of(scenario, &stored, &outcome);
+        if failure.is_none() {
+            self.print_trace(&stored.case);
+        }
+        match (failure, &outcome.end) {
             (Some(failure), _) => Err(self.failed(&pipeline.seed_failure(scenario, failure))),
             (None, End::Undecided(reason)) => {
                 Err(Red(format!("sim: UNDECIDED {}  seed {seed}: {reason}", scenario.name())))
@@ -269,11 +291,27 @@ impl Check<'_> {
     /// Prints story and backtrace to stdout, because test runners show the stdout of a failed test. The message is only the block.
     fn failed(&self, handled: &HandledFailure) -> Red {
         let FailureReport { story, backtrace, waits, block } = &handled.report;
+        self.print_trace(&handled.failure.stored.case);
         story.iter().for_each(|story| println!("{story}\n"));
         backtrace.iter().chain(waits).for_each(|paragraph| println!("{paragraph}\n"));
         let Err(error) = &handled.case else { return Red(block.clone()) };
         let (directory, case) = (self.pipeline.directory.display(), handled.case_text(&self.pipeline.finder));
         Red(format!("sim: cannot write a case to {directory}: {error}\n{case}{block}"))
+    }
+
+    /// Serves `SIM_TRACE`.
+    fn print_trace(&self, case: &Case) {
+        if !self.wants_trace {
+            return;
+        }
+        let trace = match self.pipeline.runs(self.scenario).run_recorded(case) {
+            Ok((_, records)) => {
+                format!("sim: the trace of {}, seed {}\n{}\n", case.scenario, case.seed, trace_of(&records))
+            }
+            Err(error) => format!("sim: SIM_TRACE: {error}\n"),
+        };
+        // Test runners hide the output of `print!` if the test passes.
+        let _ = io::Write::write_all(&mut io::stdout(), trace.as_bytes());
     }
 
     fn bug(&self, seed: Seed, error: &RunError) -> Red {

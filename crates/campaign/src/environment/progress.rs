@@ -30,7 +30,7 @@ pub(crate) static INTERRUPTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::de
 pub(crate) enum Audience {
     /// A caller of the library has its own display.
     Nobody,
-    /// A test mentions only slow runs.
+    /// A test mentions its progress only if it takes long.
     Test,
     Log,
     /// The function replaces the text of a line. `None` removes that line.
@@ -111,7 +111,7 @@ impl Progress {
         let is_new_seed = seed.is_some() && seed != state.named;
         let is_due = match (&mut state.audience, phase) {
             (Audience::Terminal(draw), Some(_)) => return draw(Some(format!("{} {text}", Span(now)))),
-            (Audience::Test, _) => seed.is_some() && silence >= LOG_INTERVAL,
+            (Audience::Test, _) => !text.is_empty() && silence >= LOG_INTERVAL,
             (_, Some(phase)) if phase.take_news() => true,
             _ => !text.is_empty() && silence >= if is_new_seed { SLOW } else { LOG_INTERVAL },
         };

@@ -78,11 +78,7 @@ impl Settings {
             (None, Some(seed)) => Only::Seed(seed),
             (None, None) => Only::Everything,
         };
-        let persist = parsed(text("SIM_PERSIST")?, "SIM_PERSIST", |value| match value {
-            "0" => Ok(false),
-            "1" => Ok(true),
-            _ => Err(format!("expected 0 or 1; received `{value}`")),
-        })?;
+        let persist = parsed(text("SIM_PERSIST")?, "SIM_PERSIST", switch)?;
         let break_at = parsed(text("SIM_BREAK")?, "SIM_BREAK", count)?;
         if break_at.is_some() && only == Only::Everything {
             return Err("SIM_BREAK: expected SIM_CASE or SIM_SEED too, because each run has its own events".into());
@@ -120,6 +116,14 @@ pub(crate) fn export_folder(only: &Only) -> Result<Option<PathBuf>, String> {
         return Err("SIM_EXPORT_DISK: expected SIM_CASE or SIM_SEED too, because each run has its own files".into());
     }
     Ok(folder.map(PathBuf::from))
+}
+
+/// Returns `SIM_TRACE`, for which [`Settings`] has no field.
+#[expect(clippy::disallowed_methods, reason = "a `SIM_*` variable")]
+pub(crate) fn wants_trace() -> Result<bool, String> {
+    let value = std::env::var_os("SIM_TRACE").filter(|value| !value.is_empty());
+    let wanted = parsed(value.map(|value| value.to_string_lossy().into_owned()), "SIM_TRACE", switch)?;
+    Ok(wanted == Some(true))
 }
 
 /// Returns the memory for snapshots, for which [`Settings`] has no field.
@@ -165,6 +169,14 @@ fn parsed<T>(
     parse: impl FnOnce(&str) -> Result<T, String>,
 ) -> Result<Option<T>, String> {
     text.map(|text| parse(&text).map_err(|problem| format!("{name}: {problem}"))).transpose()
+}
+
+fn switch(text: &str) -> Result<bool, String> {
+    match text {
+        "0" => Ok(false),
+        "1" => Ok(true),
+        _ => Err(format!("expected 0 or 1; received `{text}`")),
+    }
 }
 
 fn seconds(text: &str) -> Result<u64, String> {

@@ -1,22 +1,24 @@
 //! The scenario builder.
 
 use std::any::TypeId;
+use std::fmt::Debug;
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 use std::time::Duration;
 
 use oracle::bank::{Balanced, Bank, Banking};
 use oracle::isolation::{Isolation, Level, Transactional};
 use sim::internal::has_crash_models;
 use sim::internal::knobs::DELAYED_APPENDS;
-use sim::internal::{BoxedChecks, BoxedSurvival};
+use sim::internal::{BoxedChecks, BoxedSurvival, EachFact, NodeProperty};
 use sim::{
     CRASH_MODEL, Case, Checker, Checks, CrashModel, Evaluated, FaultKind, Faults, Idle, Knob, Limits, Liveness,
-    LivenessProperty, MessageOf, Payload, Plans, Process, Property, RunContext, Spec, StaticMajority, Survival, System,
-    Types, VERSIONS_BEHIND, Versions,
+    LivenessProperty, MessageOf, Payload, Plans, Process, Property, Protocol, RunContext, Spec, Statement,
+    StaticMajority, Survival, System, Types, VERSIONS_BEHIND, Versions,
 };
 
 use super::expectations::{CoverageGoal, Exemption, Expectations, HealthCheck};
-use super::{Run, Scenario, named};
+use super::{Run, Scenario, TestBudget, named};
 use crate::environment::DEFAULT_SEEDS;
 
 /// Builds a [`Scenario`]; [`scenario`] creates it. The types are nodes `N`, clients `C`, checks `K` and survival budget
@@ -29,9 +31,12 @@ where
     about: &'static str,
     expected: Expectations,
     keep_going: bool,
-    default_seeds: u64,
+    budget: TestBudget,
+    closures: Vec<NodeProperty>,
     room: Room,
 }
+
+type FactOf<N> = <<N as Process>::Protocol as Protocol>::Fact;
 
 /// The room for clients to work, and the versions of the nodes. It reaches the `Spec` last, so that the order of the builder's methods does not matter.
 struct Room {
@@ -56,7 +61,8 @@ pub fn scenario<N: Process>(name: &str) -> Builder<N, Idle<N::Protocol>, ()> {
         about: "",
         expected: Expectations::default(),
         keep_going: false,
-        default_seeds: DEFAULT_SEEDS,
+        budget: TestBudget { seeds: DEFAULT_SEEDS, time: None },
+        closures: Vec::new(),
         room,
     }
 }
@@ -81,7 +87,7 @@ pub fn default_seeds<N, C, K, V>(builder: Builder<N, C, K, V>, default_seeds: u6
 where
     (N, C, K, V): Types,
 {
-    Builder { default_seeds, ..builder }
+    Builder { budget: TestBudget { seeds: default_seeds, ..builder.budget }, ..builder }
 }
 
 impl<N, C, K, V> Builder<N, C, K, V>
@@ -205,6 +211,12 @@ where
         self.specified(|spec| spec.faults = spec.faults.clone().without(kind))
     }
 
+    /// Excludes each fault that ends a process: `crash`, `power_loss`, `stop` and `wipe`. This suits a system without durable state.
+    #[must_use]
+    pub fn without_restarts(self) -> Self {
+        self.specified(|spec| spec.faults = spec.faults.clone().without_restarts())
+    }
+
     /// Adds facts that can trigger faults, as in "crash the node that is `elected`".
     #[must_use]
     pub fn triggers(self, labels: &[&'static str]) -> Self {
@@ -262,6 +274,60 @@ where
     #[must_use]
     pub fn keep_going(self, keep_going: bool) -> Self {
         Builder { keep_going, ..self }
+    }
+
+    /// Lets [`check`](Scenario::check) run fresh seeds for this real time, in place of a fixed number. The first seed always runs, and
+    /// the last one finishes. Stored cases and shrinking take further time. `SIM_SEEDS` replaces this budget.
+    #[must_use]
+    pub fn time(self, time: Duration) -> Self {
+        Builder { budget: TestBudget { time: Some(time), ..self.budget }, ..self }
+    }
+
+    /// Adds a safety property over the states of the nodes. The closure gets the nodes that are up, in the order of their ids, after
+    /// each call to one of them. It returns whether the property holds, and may also `assert!`.
+    ///
+    /// To find the evidence of a failure, the engine calls it again with fewer nodes. A crash erases a state, so a promise that must
+    /// outlast crashes needs [`each_fact`](Self::each_fact).
+    #[must_use]
+    pub fn always(mut self, name: &'static str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self
+    where
+        N: Debug,
+    {
+        self.closures.push(NodeProperty::new(name, None, holds));
+        self
+    }
+
+    /// Adds a [liveness property](Self::liveness) over the states of the nodes. The closure gets the healed nodes, and must hold at some
+    /// moment within `bound` of virtual time after the heal.
+    #[must_use]
+    pub fn eventually(
+        mut self,
+        name: &'static str,
+        bound: Duration,
+        holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static,
+    ) -> Self
+    where
+        N: Debug,
+    {
+        self.closures.push(NodeProperty::new(name, Some(bound), holds));
+        self
+    }
+
+    /// Adds a safety property over the facts so far. The closure gets each new fact, and all earlier ones of all processes, the oldest
+    /// first. It returns whether the property holds, and may also `assert!`.
+    ///
+    /// To find the evidence of a failure, the engine calls it again with fewer earlier facts. A scan for each fact takes quadratic time,
+    /// so a run with tens of thousands of facts needs a [`checker`](Self::checker).
+    #[must_use]
+    pub fn each_fact(
+        self,
+        name: &'static str,
+        holds: impl Fn(&Statement<FactOf<N>>, &[Statement<FactOf<N>>]) -> bool + Send + Sync + 'static,
+    ) -> Builder<N, C, impl Checks<N::Protocol>, V>
+    where
+        FactOf<N>: Sync,
+    {
+        self.checker(name, EachFact::new(holds))
     }
 
     /// Adds a safety property. The signature of its violation is `suite::name`.
@@ -337,11 +403,14 @@ where
     pub fn build(self) -> Scenario {
         let builder =
             if has_crash_models(&self.system.spec) { self.default_knob(DELAYED_APPENDS, 1..=1) } else { self };
-        let Builder { mut system, about, expected, keep_going, default_seeds, room } = builder;
+        let Builder { mut system, about, expected, keep_going, budget, closures, room } = builder;
         room.apply(&mut system.spec);
         system.spec.faults = system.spec.faults.with_sequential_nodes(N::IS_SEQUENTIAL);
-        let signature = |evaluated: &Evaluated| format!("{}::{}", system.spec.suite(), evaluated.property);
-        let signatures: Vec<String> = system.properties().iter().map(signature).collect();
+        let signatures = signatures(system.spec.suite(), &system.properties(), &closures);
+        let mut context = RunContext::default();
+        if !closures.is_empty() {
+            context.insert(Arc::new(closures));
+        }
         let known = signatures.iter().cloned().collect();
         system.spec.ignored_properties = match named(&system.spec.ignored_properties, &known, &[system.spec.suite()]) {
             Ok(ignored) => ignored,
@@ -350,18 +419,7 @@ where
         };
         let spec = system.spec.clone();
         let run: Box<Run> = Box::new(move |context, case, options, show| system.run_in(context, case, options, show));
-        Scenario {
-            about,
-            expected,
-            keep_going,
-            default_seeds,
-            spec,
-            signatures,
-            context: RunContext::default(),
-            run,
-            measure: None,
-            accept: None,
-        }
+        Scenario { about, expected, keep_going, budget, spec, signatures, context, run, measure: None, accept: None }
     }
 
     fn specified(mut self, change: impl FnOnce(&mut Spec)) -> Self {
@@ -380,11 +438,16 @@ where
         L: Checks<N::Protocol>,
         W: Survival<N::Protocol>,
     {
-        let Builder { system: System { spec, checks, survival }, about, expected, keep_going, default_seeds, room } =
+        let Builder { system: System { spec, checks, survival }, about, expected, keep_going, budget, closures, room } =
             self;
         let (checks, survival) = change(checks, survival);
-        Builder { system: System { spec, checks, survival }, about, expected, keep_going, default_seeds, room }
+        Builder { system: System { spec, checks, survival }, about, expected, keep_going, budget, closures, room }
     }
+}
+
+fn signatures(suite: &str, checked: &[Evaluated], closures: &[NodeProperty]) -> Vec<String> {
+    let names = checked.iter().map(|checked| checked.property).chain(closures.iter().map(|closure| closure.name));
+    names.map(|name| format!("{suite}::{name}")).collect()
 }
 
 impl Room {

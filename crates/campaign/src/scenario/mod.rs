@@ -13,6 +13,7 @@ pub(crate) mod silence;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use sim::file_system::ShowDisk;
 use sim::{ASSERTION_PREFIX, Case, CaseError, Outcome, RunContext, RunOptions, Spec};
@@ -28,14 +29,21 @@ pub struct Scenario {
     /// The requirements for campaigns.
     pub expected: Expectations,
     keep_going: bool,
-    /// The number of fresh seeds of `check()` without `SIM_SEEDS`.
-    pub(crate) default_seeds: u64,
+    pub(crate) budget: TestBudget,
     spec: Spec,
     signatures: Vec<String>,
     context: RunContext,
     run: Box<Run>,
     pub(crate) measure: Option<Measure>,
     accept: Option<Box<Accept>>,
+}
+
+/// The fresh seeds of `check()` without `SIM_SEEDS`.
+#[derive(Clone, Copy)]
+pub(crate) struct TestBudget {
+    pub(crate) seeds: u64,
+    /// It replaces the number.
+    pub(crate) time: Option<Duration>,
 }
 
 type Accept = dyn Fn(&Outcome) -> Option<String> + Send + Sync;

@@ -14,6 +14,9 @@ use crate::sorting::sort_by_key;
 /// The number of faults shown for a case that is not minimal. Most of its faults have nothing to do with the failure.
 const ITEMS_SHOWN: usize = 10;
 
+/// Begins a replay that is a call in a test. No file has its case, so no command can show or shrink it.
+pub(crate) const TRY_CHECK: &str = "try_check";
+
 /// Returns the number of faults that the report of a failure lists at most.
 pub(super) fn items_shown(failure: &Failure) -> usize {
     if failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal) { usize::MAX } else { ITEMS_SHOWN }
@@ -95,10 +98,15 @@ impl fmt::Display for Block<'_> {
         if let Some(model) = &self.model {
             writeln!(f, "  crash:  {model}")?;
         }
+        if self.replay.starts_with(TRY_CHECK) {
+            return write!(f, "  replay: {}", self.replay);
+        }
         if shrunk.is_some() && !is_minimal {
             writeln!(f, "  shrink: {}", shrink_command(self.replay))?;
         }
         writeln!(f, "  view:   {}", view_command(self.replay))?;
+        let option = if self.replay.starts_with("SIM_") { "SIM_TRACE=1" } else { "--trace text" };
+        writeln!(f, "  trace:  replay with {option} to print each event")?;
         if self.has_files {
             let option = if self.replay.starts_with("SIM_") { "SIM_EXPORT_DISK=DIR" } else { "--export-disk DIR" };
             writeln!(f, "  files:  replay with {option} to get them as the crash left them")?;

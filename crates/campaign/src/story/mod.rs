@@ -1,6 +1,7 @@
 //! The report of a failure: the story of its cause, the log lines that matter, then a block with the main facts.
 
 mod block;
+mod caveats;
 mod clues;
 mod crash;
 mod excerpt;
@@ -15,6 +16,7 @@ use std::fmt;
 use sim::{Class, Event, Item, NodeNames, PlanEvent, Record, RunOptions, Story, StoryTeller, Target, Time};
 
 use self::block::Block;
+pub(crate) use self::block::TRY_CHECK;
 pub use self::clues::Clues;
 use self::output::LastLines;
 pub(crate) use self::restarts::Restarts;
@@ -116,7 +118,8 @@ impl FailureReport {
         let explanation = outcome.and_then(|it| it.violation()).map_or("", |violation| &violation.explanation);
         let is_hosted = sim::internal::is_hosted(runs.scenario.spec());
         let clues = if is_hosted { clues.lines(&failure.stored.case, explanation) } else { Vec::new() };
-        let obstacles = outcome.map(|outcome| obstacles::lines(&failure.stored.case, outcome)).unwrap_or_default();
+        let mut obstacles = outcome.map(|outcome| obstacles::lines(&failure.stored.case, outcome)).unwrap_or_default();
+        obstacles.extend(outcome.iter().flat_map(|it| caveats::lines(runs.scenario.spec(), &failure.stored.case, it)));
         let output = &output.unwrap_or_default();
         let model = story.as_ref().and_then(|_| model());
         let has_files = restarts.follow_a_crash_with_files();

@@ -277,6 +277,12 @@ impl Faults {
         self.classed(kind, FaultClass::Excluded)
     }
 
+    /// Excludes each kind that ends a process: `crash`, `power_loss`, `stop` and `wipe`. This suits a system without durable state.
+    #[must_use]
+    pub fn without_restarts(self) -> Faults {
+        FaultKind::ALL.into_iter().filter(|kind| kind.ends_process()).fold(self, Faults::without)
+    }
+
     /// Sets whether the planned faults of most seeds come in bursts, so that clients get answers in between.
     #[doc(hidden)] // The scenario builder sets it.
     #[must_use]

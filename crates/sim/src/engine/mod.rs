@@ -2,6 +2,7 @@
 
 mod by_name;
 pub(crate) mod clock;
+pub(crate) mod closures;
 pub(crate) mod disk;
 pub(crate) mod features;
 pub(crate) mod flight;

@@ -3,7 +3,8 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use crate::vocabulary::content_hash;
+use super::content_hash;
+use super::label::label_of;
 
 /// The types of a system: its messages, facts, operations and replies.
 ///
@@ -45,6 +46,11 @@ pub enum Channel {
 ///
 /// The network clones a message to duplicate it, so share large parts in an `Arc`. `Hash` is for the digest, and is
 /// called once for each sent message. `Debug` is for traces.
+///
+/// [`Plain`](crate::Plain) implements it for a type of another crate.
+#[diagnostic::on_unimplemented(
+    note = "write `impl Payload for {Self} {{}}`, or use `Plain<{Self}>` for a type of another crate"
+)]
 pub trait Payload: Clone + Debug + Hash + Send + 'static {
     /// The channels of all messages of this type.
     const CHANNELS: &'static [Channel] = &[Channel::Datagram];
@@ -86,10 +92,17 @@ pub trait Payload: Clone + Debug + Hash + Send + 'static {
 }
 
 /// An observation by a process about itself, such as "elected" or "entry is durable". Checkers rely on facts.
+#[diagnostic::on_unimplemented(
+    note = "write `impl Fact for {Self} {{}}`, or use `Plain<{Self}>` for a type of another crate"
+)]
 pub trait Fact: Clone + Debug + Hash + Send + 'static {
     /// The kind of the fact, in snake case. Plan items refer to it ("crash the node on `elected`"), and reports count
     /// it.
-    fn label(&self) -> &'static str;
+    ///
+    /// The default is the name with which `Debug` begins, such as `vote_granted` for `VoteGranted(3)`. A `match` is faster.
+    fn label(&self) -> &'static str {
+        label_of(self)
+    }
 
     /// The subject of the fact, such as a term or a log index. The story of a failure connects facts with the same
     /// subject.

@@ -48,6 +48,9 @@ pub(crate) fn prefix_of_line(item: u32) -> String {
 /// Begins the label with the refusal of a malformed record of an assertion. It is of one process, like [`PROCESS_PREFIX`].
 pub const MALFORMED_PREFIX: &str = "sim.on.malformed.";
 
+/// Begins the label of a node whose crash has lost the data of a fact. Its id follows. It is of one process, like [`PROCESS_PREFIX`].
+pub const FALSE_FACT_PREFIX: &str = "sim.on.false_fact.";
+
 /// Begins the name of an assertion of a program. It is a property or a coverage goal that only a run declares.
 pub const ASSERTION_PREFIX: &str = "assert.";
 

@@ -92,6 +92,8 @@ pub(crate) struct Disk<F> {
     asked: Vec<Asked>,
     /// Facts waiting for a durable request, in the order of requests.
     facts: VecDeque<(Request, F)>,
+    /// The requests whose facts the end of a process has stated, although only the page cache had their data.
+    stated_early: Vec<Request>,
     requests: u32,
     /// The failed requests of this incarnation.
     failed: Vec<Failed>,
@@ -152,11 +154,13 @@ pub(crate) struct CrashLosses<F> {
     pub(crate) facts: Vec<F>,
     /// The fate of each unsynced change to a file.
     pub(crate) changes: Vec<Resolved>,
+    /// Whether it has lost the data of a fact that the end of a process had stated.
+    pub(crate) falsifies_fact: bool,
 }
 
 impl<F> CrashLosses<F> {
     fn none() -> CrashLosses<F> {
-        CrashLosses { kept: 0, dropped: 0, torn: 0, facts: Vec::new(), changes: Vec::new() }
+        CrashLosses { kept: 0, dropped: 0, torn: 0, facts: Vec::new(), changes: Vec::new(), falsifies_fact: false }
     }
 }
 
@@ -177,6 +181,7 @@ impl<F> Disk<F> {
             committed: Stamp::default(),
             asked: Vec::new(),
             facts: VecDeque::new(),
+            stated_early: Vec::new(),
             requests: 0,
             failed: Vec::new(),
             broken: Vec::new(),
@@ -423,6 +428,7 @@ impl<F> Disk<F> {
                 file => first_lost.is_none_or(|lost| request < lost) && self.directory.shows(file),
             };
             found.extend(is_there.then_some(fact));
+            self.stated_early.extend(is_there.then_some(request));
         }
         self.failed.clear();
         self.broken.clear();
@@ -445,6 +451,11 @@ impl<F> Disk<F> {
             first_lost = first_lost.into_iter().chain(lost).min();
         }
         let name_lost = self.resolve(DIRECTORY, rules, &mut losses, dice);
+        losses.falsifies_fact = self.stated_early.drain(..).any(|stated| {
+            let loses_it =
+                |it: &Resolved| it.kept != Kept::Whole && it.request.file == stated.file && it.request <= stated;
+            name_lost.is_some_and(|lost| lost <= stated) || losses.changes.iter().any(loses_it)
+        });
         self.crash_attributes(rules, dice);
         self.directory.forget();
         for (request, fact) in std::mem::take(&mut self.facts) {

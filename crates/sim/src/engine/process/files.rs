@@ -145,7 +145,7 @@ impl<P: Protocol> Io<'_, P> {
     /// data than the facts say, and has to report what it finds.
     ///
     /// If only the process ends, the fact is stated at once, although a crash can still make it false. [`sync_surviving`](Self::sync_surviving)
-    /// at the next boot prevents that.
+    /// at the next boot prevents that, and the report of a run with such a crash says so.
     ///
     /// If a failed request lost its bytes, no later fact about the file becomes true in this incarnation, not even
     /// after a new write. The next boot can read the file and learn its content.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::journal::Journal;
 use crate::case::operator::{Membership, Task};
 use crate::case::parts::ClientLoad;
 use crate::engine::by_name::ByName;
@@ -10,7 +11,7 @@ use crate::engine::disk::{Disk, File};
 use crate::engine::point_log::PointLog;
 use crate::engine::tickets::Ticket;
 use crate::judge::context::RunContext;
-use crate::vocabulary::{Mixer, NodeId, Seed, Time};
+use crate::vocabulary::{Mixer, NodeId, Request, Seed, Time};
 
 /// The state of a process that survives its restarts.
 #[derive(Clone)]
@@ -60,6 +61,19 @@ pub(crate) struct HostState {
     pub(crate) unnamed: Vec<File>,
     /// The sums of [`Io::count`](crate::Io::count), over all incarnations.
     pub(crate) counts: BTreeMap<&'static str, u64>,
+    /// The timer and the log of an [`Actor`](crate::Actor).
+    pub(crate) actor: ActorState,
+}
+
+/// What the engine keeps for an actor until its next boot.
+#[derive(Clone, Default)]
+pub(crate) struct ActorState {
+    pub(crate) timer: Option<Time>,
+    pub(super) journal: Journal,
+    /// The last record, unless a sync has followed it.
+    pub(super) unsynced: Option<Request>,
+    /// The last record before the last sync. Messages and facts wait for it.
+    pub(super) barrier: Option<Request>,
 }
 
 /// A fault that the kernel of a hosted program carries out.

@@ -325,6 +325,11 @@ impl<P: Protocol> Io<'_, P> {
         self.stop(reason);
     }
 
+    /// Returns the same interface for a shorter time.
+    pub(super) fn reborrow(&mut self) -> Io<'_, P> {
+        Io { host: self.host, effects: self.effects, flights: self.flights, ..*self }
+    }
+
     #[track_caller]
     pub(super) fn assert_own(&self, request: Request) {
         assert!(

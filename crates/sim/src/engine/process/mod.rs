@@ -1,18 +1,22 @@
 //! Hosted processes, and their interface to the engine.
 
+mod actor;
 mod effects;
 pub mod file_system;
 mod files;
 mod host;
 mod io;
+pub(crate) mod journal;
+mod journal_io;
 mod operator;
 pub(crate) mod points;
 
 use std::marker::PhantomData;
 
+pub use self::actor::{Actor, ActorIo};
 pub(crate) use self::effects::{Bytes, Effect, Effects, FileEffect, Rare};
 pub use self::host::Interference;
-pub(crate) use self::host::{Cluster, HostState, Load};
+pub(crate) use self::host::{ActorState, Cluster, HostState, Load};
 pub use self::io::{Io, end_disk_excuse, set_unserved};
 use crate::vocabulary::{DiskError, Link, NodeId, Protocol, Refusal, Request, Status, Time};
 
@@ -22,6 +26,11 @@ use crate::vocabulary::{DiskError, Link, NodeId, Protocol, Refusal, Request, Sta
 /// no iteration without a fixed order. Otherwise a seed cannot be replayed.
 ///
 /// All methods are inputs except [`next_deadline`](Self::next_deadline). The engine calls this one after every input.
+///
+/// [`Actor`] is a shorter form for simple protocols.
+#[diagnostic::on_unimplemented(
+    note = "implement `Actor` for `{Self}`, or `Process` if it needs files or operations of clients"
+)]
 pub trait Process: Sized + 'static {
     /// The types of the system's messages, facts and operations.
     type Protocol: Protocol;
@@ -43,10 +52,18 @@ pub trait Process: Sized + 'static {
     fn on_message(&mut self, from: NodeId, message: MessageOf<Self>, io: &mut Io<'_, Self::Protocol>);
 
     /// Handles the deadline from [`next_deadline`](Self::next_deadline).
-    fn on_deadline(&mut self, io: &mut Io<'_, Self::Protocol>);
+    ///
+    /// # Panics
+    /// The default panics, because a deadline that nobody handles would stay due for ever.
+    fn on_deadline(&mut self, io: &mut Io<'_, Self::Protocol>) {
+        let _ = io;
+        panic!("`{}` has a deadline, but does not implement `on_deadline`", std::any::type_name::<Self>());
+    }
 
-    /// Returns the time of the next call to [`on_deadline`](Self::on_deadline), by the process's own clock.
-    fn next_deadline(&self) -> Option<Time>;
+    /// Returns the time of the next call to [`on_deadline`](Self::on_deadline), by the process's own clock. The default is none.
+    fn next_deadline(&self) -> Option<Time> {
+        None
+    }
 
     /// Describes the state for a person, such as `log 12, commit 10`. The engine asks only in traced runs, after each input.
     fn status(&self) -> Option<Status> {
@@ -156,10 +173,4 @@ impl<P: Protocol> Process for Idle<P> {
     }
 
     fn on_message(&mut self, _: NodeId, _: P::Message, _: &mut Io<'_, P>) {}
-
-    fn on_deadline(&mut self, _: &mut Io<'_, P>) {}
-
-    fn next_deadline(&self) -> Option<Time> {
-        None
-    }
 }

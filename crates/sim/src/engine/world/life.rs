@@ -5,12 +5,13 @@ use std::mem;
 use super::{Due, Input, Shell, Slot};
 use crate::case::operator::Membership;
 use crate::case::parts::FaultKind;
+use crate::case::stored::labels::FALSE_FACT_PREFIX;
 use crate::engine::disk::{Blow, CrashLosses, SectorFate};
 use crate::engine::process::{Rare, Stop};
 use crate::engine::tickets::Ticket;
 use crate::event::{Death, Event, ProcessEvent};
 use crate::judge::survival::Service;
-use crate::vocabulary::{Refusal, Time};
+use crate::vocabulary::{Refusal, Time, interned};
 
 /// The time until a stopped process restarts, in nanoseconds.
 const SUPERVISOR_NS: u64 = 100_000_000;
@@ -103,6 +104,10 @@ impl dyn Shell {
 
     pub(super) fn crash(&mut self, slot: Slot) {
         let losses = self.crash_disk(slot);
+        if losses.falsifies_fact {
+            let host = &mut self.hosts[slot].state;
+            *host.counts.entry(interned(&format!("{FALSE_FACT_PREFIX}{}", host.id))).or_default() += 1;
+        }
         self.end_machine(slot, &losses, Blow::Unsynced(&losses.changes));
     }
 

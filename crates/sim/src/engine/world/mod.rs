@@ -28,6 +28,7 @@
 //! | | | `child` | stops that kill only a child, and the restart after them |
 //! | | | `versions` | upgrades and rollbacks |
 //! | | | `halt` | a run that stops at a moment, for a look into it |
+//! | | | `inspection` | the closures over the states of the nodes |
 //! | | | `verdict` | failures found by the engine itself |
 
 mod aim;
@@ -35,6 +36,7 @@ mod child;
 mod disk;
 mod fault;
 mod halt;
+mod inspection;
 mod interference;
 mod life;
 mod lines;
@@ -65,6 +67,7 @@ use crate::case::spec::{Faults, Limits};
 use crate::case::stored;
 use crate::engine::by_name::ByName;
 use crate::engine::clock::Clock;
+use crate::engine::closures::Inspection;
 use crate::engine::disk::{Disk, Flusher};
 use crate::engine::flight::Flights;
 use crate::engine::network::Network;
@@ -110,6 +113,8 @@ pub struct World<S: Types> {
 pub(crate) struct State {
     /// It also knows the time and the number of the current step.
     pub(crate) observer: Observer,
+    /// The closures over the states of the nodes, if the scenario has any.
+    inspection: Option<Box<Inspection>>,
     queue: Queue<Queued>,
     network: Network,
     hosts: Vec<Host>,
@@ -247,6 +252,8 @@ struct Host {
     state: HostState,
     /// The last answer of `next_deadline`, by the process's own clock.
     wanted: Time,
+    /// The time of its last call. Only a run with an inspection records it.
+    called_at: Time,
     service: Service,
     clock: Clock,
     busy_until: Time,
@@ -441,8 +448,8 @@ impl<S: Types> World<S> {
         if !observer.findings.is_empty() {
             observer.fail_by_findings(host.id);
         }
-        if matches!(self.state.phase, Phase::Liveness(_)) && self.checks.met() && !self.state.has_open_change() {
-            self.state.phase = Phase::Over;
+        if matches!(self.state.phase, Phase::Liveness(_)) && self.checks.met() {
+            self.body().look_for_progress();
         }
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! Code for `dyn Shell` is compiled once, however many systems a program has. It reaches the [`State`] through `Deref`.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut, RangeInclusive};
 use std::time::Duration;
@@ -39,6 +40,8 @@ pub(crate) trait Shell {
     fn drop_process(&mut self, slot: Slot);
     /// Returns [`Process::threads`].
     fn threads(&mut self, slot: Slot) -> Vec<String>;
+    /// Returns the process of a node, unless it is down.
+    fn node(&self, slot: Slot) -> Option<&dyn Any>;
 
     /// States the facts of the current sync. Then it sends the messages held for these requests on one file, or discards them.
     fn release(&mut self, slot: Slot, requests: RangeInclusive<Request>, result: Result<(), DiskError>);
@@ -57,7 +60,7 @@ pub(crate) trait Shell {
     /// Shows an event to survival and checkers.
     fn judge(&mut self, slot: Slot, event: PlainEvent<'_>);
 
-    // Those of `Checks`.
+    // Those of `Checks`, together with the inspection.
     fn readiness(&self) -> WarmUp;
     fn met(&self) -> bool;
     fn bounds(&self, bounds: &mut Vec<Duration>);
@@ -155,6 +158,10 @@ impl<S: Types> Shell for World<S> {
         }
     }
 
+    fn node(&self, slot: Slot) -> Option<&dyn Any> {
+        if let Hosted::Node(node) = &self.residents[slot].process { Some(node) } else { None }
+    }
+
     fn release(&mut self, slot: Slot, requests: RangeInclusive<Request>, result: Result<(), DiskError>) {
         let (host, waiting) = (&mut self.state.hosts[slot], &mut self.residents[slot].waiting);
         self.effects.list.extend(self.state.facts.drain(..).map(|ticket| Effect::Fact(waiting.take(ticket))));
@@ -212,23 +219,27 @@ impl<S: Types> Shell for World<S> {
     }
 
     fn met(&self) -> bool {
-        self.checks.met()
+        self.checks.met() && self.state.inspection.as_ref().is_none_or(|inspection| inspection.met())
     }
 
     fn bounds(&self, bounds: &mut Vec<Duration>) {
         self.checks.bounds(bounds);
+        self.state.inspection.iter().for_each(|inspection| inspection.bounds(bounds));
     }
 
     fn find_overdue(&self, since_heal: Duration, found: &mut Vec<Finding>) {
         self.checks.overdue(since_heal, found);
+        <dyn Shell>::find_overdue_closures(self, since_heal, found);
     }
 
     fn recoveries(&self, recoveries: &mut Vec<Recovery>) {
         self.checks.recoveries(recoveries);
+        self.state.inspection.iter().for_each(|inspection| inspection.recoveries(recoveries));
     }
 
     fn properties(&self, properties: &mut Vec<Evaluated>) {
         self.checks.properties(properties);
+        self.state.inspection.iter().for_each(|inspection| inspection.properties(properties));
     }
 
     fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {

@@ -18,13 +18,14 @@ use crate::case::stored::knobs::WARM_UP_NS;
 use crate::case::stored::labels::{LONGEST_OUTAGE_NS, RESTARTS};
 use crate::engine::by_name::ByName;
 use crate::engine::clock::Clock;
+use crate::engine::closures::Inspection;
 use crate::engine::disk::{Condition, Disk, Flusher};
 use crate::engine::network::Network;
 use crate::engine::notes;
 use crate::engine::observer::Observer;
 use crate::engine::outcome::Fates;
 use crate::engine::point_log::PointLog;
-use crate::engine::process::{Cluster, HostState, Load};
+use crate::engine::process::{ActorState, Cluster, HostState, Load};
 use crate::engine::queue::Queue;
 use crate::event::Event;
 use crate::judge::context::RunContext;
@@ -40,6 +41,7 @@ impl State {
         let point_log = context.get::<PointLog>().inspect(|log| log.clear());
         let mut state = State {
             observer: Observer::new(spec.suite(), ignored),
+            inspection: context.get().map(|properties| Box::new(Inspection::new(properties))),
             queue: Queue::new(),
             hosts: ids.iter().map(|id| Host::new(*id, &case)).collect(),
             deadlines: vec![Time::MAX; ids.len()],
@@ -414,7 +416,9 @@ impl Host {
                 installed: Vec::new(),
                 unnamed: Vec::new(),
                 counts: BTreeMap::new(),
+                actor: ActorState::default(),
             },
+            called_at: Time::ZERO,
             wanted: Time::MAX,
             service: Service::Down,
             clock: case.settings.date_s.map_or(Clock::RIGHT, Clock::at_date),

@@ -122,6 +122,9 @@ impl<S: Types> World<S> {
         }
         let deadline = host.deadline(self.state.observer.step.time);
         self.state.set_deadline(slot, deadline);
+        if self.state.inspection.is_some() {
+            self.body().inspect(slot);
+        }
         match self.effects.list[..] {
             [] => {}
             // Many steps only answer a message. The process has just run, and no item can strike without a fact.
@@ -418,9 +421,11 @@ impl<S: Types> Hosted<S> {
     #[inline]
     fn next_deadline(&self, host: &HostState) -> Option<Time> {
         match self {
-            Hosted::Node(node) => node.next_deadline(),
+            Hosted::Node(node) => node.next_deadline().or(host.actor.timer),
             Hosted::Client(machine) if host.is_machine => machine.next_deadline(),
-            Hosted::Client(client) => client.next_deadline().map(|deadline| deadline.max(host.load.idles_until())),
+            Hosted::Client(client) => {
+                client.next_deadline().map(|deadline| deadline.max(host.load.idles_until())).or(host.actor.timer)
+            }
             Hosted::Gone => None,
         }
     }

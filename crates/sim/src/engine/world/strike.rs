@@ -375,7 +375,7 @@ impl dyn Shell {
         for bound in bounds {
             self.schedule(now + bound, Due::Demand);
         }
-        self.look_for_progress();
+        self.inspect_progress();
     }
 
     pub(super) fn permission(&self, kind: FaultKind, slots: &[Slot]) -> Permission {

@@ -9,7 +9,8 @@
 //!    first bytes of C.
 //! 3. If these bytes equal the first bytes of A, the third life finds A and B.
 
-use sim::{File, Io, Protocol, Refusal, Request};
+use crate::engine::disk::File;
+use crate::vocabulary::Request;
 
 /// The log of one life: records on a disk. A crash of this disk can lose or tear unsynced writes.
 ///
@@ -18,15 +19,15 @@ use sim::{File, Io, Protocol, Refusal, Request};
 #[derive(Clone, Debug, Default)]
 pub struct Journal {
     /// The file of this life, once there is something to write.
-    file: Option<File>,
+    pub(super) file: Option<File>,
     /// The offset of the next record.
-    end: u64,
+    pub(super) end: u64,
     /// The sync under way: at most one.
-    syncing: Option<Request>,
+    pub(super) syncing: Option<Request>,
     /// Whether to sync again, because records were written during the sync.
-    sync_again: bool,
+    pub(super) sync_again: bool,
     /// The bytes of the last record; reused for each.
-    bytes: Vec<u8>,
+    pub(super) bytes: Vec<u8>,
 }
 
 /// The content of a log at boot.
@@ -47,78 +48,11 @@ pub enum Tail {
     Torn,
 }
 
-impl Journal {
-    /// Reads the journal on this node's disk: all files whose names begin with `journal-`. All records are durable when
-    /// the boot ends.
-    ///
-    /// # Errors
-    /// If `decode` returns `None` for a whole record. A crash cannot cause this.
-    pub fn open<R>(
-        decode: impl Fn(&[u8]) -> Option<R>,
-        io: &mut Io<'_, impl Protocol>,
-    ) -> Result<(Journal, Found<R>), Refusal> {
-        let mut found = Found { records: Vec::new(), tail: Tail::Clean };
-        for name in io.file_names().filter(|name| name.starts_with(PREFIX)) {
-            let bytes = io.surviving(name);
-            let tail = read(bytes, &decode, &mut found.records);
-            let tail = tail.map_err(|error| Refusal(format!("{name}: {error}")))?;
-            // The last crash may have kept only the name of a file.
-            found.tail = if bytes.is_empty() { found.tail } else { tail };
-        }
-        io.sync_surviving();
-        Ok((Journal::default(), found))
-    }
-
-    /// Writes a record. It becomes durable with the request, after the next [`sync`](Self::sync).
-    ///
-    /// # Panics
-    /// If `content` is empty.
-    pub fn append(&mut self, content: &[u8], io: &mut Io<'_, impl Protocol>) -> Request {
-        assert!(!content.is_empty(), "a record has at least one byte");
-        let file = *self.file.get_or_insert_with(|| create(io));
-        frame(content, &mut self.bytes);
-        let request = io.write(file, self.end, &self.bytes);
-        self.end += self.bytes.len() as u64;
-        request
-    }
-
-    /// Makes all written records durable. Records that are written during a sync share the next one.
-    pub fn sync(&mut self, io: &mut Io<'_, impl Protocol>) {
-        let Some(file) = self.file else { return };
-        if self.syncing.is_some() {
-            self.sync_again = true;
-        } else {
-            self.syncing = Some(io.sync(file));
-        }
-    }
-
-    /// Takes note of a completed request. Pass every request from [`Process::on_disk`](sim::Process::on_disk).
-    pub fn synced(&mut self, request: Request, io: &mut Io<'_, impl Protocol>) {
-        if self.syncing == Some(request) {
-            self.syncing = None;
-            if std::mem::take(&mut self.sync_again) {
-                self.sync(io);
-            }
-        }
-    }
-}
-
-/// The beginning of the names of a journal's files.
-const PREFIX: &str = "journal-";
-
-/// Creates the file of this life. Its name sorts behind those of all earlier lives.
-fn create(io: &mut Io<'_, impl Protocol>) -> File {
-    let file = io.open(&format!("{PREFIX}{:08x}", io.incarnation()));
-    // Requests are carried out in order: no sync of the file completes before its name is durable.
-    io.sync_directory();
-    file
-}
-
 /// Length and checksum: four bytes each.
 const HEADER_LEN: usize = 8;
 
 /// Replaces `bytes` by a record with this content.
-fn frame(content: &[u8], bytes: &mut Vec<u8>) {
+pub(super) fn frame(content: &[u8], bytes: &mut Vec<u8>) {
     let len = u32::try_from(content.len()).expect("a record is shorter than 4 GiB").to_le_bytes();
     bytes.clear();
     bytes.extend_from_slice(&len);
@@ -131,7 +65,7 @@ fn checksum(len: &[u8], content: &[u8]) -> u32 {
 }
 
 /// Appends the records of a file to `records`. Returns the tail of the file.
-fn read<R>(bytes: &[u8], decode: impl Fn(&[u8]) -> Option<R>, records: &mut Vec<R>) -> Result<Tail, String> {
+pub(super) fn read<R>(bytes: &[u8], decode: impl Fn(&[u8]) -> Option<R>, records: &mut Vec<R>) -> Result<Tail, String> {
     let mut end = 0;
     while let Some(content) = next(&bytes[end..]) {
         let record = decode(content).ok_or_else(|| format!("the record at byte {end} cannot be decoded"))?;

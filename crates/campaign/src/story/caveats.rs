@@ -1,0 +1,40 @@
+//! Reasons why a failure may be a mistake of the test, and no bug of the system.
+
+use sim::internal::labels::FALSE_FACT_PREFIX;
+use sim::internal::model::{Action, Plan};
+use sim::{Case, FaultClass, FaultKind, Outcome, Spec};
+
+/// Returns the lines for the block of a failed run.
+pub(super) fn lines(spec: &Spec, case: &Case, outcome: &Outcome) -> Vec<String> {
+    let lines = excluded_faults(spec, case, outcome).into_iter().chain(false_facts(outcome));
+    lines.map(|line| format!("note:   {line}")).collect()
+}
+
+/// A stored case keeps its faults, whatever its scenario allows today.
+fn excluded_faults(spec: &Spec, case: &Case, outcome: &Outcome) -> Option<String> {
+    let has_struck = |kind: &FaultKind| outcome.faults.get(kind).is_some_and(|count| count.fired > 0);
+    // An upgrade or an action of the operator counts as a stop, although the scenario has asked for it.
+    let plan = Plan::decode(&case.plan);
+    let is_planned = |kind: &FaultKind| {
+        plan.items.iter().any(|item| matches!(item.action, Action::Inject(fault) if fault.kind() == Some(*kind)))
+    };
+    let excluded = case.fault_kinds().into_iter().filter(|kind| spec.faults.class(*kind) == FaultClass::Excluded);
+    let names: Vec<&str> = excluded
+        .filter(has_struck)
+        .filter(|kind| kind.is_by_chance() || is_planned(kind))
+        .map(FaultKind::name)
+        .collect();
+    let names = Some(names.join("`, `")).filter(|names| !names.is_empty())?;
+    Some(format!(
+        "the scenario excludes `{names}`, but this case has it; delete the case if the system need not survive that"
+    ))
+}
+
+fn false_facts(outcome: &Outcome) -> Option<String> {
+    let nodes: Vec<&str> = outcome.reached.keys().filter_map(|label| label.strip_prefix(FALSE_FACT_PREFIX)).collect();
+    let nodes = Some(nodes.join(", ")).filter(|nodes| !nodes.is_empty())?;
+    Some(format!(
+        "a stop of {nodes} made `when_durable` state a fact about unsynced bytes, and a later crash lost them;\n          \
+         call `sync_surviving` in `boot`, so that the bytes that a boot reads are durable"
+    ))
+}

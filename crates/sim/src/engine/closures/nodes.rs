@@ -1,0 +1,175 @@
+//! Closures over the states of the nodes.
+//!
+//! [`Checks`](crate::Checks) see only events. So these properties reach a world through its context, and it asks them after each call.
+
+use std::any::Any;
+use std::fmt::{Debug, Write};
+use std::panic::AssertUnwindSafe;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::{Denial, listed, minimal};
+use crate::judge::check::{Extent, Flaw, Witness};
+use crate::judge::property::{Evaluated, Finding, Recovery};
+
+/// The number of characters of a state that a failure shows at most.
+const STATE_SHOWN: usize = 400;
+
+/// A closure over the running nodes. The context of a scenario has a `Vec` of them, or nothing.
+#[derive(Clone)]
+pub struct NodeProperty {
+    /// The name, without its suite.
+    pub name: &'static str,
+    /// The bound of a liveness property.
+    within: Option<Duration>,
+    holds: Arc<Holds>,
+    describe: fn(&dyn Any) -> String,
+}
+
+type Holds = dyn Fn(&[Running<'_>]) -> bool + Send + Sync;
+
+/// A running node, with its last step.
+#[derive(Clone, Copy)]
+pub(crate) struct Running<'a> {
+    pub(crate) last_step: Witness,
+    pub(crate) state: &'a dyn Any,
+}
+
+impl NodeProperty {
+    /// Creates a property that must hold after each call, or else at some moment `within` this time of the heal.
+    pub fn new<N: Any + Debug>(
+        name: &'static str,
+        within: Option<Duration>,
+        holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static,
+    ) -> NodeProperty {
+        fn typed<N: Any>(state: &dyn Any) -> &N {
+            state.downcast_ref().expect("the builder ties the closure to the type of the nodes")
+        }
+        let holds = move |nodes: &[Running<'_>]| holds(&nodes.iter().map(|node| typed(node.state)).collect::<Vec<_>>());
+        NodeProperty { name, within, holds: Arc::new(holds), describe: |state| format!("{:?}", typed::<N>(state)) }
+    }
+
+    fn denial(&self, nodes: &[Running<'_>]) -> Option<Denial> {
+        Denial::of(|| (self.holds)(nodes))
+    }
+
+    /// Names the nodes without which the closure would hold. If it fails without any, it misses something in all of them.
+    #[cold]
+    fn finding(&self, nodes: &[Running<'_>], denial: &Denial) -> Finding {
+        let fails = |nodes: &[Running<'_>]| denial.recurs(|| (self.holds)(nodes));
+        let mut evidence = minimal(nodes.to_vec(), fails);
+        if evidence.is_empty() {
+            evidence = nodes.to_vec();
+        }
+        let names = listed(&evidence.iter().map(|node| node.last_step.node.to_string()).collect::<Vec<_>>());
+        let mut explanation = match self.within {
+            None => format!("the property does not hold for {names}"),
+            Some(bound) => format!("the property did not hold for {names} within {bound:?} of the heal"),
+        };
+        explanation += &denial.detail();
+        for Running { last_step, state } in &evidence {
+            let state = (self.describe)(*state);
+            let _ = match state.char_indices().nth(STATE_SHOWN) {
+                Some((end, _)) => write!(explanation, "\n{} is {}…", last_step.node, &state[..end]),
+                None => write!(explanation, "\n{} is {state}", last_step.node),
+            };
+        }
+        // A liveness property is violated by what has not happened.
+        let witnesses = evidence.iter().filter(|_| self.within.is_none()).map(|node| node.last_step).collect();
+        Finding { property: self.name, flaw: Flaw { explanation, witnesses } }
+    }
+}
+
+/// The closures of one run, with their results so far.
+pub(crate) struct Inspection {
+    /// A `World` must stay `UnwindSafe`. The closures are `Fn`, and their panics are violations.
+    properties: AssertUnwindSafe<Arc<Vec<NodeProperty>>>,
+    results: Vec<Results>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Results {
+    evaluated: u64,
+    /// An ignored property goes on after its violation, and each search for evidence is expensive.
+    has_failed: bool,
+    /// The time after the heal since which a liveness property holds.
+    met_since: Option<Duration>,
+}
+
+impl Inspection {
+    pub(crate) fn new(properties: Arc<Vec<NodeProperty>>) -> Inspection {
+        Inspection { results: vec![Results::default(); properties.len()], properties: AssertUnwindSafe(properties) }
+    }
+
+    /// Judges the safety properties.
+    pub(crate) fn check(&mut self, nodes: &[Running<'_>], found: &mut Vec<Finding>) {
+        for (property, results) in self.each_mut().filter(|(it, results)| it.within.is_none() && !results.has_failed) {
+            results.evaluated += 1;
+            if let Some(denial) = property.denial(nodes) {
+                results.has_failed = true;
+                found.push(property.finding(nodes, &denial));
+            }
+        }
+    }
+
+    /// Judges the liveness properties. They cannot hold while a healed node is down, because an empty cluster agrees on everything.
+    pub(crate) fn follow(&mut self, healed: Option<&[Running<'_>]>, since_heal: Duration) {
+        for (property, results) in self.each_mut().filter(|(property, _)| property.within.is_some()) {
+            let holds = healed.is_some_and(|nodes| property.denial(nodes).is_none());
+            results.evaluated = 1;
+            results.met_since = results.met_since.or(Some(since_heal)).filter(|_| holds);
+        }
+    }
+
+    pub(crate) fn met(&self) -> bool {
+        self.demands().all(|(_, _, met_since)| met_since.is_some())
+    }
+
+    pub(crate) fn bounds(&self, bounds: &mut Vec<Duration>) {
+        bounds.extend(self.demands().map(|(_, bound, _)| bound));
+    }
+
+    pub(crate) fn overdue(&self, healed: Option<&[Running<'_>]>, since_heal: Duration, found: &mut Vec<Finding>) {
+        let unmet = self.demands().filter(|(_, bound, met_since)| since_heal >= *bound && met_since.is_none());
+        found.extend(unmet.map(|(property, bound, _)| {
+            healed.and_then(|nodes| Some(property.finding(nodes, &property.denial(nodes)?))).unwrap_or_else(|| {
+                let explanation = format!("the healed nodes did not all run within {bound:?} of the heal");
+                Finding { property: property.name, flaw: Flaw { explanation, witnesses: Vec::new() } }
+            })
+        }));
+    }
+
+    pub(crate) fn recoveries(&self, recoveries: &mut Vec<Recovery>) {
+        recoveries.extend(self.demands().filter_map(|(property, bound, met_since)| {
+            Some(Recovery { property: property.name, took: met_since?.min(bound), bound })
+        }));
+    }
+
+    pub(crate) fn properties(&self, properties: &mut Vec<Evaluated>) {
+        properties.extend(self.each().map(|(property, results)| Evaluated {
+            property: property.name,
+            liveness: property.within.is_some(),
+            times: results.evaluated,
+            extent: Extent::default(),
+        }));
+    }
+
+    /// Returns the liveness properties, each with its bound and the time since which it holds.
+    fn demands(&self) -> impl Iterator<Item = (&NodeProperty, Duration, Option<Duration>)> {
+        self.each().filter_map(|(property, results)| Some((property, property.within?, results.met_since)))
+    }
+
+    fn each(&self) -> impl Iterator<Item = (&NodeProperty, &Results)> {
+        self.properties.iter().zip(&self.results)
+    }
+
+    fn each_mut(&mut self) -> impl Iterator<Item = (&NodeProperty, &mut Results)> {
+        self.properties.iter().zip(&mut self.results)
+    }
+}
+
+impl Clone for Inspection {
+    fn clone(&self) -> Inspection {
+        Inspection { properties: AssertUnwindSafe(Arc::clone(&self.properties)), results: self.results.clone() }
+    }
+}
