@@ -15,6 +15,7 @@ use self::steps::Step;
 use tests::program::Block;
 
 const QUICK_START: &str = "docs/tutorials/quick-start.md";
+const ELECTION: &str = "docs/tutorials/state-machine.md";
 const LOCK_SERVICE: &str = "docs/tutorials/hosting.md";
 const REPLICATED_LOG: &str = "docs/tutorials/hosting-a-log.md";
 const STORAGE_ENGINE: &str = "docs/tutorials/crash-test.md";
@@ -22,7 +23,7 @@ pub const ASYNC_SERVICE: &str = "docs/tutorials/hosting-async.md";
 
 #[test]
 fn all_documents_recommend_the_same_profile() {
-    for document in [LOCK_SERVICE, REPLICATED_LOG, ASYNC_SERVICE, STORAGE_ENGINE, QUICK_START] {
+    for document in [ELECTION, LOCK_SERVICE, REPLICATED_LOG, ASYNC_SERVICE, STORAGE_ENGINE, QUICK_START] {
         let text = read(&root().join(document));
         assert!(text.contains(cargo::PROFILE), "{document} lacks this:\n{}", cargo::PROFILE);
     }
@@ -34,6 +35,25 @@ fn commands_of_the_quick_start_print_the_documented_output() {
     let steps = steps::steps(QUICK_START);
     assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
     steps.iter().for_each(|step| folder.follow(step));
+}
+
+#[test]
+fn commands_of_the_election_print_the_documented_output() {
+    let folder = Folder::empty("election");
+    let steps = steps::steps(ELECTION);
+    assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
+    steps.iter().for_each(|step| folder.follow(step));
+    assert!(read(&folder.path.join("tests/election.rs")).lines().count() <= 60);
+
+    let readme = read(&root().join("README.md"));
+    let test =
+        readme.split("```rust\n").nth(1).and_then(|rest| rest.split("```").next()).expect("the README has a test");
+    folder.write("tests/gossip.rs", test);
+    let passed = folder.run("cargo test --test gossip");
+    assert!(passed.stdout.contains("test result: ok. 1 passed"), "{passed:?}");
+    let needed = test.lines().find(|line| line.contains("without this line")).expect("a comment marks it");
+    folder.edit("tests/gossip.rs", needed, "");
+    assert!(folder.paste("cargo test --test gossip").heading.starts_with("sim: FAILED gossip  gossip::agree  "));
 }
 
 #[test]
