@@ -24,8 +24,9 @@
 //! .check();
 //! ```
 //!
-//! The tutorial `docs/tutorials/hosting-async.md` tests a service with clients and a disk. The guide `docs/guides/rust/services.md` gives
-//! programs their arguments and files, and runs different ones side by side.
+//! The tutorial `docs/tutorials/hosting-async.md` tests a service with clients and a disk. The tutorial
+//! `docs/tutorials/database.md` tests one with PostgreSQL. The guide `docs/guides/rust/services.md` gives programs their arguments and
+//! files, and runs different ones side by side.
 //!
 //! # Names by task
 //!
@@ -33,9 +34,9 @@
 //! |---|---|
 //! | build a scenario and check it | [`program`], [`blocking_program`], [`executable`], [`Program`], [`Builder`], [`Scenario`], [`Limits`], [`HealthCheck`] |
 //! | test a storage engine against crashes and disk errors | [`storage`] |
-//! | set up services | [`Setup`], [`cluster`], [`Group`], [`EachGroup`] |
+//! | set up services | [`Setup`], [`cluster`], [`Group`], [`EachGroup`], [`KnownFailure`] |
 //! | test upgrades | [`Version`], [`Rollback`] |
-//! | write a program | [`ProgramContext`], [`Host`], [`ClientCall`], [`fact`], [`reached`] |
+//! | write a program | [`ProgramContext`], [`Host`], [`ClientCall`], [`ClientOperation`], [`fact`], [`reached`] |
 //! | check a property | [`Linearizable`], [`Checker`], [`Liveness`], [`Checks`], [`Steady`], [`Judgement`], [`Flaw`], [`Witness`] |
 //! | read the events of a run | [`Observed`], [`LiveEvent`], [`Event`], [`PlanEvent`], [`NodeId`], [`OperationId`], [`Time`], [`ProgramFact`], [`Recorded`] |
 //! | read the packets of a run | [`Packet`], [`Content`], [`Segment`], [`Connection`], [`Bytes`] |
@@ -47,14 +48,11 @@
 //!
 //! # Other names
 //!
-//! This crate also exports all other names of [`sim`] and [`campaign`], where they are documented. These types have a
-//! second name, because the first one has two meanings. Both names work, and signatures show the first one.
+//! This crate also exports all other names of [`sim`] and [`campaign`], where they are documented. These of their types have
+//! a second name here, because the first one has two meanings.
 //!
 //! | name | first name | meaning |
 //! |---|---|---|
-//! | [`ProgramContext`] | `Place` | what a program knows about the cluster |
-//! | [`ProgramFact`] | `Stated` | a fact that a program has stated |
-//! | [`ClientCall`] | `Call` | one operation of a client |
 //! | [`PlannedFault`] | `Item` | a fault in the plan of a case |
 //! | [`CaseWorkload`] | `Workload` | the operations of the clients in a case |
 //! | [`CaseOrigin`] | `Found` | where and when a stored case was found |
@@ -63,6 +61,8 @@
 //! | [`RunFailure`] | `Failure` | the failure of one run |
 //! | `ReportedFailure` | `cli::results::Failure` | a failure in the report of a campaign |
 //! | [`WorkspaceFolders`] | `campaign::Place` | the folders of a workspace and of its stored cases |
+//!
+//! `Place`, `Stated` and `Call` are earlier names of [`ProgramContext`], [`ProgramFact`] and [`ClientCall`], and still work.
 //!
 //! # Map
 //!
@@ -73,6 +73,7 @@
 //! | `scenario_file` | scenarios of executables from a TOML file, with the feature `toml` |
 //! | [`storage`] | the crash test for key-value engines |
 //! | `builder` | programs, groups and versions, and the scenario that they make |
+//! | `supervision` | `init`, readiness and known failures, for programs and scenario files |
 //! | `host` | the engine's side of a program |
 //! | `image` | finds and unpacks container images |
 //! | `launch` | the real process of a boot, and its inputs |
@@ -81,6 +82,7 @@
 //! | `checks` | judges operations and assertions |
 //! | `vocabulary` | the types in events, and the packets of the simulated network |
 //! | `place` | what a program knows about the cluster |
+//! | `operation` | the type of the answer to each operation |
 //! | `record` | facts and operations that a program records |
 //! | `diagnostics` | a program's output, errors and backtraces |
 //! | `user_cache` | the folder for unpacked images and analysed executables |
@@ -96,11 +98,13 @@ mod host;
 mod image;
 mod inspector;
 mod launch;
+mod operation;
 mod place;
 mod record;
 #[cfg(feature = "toml")]
 pub mod scenario_file;
 pub mod storage;
+mod supervision;
 #[cfg(feature = "breakpoints")]
 mod user_cache;
 mod vocabulary;
@@ -117,9 +121,10 @@ pub use campaign::{Builder, HealthCheck, Scenario};
 pub use checks::linearizability::Linearizable;
 pub use host::Hosted;
 pub use launch::setup::Setup;
+pub use operation::ClientOperation;
 pub use oracle;
-pub use place::{Call as ClientCall, Host, Place as ProgramContext};
-pub use record::{Recorded, Stated as ProgramFact, fact, reached};
+pub use place::{ClientCall, Host, ProgramContext};
+pub use record::{ProgramFact, Recorded, fact, reached};
 #[doc(inline)]
 pub use sim::{
     AllReturn, CRASH_MODEL, Case, Checker, Checks, CrashModel, Damage, DurableMajority, Event, Fault, FaultClass,
@@ -127,6 +132,7 @@ pub use sim::{
     ON_RESIZE, ON_SYNC, ON_WRITE, Observed, OperationId, Outcome, Permission, PlanEvent, PlanStyle, Plans, Recoverable,
     Rollback, RunOptions, StaticMajority, Steady, Strike, Survival, ThreadSchedule, Time, Witness,
 };
+pub use supervision::known::KnownFailure;
 pub use vocabulary::Vocabulary;
 pub use vocabulary::packet::{Bytes, Connection, Content, Packet, Segment};
 
@@ -143,8 +149,8 @@ pub use sim::{Item as PlannedFault, Pending as PendingEvent, Stated as TracedFac
 #[expect(ambiguous_glob_reexports, reason = "both crates have a module `internal`, and users need neither")]
 pub use campaign::*;
 #[doc(hidden)]
-pub use place::{Call, Place};
+pub use place::{ClientCall as Call, ProgramContext as Place};
 #[doc(hidden)]
-pub use record::Stated;
+pub use record::ProgramFact as Stated;
 #[doc(hidden)]
 pub use sim::*;

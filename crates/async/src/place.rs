@@ -1,6 +1,6 @@
-//! The place of a hosted program in the cluster.
+//! What a hosted program knows about the cluster, and the calls of a client.
 
-use std::fmt::Debug;
+use std::fmt::{self, Debug};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
@@ -10,11 +10,18 @@ use oracle::linearizability::Answer;
 use serde::{Deserialize, Serialize};
 use sim::{NodeId, OperationId};
 
+use crate::operation::ClientOperation;
 use crate::record;
 
-/// The place of a program in the cluster.
+/// The time until the heal, for a node that boots during the warm-up.
+pub(crate) const UNKNOWN: Duration = Duration::MAX;
+
+/// The time between two looks of such a node.
+const HEAL_POLL: Duration = Duration::from_millis(100);
+
+/// What a program knows about the cluster, and about its own place in it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Place {
+pub struct ProgramContext {
     pub(crate) own: Host,
     pub(crate) nodes: Vec<Host>,
     pub(crate) clients: Vec<Host>,
@@ -27,23 +34,23 @@ pub struct Place {
     pub(crate) knobs: Vec<(String, u64)>,
     pub(crate) boot: u32,
     pub(crate) is_client: bool,
-    pub(crate) calls: Vec<Call>,
+    pub(crate) calls: Vec<ClientCall>,
     /// The source of the final calls.
-    pub(crate) first_final_call: Call,
-    /// The time from the boot to the end of the faults.
+    pub(crate) first_final_call: ClientCall,
+    /// The time from the boot to the end of the faults, or [`UNKNOWN`].
     pub(crate) heal_after: Duration,
 }
 
 /// One operation of a client. The shrinker removes those that do not matter for a failure.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Call {
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClientCall {
     pub(crate) client: u16,
     pub(crate) ordinal: u32,
     pub(crate) random: u64,
     pub(crate) is_final: bool,
 }
 
-impl Call {
+impl ClientCall {
     /// Returns a random number below `end`. It depends on the seed, the call and the label, and not on other calls.
     ///
     /// # Panics
@@ -53,7 +60,7 @@ impl Call {
     }
 
     /// Returns the input of a ready workload, such as [`Transaction::list_append`](oracle::isolation::Transaction::list_append). For a
-    /// [final call](Place::final_call), the workload reads all its data.
+    /// [final call](ProgramContext::final_call), the workload reads all its data.
     pub fn draw(&self) -> Draw {
         let draw = Draw::new(OperationId { client: NodeId::client(self.client), ordinal: self.ordinal }, self.random);
         if self.is_final { draw.into_final() } else { draw }
@@ -61,6 +68,35 @@ impl Call {
 
     /// Records an operation, from its start to its answer. If the client cannot know whether the operation took effect, the answer is
     /// [`Answer::Unknown`].
+    ///
+    /// The operation determines the type of its answer.
+    ///
+    /// ```
+    /// # use squall_async::oracle::linearizability::model::counter::Operation;
+    /// # use squall_async::oracle::linearizability::{Answer, Output};
+    /// # async fn client(call: squall_async::ClientCall) {
+    /// call.invoke(Operation::AddAndRead(1), async { Answer::Returned(Output::Found(Some(1))) }).await;
+    /// # }
+    /// ```
+    ///
+    /// So the compiler refuses any other type.
+    ///
+    /// ```compile_fail
+    /// # use squall_async::oracle::linearizability::model::counter::Operation;
+    /// # use squall_async::oracle::linearizability::{Answer, Output};
+    /// # async fn client(call: squall_async::ClientCall) {
+    /// call.invoke(Operation::AddAndRead(1), async { Answer::Returned(1) }).await;
+    /// # }
+    /// ```
+    pub async fn invoke<O: ClientOperation>(
+        &self,
+        operation: O,
+        answer: impl Future<Output = Answer<O::Output>>,
+    ) -> Answer<O::Output> {
+        self.record(operation, answer).await
+    }
+
+    /// Like [`invoke`](Self::invoke), for values of any type. A type that the checker does not expect ends the check with one line.
     pub async fn record<O, A>(&self, operation: O, answer: impl Future<Output = Answer<A>>) -> Answer<A>
     where
         O: Serialize + Debug,
@@ -70,6 +106,18 @@ impl Call {
         let answer = answer.await;
         record::responded(self.ordinal, &answer);
         answer
+    }
+}
+
+/// A digest includes the text of each recorded value, so this shows the released name.
+impl Debug for ClientCall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Call")
+            .field("client", &self.client)
+            .field("ordinal", &self.ordinal)
+            .field("random", &self.random)
+            .field("is_final", &self.is_final)
+            .finish()
     }
 }
 
@@ -95,7 +143,7 @@ impl Host {
     }
 }
 
-impl Place {
+impl ProgramContext {
     /// The machine that the program runs on.
     pub fn host(&self) -> &Host {
         &self.own
@@ -151,7 +199,7 @@ impl Place {
     }
 
     /// The operations of this client, in order. A node has none.
-    pub fn calls(&self) -> &[Call] {
+    pub fn calls(&self) -> &[ClientCall] {
         &self.calls
     }
 
@@ -174,23 +222,26 @@ impl Place {
     /// for key in ["x", "y"] {
     ///     let read = Operation { key: key.into(), action: Action::Get };
     ///     // The nodes may still be starting.
-    ///     while !matches!(client.final_call().await.record(read.clone(), get(key)).await, Answer::Returned(_)) {
+    ///     while !matches!(client.final_call().await.invoke(read.clone(), get(key)).await, Answer::Returned(_)) {
     ///         tokio::time::sleep(std::time::Duration::from_millis(100)).await;
     ///     }
     /// }
     /// # }
     /// ```
-    pub async fn final_call(&self) -> Call {
+    pub async fn final_call(&self) -> ClientCall {
         // Each client is a process, so all clones of its context share this number.
         static TAKEN: AtomicU32 = AtomicU32::new(0);
         while !self.is_healed() {
             tokio::time::sleep(self.until_heal()).await;
         }
         let (first, taken) = (self.first_final_call, TAKEN.fetch_add(1, Ordering::Relaxed));
-        Call { ordinal: first.ordinal + taken, random: sim::mix(first.random, taken.into()), ..first }
+        ClientCall { ordinal: first.ordinal + taken, random: sim::mix(first.random, taken.into()), ..first }
     }
 
     fn until_heal(&self) -> Duration {
+        if self.heal_after == UNKNOWN {
+            return if os::is_inside() && os::is_healed() { Duration::ZERO } else { HEAL_POLL };
+        }
         // A set-up runs at the moment of the boot, in the engine's process.
         self.heal_after.saturating_sub(if os::is_inside() { os::uptime() } else { Duration::ZERO })
     }

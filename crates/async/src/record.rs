@@ -3,9 +3,10 @@
 //! The program serialises them in its own process. Checkers read them in the engine's process.
 
 use std::any::type_name;
-
+use std::borrow::Cow;
 use std::fmt::{self, Debug};
 
+use campaign::internal::refuse_test;
 use oracle::linearizability::Answer;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -36,7 +37,7 @@ impl Recorded {
     pub(crate) fn new<T: Serialize + Debug>(value: &T) -> Recorded {
         let bytes = postcard::to_allocvec(value);
         let bytes = bytes.unwrap_or_else(|error| panic!("cannot serialise {}: {error}", type_name::<T>()));
-        Recorded { kind: type_name::<T>().into(), text: format!("{value:?}"), bytes }
+        Recorded { kind: kind_of(type_name::<T>()).into(), text: format!("{value:?}"), bytes }
     }
 
     /// Records a `String` that a trace shows without quotes.
@@ -47,21 +48,43 @@ impl Recorded {
     /// Returns the value, or `None` if it has another type.
     pub fn read<T: DeserializeOwned>(&self) -> Option<T> {
         // A reference has the bytes of its value.
-        let is_same = self.kind.trim_start_matches('&') == type_name::<T>();
+        let is_same = self.kind.trim_start_matches('&') == kind_of(type_name::<T>());
         is_same.then(|| postcard::from_bytes(&self.bytes).ok()).flatten()
     }
 
     /// Returns the value for a checker. With another type it would judge nothing, and the test would pass.
     pub(crate) fn expect<T: DeserializeOwned>(&self) -> T {
-        self.read().unwrap_or_else(|| {
-            panic!("clients recorded {self:?}: expected a {}, received a {}", type_name::<T>(), self.kind)
-        })
+        self.read().unwrap_or_else(|| self.refuse(type_name::<T>()))
+    }
+
+    fn refuse(&self, expected: &str) -> ! {
+        // Two types may differ only in their modules, as the operations of two models do.
+        let (expected, received) = match (without_modules(expected), without_modules(&self.kind)) {
+            (short, other) if short == other => (expected.to_owned(), self.kind.clone()),
+            both => both,
+        };
+        refuse_test(&format!(
+            "a client recorded `{self:?}`: expected the type `{expected}`, received `{received}`; \
+             `ClientCall::invoke` lets the compiler check the type of an answer"
+        ))
     }
 
     /// Whether this recorded [`Answer`] has an output. `postcard` puts the variant first, so the type of the output does not matter.
     pub(crate) fn is_returned(&self) -> bool {
         postcard::from_bytes(&self.bytes) == Ok(Answer::Returned(()))
     }
+}
+
+/// A digest includes the type name of each recorded value, so a call has its released name here.
+fn kind_of(name: &str) -> Cow<'_, str> {
+    const CALL: &str = "squall_async::place::ClientCall";
+    if name.contains(CALL) { name.replace(CALL, "squall_async::place::Call").into() } else { name.into() }
+}
+
+/// Returns `Option<Vec<u8>>` for `core::option::Option<alloc::vec::Vec<u8>>`.
+fn without_modules(name: &str) -> String {
+    let paths = name.split_inclusive(|letter: char| !letter.is_alphanumeric() && !"_:".contains(letter));
+    paths.filter_map(|path| path.rsplit("::").next()).collect()
 }
 
 impl Debug for Recorded {
@@ -72,15 +95,20 @@ impl Debug for Recorded {
 
 /// A fact that a program has stated.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub struct Stated {
+pub struct ProgramFact {
     label: &'static str,
     subject: u64,
     value: Recorded,
 }
 
-impl Stated {
-    pub(crate) fn new(label: &str, subject: u64, value: Recorded) -> Stated {
-        Stated { label: interned(label), subject, value }
+impl ProgramFact {
+    pub(crate) fn new(label: &str, subject: u64, value: Recorded) -> ProgramFact {
+        ProgramFact { label: interned(label), subject, value }
+    }
+
+    /// Whether a supervisor has stated it, with this label. A linked program may use the same label for a fact of its own type.
+    pub(crate) fn is_sentence(&self, label: &str) -> bool {
+        self.label == label && self.value.kind == type_name::<String>()
     }
 
     /// Returns the fact, or `None` if it has another type.
@@ -89,13 +117,13 @@ impl Stated {
     }
 }
 
-impl Debug for Stated {
+impl Debug for ProgramFact {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         Debug::fmt(&self.value, f)
     }
 }
 
-impl Fact for Stated {
+impl Fact for ProgramFact {
     fn label(&self) -> &'static str {
         self.label
     }

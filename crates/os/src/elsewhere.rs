@@ -176,6 +176,11 @@ pub fn uptime() -> std::time::Duration {
     unreachable!("no node runs on this platform")
 }
 
+/// Is never called, because no node runs.
+pub fn is_healed() -> bool {
+    unreachable!("no node runs on this platform")
+}
+
 /// Whether a fault of the disk has failed or shortened a call of this process.
 pub fn has_disk_error() -> bool {
     false

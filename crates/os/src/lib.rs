@@ -45,7 +45,8 @@ use linux as platform;
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 pub use linux::{Manual, manual};
 pub use platform::{
-    Ended, Nursery, Process, Snapshot, exit, host_level, is_inside, printed_by, serve, tell, uptime, watch_panics,
+    Ended, Nursery, Process, Snapshot, exit, host_level, is_healed, is_inside, printed_by, serve, tell, uptime,
+    watch_panics,
 };
 pub use platform::{
     arguments, call_name, cannot_start, copy_of_program, describe_real, exec, has_disk_error, host_limits,

@@ -330,7 +330,7 @@ pub enum Output {
     Job(JobId, JobOutput),
     /// A traced system call.
     Call(Box<Call>),
-    /// An executable listens at this address.
+    /// The program listens at this address.
     Listening {
         /// The address of its socket.
         address: SocketAddr,

@@ -2,6 +2,7 @@
 
 pub use crate::case::spec::{has_crash_models, is_hosted, is_instrumented};
 pub use crate::case::stored::{knobs, labels};
+pub use crate::case::style::after_warm_up;
 pub use crate::engine::closures::{EachFact, NodeProperty};
 pub use crate::engine::probe::Probe;
 pub use crate::engine::process::journal::{Found, Journal, Tail};

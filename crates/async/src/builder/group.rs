@@ -1,19 +1,23 @@
 //! Groups of nodes that run different programs.
 
+use std::ffi::OsStr;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::process::Termination;
 
-use sim::{AllReturn, Rollback, StaticMajority, Survival, VERSION_PREFIX, Versions};
+use sim::{AllReturn, FaultKind, Rollback, StaticMajority, Survival, VERSION_PREFIX, Versions};
 
 use super::budgets::{Budget, EachGroup};
 use super::program::{Main, Program, block_on, main_of_node};
+use super::start::{self, Start};
 use super::version::{self, Version};
 use crate::host::blueprint::SetupOf;
 use crate::launch::layout::Layout;
 use crate::launch::setup::Setup;
-use crate::place::Place;
+use crate::place::ProgramContext;
 use crate::record::interned;
+use crate::supervision::known::KnownFailure;
+use crate::supervision::sign::Sign;
 use crate::vocabulary::Vocabulary;
 
 /// Nodes of a [`cluster`] that run one program, under one name.
@@ -29,12 +33,27 @@ pub struct Group {
     rollback: Rollback,
     setup: Option<SetupOf>,
     budget: Budget,
+    start: Start,
+    pub(super) preset: Preset,
+}
+
+/// What a ready-made group has beyond the settings of any other.
+#[derive(Default)]
+pub(super) struct Preset {
+    /// The set-up of the group adds to it.
+    pub(super) base: Setup,
+    pub(super) without: Vec<FaultKind>,
+    pub(super) known: Vec<(&'static str, KnownFailure)>,
 }
 
 impl Group {
     /// Creates a group whose nodes run an async function, as those of a [`program`](crate::program()) do. Each seed selects their
     /// number from the range.
-    pub fn new<F>(name: &str, count: RangeInclusive<u16>, main: impl Fn(Place) -> F + Send + Sync + 'static) -> Group
+    pub fn new<F>(
+        name: &str,
+        count: RangeInclusive<u16>,
+        main: impl Fn(ProgramContext) -> F + Send + Sync + 'static,
+    ) -> Group
     where
         F: Future<Output: Termination>,
     {
@@ -45,7 +64,7 @@ impl Group {
     pub fn blocking<T: Termination>(
         name: &str,
         count: RangeInclusive<u16>,
-        main: impl Fn(Place) -> T + Send + Sync + 'static,
+        main: impl Fn(ProgramContext) -> T + Send + Sync + 'static,
     ) -> Group {
         Group::with_main(name, count, main_of_node(main))
     }
@@ -94,6 +113,8 @@ impl Group {
             rollback: Rollback::Never,
             setup: None,
             budget,
+            start: Start::default(),
+            preset: Preset::default(),
         }
     }
 
@@ -103,8 +124,45 @@ impl Group {
     }
 
     /// Sets the [set-up](Program::setup) of this group's nodes.
-    pub fn setup(self, setup: impl Fn(&Place) -> Setup + Send + Sync + 'static) -> Group {
-        Group { setup: Some(Box::new(move |place, _| setup(place))), ..self }
+    pub fn setup(self, setup: impl Fn(&ProgramContext) -> Setup + Send + Sync + 'static) -> Group {
+        let base = self.preset.base.clone();
+        Group { setup: Some(Box::new(move |place, _| setup(place).on_top_of(&base))), ..self }
+    }
+
+    /// Sets the [command that prepares a new disk](Program::init) of this group's nodes.
+    ///
+    /// # Panics
+    /// Panics without a word.
+    #[track_caller]
+    pub fn init(mut self, command: impl IntoIterator<Item: AsRef<OsStr>>) -> Group {
+        self.start.set_init(command.into_iter().map(|word| word.as_ref().to_owned()).collect());
+        self
+    }
+
+    /// Lets a node of this group be [ready](Program::ready) from a line that contains this text.
+    pub fn ready(mut self, text: &str) -> Group {
+        self.start.set_ready_line(text);
+        self
+    }
+
+    /// Lets a node of this group be [ready](Program::ready_port) once it has opened this port.
+    pub fn ready_port(mut self, port: u16) -> Group {
+        self.start.ready = Some(Sign::Port(port));
+        self
+    }
+
+    /// Starts this group only after each node of another one has been [ready](Self::ready), and gives the scenario a
+    /// [warm-up](Program::ready). Each call adds a group. A restart does not wait again.
+    pub fn after(mut self, group: &str) -> Group {
+        self.start.after.push(group.to_owned());
+        self
+    }
+
+    /// Adds exit codes that are not failures: the node restarts. A main function that returns an error exits with 1. This suits a
+    /// service that gives up while its database is down, and relies on its supervisor.
+    pub fn restart_codes(mut self, codes: impl IntoIterator<Item = u8>) -> Group {
+        self.start.restart_codes.extend(codes);
+        self
     }
 
     /// Sets the faults that this group must survive. The budget sees only the nodes of this group.
@@ -131,7 +189,8 @@ impl Group {
 /// has `n1` to `n3` and in some seeds `n6` and `n7`, and `proxy` has `n4` and `n5`. The guide `docs/guides/rust/services.md` has the details.
 ///
 /// # Panics
-/// Panics without a group, if a group can be empty, or if its name is no host name or clashes with another one.
+/// Panics without a group, if a group can be empty, or if its name is no host name or clashes with another one. Also panics
+/// if a group starts [after](Group::after) an unknown one, or after itself.
 #[track_caller]
 pub fn cluster(name: &str, groups: impl IntoIterator<Item = Group>) -> Program<(), EachGroup> {
     let groups = Vec::from_iter(groups);
@@ -146,12 +205,17 @@ pub fn cluster(name: &str, groups: impl IntoIterator<Item = Group>) -> Program<(
 #[track_caller]
 pub(crate) fn cluster_in(layout: Layout, name: &str, groups: Vec<Group>) -> Program<(), EachGroup> {
     let (mut mains, mut setups, mut budgets) = (Vec::new(), Vec::new(), Vec::new());
-    let mut releases = Vec::new();
-    for Group { mains: own, versions, rollback, setup, budget, .. } in groups {
+    let (mut releases, mut starts, mut presets) = (Vec::new(), Vec::new(), Vec::new());
+    for Group { mains: own, versions, rollback, setup, budget, start, preset, .. } in groups {
+        starts.push(start);
+        presets.push(preset);
         mains.push(own);
         releases.push((versions, rollback));
         setups.push(setup);
         budgets.push(budget);
+    }
+    if let Some(mistake) = start::mistake_in_order(&Vec::from_iter(layout.names()), &starts) {
+        panic!("scenario `{name}`: {mistake}");
     }
     let (nodes, survival) = (layout.nodes(), EachGroup::new(layout.clone(), budgets));
     let versions = releases.iter().enumerate().filter(|(_, (names, _))| !names.is_empty());
@@ -162,5 +226,10 @@ pub(crate) fn cluster_in(layout: Layout, name: &str, groups: Vec<Group>) -> Prog
     let versions = versions.collect();
     let mut program = Program::new(name, layout, mains, setups);
     program.setups.versions = releases.into_iter().map(|(names, _)| names).collect();
+    program.start.of_groups = starts;
+    for Preset { without, known, .. } in presets {
+        program = without.into_iter().fold(program, Program::without);
+        program = known.into_iter().fold(program, |program, (name, failure)| program.known(name, failure));
+    }
     program.nodes(nodes).survival(survival).scenario(|builder| builder.versions(versions))
 }

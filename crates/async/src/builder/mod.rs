@@ -2,12 +2,18 @@
 //!
 //! | module | holds |
 //! |---|---|
+//! | `postgres` | a ready-made group |
 //! | `group` | groups of nodes |
 //! | `budgets` | their survival budgets |
 //! | `version` | the versions of a group's program |
 //! | `program` | the builder, and the main function of each process |
+//! | `supervised` | the supervisors, the warm-up and the properties that follow from `start` |
+//! | `start` | the settings for `init`, readiness and known failures |
 
 pub(crate) mod budgets;
 pub(crate) mod group;
+mod postgres;
 pub(crate) mod program;
+mod start;
+mod supervised;
 pub(crate) mod version;

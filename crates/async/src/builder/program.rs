@@ -1,5 +1,6 @@
 //! The builder for a hosted program.
 
+use std::ffi::OsStr;
 use std::io::{self, Write};
 use std::mem::ManuallyDrop;
 use std::ops::RangeInclusive;
@@ -24,6 +25,8 @@ use sim::{
     Survival, THREAD_SCHEDULE, ThreadSchedule,
 };
 
+use super::start::Settings;
+use super::supervised::Starts;
 use crate::checks::answers::Answers;
 use crate::checks::assertions::Assertions;
 use crate::checks::linearizability::Linearizable;
@@ -32,19 +35,22 @@ use crate::diagnostics::ending::failure_of;
 use crate::host::Hosted;
 use crate::host::blueprint::{Blueprint, BootArguments, SetupOf, Setups};
 use crate::host::choices;
+use crate::host::first_start::FirstStarts;
 use crate::host::real_files;
 use crate::launch::fingerprints::Fingerprints;
 use crate::launch::layout::Layout;
 use crate::launch::nurseries::{self, Route};
 use crate::launch::setup::Setup;
-use crate::place::Place;
+use crate::place::ProgramContext;
 use crate::record;
+use crate::supervision::known::KnownFailure;
+use crate::supervision::sign::Sign;
 use crate::vocabulary::Vocabulary;
 
 /// What a process runs.
 pub(crate) enum Main {
     /// A function, which returns why it has ended.
-    Linked(Box<dyn Fn(Place) -> Exit + Send + Sync>),
+    Linked(Box<dyn Fn(ProgramContext) -> Exit + Send + Sync>),
     Executable(PathBuf),
     /// Nothing, unless its set-up names an executable.
     Idle,
@@ -61,6 +67,7 @@ where
     pub(crate) setups: Setups,
     mains: Mains,
     plans: Plans,
+    pub(super) start: Settings,
 }
 
 /// The code that runs in the processes of a scenario.
@@ -76,7 +83,7 @@ struct Mains {
 ///
 /// A node must not end by itself: the run fails if its function returns. There are two exceptions. After `SIGTERM` it may return `Ok`,
 /// or exit with the code 0 or 143. After a failed disk request it may also end with an error.
-pub fn program<F>(name: &str, main: impl Fn(Place) -> F + Send + Sync + 'static) -> Program
+pub fn program<F>(name: &str, main: impl Fn(ProgramContext) -> F + Send + Sync + 'static) -> Program
 where
     F: Future<Output: Termination>,
 {
@@ -84,7 +91,10 @@ where
 }
 
 /// Starts a scenario whose nodes run an ordinary function. It may create runtimes and threads of its own.
-pub fn blocking_program<T: Termination>(name: &str, main: impl Fn(Place) -> T + Send + Sync + 'static) -> Program {
+pub fn blocking_program<T: Termination>(
+    name: &str,
+    main: impl Fn(ProgramContext) -> T + Send + Sync + 'static,
+) -> Program {
     Program::new(name, Layout::default(), vec![vec![main_of_node(main)]], Vec::new())
 }
 
@@ -96,7 +106,7 @@ pub fn executable(name: &str, path: impl Into<PathBuf>) -> Program {
     Program::new(name, Layout::default(), vec![vec![Main::Executable(path.into())]], Vec::new())
 }
 
-pub(crate) fn main_of_node<T: Termination>(main: impl Fn(Place) -> T + Send + Sync + 'static) -> Main {
+pub(crate) fn main_of_node<T: Termination>(main: impl Fn(ProgramContext) -> T + Send + Sync + 'static) -> Main {
     let returned = || Exit { reason: "returned from its main function".into(), code: 0 };
     Main::Linked(Box::new(move |place| failure_of(main(place)).unwrap_or_else(returned)))
 }
@@ -115,7 +125,8 @@ impl Program {
         // Calls of real processes take longer than those of simulated ones, so there are fewer.
         let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100).bursts(true);
         let mains = Mains { nodes, client: Main::Idle, allowed_panics: Vec::new() };
-        Program { builder, layout, setups: Setups { of_groups, ..Setups::default() }, mains, plans: Plans::default() }
+        let setups = Setups { of_groups, ..Setups::default() };
+        Program { builder, layout, setups, mains, plans: Plans::default(), start: Settings::default() }
     }
 }
 
@@ -136,21 +147,82 @@ where
     /// The function runs before each boot, outside of the simulation. So it can read real files and the variables of the host. It
     /// must return the same for the same context, or a seed cannot be replayed.
     #[must_use]
-    pub fn setup(mut self, setup: impl Fn(&Place) -> Setup + Send + Sync + 'static) -> Self {
+    pub fn setup(mut self, setup: impl Fn(&ProgramContext) -> Setup + Send + Sync + 'static) -> Self {
         self.setups.of_other_nodes = Some(Box::new(move |place, _| setup(place)));
         self
     }
 
     /// Sets the [set-up](Self::setup) of each client.
     #[must_use]
-    pub fn client_setup(mut self, setup: impl Fn(&Place) -> Setup + Send + Sync + 'static) -> Self {
+    pub fn client_setup(mut self, setup: impl Fn(&ProgramContext) -> Setup + Send + Sync + 'static) -> Self {
         self.setups.of_clients = Some(Box::new(move |place, _| setup(place)));
+        self
+    }
+
+    /// Sets an executable and its arguments that prepare a new disk, as `initdb` does. A group can have [its own](crate::Group::init).
+    ///
+    /// The command runs before the first start of a node, and again after a wipe. It has the [set-up](Self::setup) of the node, apart
+    /// from the arguments. No fault strikes that machine meanwhile, and its files are durable afterwards. An exit code other than 0
+    /// violates the property `init`. The scenario gets a [warm-up](Self::ready).
+    ///
+    /// # Panics
+    /// Panics without a word.
+    #[must_use]
+    #[track_caller]
+    pub fn init(mut self, command: impl IntoIterator<Item: AsRef<OsStr>>) -> Self {
+        self.start.of_other_nodes.set_init(command.into_iter().map(|word| word.as_ref().to_owned()).collect());
+        self
+    }
+
+    /// Lets a node be ready from a line that contains this text, until its process ends. By default it is ready at its boot. A group can
+    /// have [its own sign](crate::Group::ready).
+    ///
+    /// The scenario gets a *warm-up*: the faults and the clients begin when all nodes are ready, and many seeds
+    /// [share that boot](Self::share_boots). After the heal, the nodes must [get ready again](Self::recover_within).
+    #[must_use]
+    pub fn ready(mut self, text: &str) -> Self {
+        self.start.of_other_nodes.set_ready_line(text);
+        self
+    }
+
+    /// Lets a node be [ready](Self::ready) once it listens on this port with TCP, or binds it with UDP. Loopback does not count.
+    #[must_use]
+    pub fn ready_port(mut self, port: u16) -> Self {
+        self.start.of_other_nodes.ready = Some(Sign::Port(port));
+        self
+    }
+
+    /// Sets the time in which the nodes must get [ready](Self::ready), 60 s by default. It applies to the warm-up, and to the property
+    /// `recovery` after the heal.
+    #[must_use]
+    pub fn recover_within(mut self, bound: Duration) -> Self {
+        self.start.recover_within = bound;
+        self
+    }
+
+    /// Sets whether seeds share their [warm-up](Self::ready), as they do by default. Such seeds start from a snapshot, and have the same
+    /// knobs and numbers of nodes and clients. A campaign of *n* seeds has about √*n* boots.
+    #[must_use]
+    pub fn share_boots(mut self, shares_boots: bool) -> Self {
+        self.start.shares_boots = shares_boots;
+        self
+    }
+
+    /// Accepts a failure that you cannot fix now. The check counts its seeds and goes on, and neither shrinks nor stores it. This changes no
+    /// run, so the failure still ends its own.
+    #[must_use]
+    pub fn known(mut self, name: &str, failure: KnownFailure) -> Self {
+        self.start.known.insert(name.to_owned(), failure);
         self
     }
 
     /// Adds clients that run an async function. A client may end by itself. If it returns an error, the run fails.
     #[must_use]
-    pub fn clients<F>(mut self, count: RangeInclusive<u16>, main: impl Fn(Place) -> F + Send + Sync + 'static) -> Self
+    pub fn clients<F>(
+        mut self,
+        count: RangeInclusive<u16>,
+        main: impl Fn(ProgramContext) -> F + Send + Sync + 'static,
+    ) -> Self
     where
         F: Future<Output: Termination>,
     {
@@ -162,7 +234,7 @@ where
         self.scenario(|builder| builder.clients::<Hosted>(count))
     }
 
-    /// Sets the number of [calls](Place::calls) for each client, 1 to 100 by default.
+    /// Sets the number of [calls](ProgramContext::calls) for each client, 1 to 100 by default.
     #[must_use]
     pub fn operations(self, count: RangeInclusive<u32>) -> Self {
         self.scenario(|builder| builder.operations(count))
@@ -286,8 +358,8 @@ where
         L: Checks<Vocabulary>,
         W: Survival<Vocabulary>,
     {
-        let Program { builder, layout, setups, mains, plans } = self;
-        Program { builder: change(builder), layout, setups, mains, plans }
+        let Program { builder, layout, setups, mains, plans, start } = self;
+        Program { builder: change(builder), layout, setups, mains, plans, start }
     }
 
     /// Returns the finished scenario.
@@ -296,7 +368,8 @@ where
     ///
     /// # Panics
     /// Panics if the number of [nodes](Self::nodes) is not that of the groups, or if an
-    /// [ignored property](Builder::ignore_property) or a [choice](sim::CHOICE_PREFIX) does not exist.
+    /// [ignored property](Builder::ignore_property) or a [choice](sim::CHOICE_PREFIX) does not exist. Also panics for a mistake in a
+    /// [known failure](Self::known).
     #[track_caller]
     pub fn build(self) -> Scenario {
         self.scenario(boxed).build_boxed()
@@ -316,21 +389,31 @@ where
 impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
     #[track_caller]
     fn build_boxed(self) -> Scenario {
-        let Program { builder, layout, setups, mains, plans } = self;
-        let has_executables = setups.supervised.is_some() || mains.executables().next().is_some();
+        let Program { builder, layout, mut setups, mains, plans, start } = self;
+        let starts = Starts::new(start, &layout);
+        let (builder, plans) = (starts.add_checks(builder), starts.plans(plans));
+        setups.supervised = setups.supervised.or_else(|| starts.supervised());
+        let supervised = setups.supervised.iter().flat_map(|supervised| &supervised.executables);
+        let folders = setups.supervised.as_ref().and_then(|supervised| supervised.folders.clone());
+        let has_executables = folders.is_some() || mains.executables().chain(supervised.clone()).next().is_some();
         let is_executable = |main: &Main| matches!(main, Main::Executable(_));
         let are_executables = mains.nodes.iter().map(|versions| versions.iter().map(is_executable).collect()).collect();
         // With this knob, the report of a failure tells whether it also happens on ext4.
         let builder = builder.default_knob(CRASH_MODEL, 0..=0).plans(plans);
-        let supervised = setups.supervised.iter().flat_map(|supervised| &supervised.executables);
         let copies = setups.supervised.as_ref().map(|supervised| supervised.copies.clone()).unwrap_or_default();
         let fingerprints = Fingerprints::of(mains.executables().chain(supervised), &copies);
         let builder = fingerprints.declare(choices::declare(builder, plans, has_executables));
-        let folders = setups.supervised.as_ref().map(|supervised| supervised.folders.clone());
         let builder = if folders.is_some() { builder.default_knob(sim::FIXED_FOLDER, 1..=1) } else { builder };
-        let answers = Answers::new(matches!(mains.client, Main::Linked(_)));
-        let scenario = builder.checks((answers, fingerprints, Assertions, Malformed::default())).build();
-        let scenario = settled_by(scenario, malformed::settle);
+        // A warm-up brings its own property `recovery`.
+        let answers = Answers::new(matches!(mains.client, Main::Linked(_)) && !starts.has_warm_up());
+        let first_starts = FirstStarts::new(has_executables && layout.hosts.is_none());
+        let scenario =
+            builder.checks((answers, fingerprints, Assertions, (Malformed::default(), first_starts))).build();
+        let scenario = match starts.accept(scenario) {
+            Ok(scenario) => settled_by(scenario, malformed::settle),
+            // Not in a closure: the panic would report its location in place of the caller's.
+            Err(mistake) => panic!("{mistake}"),
+        };
         let scenario =
             if has_executables { real_files::attach(scenario, folders.unwrap_or_default()) } else { scenario };
         let (name, spec) = (scenario.name(), scenario.spec());
@@ -387,7 +470,8 @@ impl Mains {
     /// Runs the program of this process to its end. Returns only if it cannot start, with the reason.
     fn run(self, BootArguments { place, mut launch }: BootArguments) -> String {
         os::watch_panics(self.allowed_panics, || {
-            let of_node = |place: &Place| self.nodes.get(place.group.unwrap_or(0))?.get(place.version_position());
+            let of_node =
+                |place: &ProgramContext| self.nodes.get(place.group.unwrap_or(0))?.get(place.version_position());
             let main = match &place {
                 Some(place) if place.is_client => Some(&self.client),
                 Some(place) => of_node(place),
@@ -397,7 +481,7 @@ impl Mains {
             let replaced = launch.executable.take().map(|path| Main::Executable(path.into()));
             match launch.carry_out() {
                 Ok(()) => {}
-                // Only a scenario file replaces the program.
+                // Only a supervised process replaces its program.
                 Err(error) if replaced.is_some() && !os::has_disk_error() => {
                     os::cannot_start(Subject::Folder, error.to_string(), "choose a folder that its user may enter")
                 }

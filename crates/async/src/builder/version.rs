@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::Termination;
 
 use super::program::{Main, block_on, main_of_node};
-use crate::place::Place;
+use crate::place::ProgramContext;
 
 const NAME_BYTES_MAX: usize = 40;
 
@@ -17,7 +17,7 @@ pub struct Version {
 
 impl Version {
     /// Creates a version that runs an async function, as a [`program`](crate::program()) does.
-    pub fn new<F>(name: &str, main: impl Fn(Place) -> F + Send + Sync + 'static) -> Version
+    pub fn new<F>(name: &str, main: impl Fn(ProgramContext) -> F + Send + Sync + 'static) -> Version
     where
         F: Future<Output: Termination>,
     {
@@ -25,7 +25,7 @@ impl Version {
     }
 
     /// Creates a version that runs an ordinary function, as a [`blocking_program`](crate::blocking_program) does.
-    pub fn blocking<T: Termination>(name: &str, main: impl Fn(Place) -> T + Send + Sync + 'static) -> Version {
+    pub fn blocking<T: Termination>(name: &str, main: impl Fn(ProgramContext) -> T + Send + Sync + 'static) -> Version {
         Version { name: name.to_owned(), main: main_of_node(main) }
     }
 

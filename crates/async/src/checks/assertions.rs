@@ -12,7 +12,7 @@ use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, OPERATOR_FACT, Obse
 use super::malformed;
 use super::records::{Piece, Splitter};
 use crate::diagnostics::ending::{give_up, shortened};
-use crate::record::{Recorded, Stated, interned};
+use crate::record::{ProgramFact, Recorded, interned};
 use crate::vocabulary::Vocabulary;
 
 pub(crate) const VARIABLE: &str = "ANTITHESIS_SDK_LOCAL_OUTPUT";
@@ -121,7 +121,7 @@ fn stop_faults(seconds: &str, io: &mut Io<'_, Vocabulary>) {
         give_up(&shortened(format!("ran $ANTITHESIS_STOP_FAULTS with {seconds:?}")), "pass a number of seconds", "")
     };
     io.stop_faults(millis.try_into().unwrap_or(u32::MAX));
-    io.fact(Stated::new(OPERATOR_FACT, 0, Recorded::of_text(format!("stops the faults for {seconds}s"))));
+    io.fact(ProgramFact::new(OPERATOR_FACT, 0, Recorded::of_text(format!("stops the faults for {seconds}s"))));
 }
 
 /// Returns a sentence without its subject.
@@ -158,7 +158,7 @@ impl Assertion {
             let has_details = !details.is_null() && details.as_object().is_none_or(|details| !details.is_empty());
             let details = if has_details { format!(", with {details}") } else { String::new() };
             let text = format!("broke the assertion {display_type}({message:?}) at {file}:{begin_line}{details}");
-            io.fact(Stated::new(
+            io.fact(ProgramFact::new(
                 // Programs may use all other labels.
                 &format!("{RESERVED_PREFIX}{name}"),
                 0,

@@ -9,7 +9,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim::{Checker, Event, Extent, Judgement, Observed, OperationId, Protocol};
 
-use crate::record::Stated;
+use crate::record::ProgramFact;
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::packet::Packet;
 
@@ -41,7 +41,7 @@ struct Typed<M>(PhantomData<M>);
 
 impl<M: Model> Protocol for Typed<M> {
     type Message = Packet;
-    type Fact = Stated;
+    type Fact = ProgramFact;
     type Operation = M::Operation;
     type Reply = Answer<M::Output>;
 }

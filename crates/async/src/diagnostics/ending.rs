@@ -34,7 +34,6 @@ pub fn shortened(text: String) -> String {
 }
 
 /// Returns the end of a sentence about the exit of a program.
-#[cfg(feature = "toml")]
 pub fn after_line(last: Option<String>) -> String {
     last.map(|line| format!(" after the line {:?}", shortened(line))).unwrap_or_default()
 }

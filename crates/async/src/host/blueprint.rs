@@ -4,6 +4,7 @@ use std::any::Any;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::panic::{self, AssertUnwindSafe};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::Scenario;
@@ -15,14 +16,15 @@ use sim::{Io, NodeId, OperationId, RunContext};
 use super::contacts::Contacts;
 use super::disk;
 use super::points::Points;
-use super::supervisor::{Supervised, Supervisor};
+use super::supervisor::Supervisor;
 use crate::launch::container::Container;
+use crate::launch::fingerprints::Copies;
 use crate::launch::keys::Keys;
 use crate::launch::layout::Layout;
 use crate::launch::nurseries::Route;
 use crate::launch::runner::Runner;
 use crate::launch::setup::{Initial, Launch, Setup};
-use crate::place::{Call, Host, Place};
+use crate::place::{self, ClientCall, Host, ProgramContext};
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::addresses::Addresses;
 
@@ -33,7 +35,7 @@ const ORDINALS_PER_BOOT: u32 = 1 << 20;
 const CALLS_MAX: usize = 10_000_000;
 
 /// Returns the set-up of a process.
-pub(crate) type SetupOf = Box<dyn Fn(&Place, &RunContext) -> Setup + Send + Sync>;
+pub(crate) type SetupOf = Box<dyn Fn(&ProgramContext, &RunContext) -> Setup + Send + Sync>;
 
 /// The set-ups of a scenario.
 #[derive(Default)]
@@ -43,9 +45,23 @@ pub(crate) struct Setups {
     pub(crate) versions: Vec<Vec<String>>,
     pub(crate) of_other_nodes: Option<SetupOf>,
     pub(crate) of_clients: Option<SetupOf>,
-    /// It takes the place of all others.
+    /// It decides which of the others apply.
     pub(crate) supervised: Option<Supervised>,
 }
+
+/// The processes of a scenario with supervisors.
+pub(crate) struct Supervised {
+    pub(crate) start: Box<Start>,
+    /// All executables that a set-up can name.
+    pub(crate) executables: Vec<PathBuf>,
+    pub(crate) copies: Copies,
+    /// Only a scenario file has them. See [`os::inputs::RealSettings::folders`].
+    pub(crate) folders: Option<Vec<String>>,
+}
+
+/// Returns the set-up and the supervisor for the next boot of a process. A client has no calls, unless this [takes them](take_calls).
+type Start =
+    dyn Fn(&mut ProgramContext, &Setups, &mut Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) + Send + Sync;
 
 /// The description of a scenario's processes.
 pub(crate) struct Blueprint {
@@ -65,8 +81,8 @@ static FIRST: Mutex<BTreeMap<String, Arc<Blueprint>>> = Mutex::new(BTreeMap::new
 /// The message of the engine to a program that starts.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct BootArguments {
-    /// A supervised process has none. Its operations differ between the seeds that share a boot.
-    pub(crate) place: Option<Place>,
+    /// Only a process that runs the main function or the executable of its `Program` has one.
+    pub(crate) place: Option<ProgramContext>,
     pub(crate) launch: Launch,
 }
 
@@ -95,17 +111,20 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
     if let Some(misfit) = layout.misfit(io.nodes()) {
         sim::not_simulated(&misfit, "");
     }
-    let place = blueprint.place(io);
+    let mut place = blueprint.place(io);
     if place.group().is_some() {
         sim::note(format_args!("sim: {} is {}", io.id(), place.host().name));
         io.context().get::<sim::internal::Probe>().inspect(|probe| probe.name(io.id(), &place.host().name));
     }
-    let program = place.group().unwrap_or(io.scenario());
-    let (mut setup, supervisor) = match &blueprint.setups.supervised {
-        Some(supervised) => (supervised.start)(&place, io),
-        None => (blueprint.setup(io.id(), &place, io.context()), None),
+    let (mut setup, supervisor) = if let Some(supervised) = &blueprint.setups.supervised {
+        (supervised.start)(&mut place, &blueprint.setups, io)
+    } else {
+        take_calls(&mut place, io);
+        (blueprint.setups.of(&place, io.context()), None)
     };
-    let is_executable = setup.executable.is_some() || blueprint.is_executable(&place);
+    let program = place.group().unwrap_or(io.scenario());
+    let runs_main = supervisor.as_ref().is_none_or(|supervisor| supervisor.runs_main());
+    let is_executable = setup.executable.is_some() || (runs_main && blueprint.is_executable(&place));
     let hosts = blueprint.hosts(&place, io);
     let keys = std::mem::take(&mut setup.keys);
     let setup = setup.split(program, &hosts[0].0, is_executable);
@@ -127,13 +146,26 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
         process: Runner::new(blueprint.route.nursery(), container.memory_limit(is_executable), io.follows_boot_seed()),
         hosts,
         addresses: layout.addresses.clone(),
-        boot_arguments: BootArguments { place: blueprint.setups.supervised.is_none().then_some(place), launch },
+        boot_arguments: BootArguments { place: runs_main.then_some(place), launch },
         container,
         keys,
         is_executable,
         supervisor,
         contacts: counts_contacts.then(Contacts::default),
         points: Points::new(layout, io),
+    }
+}
+
+/// Gives a client all operations that it has left.
+pub(crate) fn take_calls(place: &mut ProgramContext, io: &mut Io<'_, Vocabulary>) {
+    while let Some(id) = io.next_operation() {
+        if place.calls.len() == CALLS_MAX {
+            let line = format!("has too many operations for a hosted program: expected at most {CALLS_MAX}");
+            sim::not_simulated(&line, "");
+        }
+        let (client, random) = (io.id().number(), io.operation_draw(id, "call"));
+        place.calls.push(ClientCall { client, ordinal: id.ordinal, random, is_final: false });
+        place.first_final_call.ordinal = id.ordinal + 1;
     }
 }
 
@@ -150,7 +182,7 @@ impl Blueprint {
         io.context().get().or_else(|| FIRST.lock().unwrap_or_else(PoisonError::into_inner).get(io.scenario()).cloned())
     }
 
-    fn hosts(&self, place: &Place, io: &Io<'_, Vocabulary>) -> Vec<(String, Ipv4Addr)> {
+    fn hosts(&self, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> Vec<(String, Ipv4Addr)> {
         let by_id = |id: &NodeId| (id.to_string(), self.layout.addresses.of(*id));
         let Some(hosts) = &self.layout.hosts else {
             let ids = io.nodes().iter().filter(|_| self.layout.has_groups()).map(by_id);
@@ -160,26 +192,16 @@ impl Blueprint {
         hosts.of_nodes.get(&io.id()).cloned().unwrap_or_else(of_client)
     }
 
-    fn is_executable(&self, place: &Place) -> bool {
+    fn is_executable(&self, place: &ProgramContext) -> bool {
         !place.is_client && self.are_executables[place.group.unwrap_or(0)][place.version_position()]
     }
 
-    /// Describes the cluster to a program. A client gets all its operations.
-    fn place(&self, io: &mut Io<'_, Vocabulary>) -> Place {
-        let (client, mut calls) = (io.id().number(), Vec::new());
-        while let Some(id) = io.next_operation() {
-            if calls.len() == CALLS_MAX {
-                let line = format!("has too many operations for a hosted program: expected at most {CALLS_MAX}");
-                sim::not_simulated(&line, "");
-            }
-            calls.push(Call { client, ordinal: id.ordinal, random: io.operation_draw(id, "call"), is_final: false });
-        }
-        let first_final_call = Call {
-            ordinal: calls
-                .last()
-                .map_or((io.incarnation() - 1).wrapping_mul(ORDINALS_PER_BOOT), |last| last.ordinal + 1),
+    /// Describes the cluster to a program.
+    fn place(&self, io: &Io<'_, Vocabulary>) -> ProgramContext {
+        let first_final_call = ClientCall {
+            client: io.id().number(),
+            ordinal: (io.incarnation() - 1).wrapping_mul(ORDINALS_PER_BOOT),
             random: io.operation_draw(OperationId { client: io.id(), ordinal: 0 }, "final call"),
-            client,
             is_final: true,
         };
         let host = |id: &NodeId| Host { name: self.layout.host_name(*id), address: self.layout.addresses.of(*id) };
@@ -187,7 +209,7 @@ impl Blueprint {
             |group| io.nodes().iter().filter(|id| self.layout.group_of(**id) == Some(group)).map(host).collect();
         let group = self.layout.group_of(io.id());
         let version = group.and_then(|group| self.setups.versions.get(group)?.get(io.version()));
-        Place {
+        ProgramContext {
             version: version.map(|name| (io.version(), name.clone())),
             own: host(&io.id()),
             nodes: io.nodes().iter().map(host).collect(),
@@ -197,16 +219,19 @@ impl Blueprint {
             knobs: self.knobs.iter().filter_map(|name| Some((name.clone(), io.find_knob(name)?))).collect(),
             boot: io.incarnation(),
             is_client: io.id().is_client(),
-            calls,
+            calls: Vec::new(),
             first_final_call,
-            heal_after: io.until_heal(),
+            heal_after: if io.is_warming_up() { place::UNKNOWN } else { io.until_heal() },
         }
     }
+}
 
-    fn setup(&self, id: NodeId, place: &Place, context: &RunContext) -> Setup {
-        let Setups { of_groups, of_other_nodes, of_clients, .. } = &self.setups;
+impl Setups {
+    /// Returns the set-up that a `Program` has for a process.
+    pub(crate) fn of(&self, place: &ProgramContext, context: &RunContext) -> Setup {
+        let Setups { of_groups, of_other_nodes, of_clients, .. } = self;
         let of_group = place.group.and_then(|group| of_groups[group].as_ref());
-        let setup = if id.is_client() { of_clients.as_ref() } else { of_group.or(of_other_nodes.as_ref()) };
+        let setup = if place.is_client { of_clients.as_ref() } else { of_group.or(of_other_nodes.as_ref()) };
         // The engine would blame the program for the panic, and shrink and store the case.
         let setup =
             panic::catch_unwind(AssertUnwindSafe(|| setup.map(|setup| setup(place, context)).unwrap_or_default()));

@@ -8,6 +8,7 @@
 //! | `visit` | the command of `squall exec` |
 //! | `listener` | shows the programs to a command while they run |
 //! | `exit` | which ends of a program are failures |
+//! | `first_start` | the hint for a node that fails on the remains of its first start |
 //! | `disk_errors` | whether a program has recovered from its disk errors |
 //! | `transport` | the messages to and from its process |
 //! | `disk` | the files of a program on the disk of the engine |
@@ -26,6 +27,7 @@ mod contacts;
 pub(crate) mod disk;
 mod disk_errors;
 pub(crate) mod exit;
+pub(crate) mod first_start;
 pub(crate) mod listener;
 mod obstacles;
 pub(crate) mod points;
@@ -59,7 +61,7 @@ use crate::diagnostics::ending::{frames_of_program, give_up, give_up_on_host, sh
 use crate::diagnostics::output::Printed;
 use crate::diagnostics::sanitizer::{Report, Scanner};
 use crate::launch::keys::Keys;
-use crate::record::{Stated, Told, interned};
+use crate::record::{ProgramFact, Told, interned};
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::addresses::Addresses;
 use crate::vocabulary::packet::Packet;
@@ -321,6 +323,9 @@ impl Hosted {
         let ending = self.supervision.take().map_or(Ending::of(&exit), |supervision| supervision.end(&exit, io));
         self.printed.last_read.take_if(|_| ending == Ending::Planned);
         self.printed.finish(io);
+        if matches!(ending, Ending::Failed | Ending::Undeclared) {
+            first_start::on_failure(io);
+        }
         self.exit_policy.stop(exit, ending, io);
     }
 
@@ -345,6 +350,9 @@ impl Hosted {
         });
         add_work(io, STEP_WORK + u64::from(pause.calls));
         io.set_has_children(pause.has_children);
+        if pause.has_children {
+            first_start::on_children(io);
+        }
         if let Some(supervision) = &mut self.supervision {
             supervision.on_spin(pause.spins_in, io);
         }
@@ -436,6 +444,7 @@ impl Hosted {
             Output::Job(job, output) => self.hear_job(job, &output, io),
             Output::Listening { address, .. } => {
                 activity::on_port(io);
+                first_start::on_port(io);
                 self.supervision.iter_mut().for_each(|it| it.supervisor.on_port(address, io))
             }
             Output::Call(_) => {}
@@ -519,7 +528,7 @@ impl Hosted {
     fn listen(&self, message: &[u8], io: &mut Io<'_, Vocabulary>) {
         let id = |ordinal| OperationId { client: self.own, ordinal };
         match postcard::from_bytes(message).expect("the program uses this crate") {
-            Told::Fact { label, subject, value } => io.fact(Stated::new(&label, subject, value)),
+            Told::Fact { label, subject, value } => io.fact(ProgramFact::new(&label, subject, value)),
             Told::Reached(label) => {
                 io.reached(interned(&label));
                 pass_goal(&label, io);

@@ -4,33 +4,21 @@
 //! prints.
 
 use std::net::SocketAddr;
-use std::path::PathBuf;
 
 use os::message::{Exit, Job, JobId, JobOutput, Port, Stream};
 use sim::{Io, Task, Time};
 
 use super::exit::Ending;
 use crate::diagnostics::streams::Streams;
-use crate::launch::fingerprints::Copies;
-use crate::launch::setup::Setup;
-use crate::place::Place;
 use crate::vocabulary::Vocabulary;
-
-/// The processes of a scenario with supervisors.
-pub(crate) struct Supervised {
-    pub(crate) start: Start,
-    /// All executables that a set-up can name.
-    pub(crate) executables: Vec<PathBuf>,
-    pub(crate) copies: Copies,
-    /// See [`os::inputs::RealSettings::folders`].
-    pub(crate) folders: Vec<String>,
-}
-
-/// Returns the set-up and the supervisor for the next boot of a process.
-pub(crate) type Start = Box<dyn Fn(&Place, &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) + Send + Sync>;
 
 /// Watches a program from its boot to its end.
 pub(crate) trait Supervisor: Send + Sync {
+    /// Whether the process runs the function or the executable that its `Program` has for it.
+    fn runs_main(&self) -> bool {
+        false
+    }
+
     /// Whether the program's stdin is a pipe.
     fn gives_input(&self) -> bool {
         false
@@ -89,7 +77,7 @@ pub(crate) trait Supervisor: Send + Sync {
 }
 
 /// What a supervisor does to its program.
-#[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only scenario files have supervisors"))]
+#[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only scenario files have input and jobs"))]
 pub(crate) enum Order {
     /// Writes to its stdin.
     Write(String),

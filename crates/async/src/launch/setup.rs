@@ -157,6 +157,23 @@ impl Setup {
         self
     }
 
+    /// Puts the arguments, variables and files of a ready-made group before its own.
+    pub(crate) fn on_top_of(self, base: &Setup) -> Setup {
+        Setup {
+            arguments: [&base.arguments[..], &self.arguments].concat(),
+            variables: [&base.variables[..], &self.variables].concat(),
+            files: [&base.files[..], &self.files].concat(),
+            executable: base.executable.clone(),
+            ..self
+        }
+    }
+
+    /// Keeps the machine, and replaces the program with its arguments. Without words, the process is idle.
+    pub(crate) fn running(self, words: &[OsString]) -> Setup {
+        let arguments = words.iter().skip(1).cloned().collect();
+        Setup { executable: words.first().map(PathBuf::from), arguments, ..self }
+    }
+
     /// Checks the set-up, and splits it into the parts for the process, the disk and the kernel.
     pub(crate) fn split(
         self,

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use campaign::Scenario;
 use sim::internal::knobs::{DATE_S, WARM_UP_NS};
+use sim::internal::labels::RECOVERY;
 use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority};
 
 use super::inputs::Inputs;
@@ -13,16 +14,17 @@ use super::model::nodes::{Budget, Nodes};
 use super::model::template::SCRIPT_INTERVAL_MS;
 use super::model::{Action, Description};
 use super::supervise::group::Servers;
-use super::supervise::progress::{RECOVERY, Recovered};
-use super::supervise::{client, gaps, known, operator, properties};
+use super::supervise::progress::Recovered;
+use super::supervise::{client, gaps, operator, properties};
 use super::workload::{self, load};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS};
 use crate::builder::group::{Group, cluster_in};
 use crate::builder::program::Main;
 use crate::builder::version::Version;
 use crate::host::Hosted;
-use crate::host::supervisor::Supervised;
-use crate::place::Place;
+use crate::host::blueprint::{Setups, Supervised, take_calls};
+use crate::place::ProgramContext;
+use crate::supervision::known;
 use crate::vocabulary::Vocabulary;
 
 /// The seeds within which a campaign must reach the goals of its clients and its output.
@@ -85,15 +87,18 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
     let groups = Vec::from_iter((0..description.nodes.len()).map(servers));
     let commands = groups.iter().flat_map(Servers::commands).chain(client::commands(&description));
     let (executables, known) = (commands.filter_map(Command::executable).collect(), Arc::clone(&description.known));
-    let start = move |place: &Place, io: &Io<'_, Vocabulary>| match place.group {
-        Some(group) => groups[group].clone().boot(place, io),
-        None => client::boot(&description, place, io),
+    let start = move |place: &mut ProgramContext, _: &Setups, io: &mut Io<'_, Vocabulary>| {
+        take_calls(place, io);
+        match place.group {
+            Some(group) => groups[group].clone().boot(place, io),
+            None => client::boot(&description, place, io),
+        }
     };
     program.setups.supervised = Some(Supervised {
         start: Box::new(start),
         executables,
         copies: inputs.fingerprints(),
-        folders: inputs.local_files.folders,
+        folders: Some(inputs.local_files.folders),
     });
     program
         .build()

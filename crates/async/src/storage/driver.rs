@@ -13,7 +13,7 @@ use super::engine::{AsyncKeyValue, Batch, KeyValue, Result, Scan};
 use super::step::{Entry, Method, Progress, Step, entry};
 use super::workload::Workload;
 use crate::diagnostics::ending::shortened;
-use crate::place::Place;
+use crate::place::ProgramContext;
 use crate::record::{self, fact};
 
 pub(super) const FOLDER: &str = "/data";
@@ -95,7 +95,7 @@ impl<E: AsyncKeyValue> Store for Async<E> {
 }
 
 /// Runs one process. The store is never opened twice in it: a thread of a closed engine may still hold its lock.
-pub(super) fn drive(open: Open, place: &Place) -> ! {
+pub(super) fn drive(open: Open, place: &ProgramContext) -> ! {
     tell_of_panics();
     let Progress { seed, batches, needs_store } = Progress::from_arguments(env::args().skip(1));
     if needs_store {
@@ -132,7 +132,7 @@ impl Driver {
         restart("the store is closed")
     }
 
-    fn work(mut self, place: &Place) -> ! {
+    fn work(mut self, place: &ProgramContext) -> ! {
         self.read_all();
         while self.errors <= self.workload.errors_per_boot {
             self.commit();

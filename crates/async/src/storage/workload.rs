@@ -7,7 +7,7 @@ use std::time::Duration;
 use sim::{content_hash, mix, sample};
 
 use super::engine::Batch;
-use crate::place::Place;
+use crate::place::ProgramContext;
 
 pub(super) const BATCH_KEYS: &str = "batch_keys";
 pub(super) const SCALE: &str = "scale";
@@ -84,7 +84,7 @@ pub(super) struct Workload {
 }
 
 impl Workload {
-    pub(super) fn new(seed: u64, place: &Place) -> Workload {
+    pub(super) fn new(seed: u64, place: &ProgramContext) -> Workload {
         Workload {
             dice: Dice(seed).of("workload", 0),
             keys: (place.knob("keys") * place.knob(SCALE)).max(1),

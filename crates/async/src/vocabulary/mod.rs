@@ -16,14 +16,14 @@ use std::marker::PhantomData;
 use sim::Protocol;
 
 use self::packet::Packet;
-use crate::record::{Recorded, Stated};
+use crate::record::{ProgramFact, Recorded};
 
 /// The vocabulary of hosted programs.
 pub struct Vocabulary(PhantomData<()>);
 
 impl Protocol for Vocabulary {
     type Message = Packet;
-    type Fact = Stated;
+    type Fact = ProgramFact;
     type Operation = Recorded;
     type Reply = Recorded;
 }

@@ -4,6 +4,7 @@
 #![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "the programs know nothing of the simulation")]
 
 mod addresses;
+mod answers;
 mod assertions;
 mod builder;
 mod choices;
@@ -25,6 +26,7 @@ mod report;
 mod run;
 mod setup;
 mod snapshots;
+mod startup;
 mod stops;
 mod storage;
 mod streams;

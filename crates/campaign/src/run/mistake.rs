@@ -1,4 +1,4 @@
-//! A mistake in a scenario file that only a run can show, such as a program that an image lacks.
+//! A mistake in a scenario file or a test that only a run can show, such as a program that an image lacks.
 //!
 //! It ends a campaign as a limit of the harness does, and has another message and exit code.
 
@@ -6,10 +6,16 @@ use sim::{NOT_SIMULATED, Violation};
 
 /// Begins the line about a mistake.
 const MISTAKE: &str = "a mistake in the scenario file: ";
+const MISTAKE_IN_TEST: &str = "a mistake in the test: ";
 
 /// Ends the run. The line names the key.
 pub fn refuse_mistake(line: &str) -> ! {
     sim::not_simulated(&format!("{MISTAKE}{}", line.replace(char::is_control, " ")), "")
+}
+
+/// Ends the run from within a checker. It panics, because the engine catches only the verdicts of processes.
+pub fn refuse_test(line: &str) -> ! {
+    panic!("{MISTAKE_IN_TEST}{}", line.replace(char::is_control, " "))
 }
 
 /// Returns the line about the mistake that has ended a run.
@@ -20,5 +26,5 @@ pub fn mistake_of(violation: &Violation) -> Option<&str> {
 
 /// Whether the message of a [`RunError`](super::RunError) is such a line.
 pub(crate) fn is_mistake(message: &str) -> bool {
-    message.starts_with(MISTAKE)
+    message.starts_with(MISTAKE) || message.starts_with(MISTAKE_IN_TEST)
 }

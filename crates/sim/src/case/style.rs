@@ -12,9 +12,9 @@ use crate::case::stream::Stream;
 pub enum PlanStyle {
     /// Many short faults, from the first boot on.
     Cold,
-    /// Many short faults, always with crashes. In a scenario file they follow a warm-up.
+    /// Many short faults, always with crashes. They follow the warm-up, if the scenario has one.
     Storm,
-    /// A few long faults, with time to recover between them. In a scenario file they follow a warm-up.
+    /// A few long faults, with time to recover between them. They follow the warm-up, if the scenario has one.
     Long,
     /// Thousands of operations while one node is away. Only a scenario file has it: a program in Rust gets `Long` in its place.
     Heavy,
@@ -60,7 +60,8 @@ impl fmt::Display for PlanStyle {
     }
 }
 
-/// The plans of a hosted program's fresh seeds. By default the styles `Cold` and `Long` have the weights 3 and 1.
+/// The plans of a hosted program's fresh seeds. By default the styles `Cold` and `Long` have the weights 3 and 1. In a
+/// program with a warm-up, `Storm` then takes the place of `Cold`.
 ///
 /// ```
 /// # use sim::{PlanStyle, Plans};
@@ -81,6 +82,8 @@ pub struct Plans {
     pub(super) strikes_at_answers: bool,
     pub(super) heavy: Option<HeavyLoad>,
     pub(super) sweeps: bool,
+    /// Whether a variant may heal earlier than its seed. A client in Rust learns that time at its boot, and paces itself by it.
+    pub(super) moves_heal: bool,
 }
 
 impl Default for Plans {
@@ -104,6 +107,7 @@ impl Plans {
             strikes_at_answers: false,
             heavy: None,
             sweeps: false,
+            moves_heal: false,
         }
     }
 
@@ -140,7 +144,7 @@ impl Plans {
     /// Lets the faults wait for [`Checks::readiness`](crate::Checks::readiness), within this bound.
     #[doc(hidden)] // Only the clients of a scenario file can follow a heal that moves.
     pub fn with_warm_up(self, bound: Duration) -> Plans {
-        Plans { warm_up: Some(bound), ..self }
+        Plans { warm_up: Some(bound), moves_heal: true, ..self }
     }
 
     /// Gives each warm-up a [boot seed](crate::Case::boot_seed). It draws the scenario's knobs, except these, which matter only later.
@@ -189,8 +193,8 @@ impl Plans {
         self.weights.iter().all(|weight| *weight == 0)
     }
 
-    /// Whether these are the plans of a scenario file or a Compose file. No others have a warm-up.
-    pub(super) fn is_of_file(&self) -> bool {
+    /// Whether supervisors watch the nodes, as in a scenario file. Only such a scenario has a warm-up.
+    pub(super) fn is_supervised(&self) -> bool {
         self.warm_up.is_some()
     }
 
@@ -203,4 +207,15 @@ impl Plans {
         let style = stream.weighted(&PlanStyle::ALL, |style| self.weight(style).into())?;
         Some(if style == PlanStyle::Heavy && self.heavy.is_none() { PlanStyle::Long } else { style })
     }
+}
+
+/// Gives the plans of a program in Rust a warm-up.
+///
+/// The default weights then have no cold starts. Each one would pay for `init`, and the short safety phase would end before the clients begin.
+pub fn after_warm_up(plans: Plans, bound: Duration) -> Plans {
+    let mut weights = plans.weights;
+    if weights == Plans::default().weights {
+        weights.swap(PlanStyle::Cold as usize, PlanStyle::Storm as usize);
+    }
+    Plans { weights, warm_up: Some(bound), ..plans }
 }

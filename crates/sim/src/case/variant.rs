@@ -128,7 +128,7 @@ impl Sweeps {
         match spec.faults.plans.filter(|plans| !plans.is_classic()) {
             None => Sweeps::Never,
             Some(plans) if plans.sweeps => Sweeps::Always,
-            Some(plans) if plans.is_of_file() => Sweeps::WithinTime,
+            Some(plans) if plans.is_supervised() => Sweeps::WithinTime,
             Some(_) => Sweeps::OnRequest,
         }
     }
@@ -224,10 +224,9 @@ impl Base {
         let added = self.items_of(spec, at, strike.blow, &mut Stream::new(seed, "sweep", "lengths"));
         let end = |item: &Item| item.onset.time.max(at.time).plus_nanos(item.lasts_ns.unwrap_or(0));
         let fault = at.time..added.iter().map(end).fold(at.time, Time::max);
-        // A program in Rust learns the time of the heal at its boot, and paces its clients by it.
         let early = fault.end.plus_nanos(RECOVERY_NS).max(at.time.plus_nanos(HEAL_HORIZON_NS));
         let heal = match tail {
-            _ if !plans.is_of_file() => case.plan.heal.at_ns,
+            _ if !plans.moves_heal => case.plan.heal.at_ns,
             Tail::Short => early.min(self.latest_heal(spec)),
             Tail::Whole => early.min(self.latest_heal(spec)).max(Time::from_duration(*spec.safety.start())),
         };
@@ -245,7 +244,7 @@ impl Base {
     /// A scenario may survive only faults that fit into its `duration`, such as stalls below the time of a lease.
     fn latest_heal(&self, spec: &Spec) -> Time {
         match plans(spec) {
-            plans if !plans.is_of_file() => self.case.plan.heal.at_ns,
+            plans if !plans.moves_heal => self.case.plan.heal.at_ns,
             plans if plans.is_open_ended => Time::from_nanos(u64::MAX),
             _ => Time::from_duration(*spec.safety.end()).max(self.case.plan.heal.at_ns),
         }

@@ -19,8 +19,8 @@ use crate::launch::layout::Layout;
 use crate::scenario_file::ScenarioFile;
 use crate::scenario_file::model::Action;
 use crate::scenario_file::supervise::operator::{CANCELLED, FIRST_JOB};
-use crate::scenario_file::supervise::progress::READY;
 use crate::scenario_file::supervise::properties::CHECK_PASSED;
+use crate::supervision::startup::READY;
 
 /// A JVM has dozens of threads.
 const THREADS_MAX: usize = 12;

@@ -1,35 +1,18 @@
 //! The tables `known.NAME`.
 
 use regex_lite::Regex;
-use sim::{ASSERTION_PREFIX, FaultKind};
+use sim::FaultKind;
 
 use super::table::{Kind, Located, Table, tables};
 use super::tree::Node;
 use super::values::OneOf;
 use crate::scenario_file::mistake::Mistake;
-use crate::scenario_file::model::KnownFailure;
+use crate::supervision::known::{self, KnownFailure};
+use crate::supervision::pattern::Pattern;
 
-/// The properties that a program can violate, apart from its assertions.
-const PROPERTIES: [&str; 18] = [
-    "linearizability",
-    "isolation",
-    "bank",
-    "messages",
-    "client",
-    "check",
-    "command",
-    "output",
-    "init",
-    "recovery",
-    "stopped",
-    "panic",
-    "deadlock",
-    "sanitizer",
-    "not_ready",
-    "no_progress",
-    "message_storm",
-    "too_many_events",
-];
+/// The properties that a file can have, apart from its assertions and those of the engine.
+const OF_FILES: [&str; 10] =
+    ["linearizability", "isolation", "bank", "messages", "client", "check", "command", "output", "init", "recovery"];
 
 tables! {
     struct KnownKeys {
@@ -50,9 +33,8 @@ tables! {
 pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownFailure, Mistake> {
     let KnownKeys { reason, property, message, output, fault } = &keys.value;
     reason.at.require(!reason.trim().is_empty(), "a `reason` that is not empty")?;
-    let half = property.rsplit("::").next().unwrap_or_default();
-    if !PROPERTIES.contains(&half) && !half.starts_with(ASSERTION_PREFIX) {
-        let expected = format!("one of {} or {ASSERTION_PREFIX}NAME", PROPERTIES.join(", "));
+    let half = known::second_half(property);
+    if let Some(expected) = known::expected_property(half, &OF_FILES) {
         return Err(property.at.unexpected(format_args!("`{}`", property.value), expected));
     }
     keys.at.require(message.is_given || output.is_given, "a pattern in `message` or `output`")?;
@@ -66,8 +48,8 @@ pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownFail
         name: name.to_owned(),
         reason: reason.value.clone(),
         property: half.to_owned(),
-        message: message.value.clone(),
-        output: output.value.clone(),
+        message: message.value.clone().map(Pattern::Regex),
+        output: output.value.clone().map(Pattern::Regex),
         fault: fault.value,
     })
 }

@@ -55,11 +55,10 @@ use super::model::{Description, Faults, Processor, TurnRules};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS};
 use crate::host::choices;
 use crate::launch::layout::Layout;
+use crate::supervision::startup::RECOVER_WITHIN;
 
 /// A chance of 1, or a millisecond of timer slack.
 const CHOICE_MAX: u64 = 1_000_000;
-
-const RECOVER_WITHIN: Duration = Duration::from_secs(60);
 
 /// The limit for `longest_timeout` without a `duration`. A run lasts for up to 30 such timeouts.
 const TIMEOUT_MAX: Duration = Duration::from_secs(600);

@@ -16,6 +16,8 @@ use crate::scenario_file::model::command::Command;
 use crate::scenario_file::model::nodes::{Budget, Nodes};
 use crate::scenario_file::model::patterns::Roles;
 use crate::scenario_file::model::readiness::{Pace, Ready};
+use crate::supervision::pattern::Pattern;
+use crate::supervision::sign;
 
 type ExitCode = Within<u8, 0, 255>;
 
@@ -73,8 +75,8 @@ impl ServerKeys {
     pub(crate) fn ready(&self, machine: &Machine, scope: &mut Scope<'_>) -> Result<Option<Ready>, Mistake> {
         Ok(match &*self.ready {
             None => None,
-            Some(Sign::Line(pattern)) => Some(Ready::Line(pattern.clone())),
-            Some(Sign::Port(port)) => Some(Ready::Port(*port)),
+            Some(Sign::Line(pattern)) => Some(Ready::Sign(sign::Sign::Line(Pattern::Regex(pattern.clone())))),
+            Some(Sign::Port(port)) => Some(Ready::Sign(sign::Sign::Port(*port))),
             Some(Sign::Command(words)) => Some(Ready::Command(scope.probe(machine, words)?, Pace::USUAL)),
         })
     }

@@ -16,7 +16,7 @@ use crate::launch::container::Container;
 use crate::launch::fingerprints::{Copies, interpreter};
 use crate::launch::keys::{JobKey, Keys};
 use crate::launch::setup::Setup;
-use crate::place::Place;
+use crate::place::ProgramContext;
 use crate::vocabulary::Vocabulary;
 
 pub(crate) const FOLDER: &str = "/sim";
@@ -56,7 +56,7 @@ impl Command {
     }
 
     /// Adds the files that the program needs.
-    pub(crate) fn install(&self, mut setup: Setup, place: &Place) -> Setup {
+    pub(crate) fn install(&self, mut setup: Setup, place: &ProgramContext) -> Setup {
         let Command { files, folders, .. } = self;
         self.add_keys(&mut setup.keys);
         // A machine that only waits has the image too.
@@ -74,7 +74,7 @@ impl Command {
     }
 
     /// Adds the executable, its arguments, variables, user and limits.
-    pub(crate) fn launch(&self, mut setup: Setup, place: &Place, io: &Io<'_, Vocabulary>) -> Setup {
+    pub(crate) fn launch(&self, mut setup: Setup, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> Setup {
         let Command { env, container, .. } = self;
         setup.executable = Some(self.path_in_node(io).to_owned());
         setup.container = container.clone();
@@ -84,7 +84,7 @@ impl Command {
     }
 
     /// Returns the executable and its arguments, for a process beside the first one.
-    pub(crate) fn words(&self, place: &Place, io: &Io<'_, Vocabulary>) -> Vec<String> {
+    pub(crate) fn words(&self, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> Vec<String> {
         let arguments = self.arguments.iter().map(|word| word.fill(place));
         [self.path_in_node(io).display().to_string()].into_iter().chain(arguments).collect()
     }

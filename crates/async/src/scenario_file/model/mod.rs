@@ -2,7 +2,7 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | here | the whole scenario, its faults, actions and known failures |
+//! | here | the whole scenario, its faults and actions |
 //! | `nodes`, `readiness` | a group or a service |
 //! | `clients` | the clients, and their operations |
 //! | `command`, `template` | an executable with its arguments and files, and texts with placeholders |
@@ -20,8 +20,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use regex_lite::Regex;
-use sim::{CrashModel, FaultKind, NodeId, PlanStyle, Plans, Site, TestCommand};
+use sim::{CrashModel, NodeId, PlanStyle, Plans, Site, TestCommand};
 
 use self::clients::{Clients, Workload};
 use self::command::Command;
@@ -29,6 +28,7 @@ use self::nodes::Nodes;
 use self::patterns::Goals;
 use crate::launch::layout::Layout;
 use crate::record::interned;
+use crate::supervision::known::KnownFailure;
 
 /// The limit for the nodes of a group, and that for the clients. Each one is a process.
 pub(crate) const COUNT_MAX: u16 = 100;
@@ -98,16 +98,6 @@ pub(crate) struct Action {
     pub(crate) site: Site,
     pub(crate) command: Command,
     pub(crate) timeout: Duration,
-}
-
-pub(crate) struct KnownFailure {
-    pub(crate) name: String,
-    pub(crate) reason: String,
-    /// The second half of a signature. The first one is the name of the file, and changes with a copy.
-    pub(crate) property: String,
-    pub(crate) message: Option<Regex>,
-    pub(crate) output: Option<Regex>,
-    pub(crate) fault: Option<FaultKind>,
 }
 
 #[derive(Clone, Copy, Default)]

@@ -3,9 +3,8 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use regex_lite::Regex;
-
 use super::command::Command;
+use crate::supervision::sign::Sign;
 
 /// A service without a health check is ready after this time. One in a crash loop never is.
 pub(crate) const UPTIME: Duration = Duration::from_secs(1);
@@ -35,8 +34,7 @@ impl Pace {
 
 /// The sign that a node is ready.
 pub(crate) enum Ready {
-    Line(Regex),
-    Port(u16),
+    Sign(Sign),
     Command(Box<Command>, Pace),
     Uptime,
     Completion,
@@ -50,8 +48,7 @@ impl Ready {
     /// Says that the sign is missing, as a sentence without its subject.
     pub(crate) fn missing(&self) -> String {
         match self {
-            Ready::Line(_) => "printed no line that matches `ready`".into(),
-            Ready::Port(port) => format!("did not listen on port {port}"),
+            Ready::Sign(sign) => sign.missing(),
             Ready::Command(_, pace) => format!("did not pass its `{}`", pace.key),
             Ready::Uptime => "did not stay up".into(),
             Ready::Completion => "did not complete".into(),

@@ -4,7 +4,7 @@
 
 use std::fmt::Write;
 
-use crate::place::{Host, Place};
+use crate::place::{Host, ProgramContext};
 use crate::scenario_file::mistake::Problem;
 
 /// The knob with the time between two requests of a script. No knob of a user has a dot.
@@ -119,13 +119,13 @@ impl Template {
         })
     }
 
-    pub(crate) fn fill(&self, place: &Place) -> String {
+    pub(crate) fn fill(&self, place: &ProgramContext) -> String {
         let mut text = String::new();
         self.write(place, place.host(), &mut text);
         text
     }
 
-    fn write(&self, place: &Place, host: &Host, out: &mut String) {
+    fn write(&self, place: &ProgramContext, host: &Host, out: &mut String) {
         for part in &self.0 {
             match part {
                 Part::Text(text) => out.push_str(text),

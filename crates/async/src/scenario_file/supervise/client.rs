@@ -10,17 +10,20 @@ use sim::{Io, Task, Time};
 
 use super::dialogue::Dialogue;
 use super::operator::Tasks;
-use super::progress::{self, POLL, Stage, of_client, state};
+use super::progress::{self, Stage, of_client};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
-use super::{known, view};
+use super::view;
 use crate::diagnostics::ending::after_line;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::launch::setup::Setup;
-use crate::place::Place;
+use crate::place::ProgramContext;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::command::Command;
 use crate::scenario_file::workload::SCRIPT_STARTED;
+use crate::supervision::known;
+use crate::supervision::reported::state;
+use crate::supervision::stages::POLL;
 use crate::vocabulary::Vocabulary;
 
 /// Returns all that runs on the clients' machines.
@@ -40,7 +43,7 @@ fn command_of(stage: Stage, description: &Description) -> Option<&Command> {
 
 pub(crate) fn boot(
     description: &Arc<Description>,
-    place: &Place,
+    place: &ProgramContext,
     io: &Io<'_, Vocabulary>,
 ) -> (Setup, Option<Box<dyn Supervisor>>) {
     let stage = of_client(io, |machine| {
@@ -116,7 +119,7 @@ impl Client {
     }
 
     fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
-        match progress::with(io, |progress| (progress.has_started(), progress.is_set_up)) {
+        match progress::with(io, |progress| (progress.startup.has_started(), progress.is_set_up)) {
             (true, false) if io.id() == io.clients()[0] => self.start(Stage::SettingUp, "set-up", io),
             (true, true) if self.description.clients.is_some() => self.start(Stage::Working, "client", io),
             (true, true) => {

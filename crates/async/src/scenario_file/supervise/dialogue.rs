@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use sim::{Io, OperationId, Time};
 
-use super::progress::{self, POLL, of_client, with_course};
+use super::progress::{self, of_client, with_course};
 use crate::diagnostics::ending::give_up;
 use crate::host::choices::has_verdict_rules;
 use crate::host::supervisor::Order;
@@ -12,6 +12,7 @@ use crate::record::Recorded;
 use crate::scenario_file::model::clients::Workload;
 use crate::scenario_file::workload::agenda::Next;
 use crate::scenario_file::workload::{Request, Rest, final_write, goal_of};
+use crate::supervision::stages::POLL;
 use crate::vocabulary::Vocabulary;
 
 /// The ordinals after the heal begin here, times the number of final reads.

@@ -1,4 +1,4 @@
-//! The supervisors of nodes and clients, and the state of a run that they share.
+//! The supervisors of nodes and clients, and the state of a run that they share. They extend those of `crate::supervision`.
 //!
 //! | module | holds |
 //! |---|---|
@@ -13,7 +13,6 @@
 //! | `operator` | actions, joins, removals and test commands |
 //! | `properties` | the checkers of a scenario |
 //! | `output` | the lines that fail a run |
-//! | `known` | the failures that a scenario accepts |
 //! | `gaps` | the runs that test nothing |
 //! | `progress` | how far a run has come |
 //! | `turns` | the order of test commands |
@@ -26,7 +25,6 @@ pub(super) mod client;
 mod dialogue;
 pub(super) mod gaps;
 pub(super) mod group;
-pub(super) mod known;
 mod node;
 pub(super) mod operator;
 mod output;

@@ -4,13 +4,13 @@
 
 use sim::Io;
 
-use super::known;
-use super::progress::state;
 use super::properties::OUTPUT;
 use crate::diagnostics::ending::shortened;
 use crate::host::choices::has_verdict_rules;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::nodes::Nodes;
+use crate::supervision::known;
+use crate::supervision::reported::state;
 use crate::vocabulary::Vocabulary;
 
 /// Takes a line of the server or of `init`.

@@ -11,6 +11,7 @@ use sim::{Io, Time};
 use super::progress::{of_node, with};
 use crate::scenario_file::model::nodes::Nodes;
 use crate::scenario_file::model::readiness::{Ready, UPTIME};
+use crate::supervision::sign::Sign;
 use crate::vocabulary::Vocabulary;
 
 /// The time for the next declared port to open. Some never do, such as that of a debugger.
@@ -28,7 +29,7 @@ pub(super) struct Ports {
 }
 
 fn is_declared(nodes: &Nodes, port: &Port) -> bool {
-    matches!(nodes.ready, Some(Ready::Port(number)) if number == port.number)
+    matches!(nodes.ready, Some(Ready::Sign(Sign::Port(number))) if number == port.number)
         || nodes.ports().is_some_and(|ports| ports.contains(port))
 }
 

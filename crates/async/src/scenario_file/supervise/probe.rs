@@ -7,6 +7,7 @@ use crate::diagnostics::ending::after_line;
 use crate::diagnostics::streams::Streams;
 use crate::host::supervisor::Order;
 use crate::scenario_file::model::readiness::Pace;
+use crate::supervision::sign::Verdict;
 
 /// Runs a command inside of a node, again and again.
 pub(crate) struct Probe {
@@ -18,13 +19,6 @@ pub(crate) struct Probe {
     last_line: Option<String>,
     /// The timeout of this try, or else the start of the next one.
     pub(crate) deadline: Time,
-}
-
-/// The end of one try.
-pub(crate) enum Verdict {
-    Passed,
-    /// How it ended, as a sentence without its subject.
-    Failed(String),
 }
 
 impl Probe {

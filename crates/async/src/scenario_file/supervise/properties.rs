@@ -7,45 +7,23 @@ use oracle::isolation::Isolation;
 use oracle::linearizability::{Counter, Lock, Map, Queue, Register, Set};
 use oracle::messages::Messages;
 use sim::internal::BoxedChecks;
-use sim::{Case, Checker, Checks, Evaluated, Event, Fact, Finding, Flaw, Judgement, Observed, PlanEvent, Property};
+use sim::{Case, Checker, Checks, Evaluated, Finding, Observed, Property};
 
 use crate::checks::linearizability::Linearizable;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::clients::Model;
 use crate::scenario_file::model::nodes::Life;
 use crate::scenario_file::workload::{BANK, Ledger};
+use crate::supervision::reported::{INIT, Reported};
 use crate::vocabulary::Vocabulary;
 
-/// A property that a supervisor judges. It states a fact with the label `broken` for a violation.
-#[derive(Clone, Copy)]
-pub(crate) struct Reported {
-    name: &'static str,
-    pub(crate) broken: &'static str,
-}
-
-pub(crate) const OUTPUT: Reported = Reported { name: "output", broken: "forbidden_output" };
-pub(crate) const INIT: Reported = Reported { name: "init", broken: "init_failed" };
-pub(crate) const CLIENT: Reported = Reported { name: "client", broken: "client_failed" };
-pub(crate) const COMMAND: Reported = Reported { name: "command", broken: "command_failed" };
-pub(crate) const CHECK: Reported = Reported { name: "check", broken: "check_failed" };
+pub(crate) const OUTPUT: Reported = Reported::new("output", "forbidden_output");
+pub(crate) const CLIENT: Reported = Reported::new("client", "client_failed");
+pub(crate) const COMMAND: Reported = Reported::new("command", "command_failed");
+pub(crate) const CHECK: Reported = Reported { passed: Some(CHECK_PASSED), ..Reported::new("check", "check_failed") };
 
 /// The label of the fact that a check has passed.
 pub(crate) const CHECK_PASSED: &str = "check_passed";
-
-impl Checker<Vocabulary> for Reported {
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) -> Judgement {
-        let is_check = self.name == CHECK.name;
-        match observed.what {
-            Event::Fact(fact) if fact.label() == self.broken => Judgement::holds_if(false, || Flaw {
-                explanation: format!("{} {fact:?}", observed.node),
-                witnesses: vec![observed.witness(fact.subject())],
-            }),
-            Event::Fact(fact) if is_check && fact.label() == CHECK_PASSED => Judgement::Holds,
-            Event::Plan(PlanEvent::Healed { .. }) if !is_check => Judgement::Holds,
-            _ => Judgement::Irrelevant,
-        }
-    }
-}
 
 #[derive(Clone)]
 pub(crate) struct Properties(Vec<BoxedChecks<Vocabulary>>);

@@ -7,13 +7,11 @@ use os::message::{Exit, JobId, JobOutput, Port, Stream};
 use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
 use super::group::Servers;
-use super::known;
 use super::operator::{Tasks, TestCommands};
 use super::output::judge;
 use super::ports::Ports;
-use super::probe::{Probe, Verdict};
-use super::progress::{NodeStage, READY, is_in_service, next_look, of_node, state, with};
-use super::properties::INIT;
+use super::probe::Probe;
+use super::progress::{NodeStage, is_in_service, next_look, of_node, of_start, with};
 use super::stability::Stability;
 use crate::diagnostics::ending::after_line;
 use crate::host::choices::has_verdict_rules;
@@ -22,6 +20,10 @@ use crate::host::points::pass_line;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::scenario_file::model::nodes::{Life, Nodes};
 use crate::scenario_file::model::readiness::{Ready, UPTIME};
+use crate::supervision::known;
+use crate::supervision::reported::{INIT, state};
+use crate::supervision::sign::{Sign, Verdict};
+use crate::supervision::startup::state_ready;
 use crate::vocabulary::Vocabulary;
 
 /// A plan prints the template of a line, so it keeps only this many characters.
@@ -35,9 +37,9 @@ pub(super) fn watch(
     io: &Io<'_, Vocabulary>,
 ) -> Box<dyn Supervisor> {
     let nodes = servers.nodes();
+    let exit = of_node(io, |node| node.last_exit.take()).map_or(String::new(), |exit| format!(" (it last {exit})"));
+    of_start(io, |node| node.begin(nodes.ready.as_ref().map(|ready| ready.missing() + &exit)));
     let (uptime, is_first_boot) = of_node(io, |node| {
-        let exit = node.last_exit.take().map_or(String::new(), |exit| format!(" (it last {exit})"));
-        node.missing = nodes.ready.as_ref().map(|ready| ready.missing() + &exit);
         let is_first_boot = !node.has_started();
         let is_checked_again = nodes.service.is_some() && probe.is_some();
         node.stage = NodeStage::Started { life: nodes.life(), is_checked_again };
@@ -83,6 +85,11 @@ impl Watch {
         self.servers.nodes()
     }
 
+    /// The line or the port that it still waits for.
+    fn sign(&self) -> Option<&Sign> {
+        if let (Some(Ready::Sign(sign)), false) = (&self.nodes().ready, self.is_ready) { Some(sign) } else { None }
+    }
+
     /// The time at which a service without a health check is ready.
     fn ready_at(&self) -> Option<Time> {
         let by_ports = self.stability.as_ref().map_or(Some(Time::ZERO), |stability| stability.ready_from)?;
@@ -92,7 +99,7 @@ impl Watch {
 
     fn note_setback(&self, setback: &str, io: &Io<'_, Vocabulary>) {
         let missing = self.nodes().ready.as_ref().map(|ready| format!("{} (it last {setback})", ready.missing()));
-        of_node(io, |node| node.missing = missing);
+        of_start(io, |node| node.missing = missing);
     }
 
     fn become_ready(&mut self, io: &mut Io<'_, Vocabulary>) {
@@ -124,7 +131,7 @@ impl Watch {
             state(OPERATOR_FACT, 0, format_args!("has joined its group"), io);
             io.end_change(io.id());
         }
-        state(READY, self.servers.group as u64, format_args!("is ready"), io);
+        state_ready(self.servers.group, io);
     }
 }
 
@@ -170,22 +177,16 @@ impl Supervisor for Watch {
             io.printed(|| template(line));
             pass_line(&self.nodes().name, line, io);
         }
-        if !self.is_ready && matches!(&self.nodes().ready, Some(Ready::Line(pattern)) if pattern.is_match(line)) {
+        if self.sign().is_some_and(|sign| sign.is_line(line)) {
             self.become_ready(io);
         }
     }
 
     fn on_port(&mut self, address: SocketAddr, io: &mut Io<'_, Vocabulary>) {
-        let port = address.port();
-        match self.nodes().ready {
-            _ if self.is_ready => {}
-            // Some start scripts first run a private server there.
-            Some(Ready::Port(wanted)) if wanted == port && address.ip().is_loopback() => {
-                self.note_setback("opened it only on loopback", io)
-            }
-            Some(Ready::Port(wanted)) if wanted == port => self.become_ready(io),
-            Some(Ready::Port(_)) => self.note_setback(&format!("opened port {port}"), io),
-            _ => {}
+        match self.sign().and_then(|sign| sign.judge_port(address)) {
+            Some(Verdict::Passed) => self.become_ready(io),
+            Some(Verdict::Failed(setback)) => self.note_setback(&setback, io),
+            None => {}
         }
     }
 

@@ -10,8 +10,9 @@ use sim::{Io, OPERATOR_FACT, Time};
 
 use super::group::Servers;
 use super::ports::Ports;
-use super::progress::{of_node, state};
+use super::progress::of_node;
 use crate::scenario_file::model::readiness::{Ready, UPTIME};
+use crate::supervision::reported::state;
 use crate::vocabulary::Vocabulary;
 
 /// The watch over one boot.

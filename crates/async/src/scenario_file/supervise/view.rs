@@ -5,23 +5,23 @@
 
 use sim::{HEAVY_INTERVAL_MS, Io, Membership, VALUE_BYTES};
 
-use crate::place::{Host, Place};
+use crate::place::{Host, ProgramContext};
 use crate::scenario_file::model::template::SCRIPT_INTERVAL_MS;
 use crate::scenario_file::workload::value_bytes;
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::packet::address_of;
 
 /// For a server or a client: only its own group lacks the spare nodes.
-pub(crate) fn of_program(place: &Place, io: &Io<'_, Vocabulary>) -> Place {
+pub(crate) fn of_program(place: &ProgramContext, io: &Io<'_, Vocabulary>) -> ProgramContext {
     of(place, |group| place.group == Some(group), io)
 }
 
 /// For a short command: no group has them.
-pub(crate) fn of_operator(place: &Place, io: &Io<'_, Vocabulary>) -> Place {
+pub(crate) fn of_operator(place: &ProgramContext, io: &Io<'_, Vocabulary>) -> ProgramContext {
     of(place, |_| true, io)
 }
 
-fn of(place: &Place, hides_spares: impl Fn(usize) -> bool, io: &Io<'_, Vocabulary>) -> Place {
+fn of(place: &ProgramContext, hides_spares: impl Fn(usize) -> bool, io: &Io<'_, Vocabulary>) -> ProgramContext {
     let is_spare = |host: &Host| {
         io.nodes().iter().any(|id| address_of(*id) == host.address && io.membership(*id) == Membership::Spare)
     };

@@ -136,11 +136,9 @@ pub fn listen(descriptor: c_int, backlog: c_int) -> Result<(), Error> {
     })
 }
 
-/// Tells the engine of a port that an executable has opened.
+/// Tells the engine of a port that the program has opened.
 fn announce(socket: Id, kernel: &mut Kernel) {
-    if kernel.process.command.is_some()
-        && let Some(address) = kernel.machine.own_address(socket).ok().and_then(|own| read_any(&own))
-    {
+    if let Some(address) = kernel.machine.own_address(socket).ok().and_then(|own| read_any(&own)) {
         kernel.output(Output::Listening { address, is_tcp: kernel.machine.family(socket) == Ok(Family::Tcp) });
     }
 }

@@ -108,7 +108,7 @@ pub struct Kernel {
     pub breakpoints: Breakpoints,
     /// Whether faults can strike now, and whether they have ended.
     has_faults: bool,
-    is_healed: bool,
+    pub is_healed: bool,
     /// Whether any thread has been in a spin loop. Each call asks.
     has_spun: bool,
     /// The newest id of a thread or process.

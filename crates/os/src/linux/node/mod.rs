@@ -35,6 +35,7 @@ pub use self::handover::watched;
 pub use self::scheduling::{Prelude, begin_call, give_way, go_on, next_thread, rest, spin, wait};
 pub use self::signals::{Handler, handle_signals, handle_signals_and_block};
 pub use self::state::{
-    Role, abort, has_disk_error, is_executable, is_in_kernel, is_inside, lack, printed_by, role, tell, uptime, with,
+    Role, abort, has_disk_error, is_executable, is_healed, is_in_kernel, is_inside, lack, printed_by, role, tell,
+    uptime, with,
 };
 pub use self::threads::{Function, Start, begin_thread};

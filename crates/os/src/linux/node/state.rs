@@ -124,6 +124,11 @@ pub fn uptime() -> Duration {
     Duration::from_nanos(with(|kernel| kernel.now().monotonic_ns - kernel.process.started_ns))
 }
 
+/// Whether the faults had ended at the start of this step.
+pub fn is_healed() -> bool {
+    with(|kernel| kernel.is_healed)
+}
+
 /// Whether a fault of the disk has failed or shortened a call of this process.
 pub fn has_disk_error() -> bool {
     with(|kernel| kernel.machine.files.has_failed)

@@ -41,7 +41,7 @@ impl Draw<'_> {
         draw: impl Fn(&mut Stream) -> Option<Item>,
     ) -> Vec<Item> {
         let mut stream = self.stream("interference", kind.name());
-        let has_any = self.style.is_some() && (self.plans.is_of_file() || self.plans.sweeps);
+        let has_any = self.style.is_some() && (self.plans.is_supervised() || self.plans.sweeps);
         if !has_any || !stream.chance(SEEDS_PPM) || !self.spec.allows(kind, self.expansion) {
             return Vec::new();
         }

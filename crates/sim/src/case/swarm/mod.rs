@@ -340,8 +340,8 @@ impl<'a> Draw<'a> {
         operate: impl FnOnce(&Plan) -> Vec<Item>,
     ) -> Plan {
         let mut plan = self.main_faults(nodes, clients, safety_ns);
-        // Only scenario files have an operator and lines.
-        if self.plans.is_of_file() {
+        // Only supervised nodes have an operator, and faults at lines or answers.
+        if self.plans.is_supervised() {
             // The other items must stay where they are if a kind is disabled.
             let main = Draw { expansion: &Expansion::default(), ..*self }.main_faults(nodes, clients, safety_ns);
             let of_operator = operate(&main);

@@ -12,9 +12,11 @@ use super::{CANCELLED, goal_of_test};
 use crate::host::choices::has_verdict_rules;
 use crate::host::supervisor::Order;
 use crate::scenario_file::model::{Description, TEMPLATES};
-use crate::scenario_file::supervise::progress::{self, POLL, TURN_ENDED, state};
+use crate::scenario_file::supervise::progress::{self, TURN_ENDED};
 use crate::scenario_file::supervise::properties::COMMAND;
 use crate::scenario_file::supervise::turns::Turn;
+use crate::supervision::reported::state;
+use crate::supervision::stages::POLL;
 use crate::vocabulary::Vocabulary;
 
 /// The other jobs of the operator have the numbers before it.

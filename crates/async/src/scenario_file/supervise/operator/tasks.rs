@@ -8,11 +8,12 @@ use sim::{Io, NodeId, OPERATOR_FACT, Task, Time};
 
 use super::transcript::Transcript;
 use crate::host::supervisor::Order;
-use crate::place::Place;
+use crate::place::ProgramContext;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::nodes::Members;
-use crate::scenario_file::supervise::progress::{self, is_in_service, state};
+use crate::scenario_file::supervise::progress::{self, is_in_service};
 use crate::scenario_file::supervise::view;
+use crate::supervision::reported::state;
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::packet::address_of;
 
@@ -25,7 +26,7 @@ const RETRY: Duration = Duration::from_secs(2);
 pub(crate) struct Tasks {
     description: Arc<Description>,
     /// It has the spare nodes too, because the members can change during a boot.
-    place: Place,
+    place: ProgramContext,
     open: Vec<Open>,
     next_job: JobId,
 }
@@ -52,7 +53,7 @@ enum Stage {
 }
 
 impl Tasks {
-    pub(crate) fn new(description: &Arc<Description>, place: &Place) -> Tasks {
+    pub(crate) fn new(description: &Arc<Description>, place: &ProgramContext) -> Tasks {
         Tasks { description: Arc::clone(description), place: place.clone(), open: Vec::new(), next_job: FIRST_JOB }
     }
 
@@ -91,7 +92,7 @@ impl Tasks {
     pub(crate) fn join(&mut self, io: &Io<'_, Vocabulary>) -> bool {
         let has_command = self.members().is_some_and(|members| members.join.is_some());
         if has_command {
-            progress::of_node(io, |node| node.missing = Some("did not finish its `members.join`".into()));
+            progress::of_start(io, |node| node.missing = Some("did not finish its `members.join`".into()));
             self.plan(Purpose::Join, io.now(), io);
         }
         !has_command
@@ -209,7 +210,7 @@ impl Tasks {
                 );
             }
             Purpose::Join => {
-                progress::of_node(io, |node| {
+                progress::of_start(io, |node| {
                     node.missing = Some(format!("did not finish its `members.join` (it last {ending})"))
                 });
                 self.plan(purpose, io.now() + RETRY, io);

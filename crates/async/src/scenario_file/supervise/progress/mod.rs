@@ -15,33 +15,22 @@ pub(crate) use self::recovered::Recovered;
 use super::changes::Changes;
 use super::turns::{Phase, Turn, Turns};
 use super::volumes::Filled;
-use crate::record::{Recorded, Stated};
 use crate::scenario_file::model::nodes::Life;
 use crate::scenario_file::workload::agenda::Next;
 use crate::scenario_file::workload::{Course, Ledger};
+use crate::supervision::stages::POLL;
+use crate::supervision::startup::{NodeStart, Startup};
 use crate::vocabulary::Vocabulary;
-
-/// The label of the fact that a node is ready. Its subject is the position of the node's group.
-pub(crate) const READY: &str = "ready";
 
 /// The subject of an operator's fact that a test command has ended, without the number of its turn.
 pub(crate) const TURN_ENDED: u64 = 1 << 32;
-/// The name of the liveness property.
-pub(crate) const RECOVERY: &str = "recovery";
 
-/// The time between two looks at the other processes.
-pub(crate) const POLL: Duration = Duration::from_millis(50);
 const NO_SETUP: &str =
     "no service reported `setup_complete`; if none will, set `setup_complete: false` under `x-squall`";
 
 #[derive(Clone, Default)]
 pub(crate) struct Progress {
-    /// The groups of which no node has been ready so far.
-    starting_groups: BTreeSet<u64>,
-    /// The nodes that are ready now.
-    ready: BTreeSet<NodeId>,
-    /// The nodes that have not been ready so far.
-    starting: BTreeSet<NodeId>,
+    pub(crate) startup: Startup,
     /// The nodes with a thread in a spin loop, and its place. The run goes on until the loop has ended, or proves endless.
     pub(crate) spinning: BTreeMap<NodeId, String>,
     /// The machines on which a command of the operator runs.
@@ -51,8 +40,6 @@ pub(crate) struct Progress {
     /// Whether the faults still wait for `setup_complete`.
     pub(crate) awaits_setup: bool,
     pub(crate) volumes: Filled,
-    /// The healed nodes.
-    core: Option<Vec<NodeId>>,
     heal_at: Time,
     pub(crate) is_set_up: bool,
     pub(crate) has_warm_up: bool,
@@ -78,6 +65,10 @@ pub(crate) fn with<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Progress
 
 pub(crate) fn of_node<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Node) -> T) -> T {
     with(io, |progress| action(progress.nodes.entry(io.id()).or_default()))
+}
+
+pub(crate) fn of_start<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut NodeStart) -> T) -> T {
+    with(io, |progress| action(progress.startup.node(io.id())))
 }
 
 pub(crate) fn of_client<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Machine) -> T) -> T {
@@ -131,27 +122,20 @@ pub(crate) fn next_operation(io: &Io<'_, Vocabulary>) -> Next {
     next
 }
 
-/// States a fact whose text is this sentence.
-pub(crate) fn state(label: &str, subject: u64, sentence: std::fmt::Arguments<'_>, io: &mut Io<'_, Vocabulary>) {
-    io.fact(Stated::new(label, subject, Recorded::of_text(sentence.to_string())));
-}
-
 impl Progress {
-    pub(crate) fn has_started(&self) -> bool {
-        self.starting_groups.is_empty()
-    }
-
     /// Whether the healed nodes are ready, and the operator and all clients have done their work.
     pub(crate) fn is_at_rest(&self) -> bool {
-        self.core.is_some()
+        self.startup.core.is_some()
             && self.unready().is_none()
             && self.clients.values().all(|it| it.stage > Stage::Working)
             && self.missing_of_operator().is_none()
     }
 
     fn missing_of_operator(&self) -> Option<String> {
-        let busy =
-            self.operating.iter().find(|id| id.is_client() || self.core.iter().flatten().any(|healed| healed == *id));
+        let busy = self
+            .operating
+            .iter()
+            .find(|id| id.is_client() || self.startup.core.iter().flatten().any(|healed| healed == *id));
         let test = || Some(self.turns.open().find(|turn| !turn.prefix.is_last())?.missing().1);
         let workload = || {
             self.nodes
@@ -170,7 +154,7 @@ impl Progress {
     pub(crate) fn start_turn(&mut self, node: NodeId) -> Option<Turn> {
         let phase = if self.has_recovered() {
             Phase::Recovered
-        } else if self.starting.is_empty() && self.is_set_up && !self.awaits_setup {
+        } else if self.startup.awaited().is_none() && self.is_set_up && !self.awaits_setup {
             Phase::SetUp
         } else {
             Phase::Starting
@@ -188,7 +172,7 @@ impl Progress {
 
     fn readiness(&self) -> WarmUp {
         let may_get_answer = |machine: &Machine| machine.stage <= Stage::Working && !machine.has_given_up;
-        match (self.slowest(self.starting.iter()), self.clients.first_key_value()) {
+        match (self.startup.awaited(), self.clients.first_key_value()) {
             (Some(node), _) => WarmUp::Starting(node, self.never_ready(node)),
             (_, Some((id, machine))) if !self.is_set_up => WarmUp::Starting(*id, machine.missing(*id)),
             _ if self.awaits_setup => WarmUp::Starting(NodeId::node(1), NO_SETUP.into()),
@@ -211,11 +195,11 @@ impl Progress {
 
     /// The nodes that must recover.
     fn healed(&self) -> impl Iterator<Item = &NodeId> {
-        self.core.iter().flatten().filter(|id| !self.changes.is_leaving(**id) && !self.changes.has_left(**id))
+        self.startup.core.iter().flatten().filter(|id| !self.changes.is_leaving(**id) && !self.changes.has_left(**id))
     }
 
     fn unready(&self) -> Option<NodeId> {
-        self.slowest(self.healed().filter(|id| !self.ready.contains(id)))
+        self.startup.unready(self.healed())
     }
 
     /// Returns a healed node that has not recovered for good.
@@ -229,17 +213,8 @@ impl Progress {
         self.clients.values().all(|it| it.has_read || it.stage > Stage::Working)
     }
 
-    /// Returns the first of these nodes that does not just wait for another one.
-    fn slowest<'a>(&self, nodes: impl Iterator<Item = &'a NodeId>) -> Option<NodeId> {
-        nodes.copied().min_by_key(|id| self.nodes.get(id).is_some_and(|node| node.stage == NodeStage::Waiting))
-    }
-
     fn never_ready(&self, id: NodeId) -> String {
-        format!("{id} {}", self.nodes.get(&id).and_then(Node::shortfall).unwrap_or("did not boot"))
-    }
-
-    /// Whether a node has never been ready, and still must be. One outside of the healed core may stay down.
-    pub(crate) fn is_starting(&self, id: NodeId) -> bool {
-        self.starting.contains(&id) && self.core.as_ref().is_none_or(|core| core.contains(&id))
+        let shortfall = self.nodes.get(&id).and_then(Node::shortfall);
+        shortfall.map_or_else(|| self.startup.missing(id), |shortfall| format!("{id} {shortfall}"))
     }
 }

@@ -5,9 +5,10 @@ use sim::{
     RunState, WarmUp,
 };
 
-use super::{Ledger, Machine, Node, NodeStage, Progress, READY, RECOVERY, Stage, TURN_ENDED};
+use super::{Ledger, Machine, Node, NodeStage, Progress, Stage, TURN_ENDED};
 use crate::scenario_file::model::TurnRules;
 use crate::scenario_file::supervise::turns::Turns;
+use crate::supervision::startup::Startup;
 use crate::vocabulary::Vocabulary;
 
 /// Demands that the healed nodes are ready, and that each client comes to its end.
@@ -18,8 +19,6 @@ pub(crate) struct Recovered {
     rules: TurnRules,
     ledger: Option<Ledger>,
     operator: Operator,
-    /// Whether the run demands no recovery. The faults then begin even if a node, such as a standby, never gets ready.
-    is_optional: bool,
     progress: RunState<Progress>,
 }
 
@@ -31,19 +30,15 @@ impl Recovered {
         ledger: Option<Ledger>,
         operator: Operator,
     ) -> Recovered {
-        Recovered { operator, groups, has_setup, rules, ledger, is_optional: false, progress: RunState::default() }
+        Recovered { operator, groups, has_setup, rules, ledger, progress: RunState::default() }
     }
 }
 
 impl Liveness<Vocabulary> for Recovered {
     fn begin(&mut self, case: &Case) {
-        self.is_optional =
-            case.unbounded || case.ignored_properties.contains(&format!("{}::{RECOVERY}", case.scenario));
         let machine = |load| Machine::new(case, load);
-        let spares = self.operator.spares(&case.nodes);
         *self.progress.lock() = Progress {
-            starting_groups: (0..self.groups as u64).collect(),
-            starting: case.nodes.iter().copied().filter(|id| !spares.contains(id)).collect(),
+            startup: Startup::new(case, self.groups, &self.operator.spares(&case.nodes)),
             has_warm_up: case.warm_up().is_some(),
             heal_at: case.plan.heal.at_ns,
             is_set_up: !self.has_setup,
@@ -61,37 +56,30 @@ impl Liveness<Vocabulary> for Recovered {
 
     /// Lets the faults wait for all nodes, for the set-up, and for a first answer.
     fn readiness(&self) -> WarmUp {
-        let stage = self.progress.lock().readiness();
-        if self.is_optional { stage.max(WarmUp::Unanswered) } else { stage }
+        let progress = self.progress.lock();
+        progress.startup.excuse(progress.readiness())
     }
 
-    /// A crash can drop the actions of a node's last step. So a node is ready only once its fact is seen.
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
         let mut progress = self.progress.lock();
         progress.ledger.iter_mut().for_each(|ledger| _ = ledger.messages.observe(observed));
         progress.changes.observe(observed);
+        progress.startup.observe(observed);
         match observed.what {
-            Event::Fact(fact) if fact.label() == READY => {
-                progress.starting_groups.remove(&fact.subject());
-                progress.starting.remove(&observed.node);
-                progress.ready.insert(observed.node);
-            }
             Event::Fact(fact) if fact.label() == OPERATOR_FACT && fact.subject() > TURN_ENDED => {
                 progress.turns.end((fact.subject() - TURN_ENDED) as u32)
             }
             Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. }) => {
-                progress.ready.remove(&observed.node);
                 progress.spinning.remove(&observed.node);
                 progress.operating.remove(&observed.node);
                 progress.turns.lose(observed.node);
             }
-            Event::Plan(PlanEvent::Healed { core }) => {
-                progress.core = Some(core.clone());
+            Event::Plan(PlanEvent::Healed { .. }) => {
                 progress.turns.heal();
-                let Progress { ready, nodes, .. } = &mut *progress;
+                let Progress { startup, nodes, .. } = &mut *progress;
                 let is_checked_again =
                     |node: &Node| matches!(node.stage, NodeStage::Started { is_checked_again: true, .. });
-                ready.retain(|id| !nodes.get(id).is_some_and(is_checked_again));
+                startup.ready.retain(|id| !nodes.get(id).is_some_and(is_checked_again));
             }
             _ => {}
         }

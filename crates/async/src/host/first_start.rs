@@ -1,0 +1,64 @@
+//! Points to `init` if a node fails on the remains of its first start.
+//!
+//! A script such as `test -d db || initdb db; exec postgres` does not survive a fault within `initdb`, and the server would get the blame.
+
+use std::collections::BTreeMap;
+
+use sim::{Checks, Io, NodeId, RunContext, RunState};
+
+use crate::vocabulary::Vocabulary;
+
+/// Keeps the state of a run across boots. A scenario that cannot have an `init` has none.
+#[derive(Clone)]
+pub(crate) struct FirstStarts(Option<RunState<Nodes>>);
+
+#[derive(Clone, Default)]
+struct Nodes(BTreeMap<NodeId, Phase>);
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    /// Its first boot has started other processes, within the reach of faults.
+    Preparing,
+    HasOpenedPort,
+}
+
+impl FirstStarts {
+    pub(crate) fn new(can_have_init: bool) -> FirstStarts {
+        FirstStarts(can_have_init.then(RunState::default))
+    }
+}
+
+impl Checks<Vocabulary> for FirstStarts {
+    fn share_state(&self, context: &mut RunContext) {
+        self.0.iter().for_each(|nodes| context.share(nodes));
+    }
+}
+
+pub(super) fn on_children(io: &Io<'_, Vocabulary>) {
+    // A node on its own has no reason to open a port.
+    let has_company = io.nodes().len() + io.clients().len() > 1;
+    let is_exposed = io.incarnation() == 1 && !io.is_spared() && !io.is_warming_up();
+    if has_company
+        && is_exposed
+        && let Some(mut nodes) = io.context().lock::<Nodes>()
+    {
+        nodes.0.entry(io.id()).or_insert(Phase::Preparing);
+    }
+}
+
+pub(super) fn on_port(io: &Io<'_, Vocabulary>) {
+    if let Some(mut nodes) = io.context().lock::<Nodes>() {
+        nodes.0.insert(io.id(), Phase::HasOpenedPort);
+    }
+}
+
+/// Takes an exit with an error. The hint is a note, so it changes no digest.
+pub(super) fn on_failure(io: &mut Io<'_, Vocabulary>) {
+    let phase = io.context().lock::<Nodes>().and_then(|nodes| nodes.0.get(&io.id()).copied());
+    if io.incarnation() > 1 && phase == Some(Phase::Preparing) {
+        io.note(format_args!(
+            "sim: a fault cut its first start short; if that start prepares the disk, as `initdb` does, \
+             move this command to `init`, which no fault strikes"
+        ));
+    }
+}

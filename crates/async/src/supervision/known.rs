@@ -1,0 +1,185 @@
+//! The failures that a scenario accepts.
+//!
+//! Nothing here is an event, so a further one changes no run.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use sim::{
+    ASSERTION_PREFIX, Checks, Event, FaultKind, Finding, Io, NodeId, Observed, Outcome, PROCESS_PREFIX, ProcessEvent,
+    RunContext, RunState, Violation,
+};
+
+use super::pattern::Pattern;
+use crate::record::interned;
+use crate::vocabulary::Vocabulary;
+
+/// The properties that the engine judges in each scenario.
+const OF_ENGINE: [&str; 8] =
+    ["stopped", "panic", "deadlock", "sanitizer", "not_ready", "no_progress", "message_storm", "too_many_events"];
+
+/// A failure that a test [accepts](crate::Program::known), such as a bug of a server that you cannot fix. A failure must meet all its
+/// conditions.
+///
+/// ```
+/// # use squall_async::{FaultKind, KnownFailure};
+/// let torn_log = KnownFailure::new("stopped", "The server relies on atomic writes of sectors.")
+///     .output("log: checksum mismatch")
+///     .fault(FaultKind::TornWrite);
+/// ```
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct KnownFailure {
+    pub(crate) name: String,
+    pub(crate) reason: String,
+    /// The second half of a signature. The first one is the name of the scenario, and changes with a copy of its file.
+    pub(crate) property: String,
+    pub(crate) message: Option<Pattern>,
+    pub(crate) output: Option<Pattern>,
+    pub(crate) fault: Option<FaultKind>,
+}
+
+impl KnownFailure {
+    /// Describes a failure of this property: the signature after `FAILED` in the report, or its second half. Reports print the reason.
+    ///
+    /// It also needs a [message](Self::message) or an [output](Self::output), or it would hide each further bug of the property.
+    pub fn new(property: &str, reason: &str) -> KnownFailure {
+        let (property, reason) = (second_half(property).to_owned(), reason.to_owned());
+        KnownFailure { name: String::new(), reason, property, message: None, output: None, fault: None }
+    }
+
+    /// Demands that the explanation of the failure contains this text. Each further call adds an alternative.
+    pub fn message(self, text: &str) -> KnownFailure {
+        KnownFailure { message: Some(or_text(self.message, text)), ..self }
+    }
+
+    /// Demands that the failed node has printed a line with this text since its last boot. Any node counts for a wrong or missing
+    /// answer. Each further call adds an alternative.
+    pub fn output(self, text: &str) -> KnownFailure {
+        KnownFailure { output: Some(or_text(self.output, text)), ..self }
+    }
+
+    /// Demands that this kind of fault has struck in the run, on any node.
+    pub fn fault(self, kind: FaultKind) -> KnownFailure {
+        KnownFailure { fault: Some(kind), ..self }
+    }
+
+    /// Returns its first mistake, in a scenario with these signatures.
+    pub(crate) fn mistake(&self, signatures: &[String]) -> Option<String> {
+        let own: Vec<&str> = signatures.iter().map(|signature| second_half(signature)).collect();
+        if let Some(expected) = expected_property(&self.property, &own) {
+            Some(format!("no property is called `{}`: expected {expected}", self.property))
+        } else if self.reason.trim().is_empty() {
+            Some("expected a reason that is not empty".into())
+        } else if self.message.is_none() && self.output.is_none() {
+            Some("expected a text in `message` or `output`".into())
+        } else if self.message.iter().chain(&self.output).any(|pattern| pattern.is_match("")) {
+            Some("expected no empty text, which would accept each failure of the property".into())
+        } else {
+            None
+        }
+    }
+}
+
+fn or_text(earlier: Option<Pattern>, text: &str) -> Pattern {
+    let mut texts = if let Some(Pattern::AnyOf(texts)) = earlier { texts } else { Vec::new() };
+    texts.push(text.to_owned());
+    Pattern::AnyOf(texts)
+}
+
+pub(crate) fn second_half(signature: &str) -> &str {
+    signature.rsplit("::").next().unwrap_or_default()
+}
+
+/// Lists the valid properties, unless this is one. `own` are those of the scenario.
+pub(crate) fn expected_property(property: &str, own: &[&str]) -> Option<String> {
+    let all = [own, &OF_ENGINE].concat();
+    (!all.contains(&property) && !property.starts_with(ASSERTION_PREFIX))
+        .then(|| format!("one of {} or {ASSERTION_PREFIX}NAME", all.join(", ")))
+}
+
+/// Brings the matches of the patterns `output` into the outcome of a run.
+#[derive(Clone)]
+pub(crate) struct Listener(RunState<Heard>);
+
+#[derive(Clone, Default)]
+struct Heard {
+    failures: Arc<[KnownFailure]>,
+    /// The labels of the patterns that each node has matched since its last boot.
+    labels: BTreeMap<NodeId, BTreeSet<&'static str>>,
+}
+
+/// Takes a line of a node or a client.
+pub(crate) fn hear(line: &str, io: &Io<'_, Vocabulary>) {
+    let Some(mut heard) = io.context().lock::<Heard>() else { return };
+    let Heard { failures, labels } = &mut *heard;
+    for known in failures.iter() {
+        if known.output.as_ref().is_some_and(|pattern| pattern.is_match(line)) {
+            let label = interned(&format!("{PROCESS_PREFIX}{}{}", io.id(), label_end(&known.name)));
+            labels.entry(io.id()).or_default().insert(label);
+        }
+    }
+}
+
+pub(crate) fn listener(failures: &Arc<[KnownFailure]>) -> Listener {
+    let heard = RunState::<Heard>::default();
+    heard.lock().failures = Arc::clone(failures);
+    Listener(heard)
+}
+
+/// Returns the name and the reason of the first known failure that describes the failure of a run, as one line.
+pub(crate) fn find(failures: &[KnownFailure], outcome: &Outcome) -> Option<String> {
+    let violation = outcome.violation()?;
+    let known = failures.iter().find(|known| {
+        second_half(&violation.signature) == known.property
+            && known.message.as_ref().is_none_or(|pattern| pattern.is_match(&violation.explanation))
+            && known.fault.is_none_or(|kind| outcome.faults.get(&kind).is_some_and(|count| count.fired > 0))
+            && (known.output.is_none() || was_printed(&known.name, violation, outcome))
+    })?;
+    let reason = known.reason.replace(char::is_control, " ");
+    Some(format!("{}: {}", known.name, reason.split_whitespace().collect::<Vec<_>>().join(" ")))
+}
+
+/// The line of one node must not excuse the exit of another. A failure of the whole cluster can have its cause in any node.
+/// The line of a client excuses only a failure of this client.
+fn was_printed(name: &str, violation: &Violation, outcome: &Outcome) -> bool {
+    let failed = match violation.node {
+        // A client that crashes has a bug of its own.
+        Some(node) => (!node.is_client() || violation.signature.starts_with("sim::")).then_some(node),
+        // The explanation of a missing recovery begins with the node that is not ready.
+        None => violation
+            .explanation
+            .split(' ')
+            .next()
+            .and_then(|word| word.parse::<NodeId>().ok())
+            .filter(|it| !it.is_client()),
+    };
+    let end = label_end(name);
+    let mut nodes = outcome.reached.keys().filter_map(|label| label.strip_prefix(PROCESS_PREFIX)?.strip_suffix(&end));
+    let counts = |id: NodeId| match id.is_client() {
+        true => violation.node == Some(id),
+        false => failed.is_none_or(|failed| failed == id),
+    };
+    nodes.any(|node| node.parse().is_ok_and(counts))
+}
+
+fn label_end(name: &str) -> String {
+    format!(".known.{name}")
+}
+
+impl Checks<Vocabulary> for Listener {
+    fn share_state(&self, context: &mut RunContext) {
+        context.share(&self.0);
+    }
+
+    /// A program prints nothing before the event of its boot.
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<Finding>) {
+        if let Event::Process(ProcessEvent::Booted { .. }) = observed.what {
+            self.0.lock().labels.remove(&observed.node);
+        }
+    }
+
+    fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
+        goals.extend(self.0.lock().labels.values().flatten().map(|label| (*label, 1)));
+    }
+}

@@ -1,0 +1,119 @@
+//! How far the nodes of a run have come. The warm-up and the property `recovery` wait for them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use sim::internal::labels::RECOVERY;
+use sim::{Case, Event, Fact, Io, NodeId, Observed, PlanEvent, ProcessEvent, WarmUp};
+
+use super::reported::state;
+use crate::vocabulary::Vocabulary;
+
+/// The label of the fact that a node is ready. Its subject is the position of the node's group.
+pub(crate) const READY: &str = "ready";
+
+/// The default time for the warm-up, and for the recovery after the heal.
+pub(crate) const RECOVER_WITHIN: Duration = Duration::from_secs(60);
+
+#[derive(Clone, Default)]
+pub(crate) struct Startup {
+    /// The groups of which no node has been ready so far.
+    starting_groups: BTreeSet<u64>,
+    /// The nodes that have not been ready so far.
+    starting: BTreeSet<NodeId>,
+    /// The nodes that are ready now.
+    pub(crate) ready: BTreeSet<NodeId>,
+    /// The healed nodes.
+    pub(crate) core: Option<Vec<NodeId>>,
+    /// Whether the run demands no recovery.
+    is_optional: bool,
+    nodes: BTreeMap<NodeId, NodeStart>,
+}
+
+/// What outlasts the boots of a node.
+#[derive(Clone, Default)]
+pub(crate) struct NodeStart {
+    /// Whether it has run `init` or its server.
+    pub(crate) has_begun: bool,
+    /// Whether `init` has prepared its present disk.
+    pub(crate) is_initialised: bool,
+    /// Why it is not ready, as a sentence without its subject.
+    pub(crate) missing: Option<String>,
+}
+
+impl NodeStart {
+    /// Notes a boot of `init` or of the server.
+    pub(crate) fn begin(&mut self, missing: Option<String>) {
+        (self.has_begun, self.missing) = (true, missing);
+    }
+}
+
+pub(crate) fn state_ready(group: usize, io: &mut Io<'_, Vocabulary>) {
+    state(READY, group as u64, format_args!("is ready"), io);
+}
+
+impl Startup {
+    pub(crate) fn new(case: &Case, groups: usize, spares: &[NodeId]) -> Startup {
+        Startup {
+            starting_groups: (0..groups as u64).collect(),
+            starting: case.nodes.iter().copied().filter(|id| !spares.contains(id)).collect(),
+            is_optional: case.unbounded || case.ignored_properties.contains(&format!("{}::{RECOVERY}", case.scenario)),
+            ..Startup::default()
+        }
+    }
+
+    /// A crash can drop the actions of a node's last step. So a node is ready only once its fact is seen.
+    pub(crate) fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
+        match observed.what {
+            Event::Fact(fact) if fact.is_sentence(READY) => {
+                self.starting_groups.remove(&fact.subject());
+                self.starting.remove(&observed.node);
+                self.ready.insert(observed.node);
+            }
+            Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. }) => {
+                self.ready.remove(&observed.node);
+            }
+            Event::Plan(PlanEvent::Healed { core }) => self.core = Some(core.clone()),
+            _ => {}
+        }
+    }
+
+    pub(crate) fn node(&mut self, id: NodeId) -> &mut NodeStart {
+        self.nodes.entry(id).or_default()
+    }
+
+    /// Whether a node of each group has been ready. Clients wait for that.
+    pub(crate) fn has_started(&self) -> bool {
+        self.starting_groups.is_empty()
+    }
+
+    /// Whether a node has never been ready, and still must be. One outside of the healed core may stay down.
+    pub(crate) fn is_starting(&self, id: NodeId) -> bool {
+        self.starting.contains(&id) && self.core.as_ref().is_none_or(|core| core.contains(&id))
+    }
+
+    /// Returns the node that the warm-up waits for.
+    pub(crate) fn awaited(&self) -> Option<NodeId> {
+        self.slowest(self.starting.iter())
+    }
+
+    /// Returns the one of these nodes that the recovery waits for.
+    pub(crate) fn unready<'a>(&self, healed: impl Iterator<Item = &'a NodeId>) -> Option<NodeId> {
+        self.slowest(healed.filter(|id| !self.ready.contains(id)))
+    }
+
+    /// Says why a node is not ready.
+    pub(crate) fn missing(&self, id: NodeId) -> String {
+        format!("{id} {}", self.nodes.get(&id).and_then(|node| node.missing.as_deref()).unwrap_or("did not boot"))
+    }
+
+    /// If the run demands no recovery, the faults begin even if a node, such as a standby, never gets ready.
+    pub(crate) fn excuse(&self, stage: WarmUp) -> WarmUp {
+        if self.is_optional { stage.max(WarmUp::Unanswered) } else { stage }
+    }
+
+    /// Returns the first of these nodes that does not just wait for another one.
+    fn slowest<'a>(&self, nodes: impl Iterator<Item = &'a NodeId>) -> Option<NodeId> {
+        nodes.copied().min_by_key(|id| self.nodes.get(id).is_some_and(|node| !node.has_begun))
+    }
+}
