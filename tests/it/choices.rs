@@ -50,13 +50,9 @@ fn failure_names_its_choices_and_replays_after_one_is_turned_off() {
     let desk = Desk::new("choices/failure");
     let found = desk.paste("BUG=1 choices fuzz --seeds 200 --base 1");
     let stored: Value = serde_json::from_str(&desk.read(&desk.cases()[0])).expect("a case is JSON");
-    let [sigterm, split] =
-        ["sim.os.sigterm_ppm", "sim.os.split_ppm"].map(|name| format!("{name} {}", stored["knobs"][name]));
-    assert!(
-        found.stderr.contains(&format!("\n  choices: {sigterm} · {split}\n  needs:  a stop by SIGTERM\n")),
-        "{}",
-        found.stderr
-    );
+    let choices = "a stop begins with SIGTERM, once · TCP splits a write, 3 times";
+    let lines = format!("\n  choices: {choices}\n  needs:  a stop by SIGTERM\n");
+    assert!(found.stderr.contains(&lines), "{}", found.stderr);
     assert!(found.stderr.contains("gets SIGTERM"), "{}", found.stderr);
     assert!(!stored["reached"].to_string().contains("sim."), "{stored}");
 

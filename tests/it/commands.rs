@@ -22,7 +22,8 @@ fn fuzz_prints_a_command_that_replays_the_failure() {
     assert!(kept.starts_with("sim-seeds/canary/election_safety-"), "{kept}");
     let beside = desk.read(&kept.replace(".json", ".txt"));
     let (story, beside) = beside.split_once("\n\n").expect("a story and a block");
-    assert!(story.lines().count() <= sim::STORY_LINES_MAX && story.contains("elected in term"), "{story}");
+    // A report adds the inputs: at most 60 lines, between a heading and a last line.
+    assert!(story.lines().count() <= 62 && story.contains("elected in term"), "{story}");
     assert!(ended.stderr.trim_end().ends_with(beside.trim_end()));
     assert!(replayed.stderr.starts_with(story), "{}", replayed.stderr);
     assert_eq!(files.len(), 3, "expected the lock file, the case and its report: {files:?}");

@@ -8,6 +8,8 @@ pub use crate::engine::probe::Probe;
 pub use crate::engine::process::journal::{Found, Journal, Tail};
 pub use crate::engine::process::{end_disk_excuse, set_unserved};
 pub use crate::engine::relay::LiveTrace;
+pub use crate::explain::story::starvation::{STARVATION_MIN, STARVES_FOR, Starvations};
+pub use crate::explain::story::with_inputs;
 pub use crate::judge::boxed::{BoxedChecks, BoxedSurvival};
 
 /// The decoded form of a plan. Code that reads or edits items uses it, because a stored item can be in disguise.

@@ -17,6 +17,7 @@
 //! | `choices` | the choices of the simulated Linux, as knobs |
 //! | `threads` | the schedule of a program's threads |
 //! | `contacts` | counts whether clients reach the nodes |
+//! | `retransmissions` | marks the segments that its kernel repeats |
 //! | `points` | the keys of its actions, for the sweep |
 //! | `obstacles` | counts the absent calls and the limits that a program meets |
 
@@ -32,6 +33,7 @@ pub(crate) mod listener;
 mod obstacles;
 pub(crate) mod points;
 pub(crate) mod real_files;
+mod retransmissions;
 pub(crate) mod supervisor;
 mod threads;
 mod transport;
@@ -45,7 +47,7 @@ use os::message::{Boot, Exit, Input, JobId, JobOutput, Output, Panic, Pause, Sub
 use sim::internal::labels::CHILD_NOTE;
 use sim::internal::set_unserved;
 use sim::internal::sweep::{Interference, add_work, take_interference};
-use sim::{Io, NodeId, OperationId, Process, Refusal, Request, SWITCHES, Signal, Stop, THREAD_NOTE, Time};
+use sim::{Io, NodeId, OperationId, Process, Refusal, Request, Signal, Stop, THREAD_NOTE, Time};
 
 use self::blueprint::{Prepared, prepare};
 use self::contacts::Contacts;
@@ -53,6 +55,7 @@ use self::disk::Disk;
 use self::exit::{Ending, ExitPolicy};
 use self::listener::{OutputEvent, OutputListener};
 use self::points::Points;
+use self::retransmissions::Retransmissions;
 use self::supervisor::{Order, Supervision};
 use self::transport::{Transport, encode, is_healed, until_heal_ns};
 use crate::checks::assertions::pass_goal;
@@ -91,6 +94,7 @@ pub struct Hosted {
     contacts: Option<Contacts>,
     /// Only a run that watches its points has them.
     points: Option<Points>,
+    retransmissions: Retransmissions,
     listener: Option<Arc<OutputListener>>,
     /// Whether it runs the command of `squall exec`.
     is_visited: bool,
@@ -105,7 +109,7 @@ impl Process for Hosted {
     const IS_SEQUENTIAL: bool = true;
 
     fn boot(io: &mut Io<'_, Vocabulary>) -> Result<Hosted, Refusal> {
-        Ok(Hosted::start(0, None, io))
+        Ok(Hosted::start(0, None, Retransmissions::default(), io))
     }
 
     fn restart(mut machine: Hosted, uptime: Time, io: &mut Io<'_, Vocabulary>) -> Result<Hosted, Refusal> {
@@ -114,8 +118,9 @@ impl Process for Hosted {
             _ => give_up("has lost the process of its machine", "allow more memory, or use fewer jobs", ""),
         };
         let started_ns = machine.transport.started_ns + uptime.as_nanos();
+        let retransmissions = std::mem::take(&mut machine.retransmissions);
         drop(machine);
-        Ok(Hosted::start(started_ns, Some(remains), io))
+        Ok(Hosted::start(started_ns, Some(remains), retransmissions, io))
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, io: &mut Io<'_, Vocabulary>) {
@@ -214,7 +219,12 @@ impl Process for Hosted {
 }
 
 impl Hosted {
-    fn start(started_ns: u64, remains: Option<Vec<u8>>, io: &mut Io<'_, Vocabulary>) -> Hosted {
+    fn start(
+        started_ns: u64,
+        remains: Option<Vec<u8>>,
+        retransmissions: Retransmissions,
+        io: &mut Io<'_, Vocabulary>,
+    ) -> Hosted {
         let Prepared {
             process,
             hosts,
@@ -244,6 +254,7 @@ impl Hosted {
             supervision: supervisor.map(Supervision::new),
             contacts,
             points,
+            retransmissions,
             listener: io.context().get(),
             is_visited: false,
             has_synced: false,
@@ -362,7 +373,7 @@ impl Hosted {
         pause.accesses.into_iter().for_each(|access| real_files::take(access, io));
         // At its first boot, a program can read only what it has just written.
         self.printed.last_read = pause.last_read.filter(|_| io.incarnation() > 1);
-        io.count(SWITCHES, pause.switch_count);
+        threads::count(pause.switch_count, &pause.switches, io);
         let mut switches = pause.switches.iter().filter(|_| sim::takes_notes()).peekable();
         for (position, output) in pause.outputs.into_iter().map(Some).chain([None]).enumerate() {
             while let Some(switch) = switches.next_if(|switch| switch.position <= position) {
@@ -514,7 +525,10 @@ impl Hosted {
             io.answers(std::mem::take(&mut self.has_synced));
         }
         match wire::outgoing(packet, &self.addresses) {
-            Some((Receivers::One(receiver), packet)) => io.send(receiver, packet),
+            Some((Receivers::One(receiver), packet)) => {
+                self.retransmissions.on_send(receiver, &packet, io);
+                io.send(receiver, packet);
+            }
             Some((Receivers::All, packet)) => {
                 let others: Vec<NodeId> =
                     io.nodes().iter().chain(io.clients()).copied().filter(|id| *id != self.own).collect();

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use os::schedule::{Point, Policy, Schedule, Successor, Switch, Waiter};
-use sim::{DROPPED_SWITCHES, INSTRUMENTED, Io, Protocol, SWITCH_NOTE, THREAD_SCHEDULE, ThreadSchedule};
+use sim::internal::labels::STARVATIONS;
+use sim::internal::{STARVATION_MIN, STARVES_FOR};
+use sim::{DROPPED_SWITCHES, INSTRUMENTED, Io, Protocol, SWITCH_NOTE, SWITCHES, THREAD_SCHEDULE, ThreadSchedule};
 
 use crate::diagnostics::ending::innermost_function;
 use crate::diagnostics::lines::line_of;
@@ -24,6 +26,13 @@ pub(crate) fn schedule<P: Protocol>(io: &Io<'_, P>) -> Option<Schedule> {
     Some(Schedule { policy, uses_probes: io.find_knob(INSTRUMENTED).is_some_and(|value| value > 0), dropped })
 }
 
+/// Counts the switches of a step, and the long starvations among the recorded ones.
+pub(crate) fn count<P: Protocol>(switch_count: u64, recorded: &[Switch], io: &mut Io<'_, P>) {
+    let is_long = |it: &&Switch| matches!(it.to, Successor::Time(ns) if Duration::from_nanos(ns) >= STARVATION_MIN);
+    io.count(SWITCHES, switch_count);
+    io.count(STARVATIONS, recorded.iter().filter(is_long).count() as u64);
+}
+
 /// Returns the note about a switch.
 pub(crate) fn note(Switch { from, to, point, frames, .. }: &Switch) -> String {
     let place = match (point, frames.as_ref().and_then(line_of)) {
@@ -37,7 +46,7 @@ pub(crate) fn note(Switch { from, to, point, frames, .. }: &Switch) -> String {
     };
     match to {
         Successor::Thread(to) => format!("{SWITCH_NOTE}{from} gives way to {to} {place}"),
-        Successor::Time(ns) => format!("{SWITCH_NOTE}{from} starves for {:.1?} {place}", Duration::from_nanos(*ns)),
+        Successor::Time(ns) => format!("{SWITCH_NOTE}{from}{STARVES_FOR}{:.1?} {place}", Duration::from_nanos(*ns)),
     }
 }
 

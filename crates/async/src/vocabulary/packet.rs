@@ -5,6 +5,7 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
 
 use os::packet as inner;
+use sim::internal::labels::tcp;
 use sim::{NodeId, Payload};
 
 /// A packet between two processes.
@@ -105,16 +106,16 @@ impl fmt::Debug for Packet {
             }
             Packet::Segment(segment) => segment,
         };
-        write!(f, "tcp {} ", connection.port)?;
+        write!(f, "{}{} ", tcp::PREFIX, connection.port)?;
         match content {
-            Content::Open(_) => f.write_str("connects"),
+            Content::Open(_) => f.write_str(tcp::CONNECTS),
             Content::Accept => f.write_str("accepts"),
             Content::Bytes(bytes) => bytes.fmt(f),
             Content::Consumed(count) => write!(f, "has read {count} bytes"),
-            Content::Finish => f.write_str("sends no more"),
+            Content::Finish => f.write_str(tcp::FINISHES),
             Content::Nothing if *number > 0 => f.write_str("probes"),
             Content::Nothing => f.write_str("acknowledges"),
-            Content::Reset => f.write_str("resets"),
+            Content::Reset => f.write_str(tcp::RESETS),
         }
     }
 }

@@ -7,14 +7,14 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{SigSet, Signal};
-use sim::{AllReturn, CHOICE_PREFIX, FaultKind, Faults};
+use sim::{AllReturn, FaultKind, Faults};
 use squall_async::{HealthCheck, Place, blocking_program};
 
 use crate::pair::{accept, drain, sleep};
 use crate::report;
 
 /// Checks a program with and without its bug. The shrunk case needs one choice, and the report names it.
-fn finds(knob: &str, nodes: u16, fault: Option<FaultKind>, main: fn(Place, bool) -> io::Result<()>) {
+fn finds(knob: &str, words: &str, nodes: u16, fault: Option<FaultKind>, main: fn(Place, bool) -> io::Result<()>) {
     let [wrong, right] = [("wrong", true), ("right", false)].map(|(version, has_bug)| {
         let main = move |place| main(place, has_bug).map(|()| std::iter::repeat_with(thread::park).for_each(drop));
         let (faults, time) = (fault.into_iter().fold(Faults::none(), Faults::with), Duration::from_secs(1));
@@ -25,16 +25,15 @@ fn finds(knob: &str, nodes: u16, fault: Option<FaultKind>, main: fn(Place, bool)
             .build()
     });
     let Some((report, _)) = report::of_check(&wrong) else { return };
-    // The line lists each knob that is not 0, with its value.
     let choices = report.lines().find_map(|line| line.strip_prefix("  choices: ")).unwrap_or_default();
-    let names: Vec<&str> = choices.split(' ').filter_map(|word| word.strip_prefix(CHOICE_PREFIX)).collect();
-    assert_eq!(names, [knob], "{report}");
+    let names: Vec<&str> = choices.split(" · ").filter_map(|choice| Some(choice.rsplit_once(", ")?.0)).collect();
+    assert_eq!(names, [words], "{report}");
     right.check();
 }
 
 #[test]
 fn split_finds_one_read_for_a_whole_message() {
-    finds("split_ppm", 2, None, |place, has_bug| {
+    finds("split_ppm", "TCP splits a write", 2, None, |place, has_bug| {
         let mut message = [0; 4_000];
         if place.host().name == "n2" {
             let mut stream = TcpStream::connect(place.nodes()[0].at(80))?;
@@ -50,7 +49,7 @@ fn split_finds_one_read_for_a_whole_message() {
 
 #[test]
 fn short_write_finds_an_ignored_count() {
-    finds("short_write_ppm", 2, None, |place, has_bug| {
+    finds("short_write_ppm", "a socket accepts only a part of a write", 2, None, |place, has_bug| {
         if place.host().name == "n1" {
             return drain(accept()?).map(|len| assert_eq!(len, 400));
         }
@@ -62,7 +61,7 @@ fn short_write_finds_an_ignored_count() {
 
 #[test]
 fn spurious_wake_finds_a_wait_without_a_loop() {
-    finds("spurious_wake_ppm", 1, None, |_, has_bug| {
+    finds("spurious_wake_ppm", "a thread wakes without a reason", 1, None, |_, has_bug| {
         let (is_ready, changed) = (Mutex::new(false), Condvar::new());
         thread::scope(|scope| {
             let guard = is_ready.lock().unwrap();
@@ -79,7 +78,7 @@ fn spurious_wake_finds_a_wait_without_a_loop() {
 
 #[test]
 fn wake_order_finds_a_queue_that_trusts_the_kernel() {
-    finds("wake_order_ppm", 1, None, |_, has_bug| {
+    finds("wake_order_ppm", "waiting threads wake in another order", 1, None, |_, has_bug| {
         let (turn, changed) = (&Mutex::new(0), &Condvar::new());
         thread::scope(|scope| {
             for own in 1..=2 {
@@ -103,7 +102,7 @@ fn wake_order_finds_a_queue_that_trusts_the_kernel() {
 
 #[test]
 fn timer_slack_finds_a_clock_that_counts_sleeps() {
-    finds("timer_slack_ns", 1, None, |_, has_bug| {
+    finds("timer_slack_ns", "a timeout ends late", 1, None, |_, has_bug| {
         let (start, tick) = (Instant::now(), Duration::from_millis(50));
         for ticks in 1..=10 {
             thread::sleep(if has_bug { tick } else { (ticks * tick).saturating_sub(start.elapsed()) });
@@ -115,7 +114,7 @@ fn timer_slack_finds_a_clock_that_counts_sleeps() {
 
 #[test]
 fn sigterm_finds_a_wrong_order_of_shutdown() {
-    finds("sigterm_ppm", 1, Some(FaultKind::Stop), |_, has_bug| {
+    finds("sigterm_ppm", "a stop begins with SIGTERM", 1, Some(FaultKind::Stop), |_, has_bug| {
         let terminate = SigSet::from(Signal::SIGTERM);
         terminate.thread_block()?;
         let (jobs, queue) = mpsc::channel::<()>();
@@ -129,7 +128,7 @@ fn sigterm_finds_a_wrong_order_of_shutdown() {
 
 #[test]
 fn sigcont_finds_a_read_that_is_not_repeated() {
-    finds("sigcont_ppm", 1, Some(FaultKind::Pause), |_, has_bug| {
+    finds("sigcont_ppm", "a pause ends with SIGCONT", 1, Some(FaultKind::Pause), |_, has_bug| {
         let socket = UdpSocket::bind("0.0.0.0:80")?;
         socket.set_read_timeout(Some(Duration::from_secs(1)))?;
         loop {

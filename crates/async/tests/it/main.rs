@@ -7,6 +7,7 @@ mod addresses;
 mod answers;
 mod assertions;
 mod builder;
+mod causes;
 mod choices;
 mod clocks;
 mod conformance;

@@ -121,6 +121,34 @@ fn only_starvation_lets_a_timer_overtake_a_thread_and_it_needs_the_fault_pause()
     assert_eq!(failures(ThreadSchedule::Starvation, &[FaultKind::Pause]), 0);
 }
 
+/// A pause of the whole node stops both threads, so only a starvation of the renewer lets its lease run out.
+fn outlives_its_lease() {
+    static AGE: AtomicU32 = AtomicU32::new(0);
+    let repeat = |name, action: fn()| {
+        spawn(name, move || {
+            loop {
+                action();
+                thread::sleep(Duration::from_millis(10));
+            }
+        })
+    };
+    repeat("reaper", || assert!(AGE.fetch_add(1, SeqCst) < 30, "the lease has run out"));
+    repeat("renewer", || AGE.store(0, SeqCst));
+}
+
+#[test]
+fn report_names_a_starved_thread_as_its_fault() {
+    for (name, main) in [("renewer", outlives_its_lease as fn()), ("writer", answers_before_the_write)] {
+        let program = once(&format!("starved_{name}"), main).thread_schedule(ThreadSchedule::Starvation);
+        let scenario = program.build();
+        let Some((report, _)) = report::of_check(&scenario) else { continue };
+        println!("{report}");
+        let plan = report.lines().find_map(|line| line.strip_prefix("  plan:   ")).unwrap_or_default();
+        assert!(plan.contains(" starve thread ") && plan.contains(&format!("`{name}` of n1 for ")), "{report}");
+        assert!(report.contains(&format!("`{name}` starves for ")) && !report.contains("no fault"), "{report}");
+    }
+}
+
 #[test]
 fn starvation_is_bounded_and_ends_at_the_heal() {
     let main = || {

@@ -37,12 +37,13 @@ impl Report {
     }
 }
 
-/// For example `sigterm 31, split 12.4 k`. The unit of a knob would seem to be that of its count, so it is left out.
+/// For example `sigterm 31, split 12.4 k`.
 pub(crate) fn list_choices<'a>(counts: impl Iterator<Item = (&'a str, u64)>) -> String {
-    let entry = |(name, total): (&str, u64)| {
-        let name = name.strip_prefix(CHOICE_PREFIX).unwrap_or(name);
-        let name = ["_ppm", "_ns"].into_iter().find_map(|unit| name.strip_suffix(unit)).unwrap_or(name);
-        format!("{name} {}", Quantity(total))
-    };
-    counts.map(entry).collect::<Vec<_>>().join(", ")
+    counts.map(|(name, total)| format!("{} {}", short_name(name), Quantity(total))).collect::<Vec<_>>().join(", ")
+}
+
+/// Returns the name of a choice without its prefix. The unit of a knob would seem to be that of its count, so it is left out too.
+pub(crate) fn short_name(name: &str) -> &str {
+    let name = name.strip_prefix(CHOICE_PREFIX).unwrap_or(name);
+    ["_ppm", "_ns"].into_iter().find_map(|unit| name.strip_suffix(unit)).unwrap_or(name)
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use sim::internal::knobs::WARM_UP_NS;
+use sim::internal::labels::STARVATIONS;
 use sim::internal::model::{Action, Item, Plan};
 use sim::{Case, CrashModel, Event, Family, Fault, FaultKind, KILL_CHILD_PPM, Outcome, PlanEvent, Record, SIGTERM_PPM};
 
@@ -23,6 +24,7 @@ enum Need {
     CleanCrash,
     KilledChild,
     Network,
+    Starvation,
     Pause,
     SlowDisk,
     Partition,
@@ -90,6 +92,7 @@ impl Needs {
             Action::ChangeVersion(_) => Some(Need::Upgrade),
             _ => None,
         }));
+        all.extend(outcome.reached.contains_key(STARVATIONS).then_some(Need::Starvation));
         Needs { all, is_minimal: failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal) }
     }
 
@@ -176,6 +179,7 @@ impl Need {
             Need::CleanCrash => "a crash that keeps all written data",
             Need::KilledChild => "a kill of a child process",
             Need::Network => "an unreliable network",
+            Need::Starvation => "a starved thread",
             Need::Pause => "a paused or slow process",
             Need::SlowDisk => "a slow disk",
             Need::Partition => "a partition",

@@ -3,11 +3,11 @@
 use std::fmt;
 use std::time::Duration;
 
-use sim::{Item, Network, Shrunk, Story, Time};
+use sim::{Item, Shrunk, Story, Time};
 
 use super::Strikes;
 use crate::environment::with_subcommand;
-use crate::quantity::{Percent, Span};
+use crate::quantity::Span;
 use crate::run::{Failure, StoredCase};
 use crate::sorting::sort_by_key;
 
@@ -36,6 +36,10 @@ pub(crate) struct Block<'a> {
     pub(crate) found: Option<String>,
     /// Whether it happens on ext4.
     pub(crate) model: Option<String>,
+    /// The settings that have had an effect, each with its title.
+    pub(crate) settings: Vec<(&'static str, String)>,
+    /// The threads that have starved. These faults are no items of the plan.
+    pub(crate) starvations: &'a [String],
     /// The policy for threads, with its switches.
     pub(crate) schedule: Option<String>,
     /// The versions of the nodes.
@@ -67,19 +71,7 @@ impl fmt::Display for Block<'_> {
         if let Some(shrunk) = shrunk {
             writeln!(f, "  shrunk: {}", ShrinkSummary { shrunk, time: *shrink_time })?;
         }
-        let messages = case.network.rates().map(|(kind, ppm)| (kind.name(), ppm));
-        let network = [rates(&messages), link_limits(&case.network)].into_iter().filter(|part| !part.is_empty());
-        let network = network.collect::<Vec<_>>().join(" · ");
-        let disks = [("torn writes", case.disks.torn_ppm), ("delayed syncs", case.disks.delay_ppm)];
-        for (what, rates) in [("network", network), ("disks", rates(&disks))] {
-            if !rates.is_empty() {
-                writeln!(f, "  {what}: {rates}")?;
-            }
-        }
-        let choices: Vec<String> = case.choices().map(|(name, value)| format!("{name} {value}")).collect();
-        if !choices.is_empty() {
-            writeln!(f, "  choices: {}", choices.join(" · "))?;
-        }
+        self.settings.iter().try_for_each(|(title, text)| writeln!(f, "  {title}: {text}"))?;
         if let Some(schedule) = &self.schedule {
             writeln!(f, "  threads: {schedule}")?;
         }
@@ -91,7 +83,7 @@ impl fmt::Display for Block<'_> {
         }
         let is_minimal = shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
         let shown = items_shown(self.failure);
-        if self.strikes.origin > Time::ZERO && !struck.is_empty() {
+        if self.strikes.origin > Time::ZERO && !(struck.is_empty() && self.starvations.is_empty()) {
             writeln!(f, "  warm-up: until {}; the times of the plan count from there", self.strikes.origin)?;
         }
         writeln!(f, "  plan:   {}", self.plan(struck, case.plan.items.len(), shown))?;
@@ -123,6 +115,7 @@ impl Block<'_> {
         relevant.truncate(shown);
         sort_by_key(&mut relevant, |(order, _)| *order);
         let mut parts: Vec<String> = relevant.iter().map(|(_, item)| self.strikes.describe(item)).collect();
+        parts.extend_from_slice(self.starvations);
         let rest = [(struck.len() - relevant.len(), "more that struck"), (all - struck.len(), "that did not strike")];
         parts.extend(rest.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}")));
         if parts.is_empty() { "no faults".to_owned() } else { parts.join(" · ") }
@@ -175,20 +168,4 @@ impl fmt::Display for ShrinkSummary<'_> {
         }
         f.write_str(if *minimal { ")" } else { ", cut short)" })
     }
-}
-
-/// Describes the bandwidth and queue of a link, if they are limited.
-fn link_limits(network: &Network) -> String {
-    match (network.bandwidth_bytes_per_s, network.queue_max_bytes) {
-        (0, _) => String::new(),
-        (bandwidth, 0) => format!("{bandwidth} B/s a link"),
-        (bandwidth, max) => format!("{bandwidth} B/s a link, {max} B may wait"),
-    }
-}
-
-/// Lists the kinds with a rate above zero.
-fn rates(kinds: &[(&str, u32)]) -> String {
-    let there = kinds.iter().filter(|(_, ppm)| *ppm > 0);
-    let rates = there.map(|(kind, ppm)| format!("{kind} {}", Percent(*ppm)));
-    rates.collect::<Vec<_>>().join(" · ")
 }

@@ -8,6 +8,7 @@ mod excerpt;
 mod obstacles;
 mod output;
 mod restarts;
+mod settings;
 mod threads;
 
 use std::collections::BTreeMap;
@@ -46,6 +47,8 @@ pub(crate) struct FailureReport {
 /// The events and the log lines that led to a violation.
 pub(crate) struct Cause {
     pub(crate) events: Story,
+    /// The threads that have starved, in the words of a plan.
+    pub(crate) starvations: Vec<String>,
     /// The kinds of log line that a passing run does not print.
     pub(crate) unusual: Kinds,
     /// Some of these lines.
@@ -55,6 +58,9 @@ pub(crate) struct Cause {
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.events.fmt(f)?;
+        if self.events.left_out == 0 {
+            f.write_str("\n  these are all steps of the run")?;
+        }
         self.excerpt.iter().try_for_each(|excerpt| write!(f, "\n\n{excerpt}"))
     }
 }
@@ -124,6 +130,7 @@ impl FailureReport {
         let model = story.as_ref().and_then(|_| model());
         let has_files = restarts.follow_a_crash_with_files();
         let schedule = threads.schedule(&failure.stored.case);
+        let starvations = threads.starvations.describe(strikes.origin);
         let block = Block {
             failure,
             output,
@@ -131,6 +138,8 @@ impl FailureReport {
             clues,
             found,
             model,
+            settings: outcome.map(|outcome| settings::lines(&failure.stored.case, outcome)).unwrap_or_default(),
+            starvations: &starvations,
             schedule,
             versions: restarts.versions(),
             nodes: names.labels(),
@@ -146,7 +155,7 @@ impl FailureReport {
             let unusual = printed.unusual(runs, &failure.stored.case);
             let taken = format!("{events}\n\n{}\n{block}", waits.as_deref().unwrap_or_default()).lines().count();
             let excerpt = excerpt::paragraph(&unusual, &names, &block, REPORT_LINES.saturating_sub(taken));
-            Cause { events, unusual, excerpt }
+            Cause { events, starvations, unusual, excerpt }
         });
         FailureReport { story, backtrace, waits, block }
     }
@@ -189,14 +198,11 @@ fn story(
 ) -> Option<(Story, Vec<String>)> {
     let outcome = &rerun.outcome;
     let violation = outcome.violation().filter(|violation| violation.signature == failure.signature)?;
-    let mut teller = StoryTeller::about(violation);
+    let mut teller = sim::internal::with_inputs(StoryTeller::about(violation), runs.scenario.spec());
     if failure.struck.len() <= block::items_shown(failure) {
         teller = teller.with_each_fault();
     }
     let has_executables = runs.scenario.spec().has_executables();
-    if has_executables {
-        teller = teller.of_executables();
-    }
     let mut output = LastLines::before(violation);
     threads.count(outcome);
     strikes.origin = outcome.plan_origin();

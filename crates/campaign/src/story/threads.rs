@@ -1,11 +1,13 @@
 //! The threads of hosted programs in a failing run.
 
+use sim::internal::Starvations;
 use sim::{Case, Event, Outcome, Record, SWITCHES, THREAD_NOTE};
 
 /// What a report says about threads.
 #[derive(Default)]
 pub(super) struct Threads {
     switches: u64,
+    pub(super) starvations: Starvations,
     /// What each one waits for at the end, after the name of its node.
     waits: Vec<String>,
 }
@@ -16,6 +18,7 @@ impl Threads {
     }
 
     pub(super) fn observe(&mut self, record: &Record) {
+        self.starvations.observe(record);
         if let (Some(node), Event::Note { text }) = (record.node, &record.what) {
             self.waits.extend(text.strip_prefix(THREAD_NOTE).map(|wait| format!("{node}  {wait}")));
         }

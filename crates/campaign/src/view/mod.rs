@@ -56,6 +56,7 @@ pub(crate) fn page(
     let mut view = View::new(stored, replay, recording.finish());
     if let Some(violation) = outcome.violation() {
         view = view.with_failure(violation, cause.as_ref().map(|cause| &cause.events));
+        view.plan.extend(cause.iter().flat_map(|cause| &cause.starvations).cloned());
         if let Some(search) = why {
             view = view
                 .with_likelihood(Branches { runs: *runs, case, violation, outcome: &outcome, search }.search(times)?);

@@ -6,7 +6,7 @@ use std::hash::Hash;
 use std::mem;
 use std::sync::Arc;
 
-use crate::case::stored::labels::WARMED_UP;
+use crate::case::stored::labels::{RETRANSMISSION, RETRANSMISSION_NOTE, WARMED_UP};
 use crate::engine::disk::{Blow, File};
 use crate::engine::features::{Feature, Features};
 use crate::engine::process::HostState;
@@ -48,6 +48,8 @@ struct Trace {
     recorded: u64,
     /// The names of files, as a reader of the records knows them.
     names: FileNames,
+    /// The receiver of the next record, if that is a retransmission.
+    retransmits_to: Option<String>,
 }
 
 /// One step of a run: a scheduled event with all its immediate consequences.
@@ -193,7 +195,15 @@ impl Observer {
 }
 
 impl Trace {
-    fn push(&mut self, step: Step, digest: Digest, host: &HostState, what: TracedEvent) {
+    fn push(&mut self, step: Step, digest: Digest, host: &HostState, mut what: TracedEvent) {
+        match (&mut what, self.retransmits_to.take()) {
+            (Event::Note { text }, _) if let Some(to) = text.strip_prefix(RETRANSMISSION_NOTE) => {
+                self.retransmits_to = Some(to.to_owned());
+                return;
+            }
+            (Event::Sent { to, message, .. }, Some(marked)) if to.to_string() == marked => *message += RETRANSMISSION,
+            _ => {}
+        }
         let Step { time, number, scheduled } = step;
         let node = match &what {
             Event::Plan(PlanEvent::Struck { nodes, .. }) if let [node] = nodes[..] => Some(node),

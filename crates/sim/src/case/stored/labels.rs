@@ -57,6 +57,27 @@ pub const ASSERTION_PREFIX: &str = "assert.";
 /// The [counted](crate::Io::count) label of a switch away from a thread that could have gone on.
 pub const SWITCHES: &str = "sim.os.switches";
 
+/// The [counted](crate::Io::count) label of a starvation that is long enough to be a fault.
+pub const STARVATIONS: &str = "sim.starvations";
+
+/// The texts by which a story knows the segments of TCP.
+pub mod tcp {
+    /// Begins each one. The port and the content follow.
+    pub const PREFIX: &str = "tcp ";
+    /// SYN.
+    pub const CONNECTS: &str = "connects";
+    /// FIN.
+    pub const FINISHES: &str = "sends no more";
+    /// RST.
+    pub const RESETS: &str = "resets";
+}
+
+/// Ends the text of a message that its sender's kernel has sent before.
+pub const RETRANSMISSION: &str = " (retransmission)";
+
+/// Begins a note that marks the next message to a process as such. The process follows. No printed line can look like it.
+pub const RETRANSMISSION_NOTE: &str = "\nretransmits to ";
+
 /// The label for a process that has not ended in time after SIGTERM.
 pub(crate) const KILLED: &str = "sim.killed";
 

@@ -104,6 +104,25 @@ pub(super) fn made_durable(events: &Events, event: u64, node: NodeId, is_about: 
     events.of(step).filter(|(_, record)| is_covered(record)).map(|(ordinal, _)| ordinal).collect()
 }
 
+/// Tells what has become of a write, as far as the kept records show it.
+pub(super) fn fate(events: &Events, write: u64) -> Option<String> {
+    let (node, request) = (events.record(write).node, written(events.record(write))?);
+    for ordinal in write..=events.all().next_back()?.0 {
+        let record = events.get(ordinal)?;
+        match record.what {
+            _ if record.node != node => {}
+            Event::Disk(DiskEvent::Synced { request: sync }) if covers(sync, request) => {
+                return Some(format!("durable at {}", record.time));
+            }
+            Event::Process(ProcessEvent::Died(Death::Machine { .. })) => {
+                return Some(format!("not synced before the crash at {}", record.time));
+            }
+            _ => {}
+        }
+    }
+    Some("not yet synced".to_owned())
+}
+
 /// Returns the last actions of a node on its disk before a record, within one boot: changes, completed syncs, and those under way.
 /// Each list has one action, or the consecutive writes of one step to one file. The last one comes first.
 pub(super) fn actions_before(events: &Events, node: NodeId, end: u64, count: usize) -> Vec<Vec<u64>> {

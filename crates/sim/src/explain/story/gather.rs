@@ -24,6 +24,9 @@ const FAR_MAX: usize = 1 << 13;
 /// The number of last facts to keep for each process.
 const LAST_FACTS: usize = 2;
 
+/// The number of records to keep before and after the last fact of a process. A run that is stuck has gone wrong there.
+const AROUND_LAST_FACT: u64 = 256;
+
 /// The kept records of a run.
 #[derive(Debug)]
 pub(super) struct Gathered {
@@ -79,11 +82,22 @@ impl Gathered {
             self.near.insert(ordinal, record.clone());
             return;
         }
-        let (kept, most) = if self.is_kept_far(record) { (&mut self.far, FAR_MAX) } else { (&mut self.window, WINDOW) };
-        if kept.len() == most {
-            kept.pop_front();
+        if self.is_kept_far(record) {
+            self.far.push_back((ordinal, record.clone()));
+        } else {
+            self.window.push_back((ordinal, record.clone()));
         }
-        kept.push_back((ordinal, record.clone()));
+        if self.window.len() > WINDOW {
+            let oldest = self.window.pop_front().filter(|(ordinal, _)| self.is_near_a_last_fact(*ordinal));
+            self.far.extend(oldest);
+        }
+        if self.far.len() > FAR_MAX {
+            self.far.pop_front();
+        }
+    }
+
+    fn is_near_a_last_fact(&self, ordinal: u64) -> bool {
+        self.last_facts.values().filter_map(VecDeque::back).any(|(fact, _)| fact.abs_diff(ordinal) <= AROUND_LAST_FACT)
     }
 
     fn note_state(&mut self, ordinal: u64, record: &Record) {

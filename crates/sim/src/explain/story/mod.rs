@@ -4,6 +4,8 @@
 //! contradicting events that the [`Violation`] names and the messages that link them. It adds the faults that struck
 //! these nodes in between, and other facts about the same subject. It counts the lines that do not fit.
 //!
+//! The story of a report also has the inputs of the processes: all steps of a short run, or else those before the evidence.
+//!
 //! The relevant records are known only after the violation. So a story needs a second run, [traced] into a
 //! [`StoryTeller`], which keeps a bounded number of records.
 //!
@@ -16,38 +18,50 @@
 //! | `slice` | the relevant records of a violation, ranked |
 //! | `stuck` | the same for missing progress and for limits |
 //! | `faults` | each fault of a run, with what it destroyed |
+//! | `starvation` | the threads that were held back for long |
+//! | `messages` | the kinds of message |
+//! | `steps` | the steps of each process, and the recent ones |
+//! | `calls` | the connections and retries of calls |
+//! | `detail` | the lines of these steps and calls |
 //! | `noise` | the lines that explain nothing about executables |
 //! | `names` | the host names of the nodes |
 //! | `phrase` | the text of a line |
 //!
 //! [traced]: crate::RunOptions::trace
 
+mod calls;
+mod detail;
 mod disk;
 mod events;
 mod faults;
 mod files;
 mod gather;
+mod messages;
 mod names;
 mod noise;
 mod phrase;
 mod slice;
+pub(crate) mod starvation;
+mod steps;
 mod stuck;
 
 use std::cmp::Ordering;
 use std::fmt;
 
-use crate::case::parts::SWITCH_NOTE;
-use crate::event::{Event, Record};
+use crate::case::spec::{Spec, is_hosted};
+use crate::event::Record;
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::Time;
 
+use detail::Detail;
 use events::Events;
 use faults::{Cuts, Faults};
 use gather::Gathered;
 pub use names::NodeNames;
 use phrase::{phrase_losses, phrase_text, with_labels, wrapped};
+use starvation::Starvations;
 
-/// The maximum number of lines of a printed story: one screen.
+/// The maximum number of lines of a printed story: one screen. A report adds the faults and the inputs of the processes.
 pub const STORY_LINES_MAX: usize = 24;
 
 /// The heading, and the line that counts the omitted lines.
@@ -100,16 +114,21 @@ pub struct StoryTeller {
     heard: u64,
     /// The first switches between threads.
     switches: Vec<Draft>,
+    starvations: Starvations,
     /// Only a story with each fault counts them.
     cuts: Option<Cuts>,
     names: NodeNames,
     system: System,
+    /// Whether the story shows the inputs of the processes.
+    has_inputs: bool,
 }
 
 /// What the processes of a run are.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum System {
-    /// Code that states its own facts.
+    /// Code that the engine calls.
+    StateMachines,
+    /// Programs that state their own facts.
     Linked,
     /// Programs that the harness sees only from outside.
     Executables,
@@ -123,9 +142,11 @@ impl StoryTeller {
             gathered: Gathered::about(violation),
             heard: 0,
             switches: Vec::new(),
+            starvations: Starvations::default(),
             cuts: None,
             names: NodeNames::default(),
-            system: System::Linked,
+            system: System::StateMachines,
+            has_inputs: false,
         }
     }
 
@@ -146,9 +167,8 @@ impl StoryTeller {
     /// Adds one record. The memory use is bounded for runs of any length.
     pub fn hear(&mut self, record: &Record) {
         self.gathered.add(record);
-        if let Event::Note { text } = &record.what
-            && let Some(switch) = text.strip_prefix(SWITCH_NOTE).filter(|_| self.switches.len() <= SWITCHES_MAX)
-        {
+        self.starvations.observe(record);
+        if let Some(switch) = starvation::switch(record).filter(|_| self.switches.len() <= SWITCHES_MAX) {
             self.switches.push(Draft::of(self.heard, record, Rank::Disruption, 0, phrase_text(record.node, switch)));
         }
         self.cuts.iter_mut().for_each(|cuts| cuts.observe(record));
@@ -162,9 +182,13 @@ impl StoryTeller {
             Class::Safety | Class::Panic => slice::drafts(&self.violation, self.gathered, self.system),
             Class::Liveness | Class::Limit => stuck::drafts(&self.violation, self.gathered),
         };
-        if self.switches.len() <= SWITCHES_MAX {
-            drafts.extend(self.switches);
+        let mut switches = if self.switches.len() <= SWITCHES_MAX { self.switches } else { Vec::new() };
+        for (ordinal, record) in self.starvations.records() {
+            let text = phrase_text(record.node, starvation::switch(record).unwrap_or_default());
+            switches.retain(|switch| switch.line.record != ordinal);
+            switches.push(Draft::of(ordinal, record, Rank::Fault, 0, text));
         }
+        drafts.extend(switches);
         if self.system == System::Executables {
             noise::remove(&mut drafts, &events);
         }
@@ -175,8 +199,27 @@ impl StoryTeller {
         for Draft { line, losses, .. } in &mut drafts {
             losses.iter_mut().chain([line]).for_each(|line| line.text = with_labels(&line.text, &labels));
         }
-        Story::of(drafts)
+        let story = Story::of(drafts.clone(), STORY_LINES_MAX - FRAME_LINES);
+        if !self.has_inputs {
+            return story;
+        }
+        let detail = Detail::new(&events, &self.violation, self.system, &labels);
+        let has_all = self.cuts.is_some() && events.all().count() as u64 == self.heard;
+        has_all.then(|| detail.whole(&Story::of(drafts, usize::MAX))).flatten().unwrap_or_else(|| {
+            let story = detail.recent(&story);
+            Story { left_out: (self.heard as usize).saturating_sub(story.lines.len()).max(1), ..story }
+        })
     }
+}
+
+/// Lets a story show all steps of a short run, or else those before the evidence. It omits no line only in the first case.
+pub fn with_inputs(teller: StoryTeller, spec: &Spec) -> StoryTeller {
+    let system = match is_hosted(spec) {
+        _ if spec.has_executables() => System::Executables,
+        true => System::Linked,
+        false => System::StateMachines,
+    };
+    StoryTeller { system, has_inputs: true, ..teller }
 }
 
 /// A candidate line.
@@ -244,7 +287,7 @@ fn sort(drafts: &mut [Draft], order: fn(&Draft, &Draft) -> Ordering) {
 }
 
 impl Story {
-    fn of(mut drafts: Vec<Draft>) -> Story {
+    fn of(mut drafts: Vec<Draft>, mut room: usize) -> Story {
         sort(&mut drafts, |one, other| {
             (one.rank, one.distance, one.line.record).cmp(&(other.rank, other.distance, other.line.record))
         });
@@ -257,7 +300,6 @@ impl Story {
         });
         drafts.extend(beyond);
         let mut story = Story { lines: Vec::new(), left_out: 0 };
-        let mut room = STORY_LINES_MAX - FRAME_LINES;
         for Draft { rank, line, losses, .. } in drafts {
             // Without its death, the line of a file would belong to the line before it.
             let mut fits = true;
@@ -278,6 +320,11 @@ impl Story {
         // The line of a panic has the last record of its event, which can be that of a switch.
         story.lines.sort_by_key(|line| (line.record, line.part == Part::Evidence));
         story
+    }
+
+    /// The number of its printed lines, without the frame.
+    fn height(&self) -> usize {
+        self.lines.iter().map(|line| wrapped(&line.text).len()).sum()
     }
 }
 
@@ -306,7 +353,7 @@ mod tests {
     use super::*;
     use crate::case::parts::{Fault, FaultKinds, Target};
     use crate::case::stored::{Item, When};
-    use crate::event::{Causes, Death, DiskEvent, Input, PlanEvent, ProcessEvent, Stated, Taken, TracedEvent};
+    use crate::event::{Causes, Death, DiskEvent, Event, Input, PlanEvent, ProcessEvent, Stated, Taken, TracedEvent};
     use crate::judge::check::Witness;
     use crate::vocabulary::{Digest, Hex, NodeId, OperationId, Request, below, mix};
 

@@ -2,8 +2,10 @@
 
 use super::disk::continues;
 use super::events::Events;
+use super::messages::Message;
 use crate::case::parts::FaultKind;
-use crate::event::{Death, DiskEvent, Event, Loss, PlanEvent, ProcessEvent, Record, on_file};
+use crate::case::stored::labels::RETRANSMISSION;
+use crate::event::{Death, DiskEvent, Event, Loss, PlanEvent, ProcessEvent, Record, Taken, on_file};
 use crate::vocabulary::{NodeId, Time};
 
 /// The maximum width of a line without its time.
@@ -31,6 +33,20 @@ pub(super) fn phrase(events: &Events, ordinal: u64) -> String {
         Event::Sent { to, .. } => line(&format!("{} -> {to}", name(record.node)), &describe(record)),
         _ => phrase_text(record.node, &describe_kept(events, ordinal)),
     }
+}
+
+/// Returns the line of a message at its sender or its receiver. `sent` is the sending of a delivered one.
+pub(super) fn phrase_message(events: &Events, ordinal: u64, sent: Option<u64>) -> String {
+    let (record, sent) = (events.record(ordinal), sent.map(|sent| events.record(sent)));
+    let Some(Message { peer, text, is_sent: false }) = Message::of(record) else { return phrase(events, ordinal) };
+    let mark = if sent.and_then(Message::of).is_some_and(Message::is_retransmission) { RETRANSMISSION } else { "" };
+    let fate = match (&record.what, sent) {
+        (Event::Arrived { taken: Taken::Nobody, .. }, _) => ", but no process runs".to_owned(),
+        (Event::Arrived { taken: Taken::Reset, .. }, _) => ", but its session is over".to_owned(),
+        (_, Some(sent)) => format!(", sent {}", sent.time),
+        (_, None) => String::new(),
+    };
+    line(&format!("{} <- {peer}", name(record.node)), &format!("{}{mark}{fate}", abridged_message(text)))
 }
 
 /// Returns the line of a node and a text.
@@ -82,14 +98,30 @@ pub(super) fn fit(text: &str, next: &str) -> bool {
     width(text) + width(SEPARATOR) + width(next) <= TEXT_COLUMNS_MAX
 }
 
+/// Appends the text of the next line to a line of the same node, if it fits.
+pub(super) fn joined(line: &str, next: &str) -> Option<String> {
+    let ((_, text), (_, next)) = columns(line).zip(columns(next))?;
+    fit(text, next).then(|| format!("{line}{SEPARATOR}{next}"))
+}
+
 /// Joins the texts of one line.
 pub(super) fn join(texts: &[String]) -> String {
     texts.join(SEPARATOR)
 }
 
 /// Describes the answer to an operation. The line of its invocation has room for a long operation.
-pub(super) fn describe_answer(ordinal: u32, operation: &str, reply: &str) -> String {
+fn describe_answer(ordinal: u32, operation: &str, reply: &str) -> String {
     format!("#{ordinal} {} is answered {}", beginning(operation, VALUE_MAX / 2), abridged(reply))
+}
+
+/// Describes one record of a step. An answer alone would explain nothing, so its operation comes first.
+pub(super) fn describe_step(events: &Events, ordinal: u64) -> String {
+    if let Event::Responded { id, reply } = &events.record(ordinal).what
+        && let Some((_, Record { what: Event::Invoked { operation, .. }, .. })) = events.invocation(*id)
+    {
+        return describe_answer(id.ordinal, operation, reply);
+    }
+    describe_kept(events, ordinal)
 }
 
 /// Describes actions on a disk. Consecutive writes to a file become one clause.
@@ -147,7 +179,8 @@ pub(super) fn describe(record: &Record) -> String {
                 }
             };
             let struck = if struck.is_empty() { String::new() } else { format!(" ({struck})") };
-            format!("{}, {arrives}{struck}", abridged(message))
+            let (text, mark) = message.strip_suffix(RETRANSMISSION).map_or((&**message, ""), |it| (it, RETRANSMISSION));
+            format!("{}{mark}, {arrives}{struck}", abridged_message(text))
         }
         Event::Disk(DiskEvent::Renamed { change, .. }) => change.to_string(),
         Event::Plan(PlanEvent::Struck { item, .. }) => format!("item {}: {item}", item.id),
@@ -194,6 +227,24 @@ fn listed(mut items: Vec<String>, separator: &str, what: &str) -> String {
 /// Returns a value of the protocol, or the beginning of one that could fill the screen.
 fn abridged(text: &str) -> String {
     beginning(text, VALUE_MAX)
+}
+
+/// The same for a message. In a long one, a dot stands for each escaped byte, so that the words of a binary protocol have room.
+fn abridged_message(text: &str) -> String {
+    if text.len() <= VALUE_MAX / 2 {
+        return text.to_owned();
+    }
+    let (mut dotted, mut rest) = (String::new(), text);
+    while let Some((before, escape)) = rest.split_once('\\') {
+        let (shown, len) = match escape.as_bytes() {
+            [b'x', high, low, ..] if high.is_ascii_hexdigit() && low.is_ascii_hexdigit() => ("·", 3),
+            [b'\\', ..] => ("\\\\", 1),
+            _ => ("\\", 0),
+        };
+        dotted.extend([before, shown]);
+        rest = &escape[len..];
+    }
+    abridged(&(dotted + rest))
 }
 
 /// The same for the text of a failure. A story has only one, so it gets more room.

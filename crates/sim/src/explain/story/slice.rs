@@ -7,8 +7,7 @@ use super::disk::{actions_before, made_durable};
 use super::events::Events;
 use super::gather::Gathered;
 use super::phrase::{
-    abridged_error, describe, describe_actions, describe_answer, fit, join, phrase, phrase_disruption, phrase_restart,
-    phrase_text,
+    abridged_error, describe_actions, describe_step, fit, join, phrase, phrase_disruption, phrase_restart, phrase_text,
 };
 use super::{Draft, Rank, System};
 use crate::case::parts::{Family, FaultKind};
@@ -412,17 +411,9 @@ impl Slice {
         lines
     }
 
-    /// Describes a fact or an operation. An answer alone would explain nothing, so its operation comes first.
+    /// Describes a fact or an operation.
     fn describe(&self, ordinal: u64) -> String {
-        let record = self.events.record(ordinal);
-        if let Some(fact) = self.quoted(record) {
-            return abridged_error(fact);
-        }
-        let Event::Responded { id, reply } = &record.what else { return describe(record) };
-        match self.events.invocation(*id).map(|(_, invoked)| &invoked.what) {
-            Some(Event::Invoked { operation, .. }) => describe_answer(id.ordinal, operation, reply),
-            _ => describe(record),
-        }
+        self.quoted(self.events.record(ordinal)).map_or_else(|| describe_step(&self.events, ordinal), abridged_error)
     }
 
     /// Returns the lines of the disk writes that the evidence rests on: writes that a crash struck before their sync,

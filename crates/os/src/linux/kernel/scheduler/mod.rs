@@ -332,7 +332,9 @@ impl Kernel {
         let Some(scheduler) = &mut self.scheduler else { return };
         let from = ThreadName { id: self.process.threads.running(), name: self.process.threads.own().name };
         if scheduler.recorded.len() == RECORDED_MAX {
-            scheduler.recorded.pop_front();
+            // A starvation may be the only fault of a run, so it stays.
+            let oldest = scheduler.recorded.iter().position(|switch| matches!(switch.to, Successor::Thread(_)));
+            scheduler.recorded.remove(oldest.unwrap_or(0));
         }
         let position = self.machine.base.outputs.len();
         scheduler.recorded.push_back(Switch { from, to, point, frames: None, position });

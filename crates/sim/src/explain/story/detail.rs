@@ -1,0 +1,251 @@
+//! Adds the inputs of the processes to a story. The evidence proves a violation, but its cause is often an input without any fact,
+//! such as a late message.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::calls::Calls;
+use super::disk::fate;
+use super::events::{Events, Source};
+use super::messages::{Kind, Message};
+use super::phrase::{describe_actions, describe_step, joined, phrase, phrase_message, phrase_text, with_labels};
+use super::steps::{Recent, Steps};
+use super::{Part, Story, StoryLine, System};
+use crate::case::stored::labels::is_reserved;
+use crate::event::{DiskEvent, Event, Input, ProcessEvent, Record, Taken};
+use crate::judge::check::{Class, Violation};
+use crate::vocabulary::NodeId;
+
+/// A run is short if its story has at most so many lines.
+const WHOLE_LINES_MAX: usize = 60;
+
+/// The number of lines that the inputs add to the story of a longer run.
+const ADDED_LINES_MAX: usize = 26;
+
+/// The number of steps that are shown even if they are routine, or those of executables.
+const NEAREST_STEPS: usize = 6;
+
+/// A step that its process has repeated so often is routine.
+const ROUTINE_REPEATS: u64 = 3;
+
+/// The number of first actions or messages that are shown of a long step, and that of its last ones.
+const TEXTS_MAX: usize = 4;
+
+/// What the lines of a run are made from.
+pub(super) struct Detail<'a> {
+    events: &'a Events,
+    violation: &'a Violation,
+    system: System,
+    labels: &'a [String],
+    steps: Steps<'a>,
+    calls: Calls,
+}
+
+impl<'a> Detail<'a> {
+    pub(super) fn new(events: &'a Events, violation: &'a Violation, system: System, labels: &'a [String]) -> Self {
+        let (steps, calls) = (Steps::new(events, violation, system), Calls::of(events, violation));
+        Detail { events, violation, system, labels, steps, calls }
+    }
+
+    /// Adds all steps to a story, if the run is short.
+    pub(super) fn whole(&self, story: &Story) -> Option<Story> {
+        // Few steps have more records than lines.
+        let is_short = self.steps.all().count() <= 8 * WHOLE_LINES_MAX;
+        let whole = is_short.then(|| self.add(story, &mut self.steps.all(), &self.calls.remarks));
+        whole.filter(|whole| whole.height() <= WHOLE_LINES_MAX)
+    }
+
+    /// Adds the attempts of calls and the steps before the evidence, as far as they fit.
+    pub(super) fn recent(&self, story: &Story) -> Story {
+        let (recent, mut remarks) = (self.steps.recent(self.violation), self.calls.remarks.clone());
+        for step in recent.iter().filter(|step| step.repeats > 0) {
+            remarks.entry(step.records[0]).or_insert_with(|| format!("{}+ times", step.repeats + 1));
+        }
+        let (nearest, further) = recent.split_at(recent.len().min(NEAREST_STEPS));
+        // Routine, such as a heartbeat, explains only why a run is stuck.
+        let is_stuck = matches!(self.violation.class, Class::Liveness | Class::Limit);
+        let is_wanted =
+            |step: &Recent<'_>| self.system != System::Executables && (is_stuck || step.repeats < ROUTINE_REPEATS);
+        let mut groups: Vec<&[u64]> = self.calls.starts.iter().map(Vec::as_slice).collect();
+        groups.extend(self.calls.ends.iter().map(Vec::as_slice));
+        groups.extend(nearest.iter().map(|step| step.records));
+        groups.extend(further.iter().filter(|step| is_wanted(step)).map(|step| step.records));
+        let with = |count: usize| self.add(story, &mut groups[..count].iter().copied().flatten().copied(), &remarks);
+        let counts: Vec<usize> = (1..=groups.len()).collect();
+        with(counts.partition_point(|count| with(*count).height() <= story.height() + ADDED_LINES_MAX))
+    }
+
+    fn add(&self, story: &Story, records: &mut dyn Iterator<Item = u64>, remarks: &BTreeMap<u64, String>) -> Story {
+        // What follows the last evidence has not led to the failure.
+        let evidence =
+            story.lines.iter().rfind(|line| line.part == Part::Evidence && line.event == self.violation.event);
+        let mut chosen = BTreeSet::new();
+        chosen.extend(records.filter(|ordinal| evidence.is_none_or(|last| *ordinal <= last.record)));
+        let chosen: Vec<u64> = chosen.into_iter().collect();
+        let step = |ordinal: &u64| (self.events.record(*ordinal).event, self.events.record(*ordinal).node);
+        let mut lines = story.lines.clone();
+        for records in chosen.chunk_by(|one, next| step(one) == step(next)) {
+            self.add_step(records, &mut lines);
+        }
+        lines.sort_by_key(|line| (line.record, line.part == Part::Evidence));
+        lines.dedup_by(|next, line| self.join(line, next));
+        let mut shown: Vec<StoryLine> = Vec::new();
+        for (index, line) in lines.iter().enumerate() {
+            let remark = remarks.get(&line.record).filter(|_| index == 0 || lines[index - 1].record != line.record);
+            let has_effect = lines.get(index + 1).is_some_and(|next| next.event == line.event);
+            if line.part == Part::Evidence || remark.is_some() || !self.is_implied(line, has_effect, &shown) {
+                let remark = remark.map(|remark| format!("  ({remark})")).unwrap_or_default();
+                shown.push(StoryLine { text: format!("{}{remark}", line.text), ..line.clone() });
+            }
+        }
+        Story { lines: shown, left_out: 0 }
+    }
+
+    /// Adds a line for each of some records of one step, unless the story has it.
+    fn add_step(&self, records: &[u64], lines: &mut Vec<StoryLine>) {
+        let Record { event, time, node, .. } = *self.events.record(records[0]);
+        let (messages, actions): (Vec<u64>, Vec<u64>) =
+            records.iter().partition(|ordinal| Message::of(self.events.record(**ordinal)).is_some());
+        let line = |record, text: &str| StoryLine {
+            time,
+            event,
+            record,
+            part: Part::Context,
+            text: with_labels(text, self.labels),
+        };
+        let known = lines.len();
+        for (ordinal, text) in self.actions(&actions) {
+            let is_joined = matches!(
+                self.events.record(ordinal).what,
+                Event::Fact(_) | Event::Invoked { .. } | Event::Responded { .. }
+            );
+            let has_it =
+                |it: &StoryLine| it.record == ordinal || (is_joined && it.event == event && it.text.contains(&text));
+            if !lines[..known].iter().any(has_it) {
+                lines.push(line(ordinal, &phrase_text(node, &text)));
+            }
+        }
+        for (ordinal, text) in self.messages(&messages) {
+            // The line of a panic only borrows its record.
+            let plain = with_labels(&phrase(self.events, ordinal), self.labels);
+            let is_it = |it: &&mut StoryLine| it.record == ordinal && (it.text == plain || it.part == Part::Context);
+            match lines.iter_mut().find(is_it) {
+                Some(known) => known.text = line(ordinal, &text).text,
+                None => lines.push(line(ordinal, &text)),
+            }
+        }
+    }
+
+    /// Describes the actions of a step. The writes to one file are one action.
+    fn actions(&self, records: &[u64]) -> Vec<(u64, String)> {
+        let file = |ordinal: &u64| match self.events.record(*ordinal).what {
+            Event::Disk(DiskEvent::Wrote { request, .. }) => Some(request.file),
+            _ => None,
+        };
+        let (mut files, mut firsts) = (BTreeSet::new(), records.to_vec());
+        firsts.retain(|ordinal| file(ordinal).is_none_or(|file| files.insert(file)));
+        let omitted = omit_middle(&mut firsts);
+        let text = |ordinal: u64| {
+            let writes: Vec<u64> =
+                records.iter().copied().filter(|it| file(it).is_some() && file(it) == file(&ordinal)).collect();
+            let Some(last) = writes.last() else { return describe_step(self.events, ordinal) };
+            let fate = fate(self.events, *last).map(|fate| format!(", {fate}")).unwrap_or_default();
+            describe_actions(self.events, &writes) + &fate
+        };
+        let omitted = omitted.map(|(ordinal, count)| (ordinal, format!("({count} more actions)")));
+        firsts.into_iter().map(|ordinal| (ordinal, text(ordinal))).chain(omitted).collect()
+    }
+
+    /// Returns the lines for the messages of a step. A broadcast has one.
+    fn messages(&self, records: &[u64]) -> Vec<(u64, String)> {
+        let undisturbed = |ordinal: &u64| match &self.events.record(*ordinal).what {
+            Event::Sent { to, message, struck, is_planned: false, .. } if struck.is_empty() => Some((to, message)),
+            _ => None,
+        };
+        let is_copy = |one: &u64, next: &u64| {
+            undisturbed(one).zip(undisturbed(next)).is_some_and(|(one, next)| one.0 != next.0 && one.1 == next.1)
+        };
+        let mut lines = Vec::new();
+        for copies in records.chunk_by(is_copy) {
+            if let [first, others @ ..] = copies
+                && others.len() > 1
+            {
+                let others: Vec<String> = others.iter().filter_map(|it| Some(undisturbed(it)?.0.to_string())).collect();
+                lines.push((*first, format!("{}; also to {}", phrase(self.events, *first), others.join(", "))));
+            } else {
+                lines.extend(copies.iter().map(|it| (*it, phrase_message(self.events, *it, self.sending(*it)))));
+            }
+        }
+        let mut ordinals: Vec<u64> = lines.iter().map(|(ordinal, _)| *ordinal).collect();
+        if let Some((first, count)) = omit_middle(&mut ordinals) {
+            lines.retain(|(ordinal, _)| ordinals.contains(ordinal));
+            lines.push((first, phrase_text(self.events.record(first).node, &format!("({count} more messages)"))));
+        }
+        lines
+    }
+
+    /// Appends a line to the one before it, if both are short actions of one step. Evidence follows only its input in one line.
+    fn join(&self, line: &mut StoryLine, next: &StoryLine) -> bool {
+        let Some((record, later)) = self.events.get(line.record).zip(self.events.get(next.record)) else {
+            return false;
+        };
+        let is_input = matches!(record.what, Event::Deadline | Event::Disk(DiskEvent::Synced { .. }) | Event::Took(_));
+        let may_join = (record.event, record.node) == (later.event, later.node)
+            && is_action(record)
+            && is_action(later)
+            && line.part == Part::Context
+            && (next.part == Part::Context || is_input);
+        let Some(text) = joined(&line.text, &next.text).filter(|_| may_join) else { return false };
+        let kept = if next.part == Part::Evidence { next } else { &*line };
+        *line = StoryLine { text, ..kept.clone() };
+        true
+    }
+
+    /// Whether a line is a delivery that a reader expects anyway: the story shows the sending, and since then the receiver has done
+    /// nothing. If the delivery has an effect, the receiver must also await no other message.
+    fn is_implied(&self, line: &StoryLine, has_effect: bool, before: &[StoryLine]) -> bool {
+        let Some(record) = self.events.get(line.record) else { return false };
+        if Message::of(record).is_none_or(|message| message.is_sent)
+            || matches!(record.what, Event::Arrived { taken: Taken::Nobody | Taken::Reset, .. })
+        {
+            return false;
+        }
+        let Some(sent) = self.sending(line.record) else { return false };
+        let Some(position) = before.iter().rposition(|line| line.record == sent) else { return false };
+        // Nearly each connection ends, and its end seldom matters.
+        let is_close = |record: &Record| Message::of(record).is_some_and(|message| message.kind() == Kind::Close);
+        let concerns = |other: &Record, receiver: Option<NodeId>| match other.what {
+            Event::Sent { to, .. } if Some(to) == receiver => has_effect && !is_close(other),
+            _ => other.node == receiver && (has_effect || !is_close(record)),
+        };
+        let mut since = before[position + 1..].iter().filter_map(|line| self.events.get(line.record));
+        !since.any(|other| concerns(other, record.node))
+    }
+
+    /// Returns the sending of a delivered message.
+    fn sending(&self, delivery: u64) -> Option<u64> {
+        match self.events.sources(self.events.record(delivery).event).next()? {
+            Source::Message { sent, .. } => Some(sent),
+            Source::Step(_) => None,
+        }
+    }
+}
+
+/// Removes the middle of a long list of records. Returns the first one of these, and their number.
+fn omit_middle(records: &mut Vec<u64>) -> Option<(u64, usize)> {
+    let count = records.len().checked_sub(2 * TEXTS_MAX).filter(|count| *count > 1)?;
+    Some((records.drain(TEXTS_MAX..TEXTS_MAX + count).next()?, count))
+}
+
+/// Whether a record may share its line. A message, a printed line and a fault stand alone.
+fn is_action(record: &Record) -> bool {
+    match &record.what {
+        Event::Fact(_) | Event::Invoked { .. } | Event::Responded { .. } | Event::Status(_) | Event::Deadline => true,
+        Event::Took(input) => !matches!(input, Input::Message { .. }),
+        Event::Reached { label } => !is_reserved(label),
+        Event::Process(event) => *event == ProcessEvent::Booted { incarnation: 1 },
+        Event::Disk(event) => {
+            !matches!(event, DiskEvent::Failed { .. } | DiskEvent::Rotted { .. } | DiskEvent::Misread { .. })
+        }
+        _ => false,
+    }
+}
