@@ -515,6 +515,14 @@ sim: events that led to the failure; `>` marks the evidence
     }
 
     #[test]
+    fn long_binary_message_shows_its_words() {
+        let bytes = format!(r#""Q\x00\x0b\\x00{}COMMIT\n""#, r"\x00".repeat(40));
+        let records = [sent(1, 1, 2, 1, &bytes), arrived(2, 1, 2, 1, 0, Taken::Handled), fact(2, 2, 7, "has 7")];
+        let story = story_of(&violation(Class::Safety, 2, &[(2, 2, 7)]), &records);
+        assert_eq!(story.lines[0].text, r#"n1 -> n2  "Q··\\x00········…COMMIT\n", arrives 0.002s"#);
+    }
+
+    #[test]
     fn facts_of_one_step_take_another_line_if_they_are_long() {
         let long = |subject: u64| format!("{subject} is put where it has to be, in the order of all");
         let records =

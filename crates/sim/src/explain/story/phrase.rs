@@ -23,6 +23,9 @@ const SEPARATOR: &str = "; ";
 /// The number of characters shown of a value of the protocol, such as a message. It takes two lines at most.
 const VALUE_MAX: usize = 130;
 
+/// The longest row of bytes in a message that are no text.
+const DOTS_MAX: &str = "········";
+
 /// The number of items that a list spells out.
 const ITEMS_MAX: usize = 5;
 
@@ -236,12 +239,18 @@ fn abridged_message(text: &str) -> String {
     }
     let (mut dotted, mut rest) = (String::new(), text);
     while let Some((before, escape)) = rest.split_once('\\') {
+        dotted += before;
+        let dot = match dotted.strip_suffix('…') {
+            Some(start) if start.ends_with(DOTS_MAX) => "",
+            _ if dotted.ends_with(DOTS_MAX) => "…",
+            _ => "·",
+        };
         let (shown, len) = match escape.as_bytes() {
-            [b'x', high, low, ..] if high.is_ascii_hexdigit() && low.is_ascii_hexdigit() => ("·", 3),
+            [b'x', high, low, ..] if high.is_ascii_hexdigit() && low.is_ascii_hexdigit() => (dot, 3),
             [b'\\', ..] => ("\\\\", 1),
             _ => ("\\", 0),
         };
-        dotted.extend([before, shown]);
+        dotted += shown;
         rest = &escape[len..];
     }
     abridged(&(dotted + rest))
