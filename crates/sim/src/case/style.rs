@@ -61,7 +61,7 @@ impl fmt::Display for PlanStyle {
 }
 
 /// The plans of a hosted program's fresh seeds. By default the styles `Cold` and `Long` have the weights 3 and 1. In a
-/// program with a warm-up, `Storm` then takes the place of `Cold`.
+/// program with a warm-up, these stand for `Long` and `Storm` with 2 and 1.
 ///
 /// ```
 /// # use sim::{PlanStyle, Plans};
@@ -211,11 +211,10 @@ impl Plans {
 
 /// Gives the plans of a program in Rust a warm-up.
 ///
-/// The default weights then have no cold starts. Each one would pay for `init`, and the short safety phase would end before the clients begin.
+/// The default weights are then those of a scenario file without cold starts. Each of these would pay for `init`, and its short safety
+/// phase would end before the clients begin.
 pub fn after_warm_up(plans: Plans, bound: Duration) -> Plans {
-    let mut weights = plans.weights;
-    if weights == Plans::default().weights {
-        weights.swap(PlanStyle::Cold as usize, PlanStyle::Storm as usize);
-    }
+    let warm = Plans::weighted([(PlanStyle::Long, 2), (PlanStyle::Storm, 1)]);
+    let weights = if plans.weights == Plans::default().weights { warm.weights } else { plans.weights };
     Plans { weights, warm_up: Some(bound), ..plans }
 }
