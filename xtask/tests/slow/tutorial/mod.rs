@@ -19,11 +19,12 @@ const ELECTION: &str = "docs/tutorials/state-machine.md";
 const LOCK_SERVICE: &str = "docs/tutorials/hosting.md";
 const REPLICATED_LOG: &str = "docs/tutorials/hosting-a-log.md";
 const STORAGE_ENGINE: &str = "docs/tutorials/crash-test.md";
+const DATABASE: &str = "docs/tutorials/database.md";
 pub const ASYNC_SERVICE: &str = "docs/tutorials/hosting-async.md";
 
 #[test]
 fn all_documents_recommend_the_same_profile() {
-    for document in [ELECTION, LOCK_SERVICE, REPLICATED_LOG, ASYNC_SERVICE, STORAGE_ENGINE, QUICK_START] {
+    for document in [ELECTION, LOCK_SERVICE, REPLICATED_LOG, ASYNC_SERVICE, DATABASE, STORAGE_ENGINE, QUICK_START] {
         let text = read(&root().join(document));
         assert!(text.contains(cargo::PROFILE), "{document} lacks this:\n{}", cargo::PROFILE);
     }
@@ -104,6 +105,15 @@ fn commands_of_the_async_tutorial_print_the_documented_output() {
     fix.iter().for_each(|step| folder.follow(step));
     let repaired = folder.run(confined);
     assert_eq!(repaired.exit, Some(0), "{repaired:?}");
+}
+
+#[test]
+fn commands_of_the_database_tutorial_print_the_documented_output() {
+    let folder = Folder::empty("seats");
+    let steps = steps::steps(DATABASE);
+    assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
+    steps.iter().for_each(|step| folder.follow(step));
+    assert!(read(&folder.path.join("tests/seats.rs")).lines().count() <= 40, "the test is short");
 }
 
 #[test]
