@@ -23,7 +23,10 @@ type Key = (NodeId, u64);
 /// The records of each step that tell a reader something.
 pub(super) struct Steps<'a> {
     events: &'a Events,
+    system: System,
     records: BTreeMap<Key, Vec<u64>>,
+    /// The event in which each client of executables has begun its last program, such as its check.
+    programs: BTreeMap<NodeId, u64>,
 }
 
 /// A step that has come shortly before the evidence.
@@ -36,10 +39,15 @@ pub(super) struct Recent<'a> {
 impl<'a> Steps<'a> {
     pub(super) fn new(events: &'a Events, violation: &Violation, system: System) -> Steps<'a> {
         let mut records: BTreeMap<Key, Vec<u64>> = BTreeMap::new();
+        let mut programs = BTreeMap::new();
         // The report has the output of a process that has failed by itself.
         let failed = violation.node.filter(|_| violation.witnesses.is_empty());
         for (ordinal, record) in events.all() {
             let Some(node) = record.node else { continue };
+            let is_boot = matches!(record.what, Event::Process(ProcessEvent::Booted { .. }));
+            if is_boot && node.is_client() && system == System::Executables {
+                programs.insert(node, record.event);
+            }
             if is_telling(record, system) && !(Some(node) == failed && record.printed_line().is_some()) {
                 records.entry((node, record.event)).or_default().push(ordinal);
             }
@@ -59,7 +67,7 @@ impl<'a> Steps<'a> {
                 _ => true,
             });
         }
-        Steps { events, records }
+        Steps { events, system, records, programs }
     }
 
     /// Returns the records of all steps.
@@ -90,7 +98,9 @@ impl<'a> Steps<'a> {
                     distance += 1;
                 }
             }
-            let previous = self.records.range((node, 0)..(node, event)).next_back();
+            // The last messages of a client's script say nothing about its check.
+            let begun = self.programs.get(&node).copied().filter(|begun| *begun <= event).unwrap_or(0);
+            let previous = self.records.range((node, begun)..(node, event)).next_back();
             open.extend(previous.map(|((_, previous), _)| (distance, Reverse(*previous), node)));
         }
         recent
@@ -103,7 +113,8 @@ impl<'a> Steps<'a> {
         starts.extend(violation.node.map(|node| (0, (node, violation.event))));
         let is_stuck = matches!(violation.class, Class::Liveness | Class::Limit);
         // A property of states may have no witness at the nodes that it compares.
-        let is_coarse = violation.class == Class::Safety && violation.witnesses.len() <= 1;
+        let is_coarse =
+            violation.class == Class::Safety && violation.witnesses.len() <= 1 && self.system != System::Executables;
         let mut nodes: Vec<NodeId> = self.records.keys().map(|(node, _)| *node).collect();
         nodes.dedup();
         for node in nodes.into_iter().filter(|node| is_stuck || !has_evidence(*node)) {
