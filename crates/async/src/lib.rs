@@ -117,7 +117,7 @@ pub use builder::version::Version;
 #[doc(no_inline)]
 pub use campaign::cli;
 #[doc(inline)]
-pub use campaign::{Builder, HealthCheck, Scenario};
+pub use campaign::{Builder, CheckError, HealthCheck, Scenario, SeedRun};
 pub use checks::linearizability::Linearizable;
 pub use host::Hosted;
 pub use launch::setup::Setup;

@@ -246,6 +246,18 @@ where
         self.scenario(|builder| builder.without(kind))
     }
 
+    /// Excludes each fault that ends a process: `crash`, `power_loss`, `stop` and `wipe`. This suits a system without durable state.
+    #[must_use]
+    pub fn without_restarts(self) -> Self {
+        self.scenario(Builder::without_restarts)
+    }
+
+    /// Lets [`check`](Self::check) run fresh seeds for this real [time](Builder::time), in place of a fixed number.
+    #[must_use]
+    pub fn time(self, time: Duration) -> Self {
+        self.scenario(|builder| builder.time(time))
+    }
+
     /// Sets the styles of the fault plans. With [`Plans::classic`], each seed has the run that it had at commit 42ff58bf.
     #[must_use]
     pub fn plans(self, plans: Plans) -> Self {

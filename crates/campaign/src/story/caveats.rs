@@ -4,9 +4,13 @@ use sim::internal::labels::FALSE_FACT_PREFIX;
 use sim::internal::model::{Action, Plan};
 use sim::{Case, FaultClass, FaultKind, Outcome, Spec};
 
+use crate::run::StoredCase;
+
 /// Returns the lines for the block of a failed run.
-pub(super) fn lines(spec: &Spec, case: &Case, outcome: &Outcome) -> Vec<String> {
-    let lines = excluded_faults(spec, case, outcome).into_iter().chain(false_facts(outcome));
+pub(super) fn lines(spec: &Spec, stored: &StoredCase, outcome: &Outcome) -> Vec<String> {
+    // Whoever adds a fault to a seed by `--with` knows of it.
+    let excluded = stored.found.as_ref().and_then(|_| excluded_faults(spec, &stored.case, outcome));
+    let lines = excluded.into_iter().chain(false_facts(outcome));
     lines.map(|line| format!("note:   {line}")).collect()
 }
 

@@ -125,7 +125,7 @@ impl FailureReport {
         let is_hosted = sim::internal::is_hosted(runs.scenario.spec());
         let clues = if is_hosted { clues.lines(&failure.stored.case, explanation) } else { Vec::new() };
         let mut obstacles = outcome.map(|outcome| obstacles::lines(&failure.stored.case, outcome)).unwrap_or_default();
-        obstacles.extend(outcome.iter().flat_map(|it| caveats::lines(runs.scenario.spec(), &failure.stored.case, it)));
+        obstacles.extend(outcome.iter().flat_map(|it| caveats::lines(runs.scenario.spec(), &failure.stored, it)));
         let output = &output.unwrap_or_default();
         let model = story.as_ref().and_then(|_| model());
         let has_files = restarts.follow_a_crash_with_files();
