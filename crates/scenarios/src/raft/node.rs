@@ -9,6 +9,7 @@ use oracle::consensus::LogFact;
 use raft::{Effect, Effects, Input, Outcome, Payload, Persist, Raft, RequestId, Role, WriteId};
 use sim::{DiskError, Epoch, Io, NodeId, Process, Protocol, Refusal, Request, Status, Time};
 
+use super::record::Described;
 use super::reporter::Reporter;
 use super::settings::{Origin, config, first_state, raft_id, sim_id};
 use super::{Packet, operator};
@@ -33,6 +34,8 @@ pub struct Replica<P, M> {
     reads: BTreeMap<RequestId, (Proposer, Command)>,
     /// The number of reads so far.
     read_count: u64,
+    /// The number of proposals that the core has refused as overloaded.
+    refused: u32,
     /// The buffer of every step. A step takes it out.
     effects: Option<Box<Effects>>,
     protocol: PhantomData<fn() -> P>,
@@ -49,6 +52,12 @@ struct Waiting {
 /// The number of waiting proposals and reads at which a leader ignores further ones. Without a limit, clients that
 /// repeat their commands can append them faster than a slow cluster commits them, and no client ever gets an answer.
 const WAITING_MAX: usize = 256;
+
+/// The number of refused proposals from which a leader ignores the repeats of a command that already waits in its log.
+///
+/// Until then it appends them, because duplicates test the sessions. But a retry storm can sustain itself: the repeats of small commands
+/// keep the log full, each command is appended fifty times, and a large one never fits.
+const REFUSED_MAX: u32 = 4_096;
 
 /// The client behind a command.
 #[derive(Clone, Copy)]
@@ -89,6 +98,7 @@ where
             burst_max: io.find_knob("burst_max").unwrap_or(1) as usize,
             reads: BTreeMap::new(),
             read_count: 0,
+            refused: 0,
             effects: None,
             protocol: PhantomData,
         };
@@ -150,6 +160,9 @@ where
         if self.raft.role() == Role::Leader && self.waiting.len() + self.reads.len() >= WAITING_MAX {
             return io.reached("overloaded");
         }
+        if self.refused >= REFUSED_MAX && self.is_waiting(proposer) {
+            return io.reached("overloaded");
+        }
         if self.machine.read(&command).is_some() && io.knob("logged_reads") == 0 {
             self.read_count += 1;
             io.fact(LogFact::ReadAsked { read: self.read_count });
@@ -169,6 +182,12 @@ where
         if let Some(transfer) = operator::transfer(&self.raft, io) {
             self.step(transfer, &[], io);
         }
+    }
+
+    /// Whether this leader has appended the command, and has not applied it yet.
+    fn is_waiting(&self, Proposer { client, ordinal }: Proposer) -> bool {
+        let is_it = |it: &Waiting| (it.term, it.client, it.ordinal) == (self.raft.term().0, client, ordinal);
+        self.raft.role() == Role::Leader && self.waiting.values().any(is_it)
     }
 
     fn propose_burst(&mut self, io: &mut Io<'_, P>) {
@@ -209,6 +228,7 @@ where
 
     /// Writes the records of a step. Returns the last request.
     fn persist(&mut self, persist: &Persist<'_>, io: &mut Io<'_, P>) -> Request {
+        io.note(Described { records: persist.records, origin: self.origin });
         let mut last = None;
         for record in persist.records {
             self.reporter.record(&self.raft, record, io);
@@ -313,7 +333,10 @@ where
             }
             // The client asks again after its timeout.
             Outcome::Transferring { .. } => {}
-            Outcome::Overloaded { .. } => io.reached("overloaded"),
+            Outcome::Overloaded { .. } => {
+                self.refused += 1;
+                io.reached("overloaded");
+            }
             Outcome::InvalidTarget
             | Outcome::Unsettled
             | Outcome::Lagging { .. }

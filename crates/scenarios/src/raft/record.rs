@@ -1,10 +1,12 @@
 //! The records of the Raft core as bytes.
 
+use std::fmt;
 use std::sync::Arc;
 
 use raft::{Entry, HardState, Index, NodeId, Payload, Position, Record, Snapshot, Term};
 
 use super::members;
+use super::settings::Origin;
 use crate::replicated::Stored;
 
 impl Stored for Record {
@@ -18,6 +20,34 @@ impl Stored for Record {
 
     fn is_snapshot(&self) -> bool {
         matches!(self, Record::Snapshot { .. })
+    }
+}
+
+/// The records of one write, for a trace. Without them a reader cannot tell a wrong write from a wrong recovery.
+pub(super) struct Described<'a> {
+    pub(super) records: &'a [Record],
+    pub(super) origin: Origin,
+}
+
+impl fmt::Display for Described<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let index = |index| self.origin.stated(index);
+        let state = |HardState { term, voted_for }: &HardState| match voted_for {
+            Some(candidate) => format!("term {term} with a vote for {candidate}"),
+            None => format!("term {term} without a vote"),
+        };
+        let are_entries = |one: &Record, next: &Record| matches!((one, next), (Record::Append(_), Record::Append(_)));
+        let parts = self.records.chunk_by(are_entries).map(|part| match &part[0] {
+            Record::HardState(hard_state) => state(hard_state),
+            Record::Truncate { from } => format!("a truncation from entry {}", index(*from)),
+            Record::Append(entry) if part.len() == 1 => format!("entry {}", index(entry.index)),
+            Record::Append(entry) => format!("{} entries from entry {}", part.len(), index(entry.index)),
+            Record::Snapshot { hard_state, snapshot, entries } => {
+                let (last, state) = (index(snapshot.last.index), state(hard_state));
+                format!("a snapshot through entry {last} ({state}, {} further entries)", entries.len())
+            }
+        });
+        write!(f, "records {}", parts.collect::<Vec<_>>().join(", "))
     }
 }
 
