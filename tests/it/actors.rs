@@ -189,6 +189,29 @@ fn closure_that_never_holds_fails_at_its_bound_with_all_states() {
 }
 
 #[test]
+fn closure_for_progress_sees_all_nodes_and_needs_to_hold_only_once() {
+    let elects = |index: usize| move |nodes: &[&Voter]| nodes.len() == 3 && nodes[index].leads;
+    let minute = Duration::from_secs(60);
+    let election = election(CORRECT).survival(sim::StaticMajority);
+    let election = election.eventually("first", minute, elects(0)).eventually("second", minute, elects(1));
+    election.build().try_check(0..20).unwrap();
+}
+
+#[test]
+fn actor_takes_no_input_during_its_sync() {
+    let faults = Faults::none().with(FaultKind::DiskStall).with(FaultKind::DiskDelay);
+    let scenario = with_facts(election(CORRECT).nodes(1..=1).faults(faults), votes_once);
+    for seed in 0..20 {
+        let (trace, mut is_syncing) = (scenario.run_seed(seed).trace(), false);
+        for line in trace.lines() {
+            assert!(!(is_syncing && (line.contains("n1  deadline") || line.contains("n1  takes"))), "{line}\n{trace}");
+            is_syncing =
+                line.contains("begins to sync `journal") || is_syncing && !line.contains("has synced `journal");
+        }
+    }
+}
+
+#[test]
 fn ignored_closure_ends_no_run() {
     let election = election(NEEDS_ONE_VOTE).always("one_leader", has_one_leader).ignore_property("one_leader");
     let election = election.eventually("never", Duration::from_secs(1), |_| false).ignore_property("never");
@@ -216,9 +239,9 @@ fn one_variable_prints_the_trace_of_the_reported_run_and_the_report_names_it() {
     let [plain, traced, wrong] = ["0", "1", "yes"].map(check);
     assert!(plain.stderr.contains("replay with SIM_TRACE=1") && !plain.stdout.contains("the trace of"), "{plain:?}");
     let event = traced.stderr.split("  event ").nth(1).and_then(|rest| rest.split(' ').next()).expect("a heading");
-    let numbers =
+    let mut numbers =
         traced.stdout.lines().filter(|line| line.starts_with('0')).filter_map(|line| line.split_whitespace().nth(1));
-    assert_eq!(numbers.last(), Some(event), "{traced:?}");
+    assert_eq!(numbers.next_back(), Some(event), "{traced:?}");
     assert!(wrong.stderr.starts_with("sim: SIM_TRACE: expected 0 or 1; received `yes`\n"), "{wrong:?}");
 }
 

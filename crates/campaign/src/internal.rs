@@ -5,7 +5,7 @@ pub use crate::environment::halt_if_abandoned;
 pub use crate::report::gaps::Gap;
 pub use crate::run::mistake::{mistake_of, refuse_mistake, refuse_test};
 pub use crate::scenario::builder::{BoxedBuilder, boxed, default_seeds};
-pub use crate::scenario::settled_by;
+pub use crate::scenario::{refusing_given_seeds, settled_by};
 pub use crate::story::Clues;
 
 /// The parts from which a program builds its command line.

@@ -10,7 +10,7 @@
 //!
 //! ```toml
 //! [dependencies]
-//! squall_raft = { package = "squall-raft", version = "0.1" }
+//! squall_raft = { package = "squall-raft", path = "../squall/crates/raft" }
 //! ```
 //!
 //! # A cluster in memory

@@ -34,7 +34,7 @@
 //!
 //! ```toml
 //! [dependencies]
-//! hash_ring = { package = "squall-ring", version = "0.1" }
+//! hash_ring = { package = "squall-ring", path = "../squall/crates/ring" }
 //! ring = "0.17"
 //! ```
 //!

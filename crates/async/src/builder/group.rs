@@ -159,7 +159,8 @@ impl Group {
     }
 
     /// Adds exit codes that are not failures: the node restarts. A main function that returns an error exits with 1. This suits a
-    /// service that gives up while its database is down, and relies on its supervisor.
+    /// service that gives up while its database is down, and relies on its supervisor. The scenario gets a [warm-up](Program::ready),
+    /// and a node that keeps exiting after the heal violates `recovery`.
     pub fn restart_codes(mut self, codes: impl IntoIterator<Item = u8>) -> Group {
         self.start.restart_codes.extend(codes);
         self

@@ -9,7 +9,7 @@ use std::process::Termination;
 use std::thread;
 use std::time::Duration;
 
-use campaign::internal::{boxed, resolve_date, settled_by};
+use campaign::internal::{boxed, refusing_given_seeds, resolve_date, settled_by};
 use campaign::{Builder, Scenario};
 use oracle::bank::{Balanced, Bank};
 use oracle::isolation::{Isolation, Level};
@@ -46,6 +46,9 @@ use crate::record;
 use crate::supervision::known::KnownFailure;
 use crate::supervision::sign::Sign;
 use crate::vocabulary::Vocabulary;
+
+const OUTDATED_CAPTURES: &str = "this test builds the program again, but its nodes keep the values that the closures captured the \
+                                 first time: pass these by a `Setup` or a knob, or build the program once";
 
 /// What a process runs.
 pub(crate) enum Main {
@@ -438,11 +441,15 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
             layout.nodes(),
             spec.nodes
         );
+        let has_captures = mains.capture_values();
         if nurseries::program_of_copy().is_some_and(|program| program == name) {
             mains.serve();
         }
         let knobs = spec.knobs.iter().map(|knob| knob.name.clone()).filter(|knob| !is_reserved(knob)).collect();
-        Blueprint { layout, setups, knobs, has_executables, are_executables, route: Route::here(name) }.attach(scenario)
+        let route = Route::here(name);
+        let is_outdated = route.is_taken_again() && has_captures;
+        let scenario = Blueprint { layout, setups, knobs, has_executables, are_executables, route }.attach(scenario);
+        if is_outdated { refusing_given_seeds(scenario, OUTDATED_CAPTURES) } else { scenario }
     }
 
     #[track_caller]
@@ -471,6 +478,10 @@ impl Mains {
 
     fn executables(&self) -> impl Iterator<Item = &PathBuf> {
         self.all().filter_map(|main| if let Main::Executable(path) = main { Some(path) } else { None })
+    }
+
+    fn capture_values(&self) -> bool {
+        self.all().any(|main| matches!(main, Main::Linked(function) if size_of_val(&**function) > 0))
     }
 
     fn serve(self) {

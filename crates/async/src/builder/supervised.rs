@@ -15,7 +15,10 @@ use campaign::internal::{BoxedBuilder, boxed};
 use os::message::{Exit, Stream};
 use sim::internal::labels::RECOVERY;
 use sim::internal::{BoxedChecks, after_warm_up};
-use sim::{Case, Io, Liveness, LivenessProperty, NodeId, Observed, Plans, Property, RunContext, RunState, WarmUp};
+use sim::{
+    Case, Io, Liveness, LivenessProperty, NodeId, OPERATOR_FACT, Observed, Plans, Property, RunContext, RunState, Time,
+    WarmUp,
+};
 
 use super::start::{Settings, Start};
 use crate::host::Hosted;
@@ -27,10 +30,10 @@ use crate::launch::layout::Layout;
 use crate::launch::setup::Setup;
 use crate::place::ProgramContext;
 use crate::supervision::known::{self, KnownFailure};
-use crate::supervision::reported::INIT;
+use crate::supervision::reported::{INIT, state};
 use crate::supervision::sign::{Sign, Verdict};
 use crate::supervision::stages::Member;
-use crate::supervision::startup::{NodeStart, Startup, state_ready};
+use crate::supervision::startup::{NodeStart, Startup, next_trial, state_ready};
 use crate::vocabulary::Vocabulary;
 
 /// The settings of a finished program.
@@ -57,7 +60,9 @@ impl Starts {
 
     /// Whether the test has told how its nodes get ready. Otherwise its runs have no further events.
     pub(super) fn has_warm_up(&self) -> bool {
-        self.groups.iter().any(|group| !group.init.is_empty() || group.ready.is_some() || !group.after.is_empty())
+        self.groups.iter().any(|Start { init, ready, after, restart_codes, .. }| {
+            !init.is_empty() || ready.is_some() || !after.is_empty() || !restart_codes.is_empty()
+        })
     }
 
     pub(super) fn plans(&self, plans: Plans) -> Plans {
@@ -96,13 +101,12 @@ impl Starts {
 
     /// Returns the supervisors, unless they would have nothing to do.
     pub(super) fn supervised(self: &Arc<Starts>) -> Option<Supervised> {
-        let has_restarts = self.groups.iter().any(|group| !group.restart_codes.is_empty());
         let starts = Arc::clone(self);
         let start = move |place: &mut ProgramContext, setups: &Setups, io: &mut Io<'_, Vocabulary>| {
             let group = (!place.is_client).then(|| place.group.unwrap_or(0));
             Machine { starts: Arc::clone(&starts), group }.boot(place, setups, io)
         };
-        (self.has_warm_up() || has_restarts || !self.known.is_empty()).then(|| Supervised {
+        (self.has_warm_up() || !self.known.is_empty()).then(|| Supervised {
             start: Box::new(start),
             executables: self.executables().map(PathBuf::from).collect(),
             copies: Copies::new(),
@@ -122,6 +126,16 @@ struct Run {
     has_warm_up: bool,
     /// The boots in which a machine has waited, or has run `init`.
     preparations: BTreeMap<NodeId, u32>,
+    /// The nodes that have exited with a declared code, and have not stayed up since. One in a crash loop is ready after each start.
+    relapses: BTreeMap<NodeId, Relapse>,
+}
+
+#[derive(Clone)]
+struct Relapse {
+    /// The time for which the next start must last.
+    trial: Duration,
+    /// A sentence without its subject.
+    ending: String,
 }
 
 fn with_run<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Run) -> T) -> T {
@@ -192,11 +206,14 @@ struct Server {
     group: usize,
     /// Whether the run waits for its sign.
     is_awaited: bool,
+    /// The time at which it has recovered from a relapse, until it has.
+    stable_at: Option<Time>,
 }
 
 impl Server {
     fn watch(starts: Arc<Starts>, group: usize, io: &Io<'_, Vocabulary>) -> Box<dyn Supervisor> {
-        let server = Server { is_awaited: starts.has_warm_up(), starts, group };
+        let stable_at = with_run(io, |run| run.relapses.get(&io.id()).map(|relapse| io.now() + relapse.trial));
+        let server = Server { is_awaited: starts.has_warm_up(), starts, group, stable_at };
         Machine::start(io, |node| node.begin(server.sign().map(Sign::missing)));
         Box::new(server)
     }
@@ -238,16 +255,32 @@ impl Supervisor for Server {
         }
     }
 
-    fn on_exit(&mut self, exit: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
-        let restarts = self.starts.groups[self.group].restart_codes.contains(&exit.code);
-        if restarts { Ending::Planned } else { Ending::of(exit) }
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+        if !self.starts.groups[self.group].restart_codes.contains(&exit.code) {
+            return Ending::of(exit);
+        }
+        with_run(io, |run| {
+            let earlier = run.relapses.remove(&io.id()).map_or(Duration::ZERO, |relapse| relapse.trial);
+            let trial = next_trial(earlier, io.now().as_duration(), self.starts.recover_within);
+            run.relapses.extend(trial.map(|trial| (io.id(), Relapse { trial, ending: exit.reason.clone() })));
+        });
+        Ending::Planned
     }
 
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
         if self.is_awaited && self.sign().is_none() {
             self.become_ready(io);
         }
+        if self.stable_at.take_if(|stable_at| *stable_at <= io.now()).is_some() {
+            with_run(io, |run| run.relapses.remove(&io.id()));
+            // The engine evaluates a liveness property only at an event, so this fact lets the run end.
+            state(OPERATOR_FACT, 0, format_args!("has recovered"), io);
+        }
         None
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        self.stable_at
     }
 }
 
@@ -278,12 +311,16 @@ impl Liveness<Vocabulary> for Recovered {
     }
 
     fn met(&self) -> bool {
-        let startup = &self.run.lock().startup;
-        startup.core.as_ref().is_some_and(|core| startup.unready(core.iter()).is_none())
+        let Run { startup, relapses, .. } = &*self.run.lock();
+        let is_stable = |id| !relapses.contains_key(id);
+        startup.core.as_ref().is_some_and(|core| startup.unready(core.iter()).is_none() && core.iter().all(is_stable))
     }
 
     fn missing(&self) -> String {
-        let startup = &self.run.lock().startup;
-        startup.unready(startup.core.iter().flatten()).map(|id| startup.missing(id)).unwrap_or_default()
+        let Run { startup, relapses, .. } = &*self.run.lock();
+        let healed = || startup.core.iter().flatten();
+        let looping =
+            healed().find_map(|id| Some(format!("{id} did not stay up (it last {})", relapses.get(id)?.ending)));
+        looping.or_else(|| startup.unready(healed()).map(|id| startup.missing(id))).unwrap_or_default()
     }
 }

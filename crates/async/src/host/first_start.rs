@@ -57,7 +57,7 @@ pub(super) fn on_failure(io: &mut Io<'_, Vocabulary>) {
     let phase = io.context().lock::<Nodes>().and_then(|nodes| nodes.0.get(&io.id()).copied());
     if io.incarnation() > 1 && phase == Some(Phase::Preparing) {
         io.note(format_args!(
-            "sim: a fault cut its first start short; if that start prepares the disk, as `initdb` does, \
+            "sim: its first start opened no port; if a fault cut short a command that prepares the disk, such as `initdb`, \
              move this command to `init`, which no fault strikes"
         ));
     }

@@ -1,6 +1,6 @@
 //! The copies of this program that run hosted programs. They start when they are needed first.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::sync::{Mutex, PoisonError};
 use std::{env, thread};
@@ -49,6 +49,12 @@ impl Route {
         let first = routes.entry(program.to_owned()).or_insert_with(|| here.clone());
         let is_path = |name: &str| name.chars().all(|letter| letter.is_alphanumeric() || "_:#".contains(letter));
         if thread.name().is_some_and(is_path) { here } else { first.clone() }
+    }
+
+    /// Notes one more build of the program, and returns whether it has had an earlier one. A copy serves only the first.
+    pub fn is_taken_again(&self) -> bool {
+        static TAKEN: Mutex<BTreeSet<Route>> = Mutex::new(BTreeSet::new());
+        !TAKEN.lock().unwrap_or_else(PoisonError::into_inner).insert(self.clone())
     }
 
     /// Returns the nursery of the hosted program. The run ends if the operating system refuses one.

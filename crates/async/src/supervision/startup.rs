@@ -15,6 +15,16 @@ pub(crate) const READY: &str = "ready";
 /// The default time for the warm-up, and for the recovery after the heal.
 pub(crate) const RECOVER_WITHIN: Duration = Duration::from_secs(60);
 
+/// A service without a health check is ready after this time. One in a crash loop never is.
+pub(crate) const UPTIME: Duration = Duration::from_secs(1);
+
+/// Returns the time for which a server must stay up, after it has ended by itself: twice as long as its longest such try.
+///
+/// A try that has lasted half of `recover_within` does not count as a crash loop, because the run has no time for one twice as long.
+pub(crate) fn next_trial(trial: Duration, lasted: Duration, recover_within: Duration) -> Option<Duration> {
+    (lasted < recover_within / 2).then(|| trial.max(2 * lasted).max(UPTIME).min(recover_within / 2))
+}
+
 #[derive(Clone, Default)]
 pub(crate) struct Startup {
     /// The groups of which no node has been ready so far.

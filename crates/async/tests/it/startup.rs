@@ -163,6 +163,30 @@ fn declared_exit_code_restarts_the_node() {
 }
 
 #[test]
+fn declared_exit_code_does_not_excuse_a_crash_loop() {
+    let main = |_| -> Result<(), &str> {
+        let _listener = TcpListener::bind("0.0.0.0:80").unwrap();
+        thread::sleep(SECOND / 2);
+        Err("no database")
+    };
+    let api = Group::blocking("api", 1..=1, main).ready_port(80).restart_codes([1]);
+    let run =
+        run::calmly(cluster("looping", [api]).recover_within(10 * SECOND).scenario(|it| it.safety(SECOND..=SECOND)));
+    assert_eq!(run.violation().signature, "looping::recovery");
+    assert!(run.violation().explanation.starts_with("n1 did not stay up (it last "), "{:?}", run.violation());
+}
+
+#[test]
+fn given_seeds_refuse_a_second_build_whose_nodes_capture_values() {
+    let plain = || blocking_program("plain", |_| idle()).nodes(1..=1).without_restarts().time(SECOND).build();
+    let capturing =
+        |limit: u64| blocking_program("capturing", move |_| (limit > 0).then(idle).ok_or("no limit")).build();
+    let ([_, plain], [_, again]) = ([plain(), plain()], [capturing(1), capturing(2)]);
+    plain.try_check([1]).unwrap();
+    assert!(again.try_check([1]).unwrap_err().to_string().contains("pass these by a `Setup` or a knob"));
+}
+
+#[test]
 fn seeds_share_a_boot_and_differ_in_their_calls() {
     let program = |name| {
         let main = |_| {

@@ -41,6 +41,9 @@ impl Scenario {
     /// If the run has no verdict, for example because a hosted program needs something that is not simulated.
     #[track_caller]
     pub fn run_seed(&self, seed: u64) -> SeedRun {
+        if let Some(reason) = self.refusal {
+            panic!("sim: {}: {reason}", self.name());
+        }
         let case = self.spec().expand(Hex(seed), &Expansion::default());
         let runs = Runs { scenario: self, watchdog: &Watchdog::new(STEP_LIMIT) };
         match runs.run_recorded(&case) {
@@ -55,12 +58,16 @@ impl Scenario {
     /// proptest needs to shrink its input. It does not judge coverage goals, health checks or an expected failure.
     ///
     /// # Errors
-    /// If a seed violates a property or has no verdict, or if there is no seed.
+    /// If a seed violates a property or has no verdict, or if there is no seed. Also if a test builds a linked program again, and its
+    /// closures capture values: the nodes would not see the new ones.
     pub fn try_check(&self, seeds: impl IntoIterator<Item = u64>) -> Result<(), CheckError> {
         self.try_seeds(&mut seeds.into_iter())
     }
 
     fn try_seeds(&self, seeds: &mut dyn Iterator<Item = u64>) -> Result<(), CheckError> {
+        if let Some(reason) = self.refusal {
+            return Err(CheckError::without_failure(format_args!("{}: {reason}", self.name())));
+        }
         catches_panics().and_then(|()| Error::if_oversize(self)).map_err(CheckError::without_failure)?;
         let runs = Runs { scenario: self, watchdog: &Watchdog::new(STEP_LIMIT) };
         let mut seeds = seeds.peekable();

@@ -297,8 +297,10 @@ where
         self
     }
 
-    /// Adds a [liveness property](Self::liveness) over the states of the nodes. The closure gets the healed nodes, and must hold at some
-    /// moment within `bound` of virtual time after the heal.
+    /// Adds a [liveness property](Self::liveness) over the states of the nodes. The closure must hold at some moment within `bound` of
+    /// virtual time after the heal.
+    ///
+    /// The heal of such a scenario repairs all nodes, and not only a majority. The closure gets each one that is able to run.
     #[must_use]
     pub fn eventually(
         mut self,
@@ -419,7 +421,19 @@ where
         };
         let spec = system.spec.clone();
         let run: Box<Run> = Box::new(move |context, case, options, show| system.run_in(context, case, options, show));
-        Scenario { about, expected, keep_going, budget, spec, signatures, context, run, measure: None, accept: None }
+        Scenario {
+            about,
+            expected,
+            keep_going,
+            budget,
+            spec,
+            signatures,
+            context,
+            run,
+            measure: None,
+            accept: None,
+            refusal: None,
+        }
     }
 
     fn specified(mut self, change: impl FnOnce(&mut Spec)) -> Self {

@@ -36,6 +36,8 @@ pub struct Scenario {
     run: Box<Run>,
     pub(crate) measure: Option<Measure>,
     accept: Option<Box<Accept>>,
+    /// Why the given seeds of another test tool would not test this value.
+    pub(crate) refusal: Option<&'static str>,
 }
 
 /// The fresh seeds of `check()` without `SIM_SEEDS`.
@@ -141,6 +143,11 @@ impl Scenario {
         add(&mut context);
         (self.run)(&context, case, options, show)
     }
+}
+
+/// Lets `try_check` and `run_seed` refuse a scenario, for this reason.
+pub fn refusing_given_seeds(scenario: Scenario, reason: &'static str) -> Scenario {
+    Scenario { refusal: Some(reason), ..scenario }
 }
 
 /// Lets a function correct the outcome of each run, by what only its end can tell.

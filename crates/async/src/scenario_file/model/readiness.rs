@@ -6,9 +6,6 @@ use std::time::Duration;
 use super::command::Command;
 use crate::supervision::sign::Sign;
 
-/// A service without a health check is ready after this time. One in a crash loop never is.
-pub(crate) const UPTIME: Duration = Duration::from_secs(1);
-
 /// The times of a probe.
 #[derive(Clone)]
 pub(crate) struct Pace {

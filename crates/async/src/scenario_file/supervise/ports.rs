@@ -10,8 +10,9 @@ use sim::{Io, Time};
 
 use super::progress::{of_node, with};
 use crate::scenario_file::model::nodes::Nodes;
-use crate::scenario_file::model::readiness::{Ready, UPTIME};
+use crate::scenario_file::model::readiness::Ready;
 use crate::supervision::sign::Sign;
+use crate::supervision::startup::UPTIME;
 use crate::vocabulary::Vocabulary;
 
 /// The time for the next declared port to open. Some never do, such as that of a debugger.

@@ -19,10 +19,11 @@ use crate::host::exit::Ending;
 use crate::host::points::pass_line;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::scenario_file::model::nodes::{Life, Nodes};
-use crate::scenario_file::model::readiness::{Ready, UPTIME};
+use crate::scenario_file::model::readiness::Ready;
 use crate::supervision::known;
 use crate::supervision::reported::{INIT, state};
 use crate::supervision::sign::{Sign, Verdict};
+use crate::supervision::startup::UPTIME;
 use crate::supervision::startup::state_ready;
 use crate::vocabulary::Vocabulary;
 

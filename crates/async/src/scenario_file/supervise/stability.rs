@@ -11,8 +11,9 @@ use sim::{Io, OPERATOR_FACT, Time};
 use super::group::Servers;
 use super::ports::Ports;
 use super::progress::of_node;
-use crate::scenario_file::model::readiness::{Ready, UPTIME};
+use crate::scenario_file::model::readiness::Ready;
 use crate::supervision::reported::state;
+use crate::supervision::startup::next_trial;
 use crate::vocabulary::Vocabulary;
 
 /// The watch over one boot.
@@ -65,15 +66,12 @@ impl Stability {
         }
     }
 
-    /// A try that has lasted half of `recover_within` does not count as a crash loop, because the run has no time for one twice as long.
     fn end_try(&mut self, ending: &str, io: &Io<'_, Vocabulary>) {
         let Some(since) = self.since.take() else { return };
-        let (lasted, longest) = (io.now() - since, self.servers.description.recover_within / 2);
         of_node(io, |node| {
-            node.relapse = (lasted < longest).then(|| format!("did not stay up (it last {ending})"));
-            if node.relapse.is_some() {
-                node.trial = node.trial.max(2 * lasted).max(UPTIME).min(longest);
-            }
+            let trial = next_trial(node.trial, io.now() - since, self.servers.description.recover_within);
+            node.relapse = trial.map(|_| format!("did not stay up (it last {ending})"));
+            node.trial = trial.unwrap_or(node.trial);
         });
     }
 

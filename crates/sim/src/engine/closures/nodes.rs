@@ -92,8 +92,8 @@ struct Results {
     evaluated: u64,
     /// An ignored property goes on after its violation, and each search for evidence is expensive.
     has_failed: bool,
-    /// The time after the heal since which a liveness property holds.
-    met_since: Option<Duration>,
+    /// The time after the heal at which a liveness property has first held.
+    met_at: Option<Duration>,
 }
 
 impl Inspection {
@@ -114,15 +114,20 @@ impl Inspection {
 
     /// Judges the liveness properties. They cannot hold while a healed node is down, because an empty cluster agrees on everything.
     pub(crate) fn follow(&mut self, healed: Option<&[Running<'_>]>, since_heal: Duration) {
-        for (property, results) in self.each_mut().filter(|(property, _)| property.within.is_some()) {
-            let holds = healed.is_some_and(|nodes| property.denial(nodes).is_none());
+        for (property, results) in
+            self.each_mut().filter(|(it, results)| it.within.is_some() && results.met_at.is_none())
+        {
             results.evaluated = 1;
-            results.met_since = results.met_since.or(Some(since_heal)).filter(|_| holds);
+            results.met_at = healed.is_some_and(|nodes| property.denial(nodes).is_none()).then_some(since_heal);
         }
     }
 
+    pub(crate) fn demands_progress(&self) -> bool {
+        self.demands().next().is_some()
+    }
+
     pub(crate) fn met(&self) -> bool {
-        self.demands().all(|(_, _, met_since)| met_since.is_some())
+        self.demands().all(|(_, _, met_at)| met_at.is_some())
     }
 
     pub(crate) fn bounds(&self, bounds: &mut Vec<Duration>) {
@@ -130,7 +135,7 @@ impl Inspection {
     }
 
     pub(crate) fn overdue(&self, healed: Option<&[Running<'_>]>, since_heal: Duration, found: &mut Vec<Finding>) {
-        let unmet = self.demands().filter(|(_, bound, met_since)| since_heal >= *bound && met_since.is_none());
+        let unmet = self.demands().filter(|(_, bound, met_at)| since_heal >= *bound && met_at.is_none());
         found.extend(unmet.map(|(property, bound, _)| {
             healed.and_then(|nodes| Some(property.finding(nodes, &property.denial(nodes)?))).unwrap_or_else(|| {
                 let explanation = format!("the healed nodes did not all run within {bound:?} of the heal");
@@ -140,8 +145,8 @@ impl Inspection {
     }
 
     pub(crate) fn recoveries(&self, recoveries: &mut Vec<Recovery>) {
-        recoveries.extend(self.demands().filter_map(|(property, bound, met_since)| {
-            Some(Recovery { property: property.name, took: met_since?.min(bound), bound })
+        recoveries.extend(self.demands().filter_map(|(property, bound, met_at)| {
+            Some(Recovery { property: property.name, took: met_at?.min(bound), bound })
         }));
     }
 
@@ -154,9 +159,9 @@ impl Inspection {
         }));
     }
 
-    /// Returns the liveness properties, each with its bound and the time since which it holds.
+    /// Returns the liveness properties, each with its bound and the time at which it has held.
     fn demands(&self) -> impl Iterator<Item = (&NodeProperty, Duration, Option<Duration>)> {
-        self.each().filter_map(|(property, results)| Some((property, property.within?, results.met_since)))
+        self.each().filter_map(|(property, results)| Some((property, property.within?, results.met_at)))
     }
 
     fn each(&self) -> impl Iterator<Item = (&NodeProperty, &Results)> {

@@ -1,6 +1,7 @@
 //! The short form of a process.
 
 use std::fmt::{self, Debug};
+use std::mem;
 use std::time::Duration;
 
 use super::host::ActorState;
@@ -141,14 +142,17 @@ impl<A: Actor> ActorIo<'_, A> {
     #[track_caller]
     pub fn append(&mut self, record: &[u8]) {
         assert!(!record.is_empty(), "a record has at least one byte");
-        self.io.host.actor.unsynced = Some(with_journal(&mut self.io, |journal, io| journal.append(record, io)));
+        let mut journal = mem::take(&mut self.io.host.actor.journal);
+        journal.append(record, &mut self.io);
+        (self.io.host.actor.journal, self.io.host.actor.is_dirty) = (journal, true);
     }
 
-    /// Makes the log durable. All later messages and facts wait for that, as they would behind a call of `fsync`.
+    /// Makes the log durable, and blocks as `fsync` does: all later messages, facts and inputs wait for the disk.
     pub fn sync(&mut self) {
-        let Some(record) = self.io.host.actor.unsynced.take() else { return };
-        self.io.host.actor.barrier = Some(record);
-        with_journal(&mut self.io, |journal, io| journal.sync(io));
+        let actor = &mut self.io.host.actor;
+        if let Some(file) = actor.journal.file.filter(|_| mem::take(&mut actor.is_dirty)) {
+            self.io.host.actor.barrier = Some(self.io.sync(file));
+        }
     }
 
     /// The monotonic clock: 0 at each boot.
@@ -223,25 +227,9 @@ impl<A: Actor> Process for A {
         }
     }
 
-    fn on_disk(&mut self, request: Request, result: Result<(), DiskError>, io: &mut Io<'_, Self::Protocol>) {
-        match result {
-            Ok(()) => with_journal(io, |journal, io| journal.synced(request, io)),
-            Err(error) => io.stop(format_args!("cannot write its log: {error}")),
+    fn on_disk(&mut self, _: Request, result: Result<(), DiskError>, io: &mut Io<'_, Self::Protocol>) {
+        if let Err(error) = result {
+            io.stop(format_args!("cannot write its log: {error}"));
         }
     }
-}
-
-/// Lends the journal, which the `Io` holds, together with that `Io`.
-fn with_journal<'a, M, F, T>(
-    io: &mut Io<'a, PlainProtocol<M, F>>,
-    work: impl FnOnce(&mut Journal, &mut Io<'a, PlainProtocol<M, F>>) -> T,
-) -> T
-where
-    M: Clone + Debug + Send + 'static,
-    F: Fact,
-{
-    let mut journal = std::mem::take(&mut io.host.actor.journal);
-    let result = work(&mut journal, io);
-    io.host.actor.journal = journal;
-    result
 }

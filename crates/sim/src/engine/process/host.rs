@@ -70,10 +70,12 @@ pub(crate) struct HostState {
 pub(crate) struct ActorState {
     pub(crate) timer: Option<Time>,
     pub(super) journal: Journal,
-    /// The last record, unless a sync has followed it.
-    pub(super) unsynced: Option<Request>,
-    /// The last record before the last sync. Messages and facts wait for it.
-    pub(super) barrier: Option<Request>,
+    /// Whether no sync has followed the last record.
+    pub(super) is_dirty: bool,
+    /// The last sync, until it ends. The later messages and facts of its call wait for it.
+    pub(crate) barrier: Option<Request>,
+    /// Whether that sync has begun. The actor takes no input then.
+    pub(crate) is_blocked: bool,
 }
 
 /// A fault that the kernel of a hosted program carries out.

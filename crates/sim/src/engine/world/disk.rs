@@ -10,7 +10,9 @@ use crate::engine::process::{FileEffect, HostState};
 use crate::engine::tickets::Ticket;
 use crate::event::{DiskEvent, Event, NameChange};
 use crate::judge::survival::Service;
-use crate::vocabulary::{Address, Chance, DiskError, Domain, Mixer, Request, below, content_hash, exponential, mix};
+use crate::vocabulary::{
+    Address, Chance, DiskError, Domain, Mixer, Request, Time, below, content_hash, exponential, mix,
+};
 
 /// The chances of faults in disk requests.
 #[derive(Clone, Copy)]
@@ -192,6 +194,17 @@ impl State {
         let takes_ns = completes.as_nanos() - self.now().as_nanos();
         self.emit_plain(slot, Event::Disk(DiskEvent::Syncing { request, takes_ns, is_delayed: delay.is_some() }));
         self.schedule(completes, Due::Synced(slot as u16, request));
+        if self.hosts[slot].state.actor.barrier == Some(request) {
+            self.set_blocked(slot, true);
+        }
+    }
+
+    /// Lets an actor wait for its sync, or go on. It would otherwise judge a lease by the time before a stall, and act after it.
+    fn set_blocked(&mut self, slot: Slot, is_blocked: bool) {
+        self.hosts[slot].busy_until = if is_blocked { Time::MAX } else { self.now() };
+        self.hosts[slot].state.actor.is_blocked = is_blocked;
+        self.renew_deadline(slot);
+        self.queue_ready(slot);
     }
 
     /// Syncs the files that a boot has found.
@@ -275,7 +288,13 @@ impl dyn Shell {
         if host.state.incarnation != request.incarnation || host.service == Service::Down {
             return;
         }
-        let input = Input::Disk(request, result);
+        if host.state.actor.barrier == Some(request) {
+            // After a failure the barrier stays, and drops all that the actor does until it learns of it.
+            self.hosts[slot].state.actor.barrier.take_if(|_| result.is_ok());
+            self.set_blocked(slot, false);
+        }
+        let (state, input) = (self.state(), Input::Disk(request, result));
+        let host = &state.hosts[slot];
         if host.service == Service::Up && host.busy_until <= state.now() && host.inbox.is_empty() {
             self.call(slot, input);
         } else {

@@ -193,6 +193,7 @@ impl dyn Shell {
         host.wanted = Time::MAX;
         host.service = Service::Down;
         host.state.is_suspended = false;
+        host.state.actor.is_blocked = false;
         host.state.role = None;
         host.failed_requests = 0;
         host.has_lost_child = false;

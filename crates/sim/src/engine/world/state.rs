@@ -363,7 +363,7 @@ impl Host {
     /// Whether the process runs, or its kernel acts for it.
     #[inline]
     pub(super) fn takes_input(&self) -> bool {
-        self.service == Service::Up || self.state.is_suspended
+        (self.service == Service::Up || self.state.is_suspended) && !self.state.actor.is_blocked
     }
 
     /// The time at which the process can handle its deadline; never before `now`.

@@ -268,7 +268,7 @@ impl dyn Shell {
             Some(core) => core.clone(),
             None => self.heal_core(&self.damage(), draw),
         };
-        let core = self.with_all_until_set_up(core);
+        let core = self.with_all_if_needed(core);
         self.phase = Phase::Healing;
         self.armed = ByName::default();
         self.aims = Aims::default();
@@ -296,11 +296,15 @@ impl dyn Shell {
         self.schedule_demands();
     }
 
-    /// Adds all sound nodes to a core, if a cold start has not brought the cluster into service yet. A majority keeps a cluster running, but
-    /// cannot always create it: a stream with three replicas needs three nodes.
-    fn with_all_until_set_up(&self, mut core: Vec<NodeId>) -> Vec<NodeId> {
+    /// Adds all sound nodes to a core in two cases.
+    ///
+    /// 1. A cold start has not brought the cluster into service yet. A majority keeps a cluster running, but cannot always create it: a
+    ///    stream with three replicas needs three nodes.
+    /// 2. A closure demands progress. It could not tell a node that stays cut off from a sound leader outside of the core.
+    fn with_all_if_needed(&self, mut core: Vec<NodeId>) -> Vec<NodeId> {
         let settings = self.case.settings;
-        if settings.has_verdict_rules && settings.warm_up.is_none() && self.readiness() != WarmUp::Complete {
+        let is_cold = settings.has_verdict_rules && settings.warm_up.is_none() && self.readiness() != WarmUp::Complete;
+        if is_cold || self.inspection.as_ref().is_some_and(|inspection| inspection.demands_progress()) {
             core.extend(self.damage().nodes.iter().filter(|node| node.is_able()).map(|node| node.id));
             core.sort_unstable();
             core.dedup();

@@ -77,7 +77,7 @@ impl Calls {
             self.remarks.insert(attempt.start, format!("connection {number} of {count} in call {name}"));
         }
         for attempt in attempts.iter().filter(|attempt| !attempt.is_connection) {
-            let remark = |silence_ns| format!("call {name} tries again after {}", Span(silence_ns));
+            let remark = |silence_ns| format!("call {name} sends again after {}", Span(silence_ns));
             self.remarks.extend(attempt.silence_ns.map(|silence_ns| (attempt.start, remark(silence_ns))));
         }
         self.starts.push([call.invoked].into_iter().chain(call.answered).collect());

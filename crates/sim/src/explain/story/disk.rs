@@ -112,7 +112,11 @@ pub(super) fn fate(events: &Events, write: u64) -> Option<String> {
         match record.what {
             _ if record.node != node => {}
             Event::Disk(DiskEvent::Synced { request: sync }) if covers(sync, request) => {
-                return Some(format!("durable at {}", record.time));
+                // A disk can lie, so the write need not be durable.
+                return Some(format!("synced at {}", record.time));
+            }
+            Event::Disk(DiskEvent::Failed { request: failed, .. }) if failed == request || covers(failed, request) => {
+                return Some(format!("failed at {}", record.time));
             }
             Event::Process(ProcessEvent::Died(Death::Machine { .. })) => {
                 return Some(format!("not synced before the crash at {}", record.time));

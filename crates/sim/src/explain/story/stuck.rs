@@ -54,7 +54,7 @@ pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> (Vec<Draft>, 
             last.map(|(ordinal, record)| Draft::of(ordinal, record, Rank::Evidence, 0, phrase(&events, ordinal))),
         );
     } else if let Some((ordinal, record)) = events.of(violation.event).next() {
-        let text = phrase_text(None, &abridged_error(&violation.explanation));
+        let text = phrase_text(None, &abridged_error(violation.explanation.lines().next().unwrap_or_default()));
         drafts.push(Draft::of(ordinal, record, Rank::Evidence, 0, text));
     }
     sort(&mut drafts, |one, other| (one.line.record, one.rank).cmp(&(other.line.record, other.rank)));
