@@ -43,8 +43,10 @@ fn commands_of_the_election_print_the_documented_output() {
     let folder = Folder::empty("election");
     let steps = steps::steps(ELECTION);
     assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
-    steps.iter().for_each(|step| folder.follow(step));
-    assert!(read(&folder.path.join("tests/election.rs")).lines().count() <= 60);
+    let (flawed, fix) = steps.split_at(steps.iter().position(Step::fails).expect("a command fails") + 1);
+    flawed.iter().for_each(|step| folder.follow(step));
+    assert!(read(&folder.path.join("tests/election.rs")).lines().count() <= 60, "the test that finds the bug is short");
+    fix.iter().for_each(|step| folder.follow(step));
 
     let readme = read(&root().join("README.md"));
     let test =
