@@ -270,7 +270,7 @@ fn mistake_gets_one_line_with_its_key() {
         ("depends_on: [b]", "expected one of the active services"),
         ("env_file: none", "there is no file"),
         ("volumes: [v:/v]", "does not declare \"v\""),
-        ("volumes: [v:/v]\nvolumes: { v: { external: true } }", "line 5: volumes.v.external"),
+        ("secrets: [s]\nsecrets: { s: { external: true } }", "line 5: secrets.s.external"),
         ("volumes: [{ type: bind, source: none, target: /v }]", "No such file"),
         ("volumes: [./own.sock:/s]", "a run cannot use"),
         (

@@ -107,7 +107,7 @@ impl Definition {
         let (image, build) = (keys.take("image"), keys.take("build"));
         let has_build = !build.is_null();
         let built = has_build.then(|| format!("{}-{name}", variables.get(PROJECT).unwrap_or_default()));
-        let attachment = networks.attach(name, &mut keys)?;
+        let attachment = networks.attach(name, &mut keys, variables.inputs)?;
         let labels = [keys.take("labels").pairs(&['='])?, keys.take("annotations").pairs(&['='])?].concat();
         let image = match (image.optional_text()?, built) {
             (Some(name), _) => Located::new(&image.at, name),

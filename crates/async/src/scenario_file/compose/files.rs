@@ -127,7 +127,7 @@ fn mounted(
                     None => layer.folder(0o755, [0; 2]),
                 }
             }
-            Source::Tmpfs { permissions, owner } => layer.folder(*permissions, *owner),
+            Source::Tmpfs { permissions, owner, .. } => layer.folder(*permissions, *owner),
             Source::Text { text, permissions, owner } => Entry { owner: *owner, ..layer.text(text, *permissions) },
         };
         layer.mount(target, entry).map_err(|error| at.refuse(error))?;

@@ -37,9 +37,11 @@ pub(super) enum Source {
         name: Option<String>,
         copies: bool,
     },
+    /// `volume` is the name of a volume that the driver `local` keeps in memory.
     Tmpfs {
         permissions: u32,
         owner: [u32; 2],
+        volume: Option<String>,
     },
     Text {
         text: String,
@@ -95,7 +97,9 @@ impl Declarations {
             [path, target] | [path, target, _] if path.starts_with(['.', '/', '~']) => {
                 (bind(path, true, &node.at, variables)?, target)
             }
-            [name, target] | [name, target, _] => (self.volume(Some(name), !has("nocopy"), &node.at)?, target),
+            [name, target] | [name, target, _] => {
+                (self.volume(Some(name), !has("nocopy"), &node.at, variables)?, target)
+            }
             _ => return Err(node.at.unexpected(&text, "SOURCE:TARGET[:OPTIONS]")),
         };
         Ok(Mount::short(&node.at, source, target, has("ro")))
@@ -114,10 +118,12 @@ impl Declarations {
                 variables,
             )?,
             "volume" => {
-                self.volume(source.optional_text()?.as_deref(), !options.take("nocopy").is_on()?, &source.at)?
+                let copies = !options.take("nocopy").is_on()?;
+                self.volume(source.optional_text()?.as_deref(), copies, &source.at, variables)?
             }
             "tmpfs" => {
-                Source::Tmpfs { permissions: permissions(&options.take("mode"))?.unwrap_or(0o1777), owner: [0; 2] }
+                let permissions = permissions(&options.take("mode"))?.unwrap_or(0o1777);
+                Source::Tmpfs { permissions, owner: [0; 2], volume: None }
             }
             _ => return Err(kind.at.expected("bind, volume or tmpfs")),
         };
@@ -125,22 +131,42 @@ impl Declarations {
         let (source, target) = (Located::new(&source.at, value), keys.take("target"));
         let mount =
             Mount { source, target: target.text()?, at: target.at, is_read_only: keys.take("read_only").is_on()? };
-        keys.finish("consistency").and(Ok(mount))
+        // Docker ignores the options of the other types. For `data:/data:Z`, `docker compose config` writes `bind`.
+        keys.finish("bind consistency tmpfs volume").and(Ok(mount))
     }
 
-    fn volume(&self, name: Option<&str>, copies: bool, at: &Position) -> Result<Source, Mistake> {
-        let Some(name) = name else { return Ok(Source::Volume { name: None, copies }) };
-        let mut keys = declared(name, &self.volumes, at)?;
+    fn volume(
+        &self,
+        name: Option<&str>,
+        copies: bool,
+        at: &Position,
+        variables: &mut Variables<'_>,
+    ) -> Result<Source, Mistake> {
+        let Some(key) = name else { return Ok(Source::Volume { name: None, copies }) };
+        let mut keys = declared(key, &self.volumes, at)?;
+        if is_external(&keys.take("external")) {
+            variables.inputs.warn(format!("the external volume {key} begins without the data that Docker has for it"));
+        }
         keys.take("driver").read("the driver `local`", |driver| (driver == "local").then_some(()))?;
-        let name = keys.take("name").optional_text()?.unwrap_or(name.to_owned());
-        keys.finish("labels").and(Ok(Source::Volume { name: Some(name), copies }))
+        let name = keys.take("name").optional_text()?.unwrap_or(key.to_owned());
+        let options = keys.take("driver_opts");
+        keys.finish("labels")?;
+        let (at, mut options) = (options.at.clone(), options.keys()?);
+        match options.take("type").optional_text()?.as_deref() {
+            None => options.finish("").and(Ok(Source::Volume { name: Some(name), copies })),
+            Some("tmpfs") => Ok(tmpfs_with(&options.take("o").optional_text()?.unwrap_or_default(), Some(name))),
+            Some(_) => Err(at.refuse(Problem::UnsupportedKey)),
+        }
     }
 }
 
 fn declared(name: &str, all: &BTreeMap<String, Node>, at: &Position) -> Result<Keys, Mistake> {
-    let mut keys = all.get(name).ok_or_else(|| at.refuse(Problem::Undeclared(name.to_owned())))?.clone().keys()?;
-    let external = keys.take("external");
-    if external.is_on() == Ok(false) { Ok(keys) } else { Err(external.at.refuse(Problem::External)) }
+    all.get(name).ok_or_else(|| at.refuse(Problem::Undeclared(name.to_owned())))?.clone().keys()
+}
+
+/// An old form has a mapping with the name.
+fn is_external(node: &Node) -> bool {
+    node.is_on() != Ok(false)
 }
 
 fn bind(path: &str, may_be_missing: bool, at: &Position, variables: &mut Variables<'_>) -> Result<Source, Mistake> {
@@ -165,12 +191,17 @@ fn bind(path: &str, may_be_missing: bool, at: &Position, variables: &mut Variabl
 fn tmpfs(node: &Node) -> Result<Mount, Mistake> {
     let text = node.text()?;
     let (target, options) = text.split_once(':').unwrap_or((&text, ""));
+    let is_read_only = options.split(',').any(|option| option == "ro");
+    Ok(Mount::short(&node.at, tmpfs_with(options, None), target, is_read_only))
+}
+
+/// Reads options such as `mode=750,uid=7`.
+fn tmpfs_with(options: &str, volume: Option<String>) -> Source {
     let number =
         |key, radix| options.split(',').find_map(|option| u32::from_str_radix(option.strip_prefix(key)?, radix).ok());
     let (permissions, owner) =
         (number("mode=", 8).unwrap_or(0o1777) & 0o7777, ["uid=", "gid="].map(|key| number(key, 10).unwrap_or(0)));
-    let is_read_only = options.split(',').any(|option| option == "ro");
-    Ok(Mount::short(&node.at, Source::Tmpfs { permissions, owner }, target, is_read_only))
+    Source::Tmpfs { permissions, owner, volume }
 }
 
 /// Reads a config or a secret. As in Docker, its mode and owner do not apply to a real file.
@@ -183,6 +214,10 @@ fn file(
     let mut keys = node.keys_or("source")?;
     let (name, target) = (keys.take("source"), keys.take("target"));
     let mut declared = declared(&name.text()?, all, &name.at)?;
+    let external = declared.take("external");
+    if is_external(&external) {
+        return Err(external.at.refuse(Problem::External));
+    }
     let place = if target.is_null() { name } else { target };
     let target = absolute(folder, &place.text()?);
     let owner = [keys.take("uid").number()?.unwrap_or(0), keys.take("gid").number()?.unwrap_or(0)];

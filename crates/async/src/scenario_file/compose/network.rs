@@ -1,7 +1,7 @@
 //! The names and addresses of services. All are on one simulated network, and the networks of the file decide which names resolve.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -9,6 +9,7 @@ use sim::NodeId;
 
 use super::mapping::Keys;
 use crate::launch::layout::{Hosts, Layout};
+use crate::scenario_file::inputs::Inputs;
 use crate::scenario_file::keys::table::Located;
 use crate::scenario_file::keys::tree::Node;
 use crate::scenario_file::mistake::{Mistake, Position, Problem};
@@ -56,7 +57,7 @@ impl Networks {
         Ok(Networks(networks))
     }
 
-    pub(super) fn attach(&self, name: &str, service: &mut Keys) -> Result<Attachment, Mistake> {
+    pub(super) fn attach(&self, name: &str, service: &mut Keys, inputs: &mut Inputs) -> Result<Attachment, Mistake> {
         let hostname = service.take("hostname").unless_empty().read(NAME, host_name)?;
         let own = [
             Some(name.to_owned()),
@@ -100,10 +101,13 @@ impl Networks {
         let mut extra_hosts = Vec::new();
         for (name, node) in service.take("extra_hosts").pairs(&['=', ':'])? {
             let name = host_name(&name).ok_or_else(|| node.at.expected(NAME))?;
-            extra_hosts.extend(
-                node.read("an IPv4 address", |text| text.parse().ok().or((text == "host-gateway").then_some(GATEWAY)))?
-                    .map(|address| (name, address)),
-            );
+            for node in node.one_or_more() {
+                match node.read("an IP address", extra_address)? {
+                    Some(IpAddr::V4(address)) => extra_hosts.push((name.clone(), address)),
+                    Some(IpAddr::V6(_)) => inputs.warn(format!("{}: {name} does not get its IPv6 address", node.at)),
+                    None => {}
+                }
+            }
         }
         Ok(Attachment { at, hostname, address, names, links, extra_hosts })
     }
@@ -166,6 +170,10 @@ impl Networks {
 pub(super) fn host_name(text: &str) -> Option<String> {
     let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
     (is_plain && (1..=63).contains(&text.len())).then(|| text.to_owned())
+}
+
+fn extra_address(text: &str) -> Option<IpAddr> {
+    if text == "host-gateway" { Some(GATEWAY.into()) } else { text.trim_matches(['[', ']']).parse().ok() }
 }
 
 fn is_unicast(address: &Ipv4Addr) -> bool {

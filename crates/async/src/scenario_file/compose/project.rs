@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::definition::{Condition, Definition, refuse_other_files};
-use super::mounts::{Declarations, absolute};
+use super::mounts::{Declarations, Source, absolute};
 use super::network::{Networks, host_name};
 use super::variables::{PROJECT, Variables};
 use super::yaml;
@@ -53,6 +53,7 @@ impl Project {
                 return Err(dependency.at.unexpected(name, format!("one of the active services {names:?}")));
             }
         }
+        refuse_shared_tmpfs(&services)?;
         Ok(Project { at, order: start_order(&services)?, services, networks, settings: settings.keys()?.rest() })
     }
 
@@ -87,6 +88,20 @@ impl Project {
         }
         Ok(())
     }
+}
+
+/// Each mount of a `tmpfs` has a content of its own.
+fn refuse_shared_tmpfs(services: &BTreeMap<String, Definition>) -> Result<(), Mistake> {
+    let mut names = BTreeSet::new();
+    for service in services.values() {
+        for mount in &service.mounts {
+            if let Source::Tmpfs { volume: Some(name), .. } = &*mount.source {
+                let expected = format_args!("one container for the volume {name:?}, because it is a tmpfs");
+                mount.at.require(service.replicas == 1 && names.insert(name), expected)?;
+            }
+        }
+    }
+    Ok(())
 }
 
 /// The other values of the file can refer to it.
