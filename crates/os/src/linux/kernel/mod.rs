@@ -296,7 +296,11 @@ impl Kernel {
         }
 
         while let Some((object, events)) = self.machine.base.woken.pop_front() {
-            self.machine.notify_watchers(object, events);
+            let sleeps = |epoll| {
+                let mut processes = once(&self.process).chain(&self.others);
+                processes.any(|process| process.threads.any_waits(|wait| wait.on == Awaited::Object(epoll)))
+            };
+            self.machine.notify_watchers(object, events, sleeps);
             self.signal_owner(object, events);
             once(&mut self.process).chain(&mut self.others).for_each(|process| process.threads.wake_for(object));
         }

@@ -155,6 +155,37 @@ static void proc_opens_a_deleted_file_but_no_socket(void) {
     FAILS(open(path_of(999), O_RDONLY), ENOENT);
 }
 
+// Starts a process that ends at its first event. Returns when it sleeps in `epoll_wait`.
+static pid_t watch(struct ends pipe, int flags) {
+    struct ends ready = new_pipe(0);
+    pid_t pid = CHILD({
+        int epoll = epoll_create1(0);
+        struct epoll_event event = {.events = EPOLLIN | flags};
+        close(pipe.writer);
+        WORKS(epoll_ctl(epoll, EPOLL_CTL_ADD, pipe.reader, &event));
+        notify(ready);
+        EQUALS(epoll_wait(epoll, &event, 1, -1), 1);
+        _exit(event.events);
+    });
+    await(ready);
+    while (*field(format("/proc/%d/status", pid), "State") != 'S') settle();
+    return pid;
+}
+
+static void data_wakes_the_oldest_exclusive_watcher_and_a_hangup_wakes_all(void) {
+    struct ends pipe = new_pipe(0);
+    pid_t first = watch(pipe, EPOLLEXCLUSIVE), second = watch(pipe, EPOLLEXCLUSIVE);
+    pid_t third = watch(pipe, EPOLLEXCLUSIVE), ordinary = watch(pipe, 0);
+    notify(pipe);
+    EXITS(ordinary, EPOLLIN);
+    EXITS(first, EPOLLIN);
+    settle();
+    await(pipe);
+    close(pipe.writer);
+    EXITS(second, EPOLLHUP);
+    EXITS(third, EPOLLHUP);
+}
+
 int main(int count, char **arguments) {
     begin();
     RUN(a_named_pipe_is_a_file_without_a_size);
@@ -167,5 +198,6 @@ int main(int count, char **arguments) {
     RUN(small_writes_of_several_processes_do_not_mix);
     RUN(proc_opens_either_end_of_a_pipe_anew);
     RUN(proc_opens_a_deleted_file_but_no_socket);
+    RUN(data_wakes_the_oldest_exclusive_watcher_and_a_hangup_wakes_all);
     return finish(count, arguments);
 }

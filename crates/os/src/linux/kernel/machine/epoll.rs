@@ -13,7 +13,6 @@ use crate::linux::kernel::error::{EEXIST, EINVAL, ELOOP, ENOENT, EPERM, Error};
 
 const ONCE: u32 = libc::EPOLLONESHOT as u32;
 const EDGE: u32 = libc::EPOLLET as u32;
-/// Linux may wake more than one instance in spite of this flag, and this kernel wakes all.
 const EXCLUSIVE: u32 = libc::EPOLLEXCLUSIVE as u32;
 const MODES: u32 = ONCE | EDGE | EXCLUSIVE | libc::EPOLLWAKEUP as u32;
 const WITH_EXCLUSIVE: u32 = (libc::EPOLLIN | libc::EPOLLOUT) as u32 | BROKEN | CLOSED | MODES & !ONCE;
@@ -84,7 +83,8 @@ impl Machine {
             (EPOLL_CTL_MOD | EPOLL_CTL_DEL, None) => return Err(ENOENT),
             (EPOLL_CTL_ADD, None) => {
                 epoll.interests.insert(key, Interest { event, is_queued: false });
-                self.object_mut(watched).watchers.push((id, key));
+                let watchers = &mut self.object_mut(watched).watchers;
+                watchers.insert(if events & EXCLUSIVE == 0 { watchers.len() } else { 0 }, (id, key));
             }
             (EPOLL_CTL_MOD, Some(interest)) if interest.event.0 & EXCLUSIVE == 0 => interest.event = event,
             (EPOLL_CTL_DEL, Some(_)) => {
@@ -115,12 +115,25 @@ impl Machine {
         all.into_iter().for_each(|(epoll, key)| self.forget_interest(epoll, key));
     }
 
-    /// Tells the instances that watch an object of its change, the newest first.
-    pub fn notify_watchers(&mut self, id: Id, events: u32) {
+    /// Tells the instances that watch an object of its change: the ordinary ones from the newest, then the exclusive ones from the oldest.
+    ///
+    /// New data or room stops at the first exclusive instance in which a thread `sleeps`. A hangup or an error reaches all.
+    pub fn notify_watchers(&mut self, id: Id, events: u32, sleeps: impl Fn(Id) -> bool) {
         // A socket can change after its last descriptor is closed.
         for index in (0..self.objects.get(&id).map_or(0, |object| object.watchers.len())).rev() {
             let (epoll, key) = self.object(id).watchers[index];
+            let instance = self.epoll(epoll).expect("only an instance has interests");
+            let wanted = instance.interests[&key].event.0;
+            // With a queued interest, the thread is about to wake for an earlier event.
+            let is_last = wanted & EXCLUSIVE != 0
+                && wanted & events & !MODES != 0
+                && events & (BROKEN | CLOSED) == 0
+                && instance.ready.is_empty()
+                && sleeps(epoll);
             self.enqueue(epoll, key, events);
+            if is_last {
+                break;
+            }
         }
     }
 
