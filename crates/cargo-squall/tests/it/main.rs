@@ -23,6 +23,7 @@ mod operator;
 mod output;
 mod pauses;
 mod plans;
+mod privileges;
 mod processes;
 mod promises;
 mod recovery;

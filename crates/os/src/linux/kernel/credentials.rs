@@ -78,10 +78,11 @@ pub struct Credentials {
 }
 
 impl Credentials {
-    /// Returns those of a first process.
+    /// Returns those of a first process. As in Docker, each user has the bounding set of root, for programs such as `sudo`.
     pub fn of(Owner { user, group }: Owner) -> Credentials {
         let set = if user == 0 { OF_ROOT } else { 0 };
-        let capabilities = Capabilities { effective: set, permitted: set, bounding: set, ..Capabilities::default() };
+        let capabilities =
+            Capabilities { effective: set, permitted: set, bounding: OF_ROOT, ..Capabilities::default() };
         Credentials { user: Ids::all(user), group: Ids::all(group), groups: Vec::new(), capabilities, secure_bits: 0 }
     }
 
