@@ -43,6 +43,8 @@ pub enum Access {
     Changed(String),
     /// It has created this file in a folder through which a real one can show.
     Created(String),
+    /// It has started this program by its name, as after a search in `PATH`.
+    Started(String),
 }
 
 /// Returns the real path of a node's path in [`SCENARIO_TOP`], if the scenario is in this folder.

@@ -25,6 +25,8 @@ pub(crate) enum OutputEvent<'a> {
     Output(&'a Output),
     /// The path of a write beside real files, and whether its folder has the data of this machine.
     Write(&'a str, bool),
+    /// An explanation of its last output, or of its end.
+    Hint(&'a str),
 }
 
 impl OutputListener {

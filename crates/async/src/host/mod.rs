@@ -14,6 +14,7 @@
 //! | `disk` | the files of a program on the disk of the engine |
 //! | `breakpoints` | the breakpoints of an executable, and the spin loops that a case learns |
 //! | `real_files` | what executables read and write of the real files |
+//! | `search_path` | the hints for a script that misses the `PATH` of its user |
 //! | `choices` | the choices of the simulated Linux, as knobs |
 //! | `threads` | the schedule of a program's threads |
 //! | `contacts` | counts whether clients reach the nodes |
@@ -34,6 +35,7 @@ mod obstacles;
 pub(crate) mod points;
 pub(crate) mod real_files;
 mod retransmissions;
+mod search_path;
 pub(crate) mod supervisor;
 mod threads;
 mod transport;
@@ -43,6 +45,7 @@ use std::sync::Arc;
 
 use os::Ended;
 use os::disk::{DiskOutput, Mount};
+use os::inputs::Access;
 use os::message::{Boot, Exit, Input, JobId, JobOutput, Output, Panic, Pause, Subject, killed_by, signal_text};
 use sim::internal::labels::CHILD_NOTE;
 use sim::internal::set_unserved;
@@ -56,6 +59,7 @@ use self::exit::{Ending, ExitPolicy};
 use self::listener::{OutputEvent, OutputListener};
 use self::points::Points;
 use self::retransmissions::Retransmissions;
+use self::search_path::SearchPath;
 use self::supervisor::{Order, Supervision};
 use self::transport::{Transport, encode, is_healed, until_heal_ns};
 use crate::checks::assertions::pass_goal;
@@ -87,6 +91,8 @@ pub struct Hosted {
     printed: Printed,
     /// Only an executable has one.
     scanner: Option<Scanner>,
+    /// Only an executable without an image has one, in a run that somebody reads.
+    search_path: Option<SearchPath>,
     assertions: assertions::Reader,
     /// It ends with the program.
     supervision: Option<Supervision>,
@@ -241,6 +247,7 @@ impl Hosted {
         choices::decide_failed_pages(io);
         io.set_finished(false);
         io.set_spared(supervisor.as_ref().is_some_and(|supervisor| supervisor.is_spared()));
+        let is_watched = sim::takes_notes() || io.context().get::<OutputListener>().is_some();
         let mut hosted = Hosted {
             own: io.id(),
             addresses,
@@ -250,6 +257,7 @@ impl Hosted {
             disk: Disk::default(),
             printed: Printed::default(),
             scanner: is_executable.then(Scanner::default),
+            search_path: (is_executable && container.image.is_none() && is_watched).then(SearchPath::default),
             assertions: assertions::Reader::new(choices::has_verdict_rules(io)),
             supervision: supervisor.map(Supervision::new),
             contacts,
@@ -335,6 +343,7 @@ impl Hosted {
         self.printed.last_read.take_if(|_| ending == Ending::Planned);
         self.printed.finish(io);
         if matches!(ending, Ending::Failed | Ending::Undeclared) {
+            self.give_hints(self.search_path.iter().flat_map(SearchPath::explain_failure).collect(), io);
             first_start::on_failure(io);
         }
         self.exit_policy.stop(exit, ending, io);
@@ -370,7 +379,12 @@ impl Hosted {
         if let Some(struck) = pause.struck {
             choices::count(struck, io);
         }
-        pause.accesses.into_iter().for_each(|access| real_files::take(access, io));
+        for access in pause.accesses {
+            match (access, &mut self.search_path) {
+                (Access::Started(path), Some(search_path)) => search_path.on_start(path),
+                (access, _) => real_files::take(access, io),
+            }
+        }
         // At its first boot, a program can read only what it has just written.
         self.printed.last_read = pause.last_read.filter(|_| io.incarnation() > 1);
         threads::count(pause.switch_count, &pause.switches, io);
@@ -445,6 +459,7 @@ impl Hosted {
             }
             Output::Print(stream, text) => {
                 self.printed.print(&text, io);
+                self.explain_missing(&text, io);
                 self.scanner.iter_mut().for_each(|scanner| scanner.hear(stream, &text, io.now()));
                 // A supervisor could take a line of the report for a bad answer, and end the run first.
                 if self.report().is_none() {
@@ -504,8 +519,23 @@ impl Hosted {
         }
     }
 
+    fn explain_missing(&mut self, text: &[u8], io: &mut Io<'_, Vocabulary>) {
+        let hints = self.search_path.as_mut().map(|search_path| search_path.hear(text));
+        self.give_hints(hints.unwrap_or_default(), io);
+    }
+
+    fn give_hints(&mut self, hints: Vec<String>, io: &mut Io<'_, Vocabulary>) {
+        for hint in hints {
+            self.show(OutputEvent::Hint(&hint), io);
+            self.printed.note(format!("sim: {hint}"), io);
+        }
+    }
+
     /// The exit code of a job would explain less than its sanitizer's report, so the supervisor learns no more of such a job.
     fn hear_job(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
+        if let JobOutput::Print(_, text) = output {
+            self.explain_missing(text, io);
+        }
         if !self.scanner.as_mut().is_some_and(|scanner| scanner.hear_job(job, output, io.now())) {
             self.supervision.iter_mut().for_each(|it| it.supervisor.on_job(job, output, io));
         } else if let JobOutput::Print(_, text) = output {

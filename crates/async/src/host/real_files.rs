@@ -61,6 +61,7 @@ pub(super) fn take(access: Access, io: &Io<'_, Vocabulary>) {
         Access::Read(path) => return RealInputs::add(path),
         Access::Changed(path) => (path, false),
         Access::Created(path) => (path, true),
+        Access::Started(_) => return,
     };
     let (Some(watch), Some((folder, _))) = (io.context().get::<Watch>(), path.rsplit_once('/')) else { return };
     let is_below = |above: &str| Path::new(folder).starts_with(above);

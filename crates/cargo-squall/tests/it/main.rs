@@ -32,6 +32,7 @@ mod reports;
 mod sanitizers;
 mod scenarios;
 mod schema;
+mod search_path;
 mod starts;
 mod sweep;
 mod templates;

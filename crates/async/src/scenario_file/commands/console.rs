@@ -136,6 +136,7 @@ impl Console {
                     &format!("writes among real files, at {path:?}: hide that folder with the key `folders`"),
                 );
             }
+            OutputEvent::Hint(hint) => self.print(id, time, '-', hint),
             OutputEvent::Output(_) | OutputEvent::Write(..) => {}
         }
         if self.is_closed {

@@ -94,7 +94,7 @@ impl Survey {
                 let rule = if exit.code == 0 { "must stay in the foreground, but " } else { "" };
                 self.failure = Some(format!("{rule}{}", exit.reason));
             }
-            OutputEvent::Output(_) | OutputEvent::Input(_) => {}
+            OutputEvent::Output(_) | OutputEvent::Input(_) | OutputEvent::Hint(_) => {}
         }
         if self.ends_at.is_some_and(|end| end <= time) {
             sim::halt();

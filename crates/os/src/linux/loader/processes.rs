@@ -12,6 +12,7 @@ use super::elf::Refusal;
 use super::image::Image;
 use super::space::{self, pointer};
 use super::threads::successor;
+use crate::inputs::Access;
 use crate::linux::calls::{Pointer, ProgramFile};
 use crate::linux::kernel::error::{E2BIG, EINVAL, ELOOP, ENOENT, ENOEXEC, EPERM, Error};
 use crate::linux::kernel::files::encoding::{path_bytes, path_text};
@@ -103,7 +104,13 @@ pub fn read_program([start, path, arguments, variables, flags, _]: [usize; 6]) -
     let path = pointer(path).path_at(start as c_int)?;
     let mut room = (space::stack().len() / 4).clamp(ARGUMENT_LEN_MAX, ARGUMENTS_LEN_MAX);
     let (arguments, variables) = (texts(pointer(arguments), &mut room)?, texts(pointer(variables), &mut room)?);
-    Program::find(&path, Some(flags as c_int), arguments, variables).map_err(|refusal| refusal.error)
+    let is_named =
+        path.1.rsplit_once('/').is_some_and(|(_, name)| arguments.first().is_some_and(|it| *it == name.as_bytes()));
+    let program = Program::find(&path, Some(flags as c_int), arguments, variables).map_err(|refusal| refusal.error)?;
+    if is_named {
+        with(|kernel| kernel.machine.files.real.note_use(Access::Started(path.1)));
+    }
+    Ok(program)
 }
 
 fn texts(list: Pointer, room: &mut usize) -> Result<Vec<Vec<u8>>, Error> {

@@ -67,6 +67,11 @@ impl RealView {
         }
     }
 
+    /// Reports an access that is no input of the run.
+    pub fn note_use(&self, access: Access) {
+        self.accesses.borrow_mut().extend(self.settings.reports_writes.then_some(access));
+    }
+
     pub fn take_accesses(&self) -> Vec<Access> {
         self.accesses.take()
     }
