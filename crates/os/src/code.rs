@@ -130,7 +130,7 @@ pub struct Suspect {
     pub body: u32,
     /// Whether each round has the same registers, so that it computes nothing.
     pub is_periodic: bool,
-    /// Whether no other thread, timer or packet could end it.
+    /// Whether no other thread, timer or packet could end it, and the program does not measure its time.
     pub is_alone: bool,
     /// The monotonic time. If two suspects have the same, no call lies between them.
     pub now_ns: u64,

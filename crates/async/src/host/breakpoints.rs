@@ -48,7 +48,8 @@ fn loops<P: Protocol>(io: &Io<'_, P>) -> Vec<Location> {
 
 /// Repeats the run so that a loop gives way. If that cannot help, returns the reason of the failure.
 pub(super) fn learn<P: Protocol>(Suspect { head, body, is_alone, .. }: Suspect, io: &Io<'_, P>) -> String {
-    const DOUBT: &str = "; it cannot be preempted, so if it waits for another thread, this is a limit of the harness";
+    const DOUBT: &str =
+        "; it cannot be preempted, so if it waits for another thread or for the clock, this is a limit of the harness";
     let (known, doubt) = (loops(io), if is_alone { "" } else { DOUBT });
     let Some(head) = head else { return format!("a thread spins without end in generated code{doubt}") };
     let head = inspector::cheapest_site(head, body);

@@ -44,6 +44,8 @@ impl Kernel {
         }
         if is_alone {
             spin.lonely_slices += 1;
+            // The program may measure this loop, and repeat it with more rounds until the clock has moved.
+            self.spend(SLEEP_MIN_NS);
             return Spin::Continues;
         }
         let time_ns = (spin.slept_ns / GROWTH)

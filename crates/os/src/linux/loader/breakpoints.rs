@@ -15,7 +15,7 @@ use std::ops::Range;
 use libc::{REG_RIP, REG_RSP};
 
 use super::stepping::{self, Loop};
-use super::{counters, emulation};
+use super::{counters, emulation, vdso};
 use crate::code::{Question, SiteList, Sites, Suspect};
 use crate::linux::entry::traps;
 use crate::linux::kernel::Spin;
@@ -167,6 +167,6 @@ pub fn give_way() -> bool {
 /// Tells the watchdog of the loop in which it has found the running thread.
 pub fn report_loop(Loop { head, body, is_periodic }: Loop) {
     let head = active().code().module(head).map(|module| module.location(head));
-    let (is_alone, now_ns) = with(|kernel| (kernel.is_alone(), kernel.machine.base.now()));
+    let (is_alone, now_ns) = with(|kernel| (kernel.is_alone() && !vdso::is_measuring(), kernel.machine.base.now()));
     questions::ask::<()>(&Question::Suspect(Suspect { head, body, is_periodic, is_alone, now_ns }));
 }

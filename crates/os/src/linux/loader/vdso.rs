@@ -20,6 +20,16 @@ const START: usize = space::VDSO;
 /// The time of a read.
 const READ_NS: u64 = 100;
 
+/// After so many reads without a trap, each one takes the longer time. It stands for the code in between, which takes none:
+///
+/// 1. .NET measures a loop by two reads, and doubles its rounds until they take a microsecond.
+/// 2. With [`READ_NS`] alone, they never would.
+const FAST_READS_MAX: u64 = 16;
+const SLOW_READ_NS: u64 = 2_000;
+
+/// So many reads without a trap suggest that the guest measures its own speed.
+const MEASURING_READS_MIN: u64 = 4;
+
 /// The next read traps, so that a loop on the clock gives way.
 const READS_MAX: u64 = 63;
 
@@ -45,7 +55,10 @@ global_asm!(
     "cmp edi, 1; ja 2f",
     "cmp qword ptr [r8], {reads_max}; jae 2f",
     "inc qword ptr [r8]",
-    "imul rax, qword ptr [r8], {read_ns}",
+    "mov rcx, [r8]; imul rax, rcx, {read_ns}",
+    "sub rcx, {fast_reads_max}; jbe 5f",
+    "imul rcx, rcx, {slowdown_ns}; add rax, rcx",
+    "5:",
     "add rax, [r8 + 8 + 8 * rdi]",
     "xor edx, edx; mov ecx, {second_ns}; div rcx",
     "mov [rsi], rax; mov [rsi + 8], rdx",
@@ -75,6 +88,8 @@ global_asm!(
     clocks = const CLOCKS,
     reads_max = const READS_MAX,
     read_ns = const READ_NS,
+    fast_reads_max = const FAST_READS_MAX,
+    slowdown_ns = const SLOW_READ_NS - READ_NS,
     second_ns = const SECOND_NS,
     call = const libc::SYS_clock_gettime,
     gettimeofday = const libc::SYS_gettimeofday,
@@ -101,8 +116,14 @@ pub fn map() -> Result<(), Error> {
 pub fn charge() {
     let reads = clocks().reads.swap(0, Ordering::Relaxed).min(READS_MAX);
     if reads > 0 {
-        with(|kernel| kernel.spend(reads * READ_NS));
+        let slow = reads.saturating_sub(FAST_READS_MAX);
+        with(|kernel| kernel.spend((reads - slow) * READ_NS + slow * SLOW_READ_NS));
     }
+}
+
+/// Whether the running code may wait for the clock, and not for another thread.
+pub fn is_measuring() -> bool {
+    clocks().reads.load(Ordering::Relaxed) >= MEASURING_READS_MIN
 }
 
 /// Shows the guest the current time.
@@ -124,8 +145,7 @@ fn library(is_full: bool) -> Vec<u8> {
     const NAMES: &[u8] = b"\0linux-vdso.so.1\0__vdso_clock_gettime\0LINUX_2.6\0__vdso_gettimeofday\0__vdso_time\0";
     // The position of each name, and the number of its function.
     let functions: &[(u64, u64)] = if is_full { &[(17, 1), (48, 2), (68, 3)] } else { &[(17, 0)] };
-    let (version_name, version_hash) = (38, 0x3ae_75f6);
-    let [segments, dynamic, hash, versions, version, names, code, symbols] = [64, 176, 336, 368, 376, 408, 512, 1_024];
+    let [segments, dynamic, hash, versions, version, names, code, symbols] = [64, 176, 336, 368, 376, 432, 512, 1_024];
     let (count, symbol_len) = (functions.len() as u32, 24);
     let end = symbols + u64::from(count + 1) * symbol_len;
     // A global function in section 1.
@@ -135,7 +155,11 @@ fn library(is_full: bool) -> Vec<u8> {
     let halves = |low: u32, high: u32| u64::from(low) | u64::from(high) << 32;
     let quarters = |parts: [u16; 4]| parts.into_iter().rev().fold(0, |word, part| word << 16 | u64::from(part));
     let ident = u64::from_le_bytes(*b"\x7fELF\x02\x01\x01\0");
-    let parts: [(u64, &[u64]); 10] = [
+    let version_len = 28;
+    let definition = |flags: u16, index: u16, hash: u32, name: u32, next: u32| {
+        [quarters([1, flags, index, 1]), halves(hash, 20), halves(next, name)]
+    };
+    let parts: [(u64, &[u64]); 11] = [
         (0, &[ident, 0, quarters([libc::ET_DYN, libc::EM_X86_64, 1, 0]), 0, segments, 0]),
         // No flags; the lengths of this header and of a segment's; two segments.
         (48, &[quarters([0, 0, 64, 56]), 2]),
@@ -144,9 +168,11 @@ fn library(is_full: bool) -> Vec<u8> {
         // DT_HASH, DT_STRTAB, DT_SYMTAB, DT_STRSZ, DT_SYMENT and DT_SONAME.
         (dynamic, &[4, hash, 5, names, 6, symbols, 10, NAMES.len() as u64, 11, symbol_len, 14, 1]),
         // DT_VERSYM, DT_VERDEF and DT_VERDEFNUM. Go crashes without versions.
-        (dynamic + 96, &[0x6fff_fff0, versions, 0x6fff_fffc, version, 0x6fff_fffd, 1]),
+        (dynamic + 96, &[0x6fff_fff0, versions, 0x6fff_fffc, version, 0x6fff_fffd, 2]),
         (versions, &[quarters([0, 2, 2, 2])]),
-        (version, &[quarters([1, 0, 2, 1]), halves(version_hash, 20), halves(0, version_name)]),
+        // The first version is the library itself, with `VER_FLG_BASE`. Abseil aborts at an index above their number.
+        (version, &definition(1, 1, 0xdee_bfa1, 1, version_len)),
+        (version + u64::from(version_len), &definition(0, 2, 0x3ae_75f6, 38, 0)),
         (symbols + symbol_len, &Vec::from_iter(functions.iter().flat_map(symbol))),
         // One bucket, whose chain leads from the last symbol to the first.
         (hash, &[halves(1, count + 1), halves(count, 0), halves(0, 1), 2]),
