@@ -89,6 +89,21 @@ fn locks_outlive_their_owners() {
 }
 
 #[test]
+fn futexes_queue_the_waiters_of_all_processes() {
+    conforms("futexes");
+}
+
+#[test]
+fn asynchronous_requests_complete_in_a_ring() {
+    conforms("aio");
+}
+
+#[test]
+fn the_vdso_has_versions_and_a_clock_that_measures_loops() {
+    conforms("vdso");
+}
+
+#[test]
 fn semaphores_block_wake_and_undo() {
     conforms("semaphores");
 }

@@ -1,6 +1,7 @@
 //! The program `squall`, as its users run it.
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
+mod aio;
 mod boots;
 mod breakpoints;
 mod commands;

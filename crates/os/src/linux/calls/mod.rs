@@ -10,6 +10,7 @@
 //! | `memory`, `waiting` | what many calls need |
 //! | others | the calls by subject |
 
+mod aio;
 mod ancillary;
 mod attributes;
 mod children;

@@ -6,6 +6,14 @@ use super::memory::Argument;
 use crate::linux::kernel::error::Error;
 use crate::linux::node::Prelude;
 
+/// The numbers of all calls.
+pub mod numbers {
+    pub use libc::*;
+
+    #[expect(non_upper_case_globals, reason = "it completes the constants of libc")]
+    pub const SYS_io_pgetevents: c_long = 333;
+}
+
 /// A subject of the manual.
 pub struct Area {
     pub name: &'static str,
@@ -132,7 +140,7 @@ macro_rules! table {
     )*)*) => {
         &[$(Area { name: $area, rows: &[$({
             let supports = [$(table!(@ $arguments, $loader, $support $(($($detail)*))?)),+];
-            let calls = const { &[$((libc::$number, stringify!($number).split_at("SYS_".len()).1)),+] };
+            let calls = const { &[$((numbers::$number, stringify!($number).split_at("SYS_".len()).1)),+] };
             Row { calls, parameters: $parameters, linked: supports[0], loaded: supports[supports.len() - 1] }
         }),*] }),*]
     };

@@ -12,11 +12,11 @@ use libc::{
 
 use super::attributes::{self, Target};
 use super::memory::{Argument, Buffers, raw};
-use super::row::{Area, Index, Row, Support, Value, index, table};
+use super::row::{Area, Index, Row, Support, Value, index, numbers, table};
 use super::users::Subject::{Group, User};
 use super::waiting::masked;
 use super::{
-    children, controls, descriptors, files, folders, locks, maps, messages, opening, polls, processes, resources,
+    aio, children, controls, descriptors, files, folders, locks, maps, messages, opening, polls, processes, resources,
     semaphores, signals, sockets, splices, status, threads, time, timers, transfers, users, watches,
 };
 use crate::disk::{ROOT, Scope};
@@ -333,9 +333,15 @@ pub static AREAS: &[Area] = table! {
     SYS_fanotify_init | SYS_fanotify_mark: "xxxxxx" => Refused(AVOID) | Absent(EPERM),
 
     "asynchronous I/O"
-    SYS_io_setup | SYS_io_uring_setup: "xxxxxx" => Absent(ENOSYS),
-    SYS_io_cancel | SYS_io_destroy | SYS_io_getevents | SYS_io_submit | SYS_io_uring_enter
-    | SYS_io_uring_register: "xxxxxx" => Refused(AVOID) | Absent(ENOSYS),
+    // The ring of a context is a shared map, which a snapshot of a linked program would not copy.
+    SYS_io_setup: "ix" => Absent(ENOSYS) | Loaded(aio::open(loader, a.int() as u32, b)?),
+    SYS_io_destroy: "x" => Absent(ENOSYS) | Loaded(aio::close(loader, a.number())?),
+    SYS_io_submit: "xlx" => Absent(ENOSYS) | Simulated(aio::submit(a.number(), b.number(), c)?),
+    SYS_io_cancel: "xxx" => Absent(ENOSYS) | Simulated(aio::cancel(a.number(), b)?),
+    SYS_io_getevents: "xllxx" => Absent(ENOSYS) | Simulated(aio::take(a.number(), [b, c], d, e, Argument::NULL)?),
+    SYS_io_pgetevents: "xllxxx" => Absent(ENOSYS) | Simulated(aio::take(a.number(), [b, c], d, e, f)?),
+    SYS_io_uring_setup: "xxxxxx" => Absent(ENOSYS),
+    SYS_io_uring_enter | SYS_io_uring_register: "xxxxxx" => Refused(AVOID) | Absent(ENOSYS),
 
     "administration"
     SYS_acct | SYS_clock_settime | SYS_delete_module | SYS_finit_module | SYS_init_module | SYS_ioperm | SYS_iopl

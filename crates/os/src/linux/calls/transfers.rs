@@ -36,7 +36,7 @@ pub fn read(
     read_as(descriptor, at, into, is_vectored, 0)
 }
 
-fn read_as(
+pub fn read_as(
     descriptor: c_int,
     at: Option<u64>,
     into: Result<Buffers, Error>,
@@ -88,7 +88,7 @@ fn optional_position(at: Argument) -> Result<Option<u64>, Error> {
 }
 
 /// Checks the flags of `preadv2` or `pwritev2`, for a transfer of this length. `RWF_HIPRI` is a hint.
-fn check_wishes(object: Id, at: Option<u64>, len: usize, wishes: c_int) -> Result<(), Error> {
+pub fn check_wishes(object: Id, at: Option<u64>, len: usize, wishes: c_int) -> Result<(), Error> {
     const BOTH: c_int = libc::RWF_APPEND | libc::RWF_NOAPPEND;
     if wishes & !libc::RWF_HIPRI == 0 || len == 0 {
         return Ok(());
@@ -107,7 +107,7 @@ fn check_wishes(object: Id, at: Option<u64>, len: usize, wishes: c_int) -> Resul
 }
 
 /// The flags for one write, by those of its object and those of `pwritev2`.
-fn granted(flags: c_int, wishes: c_int) -> c_int {
+pub fn granted(flags: c_int, wishes: c_int) -> c_int {
     let flag = |wish: c_int, flag: c_int| if wishes & wish != 0 { flag } else { 0 };
     let added = flag(libc::RWF_APPEND, libc::O_APPEND) | flag(libc::RWF_DSYNC | libc::RWF_SYNC, libc::O_DSYNC);
     flags & !flag(libc::RWF_NOAPPEND, libc::O_APPEND) | added
@@ -128,7 +128,7 @@ pub fn write_with(
     write_as(descriptor, optional_position(at)?, from, true, wishes)
 }
 
-fn write_as(
+pub fn write_as(
     descriptor: c_int,
     at: Option<u64>,
     from: Result<Buffers, Error>,

@@ -183,9 +183,8 @@ pub extern "C" fn on_call(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
             (number, Role::Member | Role::Former) => calls::pass(number, arguments),
             // `setuid` waits for the start of each new thread.
             (libc::SYS_futex, Role::Stranger) if arguments[1] as c_int & libc::FUTEX_CMD_MASK == libc::FUTEX_WAKE => {
-                Ok(with(|kernel| {
-                    kernel.process.threads.wake_futex(arguments[0], u32::MAX, 1, &mut kernel.machine.base)
-                }))
+                let is_shared = arguments[1] as c_int & libc::FUTEX_PRIVATE_FLAG == 0;
+                Ok(with(|kernel| kernel.wake_futex(arguments[0], is_shared, u32::MAX, 1)))
             }
             (_, Role::Stranger) => abort("libc made an unknown system call at the start of a thread"),
         };

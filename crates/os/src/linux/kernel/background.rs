@@ -28,6 +28,7 @@ fn verb(number: c_long) -> Option<&'static str> {
         libc::SYS_open | libc::SYS_openat | libc::SYS_creat => "opens",
         libc::SYS_write | libc::SYS_writev | libc::SYS_pwrite64 | libc::SYS_pwritev | libc::SYS_ftruncate => "writes",
         libc::SYS_fsync | libc::SYS_fdatasync | libc::SYS_sync_file_range | libc::SYS_msync => "syncs",
+        libc::SYS_io_submit => "submits I/O",
         libc::SYS_rename | libc::SYS_renameat | libc::SYS_renameat2 => "renames",
         libc::SYS_unlink | libc::SYS_unlinkat => "removes",
         libc::SYS_connect | libc::SYS_sendto | libc::SYS_sendmsg => "sends",

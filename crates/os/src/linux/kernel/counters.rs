@@ -1,6 +1,6 @@
 //! Objects that count: `eventfd` and timers.
 
-use super::base::events::when;
+use super::base::events::{BROKEN, when};
 use super::base::{Base, Buffer, Deadline, Id};
 use super::error::{EAGAIN, EINVAL, Error};
 use crate::message::Time;
@@ -16,7 +16,9 @@ pub struct EventCounter {
 
 impl EventCounter {
     pub fn readiness(&self) -> u32 {
-        when(self.count > 0, READABLE) | when(self.count < u64::MAX - 1, WRITABLE)
+        when(self.count > 0, READABLE)
+            | when(self.count < u64::MAX - 1, WRITABLE)
+            | when(self.count == u64::MAX, BROKEN)
     }
 
     pub fn read(&mut self, id: Id, into: &mut dyn Buffer, base: &mut Base) -> Result<usize, Error> {
@@ -38,6 +40,12 @@ impl EventCounter {
         }
         base.wake(id, READABLE);
         Ok(8)
+    }
+
+    /// Counts an event of the kernel, which never waits for room. Only this can overflow the counter.
+    pub fn signal(&mut self, id: Id, base: &mut Base) {
+        self.count = self.count.saturating_add(1);
+        base.wake(id, READABLE);
     }
 }
 

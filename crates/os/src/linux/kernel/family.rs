@@ -10,9 +10,9 @@ use super::base::events::{CLOSED, READABLE, when};
 use super::credentials::Capability;
 use super::error::{EAGAIN, ESRCH, ETXTBSY, Error};
 use super::identity::PROCESS_ID;
-use super::mm::{PAGE_LEN, Space};
+use super::mm::Space;
 use super::process::signals::{BY_KERNEL, BY_KILL, SIGNAL_MAX, Signal};
-use super::process::threads::{Awaited, Ending, Thread, ThreadId, thread_name};
+use super::process::threads::{Awaited, Thread, ThreadId, thread_name};
 use super::process::timers::TimerId;
 use super::process::{Command, Process, ProcessId};
 use crate::disk::FileId;
@@ -247,22 +247,13 @@ impl Kernel {
         self.semaphores.served().into_iter().for_each(|thread| self.wake(Awaited::Semaphores(thread)));
     }
 
-    /// Ends up to `count` waits of the running process for a futex, and returns their number.
-    pub fn wake_futex(&mut self, address: usize, bits: u32, count: usize, is_shared: bool) -> usize {
-        // Another process can have the page at another address. If it is another page, the wake-up is spurious, as Linux allows.
-        let is_alike = |at: usize| at % PAGE_LEN == address % PAGE_LEN;
-        for other in self.others.iter_mut().filter(|_| is_shared) {
-            other.threads.end_waits(Ending::Woken, |_, it| matches!(it.on, Awaited::Futex(at, _) if is_alike(at)));
-        }
-        self.process.threads.wake_futex(address, bits, count, &mut self.machine.base)
-    }
-
     /// Ends all threads of the running process, in the middle of their calls. A parent that has lent it its memory goes on.
     fn end_threads(&mut self) {
         let threads = std::mem::take(&mut self.process.threads);
         threads.alive.into_values().flat_map(|thread| thread.held).for_each(|object| self.machine.release(object));
         let id = self.process.ties.id;
         self.semaphores.forget_waiters(id);
+        self.close_contexts();
         self.others.iter_mut().for_each(|other| other.threads.wake(Awaited::Memory(id)));
     }
 

@@ -13,6 +13,8 @@
 //! | `robust` | the mutexes that a thread holds at its end |
 //! | `jobs` | the processes that enter a node from outside |
 //! | `family` | the births and deaths of processes |
+//! | `futexes` | the queues of futexes |
+//! | `aio` | the contexts and requests of asynchronous I/O |
 //! | `signalling`, `descriptors` | the way of a signal to a process; the descriptors of the running one |
 //! | `process` | descriptors, threads, signals and limits |
 //! | `mm` | address spaces and shared segments |
@@ -32,6 +34,7 @@
 #![forbid(unsafe_code)]
 
 pub mod accounts;
+pub mod aio;
 mod background;
 pub mod base;
 pub mod counters;
@@ -41,6 +44,7 @@ pub mod device;
 pub mod error;
 pub mod family;
 pub mod files;
+pub mod futexes;
 pub mod identity;
 pub mod ipc;
 pub mod jobs;
@@ -66,6 +70,7 @@ mod waits;
 use std::iter::once;
 use std::ops::Range;
 
+use self::aio::Aio;
 use self::background::Hold;
 use self::base::{Choices, Deadline, Id, MILLISECOND_NS, Random};
 use self::credentials::Credentials;
@@ -96,6 +101,9 @@ pub struct Kernel {
     pub zombies: Vec<Zombie>,
     pub segments: Segments,
     pub semaphores: Semaphores,
+    pub aio: Aio,
+    /// The number of places that the queues of all futexes have given.
+    futex_arrivals: u64,
     pub quotas: Quotas,
     /// The signal by which the first process was asked to stop.
     stop_signal: Option<i32>,
@@ -197,6 +205,8 @@ impl Kernel {
             zombies: Vec::new(),
             segments: Segments::default(),
             semaphores: Semaphores::default(),
+            aio: Aio::default(),
+            futex_arrivals: 0,
             quotas: boot.quotas,
             stop_signal: None,
             has_init: boot.runtime.has_init,
@@ -302,6 +312,9 @@ impl Kernel {
             };
             self.machine.notify_watchers(object, events, sleeps);
             self.signal_owner(object, events);
+            if self.aio.is_busy() {
+                self.complete_polls(object);
+            }
             once(&mut self.process).chain(&mut self.others).for_each(|process| process.threads.wake_for(object));
         }
         self.machine.pending_signals = self.process.signals.pending(self.process.threads.running());
@@ -369,7 +382,7 @@ impl Kernel {
         }
         self.end_starvation();
         let any_waits = |is_meant: fn(&Wait) -> bool| self.processes().any(|it| it.threads.any_waits(is_meant));
-        let awaits_disk = any_waits(|wait| matches!(wait.on, Awaited::Sync(_)));
+        let awaits_disk = self.aio.awaits_disk() || any_waits(|wait| matches!(wait.on, Awaited::Sync(_)));
         let awaits_time = || any_waits(|wait| wait.until.is_some() && wait.on != Awaited::Input);
         if awaits_disk || self.may_hang || (self.polls >= POLLS_MAX && awaits_time()) {
             let until = Some(self.machine.base.after(REST_NS));
@@ -541,6 +554,7 @@ impl Kernel {
             Input::Synced { ticket, error } => {
                 self.machine.files.synced(ticket, error, &mut self.machine.base);
                 self.wake(Awaited::Sync(ticket));
+                self.complete_sync(ticket);
             }
             Input::Text(text) => {
                 if let Some((pipe, base)) = self.input.and_then(|writer| self.machine.pipe(writer)) {
@@ -602,6 +616,6 @@ impl Kernel {
         self.process = Process::new(self.process.started_ns);
         // Their real memory ends with the node, all at once. Here each would cost a kill and a wait.
         self.others.drain(..).for_each(|other| std::mem::forget(other.space));
-        (self.input, self.jobs) = (None, None);
+        (self.input, self.jobs, self.aio) = (None, None, Aio::default());
     }
 }

@@ -27,7 +27,8 @@ impl Kernel {
         let can_act = |process: &Process| {
             process.threads.any_waits(can_end) || process.timers.iter().any(|it| it.timer.next.is_some())
         };
-        !self.may_hang && self.runnable() == 0 && self.machine.notices.is_empty() && !self.processes().any(can_act)
+        let has_news = self.may_hang || self.aio.is_busy() || !self.machine.notices.is_empty();
+        !has_news && self.runnable() == 0 && !self.processes().any(can_act)
     }
 
     /// Ends a time slice of the running thread in a spin loop.

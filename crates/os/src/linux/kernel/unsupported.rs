@@ -40,7 +40,7 @@ limits! {
         "send the parts with one `sendmsg`", Named("MSG_MORE", EOPNOTSUPP);
     FixedMap: "a shared map at a fixed address, of a file that is open for writing",
         "let the kernel choose the address", Named("MAP_FIXED", EINVAL);
-    FutexOperation: "`FUTEX_WAKE_OP`, or a requeue with priority inheritance",
+    FutexOperation: "a requeue of a futex with priority inheritance",
         "use a lock that only waits and wakes, such as those of `std`", Numbered(&[1], ENOSYS);
     HostDescriptors: "more real files, mapped files and `memfd`s than the host lets one process open",
         "raise the hard limit of `ulimit -n`", Fatal;

@@ -6,7 +6,7 @@ use super::Kernel;
 use super::identity::PROCESS_ID;
 use super::machine::Kind;
 use super::process::Process;
-use super::process::threads::{Awaited, Thread, ThreadId, Wait};
+use super::process::threads::{Awaited, Futex, Thread, ThreadId, Wait};
 use crate::message::Output;
 use crate::schedule::ThreadName;
 
@@ -26,11 +26,12 @@ impl Kernel {
         let goes_on = threads.any_waits(can_end)
             || self.process.alarms().next().is_some()
             || !self.machine.notices.is_empty()
+            || self.aio.is_busy()
             || self.runnable() > 0;
         if goes_on || self.may_hang || self.scheduler.is_none() || !self.others.is_empty() {
             return None;
         }
-        let needs_mutex = |id| matches!(threads.wait_of(id), Some(Wait { on: Awaited::Futex(at, _), .. }) if threads.is_mutex(id, at));
+        let needs_mutex = |id| matches!(threads.wait_of(id), Some(Wait { on: Awaited::Futex(it), .. }) if threads.is_mutex(id, it.address));
         let locking = threads.alive.iter().filter(|(id, _)| needs_mutex(**id));
         let names: BTreeSet<String> = locking.map(|(_, it)| ThreadName { id: 0, name: it.name }.to_string()).collect();
         (!names.is_empty() || self.main_is_stuck()).then(|| Output::Deadlocked {
@@ -70,10 +71,14 @@ impl Kernel {
 
     fn describe_wait(&self, process: &Process, id: ThreadId, on: Awaited) -> String {
         match on {
-            Awaited::Futex(at, _) if process.threads.is_mutex(id, at) => format!("waits for the mutex at {at:#x}"),
+            Awaited::Futex(Futex { address: at, .. }) if process.threads.is_mutex(id, at) => {
+                format!("waits for the mutex at {at:#x}")
+            }
             Awaited::Futex(..) if process.threads.alive[&id].expected == PARKED => "is parked".into(),
-            Awaited::Futex(at, _) if process.command.is_some() => format!("waits for the futex at {at:#x}"),
-            Awaited::Futex(at, _) => format!("waits for the condition variable or lock at {at:#x}"),
+            Awaited::Futex(Futex { address: at, .. }) if process.command.is_some() => {
+                format!("waits for the futex at {at:#x}")
+            }
+            Awaited::Futex(Futex { address: at, .. }) => format!("waits for the condition variable or lock at {at:#x}"),
             Awaited::Object(object) => {
                 let kind = match self.machine.object(object).kind {
                     Kind::Socket(_) => "a socket",
@@ -86,6 +91,7 @@ impl Kernel {
             }
             Awaited::Objects => "waits in `poll` or `select`".into(),
             Awaited::Sync(_) => "waits for a sync of the disk".into(),
+            Awaited::Completion(_) => "waits for asynchronous I/O".into(),
             Awaited::Thread(other) => format!("waits for the end of thread {other}"),
             Awaited::Child | Awaited::Memory(_) => "waits for a child".into(),
             Awaited::Semaphores(_) => "waits for a semaphore".into(),

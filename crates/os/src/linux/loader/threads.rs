@@ -5,6 +5,7 @@ use libc::{CLONE_CHILD_CLEARTID, CLONE_CHILD_SETTID, CLONE_PARENT_SETTID, CLONE_
 use super::breakpoints;
 use super::space::pointer;
 use crate::linux::kernel::error::{EINVAL, EPERM, Error};
+use crate::linux::kernel::futexes::ALL_BITS;
 use crate::linux::node::{self, next_thread, with};
 use crate::linux::platform::coroutines::{self, Entry, GET_FS, Guest, SET_FS};
 use crate::linux::platform::mappings::is_of_guest;
@@ -63,7 +64,7 @@ pub fn end(code: i32) -> ! {
     with(|kernel| {
         let list = kernel.process.threads.own().robust_list;
         robust::abandon(kernel, kernel.process.threads.running(), list);
-        kernel.process.threads.wake_futex(word, u32::MAX, 1, &mut kernel.machine.base);
+        kernel.wake_futex(word, true, ALL_BITS, 1);
         kernel.process.threads.end();
         kernel.process.signals.interrupt_receivers(&mut kernel.process.threads);
     });

@@ -2,6 +2,7 @@
 
 use super::{mappings, spaces, stubs};
 use crate::linux::kernel::Kernel;
+use crate::linux::kernel::futexes::ALL_BITS;
 use crate::linux::kernel::process::threads::ThreadId;
 use crate::linux::kernel::robust::abandoned;
 
@@ -20,6 +21,6 @@ pub fn abandon(kernel: &mut Kernel, thread: ThreadId, head: usize) {
             unsafe { stubs::write(word, new.as_ptr() as usize, new.len()) };
         }
         // Also for a free word: the thread may have ended between its unlock and the wake-up.
-        kernel.wake_futex(word, u32::MAX, 1, true);
+        kernel.wake_futex(word, true, ALL_BITS, 1);
     }
 }

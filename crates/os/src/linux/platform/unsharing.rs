@@ -52,7 +52,8 @@ pub fn of_loaded(kernel: &Kernel, cpu: usize) -> Result<(), Error> {
 
 fn copy_mirrors(kernel: &Kernel) -> Result<(), Error> {
     mirrors::after_fork();
-    kernel.machine.files.mirrors().chain(kernel.segments.mirrors()).try_for_each(|mirror| mirror.unshare())
+    let of_kernel = kernel.segments.mirrors().chain(kernel.aio.mirrors());
+    kernel.machine.files.mirrors().chain(of_kernel).try_for_each(|mirror| mirror.unshare())
 }
 
 /// Lets the selected memory show the copies of a space's mirrors. No page may be dirty.

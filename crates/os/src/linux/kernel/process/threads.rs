@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use crate::choice::Choice;
 use crate::linux::kernel::base::{Base, Deadline, Id};
 use crate::linux::kernel::credentials::Credentials;
 use crate::message::Time;
@@ -78,14 +77,16 @@ pub struct Wait {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Awaited {
-    /// The futex at this address, with the bits of `FUTEX_WAIT_BITSET`.
-    Futex(usize, u32),
+    /// A wake-up of a futex.
+    Futex(Futex),
     /// A change of an object.
     Object(Id),
     /// A change of any object that the thread polls.
     Objects,
     /// A sync with this ticket.
     Sync(u64),
+    /// The end of any request of this context for asynchronous I/O.
+    Completion(Id),
     /// The end of another thread.
     Thread(ThreadId),
     /// The end of any child.
@@ -104,6 +105,32 @@ pub enum Awaited {
     Turn,
     /// Nothing but the time.
     Time,
+}
+
+/// A place in the queue of a futex.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Futex {
+    pub address: usize,
+    pub key: FutexKey,
+    /// Those of `FUTEX_WAIT_BITSET`.
+    pub bits: u32,
+    /// Each later place in any queue has a higher one.
+    pub arrival: u64,
+}
+
+/// The identity of a futex. Processes can see the same shared word at different addresses.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum FutexKey {
+    /// An address, with `FUTEX_PRIVATE_FLAG`.
+    Private(usize),
+    /// An address of private memory, without that flag. As on Linux, it is another futex.
+    Unshared(usize),
+    /// The address of a mirror in the kernel, and a position in it.
+    Mirrored(usize, usize),
+    /// The number of an inode, and a position in its file.
+    InFile(u64, usize),
+    /// An address of anonymous shared memory without a mirror. Only a fork can pass that on.
+    Inherited(usize),
 }
 
 /// The signals that end a wait, as listed in signal(7).
@@ -219,6 +246,15 @@ impl Threads {
         self.alive[&thread].expected == CONTENDED && !self.counters.contains(&address)
     }
 
+    pub fn waits(&self) -> impl Iterator<Item = &Wait> {
+        self.waiters.iter().map(|(_, wait)| wait)
+    }
+
+    /// The caller must keep their deadlines.
+    pub fn waits_mut(&mut self) -> impl Iterator<Item = &mut Wait> {
+        self.waiters.iter_mut().map(|(_, wait)| wait)
+    }
+
     pub fn any_waits(&self, is_meant: impl Fn(&Wait) -> bool) -> bool {
         self.waiters.iter().any(|(_, wait)| is_meant(wait))
     }
@@ -242,34 +278,6 @@ impl Threads {
             }
         }
         self.wake(Awaited::Object(object));
-    }
-
-    /// Ends up to `count` waits for a futex, and returns their number.
-    pub fn wake_futex(&mut self, address: usize, bits: u32, count: usize, base: &mut Base) -> usize {
-        let is_meant =
-            |wait: &Wait| matches!(wait.on, Awaited::Futex(at, wanted) if at == address && wanted & bits != 0);
-        let waiting = self.waiters.iter().filter(|(_, wait)| is_meant(wait)).count();
-        let skipped = match waiting.checked_sub(count).filter(|others| *others > 0) {
-            Some(others) => base.choices.strikes(Choice::WakeOrder).map_or(0, |random| 1 + random.below(others)),
-            None => 0,
-        };
-        let mut positions = 0..;
-        self.end_waits(Ending::Woken, |_, wait| {
-            is_meant(wait) && positions.next().is_some_and(|position| (skipped..skipped + count).contains(&position))
-        });
-        waiting.min(count)
-    }
-
-    /// Lets up to `count` waiters of a futex wait for another one. Returns their number.
-    pub fn requeue(&mut self, from: usize, to: usize, count: usize) -> usize {
-        let addresses = self.waiters.iter_mut().filter_map(|(_, wait)| match &mut wait.on {
-            Awaited::Futex(address, _) if *address == from => Some(address),
-            _ => None,
-        });
-        addresses.take(count).fold(0, |moved, address| {
-            *address = to;
-            moved + 1
-        })
     }
 
     /// Ends the waits whose time has come.

@@ -3,6 +3,7 @@
 use Source::{EmptyFolder, Line, Link, Special, Text, Tree};
 
 use super::{Entry, View, etc, machine, network, task};
+use crate::linux::kernel::aio;
 use crate::linux::kernel::device::Device;
 use crate::linux::kernel::files::watches::EVENTS_MAX;
 use crate::linux::kernel::identity::{RELEASE, RESIDENT_BYTES, VERSION};
@@ -43,6 +44,8 @@ pub const TABLE: &[(&str, Source)] = &[
     ("/proc/self", Tree(task::own)),
     ("/proc/stat", Text(machine::stat)),
     ("/proc/swaps", Line("Filename\t\t\t\tType\t\tSize\t\tUsed\t\tPriority")),
+    ("/proc/sys/fs/aio-max-nr", Text(|_| format!("{}\n", aio::RESERVED_MAX))),
+    ("/proc/sys/fs/aio-nr", Text(|view| format!("{}\n", view.kernel.aio.reserved()))),
     ("/proc/sys/fs/file-max", Line("9223372036854775807")),
     ("/proc/sys/fs/file-nr", Text(|view| format!("{}\t0\t{}\n", view.kernel.process.descriptors().count(), i64::MAX))),
     ("/proc/sys/fs/inotify/max_queued_events", Text(|_| format!("{EVENTS_MAX}\n"))),
