@@ -134,6 +134,21 @@ fn interfaces_include_the_loopback() {
 }
 
 #[test]
+fn tables_list_the_sockets() {
+    conforms("socket_tables");
+}
+
+#[test]
+fn error_queues_report_lost_datagrams() {
+    conforms("error_queue");
+}
+
+#[test]
+fn placed_maps_write_to_their_files() {
+    conforms("placed_maps");
+}
+
+#[test]
 fn users_and_groups_change_only_as_permitted() {
     conforms_as_root("users");
 }

@@ -17,11 +17,11 @@ use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::mm::{ADDRESSES, Map, PAGE_LEN};
 use crate::linux::kernel::unsupported::Limit;
 use crate::linux::node::with;
-use crate::linux::platform::mappings::{active, protect, take_stores};
+use crate::linux::platform::mappings::{GUEST_END, active, follow, is_followed, protect, take_stores};
 use crate::linux::platform::mirrors::mirror;
-use crate::linux::platform::stubs;
+use crate::linux::platform::{platform, stubs};
 
-/// The calls that change a map. They need the kernel only at the [addresses](ADDRESSES) of files.
+/// The calls that change a map. Those of a linked program reach the kernel only at the [addresses](ADDRESSES) of files.
 pub const CHANGES: [c_long; 4] = [libc::SYS_madvise, libc::SYS_mprotect, libc::SYS_mremap, libc::SYS_munmap];
 
 /// The flags that `MAP_SHARED_VALIDATE` accepts, apart from those for huge pages (`LEGACY_MAP_MASK` in Linux).
@@ -44,6 +44,16 @@ fn pages(start: usize, len: usize) -> Range<usize> {
     start..start.saturating_add(len.checked_next_multiple_of(PAGE_LEN).unwrap_or(usize::MAX))
 }
 
+/// Fails unless the kernel sees each later change of a map at this address.
+fn check_place(start: usize, kernel: &mut Kernel) -> Result<(), Error> {
+    match start {
+        _ if ADDRESSES.contains(&start) => Ok(()),
+        _ if platform().shares_runtime() => Err(Limit::FixedMap.into()),
+        GUEST_END.. => Err(kernel.machine.base.lack("MAP_FIXED", EINVAL)),
+        _ => Ok(()),
+    }
+}
+
 impl Call {
     pub fn new(arguments: [Argument; 6]) -> Call {
         Call(raw(arguments))
@@ -58,7 +68,7 @@ impl Call {
     pub fn map(self) -> Result<usize, Error> {
         let [start, len, access, flags, descriptor, at] = self.0;
         let anonymous = libc::MAP_ANONYMOUS as usize;
-        if flags & anonymous != 0 && !ADDRESSES.contains(&start) {
+        if flags & anonymous != 0 && !is_followed(start, len) {
             return self.real(libc::SYS_mmap, self.0);
         }
         with(|kernel| {
@@ -114,14 +124,18 @@ impl Call {
             active().maps().forget(&pages(start, len), kernel);
             return Ok(start);
         }
-        if !ADDRESSES.contains(&start) && is_shared && is_writable {
-            return Err(Limit::FixedMap.into());
+        let needs_following = is_shared && is_writable;
+        if needs_following {
+            check_place(start, kernel)?;
         }
         let start =
             self.real(libc::SYS_mmap, [start, len, map.clean_access() as usize, flags as usize, backing, at])?;
-        if ADDRESSES.contains(&start) {
-            active().maps().add(Map { start, ..map }, kernel);
-        } else if !is_real {
+        if needs_following || ADDRESSES.contains(&start) {
+            follow(Map { start, ..map }, kernel);
+            return Ok(start);
+        }
+        active().maps().forget(&pages(start, len), kernel);
+        if !is_real {
             // Nobody will see the end of this map, and it needs the mirror.
             kernel.machine.files.hold(file);
         }
@@ -130,8 +144,9 @@ impl Call {
 
     /// Carries out one of the [`CHANGES`].
     pub fn change(self, number: c_long) -> Result<usize, Error> {
-        let [start, len, third, ..] = self.0;
-        if !ADDRESSES.contains(&start) {
+        let [start, len, third, flags, target, _] = self.0;
+        let moves = number == libc::SYS_mremap && flags as c_int & MREMAP_FIXED != 0;
+        if !(is_followed(start, len) || (moves && is_followed(target, third))) {
             return self.real(number, self.0);
         }
         with(|kernel| {
@@ -195,7 +210,9 @@ impl Call {
         let [start, old_len, len, flags, target, _] = self.0;
         let (old, len, flags) = (pages(start, old_len), pages(0, len).end, flags as c_int);
         let Some(map) = active().maps().within(&pages(start, 1)).pop() else {
-            return self.real(libc::SYS_mremap, self.0);
+            let moved = self.real(libc::SYS_mremap, self.0)?;
+            active().maps().forget(&pages(moved, len), kernel);
+            return Ok(moved);
         };
         // The real kernel can have joined such parts, because clean pages are write-protected.
         let is_mixed = active().maps().within(&old).iter().any(|part| part.access != map.access);
@@ -205,18 +222,16 @@ impl Call {
             }
             0 if len > old.len() => return Err(ENOMEM),
             MREMAP_MAYMOVE if len > old.len() => (flags | MREMAP_FIXED, active().place_file(len)?),
-            _ if flags & MREMAP_FIXED != 0 && !ADDRESSES.contains(&target) => return Err(Limit::FixedMap.into()),
+            _ if flags & MREMAP_FIXED != 0 => check_place(target, kernel).and(Ok((flags, target)))?,
             _ => (flags, target),
         };
         let moved = self.real(libc::SYS_mremap, [start, old_len, len, flags as usize, target, 0])?;
         map.hold(kernel);
-        let space = active();
-        let mut maps = space.maps();
         if moved == start {
-            maps.forget(&(start + len..old.end.max(start + len)), kernel);
+            active().maps().forget(&(start + len..old.end.max(start + len)), kernel);
         } else {
-            maps.forget(&old, kernel);
-            maps.add(Map { start: moved, len, ..map }, kernel);
+            active().maps().forget(&old, kernel);
+            follow(Map { start: moved, len, ..map }, kernel);
         }
         map.release(kernel);
         Ok(moved)

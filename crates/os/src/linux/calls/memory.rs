@@ -168,7 +168,7 @@ impl Argument {
             }
         }
         // A stub cannot ask the kernel at a fault.
-        if stubs::selected().is_some() && mm::ADDRESSES.contains(&self.0) {
+        if stubs::selected().is_some() && mappings::is_followed(self.0, len) {
             let pages = (self.0 - self.0 % mm::PAGE_LEN..self.0 + len).step_by(mm::PAGE_LEN);
             pages.for_each(|page| _ = mappings::allow_store(page));
         }

@@ -116,9 +116,12 @@ fn receive_with_objects(socket: Id, into: &mut Buffers, flags: c_int) -> Result<
         Ok::<_, Error>((is_stream, low_water, Patience::of(kernel, socket, flags, false)))
     })?;
     let family = with(|kernel| kernel.machine.family(socket))?;
-    // Nothing can put an urgent byte or an error into these queues.
+    // Such a call never waits, and only UDP has errors for this queue.
     if flags & libc::MSG_ERRQUEUE != 0 && family != Family::Unix {
-        return Err(EAGAIN);
+        return with(|kernel| match family {
+            Family::Udp => kernel.machine.udp.get_mut(socket).receive_error(socket, into, &mut kernel.machine.base),
+            _ => Err(EAGAIN),
+        });
     }
     if flags & libc::MSG_OOB != 0 {
         return Err(Limit::UrgentData.into());
@@ -199,6 +202,7 @@ fn receive_one(socket: Id, header: Pointer, flags: c_int) -> Result<usize, Error
     let (written, is_cut) = ancillary::deliver(&received, room, flags);
     let found = flags & libc::MSG_CMSG_CLOEXEC
         | if received.is_truncated { libc::MSG_TRUNC } else { 0 }
+        | if received.is_error { libc::MSG_ERRQUEUE } else { 0 }
         | if is_cut { libc::MSG_CTRUNC } else { 0 };
     out.write_bytes(&written)?;
     if !name.is_null() {
@@ -246,7 +250,9 @@ pub fn receive_messages(
 ) -> Result<usize, Error> {
     let until = timeout.timeout_ns()?.map(|timeout_ns| with(|kernel| kernel.machine.base.after(timeout_ns)));
     on_socket(descriptor, |socket| {
-        with(|kernel| kernel.machine.socket(socket)?.take_error())?;
+        if flags & libc::MSG_ERRQUEUE == 0 {
+            with(|kernel| kernel.machine.socket(socket)?.take_error())?;
+        }
         let mut received = 0;
         while received < count as usize {
             let entry = entries.at(received * ENTRY_LEN);

@@ -56,7 +56,7 @@ fn check_kind(domain: c_int, kind: c_int, protocol: c_int) -> Result<(c_int, c_i
         (AF_UNIX, ..) => return Err(EPROTONOSUPPORT),
         (AF_INET | AF_INET6, SOCK_STREAM | SOCK_DGRAM, _) => return lacks(EPROTONOSUPPORT),
         (AF_INET | AF_INET6, ..) => return lacks(ESOCKTNOSUPPORT),
-        (libc::AF_NETLINK, libc::SOCK_RAW | SOCK_DGRAM, libc::NETLINK_ROUTE) => kind,
+        (libc::AF_NETLINK, libc::SOCK_RAW | SOCK_DGRAM, libc::NETLINK_ROUTE | libc::NETLINK_SOCK_DIAG) => kind,
         (libc::AF_NETLINK, ..) => return lacks(EPROTONOSUPPORT),
         _ => return lacks(EAFNOSUPPORT),
     };
@@ -66,7 +66,8 @@ fn check_kind(domain: c_int, kind: c_int, protocol: c_int) -> Result<(c_int, c_i
 pub fn open(domain: c_int, kind: c_int, protocol: c_int) -> Result<c_int, Error> {
     let (kind, flags) = check_kind(domain, kind, protocol)?;
     with(|kernel| {
-        let object = kernel.machine.open_socket(domain, kind, flags & O_NONBLOCK);
+        let user = kernel.process.credentials.user.files;
+        let object = kernel.machine.open_socket([domain, kind, protocol], flags & O_NONBLOCK, user);
         kernel.describe(object, flags, 0)
     })
 }
@@ -81,7 +82,8 @@ pub fn open_pair(domain: c_int, kind: c_int, protocol: c_int, out: Pointer) -> R
         return Err(EOPNOTSUPP);
     }
     with(|kernel| {
-        let pair = [(); 2].map(|()| kernel.machine.open_socket(domain, kind, flags & O_NONBLOCK));
+        let user = kernel.process.credentials.user.files;
+        let pair = [(); 2].map(|()| kernel.machine.open_socket([domain, kind, protocol], flags & O_NONBLOCK, user));
         kernel.machine.unix.pair((pair[0], kernel.process.identity()), (pair[1], kernel.process.identity()));
         describe_pair(kernel, pair, flags, out)
     })
@@ -200,7 +202,8 @@ pub fn accept(descriptor: c_int, address: Pointer, len: Pointer, flags: c_int) -
         patience.retry(|kernel| {
             // Without a free descriptor, the connection stays in the queue.
             kernel.free_descriptor(0)?;
-            let (accepted, peer) = kernel.machine.accept(listener, flags & O_NONBLOCK, patience.waits)?;
+            let user = kernel.process.credentials.user.files;
+            let (accepted, peer) = kernel.machine.accept(listener, flags & O_NONBLOCK, patience.waits, user)?;
             if !address.is_null() {
                 write_address(&peer, address, len).inspect_err(|_| kernel.machine.release(accepted))?;
             }

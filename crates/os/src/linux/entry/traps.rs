@@ -18,7 +18,6 @@ use crate::linux::calls;
 use crate::linux::host::memory::is_own_map;
 use crate::linux::host::real;
 use crate::linux::kernel::error::Error;
-use crate::linux::kernel::mm;
 use crate::linux::kernel::process::signals::{Action, SIGNAL_MAX};
 use crate::linux::node::{Handler, Role, abort, end_with_backtrace, give_up, is_in_kernel, is_inside, role, with};
 use crate::linux::platform::coroutines::Registers;
@@ -217,7 +216,7 @@ pub fn end_failed_copy(registers: &mut Registers) -> bool {
 pub fn serve_fault(info: &[u64; 16], registers: &mut Registers) -> bool {
     let (signal, code, address) = (info[0] as c_int, info[1] as c_int, info[2] as usize);
     let is_store = signal == libc::SIGSEGV && registers[libc::REG_ERR] & STORE != 0;
-    if (is_store && mm::ADDRESSES.contains(&address) && allow_store(address)) || end_failed_copy(registers) {
+    if (is_store && mappings::is_followed(address, 1) && allow_store(address)) || end_failed_copy(registers) {
         return true;
     }
     let is_refused = signal == libc::SIGSEGV && code == SI_KERNEL;

@@ -77,6 +77,7 @@ numbers! {
     PACKET_INFO = IPPROTO_IP, IP_PKTINFO, 0, Flag;
     RECEIVE_TOS = IPPROTO_IP, IP_RECVTOS, 0, Flag;
     RECEIVE_TTL = IPPROTO_IP, IP_RECVTTL, 0, Flag;
+    RECEIVE_ERRORS = IPPROTO_IP, IP_RECVERR, 0, Flag;
     FREE_BIND = IPPROTO_IP, IP_FREEBIND, 0, Flag;
     BIND_NO_PORT = IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 0, Flag;
     TRANSPARENT = IPPROTO_IP, IP_TRANSPARENT, 0, Privileged;
@@ -93,6 +94,7 @@ numbers! {
     V6_PACKET_INFO = IPPROTO_IPV6, IPV6_RECVPKTINFO, 0, Flag;
     V6_RECEIVE_CLASS = IPPROTO_IPV6, IPV6_RECVTCLASS, 0, Flag;
     V6_RECEIVE_HOPS = IPPROTO_IPV6, IPV6_RECVHOPLIMIT, 0, Flag;
+    V6_RECEIVE_ERRORS = IPPROTO_IPV6, IPV6_RECVERR, 0, Flag;
     V6_FREE_BIND = IPPROTO_IPV6, IPV6_FREEBIND, 0, Flag;
 
     // Hints: they change only the timing of packets, which the case decides.
@@ -103,7 +105,7 @@ numbers! {
 }
 
 /// The options that programs only probe, and do without.
-pub const ABSENT: [(Name, &str); 15] = [
+pub const ABSENT: [(Name, &str); 13] = [
     ((SOL_SOCKET, libc::SO_BUSY_POLL), "SO_BUSY_POLL"),
     ((SOL_SOCKET, libc::SO_INCOMING_CPU), "SO_INCOMING_CPU"),
     ((SOL_SOCKET, 56), "SO_INCOMING_NAPI_ID"),
@@ -117,8 +119,6 @@ pub const ABSENT: [(Name, &str); 15] = [
     ((IPPROTO_TCP, libc::TCP_ULP), "TCP_ULP"),
     ((IPPROTO_UDP, libc::UDP_GRO), "UDP_GRO"),
     ((IPPROTO_UDP, libc::UDP_SEGMENT), "UDP_SEGMENT"),
-    ((IPPROTO_IP, libc::IP_RECVERR), "IP_RECVERR"),
-    ((IPPROTO_IPV6, libc::IPV6_RECVERR), "IPV6_RECVERR"),
 ];
 
 pub const LINGER: Name = (SOL_SOCKET, libc::SO_LINGER);

@@ -9,6 +9,11 @@ use super::base::{Buffer, Id};
 use super::error::Error;
 use super::options::Options;
 
+/// The states that all protocols have in the tables of sockets.
+pub const ESTABLISHED: u8 = 1;
+pub const UNCONNECTED: u8 = 7;
+pub const LISTENING: u8 = 10;
+
 /// The most connections that wait for `accept`: `somaxconn`.
 const BACKLOG_MAX: u32 = 4_096;
 
@@ -20,6 +25,8 @@ pub struct Socket {
     pub error: Option<Error>,
     /// The directions that are shut down.
     pub shut: Shut,
+    /// The user who has opened or accepted it.
+    pub user: u32,
 }
 
 /// Directions of a socket.
@@ -40,7 +47,7 @@ impl Shut {
 
 impl Socket {
     pub fn new(domain: c_int, kind: c_int) -> Socket {
-        Socket { options: Options::new(domain, kind), error: None, shut: Shut::default() }
+        Socket { options: Options::new(domain, kind), error: None, shut: Shut::default(), user: 0 }
     }
 
     /// Fails with the pending error, once.
@@ -59,6 +66,19 @@ impl Socket {
 /// The most connections in the queue of a listener, by the argument of `listen`. Linux admits one more than that.
 pub fn queue_max(backlog: c_int) -> usize {
     (backlog as u32).min(BACKLOG_MAX) as usize + 1
+}
+
+/// What the tables of `/proc/net` and of sock_diag show of a socket.
+pub struct Row<'a, Addresses> {
+    pub id: Id,
+    pub socket: &'a Socket,
+    pub addresses: Addresses,
+    /// A state of TCP, which the other protocols borrow.
+    pub state: u8,
+    /// The id, or 0 if no descriptor leads to it.
+    pub inode: Id,
+    /// The bytes that wait for the program, and those that wait for the peer. A listener has its connections, and its backlog.
+    pub queues: [usize; 2],
 }
 
 /// A control message of `sendmsg` or `recvmsg`.
@@ -127,6 +147,8 @@ impl Incoming<'_> {
 pub struct Received {
     pub len: usize,
     pub is_truncated: bool,
+    /// Whether it comes from the error queue.
+    pub is_error: bool,
     /// The address of the sender, as the program reads it.
     pub from: Vec<u8>,
     pub controls: Vec<Control>,

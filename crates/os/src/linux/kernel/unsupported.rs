@@ -38,8 +38,8 @@ limits! {
         "compare the wall clock with the monotonic one instead", Named("TFD_TIMER_CANCEL_ON_SET", EINVAL);
     DatagramInParts: "`MSG_MORE` for UDP",
         "send the parts with one `sendmsg`", Named("MSG_MORE", EOPNOTSUPP);
-    FixedMap: "a shared map at a fixed address, of a file that is open for writing",
-        "let the kernel choose the address", Named("MAP_FIXED", EINVAL);
+    FixedMap: "a shared map at a fixed address, of a file that a linked program has open for writing",
+        "reserve the addresses with a map of that file, or let the kernel choose them", Fatal;
     FutexOperation: "a requeue of a futex with priority inheritance",
         "use a lock that only waits and wakes, such as those of `std`", Numbered(&[1], ENOSYS);
     HostDescriptors: "more real files, mapped files and `memfd`s than the host lets one process open",
@@ -54,7 +54,7 @@ limits! {
         "open it within the program", Fatal;
     InterfaceRequest: "a rare `ioctl` for the network, or one that changes it",
         "ask `getifaddrs` instead", Numbered(&[1], EOPNOTSUPP);
-    NetlinkRequest: "a netlink request other than for all interfaces, addresses or routes",
+    NetlinkRequest: "a netlink request other than for all interfaces, addresses, routes or sockets",
         "ask `getifaddrs` or `ProgramContext::host` instead", Named("rtnetlink", EOPNOTSUPP);
     PacketPipe: "`O_DIRECT` for a pipe",
         "use a pair of `SOCK_SEQPACKET` sockets", Named("pipe_O_DIRECT", EINVAL);

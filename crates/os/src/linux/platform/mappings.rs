@@ -15,7 +15,7 @@ use super::stubs;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::error::Error;
 
-use crate::linux::kernel::mm::{Map, PAGE_LEN, Space};
+use crate::linux::kernel::mm::{ADDRESSES, Map, PAGE_LEN, Space};
 
 /// An executable has the addresses below this one, and this program most others.
 pub const GUEST_END: usize = 0x5480_0000_0000;
@@ -37,6 +37,9 @@ unsafe impl Sync for Active {}
 /// Each call asks.
 static IS_DIRTY: AtomicBool = AtomicBool::new(false);
 
+/// Whether any process has had a map outside of [`ADDRESSES`]. Few programs have one, and each change of memory asks.
+static HAS_PLACED_MAPS: AtomicBool = AtomicBool::new(false);
+
 /// Whether an executable may use these addresses.
 #[inline]
 pub fn is_of_guest(start: usize, len: usize) -> bool {
@@ -52,6 +55,19 @@ pub fn active() -> Rc<Space> {
 /// The space before must have no dirty pages.
 pub fn set_active(space: Rc<Space>) {
     ACTIVE.0.replace(Some(space));
+}
+
+/// Notes a map of the active space, in place of all that was at its addresses.
+pub fn follow(map: Map, kernel: &mut Kernel) {
+    HAS_PLACED_MAPS.fetch_or(!ADDRESSES.contains(&map.start), Ordering::Relaxed);
+    active().maps().add(map, kernel);
+}
+
+/// Whether some addresses of the active space may show a file, so that the model must see each change of them.
+#[inline]
+pub fn is_followed(start: usize, len: usize) -> bool {
+    ADDRESSES.contains(&start)
+        || (HAS_PLACED_MAPS.load(Ordering::Relaxed) && active().maps().overlaps(&(start..start.saturating_add(len))))
 }
 
 /// Changes the real protection of a part of a map.

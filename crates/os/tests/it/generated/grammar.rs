@@ -34,6 +34,7 @@ pub static DESCRIPTORS: LazyLock<Grammar> = LazyLock::new(|| {
     // Nobody has looked yet for the corners of these in which older kernels differ.
     let recent = [
         include_str!("subjects/enclosures.txt"),
+        include_str!("subjects/errors.txt"),
         include_str!("subjects/notices.txt"),
         include_str!("subjects/process.txt"),
         include_str!("subjects/splices.txt"),

@@ -58,8 +58,8 @@
 //! | ports below 1024, hard limits | they depend on privileges |
 //! | other hosts, broadcast, multicast | the real side sends only to loopback addresses |
 //! | wild pointers other than null | the two sides have different memory |
-//! | `MSG_OOB`, `MSG_ERRQUEUE`, `MSG_MORE`, `O_DIRECT`, `TFD_TIMER_CANCEL_ON_SET`, other processes | the simulation refuses most of their uses |
-//! | before Linux 7.3: the subjects `enclosures`, `notices`, `process` and `splices` | their corners are known only for that version |
+//! | `MSG_OOB`, `MSG_MORE`, `O_DIRECT`, `TFD_TIMER_CANCEL_ON_SET`, other processes | the simulation refuses most of their uses |
+//! | before Linux 7.3: the subjects `enclosures`, `errors`, `notices`, `process` and `splices` | their corners are known only for that version |
 //! | a socket that is passed into its own queue; the limit on passed descriptors | a collector frees it at some later time; all processes of the user count |
 //! | a source that changes after `splice`, `vmsplice` or `sendfile`; a pipe that a socket has filled | Linux passes references to pages, and the simulation copies |
 //! | `SIGIO` without news: repeats, reads of a pipe that has room, the socket's own `shutdown`, `SHUT_RD` of its peer | a program must bear needless signals, and cannot rely on them |

@@ -1,5 +1,6 @@
 //! The state that belongs to a machine, and not to one of its processes: open objects, the network and the files.
 
+mod diagnostics;
 pub mod epoll;
 pub mod notices;
 mod pipes;

@@ -13,9 +13,12 @@ use crate::linux::kernel::error::{
 };
 use crate::linux::kernel::net::address::{self, Host};
 use crate::linux::kernel::net::endpoint::Endpoint;
-use crate::linux::kernel::net::netlink::Netlink;
+use crate::linux::kernel::net::netlink::{Netlink, Request};
+use crate::linux::kernel::net::routes;
 use crate::linux::kernel::net::tcp::{State, Tcp};
-use crate::linux::kernel::options::{ABSENT, LOW_WATER, Name, TIMESTAMP, TIMESTAMP_NS, V6_ONLY, number_at};
+use crate::linux::kernel::options::{
+    ABSENT, LOW_WATER, Name, RECEIVE_ERRORS, TIMESTAMP, TIMESTAMP_NS, V6_ONLY, V6_RECEIVE_ERRORS, number_at,
+};
 use crate::linux::kernel::socket::{Identity, Incoming, Outgoing, Received, Shut, Socket};
 use crate::linux::kernel::unix::Place;
 
@@ -34,8 +37,8 @@ pub enum Family {
 }
 
 impl Machine {
-    /// Opens a socket. `flags` are its status flags.
-    pub fn open_socket(&mut self, domain: c_int, kind: c_int, flags: c_int) -> Id {
+    /// Opens a socket for a user. `flags` are its status flags.
+    pub fn open_socket(&mut self, [domain, kind, protocol]: [c_int; 3], flags: c_int, user: u32) -> Id {
         let family = match (domain, kind) {
             (AF_UNIX, _) => Family::Unix,
             (libc::AF_NETLINK, _) => Family::Netlink,
@@ -47,8 +50,9 @@ impl Machine {
             Family::Tcp => self.tcp.open(id, domain),
             Family::Udp => self.udp.open(id, domain),
             Family::Unix => self.unix.open(id, kind),
-            Family::Netlink => _ = self.netlink.insert(id, Netlink::new(id, kind)),
+            Family::Netlink => _ = self.netlink.insert(id, Netlink::new(id, kind, protocol)),
         }
+        self.socket(id).expect("it is a socket").user = user;
         id
     }
 
@@ -77,9 +81,13 @@ impl Machine {
 
     /// Answers a request to a netlink socket. Returns false for one that is not simulated.
     pub fn ask_netlink(&mut self, id: Id, request: &[u8]) -> bool {
+        let Some(request) = Request::read(request) else { return false };
+        let answer = match self.netlink(id).protocol {
+            libc::NETLINK_ROUTE => routes::answer(Host(self.hosts[0].1), &request),
+            _ => self.list_sockets(&request),
+        };
         self.base.wake(id, READABLE);
-        let host = Host(self.hosts[0].1);
-        self.netlink(id).ask(host, request)
+        answer.map(|answer| self.netlink(id).reply(&request, answer)).is_some()
     }
 
     pub fn socket(&mut self, id: Id) -> Result<&mut Socket, Error> {
@@ -100,7 +108,7 @@ impl Machine {
     }
 
     /// Returns the next connection of a listener as a new object, with the address of its peer.
-    pub fn accept(&mut self, id: Id, flags: c_int, waits: bool) -> Result<(Id, Vec<u8>), Error> {
+    pub fn accept(&mut self, id: Id, flags: c_int, waits: bool, user: u32) -> Result<(Id, Vec<u8>), Error> {
         let family = self.family(id)?;
         let accepted = match family {
             Family::Tcp => self.tcp.accept(id)?,
@@ -108,6 +116,7 @@ impl Machine {
             Family::Unix => self.unix.accept(id, waits, &mut self.base)?,
         };
         self.add(accepted, Kind::Socket(family), libc::O_RDWR | flags);
+        self.socket(accepted)?.user = user;
         let peer = match self.endpoint(accepted)? {
             Some(endpoint) => address::write(endpoint.domain(), endpoint.peer.expect("a connection has a peer")),
             None => self.unix.peer_address(accepted)?,
@@ -224,6 +233,9 @@ impl Machine {
     /// Returns the value of an option, or none if it is not simulated.
     pub fn option(&mut self, id: Id, name: Name) -> Result<Option<Vec<u8>>, Error> {
         let family = self.family(id)?;
+        if (family, name) == (Family::Netlink, (SOL_SOCKET, libc::SO_PROTOCOL)) {
+            return Ok(Some(self.netlink(id).protocol.to_ne_bytes().into()));
+        }
         if let Some(value) = self.socket(id)?.options.get(name) {
             return Ok(Some(value));
         }
@@ -238,13 +250,13 @@ impl Machine {
                 let ids = known.unwrap_or([0, u32::MAX, u32::MAX]);
                 return Ok(Some(ids.map(u32::to_ne_bytes).concat()));
             }
-            ((libc::IPPROTO_TCP, libc::TCP_INFO), _) => return Ok(Some(tcp_info(self.tcp.get(id)))),
+            ((libc::IPPROTO_TCP, libc::TCP_INFO), _) => return Ok(Some(tcp_info(self.tcp.get(id).state as u8))),
             ((IPPROTO_IP, libc::IP_MULTICAST_IF), Family::Udp) => {
                 i32::from_ne_bytes(self.udp.get(id).interface.octets())
             }
             ((IPPROTO_IP, libc::IP_MTU) | (IPPROTO_IPV6, libc::IPV6_MTU), _) => {
                 let peer: SocketAddr = self.endpoint(id)?.and_then(|it| it.peer).ok_or(ENOTCONN)?;
-                if Host(self.hosts[0].1).owns(peer.ip()) { 65_535 + i32::from(peer.is_ipv6()) } else { 1_500 }
+                Host(self.hosts[0].1).mtu(peer.ip()) as i32
             }
             _ => return Ok(None),
         };
@@ -273,6 +285,10 @@ impl Machine {
                 if name == LOW_WATER && (self.tcp.get(id).is_readable() || self.tcp.get(id).is_finished) {
                     self.base.wake(id, READABLE);
                 }
+            }
+            let is_for_errors = family == Family::Udp && [RECEIVE_ERRORS, V6_RECEIVE_ERRORS].contains(&name);
+            if is_for_errors && !self.socket(id)?.options.is_on(name) {
+                self.udp.get_mut(id).forget_errors();
             }
             return Ok(true);
         }
@@ -318,8 +334,8 @@ impl Machine {
 }
 
 /// Returns a `struct tcp_info` with the state. Its statistics are 0.
-fn tcp_info(tcp: &Tcp) -> Vec<u8> {
+pub(super) fn tcp_info(state: u8) -> Vec<u8> {
     let mut info = vec![0; TCP_INFO_LEN];
-    info[0] = tcp.state as u8;
+    info[0] = state;
     info
 }

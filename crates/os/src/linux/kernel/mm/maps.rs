@@ -11,7 +11,7 @@ use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::Id;
 use crate::linux::kernel::error::{ENOMEM, Error};
 
-/// The addresses at which files are mapped. A filter recognises them by their highest bits.
+/// The addresses at which files are mapped, unless an executable chooses others. A filter recognises them by their highest bits.
 pub const ADDRESSES: Range<usize> = 0x2000_0000_0000..0x4000_0000_0000;
 
 pub const PAGE_LEN: usize = 4_096;
@@ -84,7 +84,7 @@ impl Maps {
 
     /// Returns the address for a new map: one that was never used, or else the first gap.
     pub fn reserve(&self, len: usize) -> Result<usize, Error> {
-        let ends = self.by_start.values().map(|map| map.start + map.len);
+        let ends = self.by_start.range(ADDRESSES).map(|(_, map)| map.start + map.len);
         let is_free = |start: &usize| {
             let end = start.checked_add(len).filter(|end| *end <= ADDRESSES.end);
             end.is_some_and(|end| self.by_start.range(*start..end).next().is_none())
@@ -104,7 +104,9 @@ impl Maps {
     pub fn add(&mut self, map: Map, kernel: &mut Kernel) {
         map.hold(kernel);
         self.forget(&(map.start..map.start + map.len), kernel);
-        self.unused = self.unused.max(map.start + map.len);
+        if ADDRESSES.contains(&map.start) {
+            self.unused = self.unused.max(map.start + map.len);
+        }
         self.by_start.insert(map.start, map);
     }
 
@@ -118,6 +120,10 @@ impl Maps {
             }
             whole.release(kernel);
         }
+    }
+
+    pub fn overlaps(&self, addresses: &Range<usize>) -> bool {
+        self.by_start.range(..addresses.end).next_back().is_some_and(|(_, map)| map.within(addresses).is_some())
     }
 
     pub fn all(&self) -> impl Iterator<Item = &Map> {

@@ -110,6 +110,6 @@ impl Space {
         self.usage.take();
         self.attached.take();
         self.code.take();
-        self.maps.take().forget(&ADDRESSES, kernel);
+        self.maps.take().forget(&(0..usize::MAX), kernel);
     }
 }

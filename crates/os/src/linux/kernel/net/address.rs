@@ -87,6 +87,11 @@ impl Host {
         if ip.is_loopback() { 1 } else { 2 }
     }
 
+    /// The MTU of the path to an address. A packet of IPv4 cannot fill that of `lo`.
+    pub fn mtu(self, to: IpAddr) -> u32 {
+        if self.owns(to) { 65_535 + u32::from(to.is_ipv6()) } else { 1_500 }
+    }
+
     /// Returns the source and the destination of packets from a socket with this local address.
     pub fn route(self, local: IpAddr, to: IpAddr) -> Result<(IpAddr, IpAddr), Error> {
         // A socket that `connect` has given an address of IPv6 can still send over IPv4.

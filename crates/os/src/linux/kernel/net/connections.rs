@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::address::{self, Host};
 use super::endpoint::{Endpoint, Ports, receiver};
+use super::table::{Row, Timer};
 use super::tcp::{self, State, Tcp, Told};
 use super::transport::{Side, Transport};
 use crate::linux::kernel::base::events::{ANY, BROKEN, READABLE};
@@ -207,6 +208,26 @@ impl Connections {
 
     pub fn served_ports(&self) -> impl Iterator<Item = u16> {
         self.listeners.iter().filter_map(|(_, id)| self.get(*id).endpoint.served_port())
+    }
+
+    /// The listeners, and then the connections.
+    pub fn rows(&self, now: u64) -> Vec<Row<'_>> {
+        let ends: BTreeMap<Id, u64> = self.lingering.iter().map(|(due, id)| (*id, *due)).collect();
+        let listeners = self.listeners.iter().map(|(_, id)| {
+            let tcp = self.get(*id);
+            tcp.endpoint.row(*id, tcp.state as u8, [tcp.queue.len(), tcp.queue_max - 1])
+        });
+        let connections = self.sockets.values().filter_map(|tcp| {
+            let mut row = tcp.endpoint.row(tcp.id, tcp.state as u8, [tcp.received.len(), tcp.queued()]);
+            let transport = tcp.transport.as_ref()?;
+            row.addresses.timer = match ends.get(&tcp.id) {
+                // The end of such a socket wakes no node, so it can be over.
+                Some(due_ns) => Some(Timer { kind: 3, due_ns: *due_ns, attempts: 0 }).filter(|_| *due_ns > now)?,
+                None => tcp.due.map(|due_ns| transport.timer(due_ns)).unwrap_or_default(),
+            };
+            Some(if tcp.is_orphan || tcp.listener.is_some() { Row { inode: 0, ..row } } else { row })
+        });
+        listeners.chain(connections).collect()
     }
 
     pub fn accept(&mut self, id: Id) -> Result<Id, Error> {

@@ -8,6 +8,7 @@ use std::net::Ipv4Addr;
 use serde::{Deserialize, Serialize};
 
 use super::address::Host;
+use super::table::Timer;
 use crate::choice::Choice;
 use crate::linux::kernel::base::{Base, MILLISECOND_NS, Random, SECOND_NS};
 use crate::linux::kernel::options::{self, Options};
@@ -303,6 +304,16 @@ impl Transport {
             None => Some(self.probed_at + seconds(options::KEEP_INTERVAL_S)),
         };
         due.into_iter().chain(self.corked_until).min()
+    }
+
+    /// Describes the timer that ends at this time.
+    pub fn timer(&self, due_ns: u64) -> Timer {
+        let (kind, attempts) = match (self.sent.is_empty(), self.unsent.is_empty()) {
+            (false, _) => (1, self.attempts),
+            (true, false) => (4, self.probes),
+            (true, true) => (2, self.probes),
+        };
+        Timer { kind, due_ns, attempts: attempts as u8 }
     }
 
     /// Repeats segments, probes a closed window, or checks an idle peer.

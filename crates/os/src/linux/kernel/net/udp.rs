@@ -8,21 +8,21 @@ use libc::{AF_INET, AF_UNSPEC, IPPROTO_IP, IPPROTO_IPV6, SOL_SOCKET};
 
 use super::address::{self, Host};
 use super::endpoint::{Endpoint, Ports, receiver};
+use super::errors::{self, Cause};
+use super::table::Row;
 use crate::linux::kernel::base::events::{BAND, BROKEN, READABLE, WRITABLE, when};
-use crate::linux::kernel::base::{Base, Id, Random, SECOND_NS};
+use crate::linux::kernel::base::{Base, Buffer, Id, Random, SECOND_NS};
 use crate::linux::kernel::error::{
     EACCES, EADDRINUSE, EADDRNOTAVAIL, EAFNOSUPPORT, EAGAIN, ECONNREFUSED, EDESTADDRREQ, EINVAL, EMSGSIZE, ENETUNREACH,
     EPIPE, Error,
 };
 use crate::linux::kernel::options::{self, Options, number_at};
-use crate::linux::kernel::socket::{Control, Incoming, Outgoing, Received};
+use crate::linux::kernel::socket::{Control, ESTABLISHED, Incoming, Outgoing, Received, UNCONNECTED};
 use crate::message::Output;
 use crate::packet::{Datagram, HOPS, Packet, Payload, is_broadcast};
 
 /// The memory that Linux charges for a datagram beside its bytes.
 const OVERHEAD: usize = 832;
-
-const MTU: usize = 1_500;
 
 /// The fields of the IP header that a receiver can ask for.
 #[derive(Clone, Copy)]
@@ -47,7 +47,9 @@ pub type Group = (IpAddr, bool);
 pub struct Udp {
     pub endpoint: Endpoint,
     queue: VecDeque<Arrived>,
-    /// The memory of the queue.
+    /// Each entry looks like a datagram from the address that was not reached.
+    errors: VecDeque<(Cause, Arrived)>,
+    /// The memory of both queues.
     charged: usize,
     groups: Vec<Group>,
     /// The last peer. After a disconnection, Linux still takes datagrams of IPv6 only from there.
@@ -71,7 +73,8 @@ impl Udp {
     /// For a blocking socket Linux checks the sums first, or its reader would hang after `poll`.
     pub fn readiness(&self, is_blocking: bool) -> u32 {
         let is_readable = self.queue.iter().any(|it| !is_blocking || it.datagram.payload != Payload::Damaged);
-        self.endpoint.socket.readiness() | when(is_readable, READABLE) | WRITABLE | BAND
+        let events = when(is_readable, READABLE) | when(!self.errors.is_empty(), BROKEN);
+        self.endpoint.socket.readiness() | events | WRITABLE | BAND
     }
 
     /// The length of the next datagram.
@@ -100,6 +103,47 @@ impl Udp {
             self.queue.pop_front();
         }
         received
+    }
+
+    /// Takes the next entry of the error queue, even with `MSG_PEEK`.
+    pub fn receive_error(&mut self, id: Id, into: &mut dyn Buffer, base: &mut Base) -> Result<Received, Error> {
+        let (cause, arrived) = self.errors.pop_front().ok_or(EAGAIN)?;
+        self.charged -= memory(&arrived.datagram);
+        // `SO_ERROR` follows the refusals in the queue.
+        let next = self.errors.front().map(|(cause, _)| *cause);
+        if next == Some(Cause::Refused) || cause == Cause::Refused {
+            self.endpoint.socket.error = next.filter(|next| *next == Cause::Refused).map(Cause::error);
+        }
+        if next.is_some() {
+            base.wake(id, BROKEN);
+        }
+        let (domain, to) = (self.endpoint.domain(), arrived.datagram.from);
+        let mut controls = controls(&self.endpoint.socket.options, &arrived);
+        controls.retain(|control| cause == Cause::Refused || control.level == SOL_SOCKET);
+        controls.push(cause.control(domain, to.ip()));
+        let quote = if let Payload::Bytes(bytes) = &arrived.datagram.payload { &bytes[..] } else { &[] };
+        let received = Incoming { into, flags: 0, done: 0, sender: None }.put_datagram(quote)?;
+        Ok(Received { from: address::write(domain, to), controls, is_error: true, ..received })
+    }
+
+    pub fn forget_errors(&mut self) {
+        self.errors.drain(..).for_each(|(_, arrived)| self.charged -= memory(&arrived.datagram));
+    }
+
+    fn buffer(&self) -> usize {
+        self.endpoint.socket.options.number(options::RECEIVE_BUFFER) as usize
+    }
+
+    /// Adds an entry to the error queue, if the program has asked for it. Returns whether it has asked.
+    fn report(&mut self, id: Id, cause: Cause, datagram: Datagram, header: Header, base: &mut Base) -> bool {
+        let asks = self.endpoint.socket.options.is_on(errors::option(datagram.from.ip()));
+        if asks && self.charged + memory(&datagram) < self.buffer() {
+            self.charged += memory(&datagram);
+            let has_route = datagram.to.is_ipv6();
+            self.errors.push_back((cause, Arrived { datagram, header, wall_ns: base.time.wall_ns, has_route }));
+            base.wake(id, BROKEN);
+        }
+        asks
     }
 
     /// Joins or leaves a multicast group.
@@ -167,8 +211,8 @@ impl Udp {
         let stays_whole = (libc::IP_PMTUDISC_DO..=libc::IP_PMTUDISC_INTERFACE).contains(&discovery)
             || (to.is_ipv6() && options.is_on(options::V6_DONT_FRAGMENT));
         match (stays_whole && !host.owns(to), to.is_ipv4()) {
-            (true, true) => MTU - 28,
-            (true, false) => MTU - 48,
+            (true, true) => host.mtu(to) as usize - 28,
+            (true, false) => host.mtu(to) as usize - 48,
             (false, true) => 65_507,
             (false, false) => 65_527,
         }
@@ -212,10 +256,8 @@ impl Datagrams {
 
     pub fn open(&mut self, id: Id, domain: c_int) {
         let (endpoint, interface) = (Endpoint::new(domain, libc::SOCK_DGRAM), Ipv4Addr::UNSPECIFIED);
-        self.sockets.insert(
-            id,
-            Udp { endpoint, queue: VecDeque::new(), charged: 0, groups: Vec::new(), last_peer: None, interface },
-        );
+        let (queue, errors, groups) = Default::default();
+        self.sockets.insert(id, Udp { endpoint, queue, errors, charged: 0, groups, last_peer: None, interface });
     }
 
     pub fn get(&self, id: Id) -> &Udp {
@@ -228,6 +270,14 @@ impl Datagrams {
 
     pub fn served_ports(&self) -> impl Iterator<Item = u16> {
         self.sockets.values().filter_map(|udp| udp.endpoint.served_port())
+    }
+
+    /// The sockets that have a port.
+    pub fn rows(&self) -> impl Iterator<Item = Row<'_>> {
+        self.sockets.iter().filter(|(_, udp)| udp.endpoint.has_port).map(|(id, udp)| {
+            let state = if udp.endpoint.peer.is_some() { ESTABLISHED } else { UNCONNECTED };
+            udp.endpoint.row(*id, state, [udp.charged, 0])
+        })
     }
 
     pub fn close(&mut self, id: Id) {
@@ -306,14 +356,18 @@ impl Datagrams {
         let ip = if udp.endpoint.local.is_ipv4() && to.is_ipv6() { Ipv4Addr::LOCALHOST.into() } else { to.ip() };
         let (source, header) = udp.header(ip, message.controls)?;
         let (from, to) = udp.route(host, source, to)?;
+        let from = SocketAddr::new(from, udp.endpoint.local.port());
         if len > udp.len_max(host, to.ip()) {
+            // For IPv4, Linux names the port of `connect`.
+            let port = if to.is_ipv4() { udp.endpoint.peer.map_or(0, |peer| peer.port()) } else { to.port() };
+            let entry = Datagram { from: (to.ip(), port).into(), to: from, hops: HOPS, payload: Payload::Refusal };
+            udp.report(id, Cause::TooLong(host.mtu(to.ip())), entry, header, base);
             return Err(EMSGSIZE);
         }
         udp.endpoint.socket.take_error()?;
         if udp.endpoint.socket.shut.writes {
             return Err(EPIPE);
         }
-        let from = SocketAddr::new(from, udp.endpoint.local.port());
         let datagram = Datagram { from, to, hops: header.hops, payload: Payload::Bytes(message.bytes.take(len)?) };
 
         // The memory of the datagram is free again at once, which is an edge for epoll.
@@ -343,45 +397,59 @@ impl Datagrams {
         self.deliver(datagram, header, base);
     }
 
-    fn deliver(&mut self, datagram: Datagram, header: Header, base: &mut Base) {
-        let Datagram { from, to, .. } = datagram;
+    /// The sockets that get a datagram.
+    fn receivers(&self, Datagram { from, to, .. }: &Datagram, header: Header) -> Vec<Id> {
         let is_sender = |peer: SocketAddr| peer.ip() == from.ip() && [0, from.port()].contains(&peer.port());
         let is_expected = |id: &Id| to.is_ipv4() || self.get(*id).last_peer.is_none_or(|peer| peer == from.ip());
         let users = self.ports.users(to.port()).filter(is_expected).map(|id| (id, &self.get(id).endpoint));
         let candidates = users.filter(|(_, it)| it.covers(to.ip()) && it.peer.is_none_or(is_sender));
-        let receivers: Vec<Id> = if address::is_group(to.ip()) {
+        if address::is_group(to.ip()) {
             candidates.map(|(id, _)| id).filter(|id| self.hears(*id, (to.ip(), header.is_confined))).collect()
         } else {
             let hash =
                 Random(self.secret ^ (address::mapped(from.ip()).to_bits() as u64) << 16 ^ u64::from(from.port()))
                     .draw();
             receiver(candidates, hash).into_iter().collect()
-        };
-        if receivers.is_empty() && !address::is_group(to.ip()) && matches!(datagram.payload, Payload::Bytes(_)) {
-            self.host
-                .send(Packet::Datagram(Datagram { from: to, to: from, hops: HOPS, payload: Payload::Refusal }), base);
+        }
+    }
+
+    fn deliver(&mut self, datagram: Datagram, header: Header, base: &mut Base) {
+        let (Datagram { from, to, .. }, receivers) = (&datagram, self.receivers(&datagram, header));
+        match &datagram.payload {
+            Payload::Refusal => return self.take_refusal(datagram, header, base),
+            Payload::Bytes(bytes) if receivers.is_empty() && !address::is_group(to.ip()) => {
+                let refusal = Datagram { from: *to, to: *from, hops: HOPS, payload: Payload::Refusal };
+                // Between hosts it quotes no bytes, as RFC 792 allows. Stored cases depend on the length of this packet.
+                if !self.host.owns(from.ip()) {
+                    return self.host.send(Packet::Datagram(refusal), base);
+                }
+                let payload = Payload::Bytes(errors::quote(to.ip(), bytes));
+                // ICMP of IPv4 has the precedence "internetwork control".
+                let class = if to.is_ipv4() { header.class & 0x1e | 0xc0 } else { 0 };
+                self.take_refusal(Datagram { payload, ..refusal }, Header { class, hops: HOPS, ..header }, base);
+            }
+            Payload::Bytes(_) | Payload::Damaged => {}
         }
         for id in receivers {
             let udp = self.get_mut(id);
-            let has_room = udp.charged <= udp.endpoint.socket.options.number(options::RECEIVE_BUFFER) as usize;
-            match datagram.payload {
-                Payload::Refusal if udp.endpoint.peer.is_some() => {
-                    udp.endpoint.socket.error = Some(ECONNREFUSED);
-                    base.wake(id, BROKEN);
-                }
-                Payload::Bytes(_) | Payload::Damaged if has_room => {
-                    udp.charged += memory(&datagram);
-                    let asks = |option| udp.endpoint.socket.options.is_on(option);
-                    let has_route = to.is_ipv6() || asks(options::PACKET_INFO) || asks(options::V6_PACKET_INFO);
-                    udp.queue.push_back(Arrived {
-                        datagram: datagram.clone(),
-                        header,
-                        wall_ns: base.time.wall_ns,
-                        has_route,
-                    });
-                    base.wake(id, READABLE);
-                }
-                _ => {}
+            if udp.charged <= udp.buffer() {
+                udp.charged += memory(&datagram);
+                let asks = |option| udp.endpoint.socket.options.is_on(option);
+                let has_route = to.is_ipv6() || asks(options::PACKET_INFO) || asks(options::V6_PACKET_INFO);
+                let wall_ns = base.time.wall_ns;
+                udp.queue.push_back(Arrived { datagram: datagram.clone(), header, wall_ns, has_route });
+                base.wake(id, READABLE);
+            }
+        }
+    }
+
+    /// Takes an answer of ICMP, with the bytes that it quotes. A socket without a peer learns of it only if it has asked.
+    fn take_refusal(&mut self, refusal: Datagram, header: Header, base: &mut Base) {
+        for id in self.receivers(&refusal, header) {
+            let udp = self.get_mut(id);
+            if udp.report(id, Cause::Refused, refusal.clone(), header, base) || udp.endpoint.peer.is_some() {
+                udp.endpoint.socket.error = Some(ECONNREFUSED);
+                base.wake(id, BROKEN);
             }
         }
     }

@@ -1,6 +1,7 @@
 //! The Unix sockets of a machine: their names and connections.
 
 mod messages;
+pub mod table;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ffi::c_int;

@@ -7,6 +7,7 @@ mod machine;
 mod maps;
 mod network;
 pub mod settings;
+mod sockets;
 mod status;
 mod table;
 mod task;
@@ -96,13 +97,7 @@ pub fn is_private(kernel: &Kernel, path: &str) -> bool {
 
 /// The feature for the report, if Linux has this file and programs cannot do without it.
 pub fn lacking(path: &str) -> Option<&'static str> {
-    match path.rsplit_once('/')? {
-        ("/dev", "ptmx") => Some("ptmx"),
-        (folder, "tcp" | "tcp6" | "udp" | "udp6" | "unix") if folder.ends_with("/net") && !folder.contains("/sys/") => {
-            Some("proc_net_sockets")
-        }
-        _ => None,
-    }
+    (path == "/dev/ptmx").then_some("ptmx")
 }
 
 /// Whether a folder can have generated names. The path of the root is empty.

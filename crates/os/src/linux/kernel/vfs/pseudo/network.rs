@@ -1,15 +1,22 @@
 //! The files about the interfaces `lo` and `eth0`. Their counters stay at zero.
 
-use super::{Entry, View};
+use libc::{AF_INET, AF_INET6};
+
+use super::{Entry, View, sockets};
 use crate::linux::kernel::vfs::mounts::below;
 
 const COUNTERS: [&str; 8] =
     ["rx_bytes", "rx_dropped", "rx_errors", "rx_packets", "tx_bytes", "tx_dropped", "tx_errors", "tx_packets"];
 
-/// Finds a path in `/proc/net`. The tables of sockets are missing: empty ones would be false.
+/// Finds a path in `/proc/net`.
 pub fn find(path: &str, view: View<'_>) -> Option<Entry> {
     Some(match path {
-        "" => Entry::directory(["dev", "if_inet6", "route"]),
+        "" => Entry::directory(["dev", "if_inet6", "route", "tcp", "tcp6", "udp", "udp6", "unix"]),
+        "tcp" => sockets::tcp(AF_INET, view),
+        "tcp6" => sockets::tcp(AF_INET6, view),
+        "udp" => sockets::udp(AF_INET, view),
+        "udp6" => sockets::udp(AF_INET6, view),
+        "unix" => sockets::unix(view),
         "dev" => Entry::file(format!(
             "Inter-|   Receive                                                |  Transmit\n \
              face |bytes    packets errs drop fifo frame compressed multicast\
