@@ -5,6 +5,8 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+use crate::zone::Zone;
+
 /// The path at which a node sees the folder of its scenario, wherever that is. The folders above it show the real ones above that,
 /// so `$ORIGIN/../lib` works.
 pub const SCENARIO_FOLDER: &str = "/.scenario/_/_/_/_";
@@ -12,8 +14,10 @@ pub const SCENARIO_FOLDER: &str = "/.scenario/_/_/_/_";
 /// The highest of these folders.
 pub const SCENARIO_TOP: &str = "/.scenario";
 
-/// The text of `/etc/resolv.conf`: the default of the C library. Some resolvers refuse a file without a server.
-pub const RESOLVER_FILE: &str = "nameserver 127.0.0.1\n";
+/// Returns the text of `/etc/resolv.conf`. Some resolvers refuse a file without a server, so it can be the default of the C library.
+pub fn resolver_file(zone: Option<&Zone>) -> &str {
+    zone.map_or("nameserver 127.0.0.1\n", |zone| &zone.resolver_file)
+}
 
 /// Returns the text of `/etc/hosts`. A node with an image gets both as initial files, because an entrypoint may change them.
 pub fn hosts_file(hosts: &[(String, Ipv4Addr)]) -> String {

@@ -17,6 +17,7 @@
 //! | [`inputs`] | the part that concerns real files |
 //! | [`image`] | the form of an unpacked container image |
 //! | [`packet`] | the packets between two hosts |
+//! | [`zone`] | the names that a container finds in DNS |
 //! | [`choice`] | the behaviours among which Linux may choose |
 //! | [`schedule`] | the part of the messages that concerns the order of threads |
 //! | [`code`] | the part that concerns the machine code of executables |
@@ -31,6 +32,7 @@ pub mod inputs;
 pub mod message;
 pub mod packet;
 pub mod schedule;
+pub mod zone;
 
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
 mod elsewhere;

@@ -13,6 +13,7 @@ use crate::disk::{DiskError, DiskOutput, Mount};
 use crate::inputs::{Access, RealSettings};
 use crate::packet::{Connection, Content, Packet, Segment};
 use crate::schedule::{Schedule, Switch, Waiter};
+use crate::zone::Zone;
 
 /// The start of a node.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -25,6 +26,10 @@ pub struct Boot<'a> {
     pub time: Time,
     /// The names and the addresses of the hosts, with those of the node itself first.
     pub hosts: Vec<(String, Ipv4Addr)>,
+    /// The addresses of the hosts outside of 10.0.0.0/8.
+    pub neighbours: Vec<Ipv4Addr>,
+    /// Without one, the machine has no DNS server.
+    pub zone: Option<Zone>,
     /// The value of each choice, in the order of [`Choice::ALL`].
     pub choices: [u64; Choice::ALL.len()],
     /// Without one, a thread gives way at one of eight calls, and a deadlock is no failure. Older cases need that.

@@ -17,7 +17,7 @@ use oracle::linearizability::Model;
 use os::message::{Exit, Subject};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim::internal::knobs::DATE_S;
+use sim::internal::knobs::{DATE_S, DNS};
 use sim::internal::labels::is_reserved;
 use sim::internal::{BoxedChecks, BoxedSurvival};
 use sim::{
@@ -419,6 +419,7 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let fingerprints = Fingerprints::of(mains.executables().chain(supervised), &copies);
         let builder = fingerprints.declare(choices::declare(builder, plans, has_executables));
         let builder = if folders.is_some() { builder.default_knob(sim::FIXED_FOLDER, 1..=1) } else { builder };
+        let builder = if layout.hosts.is_some() { builder.default_knob(DNS, 1..=1) } else { builder };
         // A warm-up brings its own property `recovery`.
         let answers = Answers::new(matches!(mains.client, Main::Linked(_)) && !starts.has_warm_up());
         let first_starts = FirstStarts::new(has_executables && layout.hosts.is_none());

@@ -9,8 +9,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::Scenario;
 use campaign::internal::refuse_mistake;
-use os::inputs::{RESOLVER_FILE, hosts_file};
+use os::inputs::{hosts_file, resolver_file};
+use os::zone::Zone;
 use serde::{Deserialize, Serialize};
+use sim::internal::knobs::DNS;
 use sim::{Io, NodeId, OperationId, RunContext};
 
 use super::contacts::Contacts;
@@ -91,6 +93,7 @@ pub(crate) struct Prepared {
     pub(crate) process: Runner,
     /// Each name with each of its addresses. The first one is the name of this host.
     pub(crate) hosts: Vec<(String, Ipv4Addr)>,
+    pub(crate) zone: Option<Zone>,
     pub(crate) addresses: Addresses,
     pub(crate) boot_arguments: BootArguments,
     pub(crate) container: Container,
@@ -125,7 +128,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
     let program = place.group().unwrap_or(io.scenario());
     let runs_main = supervisor.as_ref().is_none_or(|supervisor| supervisor.runs_main());
     let is_executable = setup.executable.is_some() || (runs_main && blueprint.is_executable(&place));
-    let hosts = blueprint.hosts(&place, io);
+    let (hosts, zone) = blueprint.hosts(&place, io);
     let keys = std::mem::take(&mut setup.keys);
     let setup = setup.split(program, &hosts[0].0, is_executable);
     let (launch, mut files, container) = setup.unwrap_or_else(|mistake| match &keys.program {
@@ -134,7 +137,9 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
     });
     if io.has_new_disk() {
         if container.image.is_some() {
-            for (path, text) in [("/etc/hosts", hosts_file(&hosts)), ("/etc/resolv.conf", RESOLVER_FILE.into())] {
+            for (path, text) in
+                [("/etc/hosts", hosts_file(&hosts)), ("/etc/resolv.conf", resolver_file(zone.as_ref()).into())]
+            {
                 files.entry(path.into()).or_insert(Initial::File(text.into()));
             }
         }
@@ -145,6 +150,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
     Prepared {
         process: Runner::new(blueprint.route.nursery(), container.memory_limit(is_executable), io.follows_boot_seed()),
         hosts,
+        zone,
         addresses: layout.addresses.clone(),
         boot_arguments: BootArguments { place: runs_main.then_some(place), launch },
         container,
@@ -182,14 +188,21 @@ impl Blueprint {
         io.context().get().or_else(|| FIRST.lock().unwrap_or_else(PoisonError::into_inner).get(io.scenario()).cloned())
     }
 
-    fn hosts(&self, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> Vec<(String, Ipv4Addr)> {
+    fn hosts(&self, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> (Vec<(String, Ipv4Addr)>, Option<Zone>) {
         let by_id = |id: &NodeId| (id.to_string(), self.layout.addresses.of(*id));
         let Some(hosts) = &self.layout.hosts else {
             let ids = io.nodes().iter().filter(|_| self.layout.has_groups()).map(by_id);
-            return place.names().map(|(name, host)| (name.to_owned(), host.address)).chain(ids).collect();
+            return (place.names().map(|(name, host)| (name.to_owned(), host.address)).chain(ids).collect(), None);
         };
-        let of_client = || [by_id(&io.id())].into_iter().chain(hosts.of_clients.clone()).collect();
-        hosts.of_nodes.get(&io.id()).cloned().unwrap_or_else(of_client)
+        let (names, mut local) = match hosts.of_nodes.get(&io.id()) {
+            Some(names) => (names, names.local.clone()),
+            None => (&hosts.of_clients, vec![by_id(&io.id())]),
+        };
+        let zone = (io.find_knob(DNS) == Some(1)).then(|| names.zone.clone());
+        if zone.is_none() {
+            local.extend_from_slice(&names.listed);
+        }
+        (local, zone)
     }
 
     fn is_executable(&self, place: &ProgramContext) -> bool {

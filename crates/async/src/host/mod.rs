@@ -234,6 +234,7 @@ impl Hosted {
         let Prepared {
             process,
             hosts,
+            zone,
             addresses,
             boot_arguments,
             container,
@@ -276,6 +277,8 @@ impl Hosted {
             number: io.incarnation(),
             time: hosted.transport.clocks_at_boot(io),
             hosts,
+            neighbours: hosted.addresses.0.values().copied().collect(),
+            zone,
             choices: behaviour.choices,
             schedule: behaviour.schedule,
             until_heal_ns: until_heal_ns(io),

@@ -8,6 +8,7 @@ use std::fmt;
 use std::net::Ipv4Addr;
 use std::ops::RangeInclusive;
 
+use os::zone::Zone;
 use sim::NodeId;
 
 use crate::vocabulary::addresses::Addresses;
@@ -29,9 +30,18 @@ pub(crate) struct Layout {
 /// The names that each process can resolve, with their addresses.
 #[derive(Clone, Default)]
 pub(crate) struct Hosts {
-    /// The first name of a node is its own.
-    pub(crate) of_nodes: BTreeMap<NodeId, Vec<(String, Ipv4Addr)>>,
-    pub(crate) of_clients: Vec<(String, Ipv4Addr)>,
+    pub(crate) of_nodes: BTreeMap<NodeId, Names>,
+    pub(crate) of_clients: Names,
+}
+
+/// The names that one process can resolve.
+#[derive(Clone, Default)]
+pub(crate) struct Names {
+    /// Those in its `/etc/hosts`. The first name of a node is its own.
+    pub(crate) local: Vec<(String, Ipv4Addr)>,
+    pub(crate) zone: Zone,
+    /// Those that follow in this file if the case has no DNS.
+    pub(crate) listed: Vec<(String, Ipv4Addr)>,
 }
 
 /// Why some groups form no cluster.

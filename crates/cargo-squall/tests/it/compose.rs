@@ -175,26 +175,6 @@ services:
 }
 
 #[test]
-fn names_follow_the_networks() {
-    let folder = project(
-        r#"
-services:
-  a:
-    image: db
-    command: ["echo $(while read line; do echo $$line; done < /etc/hosts)"]
-    extra_hosts: ["outside:192.0.2.1"]
-    links: ["b:link"]
-    networks: { front: { ipv4_address: 172.20.0.2 } }
-  b: { image: db, container_name: box, networks: { front: { aliases: [alias] }, default: { aliases: [hidden] } } }
-  c: { image: db }
-  d: { image: db, scale: 2, networks: [front] }
-networks: { front: { ipam: { config: [{ subnet: 172.20.0.0/24 }] } } }"#,
-    );
-    let hosts = "loopback @2 a 192.0.2.1 outside @3 alias @3 b @3 box @4 d @5 d @4 d1 @5 d2 @3 link\n";
-    squall(&folder, "run").shows(0, &hosts.replace('@', "172.20.0."));
-}
-
-#[test]
 fn clients_reach_a_service_at_its_fixed_address() {
     // The first client has this address otherwise.
     let folder = project(

@@ -8,6 +8,7 @@ mod commands;
 mod compose;
 mod coverage;
 mod dates;
+mod dns;
 mod endless;
 mod folder;
 mod gaps;

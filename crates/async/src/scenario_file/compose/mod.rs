@@ -9,6 +9,7 @@
 //! | `extension` | the keys that only `x-squall` has |
 //! | `project` | the whole file, and the rules between its services |
 //! | `definition`, `mounts`, `network`, `ports` | the keys of a service |
+//! | `zone` | the names of containers in DNS |
 //! | `yaml`, `mapping`, `variables`, `words` | the syntax |
 //! | `tests` | the comparison with Docker's reader |
 
@@ -27,6 +28,7 @@ mod tests;
 mod variables;
 mod words;
 mod yaml;
+mod zone;
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -8,7 +8,9 @@ use std::sync::Arc;
 use sim::NodeId;
 
 use super::mapping::Keys;
-use crate::launch::layout::{Hosts, Layout};
+use super::variables::{PROJECT, Variables};
+use super::zone::{self, Domain, Member, Search};
+use crate::launch::layout::{Hosts, Layout, Names};
 use crate::scenario_file::inputs::Inputs;
 use crate::scenario_file::keys::table::Located;
 use crate::scenario_file::keys::tree::Node;
@@ -24,25 +26,38 @@ const SPARE: Range<u32> = 0x0a02_0001..0x0a03_0000;
 const GATEWAY: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 254);
 const NAME: &str = "a host name of at most 63 letters, digits, `-`, `_` and `.`";
 
-/// The declared networks, each with the addresses of its subnet.
-pub(super) struct Networks(BTreeMap<String, Range<u32>>);
+pub(super) struct Networks {
+    project: String,
+    /// By their keys in the file.
+    declared: BTreeMap<String, Network>,
+}
+
+struct Network {
+    /// Its name in Docker.
+    name: String,
+    /// The addresses for containers.
+    subnet: Range<u32>,
+    has_v6: bool,
+}
 
 /// How a service appears on the network.
 pub(super) struct Attachment {
     at: Position,
     pub(super) hostname: Option<String>,
+    container_name: Option<String>,
     pub(super) address: Option<Ipv4Addr>,
     /// Its names in each of its networks.
     pub(super) names: BTreeMap<String, Vec<String>>,
     /// Further names that only it resolves: for other services, and for addresses.
     pub(super) links: Vec<(String, Located<String>)>,
     extra_hosts: Vec<(String, Ipv4Addr)>,
+    search: Search,
 }
 
 impl Networks {
-    pub(super) fn read(node: Node) -> Result<Networks, Mistake> {
-        let mut networks = BTreeMap::from([(DEFAULT.to_owned(), 0..0)]);
-        for (name, network) in node.entries()? {
+    pub(super) fn read(node: Node, variables: &mut Variables<'_>) -> Result<Networks, Mistake> {
+        let (project, mut declared) = (variables.get(PROJECT).unwrap_or_default(), BTreeMap::new());
+        for (key, network) in [(DEFAULT.to_owned(), Node::default())].into_iter().chain(node.entries()?) {
             let (mut keys, mut subnet) = (network.keys()?, None);
             keys.take("driver")
                 .read("bridge or overlay", |driver| matches!(driver, "bridge" | "overlay").then_some(()))?;
@@ -51,19 +66,25 @@ impl Networks {
                 subnet = subnet.or(addresses.filter(|addresses| !addresses.is_empty()));
             }
             keys.take("enable_ipv4").read("true", |text| (text == "true").then_some(()))?;
-            keys.finish("attachable driver_opts enable_ipv6 external internal labels name")?;
-            networks.insert(name, subnet.unwrap_or_default());
+            // Older files have the name under `external`.
+            let external = keys.take("external");
+            let usual = match external.scalar() {
+                Some(_) => external.is_on()?.then(|| key.clone()),
+                None => external.keys()?.take("name").optional_text()?,
+            };
+            let name = keys.take("name").unless_empty().optional_text()?.or(usual);
+            let (name, has_v6) =
+                (name.unwrap_or_else(|| format!("{project}_{key}")), keys.take("enable_ipv6").is_on()?);
+            keys.finish("attachable driver_opts internal labels")?;
+            declared.insert(key, Network { name, subnet: subnet.unwrap_or_default(), has_v6 });
         }
-        Ok(Networks(networks))
+        Ok(Networks { project, declared })
     }
 
     pub(super) fn attach(&self, name: &str, service: &mut Keys, inputs: &mut Inputs) -> Result<Attachment, Mistake> {
         let hostname = service.take("hostname").unless_empty().read(NAME, host_name)?;
-        let own = [
-            Some(name.to_owned()),
-            service.take("container_name").unless_empty().read(NAME, host_name)?,
-            hostname.clone(),
-        ];
+        let container_name = service.take("container_name").unless_empty().read(NAME, host_name)?;
+        let own = [Some(name.to_owned()), container_name.clone(), hostname.clone()];
         let networks = service.take("networks");
         let (mut at, mut address, mut names) = (networks.at.clone(), None, BTreeMap::new());
         let mut networks = networks.pairs(&[])?;
@@ -71,7 +92,7 @@ impl Networks {
             networks.push((DEFAULT.into(), Node::default()));
         }
         for (network, node) in networks {
-            if !self.0.contains_key(&network) {
+            if !self.declared.contains_key(&network) {
                 return Err(node.at.refuse(Problem::Undeclared(network)));
             }
             let mut keys = node.keys()?;
@@ -109,7 +130,8 @@ impl Networks {
                 }
             }
         }
-        Ok(Attachment { at, hostname, address, names, links, extra_hosts })
+        let search = Search { domains: words(service.take("dns_search"))?, options: words(service.take("dns_opt"))? };
+        Ok(Attachment { at, hostname, container_name, address, names, links, extra_hosts, search })
     }
 
     /// Gives the nodes their addresses and names. There is one service for each group.
@@ -139,11 +161,38 @@ impl Networks {
             let others = Vec::from_iter(
                 visible(Some(service)).into_iter().filter(|(name, _)| first.iter().all(|it| it.0 != *name)),
             );
-            (*id, [first, others].concat())
+            let zone = zone::of(self.domains(Some(service), services, layout), &service.search);
+            (*id, Names { local: first, zone, listed: others })
         };
-        layout.hosts =
-            Some(Hosts { of_nodes: nodes.iter().map(of_node).collect(), of_clients: Vec::from_iter(visible(None)) });
+        let zone = zone::of(self.domains(None, services, layout), &Search::default());
+        let of_clients = Names { local: Vec::new(), zone, listed: Vec::from_iter(visible(None)) };
+        layout.hosts = Some(Hosts { of_nodes: nodes.iter().map(of_node).collect(), of_clients });
         Ok(())
+    }
+
+    /// Returns the networks of a service with their containers. A client is on all networks.
+    fn domains(&self, viewer: Option<&Attachment>, services: &[&Attachment], layout: &Layout) -> Vec<Domain<'_>> {
+        let member = |service: &Attachment, names: &[String], id: NodeId, number: u16| {
+            let numbered = format!("{}-{number}", names[0]);
+            let container = service.container_name.clone().unwrap_or_else(|| format!("{}-{numbered}", self.project));
+            let links = viewer.iter().flat_map(|it| &it.links).filter(|(_, other)| other.value == names[0]);
+            Member {
+                address: layout.addresses.of(id),
+                // The last one stands for the id of the container.
+                names: [&[container], names, &[layout.host_name(id)]].concat(),
+                links: links.flat_map(|(alias, _)| [alias.clone(), numbered.clone()]).collect(),
+            }
+        };
+        let own = self.declared.iter().filter(|(key, _)| viewer.is_none_or(|it| it.names.contains_key(*key)));
+        let domains = own.map(|(key, Network { name, has_v6, .. })| {
+            let mut members = Vec::new();
+            for (group, service) in services.iter().enumerate() {
+                let Some(names) = service.names.get(key) else { continue };
+                members.extend(layout.members(group).zip(1..).map(|(id, number)| member(service, names, id, number)));
+            }
+            Domain { name, has_v6: *has_v6, members }
+        });
+        domains.collect()
     }
 
     fn addresses(&self, nodes: &[(NodeId, &Attachment)]) -> Result<Addresses, Mistake> {
@@ -154,7 +203,7 @@ impl Networks {
             }
         }
         let subnet = |service: &Attachment| {
-            service.names.keys().map(|network| self.0[network].clone()).find(|it| !it.is_empty())
+            service.names.keys().map(|network| self.declared[network].subnet.clone()).find(|it| !it.is_empty())
         };
         let others = nodes.iter().filter(|(_, it)| it.address.is_none()).map(|(id, service)| (*id, subnet(service)));
         for (id, subnet) in others.chain((1..=COUNT_MAX).map(|number| (NodeId::client(number), None))) {
@@ -170,6 +219,12 @@ impl Networks {
 pub(super) fn host_name(text: &str) -> Option<String> {
     let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
     (is_plain && (1..=63).contains(&text.len())).then(|| text.to_owned())
+}
+
+/// Reads the values for a line of `/etc/resolv.conf`.
+fn words(node: Node) -> Result<Vec<String>, Mistake> {
+    let word = |text: &str| (!text.contains(char::is_whitespace)).then(|| text.to_owned());
+    node.one_or_more().into_iter().filter_map(|it| it.unless_empty().read("one word", word).transpose()).collect()
 }
 
 fn extra_address(text: &str) -> Option<IpAddr> {

@@ -30,7 +30,8 @@ impl Project {
         variables.defaults.entry(PROJECT.into()).or_insert(name);
         let mut top = yaml::parse(text, &mut |text| variables.substitute(text))?.keys()?;
         refuse_other_files(&top.take("include"))?;
-        let (declarations, networks) = (Declarations::take(&mut top)?, Networks::read(top.take("networks"))?);
+        let (declarations, networks) =
+            (Declarations::take(&mut top)?, Networks::read(top.take("networks"), variables)?);
         let (listed, settings) = (top.take("services"), top.take("x-squall"));
         top.finish("name version")?;
         let (at, mut services) = (listed.at.clone(), BTreeMap::new());

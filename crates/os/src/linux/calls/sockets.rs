@@ -254,7 +254,7 @@ pub fn set_option(descriptor: c_int, level: c_int, name: c_int, value: Pointer, 
         kernel.machine.family(socket)?;
         let len = usize::try_from(len).or(Err(EINVAL))?.min(OPTION_LEN_MAX);
         let value = if value.is_null() && level == libc::IPPROTO_IPV6 { Ok(vec![0; len]) } else { value.bytes(len) };
-        let is_simulated = kernel.machine.set_option(socket, (level, name), value)?;
+        let is_simulated = kernel.machine.set_option(socket, (level, name), value, &kernel.process.credentials)?;
         if is_simulated { Ok(()) } else { Err(Limit::SocketOption.into()) }
     })
 }

@@ -19,6 +19,7 @@ pub enum Capability {
     Setgid = 6,
     Setuid = 7,
     Setpcap = 8,
+    NetAdmin = 12,
     IpcLock = 14,
     IpcOwner = 15,
     SysChroot = 18,

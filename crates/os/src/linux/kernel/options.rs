@@ -239,6 +239,18 @@ impl Options {
         Ok(true)
     }
 
+    /// Sets the size of a buffer beyond the usual limit. Returns false for any other option.
+    pub fn force(&mut self, name: Name, value: &[u8]) -> Result<bool, Error> {
+        let buffer = match name {
+            SEND_BUFFER_FORCED => SEND_BUFFER,
+            RECEIVE_BUFFER_FORCED => RECEIVE_BUFFER,
+            _ => return Ok(false),
+        };
+        let Some((_, Buffer(least))) = row(buffer) else { unreachable!("both are buffers") };
+        self.put(buffer, (number_at(value, 0)?.clamp(0, i32::MAX / 2) * 2).max(least));
+        Ok(true)
+    }
+
     /// Returns the number that Linux stores for the one that a program gives.
     fn fit(&self, name: Name, number: i32, default: i32, values: Values) -> Result<i32, Error> {
         let is_tcp = self.protocol() == IPPROTO_TCP;

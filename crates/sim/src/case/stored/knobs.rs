@@ -113,6 +113,8 @@ knobs! {
     FIXED_FOLDER = "sim.fixed_folder" { max: Some(1), is_of_boot: true }
     /// At 1, the vDSO of executables also serves `gettimeofday`, `time` and the coarse, raw and boot clocks.
     FULL_VDSO = "sim.full_vdso" { max: Some(1), is_of_boot: true }
+    /// At 1, the services of a Compose file find each other through DNS. At 0 their names are in `/etc/hosts`.
+    DNS = "sim.dns" { max: Some(1), is_of_boot: true }
     /// The rules by which hosted programs get ready, recover and are excused. At 0 they are those of commit 51900de0.
     VERDICT_RULES = "sim.verdict_rules" { max: Some(1), is_of_boot: true }
 

@@ -26,12 +26,14 @@ use super::files::{Files, OpenFile};
 use super::net::address::Host;
 use super::net::connections::Connections;
 use super::net::netlink::Netlink;
+use super::net::resolver::Resolver;
 use super::net::udp::Datagrams;
 use super::pipe::Pipe;
 use super::unix::UnixSockets;
 use crate::disk::FileId;
 use crate::message::{Boot, JobId, Output, Stream};
 use crate::packet::Packet;
+use crate::zone::SERVER;
 
 pub struct Machine {
     pub base: Base,
@@ -40,6 +42,7 @@ pub struct Machine {
     pub files: Files,
     pub tcp: Connections,
     pub udp: Datagrams,
+    pub resolver: Option<Resolver>,
     pub unix: UnixSockets,
     netlink: BTreeMap<Id, Netlink>,
     /// The pipes, by the object of their first end.
@@ -158,7 +161,7 @@ impl Machine {
             Some(remains) => postcard::from_bytes(remains).expect("the last process has written them"),
             None => Remains { tcp: Connections::new(host), last_id: 0, boot_id, abandoned: Vec::new() },
         };
-        tcp.start(boot.number, random);
+        tcp.start(boot, random);
         let mut base = Base::new(boot);
         base.last_id = last_id;
         Machine {
@@ -167,7 +170,8 @@ impl Machine {
             boot_id,
             files: Files::mount(std::mem::take(&mut boot.disk), RealView::new(real, boot.real.clone())),
             tcp,
-            udp: Datagrams::new(host, random),
+            udp: Datagrams::new(host, boot.zone.is_some(), random),
+            resolver: boot.zone.take().map(|zone| Resolver { zone, random: Random(random.draw()) }),
             unix: UnixSockets::default(),
             netlink: BTreeMap::new(),
             pipes: BTreeMap::new(),
@@ -357,9 +361,20 @@ impl Machine {
     }
 
     pub fn take_packet(&mut self, packet: Packet) {
-        match packet {
-            Packet::Datagram(datagram) => self.udp.take(datagram, &mut self.base),
-            Packet::Segment(from, segment) => self.tcp.take(from, segment, &mut self.base),
+        match (packet, &mut self.resolver) {
+            (Packet::Datagram(query), Some(resolver)) if query.to == SERVER => {
+                resolver.answer(Host(self.hosts[0].1), query, &mut self.base)
+            }
+            (Packet::Datagram(datagram), _) => self.udp.take(datagram, &mut self.base),
+            (Packet::Segment(from, segment), resolver) => {
+                let connection = segment.connection;
+                self.tcp.take(from, segment, &mut self.base);
+                if let Some(resolver) = resolver
+                    && let Some(id) = self.tcp.of_resolver(connection)
+                {
+                    self.tcp.change(id, &mut self.base, |tcp, base| resolver.serve(tcp, base));
+                }
+            }
         }
     }
 

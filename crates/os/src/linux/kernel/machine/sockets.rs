@@ -8,6 +8,7 @@ use libc::{AF_INET6, AF_UNIX, IPPROTO_IP, IPPROTO_IPV6, SOL_SOCKET};
 use super::{Kind, Machine};
 use crate::linux::kernel::base::Id;
 use crate::linux::kernel::base::events::{ANY, READABLE};
+use crate::linux::kernel::credentials::{Capability, Credentials};
 use crate::linux::kernel::error::{
     EADDRNOTAVAIL, EAGAIN, EINVAL, ENODEV, ENOPROTOOPT, ENOTCONN, ENOTSOCK, ENOTTY, EOPNOTSUPP, EPROTO, Error,
 };
@@ -264,7 +265,13 @@ impl Machine {
     }
 
     /// Sets an option. Returns false if it is not simulated.
-    pub fn set_option(&mut self, id: Id, name: Name, value: Result<Vec<u8>, Error>) -> Result<bool, Error> {
+    pub fn set_option(
+        &mut self,
+        id: Id,
+        name: Name,
+        value: Result<Vec<u8>, Error>,
+        caller: &Credentials,
+    ) -> Result<bool, Error> {
         let (family, options) = (self.family(id)?, &self.socket(id)?.options);
         if !options.has_level(name.0) {
             return Err(if family == Family::Unix { EOPNOTSUPP } else { ENOPROTOOPT });
@@ -279,7 +286,8 @@ impl Machine {
         if [TIMESTAMP, TIMESTAMP_NS].contains(&name) && family != Family::Udp {
             return Ok(false);
         }
-        if self.socket(id)?.options.set(name, value)? {
+        let options = &mut self.socket(id)?.options;
+        if (caller.can(Capability::NetAdmin) && options.force(name, value)?) || options.set(name, value)? {
             if family == Family::Tcp {
                 self.tcp.change(id, &mut self.base, Tcp::adjust);
                 if name == LOW_WATER && (self.tcp.get(id).is_readable() || self.tcp.get(id).is_finished) {

@@ -19,7 +19,9 @@ use crate::linux::kernel::error::{
 };
 use crate::linux::kernel::options::{BIND_NO_PORT, DEFER_ACCEPT_S};
 use crate::linux::kernel::socket::{Shut, queue_max};
+use crate::message::Boot;
 use crate::packet::{Connection, Content, Packet, Segment, host_of};
+use crate::zone::SERVER;
 
 /// The time for which a closed socket waits for the peer's FIN, and that of TIME-WAIT.
 const LINGER_NS: u64 = 60 * SECOND_NS;
@@ -30,6 +32,9 @@ const DEFER_MAX_S: i32 = 30;
 #[derive(Serialize, Deserialize)]
 pub struct Connections {
     address: Ipv4Addr,
+    /// The hosts outside of 10.0.0.0/8.
+    neighbours: Vec<Ipv4Addr>,
+    has_resolver: bool,
     boot: u32,
     /// The secret of the hash for `SO_REUSEPORT`.
     secret: u64,
@@ -55,6 +60,8 @@ impl Connections {
     pub fn new(host: Host) -> Connections {
         Connections {
             address: host.0,
+            neighbours: Vec::new(),
+            has_resolver: false,
             boot: 0,
             secret: 0,
             opened: 0,
@@ -71,8 +78,9 @@ impl Connections {
     }
 
     /// Prepares for a new process.
-    pub fn start(&mut self, boot: u32, random: &mut Random) {
-        (self.boot, self.secret, self.opened) = (boot, random.draw(), 0);
+    pub fn start(&mut self, boot: &Boot<'_>, random: &mut Random) {
+        (self.boot, self.secret, self.opened) = (boot.number, random.draw(), 0);
+        (self.neighbours, self.has_resolver) = (boot.neighbours.clone(), boot.zone.is_some());
         self.ports.start_at(random.draw());
         self.accepted.clear();
     }
@@ -278,8 +286,8 @@ impl Connections {
         self.opened += 1;
         let connection = Connection { opener: host.0, boot: self.boot, number: self.opened, port: to.port() };
         // A router refuses what lies outside of the cluster's network.
-        let peer =
-            if host.owns(to.ip()) { Some(host.0) } else { host_of(to.ip()).filter(|peer| peer.octets()[0] == 10) };
+        let is_inside = |peer: &Ipv4Addr| peer.octets()[0] == 10 || self.neighbours.contains(peer);
+        let peer = if host.owns(to.ip()) { Some(host.0) } else { host_of(to.ip()).filter(is_inside) };
         self.sides.insert((connection, true), id);
         if from == to {
             self.sides.insert((connection, false), id);
@@ -449,12 +457,24 @@ impl Connections {
         }
     }
 
+    /// The socket that the DNS server has for a connection.
+    pub fn of_resolver(&self, connection: Connection) -> Option<Id> {
+        self.sides.get(&(connection, false)).copied().filter(|id| self.get(*id).is_of_resolver)
+    }
+
     /// Takes a segment of a connection that this machine does not have.
     fn take_unknown(&mut self, host: Ipv4Addr, segment: Segment, base: &mut Base) {
         let Segment { connection, from_opener, acceptor, .. } = segment;
         match segment.content {
             Content::Reset => return,
             Content::Open { .. } if self.accepted.contains(&connection) => return,
+            Content::Open { from, to, .. } if self.has_resolver && SocketAddr::new(to, connection.port) == SERVER => {
+                let endpoint =
+                    Endpoint { local: SERVER, peer: Some(from), ..Endpoint::new(libc::AF_INET, libc::SOCK_STREAM) };
+                let mut tcp = Tcp::new(base.new_id(), endpoint);
+                tcp.is_of_resolver = true;
+                return self.begin_handshake(tcp, host, segment, base);
+            }
             Content::Open { from, to, .. } => {
                 let users = self.listeners.range((connection.port, 0)..=(connection.port, Id::MAX));
                 let listeners = users.map(|(_, id)| self.get(*id)).filter(|tcp| tcp.endpoint.covers(to));
@@ -484,20 +504,23 @@ impl Connections {
         if queue.len() >= *queue_max {
             return;
         }
-        let (id, window) = (base.new_id(), tcp::window(&endpoint.socket.options));
+        let id = base.new_id();
         let mut tcp = Tcp::new(id, Endpoint { local: to, peer: Some(from), keeps_port: false, ..endpoint.clone() });
-        tcp.endpoint.socket.error = None;
+        (tcp.endpoint.socket.error, tcp.listener) = (None, Some(listener));
+        self.ports.take(id, &mut tcp.endpoint, to.port());
+        self.begin_handshake(tcp, host, open, base);
+    }
+
+    fn begin_handshake(&mut self, mut tcp: Tcp, host: Ipv4Addr, open: Segment, base: &mut Base) {
         // Until the handshake ends, nobody misses it.
-        (tcp.state, tcp.told, tcp.listener, tcp.is_orphan) =
-            (State::SynReceived, Told::Connected, Some(listener), true);
-        let side = (open.connection, false);
+        (tcp.state, tcp.told, tcp.is_orphan) = (State::SynReceived, Told::Connected, true);
+        let (id, side, window) = (tcp.id, (open.connection, false), tcp::window(&tcp.endpoint.socket.options));
         let transport = tcp.transport.insert(Transport::new(side, self.host(), host, window, base.now()));
         transport.take(open, base);
         transport.next();
         transport.acceptor = self.boot;
         transport.send(Content::Accept { window }, base);
         transport.flush(base);
-        self.ports.take(id, &mut tcp.endpoint, to.port());
         self.sides.insert(side, id);
         self.sockets.insert(id, tcp);
         self.change(id, base, |_, _| ());

@@ -14,14 +14,18 @@
 //! | `dialogue` | the requests and answers on a connection |
 //! | `tcp` | one TCP socket |
 //! | `connections` | all TCP sockets |
+//! | `dns` | the answers to queries of DNS |
+//! | `resolver` | the DNS server of a container |
 
 pub mod address;
 pub mod connections;
 mod dialogue;
+mod dns;
 pub mod endpoint;
 mod errors;
 pub mod interface;
 pub mod netlink;
+pub mod resolver;
 pub mod routes;
 pub mod table;
 pub mod tcp;

@@ -56,6 +56,8 @@ pub struct Tcp {
     pub told: Told,
     /// Whether the program has closed the socket. The kernel keeps it until its connection ends.
     pub is_orphan: bool,
+    /// Whether the DNS server of the kernel has accepted it. Then it is an orphan too.
+    pub is_of_resolver: bool,
     pub transport: Option<Transport>,
     pub received: VecDeque<u8>,
     /// Whether a FIN has arrived.
@@ -85,6 +87,7 @@ impl Tcp {
             state: State::Closed,
             told: Told::Unconnected,
             is_orphan: false,
+            is_of_resolver: false,
             transport: None,
             received: VecDeque::new(),
             is_finished: false,

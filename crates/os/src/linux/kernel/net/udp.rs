@@ -20,6 +20,7 @@ use crate::linux::kernel::options::{self, Options, number_at};
 use crate::linux::kernel::socket::{Control, ESTABLISHED, Incoming, Outgoing, Received, UNCONNECTED};
 use crate::message::Output;
 use crate::packet::{Datagram, HOPS, Packet, Payload, is_broadcast};
+use crate::zone::SERVER;
 
 /// The memory that Linux charges for a datagram beside its bytes.
 const OVERHEAD: usize = 832;
@@ -60,6 +61,7 @@ pub struct Udp {
 
 pub struct Datagrams {
     host: Host,
+    has_resolver: bool,
     secret: u64,
     sockets: BTreeMap<Id, Udp>,
     ports: Ports,
@@ -96,7 +98,7 @@ impl Udp {
             return if has_ended { Ok(Received::default()) } else { Err(EAGAIN) };
         };
         let from = address::write(self.endpoint.domain(), *from);
-        let controls = controls(&self.endpoint.socket.options, arrived);
+        let controls = controls(&self.endpoint.socket.options, arrived, false);
         let received = message.put_datagram(bytes).map(|received| Received { from, controls, ..received });
         if !message.has(libc::MSG_PEEK) {
             self.charged -= memory(&arrived.datagram);
@@ -118,7 +120,7 @@ impl Udp {
             base.wake(id, BROKEN);
         }
         let (domain, to) = (self.endpoint.domain(), arrived.datagram.from);
-        let mut controls = controls(&self.endpoint.socket.options, &arrived);
+        let mut controls = controls(&self.endpoint.socket.options, &arrived, true);
         controls.retain(|control| cause == Cause::Refused || control.level == SOL_SOCKET);
         controls.push(cause.control(domain, to.ip()));
         let quote = if let Payload::Bytes(bytes) = &arrived.datagram.payload { &bytes[..] } else { &[] };
@@ -139,8 +141,7 @@ impl Udp {
         let asks = self.endpoint.socket.options.is_on(errors::option(datagram.from.ip()));
         if asks && self.charged + memory(&datagram) < self.buffer() {
             self.charged += memory(&datagram);
-            let has_route = datagram.to.is_ipv6();
-            self.errors.push_back((cause, Arrived { datagram, header, wall_ns: base.time.wall_ns, has_route }));
+            self.errors.push_back((cause, Arrived { datagram, header, wall_ns: base.time.wall_ns, has_route: true }));
             base.wake(id, BROKEN);
         }
         asks
@@ -220,7 +221,11 @@ impl Udp {
 }
 
 /// The control messages that the options of a receiver ask for, in the order of Linux.
-fn controls(options: &Options, Arrived { datagram, header, wall_ns, has_route }: &Arrived) -> Vec<Control> {
+fn controls(
+    options: &Options,
+    Arrived { datagram, header, wall_ns, has_route }: &Arrived,
+    is_error: bool,
+) -> Vec<Control> {
     let mut controls = Vec::new();
     let mut add = |option, level, kind, parts: &[&[u8]]| {
         if options.is_on(option) {
@@ -236,7 +241,7 @@ fn controls(options: &Options, Arrived { datagram, header, wall_ns, has_route }:
     add(options::V6_PACKET_INFO, IPPROTO_IPV6, libc::IPV6_PKTINFO, &[&address::mapped(to).octets(), &interface]);
     if let IpAddr::V4(to) = to {
         // The first address is the one from which to answer.
-        let own = if address::is_group(to.into()) || !has_route { Ipv4Addr::UNSPECIFIED } else { to };
+        let own = if address::is_group(to.into()) || !has_route || is_error { Ipv4Addr::UNSPECIFIED } else { to };
         add(options::PACKET_INFO, IPPROTO_IP, libc::IP_PKTINFO, &[&interface, &own.octets(), &to.octets()]);
         add(options::RECEIVE_TTL, IPPROTO_IP, libc::IP_TTL, &[&hops]);
         add(options::RECEIVE_TOS, IPPROTO_IP, libc::IP_TOS, &[&[header.class]]);
@@ -248,10 +253,10 @@ fn controls(options: &Options, Arrived { datagram, header, wall_ns, has_route }:
 }
 
 impl Datagrams {
-    pub fn new(host: Host, random: &mut Random) -> Datagrams {
+    pub fn new(host: Host, has_resolver: bool, random: &mut Random) -> Datagrams {
         let mut ports = Ports::default();
         ports.start_at(random.draw());
-        Datagrams { host, secret: random.draw(), sockets: BTreeMap::new(), ports }
+        Datagrams { host, has_resolver, secret: random.draw(), sockets: BTreeMap::new(), ports }
     }
 
     pub fn open(&mut self, id: Id, domain: c_int) {
@@ -384,7 +389,9 @@ impl Datagrams {
         if !(host.owns(ip) || is_confined || (ip.is_multicast() && header.hops == 0)) {
             base.outputs.push(Output::Packet(Packet::Datagram(datagram.clone())));
         }
-        if host.owns(ip) || is_broadcast(ip) || (ip.is_multicast() && loops) {
+        if self.has_resolver && to == SERVER {
+            base.looped.push_back(Packet::Datagram(datagram));
+        } else if host.owns(ip) || is_broadcast(ip) || (ip.is_multicast() && loops) {
             self.deliver(datagram, Header { is_confined, ..header }, base);
         }
         Ok(len)

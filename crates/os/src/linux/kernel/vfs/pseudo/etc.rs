@@ -1,7 +1,7 @@
-//! The files of `/etc` that describe the host. The C library resolves names and users through these alone.
+//! The files of `/etc` that describe the host. The C library finds users through these alone, and names too unless there is a DNS server.
 
 use super::{Entry, View};
-use crate::inputs::{RESOLVER_FILE, hosts_file};
+use crate::inputs::{hosts_file, resolver_file};
 use crate::linux::kernel::accounts;
 use crate::linux::kernel::files::Files;
 
@@ -30,6 +30,7 @@ pub fn names(files: &Files) -> impl Iterator<Item = &'static str> {
 }
 
 pub fn find(name: &str, view: View<'_>) -> Option<Entry> {
+    let zone = view.kernel.machine.resolver.as_ref().map(|resolver| &resolver.zone);
     Some(match name {
         "gai.conf" => Entry::file(""),
         "group" => Entry::file(accounts::groups(&view.kernel.machine.files)),
@@ -42,10 +43,11 @@ pub fn find(name: &str, view: View<'_>) -> Option<Entry> {
         "mtab" => Entry::Link("/proc/self/mounts".into()),
         "nsswitch.conf" => {
             let databases = ["passwd", "group", "shadow", "hosts", "networks", "protocols", "services"];
-            Entry::file(databases.map(|database| format!("{database}: files\n")).concat())
+            let sources = |database| if database == "hosts" && zone.is_some() { "files dns" } else { "files" };
+            Entry::file(databases.map(|database| format!("{database}: {}\n", sources(database))).concat())
         }
         "passwd" => Entry::file(accounts::users(&view.kernel.machine.files)),
-        "resolv.conf" => Entry::file(RESOLVER_FILE),
+        "resolv.conf" => Entry::file(resolver_file(zone)),
         "shadow" => Entry::file(accounts::shadow(&view.kernel.machine.files)),
         "timezone" => Entry::file("Etc/UTC\n"),
         _ => return None,
