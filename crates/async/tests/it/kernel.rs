@@ -144,6 +144,11 @@ fn error_queues_report_lost_datagrams() {
 }
 
 #[test]
+fn sockets_know_the_rarer_flags() {
+    conforms("socket_flags");
+}
+
+#[test]
 fn placed_maps_write_to_their_files() {
     conforms("placed_maps");
 }

@@ -201,7 +201,7 @@ pub fn ioctl(descriptor: c_int, request: u32, argument: Pointer) -> Result<(), E
             FIOSETOWN | SIOCSPGRP if is_socket => return notices::set_owner(kernel, id, argument.read()?),
             FIOGETOWN | SIOCGPGRP if is_socket => return argument.write(notices::owner(kernel, id)),
             // No urgent byte ever arrives.
-            SIOCATMARK if is_socket => 0,
+            SIOCATMARK if is_socket => machine.check_urgent_mark(id).and(Ok(0))?,
             libc::FIONREAD if is_socket => machine.queues(id)?[0]?,
             libc::TIOCOUTQ if is_socket => machine.queues(id)?[1]?,
             libc::FIONREAD if is_folder => return Err(ENOTTY),

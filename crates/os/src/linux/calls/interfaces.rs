@@ -33,6 +33,10 @@ pub fn answer(host: Ipv4Addr, domain: c_int, request: libc::Ioctl, argument: Poi
         libc::SIOCGIFMETRIC => |_| vec![0; 4],
         libc::SIOCGIFMAP => |_| vec![0; REQUEST_LEN - NAME_LEN],
         SIOCGIFTXQLEN => |_| 1_000u32.to_ne_bytes().into(),
+        // Linux reads the `ifreq` first.
+        libc::SIOCSIFLINK..=libc::SIOCETHTOOL => {
+            return argument.bytes(REQUEST_LEN).and(Err(Limit::InterfaceRequest.into()));
+        }
         _ => return Err(Limit::InterfaceRequest.into()),
     };
     let asked = argument.text_below(NAME_LEN)?.unwrap_or_default();

@@ -10,9 +10,10 @@ use super::waiting::{Patience, holding};
 use super::{ancillary, signals};
 use crate::linux::kernel::base::{Buffer, Id};
 use crate::linux::kernel::error::{
-    EAGAIN, ECONNRESET, EINVAL, EIO, EMSGSIZE, ENOBUFS, EOPNOTSUPP, EPIPE, ETIMEDOUT, Error,
+    EAGAIN, ECONNRESET, EINVAL, EIO, EMSGSIZE, ENOBUFS, ENOTCONN, EOPNOTSUPP, EPIPE, ETIMEDOUT, Error,
 };
 use crate::linux::kernel::machine::Family;
+use crate::linux::kernel::net::tcp::State;
 use crate::linux::kernel::options::LOW_WATER;
 use crate::linux::kernel::socket::{Control, Incoming, Outgoing, Received};
 use crate::linux::kernel::unsupported::Limit;
@@ -46,9 +47,6 @@ pub fn send_to(
     })?;
     if flags & libc::MSG_OOB != 0 {
         return Err(if kind == libc::SOCK_STREAM { Limit::UrgentData.into() } else { EOPNOTSUPP });
-    }
-    if flags & libc::MSG_MORE != 0 && family == Family::Udp {
-        return Err(Limit::DatagramInParts.into());
     }
     if flags & libc::MSG_FASTOPEN != 0 && family == Family::Tcp {
         return Err(lack("TCP_FASTOPEN", EOPNOTSUPP));
@@ -123,8 +121,14 @@ fn receive_with_objects(socket: Id, into: &mut Buffers, flags: c_int) -> Result<
             _ => Err(EAGAIN),
         });
     }
-    if flags & libc::MSG_OOB != 0 {
-        return Err(Limit::UrgentData.into());
+    // No urgent byte ever arrives, because nobody can send one. UDP ignores the flag.
+    if flags & libc::MSG_OOB != 0 && family != Family::Udp {
+        let listens = family == Family::Tcp && with(|kernel| kernel.machine.tcp.get(socket).state == State::Listen);
+        return Err(match is_stream {
+            true if listens => ENOTCONN,
+            true => EINVAL,
+            false => EOPNOTSUPP,
+        });
     }
     // A peek at a Unix socket returns what there is.
     let wanted = match is_stream && patience.waits && (family == Family::Tcp || flags & libc::MSG_PEEK == 0) {

@@ -52,6 +52,7 @@ fn check_kind(domain: c_int, kind: c_int, protocol: c_int) -> Result<(c_int, c_i
         (AF_UNIX, _, 0 | AF_UNIX) => return Err(ESOCKTNOSUPPORT),
         (AF_INET | AF_INET6, SOCK_STREAM, 0 | libc::IPPROTO_TCP)
         | (AF_INET | AF_INET6, SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => kind,
+        (AF_INET | AF_INET6, libc::SOCK_RAW, 0) => return Err(EPROTONOSUPPORT),
         (AF_INET | AF_INET6, libc::SOCK_RAW, _) | (libc::AF_PACKET, ..) => return Err(lack("SOCK_RAW", EPERM)),
         (AF_UNIX, ..) => return Err(EPROTONOSUPPORT),
         (AF_INET | AF_INET6, SOCK_STREAM | SOCK_DGRAM, _) => return lacks(EPROTONOSUPPORT),

@@ -11,7 +11,7 @@ use crate::linux::kernel::error::{EAGAIN, EINVAL, EOPNOTSUPP, EPIPE, ESPIPE, ESR
 use crate::linux::kernel::files::data::check_end;
 use crate::linux::kernel::files::{Content, OpenFile};
 use crate::linux::kernel::machine::{Kind, Sink};
-use crate::linux::kernel::vfs::{opened, setting};
+use crate::linux::kernel::vfs::{opened, read_page_map, setting};
 use crate::linux::node::with;
 
 pub fn position(at: Argument) -> Result<u64, Error> {
@@ -61,7 +61,8 @@ pub fn read_as(
             Some(mask) => patience.retry(|kernel| signals::read(kernel, mask, &mut into)),
             None => patience.retry(|kernel| {
                 files::check_direct(kernel, object, kernel.machine.object(object).flags, at, &into, false)?;
-                kernel.machine.read(object, at, &mut into)
+                read_page_map(kernel, object, at, &mut into)
+                    .unwrap_or_else(|| kernel.machine.read(object, at, &mut into))
             }),
         }?;
         // Unlike `read`, these calls count as an access even without a byte.

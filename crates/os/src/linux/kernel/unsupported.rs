@@ -36,8 +36,6 @@ macro_rules! limits {
 limits! {
     CancelOnSet: "`TFD_TIMER_CANCEL_ON_SET`",
         "compare the wall clock with the monotonic one instead", Named("TFD_TIMER_CANCEL_ON_SET", EINVAL);
-    DatagramInParts: "`MSG_MORE` for UDP",
-        "send the parts with one `sendmsg`", Named("MSG_MORE", EOPNOTSUPP);
     FixedMap: "a shared map at a fixed address, of a file that a linked program has open for writing",
         "reserve the addresses with a map of that file, or let the kernel choose them", Fatal;
     FutexOperation: "a requeue of a futex with priority inheritance",

@@ -41,7 +41,7 @@
 //! | subject | reason |
 //! |---|---|
 //! | calls that wait, and lingering for a time | a sequence has one thread, and real time must not matter |
-//! | Nagle's algorithm, corking, delayed ACKs | they depend on real time, so the real side flushes or awaits them |
+//! | Nagle's algorithm, corking and `MSG_MORE`, delayed ACKs | they depend on real time, so the real side flushes or awaits them |
 //! | repeated segments, keepalive, timers that expire later | they take real time. A sequence that a busy machine holds up for as long is counted, and not compared |
 //! | a sequence that loses the processor during `sendmmsg` | the refusal of one message can come after the next one. It counts as held up |
 //! | the numbers of ephemeral ports and automatic names | they are random. A port must only be one that the sequence has had |
@@ -58,7 +58,7 @@
 //! | ports below 1024, hard limits | they depend on privileges |
 //! | other hosts, broadcast, multicast | the real side sends only to loopback addresses |
 //! | wild pointers other than null | the two sides have different memory |
-//! | `MSG_OOB`, `MSG_MORE`, `O_DIRECT`, `TFD_TIMER_CANCEL_ON_SET`, other processes | the simulation refuses most of their uses |
+//! | `MSG_OOB`, `O_DIRECT`, `TFD_TIMER_CANCEL_ON_SET`, other processes | the simulation refuses most of their uses |
 //! | before Linux 7.3: the subjects `enclosures`, `errors`, `notices`, `process` and `splices` | their corners are known only for that version |
 //! | a socket that is passed into its own queue; the limit on passed descriptors | a collector frees it at some later time; all processes of the user count |
 //! | a source that changes after `splice`, `vmsplice` or `sendfile`; a pipe that a socket has filled | Linux passes references to pages, and the simulation copies |

@@ -93,6 +93,20 @@ static void a_map_moves_into_a_reservation_and_grows_out_of_it(void) {
     SAME_TEXT(text_at(fd, PAGE), "grown");
 }
 
+static void the_page_map_shows_it_and_not_the_reservation(void) {
+    char *all = reserve(3);
+    *place(all + PAGE, 1, new_file("file", 1)) = 1;
+    int fd = WORKS(open("/proc/self/pagemap", O_RDONLY));
+    unsigned long entry = 0;
+    WORKS(lseek(fd, (long)all / PAGE * 8, SEEK_SET));
+    for (int page = 0; page < 3; page++) {
+        EQUALS(read(fd, &entry, 8), 8);
+        EQUALS(entry >> 61, page == 1 ? 5 : 0);
+    }
+    FAILS(read(fd, &entry, 7), EINVAL);
+    EQUALS(pread(fd, &entry, 8, 1L << 60), 0);
+}
+
 int main(int count, char **arguments) {
     begin();
     RUN(a_ring_wraps_and_reaches_its_file);
@@ -100,6 +114,7 @@ int main(int count, char **arguments) {
     RUN(other_memory_replaces_it);
     RUN(changes_of_the_whole_reservation_include_it);
     RUN(a_map_moves_into_a_reservation_and_grows_out_of_it);
+    RUN(the_page_map_shows_it_and_not_the_reservation);
     // The first process has its memory elsewhere in the simulation.
     a_ring_wraps_and_reaches_its_file();
     children_and_calls_store_into_it();

@@ -214,6 +214,11 @@ impl Machine {
         })
     }
 
+    /// Fails unless a socket knows `SIOCATMARK`.
+    pub fn check_urgent_mark(&self, id: Id) -> Result<(), Error> {
+        matches!(self.family(id)?, Family::Tcp | Family::Unix).then_some(()).ok_or(ENOTTY)
+    }
+
     /// Fails for an option that no kernel has, or that programs only probe.
     fn check_known(&mut self, name: Name) -> Result<(), Error> {
         match ABSENT.iter().find(|(absent, _)| *absent == name) {

@@ -42,6 +42,14 @@ struct Arrived {
     has_route: bool,
 }
 
+/// A datagram that has not left yet.
+struct Draft {
+    from: SocketAddr,
+    to: SocketAddr,
+    header: Header,
+    bytes: Vec<u8>,
+}
+
 /// A multicast group on an interface: true for `lo`.
 pub type Group = (IpAddr, bool);
 
@@ -50,6 +58,8 @@ pub struct Udp {
     queue: VecDeque<Arrived>,
     /// Each entry looks like a datagram from the address that was not reached.
     errors: VecDeque<(Cause, Arrived)>,
+    /// The parts that `MSG_MORE` holds back.
+    unfinished: Option<Draft>,
     /// The memory of both queues.
     charged: usize,
     groups: Vec<Group>,
@@ -205,6 +215,32 @@ impl Udp {
         Ok((source, header))
     }
 
+    /// Returns an empty datagram with the addresses and the header for a message.
+    fn draft(&self, host: Host, message: &Outgoing<'_>) -> Result<Draft, Error> {
+        let is_v4 = self.endpoint.domain() == AF_INET;
+        let named = match message.to.map(|given| address::family(given).map(|family| (given, family))).transpose()? {
+            Some((given, AF_UNSPEC)) if is_v4 => Some(address::read_as(AF_INET, given)?),
+            // A socket of IPv6 passes an IPv4 peer on as if the program had named it, unless the program has named nothing.
+            None => self.endpoint.peer.filter(|peer| peer.is_ipv4() && !is_v4),
+            Some((_, AF_UNSPEC)) if self.endpoint.peer.is_some_and(|peer| peer.is_ipv4()) => {
+                return Err(ENETUNREACH);
+            }
+            Some((_, AF_UNSPEC)) => None,
+            Some((_, AF_INET)) if self.endpoint.is_v6_only() => return Err(ENETUNREACH),
+            Some((given, _)) => Some(self.read_peer(given).map_err(|error| if is_v4 { error } else { EINVAL })?),
+        };
+        if named.is_some_and(|to| to.port() == 0 && !(to.is_ipv4() && self.endpoint.is_v6_only())) {
+            return Err(EINVAL);
+        }
+        let to = named.or(self.endpoint.peer).ok_or(EDESTADDRREQ)?;
+        // The wildcard of IPv6 leads to IPv4, if the socket has such an address.
+        let ip = if self.endpoint.local.is_ipv4() && to.is_ipv6() { Ipv4Addr::LOCALHOST.into() } else { to.ip() };
+        let (source, header) = self.header(ip, message.controls)?;
+        let (from, to) = self.route(host, source, to)?;
+        let from = SocketAddr::new(from, self.endpoint.local.port());
+        Ok(Draft { from, to, header, bytes: Vec::new() })
+    }
+
     /// The most bytes in a datagram to this address.
     fn len_max(&self, host: Host, to: IpAddr) -> usize {
         let options = &self.endpoint.socket.options;
@@ -261,8 +297,9 @@ impl Datagrams {
 
     pub fn open(&mut self, id: Id, domain: c_int) {
         let (endpoint, interface) = (Endpoint::new(domain, libc::SOCK_DGRAM), Ipv4Addr::UNSPECIFIED);
-        let (queue, errors, groups) = Default::default();
-        self.sockets.insert(id, Udp { endpoint, queue, errors, charged: 0, groups, last_peer: None, interface });
+        let (queue, errors, unfinished, groups) = Default::default();
+        self.sockets
+            .insert(id, Udp { endpoint, queue, errors, unfinished, charged: 0, groups, last_peer: None, interface });
     }
 
     pub fn get(&self, id: Id) -> &Udp {
@@ -338,31 +375,13 @@ impl Datagrams {
     pub fn send(&mut self, id: Id, message: &mut Outgoing<'_>, base: &mut Base) -> Result<usize, Error> {
         let (host, len) = (self.host, message.bytes.left());
         let udp = self.bind_anywhere(id)?;
-        let is_v4 = udp.endpoint.domain() == AF_INET;
-        if is_v4 && len > usize::from(u16::MAX) {
+        if udp.endpoint.domain() == AF_INET && len > usize::from(u16::MAX) {
             return Err(EMSGSIZE);
         }
-        let named = match message.to.map(|given| address::family(given).map(|family| (given, family))).transpose()? {
-            Some((given, AF_UNSPEC)) if is_v4 => Some(address::read_as(AF_INET, given)?),
-            // A socket of IPv6 passes an IPv4 peer on as if the program had named it, unless the program has named nothing.
-            None => udp.endpoint.peer.filter(|peer| peer.is_ipv4() && !is_v4),
-            Some((_, AF_UNSPEC)) if udp.endpoint.peer.is_some_and(|peer| peer.is_ipv4()) => {
-                return Err(ENETUNREACH);
-            }
-            Some((_, AF_UNSPEC)) => None,
-            Some((_, AF_INET)) if udp.endpoint.is_v6_only() => return Err(ENETUNREACH),
-            Some((given, _)) => Some(udp.read_peer(given).map_err(|error| if is_v4 { error } else { EINVAL })?),
-        };
-        if named.is_some_and(|to| to.port() == 0 && !(to.is_ipv4() && udp.endpoint.is_v6_only())) {
-            return Err(EINVAL);
-        }
-        let to = named.or(udp.endpoint.peer).ok_or(EDESTADDRREQ)?;
-        // The wildcard of IPv6 leads to IPv4, if the socket has such an address.
-        let ip = if udp.endpoint.local.is_ipv4() && to.is_ipv6() { Ipv4Addr::LOCALHOST.into() } else { to.ip() };
-        let (source, header) = udp.header(ip, message.controls)?;
-        let (from, to) = udp.route(host, source, to)?;
-        let from = SocketAddr::new(from, udp.endpoint.local.port());
-        if len > udp.len_max(host, to.ip()) {
+        // Only the first part of a datagram decides where it goes.
+        let Draft { from, to, header, mut bytes } =
+            udp.unfinished.take().map_or_else(|| udp.draft(host, message), Ok)?;
+        if bytes.len() + len > udp.len_max(host, to.ip()) {
             // For IPv4, Linux names the port of `connect`.
             let port = if to.is_ipv4() { udp.endpoint.peer.map_or(0, |peer| peer.port()) } else { to.port() };
             let entry = Datagram { from: (to.ip(), port).into(), to: from, hops: HOPS, payload: Payload::Refusal };
@@ -373,7 +392,13 @@ impl Datagrams {
         if udp.endpoint.socket.shut.writes {
             return Err(EPIPE);
         }
-        let datagram = Datagram { from, to, hops: header.hops, payload: Payload::Bytes(message.bytes.take(len)?) };
+        let part = message.bytes.take(len)?;
+        bytes = if bytes.is_empty() { part } else { [bytes, part].concat() };
+        if message.flags & libc::MSG_MORE != 0 {
+            udp.unfinished = Some(Draft { from, to, header, bytes });
+            return Ok(len);
+        }
+        let datagram = Datagram { from, to, hops: header.hops, payload: Payload::Bytes(bytes) };
 
         // The memory of the datagram is free again at once, which is an edge for epoll.
         base.wake(id, WRITABLE | BAND);

@@ -13,6 +13,7 @@ mod pseudo;
 mod walk;
 
 pub use self::mounts::below;
+pub use self::pseudo::page_map::read_page_map;
 pub use self::pseudo::settings::setting;
 pub use self::pseudo::{Entry, owner as process_of};
 pub use self::walk::{Found, Path, Spot, opened, pseudo_names};

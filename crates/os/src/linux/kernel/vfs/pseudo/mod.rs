@@ -6,6 +6,7 @@ mod etc;
 mod machine;
 mod maps;
 mod network;
+pub mod page_map;
 pub mod settings;
 mod sockets;
 mod status;
@@ -90,7 +91,9 @@ pub fn owner<'a, 'b>(kernel: &'a Kernel, path: &'b str) -> Option<(&'a Process, 
 
 /// Whether a path shows the memory or the descriptors of another user's process.
 pub fn is_private(kernel: &Kernel, path: &str) -> bool {
-    let Some((other, "auxv" | "environ" | "fd" | "fdinfo" | "maps")) = owner(kernel, path) else { return false };
+    let Some((other, "auxv" | "environ" | "fd" | "fdinfo" | "maps" | "pagemap")) = owner(kernel, path) else {
+        return false;
+    };
     let own = &kernel.process;
     other.ties.id != own.ties.id && own.credentials.permit(0o400, other.credentials.effective(), READ).is_err()
 }

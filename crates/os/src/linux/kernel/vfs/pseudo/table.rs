@@ -53,6 +53,8 @@ pub const TABLE: &[(&str, Source)] = &[
     ("/proc/sys/fs/inotify/max_user_watches", Text(|view| format!("{}\n", view.kernel.quotas.watches))),
     ("/proc/sys/fs/nr_open", Line("1048576")),
     ("/proc/sys/fs/pipe-max-size", Line("1048576")),
+    ("/proc/sys/fs/pipe-user-pages-hard", Line("0")),
+    ("/proc/sys/fs/pipe-user-pages-soft", Line("16384")),
     ("/proc/sys/kernel/cap_last_cap", Line("40")),
     ("/proc/sys/kernel/domainname", Line("(none)")),
     ("/proc/sys/kernel/hostname", Text(etc::hostname)),

@@ -43,6 +43,8 @@ const FILES: &[(&str, Source)] = &[
     ("net", Tree(|path, task| network::find(path, task.view))),
     ("oom_score", Text(|_| "0\n".into())),
     ("oom_score_adj", Text(|task| format!("{}\n", task.process.oom_adjustment))),
+    // `page_map` has its content.
+    ("pagemap", Loaded(|_| Entry::File(Vec::new()))),
     ("root", Living(|task| Entry::Link(task.view.kernel.machine.files.path(task.process.root)))),
     ("smaps_rollup", Loaded(|task| maps::rollup(&task.process.space))),
     ("stat", Text(status::stat)),
