@@ -14,6 +14,7 @@
 //! |---|---|
 //! | [`message`] | the messages between the engine and a node |
 //! | [`disk`] | the part of them that concerns files |
+//! | [`shared`] | the part that concerns the volumes of several nodes |
 //! | [`inputs`] | the part that concerns real files |
 //! | [`image`] | the form of an unpacked container image |
 //! | [`packet`] | the packets between two hosts |
@@ -32,6 +33,7 @@ pub mod inputs;
 pub mod message;
 pub mod packet;
 pub mod schedule;
+pub mod shared;
 pub mod zone;
 
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]

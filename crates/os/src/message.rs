@@ -13,6 +13,7 @@ use crate::disk::{DiskError, DiskOutput, Mount};
 use crate::inputs::{Access, RealSettings};
 use crate::packet::{Connection, Content, Packet, Segment};
 use crate::schedule::{Schedule, Switch, Waiter};
+use crate::shared::{Report, Source};
 use crate::zone::Zone;
 
 /// The start of a node.
@@ -84,6 +85,8 @@ pub struct MountPoint {
     pub is_read_only: bool,
     /// Whether each boot finds it empty.
     pub is_tmpfs: bool,
+    /// What it shows, if other nodes can change that.
+    pub source: Option<Source>,
 }
 
 /// The parts of a [`Boot`] that a running node can replace.
@@ -174,6 +177,8 @@ pub enum Input {
         /// The error, if the sync failed.
         error: Option<DiskError>,
     },
+    /// The changes and events of other nodes on its shared volumes.
+    Shared(Vec<Report>),
     /// Text for stdin. What does not fit into the pipe is lost.
     Text(String),
     /// The process receives its stop signal, mostly `SIGTERM`.
@@ -329,6 +334,8 @@ pub enum Output {
     Work(String),
     /// An action on the disk.
     Disk(DiskOutput),
+    /// An action on a shared volume.
+    Shared(Box<Report>),
     /// The program printed this text.
     Print(Stream, #[serde(with = "serde_bytes")] Vec<u8>),
     /// An action of a job.

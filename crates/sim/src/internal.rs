@@ -17,6 +17,11 @@ pub mod model {
     pub use crate::case::model::{Action, Cue, Item, Moment, Onset, Plan, Trigger};
 }
 
+/// The files that several processes share.
+pub mod sharing {
+    pub use crate::engine::process::sharing::{SharedFile, SharedFiles, publish, wake};
+}
+
 /// The points of a run, and the variants that strike them.
 pub mod sweep {
     pub use crate::case::point::{CHILD_WORK, Occurrence, Passage, PointClass, PointKind, START_OF, THREAD_WORK};

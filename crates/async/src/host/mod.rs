@@ -12,6 +12,7 @@
 //! | `disk_errors` | whether a program has recovered from its disk errors |
 //! | `transport` | the messages to and from its process |
 //! | `disk` | the files of a program on the disk of the engine |
+//! | `shared` | the volumes that running services share |
 //! | `breakpoints` | the breakpoints of an executable, and the spin loops that a case learns |
 //! | `real_files` | what executables read and write of the real files |
 //! | `search_path` | the hints for a script that misses the `PATH` of its user |
@@ -36,6 +37,7 @@ pub(crate) mod points;
 pub(crate) mod real_files;
 mod retransmissions;
 mod search_path;
+pub(crate) mod shared;
 pub(crate) mod supervisor;
 mod threads;
 mod transport;
@@ -47,6 +49,7 @@ use os::Ended;
 use os::disk::{DiskOutput, Mount};
 use os::inputs::Access;
 use os::message::{Boot, Exit, Input, JobId, JobOutput, Output, Panic, Pause, Subject, killed_by, signal_text};
+use os::shared::Act;
 use sim::internal::labels::CHILD_NOTE;
 use sim::internal::set_unserved;
 use sim::internal::sweep::{Interference, add_work, take_interference};
@@ -60,6 +63,7 @@ use self::listener::{OutputEvent, OutputListener};
 use self::points::Points;
 use self::retransmissions::Retransmissions;
 use self::search_path::SearchPath;
+use self::shared::Share;
 use self::supervisor::{Order, Supervision};
 use self::transport::{Transport, encode, is_healed, until_heal_ns};
 use crate::checks::assertions::pass_goal;
@@ -88,6 +92,8 @@ pub struct Hosted {
     exit_policy: ExitPolicy,
     keys: Keys,
     disk: Disk,
+    /// Only a service with shared mounts has one.
+    share: Option<Share>,
     printed: Printed,
     /// Only an executable has one.
     scanner: Option<Scanner>,
@@ -147,7 +153,7 @@ impl Process for Hosted {
     fn on_deadline(&mut self, io: &mut Io<'_, Vocabulary>) {
         self.fail_by_due_report(io);
         // The deadline may be that of the supervisor alone.
-        if self.supervision.is_none() || self.transport.is_due(io) {
+        if self.supervision.is_none() || self.transport.is_due(io) || self.has_urgent_news() {
             self.run(None, io);
         } else {
             self.supervise(io);
@@ -199,6 +205,7 @@ impl Process for Hosted {
         }
         self.fail_by_any_report(io);
         self.supervision = None;
+        self.share.iter().for_each(Share::leave);
         self.printed.finish(io);
         // After a cut, TCP could repeat an answer whose write never reached the disk.
         self.run(Some(Input::Kill { resets: stop.is_cut_short }), io);
@@ -209,7 +216,13 @@ impl Process for Hosted {
         let supervision = self.supervision.as_ref().filter(|_| !self.transport.was_suspended);
         let supervisor = supervision.and_then(|it| it.supervisor.deadline());
         let report = self.report().map(|report| report.due);
-        self.transport.wakes_at.into_iter().chain(supervisor).chain(report).min()
+        self.transport
+            .wakes_at
+            .into_iter()
+            .chain(supervisor)
+            .chain(report)
+            .chain(self.has_urgent_news().then_some(Time::ZERO))
+            .min()
     }
 
     fn unfinished_note(hosted: &Hosted) -> Option<String> {
@@ -237,7 +250,7 @@ impl Hosted {
             zone,
             addresses,
             boot_arguments,
-            container,
+            mut container,
             keys,
             is_executable,
             supervisor,
@@ -249,6 +262,9 @@ impl Hosted {
         io.set_finished(false);
         io.set_spared(supervisor.as_ref().is_some_and(|supervisor| supervisor.is_spared()));
         let is_watched = sim::takes_notes() || io.context().get::<OutputListener>().is_some();
+        // A machine that only waits must not create the mount points of its service.
+        container.runtime.mounts.iter_mut().filter(|_| !is_executable).for_each(|point| point.source = None);
+        let (share, shared) = Share::join(&container.runtime.mounts, &hosts[0].0, io).unzip();
         let mut hosted = Hosted {
             own: io.id(),
             addresses,
@@ -256,6 +272,7 @@ impl Hosted {
             exit_policy: ExitPolicy::new(container.stop_signal, io),
             keys,
             disk: Disk::default(),
+            share,
             printed: Printed::default(),
             scanner: is_executable.then(Scanner::default),
             search_path: (is_executable && container.image.is_none() && is_watched).then(SearchPath::default),
@@ -291,7 +308,7 @@ impl Hosted {
             user: container.user,
             runtime: container.runtime,
             real: real_files::settings(is_executable, container.image, io),
-            disk: Mount { is_ext4: behaviour.is_ext4, ..Mount::default() },
+            disk: Mount { is_ext4: behaviour.is_ext4, shared: shared.unwrap_or_default(), ..Mount::default() },
             argument: encode(&boot_arguments),
         };
         let (disk, message) = Disk::boot(boot, hosted.points.as_mut().map(|points| &mut points.files), io);
@@ -303,9 +320,13 @@ impl Hosted {
     }
 
     fn run(&mut self, input: Option<Input>, io: &mut Io<'_, Vocabulary>) {
-        let answer = self.transport.step(input, io);
+        let answer = self.transport.step(self.share.as_ref().and_then(Share::news), input, io);
         self.on_answer(answer, io);
         self.supervise(io);
+    }
+
+    fn has_urgent_news(&self) -> bool {
+        self.share.as_ref().is_some_and(Share::is_due)
     }
 
     fn show(&self, event: OutputEvent<'_>, io: &Io<'_, Vocabulary>) {
@@ -459,6 +480,13 @@ impl Hosted {
                 activity::on_disk(&output, io);
                 self.points.iter_mut().for_each(|points| points.on_disk(&output, io));
                 self.disk.carry_out(output, io.file_system());
+            }
+            Output::Shared(report) => {
+                if let Act::Change(change) = &report.act {
+                    activity::on_disk(change, io);
+                    self.points.iter_mut().for_each(|points| points.on_disk(change, io));
+                }
+                self.share.as_ref().expect("only a shared mount has reports").take(*report, io);
             }
             Output::Print(stream, text) => {
                 self.printed.print(&text, io);

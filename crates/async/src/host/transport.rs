@@ -74,7 +74,13 @@ impl Transport {
         pause_begins_or_ends || self.wakes_at.is_some_and(|time| time <= io.now())
     }
 
-    pub(super) fn step(&mut self, input: Option<Input>, io: &mut Io<'_, Vocabulary>) -> Result<Pause, Ended> {
+    /// `news` are those of its shared volumes.
+    pub(super) fn step(
+        &mut self,
+        news: Option<Input>,
+        input: Option<Input>,
+        io: &mut Io<'_, Vocabulary>,
+    ) -> Result<Pause, Ended> {
         self.was_suspended = io.is_suspended();
         let step = Step {
             time: self.clocks(io),
@@ -83,7 +89,7 @@ impl Transport {
             is_healed: is_healed(io),
             is_suspended: io.is_suspended(),
             held: std::mem::take(&mut self.held),
-            inputs: self.end_warm_up(io).into_iter().chain(input).collect(),
+            inputs: self.end_warm_up(io).into_iter().chain(news).chain(input).collect(),
         };
         self.exchange(&encode(&step), io)
     }

@@ -110,6 +110,18 @@ impl Layer<'_> {
         Entry { content, ..entry }
     }
 
+    /// Returns the entry at a path of this layer.
+    pub(crate) fn find(&mut self, path: &str) -> Option<Entry> {
+        os::image::walk(path.as_bytes(), |folder, name| self.listing(folder).get(name).cloned())
+    }
+
+    /// Returns an entry with the same files in folders of its own, so that a mount within one does not show in the other.
+    pub(crate) fn copy(&mut self, entry: Entry) -> Entry {
+        let Content::Folder(number) = entry.content else { return entry };
+        let listing = self.listing(number).clone().into_iter().map(|(name, entry)| (name, self.copy(entry))).collect();
+        Entry { content: self.add_listing(listing), ..entry }
+    }
+
     /// Puts an entry at a path without links, in place of any other.
     pub(crate) fn mount(&mut self, path: &str, entry: Entry) -> io::Result<()> {
         let (parent, name) = path.rsplit_once('/').expect("the path is absolute");

@@ -96,11 +96,6 @@ pub(crate) enum Problem {
     ReservedTarget(String),
     #[error("a run cannot use {0} of this machine")]
     ReservedSource(String),
-    #[error(
-        "{service} shares {mount} with {other} while they run, which is not supported: \
-         make it read-only in both, or give each its own"
-    )]
-    SharedMount { service: String, mount: String, other: String },
     #[error("a second fixed address is not supported")]
     SecondAddress,
     #[error("two containers have the address {0}")]

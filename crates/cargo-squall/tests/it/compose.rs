@@ -236,7 +236,6 @@ fn bundle_carries_mounts_and_variables_and_a_case_records_them() {
 fn mistake_gets_one_line_with_its_key() {
     let folder = project("services: { a: { image: db, privileged: true, x-squall: { ignore: [privileged] } } }");
     squall(&folder, "list").shows(0, "");
-    folder.run("mkdir d; ln -s d link");
     let aliases: String = (0..30).map(|n| format!("\nx-{n}: &a{} [*a{n}, *a{n}]", n + 1)).collect();
     for (rest, message) in [
         ("privileged: true", "line 4: services.a.privileged: this key is unknown or not supported"),
@@ -253,12 +252,6 @@ fn mistake_gets_one_line_with_its_key() {
         ("secrets: [s]\nsecrets: { s: { external: true } }", "line 5: secrets.s.external"),
         ("volumes: [{ type: bind, source: none, target: /v }]", "No such file"),
         ("volumes: [./own.sock:/s]", "a run cannot use"),
-        (
-            "volumes: [v:/v]\n  b: { image: db, volumes: ['v:/v:ro'] }\nvolumes: { v: }",
-            "line 5: services.b.volumes: b shares the volume \"v\" with a",
-        ),
-        ("volumes: [./d:/v]\n  b: { image: db, volumes: [./e/../link/sub:/v] }", "b shares the bind mount"),
-        ("volumes: [./d:/v]\n    scale: 2", "with its replicas"),
         ("networks: { default: { ipv4_address: 10.9.0.1 } }\n    scale: 2", "two containers have the address"),
         ("x-squall: { count: 2 }", "line 4: services.a.x-squall.count: unknown key"),
         ("\nx-squall:\n  faults:\n    only: [rain]", "line 7: x-squall.faults.only: "),

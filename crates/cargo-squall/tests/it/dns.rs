@@ -121,7 +121,8 @@ services:
 networks: { front: { ipam: { config: [{ subnet: 172.20.0.0/24 }] } } }
 x-squall: { duration: 1s, faults: { only: [] } }"#,
     );
-    let hosts = "loopback @2 a 192.0.2.1 outside @3 alias @3 b @3 box @4 d @5 d @4 d1 @5 d2 @3 link nameserver 127.0.0.1\n";
+    let hosts =
+        "loopback @2 a 192.0.2.1 outside @3 alias @3 b @3 box @4 d @5 d @4 d1 @5 d2 @3 link nameserver 127.0.0.1\n";
     squall(&folder, "replay --seed 1 --save case.json && sed -i /sim.dns/d case.json").shows(0, "");
     squall(&folder, "replay case.json --trace text").shows(0, &hosts.replace('@', "172.20.0."));
 }

@@ -41,4 +41,5 @@ mod templates;
 mod unstartable;
 mod variations;
 mod verdicts;
+mod volumes;
 mod writeback;

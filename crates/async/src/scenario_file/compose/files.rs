@@ -1,7 +1,7 @@
 //! The file system of each service: its image, with its mounts on top.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use os::disk::Owner;
@@ -12,6 +12,7 @@ use super::antithesis;
 use super::definition::Definition;
 use super::mounts::{MOUNTS_MAX, Mount, Source};
 use super::project::Project;
+use super::sharing::Sharing;
 use crate::image::{Image, Layer};
 use crate::scenario_file::inputs::Inputs;
 use crate::scenario_file::keys::table::Located;
@@ -24,6 +25,22 @@ pub(super) struct FileSystem {
     pub(super) image: Image,
     /// Their targets have no links, and each comes after those above it.
     mounts: Vec<Mount>,
+    /// The place of each shared mount in its volume, by its target.
+    shared: BTreeMap<String, os::shared::Source>,
+}
+
+/// The default of Linux.
+const TMPFS_PERMISSIONS: u32 = 0o1777;
+const ROOT: [u32; 2] = [0; 2];
+
+/// All that decides the first content of the mounts.
+struct Contents<'a> {
+    project: &'a Project,
+    bases: &'a BTreeMap<&'a String, Image>,
+    origins: Origins<'a>,
+    sharing: Sharing<'a>,
+    /// The folder with the images, which no bind mount shows.
+    archives: PathBuf,
 }
 
 /// The folder with which each named volume begins.
@@ -39,16 +56,19 @@ pub(super) fn of(project: &Project, inputs: &mut Inputs) -> Result<Vec<FileSyste
         });
         bases.insert(name, image.map_err(|problem| service.image.at.refuse(problem))?.clone());
     }
-    let origins = origins(project, &bases);
     let archives = fs::canonicalize(&inputs.origin).unwrap_or_default().join("images");
+    let (origins, sharing) = (origins(project, &bases), Sharing::of(project));
+    let contents = Contents { project, bases: &bases, origins, sharing, archives };
     let assemble = |(name, service): (&String, &Definition)| {
         let (key, base) = (format!("mounts of {name}"), &bases[name]);
         let mounts = mounts(service, base)?;
         // A bundle has it already.
         if !inputs.images.contains_key(&key) {
-            inputs.images.insert(key.clone(), mounted(service, base, &mounts, &origins, &archives)?);
+            inputs.images.insert(key.clone(), mounted(service, base, &mounts, &contents)?);
         }
-        Ok(FileSystem { image: inputs.images[&key].clone(), key, mounts })
+        let place = |mount: &Mount| Some((mount.target.clone(), contents.sharing.place(&mount.source)?));
+        let shared = mounts.iter().filter_map(place).collect();
+        Ok(FileSystem { image: inputs.images[&key].clone(), key, mounts, shared })
     };
     project.services.iter().map(assemble).collect()
 }
@@ -91,44 +111,20 @@ fn mounts(service: &Definition, base: &Image) -> Result<Vec<Mount>, Mistake> {
     Ok(mounts.into_iter().map(|(target, mount)| Mount { target, ..mount }).collect())
 }
 
-fn mounted(
-    service: &Definition,
-    base: &Image,
-    mounts: &[Mount],
-    origins: &Origins<'_>,
-    archives: &Path,
-) -> Result<Image, Mistake> {
+fn mounted(service: &Definition, base: &Image, mounts: &[Mount], contents: &Contents<'_>) -> Result<Image, Mistake> {
     let (mut layer, mut defaults) = (Layer::above(base), base.defaults.clone());
     defaults.user = service.user.value.clone().or(defaults.user);
     defaults.working_dir = service.working_dir.value.clone().or(defaults.working_dir);
     defaults.stop_signal = service.stop_signal.clone().or(defaults.stop_signal);
     let is_kept = |variable: &String| !service.environment.contains_key(variable.split('=').next().unwrap_or_default());
     defaults.env.iter_mut().for_each(|env| env.retain(is_kept));
-    // The real owner differs between machines.
-    let user = base.ids_of(defaults.user.as_deref().unwrap_or_default());
-    for Mount { at, source, target, .. } in mounts {
-        let entry = match &source.value {
-            Source::Bind { path, may_be_missing } => match fs::canonicalize(path) {
-                Err(error)
-                    if *may_be_missing
-                        && error.kind() == io::ErrorKind::NotFound
-                        && base.find(target) == folder_at(target, base) =>
-                {
-                    layer.folder(0o755, user)
-                }
-                real => real
-                    .and_then(|real| layer.real(&real, user, archives))
-                    .map_err(|error| source.at.refuse(Problem::from(error).in_file(path)))?,
-            },
-            Source::Volume { name, copies } => {
-                let own = || folder_at(target, base).filter(|_| *copies).map(|folder| (base, folder));
-                match name.as_deref().map_or_else(own, |name| origins.get(name).cloned()) {
-                    Some((image, folder)) => layer.of_image(image, folder),
-                    None => layer.folder(0o755, [0; 2]),
-                }
-            }
-            Source::Tmpfs { permissions, owner, .. } => layer.folder(*permissions, *owner),
-            Source::Text { text, permissions, owner } => Entry { owner: *owner, ..layer.text(text, *permissions) },
+    contents.add_volumes(mounts, &mut layer)?;
+    for mount @ Mount { at, source, target, .. } in mounts {
+        // The replica will cover this copy. It is for those who look into the image, such as the search for test commands.
+        let shared = contents.sharing.place(source).and_then(|place| layer.find(&place.in_image()));
+        let entry = match shared {
+            Some(entry) => layer.copy(entry),
+            None => contents.entry(mount, base, user_of(service, base), &mut layer)?,
         };
         layer.mount(target, entry).map_err(|error| at.refuse(error))?;
     }
@@ -141,9 +137,78 @@ fn mounted(
     Ok(image)
 }
 
+fn user_of(service: &Definition, base: &Image) -> [u32; 2] {
+    base.ids_of(service.user.as_deref().or(base.defaults.user.as_deref()).unwrap_or_default())
+}
+
+impl Contents<'_> {
+    /// Adds the shared volumes of these mounts. Each service gets the same files for a volume, whichever part it mounts.
+    fn add_volumes(&self, mounts: &[Mount], layer: &mut Layer<'_>) -> Result<(), Mistake> {
+        let own = mounts.iter().filter_map(|mount| Some((self.sharing.place(&mount.source)?.volume, &mount.at)));
+        for (volume, at) in BTreeMap::from_iter(own) {
+            let mut users = Vec::new();
+            for (service, base) in self.project.order.iter().map(|it| (&self.project.services[it], &self.bases[it])) {
+                let places = service.mounts.iter().filter_map(|it| Some((self.sharing.place(&it.source)?, it)));
+                let places = places.filter(|(place, _)| place.volume == volume);
+                users.extend(places.map(|(place, mount)| (place, mount, base, user_of(service, base))));
+            }
+            // A real folder has one owner, and root can use it in any case.
+            let ordinary = users.iter().filter(|(.., user)| user[0] != 0);
+            let owner = ordinary.min_by_key(|(_, mount, ..)| mount.is_read_only).map_or(ROOT, |(.., user)| *user);
+            users.sort_by_key(|(place, ..)| place.path.len());
+            for (place, mount, base, _) in users {
+                layer.make_folder(&place.root()).map_err(|error| at.refuse(error))?;
+                // The node creates a missing folder when it starts. An inner source can be one that a copy leaves out.
+                let is_missing = matches!(&*mount.source, Source::Bind { path, .. } if !Path::new(path).exists());
+                if !is_missing && layer.find(&place.in_image()).is_none() {
+                    let entry = self.entry(mount, base, owner, layer)?;
+                    layer.mount(&place.in_image(), entry).map_err(|error| mount.at.refuse(error))?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the first content of a mount. A real file gets this owner, because its own differs between machines.
+    fn entry(&self, mount: &Mount, base: &Image, owner: [u32; 2], layer: &mut Layer<'_>) -> Result<Entry, Mistake> {
+        let Mount { source, target, .. } = mount;
+        Ok(match &source.value {
+            Source::Bind { path, may_be_missing } => match fs::canonicalize(path) {
+                Err(error)
+                    if *may_be_missing
+                        && error.kind() == io::ErrorKind::NotFound
+                        && base.find(target) == folder_at(target, base) =>
+                {
+                    layer.folder(0o755, ROOT)
+                }
+                real => real
+                    .and_then(|real| layer.real(&real, owner, &self.archives))
+                    .map_err(|error| source.at.refuse(Problem::from(error).in_file(path)))?,
+            },
+            Source::Volume { name, copies } => {
+                let own = || folder_at(target, base).filter(|_| *copies).map(|folder| (base, folder));
+                match name.as_deref().map_or_else(own, |name| self.origins.get(name).cloned()) {
+                    Some((image, folder)) => layer.of_image(image, folder),
+                    None => layer.folder(0o755, ROOT),
+                }
+            }
+            Source::Tmpfs { permissions, owner, volume } => {
+                let covered = folder_at(target, base).filter(|_| volume.is_none()).map(|folder| folder.permissions);
+                layer.folder(permissions.or(covered).unwrap_or(TMPFS_PERMISSIONS), *owner)
+            }
+            Source::Text { text, permissions, owner } => Entry { owner: *owner, ..layer.text(text, *permissions) },
+        })
+    }
+}
+
 impl FileSystem {
     pub(super) fn mount_points(&self, is_read_only: bool) -> Vec<MountPoint> {
-        let point = |path: &str, is_read_only, is_tmpfs| MountPoint { path: path.to_owned(), is_read_only, is_tmpfs };
+        let point = |path: &str, is_read_only, is_tmpfs| MountPoint {
+            path: path.to_owned(),
+            is_read_only,
+            is_tmpfs,
+            source: self.shared.get(path).cloned(),
+        };
         // Compose copies a text into the container.
         let own = self.mounts.iter().filter(|mount| !matches!(*mount.source, Source::Text { .. }));
         let own =
@@ -153,6 +218,7 @@ impl FileSystem {
         usual.into_iter().chain(own).collect()
     }
 
+    /// The mounts whose changes a one-shot service can hand on.
     pub(super) fn volumes(&self) -> Vec<Volume> {
         let volume = |mount: &Mount| {
             let targets = self.mounts.iter().map(|inner| inner.target.clone());
@@ -162,6 +228,8 @@ impl FileSystem {
             let owner = matches!(*mount.source, Source::Bind { .. }).then_some(Owner { user, group });
             Some(Volume { owner, source: mount.source.shared_path()?.to_owned(), target: mount.target.clone(), inner })
         };
-        self.mounts.iter().filter_map(volume).collect()
+        let is_on_disk =
+            |it: &&Mount| !self.shared.contains_key(&it.target) && !matches!(*it.source, Source::Tmpfs { .. });
+        self.mounts.iter().filter(is_on_disk).filter_map(volume).collect()
     }
 }

@@ -5,6 +5,7 @@
 //! | here | the whole file as a cluster |
 //! | `service` | one service as a group |
 //! | `files` | the image of each service, with its mounts |
+//! | `sharing` | the volumes that services share while they run |
 //! | `antithesis` | test templates, and the conventions around them |
 //! | `extension` | the keys that only `x-squall` has |
 //! | `project` | the whole file, and the rules between its services |
@@ -23,6 +24,7 @@ mod network;
 mod ports;
 mod project;
 mod service;
+mod sharing;
 #[cfg(test)]
 mod tests;
 mod variables;
@@ -62,7 +64,6 @@ pub(super) fn warn_of_override(stem: &str, inputs: &mut Inputs) {
 pub(super) fn read(text: &str, mut variables: Variables<'_>) -> Result<Description, Mistake> {
     let project = Project::read(text, &mut variables)?;
     let (inputs, services) = (variables.inputs, &project.services);
-    project.refuse_shared_mounts()?;
     let (top, own) = <(TopKeys, ProjectKeys)>::read(&project.settings)?;
     let keys = services.values().map(|service| Ok(<(ServerKeys, ServiceKeys)>::read(&service.settings)?.0));
     let keys = keys.collect::<Result<Vec<_>, Mistake>>()?;

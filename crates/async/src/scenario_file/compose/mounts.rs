@@ -1,7 +1,6 @@
 //! The keys `volumes`, `tmpfs`, `configs` and `secrets`.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::path::Path;
 
 use super::mapping::Keys;
@@ -38,8 +37,9 @@ pub(super) enum Source {
         copies: bool,
     },
     /// `volume` is the name of a volume that the driver `local` keeps in memory.
+    /// Without `permissions`, it has those of the folder that it covers.
     Tmpfs {
-        permissions: u32,
+        permissions: Option<u32>,
         owner: [u32; 2],
         volume: Option<String>,
     },
@@ -122,7 +122,7 @@ impl Declarations {
                 self.volume(source.optional_text()?.as_deref(), copies, &source.at, variables)?
             }
             "tmpfs" => {
-                let permissions = permissions(&options.take("mode"))?.unwrap_or(0o1777);
+                let permissions = permissions(&options.take("mode"))?;
                 Source::Tmpfs { permissions, owner: [0; 2], volume: None }
             }
             _ => return Err(kind.at.expected("bind, volume or tmpfs")),
@@ -200,7 +200,7 @@ fn tmpfs_with(options: &str, volume: Option<String>) -> Source {
     let number =
         |key, radix| options.split(',').find_map(|option| u32::from_str_radix(option.strip_prefix(key)?, radix).ok());
     let (permissions, owner) =
-        (number("mode=", 8).unwrap_or(0o1777) & 0o7777, ["uid=", "gid="].map(|key| number(key, 10).unwrap_or(0)));
+        (number("mode=", 8).map(|mode| mode & 0o7777), ["uid=", "gid="].map(|key| number(key, 10).unwrap_or(0)));
     Source::Tmpfs { permissions, owner, volume }
 }
 
@@ -261,7 +261,9 @@ impl Source {
     /// The path by which other services can mount it. That of a volume is its name.
     pub(super) fn shared_path(&self) -> Option<&str> {
         match self {
-            Source::Bind { path, .. } | Source::Volume { name: Some(path), .. } => Some(path),
+            Source::Bind { path, .. }
+            | Source::Volume { name: Some(path), .. }
+            | Source::Tmpfs { volume: Some(path), .. } => Some(path),
             _ => None,
         }
     }
@@ -269,12 +271,5 @@ impl Source {
     pub(super) fn overlaps(&self, other: &Source) -> bool {
         let paths = self.shared_path().map(Path::new).zip(other.shared_path().map(Path::new));
         paths.is_some_and(|(one, other)| one.starts_with(other) || other.starts_with(one))
-    }
-}
-
-impl fmt::Display for Source {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let kind = if matches!(self, Source::Bind { .. }) { "bind mount" } else { "volume" };
-        write!(f, "the {kind} {:?}", self.shared_path().unwrap_or_default())
     }
 }

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::definition::{Condition, Definition, refuse_other_files};
-use super::mounts::{Declarations, Source, absolute};
+use super::mounts::{Declarations, absolute};
 use super::network::{Networks, host_name};
 use super::variables::{PROJECT, Variables};
 use super::yaml;
 use crate::scenario_file::keys::order;
 use crate::scenario_file::keys::table::Located;
 use crate::scenario_file::keys::tree::Node;
-use crate::scenario_file::mistake::{Mistake, Position, Problem};
+use crate::scenario_file::mistake::{Mistake, Position};
 use crate::scenario_file::model::COUNT_MAX;
 
 pub(super) struct Project {
@@ -54,7 +54,6 @@ impl Project {
                 return Err(dependency.at.unexpected(name, format!("one of the active services {names:?}")));
             }
         }
-        refuse_shared_tmpfs(&services)?;
         Ok(Project { at, order: start_order(&services)?, services, networks, settings: settings.keys()?.rest() })
     }
 
@@ -62,47 +61,6 @@ impl Project {
     pub(super) fn awaits(&self, name: &str, condition: Condition) -> bool {
         self.services.values().any(|service| service.awaits(name, condition))
     }
-
-    /// Each container has a disk of its own, so it would not see the writes of one that runs at the same time.
-    pub(super) fn refuse_shared_mounts(&self) -> Result<(), Mistake> {
-        let mut completed = BTreeMap::<&String, BTreeSet<&String>>::new();
-        let mut earlier = Vec::new();
-        for (name, service) in self.order.iter().map(|name| (name, &self.services[name])) {
-            let mut before =
-                BTreeSet::from_iter(service.dependencies.keys().flat_map(|other| completed[other].clone()));
-            before.extend(service.dependencies.keys().filter(|other| service.awaits(other, Condition::Completed)));
-            let own = service.mounts.iter().map(|mount| (name, mount));
-            for mount in &service.mounts {
-                let replicas = own.clone().filter(|_| service.replicas > 1);
-                let mut others = earlier.iter().copied().chain(replicas).filter(|(other, _)| !before.contains(other));
-                if let Some((other, _)) =
-                    others.find(|(_, it)| !(it.is_read_only && mount.is_read_only) && it.source.overlaps(&mount.source))
-                {
-                    let other = if other == name { "its replicas" } else { other };
-                    let (service, other) = (name.clone(), other.to_owned());
-                    let problem = Problem::SharedMount { service, mount: mount.source.to_string(), other };
-                    return Err(mount.source.at.refuse(problem));
-                }
-            }
-            earlier.extend(own);
-            completed.insert(name, before);
-        }
-        Ok(())
-    }
-}
-
-/// Each mount of a `tmpfs` has a content of its own.
-fn refuse_shared_tmpfs(services: &BTreeMap<String, Definition>) -> Result<(), Mistake> {
-    let mut names = BTreeSet::new();
-    for service in services.values() {
-        for mount in &service.mounts {
-            if let Source::Tmpfs { volume: Some(name), .. } = &*mount.source {
-                let expected = format_args!("one container for the volume {name:?}, because it is a tmpfs");
-                mount.at.require(service.replicas == 1 && names.insert(name), expected)?;
-            }
-        }
-    }
-    Ok(())
 }
 
 /// The other values of the file can refer to it.

@@ -98,10 +98,9 @@ fn public_files_read_as_in_docker() {
             .unwrap();
         let project = compare(&path, &String::from_utf8(config.stdout).unwrap());
         super::layout(&project, 0).unwrap();
-        accepted.extend(project.refuse_shared_mounts().ok().and(path.file_stem()).map(ToOwned::to_owned));
+        accepted.extend(path.file_stem().map(ToOwned::to_owned));
     }
-    accepted.sort();
-    assert_eq!(accepted, ["nats-exercise", "nats-raft-suite", "turso"]);
+    assert_eq!(accepted.len(), 7, "{accepted:?}");
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! Hands the changes of a one-shot service on to the later services that mount the same volume or folder.
+//! Hands the changes of a one-shot service on to the later services that mount the same volume or folder, unless that is
+//! [shared](crate::host::shared) by services that run at the same time.
 //!
 //! The images of both have the same initial content there. So only the files on the simulated disk move, with their whiteouts.
 
@@ -6,7 +7,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use os::disk::{Attributes, whiteout};
+use os::disk::{Attributes, Owner, whiteout};
 use sim::Io;
 use sim::file_system::{ROOT, Stored};
 
@@ -63,9 +64,10 @@ impl Filled {
         let mut next_inode = || inodes.next().expect("the range has no end");
         for Volume { source, target, inner, owner } in volumes {
             let top = names(source);
-            // Docker creates a missing folder.
-            let empty =
-                self.has_removed(&top).then(|| (Attributes::new(0, Attributes::FOLDER, wall_ns), Arc::default()));
+            // Docker creates a missing folder, for root.
+            let folder =
+                Attributes { owner: Some(Owner::default()), ..Attributes::new(0, Attributes::FOLDER, wall_ns) };
+            let empty = self.has_removed(&top).then(|| (folder, Arc::default()));
             let files = self.0.iter().chain(empty.iter().map(|file| (&top, file)));
             for (below, (attributes, bytes)) in
                 files.filter_map(|(key, file)| Some((key.strip_prefix(&top[..])?, file)))

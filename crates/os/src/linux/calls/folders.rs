@@ -22,6 +22,7 @@ use crate::linux::kernel::files::{Folder, OpenFile};
 use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::vfs::{Found, Path, Spot, below, opened, pseudo_names};
 use crate::linux::node::{lack, with};
+use crate::shared::Use;
 
 pub fn current(out: Pointer, room: usize) -> Result<usize, Error> {
     let name = with(|kernel| match &kernel.process.folder {
@@ -100,6 +101,7 @@ pub fn create_node(path: Result<Path, Error>, mode: u32) -> Result<(), Error> {
 pub fn find_socket(path: &[u8]) -> Result<u64, Error> {
     with(|kernel| {
         let file = socket_path(path).find(kernel, 0)?.own(ECONNREFUSED)?;
+        kernel.machine.files.begin_use(file, Use::Connection, &mut kernel.machine.base);
         let inode = kernel.machine.files.inode(file);
         inode.permit(&kernel.process.credentials, WRITE).and(if inode.kind() == libc::S_IFSOCK {
             Ok(file)
@@ -114,7 +116,8 @@ pub fn create_socket(path: &[u8], is_bound: bool) -> Result<u64, Error> {
     let path = socket_path(path);
     let created = with(|kernel| match is_bound {
         true => path.spot(kernel)?.free(kernel, false).and(Err(EINVAL)),
-        false => create(kernel, &path, libc::S_IFSOCK | 0o777, None),
+        false => create(kernel, &path, libc::S_IFSOCK | 0o777, None)
+            .inspect(|file| kernel.machine.files.begin_use(*file, Use::Socket, &mut kernel.machine.base)),
     });
     created.map_err(|error| if error == EEXIST { EADDRINUSE } else { error })
 }

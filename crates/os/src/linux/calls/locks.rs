@@ -7,17 +7,20 @@ use libc::{F_GETLK, F_OFD_GETLK, F_OFD_SETLK, F_OFD_SETLKW, F_RDLCK, F_SETLKW, F
 
 use super::memory::Pointer;
 use super::waiting::{Patience, holding};
+use crate::disk::FileId;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::Id;
 use crate::linux::kernel::error::{EBADF, EINVAL, EOVERFLOW, Error};
 use crate::linux::kernel::files::locks::{Lock, Owner, WHOLE};
 use crate::linux::kernel::machine::Kind;
 use crate::linux::node::with;
+use crate::shared::Use;
 
 /// Takes a lock, or frees these bytes if `is_exclusive` is none.
 fn set(object: Id, owner: Owner, bytes: Range<u64>, is_exclusive: Option<bool>, waits: bool) -> Result<(), Error> {
     Patience::new(object, waits).retry(|kernel| {
         let Some(file) = kernel.machine.object(object).inode() else { return Ok(()) };
+        announce(kernel, file, is_exclusive);
         let (locks, base) = (&mut kernel.machine.files.locks, &mut kernel.machine.base);
         let Some(is_exclusive) = is_exclusive else {
             locks.release(file, owner, &bytes, base);
@@ -25,6 +28,13 @@ fn set(object: Id, owner: Owner, bytes: Range<u64>, is_exclusive: Option<bool>, 
         };
         locks.take(Lock { file, owner, bytes: bytes.clone(), is_exclusive }, waits.then_some(object), base)
     })
+}
+
+/// Only the engine knows whether another node has a lock on a shared file.
+fn announce(kernel: &mut Kernel, file: FileId, is_exclusive: Option<bool>) {
+    if let Some(used) = is_exclusive.map(|is_exclusive| if is_exclusive { Use::WriteLock } else { Use::ReadLock }) {
+        kernel.machine.files.begin_use(file, used, &mut kernel.machine.base);
+    }
 }
 
 /// Carries out `flock`.
@@ -89,7 +99,9 @@ pub fn range(descriptor: c_int, command: c_int, place: Pointer) -> Result<(), Er
             return set(object, owner, bytes, is_exclusive, matches!(command, F_SETLKW | F_OFD_SETLKW));
         }
         let held = with(|kernel| {
-            let (file, locks) = (kernel.machine.object(object).inode()?, &kernel.machine.files.locks);
+            let file = kernel.machine.object(object).inode()?;
+            announce(kernel, file, is_exclusive);
+            let locks = &kernel.machine.files.locks;
             match is_exclusive {
                 Some(is_exclusive) => locks.conflict(&Lock { file, owner, bytes, is_exclusive }).cloned(),
                 None => locks.own(file, owner, &bytes).cloned(),

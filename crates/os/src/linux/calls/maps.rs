@@ -20,6 +20,7 @@ use crate::linux::node::with;
 use crate::linux::platform::mappings::{GUEST_END, active, follow, is_followed, protect, take_stores};
 use crate::linux::platform::mirrors::mirror;
 use crate::linux::platform::{platform, stubs};
+use crate::shared::Use;
 
 /// The calls that change a map. Those of a linked program reach the kernel only at the [addresses](ADDRESSES) of files.
 pub const CHANGES: [c_long; 4] = [libc::SYS_madvise, libc::SYS_mprotect, libc::SYS_mremap, libc::SYS_munmap];
@@ -106,6 +107,16 @@ impl Call {
             kernel.machine.files.store(file, &mut kernel.machine.base)?;
         }
         let is_real = !kernel.machine.files.inode(file).is_stored;
+        if is_shared {
+            let used = if is_real {
+                Use::ImageMap
+            } else if is_writable {
+                Use::WriteMap
+            } else {
+                Use::ReadMap
+            };
+            kernel.machine.files.begin_use(file, used, &mut kernel.machine.base);
+        }
         let backing = kernel.machine.files.backing(file, mirror)? as usize;
         kernel.machine.files.note_access(file, &kernel.machine.base);
         // The real kernel would refuse the flag that places the map.

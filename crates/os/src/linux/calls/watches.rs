@@ -44,7 +44,9 @@ pub fn add(descriptor: c_int, path: Result<Path, Error>, mask: u32) -> Result<c_
         let number = status::of(kernel, &found)?.st_ino;
         let inode = match found {
             Found::Own(file) => {
-                kernel.machine.files.inode(file).permit(&kernel.process.credentials, READ).and(Ok(number))?
+                kernel.machine.files.inode(file).permit(&kernel.process.credentials, READ)?;
+                kernel.machine.files.subscribe(file, mask, &mut kernel.machine.base);
+                number
             }
             // No file of the disk has such a number.
             _ => number | 1 << 63,

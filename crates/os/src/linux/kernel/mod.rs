@@ -6,6 +6,7 @@
 //! |---|---|
 //! | here | the passing of time, and the exchange with the engine |
 //! | `vfs` | paths, mounts, and the files of `/proc`, `/sys` and `/dev` |
+//! | `sharing` | the end of the locks, maps, pipes and sockets on shared volumes |
 //! | `suspension` | a kernel whose processes are paused |
 //! | `background` | the start of background work, and its hold |
 //! | `scheduler`, `waits` | the choice of the next thread; deadlocks |
@@ -58,6 +59,7 @@ pub mod processor;
 pub mod robust;
 pub mod scheduler;
 pub mod semaphores;
+mod sharing;
 mod signalling;
 pub mod socket;
 mod spins;
@@ -329,10 +331,10 @@ impl Kernel {
         self.deferred == 0 && self.is_ahead()
     }
 
-    /// Lets the timers expire. Returns whether the engine must catch up.
+    /// Lets the timers expire. Returns whether the engine must catch up. After a change of a shared volume, another node may come first.
     pub fn is_ahead(&mut self) -> bool {
         self.expire();
-        self.machine.base.now() - self.stepped_ns > AHEAD_MAX_NS
+        self.machine.base.now() - self.stepped_ns > AHEAD_MAX_NS || self.machine.files.replicas.has_changed
     }
 
     pub fn spend(&mut self, time_ns: u64) {
@@ -453,11 +455,13 @@ impl Kernel {
 
     /// Takes the actions for the engine. `is_busy` tells that a thread could go on.
     pub fn pause(&mut self, is_busy: bool) -> Pause {
-        let machine = &mut self.machine;
+        let (ended_uses, machine) = (self.ended_uses(), &mut self.machine);
         let last = machine.base.outputs.last();
         let has_ended = matches!(last, Some(Output::Panicked(_) | Output::Exited { .. } | Output::Killed { .. }));
         let end = machine.base.outputs.pop_if(|_| has_ended);
         machine.files.describe_all(&mut machine.base);
+        ended_uses.into_iter().for_each(|(file, used)| machine.files.end_use(file, used, &mut machine.base));
+        machine.files.replicas.has_changed = false;
         match end {
             Some(end) => machine.base.outputs.push(end),
             None => machine.tcp.acknowledge(&mut machine.base),
@@ -556,6 +560,7 @@ impl Kernel {
                 self.wake(Awaited::Sync(ticket));
                 self.complete_sync(ticket);
             }
+            Input::Shared(reports) => self.machine.files.follow(&reports, &mut self.machine.base),
             Input::Text(text) => {
                 if let Some((pipe, base)) = self.input.and_then(|writer| self.machine.pipe(writer)) {
                     pipe.offer(text.as_bytes().chunks(pipe::PAGE_LEN), base);

@@ -101,6 +101,12 @@ pub(crate) const ROLLED_BACK: &str = "sim.rolled_back";
 /// The label of the facts that tell the result of a command. A causal trace shows them.
 pub const OPERATOR_FACT: &str = "operator";
 
+/// The label of the facts that tell a change of a shared file, which is their subject.
+pub const SHARED_FACT: &str = "shared_file";
+
+/// The same for the read of one that another process has not finished. A causal trace shows the last one.
+pub const UNFINISHED_FACT: &str = "unfinished_file";
+
 /// The coverage goals of a scenario with spare nodes. A replacement reaches all three.
 pub const MEMBER_GOALS: [&str; 3] = [ADDED, REMOVED, REPLACED];
 pub(crate) const ADDED: &str = "member_added";

@@ -62,6 +62,10 @@ pub(crate) enum Rare {
     Changed(NodeId),
     /// No fault may be in force for this many milliseconds.
     Quiet(u32),
+    /// Other processes can see a change of a shared file.
+    Published(Option<Moment>),
+    /// The deadline of this process becomes due after this many nanoseconds.
+    Wake(NodeId, u64),
 }
 
 /// An action that only a [`FileSystem`](crate::file_system::FileSystem) has.
@@ -122,6 +126,11 @@ impl<P: Protocol> Effect<P> {
             | Effect::Respond(..)
             | Effect::Reached(_) => false,
         }
+    }
+
+    /// Whether other processes may rely on it already, and so on all effects before it.
+    pub(crate) fn is_published(&self) -> bool {
+        matches!(self, Effect::Rare(rare) if matches!(**rare, Rare::Published(_) | Rare::Wake(..)))
     }
 
     /// The number of the message to send. If the effect is dropped, the message must be discarded.

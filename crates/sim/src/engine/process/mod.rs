@@ -10,6 +10,7 @@ pub(crate) mod journal;
 mod journal_io;
 mod operator;
 pub(crate) mod points;
+pub(crate) mod sharing;
 
 use std::marker::PhantomData;
 

@@ -30,7 +30,9 @@ pub(super) fn request_of<P: Protocol>(effect: &Effect<P>) -> Option<(Request, Op
             | Rare::Answer(_)
             | Rare::Point(_)
             | Rare::Changed(_)
-            | Rare::Quiet(_) => None,
+            | Rare::Quiet(_)
+            | Rare::Published(_)
+            | Rare::Wake(..) => None,
         },
         _ => None,
     }
@@ -87,11 +89,14 @@ impl Aims {
 }
 
 impl dyn Shell {
-    /// Counts a line, an answer or a point. Adds the items that strike before the next action to `due`.
+    /// Counts a line, an answer, a point or a change of a shared file. Adds the items that strike before the next action to `due`.
     pub(super) fn count_output(&mut self, slot: Slot, effect: &Rare, due: &mut Vec<usize>) {
         match effect {
             Rare::Line(template) => self.count_line(slot, template, due),
-            Rare::Answer(moment) if slot < self.cluster.nodes.len() => self.count_answer(slot, *moment, due),
+            Rare::Answer(moment) if slot < self.cluster.nodes.len() => {
+                self.count_moments(slot, &[*moment, Moment::Answer], due)
+            }
+            Rare::Published(Some(moment)) => self.count_moments(slot, &[*moment], due),
             Rare::Point(passage) => self.pass_point(slot, passage, due),
             _ => {}
         }
@@ -130,11 +135,11 @@ impl State {
         }
     }
 
-    fn count_answer(&mut self, slot: Slot, moment: Moment, due: &mut Vec<usize>) {
+    fn count_moments(&mut self, slot: Slot, moments: &[Moment], due: &mut Vec<usize>) {
         let now = self.now();
         for aim in self.aims.waiting.iter_mut().filter(|aim| aim.from <= now && aim.slot.is_none_or(|own| own == slot))
         {
-            aim.left -= u32::from([moment, Moment::Answer].contains(&aim.moment));
+            aim.left -= u32::from(moments.contains(&aim.moment));
         }
         self.set_off_aims(slot, self.hosts[slot].state.incarnation, due);
     }

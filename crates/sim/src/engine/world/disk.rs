@@ -6,6 +6,7 @@ use super::{Due, Input, Shell, Slot, State};
 use crate::case::parts::Fault;
 use crate::engine::disk::{Condition, CrashLosses, DIRECTORY, Edit, Misread, Place, SectorFate, Stamp};
 use crate::engine::halt::Halt;
+use crate::engine::process::sharing::install_shared;
 use crate::engine::process::{FileEffect, HostState};
 use crate::engine::tickets::Ticket;
 use crate::event::{DiskEvent, Event, NameChange};
@@ -157,6 +158,7 @@ impl State {
             let mut disk = disk.clone();
             // The process already sees the names that it has changed.
             disk.mount();
+            install_shared(&mut disk, &self.cluster.context, *id, true);
             found.push((*id, *incarnation, disk));
         }
     }

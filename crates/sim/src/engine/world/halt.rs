@@ -7,6 +7,7 @@ use super::{Due, Input, Phase, Shell, State};
 use crate::engine::halt::{HALTED, Halt};
 use crate::engine::probe::Probe;
 use crate::engine::process::Signal;
+use crate::engine::process::sharing::install_shared;
 use crate::judge::check::Class;
 use crate::judge::survival::Service;
 
@@ -61,6 +62,7 @@ impl State {
             let mut disk = host.disk.clone();
             disk.mount();
             disk.disarm();
+            install_shared(&mut disk, &self.cluster.context, host.id, false);
             disk.begin_reading();
             kept.push((host.id, host.incarnation, disk));
         }

@@ -93,7 +93,10 @@ impl dyn Shell {
             Rare::Note(line) => self.emit(slot, Event::Note { text: line }),
             Rare::Stop(reason) => self.stop_itself(slot, &reason),
             // The world has counted it.
-            Rare::Line(_) | Rare::Answer(_) | Rare::Point(_) => {}
+            Rare::Line(_) | Rare::Answer(_) | Rare::Point(_) | Rare::Published(_) => {}
+            Rare::Wake(id, after_ns) => {
+                self.slot(id).into_iter().for_each(|slot| self.schedule_after(after_ns, Due::Wake(slot as u16)))
+            }
             // A boot or a death must not begin between two effects.
             Rare::Quiet(millis) => self.schedule_after(0, Due::Quiet(millis)),
             Rare::Changed(id) => {

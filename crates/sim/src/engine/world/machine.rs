@@ -41,7 +41,9 @@ impl<S: Types> World<S> {
                 Effect::Send { to, message, after: None } => self.send(slot, to, message),
                 Effect::Send { message, .. } => self.flights.discard(message),
                 Effect::Reached(label) => self.state.emit_reached(slot, label),
-                Effect::Rare(rare) if matches!(*rare, Rare::Note(_)) => self.body().carry_out_rare(slot, *rare),
+                Effect::Rare(rare) if matches!(*rare, Rare::Note(_) | Rare::Wake(..)) => {
+                    self.body().carry_out_rare(slot, *rare)
+                }
                 _ => {}
             }
         }

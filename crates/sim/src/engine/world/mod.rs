@@ -210,6 +210,8 @@ enum Due {
     /// A process, its peer, and the incarnation of the process during the session.
     SessionEnded(u16, u16, u32),
     Ready(u16),
+    /// Another process has made the deadline of this one due.
+    Wake(u16),
     Item(u32),
     ItemEnd(u32),
     /// A look at a cluster that warms up, with the number of earlier ones that have found it ready.
@@ -468,6 +470,7 @@ impl dyn Shell {
             Due::Kill(slot, incarnation) => self.grace_ends(slot as Slot, incarnation),
             Due::SessionBegins(one, other) => self.session_begins(one as Slot, other as Slot),
             Due::SessionEnded(slot, peer, life) => self.session_ended(slot as Slot, peer as Slot, life),
+            Due::Wake(slot) => self.wake(slot as Slot),
             Due::Boot(slot) => self.start(slot as Slot),
             Due::Item(index) => self.item_due(index as usize),
             Due::ItemEnd(index) => self.item_ends(index as usize),

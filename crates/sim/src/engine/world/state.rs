@@ -215,6 +215,14 @@ impl State {
         self.set_deadline(slot, deadline);
     }
 
+    /// Makes the deadline of a process due, unless it is down. A paused one gets to it later.
+    pub(super) fn wake(&mut self, slot: Slot) {
+        if !self.hosts[slot].is_gone() {
+            self.hosts[slot].wanted = Time::ZERO;
+            self.renew_deadline(slot);
+        }
+    }
+
     /// The recorded starts of operations, by their client's clock.
     pub(crate) fn starts(&self) -> BTreeMap<OperationId, Time> {
         let of = |host: &Host| {

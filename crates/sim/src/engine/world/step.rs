@@ -204,9 +204,12 @@ impl<S: Types> World<S> {
         // The items that a disk request has made due.
         let mut aimed = Vec::new();
         let mut states_facts = true;
-        for effect in list.drain(..) {
-            let request = request_of(&effect);
-            if effect.leaves() {
+        let published = list.iter().rposition(Effect::is_published);
+        for (index, effect) in list.drain(..).enumerate() {
+            let (request, may_strike) = (request_of(&effect), Some(index) > published);
+            if effect.leaves() && !may_strike {
+                left += 1;
+            } else if effect.leaves() {
                 while strikes.first().is_some_and(|(after, _)| *after <= left) {
                     let (_, item) = strikes.remove(0);
                     self.body().strike_between_effects(item, slot);
@@ -216,7 +219,7 @@ impl<S: Types> World<S> {
             }
             if let Some((request, moment)) = request {
                 self.state.before_request(slot, request, moment, &mut aimed);
-                states_facts &= self.strike_aimed(slot, &mut aimed);
+                states_facts &= !may_strike || self.strike_aimed(slot, &mut aimed);
             }
             let host = &self.state.hosts[slot];
             let gone = host.state.incarnation != incarnation || host.service == Service::Down;

@@ -85,7 +85,8 @@ impl<S: Types> World<S> {
         effects.iter().any(is_awaited)
             || self.state.cluster.awaits_output
             || self.state.cluster.watches_points
-            || (self.state.aims.from <= self.state.now() && effects.iter().any(|effect| request_of(effect).is_some()))
+            || (self.state.aims.from <= self.state.now()
+                && effects.iter().any(|it| request_of(it).is_some() || it.is_published()))
     }
 
     /// Returns the items triggered by the facts of a step, each with the number of effects before it. Items with a

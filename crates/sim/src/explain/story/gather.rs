@@ -9,7 +9,7 @@ use super::events::Events;
 use super::files::Files;
 use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::case::stored::labels::{
-    KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL, OPERATOR_FACT, VERSION_PREFIX, WARMED_UP,
+    KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL, OPERATOR_FACT, UNFINISHED_FACT, VERSION_PREFIX, WARMED_UP,
 };
 use crate::event::{DiskEvent, Event, Loss, PlanEvent, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::Violation;
@@ -129,7 +129,7 @@ impl Gathered {
 
     fn is_kept_far(&self, record: &Record) -> bool {
         let is_about = |subject: u64| self.subjects.contains(&subject);
-        record.fact().is_some_and(|stated| is_about(stated.subject.0))
+        record.fact().is_some_and(|stated| is_about(stated.subject.0) || stated.label == UNFINISHED_FACT)
             || is_state(&record.what)
             || Loss::of(record).is_some()
     }

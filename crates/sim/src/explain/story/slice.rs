@@ -12,7 +12,7 @@ use super::phrase::{
 use super::{Draft, Rank, System};
 use crate::case::parts::{Family, FaultKind};
 use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
-use crate::case::stored::labels::{KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL};
+use crate::case::stored::labels::{KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL, UNFINISHED_FACT};
 use crate::event::{ClockEvent, Death, DiskEvent, Event, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::{NodeId, Time};
@@ -51,6 +51,7 @@ pub(super) fn drafts(violation: &Violation, gathered: Gathered, system: System) 
         Slice { marks: marks(violation), explanation, subjects, struck_writes, events, chosen: BTreeMap::new() };
     slice.add_evidence(violation.event);
     slice.add_operations();
+    slice.add_unfinished_read(violation.event);
     slice.add_subjects();
     slice.add_links();
     slice.add_origins(violation.event);
@@ -163,6 +164,15 @@ impl Slice {
             let messages = self.events.links(answered, &[invoked.event]).concat();
             self.choose(ordinal, Rank::Link, 0);
             messages.iter().for_each(|sent| self.choose(*sent, Rank::Link, 1));
+        }
+    }
+
+    /// Adds the last read of a shared file that another process had not finished, and makes that file a subject. No message links the two.
+    fn add_unfinished_read(&mut self, last: u64) {
+        let read = self.events.all().rfind(|(_, record)| record.event <= last && label(record) == UNFINISHED_FACT);
+        if let Some((ordinal, subject)) = read.and_then(|(ordinal, record)| Some((ordinal, record.fact()?.subject.0))) {
+            self.subjects.insert(subject);
+            self.choose(ordinal, Rank::Link, 0);
         }
     }
 

@@ -6,6 +6,7 @@ use sim::{
 };
 
 use super::{Ledger, Machine, Node, NodeStage, Progress, Stage, TURN_ENDED};
+use crate::host::shared::Volumes;
 use crate::scenario_file::model::TurnRules;
 use crate::scenario_file::supervise::turns::Turns;
 use crate::supervision::startup::Startup;
@@ -20,6 +21,7 @@ pub(crate) struct Recovered {
     ledger: Option<Ledger>,
     operator: Operator,
     progress: RunState<Progress>,
+    volumes: RunState<Volumes>,
 }
 
 impl Recovered {
@@ -30,7 +32,15 @@ impl Recovered {
         ledger: Option<Ledger>,
         operator: Operator,
     ) -> Recovered {
-        Recovered { operator, groups, has_setup, rules, ledger, progress: RunState::default() }
+        Recovered {
+            operator,
+            groups,
+            has_setup,
+            rules,
+            ledger,
+            progress: RunState::default(),
+            volumes: RunState::default(),
+        }
     }
 }
 
@@ -52,6 +62,7 @@ impl Liveness<Vocabulary> for Recovered {
 
     fn share_state(&self, context: &mut RunContext) {
         context.share(&self.progress);
+        Volumes::share(&self.volumes, context);
     }
 
     /// Lets the faults wait for all nodes, for the set-up, and for a first answer.

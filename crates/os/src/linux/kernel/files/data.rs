@@ -7,7 +7,7 @@ use std::rc::Rc;
 use super::host::Mirror;
 use super::inode::Inode;
 use super::pages::{PAGE_LEN, Pages, pages_of, pages_within, subtract, unite};
-use super::{Content, DATA_MAX, Files, LEN_MAX, Need, OpenFile, STEP_DATA_MAX, disk};
+use super::{Content, DATA_MAX, Files, LEN_MAX, Need, OpenFile, STEP_DATA_MAX};
 use crate::choice::Choice;
 use crate::disk::{DiskError, DiskOutput, FileId};
 use crate::linux::kernel::base::events::when;
@@ -140,7 +140,7 @@ impl Files {
         }
         inode.pages.write(at, &bytes);
         base.written_len += bytes.len() as u64;
-        disk(base, DiskOutput::Write(file, at, bytes.into()));
+        self.tell(file, DiskOutput::Write(file, at, bytes.into()), base);
     }
 
     /// The first of these bytes that needs room on the disk. ext4 takes it by the block, and POSIX allows a limit at any byte.
@@ -156,7 +156,7 @@ impl Files {
 
     /// Returns the end of the bytes that a write gets into the page cache. A disk in trouble takes only some, or none.
     fn admit(&mut self, file: FileId, bytes: Range<u64>, base: &mut Base) -> Result<u64, Error> {
-        let first = match self.trouble.filter(|_| self.inode(file).is_stored) {
+        let first = match self.trouble.filter(|_| self.is_on_disk(file)) {
             None => None,
             Some(DiskError::Io) => Some(bytes.start),
             Some(DiskError::NoSpace) => self.first_new(file, &bytes),
@@ -186,7 +186,7 @@ impl Files {
         let place = start + changed.start as u64..start + changed.end as u64;
         // A store cannot return an error.
         let is_starved = self.trouble == Some(DiskError::NoSpace) && self.first_new(file, &place).is_some();
-        self.inode_mut(file).is_starved |= is_starved;
+        self.inode_mut(file).is_starved |= is_starved && !self.is_shared(file);
         self.note_modification(file, base);
         self.put(file, place.start, bytes[changed].to_vec(), base);
     }
@@ -238,13 +238,22 @@ impl Files {
         Ok(())
     }
 
-    fn resize(&mut self, file: FileId, len: u64, base: &mut Base) {
+    pub(super) fn resize(&mut self, file: FileId, len: u64, base: &mut Base) {
         let inode = self.inode_mut(file);
         inode.pages.resize(len);
         inode.mirror.iter().for_each(|mirror| mirror.resize(len));
         if inode.is_stored {
             inode.is_rewritten |= len == 0;
-            disk(base, DiskOutput::Resize(file, len));
+            self.tell(file, DiskOutput::Resize(file, len), base);
+        }
+    }
+
+    pub(super) fn punch(&mut self, file: FileId, hole: Range<u64>, base: &mut Base) {
+        let inode = self.inode_mut(file);
+        inode.pages.punch(hole.clone());
+        inode.mirror.iter().for_each(|mirror| mirror.punch(hole.clone()));
+        if inode.is_stored {
+            self.tell(file, DiskOutput::Punch(file, hole), base);
         }
     }
 
@@ -288,12 +297,7 @@ impl Files {
             }
         }
         if let Some(hole) = hole.filter(|_| has(libc::FALLOC_FL_PUNCH_HOLE | libc::FALLOC_FL_ZERO_RANGE)) {
-            let inode = self.inode_mut(file);
-            inode.pages.punch(hole.clone());
-            inode.mirror.iter().for_each(|mirror| mirror.punch(hole.clone()));
-            if inode.is_stored {
-                disk(base, DiskOutput::Punch(file, hole));
-            }
+            self.punch(file, hole, base);
         }
         if !has(libc::FALLOC_FL_KEEP_SIZE) && bytes.end > len {
             self.resize(file, bytes.end, base);

@@ -10,12 +10,15 @@ use super::pages::{PAGE_LEN, Pages};
 use crate::disk::{Attributes, DiskError, Entry, FileId, Owner};
 use crate::linux::kernel::credentials::{Credentials, WRITE};
 use crate::linux::kernel::error::{EROFS, Error};
+use crate::shared::VolumeId;
 
 /// The mount that has a file.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 pub struct Mounted {
     pub number: u8,
     pub is_read_only: bool,
+    /// The shared volume of which it is a replica.
+    pub volume: Option<VolumeId>,
 }
 
 pub struct Inode {
@@ -34,7 +37,7 @@ pub struct Inode {
     pub links: u32,
     /// The number of open files, maps and working folders that use it.
     pub holders: u32,
-    /// Whether it is on the simulated disk. A real file gets there with its first change.
+    /// Whether it is on the simulated disk, or in a shared volume. A real file gets there with its first change.
     pub is_stored: bool,
     pub mount: Mounted,
     /// Whether it has been open for writing.
@@ -79,6 +82,15 @@ impl Inode {
             is_starved: false,
             seals: None,
             failure: None,
+        }
+    }
+
+    /// Turns a real file into a stored one with these bytes.
+    pub(super) fn take_over(&mut self, bytes: &[u8]) {
+        (self.is_stored, self.real, self.pages) = (true, None, Pages::default());
+        self.pages.write(0, bytes);
+        if !self.is_folder() {
+            self.attributes.real = None;
         }
     }
 

@@ -49,6 +49,11 @@ impl Locks {
         })
     }
 
+    /// Whether a file has a lock of this kind.
+    pub fn has(&self, file: FileId, is_exclusive: bool) -> bool {
+        self.held.iter().any(|held| (held.file, held.is_exclusive) == (file, is_exclusive))
+    }
+
     /// Returns the first lock of an owner among some bytes.
     pub fn own(&self, file: FileId, owner: Owner, bytes: &Range<u64>) -> Option<&Lock> {
         let overlaps = |held: &Lock| held.bytes.start < bytes.end && bytes.start < held.bytes.end;

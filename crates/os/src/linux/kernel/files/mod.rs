@@ -7,6 +7,7 @@
 //! | here | the table of inodes, their attributes, and the errors of the disk |
 //! | `names` | lookups, listings, and changes of folders |
 //! | `mounts` | the mount points of a container |
+//! | `replicas` | the volumes that other nodes can change |
 //! | `image` | an image in place of the real machine |
 //! | `overlay`, `real_view` | the files of the real machine; their paths, and which ones the node uses |
 //! | `openings` | the names of open files |
@@ -29,6 +30,7 @@ pub mod openings;
 mod overlay;
 pub mod pages;
 pub mod real_view;
+mod replicas;
 mod syncs;
 pub mod watches;
 
@@ -40,12 +42,13 @@ use self::openings::Opening;
 pub use self::overlay::SYSTEM_IDS;
 use self::pages::Pages;
 use self::real_view::RealView;
+use self::replicas::Replicas;
 use self::watches::Watches;
 use super::base::{Base, Id};
 use super::credentials::{Capability, Credentials, WRITE};
 use super::error::{EIO, ENOSPC, Error};
 use crate::choice::Choice;
-use crate::disk::{Attributes, DiskError, DiskOutput, File, FileId, Mount, Owner, ROOT, Timestamp, timestamp};
+use crate::disk::{Attributes, DiskError, DiskOutput, Entry, File, FileId, Mount, Owner, ROOT, Timestamp, timestamp};
 use crate::message::Output;
 
 /// The longest file of ext4.
@@ -123,6 +126,9 @@ pub struct Files {
     read: Option<FileId>,
     pub locks: Locks,
     pub watches: Watches,
+    pub replicas: Replicas,
+    /// The shared mounts, and the mounts within them: each name with the file that covers it.
+    junctions: Vec<(Entry, FileId)>,
     /// The user with which the node has started.
     pub first_user: Owner,
 }
@@ -146,7 +152,7 @@ fn errno(error: DiskError) -> Error {
 }
 
 impl Files {
-    pub fn mount(Mount { files, trouble, is_ext4 }: Mount<'static>, real: RealView) -> Files {
+    pub fn mount(Mount { files, trouble, is_ext4, shared }: Mount<'static>, real: RealView) -> Files {
         let (mut inodes, mut names) = (BTreeMap::new(), vec![((ROOT, String::new()), ROOT)]);
         for (id, File { attributes, entries, len, pages }) in (ROOT..).zip(files) {
             names.extend(entries.iter().map(|(name, file)| ((id, name.clone()), *file)));
@@ -175,6 +181,8 @@ impl Files {
             read: None,
             locks: Locks::default(),
             watches: Watches::default(),
+            replicas: Replicas::after(shared),
+            junctions: Vec::new(),
             first_user: Owner::default(),
         }
     }
@@ -189,6 +197,7 @@ impl Files {
 
     fn add(&mut self, inode: Inode) -> FileId {
         self.last_id += 1;
+        self.replicas.add(self.last_id, &inode);
         self.inodes.insert(self.last_id, inode);
         self.last_id
     }
@@ -208,11 +217,11 @@ impl Files {
             mode |= if mode & libc::S_IFMT == libc::S_IFDIR { libc::S_ISGID } else { 0 };
         }
         let mount = folder.mount;
-        self.last_inode += 1;
-        let attributes =
-            Attributes { target, owner: Some(owner), ..Attributes::new(self.last_inode, mode, base.time.wall_ns) };
+        self.last_inode += u64::from(mount.volume.is_none());
+        let number = mount.volume.map_or(self.last_inode, |volume| self.replicas.new_inode(volume));
+        let attributes = Attributes { target, owner: Some(owner), ..Attributes::new(number, mode, base.time.wall_ns) };
         let file = self.add(Inode { mount, ..Inode::new(attributes.clone(), true) });
-        disk(base, DiskOutput::Create(file, attributes.into()));
+        self.tell(file, DiskOutput::Create(file, attributes.into()), base);
         file
     }
 
@@ -240,7 +249,7 @@ impl Files {
         if let Some(file) = open.id() {
             self.locks.close(file, object, base);
             if std::mem::take(&mut self.inode_mut(file).is_rewritten) {
-                disk(base, DiskOutput::Close(file));
+                self.tell(file, DiskOutput::Close(file), base);
             }
             if let Some(opening) = self.inode_mut(file).openings.remove(&open.number) {
                 self.release(opening.entry.0, base);
@@ -265,12 +274,13 @@ impl Files {
     /// Forgets a file that nobody can reach. A removed folder has held its parent, for `..`.
     fn evict(&mut self, file: FileId, base: &mut Base) {
         let Inode { links: 0, holders: 0, .. } = self.inode(file) else { return };
-        self.notify_inode((file, ""), libc::IN_DELETE_SELF, base);
+        self.watches.send(self.inode(file).attributes.inode, libc::IN_DELETE_SELF, "", base);
+        if self.inode(file).is_stored {
+            self.tell(file, DiskOutput::Release(file), base);
+        }
         let inode = self.inodes.remove(&file).expect("it was there a moment ago");
         self.touched.remove(&file);
-        if inode.is_stored {
-            disk(base, DiskOutput::Release(file));
-        }
+        self.replicas.remove(&inode);
         if inode.is_folder() {
             self.release(inode.name.0, base);
         }
@@ -287,8 +297,10 @@ impl Files {
     }
 
     fn note_change(&mut self, file: FileId, base: &Base) {
-        self.inode_mut(file).attributes.changed = timestamp(base.time.wall_ns);
-        self.touched.insert(file);
+        if !self.replicas.is_following {
+            self.inode_mut(file).attributes.changed = timestamp(base.time.wall_ns);
+            self.touched.insert(file);
+        }
     }
 
     pub fn note_modification(&mut self, file: FileId, base: &Base) {
@@ -319,7 +331,7 @@ impl Files {
     /// Gives the engine the attributes of a file, if it lacks them.
     fn describe(&mut self, file: FileId, base: &mut Base) {
         if self.touched.remove(&file) && self.inode(file).is_stored {
-            disk(base, DiskOutput::Describe(file, self.inode(file).attributes.clone().into()));
+            self.tell(file, DiskOutput::Describe(file, self.inode(file).attributes.clone().into()), base);
         }
     }
 
@@ -332,7 +344,7 @@ impl Files {
     /// Lets a call on a file fail, if the disk is in trouble and the seed says so.
     pub fn attempt(&mut self, file: FileId, need: Need, base: &mut Base) -> Result<(), Error> {
         let trouble = self.trouble.filter(|error| *error == DiskError::Io || need == Need::Room);
-        match trouble.filter(|_| self.inode(file).is_stored && base.choices.strikes(Choice::DiskError).is_some()) {
+        match trouble.filter(|_| self.is_on_disk(file) && base.choices.strikes(Choice::DiskError).is_some()) {
             Some(error) => Err(self.fail(file, error, base)),
             None => Ok(()),
         }

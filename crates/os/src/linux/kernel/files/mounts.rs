@@ -1,34 +1,92 @@
-//! The mount points of a container. Its image has their content, and its one disk their changes. So a mount is only a mark on inodes.
+//! The mount points of a container. Its image has their content, and its one disk their changes. So most mounts are only a mark on inodes.
+//!
+//! A shared one shows a part of its replica instead, which is a tree of its own. A *junction* leads from a name into that tree, and
+//! another one from there to each mount within it.
+
+use std::path::Path;
 
 use super::Files;
 use super::inode::Mounted;
-use crate::disk::{FileId, ROOT};
+use crate::disk::{Attributes, FileId, Owner, ROOT};
 use crate::linux::kernel::base::Base;
-use crate::message::MountPoint;
+use crate::linux::kernel::credentials::Credentials;
+use crate::message::{MountPoint, Output};
+use crate::shared::{Act, Report};
 
 impl Files {
     /// Marks the files that the node knows so far. Each later one inherits the mark of its folder.
     pub fn attach(&mut self, points: &[MountPoint], base: &mut Base) {
-        for (number, MountPoint { path, is_read_only, is_tmpfs }) in (1..=u8::MAX).zip(points) {
+        let mut tops = Vec::new();
+        for (number, point @ MountPoint { path, is_read_only, is_tmpfs, source }) in (1..=u8::MAX).zip(points) {
+            let mount = Mounted { number, is_read_only: *is_read_only, volume: None };
+            if let Some(source) = source {
+                tops.push((point, self.add_replica(source, Mounted { volume: Some(source.volume), ..mount })));
+                continue;
+            }
             // An earlier boot may have renamed a folder above it.
             let Some(top) = self.find_file(path) else { continue };
+            if points.iter().any(|outer| outer.source.is_some() && Path::new(path).starts_with(&outer.path)) {
+                tops.push((point, top));
+            }
             let mut files = vec![top];
             while let Some(file) = files.pop() {
                 let inode = self.inode_mut(file);
-                inode.mount = Mounted { number, is_read_only: *is_read_only };
+                inode.mount = mount;
                 files.extend(inode.entries.values());
             }
             if *is_tmpfs {
                 self.empty_around(top, points, base);
             }
         }
+        let history = std::mem::take(&mut self.replicas.history);
+        self.follow(&history, base);
+        // Otherwise the path of one source could lead through the junction of another.
+        let tops = Vec::from_iter(tops.into_iter().map(|(point, top)| match &point.source {
+            Some(source) => (point, self.make_path(top, &source.path, Attributes::FOLDER, base)),
+            None => (point, Some(top)),
+        }));
+        for (MountPoint { path, .. }, top) in tops {
+            if top.and_then(|top| self.join(path, top, base)).is_none() {
+                let report = Report { volume: 0, mount: 0, inode: 0, path: path.clone(), act: Act::CannotMount };
+                base.outputs.push(Output::Shared(report.into()));
+            }
+        }
+    }
+
+    /// Lets a path lead to a file of another tree.
+    fn join(&mut self, path: &str, top: FileId, base: &mut Base) -> Option<()> {
+        let (above, name) = path.rsplit_once('/')?;
+        let mode = if self.inode(top).is_folder() { Attributes::FOLDER } else { Attributes::REGULAR };
+        let folder = self.make_path(ROOT, above, Attributes::FOLDER, base)?;
+        if self.make_path(folder, name, mode, base)? != top {
+            [folder, top].into_iter().for_each(|file| self.hold(file));
+            self.junctions.push(((folder, name.to_owned()), top));
+        }
+        Some(())
+    }
+
+    /// Returns the file at a path. As Docker does, it creates the missing ones for root, the last one with this mode.
+    fn make_path(&mut self, from: FileId, path: &str, mode: u32, base: &mut Base) -> Option<FileId> {
+        let (mut file, mut names) = (from, path.split('/').filter(|name| !name.is_empty()).peekable());
+        while let Some(name) = names.next() {
+            let folder = Some(file).filter(|file| self.inode(*file).is_folder())?;
+            if let Some(found) = self.lookup((folder, name)).ok()? {
+                file = found;
+                continue;
+            }
+            let mode = if names.peek().is_some() { Attributes::FOLDER } else { mode };
+            self.store(folder, base).ok()?;
+            file = self.add_new(folder, mode, None, &Credentials::of(Owner::default()), base);
+            self.give_name((folder, name), file, base);
+        }
+        Some(file)
     }
 
     /// Empties a tmpfs, apart from the mounts within it and the folders that lead to them.
     fn empty_around(&mut self, folder: FileId, points: &[MountPoint], base: &mut Base) {
         for (name, file) in self.inode(folder).entries.clone() {
             let path = self.path(file);
-            match points.iter().find(|point| std::path::Path::new(&point.path).starts_with(&path)) {
+            match points.iter().find(|point| Path::new(&point.path).starts_with(&path)) {
                 Some(point) if point.path == path => {}
                 Some(_) => self.empty_around(file, points, base),
                 None if self.inode(file).is_stored => self.discard((folder, &name), base),

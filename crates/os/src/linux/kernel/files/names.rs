@@ -13,6 +13,7 @@ use crate::linux::kernel::credentials::{Credentials, SEARCH, WRITE};
 use crate::linux::kernel::error::{
     EBUSY, EEXIST, EINVAL, EISDIR, ENAMETOOLONG, ENOENT, ENOTDIR, ENOTEMPTY, EPERM, EXDEV, Error,
 };
+use crate::shared::VOLUMES;
 
 const NAME_MAX: usize = 255;
 
@@ -33,10 +34,18 @@ impl Files {
     }
 
     fn visible_path(&self, at @ (folder, name): At<'_>) -> Option<String> {
-        self.real_path(at).filter(|_| !self.inode(folder).entries.contains_key(&whiteout(name)))
+        self.real_path(at).filter(|path| path != VOLUMES && !self.inode(folder).entries.contains_key(&whiteout(name)))
     }
 
-    pub fn lookup(&mut self, at @ (folder, name): At<'_>) -> Result<Option<FileId>, Error> {
+    pub fn lookup(&mut self, at: At<'_>) -> Result<Option<FileId>, Error> {
+        match self.junctions.iter().find(|((folder, name), _)| (*folder, &**name) == at) {
+            Some((_, top)) => Ok(Some(*top)),
+            None => self.lookup_covered(at),
+        }
+    }
+
+    /// The same without junctions, as the other nodes see a shared volume.
+    pub(super) fn lookup_covered(&mut self, at @ (folder, name): At<'_>) -> Result<Option<FileId>, Error> {
         match self.inode(folder).entries.get(name).copied() {
             _ if self.inode(folder).links == 0 => Ok(None),
             _ if path_bytes(name).len() > NAME_MAX => Err(ENAMETOOLONG),
@@ -65,8 +74,19 @@ impl Files {
         names.into_iter().filter(|name| matches!(self.lookup((folder, name)), Ok(Some(_)))).collect()
     }
 
+    /// The folder to which `..` leads.
+    pub fn above(&self, folder: FileId) -> FileId {
+        self.name_of(folder).map_or(ROOT, |(above, _)| *above)
+    }
+
+    /// The last name of a file as a process sees it, unless the file is gone.
+    fn name_of(&self, file: FileId) -> Option<&Entry> {
+        let junction = self.junctions.iter().find(|(_, top)| *top == file).map(|(entry, _)| entry);
+        junction.or_else(|| Some(&self.inodes.get(&file)?.name))
+    }
+
     /// The folder that holds a folder.
-    pub fn parent(&self, folder: FileId) -> FileId {
+    fn parent(&self, folder: FileId) -> FileId {
         self.inode(folder).name.0
     }
 
@@ -77,7 +97,7 @@ impl Files {
 
     /// The path of the last name of a file, as `/proc` shows it.
     pub fn path(&self, file: FileId) -> String {
-        self.path_at(&self.inode(file).name, self.inode(file).links == 0)
+        self.path_at(self.name_of(file).expect("the caller holds the file"), self.inode(file).links == 0)
     }
 
     pub fn has_no_other_name(&self, file: FileId) -> bool {
@@ -87,7 +107,7 @@ impl Files {
 
     pub(super) fn path_at(&self, entry: &Entry, is_removed: bool) -> String {
         // The last name of a file can be in a folder that is gone.
-        let above = |(folder, _): &&Entry| self.inodes.get(folder).map(|inode| &inode.name).filter(|_| *folder != ROOT);
+        let above = |(folder, _): &&Entry| self.name_of(*folder).filter(|_| *folder != ROOT);
         let mut names: Vec<&str> = std::iter::successors(Some(entry), above).map(|it| &*it.1).collect();
         names.reverse();
         format!("/{}{}", names.join("/"), if is_removed { " (deleted)" } else { "" })
@@ -158,8 +178,8 @@ impl Files {
         Ok(())
     }
 
-    fn give_name(&mut self, at @ (folder, name): At<'_>, file: FileId, base: &mut Base) {
-        disk(base, DiskOutput::Link(file, (folder, name.to_owned())));
+    pub(super) fn give_name(&mut self, at @ (folder, name): At<'_>, file: FileId, base: &mut Base) {
+        self.tell(file, DiskOutput::Link(file, (folder, name.to_owned())), base);
         self.enter(at, file);
         self.notify_inode(at, libc::IN_CREATE | self.flag_of(file), base);
     }
@@ -173,7 +193,9 @@ impl Files {
             let (attributes, entry) = (Attributes::new(0, 0, 0), (folder, whiteout(name)));
             let mark = self.add(Inode::new(attributes.clone(), true));
             self.enter((folder, &entry.1), mark);
-            if self.inode(file).is_stored {
+            if self.is_shared(folder) {
+                // Each replica gets here by itself.
+            } else if self.inode(file).is_stored {
                 disk(base, DiskOutput::Install(mark, attributes.into(), entry, Vec::new().into()));
             } else {
                 disk(base, DiskOutput::Create(mark, attributes.into()));
@@ -239,28 +261,28 @@ impl Files {
     }
 
     /// Removes the name of a file, or that of an empty folder.
-    pub fn remove(
-        &mut self,
-        at @ (folder, name): At<'_>,
-        as_folder: bool,
-        who: &Credentials,
-        base: &mut Base,
-    ) -> Result<(), Error> {
+    pub fn remove(&mut self, at: At<'_>, as_folder: bool, who: &Credentials, base: &mut Base) -> Result<(), Error> {
         let file = self.lookup(at)?.ok_or(ENOENT)?;
-        self.may_remove(folder, file, as_folder, who)?;
+        self.may_remove(at.0, file, as_folder, who)?;
         self.check_empty(file)?;
-        self.begin_change(folder, Need::Device, base)?;
-        self.inode_mut(file).is_emptied = as_folder;
+        self.begin_change(at.0, Need::Device, base)?;
+        self.take_name(at, file, base);
+        Ok(())
+    }
+
+    /// Carries out a removal that has passed its checks.
+    pub(super) fn take_name(&mut self, at @ (folder, name): At<'_>, file: FileId, base: &mut Base) {
+        let is_folder = self.inode(file).is_folder();
+        self.inode_mut(file).is_emptied = is_folder;
         self.move_openings(file, at, None, base);
         self.hide(at, file, base);
         self.inode_mut(folder).entries.remove(name);
-        if self.inode(file).is_stored {
-            disk(base, DiskOutput::Remove((folder, name.to_owned())));
+        if self.inode(file).is_stored || self.is_shared(file) {
+            self.tell(file, DiskOutput::Remove((folder, name.to_owned())), base);
         }
-        self.notify_inode((file, ""), when(!as_folder, libc::IN_ATTRIB), base);
+        self.notify_inode((file, ""), when(!is_folder, libc::IN_ATTRIB), base);
         self.unname(file, base);
-        self.notify_inode(at, libc::IN_DELETE | when(as_folder, libc::IN_ISDIR), base);
-        Ok(())
+        self.notify_inode(at, libc::IN_DELETE | when(is_folder, libc::IN_ISDIR), base);
     }
 
     /// Whether a file is `/dev/shm`, or has had its last name below it.
@@ -336,11 +358,24 @@ impl Files {
         [file].into_iter().chain(other).try_for_each(|file| self.store(file, base))?;
         self.begin_change(to.0, if other.is_some() { Need::Device } else { Need::Room }, base)?;
         self.note_modification(from.0, base);
-        self.hide(from, file, base);
+        self.move_name((from, file), (to, other), swaps, base);
+        Ok(())
+    }
 
+    /// Carries out a rename that has passed its checks. Each name comes with its file.
+    pub(super) fn move_name(
+        &mut self,
+        (from, file): (At<'_>, FileId),
+        (to, other): (At<'_>, Option<FileId>),
+        swaps: bool,
+        base: &mut Base,
+    ) {
+        let (swapped, replaced) = (other.filter(|_| swaps), other.filter(|_| !swaps));
+        let moved = || [file].into_iter().chain(swapped);
+        self.hide(from, file, base);
         let entries = [from, to].map(|(folder, name)| (folder, name.to_owned()));
         let [old, new] = entries;
-        disk(base, if swaps { DiskOutput::Exchange(old, new) } else { DiskOutput::Rename(old, new) });
+        self.tell(file, if swaps { DiskOutput::Exchange(old, new) } else { DiskOutput::Rename(old, new) }, base);
         self.move_openings(file, from, Some(to), base);
         other.into_iter().for_each(|other| self.move_openings(other, to, swapped.and(Some(from)), base));
         self.inode_mut(from.0).entries.remove(from.1);
@@ -359,6 +394,5 @@ impl Files {
             self.inode_mut(moved).links -= 1;
             self.note_change(moved, base);
         }
-        Ok(())
     }
 }

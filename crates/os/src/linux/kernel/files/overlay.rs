@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::inode::Inode;
 use super::pages::Pages;
-use super::{DATA_MAX, Files, REAL_INODES, disk};
+use super::{DATA_MAX, Files, REAL_INODES};
 use crate::disk::{Attributes, DiskOutput, FileId, Owner, ROOT};
 use crate::inputs::Access;
 use crate::linux::kernel::base::Base;
@@ -107,16 +107,16 @@ impl Files {
             self.store(name.0, base)?;
         }
         let inode = self.inode_mut(file);
-        (inode.is_stored, inode.real, inode.pages) = (true, None, Pages::default());
-        inode.pages.write(0, &bytes);
-        if !inode.is_folder() {
-            inode.attributes.real = None;
-        }
+        inode.take_over(&bytes);
         let attributes = inode.attributes.clone().into();
         if has_name {
-            disk(base, DiskOutput::Install(file, attributes, name, bytes.into()));
+            self.tell(file, DiskOutput::Install(file, attributes, name, bytes.into()), base);
         } else {
-            disk(base, DiskOutput::Create(file, attributes));
+            self.tell(file, DiskOutput::Create(file, attributes), base);
+            // No boot can find these bytes, but another node may have the file open.
+            if self.is_shared(file) && !bytes.is_empty() {
+                self.tell(file, DiskOutput::Write(file, 0, bytes.into()), base);
+            }
         }
         Ok(())
     }

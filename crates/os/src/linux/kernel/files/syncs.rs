@@ -6,9 +6,9 @@ use crate::linux::kernel::base::Base;
 use crate::linux::kernel::error::Error;
 
 impl Files {
-    /// Starts to make a file durable. Returns the ticket of the sync, or none for a real file: it has no changes.
+    /// Starts to make a file durable. Returns the ticket of the sync, or none if no crash can change the file: it is real, or shared.
     pub fn start_sync(&mut self, file: FileId, scope: Scope, base: &mut Base) -> Result<Option<u64>, Error> {
-        if !self.inode(file).is_stored && !self.inode(file).is_folder() {
+        if (!self.inode(file).is_stored && !self.inode(file).is_folder()) || self.is_shared(file) {
             return Ok(None);
         }
         self.store(file, base)?;
@@ -29,7 +29,7 @@ impl Files {
 
     /// Hands the writes to a file to the drive, as `O_DIRECT` and `sync_file_range` do. A crash can still lose them.
     pub fn write_back(&self, file: FileId, base: &mut Base) {
-        if self.inode(file).is_stored {
+        if self.is_on_disk(file) {
             disk(base, DiskOutput::WriteBack(file));
         }
     }

@@ -13,6 +13,7 @@ use crate::linux::kernel::base::events::{READABLE, when};
 use crate::linux::kernel::base::{Base, Buffer, Id};
 use crate::linux::kernel::error::{EAGAIN, EEXIST, EINVAL, ENOSPC, Error};
 use crate::message::Quota;
+use crate::shared::Act;
 
 /// `max_queued_events`.
 pub const EVENTS_MAX: usize = 16_384;
@@ -121,7 +122,7 @@ impl Watches {
     }
 
     /// Gives an event to the watches of an inode. With `IN_EXCL_UNLINK`, the mask tells that the file has lost its name.
-    fn send(&mut self, inode: u64, mask: u32, name: &str, base: &mut Base) {
+    pub(super) fn send(&mut self, inode: u64, mask: u32, name: &str, base: &mut Base) {
         self.cookie += u32::from(mask & libc::IN_MOVED_FROM != 0);
         for (id, instance) in &mut self.instances {
             let Some((watch, wanted)) = instance.watches.get(&inode).copied() else { continue };
@@ -143,6 +144,10 @@ impl Watches {
 impl Files {
     /// Tells only the watches of this file. A folder can pass the name of an entry.
     pub(super) fn notify_inode(&mut self, (file, name): (FileId, &str), events: u32, base: &mut Base) {
+        if self.replicas.is_following || events & IN_ALL_EVENTS == 0 {
+            return;
+        }
+        self.announce(file, || Act::Event(events, name.to_owned()), base);
         if !self.watches.instances.is_empty() {
             self.watches.send(self.inode(file).attributes.inode, events, name, base);
         }
@@ -164,7 +169,9 @@ impl Files {
 
     /// The same for the use of an open file.
     pub fn notify_open(&mut self, open: &OpenFile, events: u32, base: &mut Base) {
-        let Some(file) = open.id().filter(|_| !self.watches.instances.is_empty()) else { return };
+        let Some(file) = open.id().filter(|file| !self.watches.instances.is_empty() || self.is_shared(*file)) else {
+            return;
+        };
         let name = self.opening(open).cloned();
         let is_removed = name.as_ref().map_or(self.inode(file).links == 0, |name| name.is_removed);
         self.notify(file, name, events | when(is_removed, IN_EXCL_UNLINK), base);

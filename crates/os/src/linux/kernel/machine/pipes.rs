@@ -9,6 +9,7 @@ use crate::linux::kernel::error::{EINVAL, ENXIO, Error};
 use crate::linux::kernel::files::OpenFile;
 use crate::linux::kernel::files::openings::Opening;
 use crate::linux::kernel::pipe::Pipe;
+use crate::shared::Use;
 
 impl Machine {
     /// Returns the reading and the writing end of a new pipe.
@@ -19,6 +20,7 @@ impl Machine {
 
     /// Returns a new end of a named pipe. Its bytes exist only while it has an end.
     pub fn open_named_pipe(&mut self, file: FileId, flags: c_int, opening: Option<Opening>) -> Result<Id, Error> {
+        self.files.begin_use(file, Use::Pipe, &mut self.base);
         let known = self.pipes.iter().find(|(_, pipe)| pipe.file == Some(file));
         match flags & libc::O_ACCMODE {
             libc::O_WRONLY if flags & libc::O_NONBLOCK != 0 && !known.is_some_and(|(_, it)| it.has_readers()) => {
@@ -30,6 +32,11 @@ impl Machine {
         let (known, open) = (known.map(|(id, _)| *id), self.files.open(file, opening)?);
         let pipe = known.unwrap_or_else(|| self.add_pipe(Some(file)));
         Ok(self.open_end(pipe, flags, Some(open)))
+    }
+
+    /// Whether a named pipe has an end.
+    pub fn has_pipe(&self, file: FileId) -> bool {
+        self.pipes.values().any(|pipe| pipe.file == Some(file))
     }
 
     /// A pipe has the number of its first end, which must be the next object.

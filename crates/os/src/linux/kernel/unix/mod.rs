@@ -225,6 +225,11 @@ impl UnixSockets {
         if self.get(id).passes_credentials() { self.bind_anywhere(id) } else { Ok(()) }
     }
 
+    /// Whether a socket is bound there.
+    pub fn has(&self, place: &Place) -> bool {
+        self.places.contains_key(place)
+    }
+
     fn find(&self, id: Id, place: &Place) -> Result<Id, Error> {
         let found = *self.places.get(place).ok_or(ECONNREFUSED)?;
         if self.get(found).kind() == self.get(id).kind() { Ok(found) } else { Err(EPROTOTYPE) }

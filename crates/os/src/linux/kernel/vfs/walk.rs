@@ -309,7 +309,7 @@ impl Walk<'_> {
         Ok(match (&spot.folder, &*spot.name) {
             (folder, "" | ".") => self.found(folder.clone()),
             (Folder::Own(folder), "..") if *folder == self.kernel.process.root => Found::Own(*folder),
-            (Folder::Own(folder), "..") => Found::Own(self.kernel.machine.files.parent(*folder)),
+            (Folder::Own(folder), "..") => Found::Own(self.kernel.machine.files.above(*folder)),
             (Folder::Pseudo(path), "..") => match path.rsplit_once('/') {
                 Some(("", _)) | None => Found::Own(ROOT),
                 Some((parent, _)) => self.pseudo(parent.to_owned()),

@@ -1,0 +1,54 @@
+//! Decides which volumes and bind mounts the services share while they run.
+//!
+//! All others stay on the disk of their service, where faults can strike them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use super::definition::Condition;
+use super::mounts::{Mount, Source};
+use super::project::Project;
+
+/// The one name in the root of a volume.
+const TOP: &str = "source";
+
+/// The outermost source of each shared volume, by its number.
+pub(super) struct Sharing<'a>(Vec<&'a str>);
+
+impl<'a> Sharing<'a> {
+    pub(super) fn of(project: &'a Project) -> Sharing<'a> {
+        let all = || project.services.values().flat_map(|it| &it.mounts).filter_map(|it| it.source.shared_path());
+        let mut roots = Vec::new();
+        for path in contested(project).into_iter().filter_map(|mount| mount.source.shared_path()) {
+            let root = all().filter(|other| Path::new(path).starts_with(other)).min_by_key(|other| other.len());
+            roots.extend(root.filter(|root| !roots.contains(root)));
+        }
+        Sharing(roots)
+    }
+
+    /// Returns the place of a source in its volume, if that is shared.
+    pub(super) fn place(&self, source: &Source) -> Option<os::shared::Source> {
+        let path = source.shared_path()?;
+        let (root, volume) = self.0.iter().zip(0..).find(|(root, _)| Path::new(path).starts_with(root))?;
+        Some(os::shared::Source { volume, path: format!("{TOP}{}", &path[root.len()..]) })
+    }
+}
+
+/// Returns the mounts that overlap with one of a container that can run at the same time, unless both are read-only.
+fn contested(project: &Project) -> Vec<&Mount> {
+    let mut completed = BTreeMap::<&String, BTreeSet<&String>>::new();
+    let (mut earlier, mut contested) = (Vec::new(), Vec::new());
+    for (name, service) in project.order.iter().map(|name| (name, &project.services[name])) {
+        let mut before = BTreeSet::from_iter(service.dependencies.keys().flat_map(|other| completed[other].clone()));
+        before.extend(service.dependencies.keys().filter(|other| service.awaits(other, Condition::Completed)));
+        let own = service.mounts.iter().map(|mount| (name, mount));
+        contested.extend(service.mounts.iter().filter(|mount| {
+            let replicas = own.clone().filter(|_| service.replicas > 1);
+            let mut others = earlier.iter().copied().chain(replicas).filter(|(other, _)| !before.contains(other));
+            others.any(|(_, it)| !(it.is_read_only && mount.is_read_only) && it.source.overlaps(&mount.source))
+        }));
+        earlier.extend(own);
+        completed.insert(name, before);
+    }
+    contested
+}
