@@ -53,6 +53,8 @@ pub struct Boot<'a> {
     pub user: Option<String>,
     /// What a container runtime adds.
     pub runtime: Runtime,
+    /// The folders that look like volumes, by their device and in the table of mounts. A rename can still leave them.
+    pub data_folders: Vec<String>,
     /// The limits that the scenario can set.
     pub quotas: Quotas,
     /// How it treats real files.

@@ -98,6 +98,7 @@ pub(crate) struct Prepared {
     pub(crate) boot_arguments: BootArguments,
     pub(crate) container: Container,
     pub(crate) keys: Keys,
+    pub(crate) data_folders: Vec<String>,
     pub(crate) is_executable: bool,
     pub(crate) supervisor: Option<Box<dyn Supervisor>>,
     pub(crate) contacts: Option<Contacts>,
@@ -130,6 +131,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
     let is_executable = setup.executable.is_some() || (runs_main && blueprint.is_executable(&place));
     let (hosts, zone) = blueprint.hosts(&place, io);
     let keys = std::mem::take(&mut setup.keys);
+    let data_folders = Vec::from_iter(std::mem::take(&mut setup.data_folders));
     let setup = setup.split(program, &hosts[0].0, is_executable);
     let (launch, mut files, container) = setup.unwrap_or_else(|mistake| match &keys.program {
         Some(key) => refuse_mistake(&format!("{key}: its machine has {mistake}")),
@@ -155,6 +157,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
         boot_arguments: BootArguments { place: runs_main.then_some(place), launch },
         container,
         keys,
+        data_folders,
         is_executable,
         supervisor,
         contacts: counts_contacts.then(Contacts::default),

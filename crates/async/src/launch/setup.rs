@@ -1,6 +1,6 @@
 //! The set-up of a program: its arguments, variables, working folder and initial files.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{CString, OsStr, OsString};
 use std::io;
 use std::path::{Component, Path, PathBuf};
@@ -52,6 +52,8 @@ pub struct Setup {
     pub(crate) executable: Option<PathBuf>,
     pub(crate) container: Container,
     pub(crate) keys: Keys,
+    /// The absolute paths of [`os::message::Boot::data_folders`].
+    pub(crate) data_folders: BTreeSet<String>,
 }
 
 impl Setup {
@@ -181,7 +183,7 @@ impl Setup {
         host: &str,
         is_executable: bool,
     ) -> Result<(Launch, Files, Container), SetupError> {
-        let Setup { arguments, variables, current_dir, files, executable, container, keys: _ } = self;
+        let Setup { arguments, variables, current_dir, files, executable, container, keys: _, data_folders: _ } = self;
         container.check().map_err(SetupError::Container)?;
         if arguments.len() > os::ARGUMENTS_MAX {
             return Err(SetupError::TooManyArguments(arguments.len()));

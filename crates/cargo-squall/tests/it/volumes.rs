@@ -223,6 +223,19 @@ volumes: { filled: , empty: }"#,
     squall(&folder, "run").shows(0, modes).shows(0, "| /real/d:4321 /real/of-a:4321 /real/old:7\n");
 }
 
+#[test]
+fn volumes_and_data_folders_are_on_a_second_device() {
+    let show = "echo $(stat -c %d / /data /data/new); cat /proc/self/mounts; sleep 99";
+    let folder =
+        project(&format!("services: {{ a: {{ image: db, volumes: [/data], command: [': > /data/new; {show}'] }} }}"));
+    // A scenario may rename a file into its folder, which `mv` would hide by a copy.
+    let script = format!(": > /tmp/new; ln /tmp/new /data && {show}");
+    folder.write("s.toml", format!("nodes.db = {{ command = ['sh', '-c', '{script}'], folders = ['/data'] }}"));
+    for ended in [squall(&folder, "run"), folder.run("squall run s.toml")] {
+        ended.shows(0, "| 65024 65040 65040\n").shows(0, "| /dev/vdb /data ext4 rw,relatime 0 0\n");
+    }
+}
+
 /// The cache counts too: it has the copy of the folder that later runs begin with.
 #[test]
 fn no_service_changes_a_real_file_through_a_shared_mount() {

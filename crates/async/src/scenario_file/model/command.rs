@@ -15,7 +15,7 @@ use crate::image::Image;
 use crate::launch::container::Container;
 use crate::launch::fingerprints::{Copies, interpreter};
 use crate::launch::keys::{JobKey, Keys};
-use crate::launch::setup::Setup;
+use crate::launch::setup::{Setup, absolute};
 use crate::place::ProgramContext;
 use crate::vocabulary::Vocabulary;
 
@@ -64,7 +64,11 @@ impl Command {
             Some(_) => setup.container = self.container.clone(),
             None => setup = setup.dir(FOLDER),
         }
-        let setup = folders.iter().fold(setup, |setup, it| setup.dir(self.on_disk(&it.fill(place))));
+        let folders = Vec::from_iter(folders.iter().map(|it| self.on_disk(&it.fill(place))));
+        // The set-up refuses a bad path. It ignores `/etc`, of which the machine needs files.
+        let apart = folders.iter().filter_map(|it| absolute(Path::new(it), Some(&self.working_folder)).ok());
+        setup.data_folders.extend(apart.filter(|it| it != "/etc"));
+        let setup = folders.iter().fold(setup, Setup::dir);
         let setup =
             self.copies.iter().fold(setup, |setup, (name, content)| setup.file(self.on_disk(name), content.as_slice()));
         files

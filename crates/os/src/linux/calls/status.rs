@@ -18,8 +18,9 @@ use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::vfs::{Entry, Found, Path, process_of};
 use crate::linux::node::with;
 
-/// The numbers of the disk, and of the file system of all objects without a file.
+/// The numbers of the disk, of the volumes, and of the file system of all objects without a file.
 const DISK: u64 = libc::makedev(254, 0);
+const VOLUMES: u64 = libc::makedev(254, 16);
 const NO_DISK: u64 = libc::makedev(0, 8);
 
 /// MariaDB never syncs a log that has the number of `/dev/shm`.
@@ -67,7 +68,11 @@ pub fn of(kernel: &Kernel, found: &Found) -> Result<stat64, Error> {
             let (files, nanoseconds) = (&kernel.machine.files, |(seconds, fraction)| (seconds, i64::from(fraction)));
             let (inode, attributes) = (files.inode(file), &files.inode(file).attributes);
             let mut status = plain(attributes.inode, attributes.mode);
-            let device = if files.is_shared_memory(file) { SHARED_MEMORY } else { DISK };
+            let device = match file {
+                _ if files.is_shared_memory(file) => SHARED_MEMORY,
+                _ if files.is_apart(file) => VOLUMES,
+                _ => DISK,
+            };
             (status.st_dev, status.st_nlink) = (device, files.links(file).into());
             (status.st_size, status.st_blocks) = (inode.len() as i64, (inode.room() * PAGE_LEN / 512) as i64);
             (status.st_atime, status.st_atime_nsec) = nanoseconds(attributes.accessed);

@@ -39,6 +39,7 @@ pub fn run(
     unsafe { install(Kernel::boot(&mut boot, &real_files::Host, Hooks { linked_command, peek: spaces::peek })) };
     let logged_in = with(|kernel| kernel.log_in(boot.user.as_deref(), &boot.runtime));
     with(|kernel| {
+        kernel.machine.files.set_apart(&boot.data_folders);
         mappings::set_active(Rc::clone(&kernel.process.space));
         // If an earlier process has removed the folder of the test, this one starts in the root.
         // A scenario file has a working folder of its own, and even a lookup of the real one would change the order of inodes.

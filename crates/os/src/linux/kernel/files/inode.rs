@@ -17,6 +17,8 @@ use crate::shared::VolumeId;
 pub struct Mounted {
     pub number: u8,
     pub is_read_only: bool,
+    /// Whether it is any other one than the root.
+    pub is_apart: bool,
     /// The shared volume of which it is a replica.
     pub volume: Option<VolumeId>,
 }

@@ -129,6 +129,10 @@ pub struct Files {
     pub replicas: Replicas,
     /// The shared mounts, and the mounts within them: each name with the file that covers it.
     junctions: Vec<(Entry, FileId)>,
+    /// The paths at which the second device begins, each with whether it is read-only.
+    pub points: Vec<(String, bool)>,
+    /// Those of them that are no mounts.
+    data_folders: Vec<FileId>,
     /// The user with which the node has started.
     pub first_user: Owner,
 }
@@ -183,6 +187,8 @@ impl Files {
             watches: Watches::default(),
             replicas: Replicas::after(shared),
             junctions: Vec::new(),
+            points: Vec::new(),
+            data_folders: Vec::new(),
             first_user: Owner::default(),
         }
     }

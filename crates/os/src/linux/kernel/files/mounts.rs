@@ -18,13 +18,15 @@ impl Files {
     pub fn attach(&mut self, points: &[MountPoint], base: &mut Base) {
         let mut tops = Vec::new();
         for (number, point @ MountPoint { path, is_read_only, is_tmpfs, source }) in (1..=u8::MAX).zip(points) {
-            let mount = Mounted { number, is_read_only: *is_read_only, volume: None };
+            let mount = Mounted { number, is_read_only: *is_read_only, is_apart: path != "/", volume: None };
             if let Some(source) = source {
+                self.points.push((path.clone(), *is_read_only));
                 tops.push((point, self.add_replica(source, Mounted { volume: Some(source.volume), ..mount })));
                 continue;
             }
             // An earlier boot may have renamed a folder above it.
             let Some(top) = self.find_file(path) else { continue };
+            self.points.extend(mount.is_apart.then(|| (path.clone(), *is_read_only)));
             if points.iter().any(|outer| outer.source.is_some() && Path::new(path).starts_with(&outer.path)) {
                 tops.push((point, top));
             }
@@ -51,6 +53,21 @@ impl Files {
                 base.outputs.push(Output::Shared(report.into()));
             }
         }
+    }
+
+    /// Puts folders on the second device. They get no mark, because a scenario may rename files across them, or remove them.
+    pub fn set_apart(&mut self, paths: &[String]) {
+        for path in paths {
+            if let Some(folder) = self.find_folder(path).filter(|it| *it != ROOT && !self.is_apart(*it)) {
+                self.data_folders.push(folder);
+                self.points.push((path.clone(), false));
+            }
+        }
+    }
+
+    /// Whether a file is on the second device. As on a Docker host, that has all volumes.
+    pub fn is_apart(&self, file: FileId) -> bool {
+        self.inode(file).mount.is_apart || self.data_folders.iter().any(|folder| self.is_within(file, *folder))
     }
 
     /// Lets a path lead to a file of another tree.

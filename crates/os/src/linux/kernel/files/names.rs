@@ -287,8 +287,12 @@ impl Files {
 
     /// Whether a file is `/dev/shm`, or has had its last name below it.
     pub fn is_shared_memory(&self, file: FileId) -> bool {
+        self.shared_memory().is_some_and(|top| self.is_within(file, top))
+    }
+
+    pub(super) fn is_within(&self, file: FileId, top: FileId) -> bool {
         let above = |file: &FileId| self.inodes.get(file).map(|inode| inode.name.0).filter(|_| *file != ROOT);
-        self.shared_memory().is_some_and(|top| std::iter::successors(Some(file), above).any(|file| file == top))
+        std::iter::successors(Some(file), above).any(|file| file == top)
     }
 
     fn shared_memory(&self) -> Option<FileId> {
