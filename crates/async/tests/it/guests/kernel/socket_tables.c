@@ -77,6 +77,7 @@ static void proc_lists_tcp_and_udp(void) {
     follow_datagrams(AF_INET6, "udp6");
     const char *heading = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode";
     SAME_TEXT(line_with("tcp", heading), format("%-149s\n", heading));
+    SAME_TEXT(line_with("raw", heading), format("%s ref pointer drops\n", heading));
 }
 
 static int unix_listener(const char *name, size_t len) {

@@ -385,7 +385,10 @@ impl Datagrams {
             // For IPv4, Linux names the port of `connect`.
             let port = if to.is_ipv4() { udp.endpoint.peer.map_or(0, |peer| peer.port()) } else { to.port() };
             let entry = Datagram { from: (to.ip(), port).into(), to: from, hops: HOPS, payload: Payload::Refusal };
-            udp.report(id, Cause::TooLong(host.mtu(to.ip())), entry, header, base);
+            // IPv4 refuses what no header can describe before it looks at the route.
+            if to.is_ipv6() || len <= usize::from(u16::MAX) {
+                udp.report(id, Cause::TooLong(host.mtu(to.ip())), entry, header, base);
+            }
             return Err(EMSGSIZE);
         }
         udp.endpoint.socket.take_error()?;

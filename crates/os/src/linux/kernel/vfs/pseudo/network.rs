@@ -11,7 +11,9 @@ const COUNTERS: [&str; 8] =
 /// Finds a path in `/proc/net`.
 pub fn find(path: &str, view: View<'_>) -> Option<Entry> {
     Some(match path {
-        "" => Entry::directory(["dev", "if_inet6", "route", "tcp", "tcp6", "udp", "udp6", "unix"]),
+        "" => Entry::directory(["dev", "if_inet6", "raw", "raw6", "route", "tcp", "tcp6", "udp", "udp6", "unix"]),
+        "raw" => sockets::raw(AF_INET),
+        "raw6" => sockets::raw(AF_INET6),
         "tcp" => sockets::tcp(AF_INET, view),
         "tcp6" => sockets::tcp(AF_INET6, view),
         "udp" => sockets::udp(AF_INET, view),

@@ -30,6 +30,12 @@ pub fn udp(domain: c_int, view: View<'_>) -> Entry {
     table(domain, format!("  {start} {COLUMNS} ref pointer drops"), lines, 127)
 }
 
+/// No program can open a raw socket.
+pub fn raw(domain: c_int) -> Entry {
+    let start = if domain == AF_INET { ADDRESSES } else { V6_ADDRESSES };
+    Entry::file(format!("  {start} {COLUMNS} ref pointer drops\n"))
+}
+
 /// Only the lines of IPv4 have a fixed width.
 fn table(domain: c_int, heading: String, lines: impl Iterator<Item = String>, width: usize) -> Entry {
     let width = if domain == AF_INET { width } else { 0 };
