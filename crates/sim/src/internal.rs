@@ -6,7 +6,7 @@ pub use crate::case::style::after_warm_up;
 pub use crate::engine::closures::{EachFact, NodeProperty};
 pub use crate::engine::probe::Probe;
 pub use crate::engine::process::journal::{Found, Journal, Tail};
-pub use crate::engine::process::{end_disk_excuse, set_unserved};
+pub use crate::engine::process::{delay_restart, end_disk_excuse, set_grace, set_unserved};
 pub use crate::engine::relay::LiveTrace;
 pub use crate::explain::story::starvation::{STARVATION_MIN, STARVES_FOR, Starvations};
 pub use crate::explain::story::with_inputs;

@@ -46,6 +46,9 @@ pub(crate) struct HostState {
     pub(crate) has_children: bool,
     /// The value of [`Io::set_spared`](crate::Io::set_spared).
     pub(crate) is_spared: bool,
+    /// The values of [`set_grace`](crate::internal::set_grace) and [`delay_restart`](crate::internal::delay_restart).
+    pub(crate) grace_ns: Option<u64>,
+    pub(crate) restart_delay_ns: Option<u64>,
     /// The role of this incarnation, and the time of the world at which it got it.
     pub(crate) role: Option<(&'static str, Time)>,
     pub(crate) task: Option<Task>,

@@ -352,3 +352,13 @@ pub fn set_unserved<P: Protocol>(is_unserved: bool, io: &mut Io<'_, P>) {
 pub fn end_disk_excuse<P: Protocol>(io: &mut Io<'_, P>) {
     io.host.is_disk_excuse_over = true;
 }
+
+/// Gives the process a grace period of its own, in place of that of the case.
+pub fn set_grace<P: Protocol>(io: &mut Io<'_, P>, grace: Option<Duration>) {
+    io.host.grace_ns = grace.map(|grace| Time::from_duration(grace).as_nanos());
+}
+
+/// Sets the time from the [stop](Io::stop_to_restart) of this call to the restart.
+pub fn delay_restart<P: Protocol>(io: &mut Io<'_, P>, delay: Duration) {
+    io.host.restart_delay_ns = Some(Time::from_duration(delay).as_nanos());
+}

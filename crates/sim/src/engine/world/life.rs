@@ -32,6 +32,7 @@ impl dyn Shell {
         host.state.stopping = None;
         host.state.has_error = false;
         host.state.is_stop_planned = false;
+        host.state.restart_delay_ns = None;
         host.state.is_disk_excuse_over = false;
         host.state.syncs_surviving = false;
         host.state.is_machine = false;
@@ -166,7 +167,8 @@ impl dyn Shell {
         if !may_stop {
             self.fail_by_stop(slot, reason);
         } else if !was_terminating {
-            let delay_ns = if self.count_exit(slot) { CRASH_LOOP_NS } else { SUPERVISOR_NS };
+            let usual_ns = if self.count_exit(slot) { CRASH_LOOP_NS } else { SUPERVISOR_NS };
+            let delay_ns = self.hosts[slot].state.restart_delay_ns.unwrap_or(usual_ns);
             self.schedule_after(delay_ns, Due::Supervised(slot as u16, incarnation));
         }
     }

@@ -41,9 +41,9 @@ impl State {
     pub(super) fn terminate(&mut self, slot: Slot, item: usize) {
         let host = &mut self.hosts[slot];
         host.termination = Some(Termination { item, is_delivered: false, is_restart_due: false });
-        let incarnation = host.state.incarnation;
+        let (incarnation, grace_ns) = (host.state.incarnation, host.state.grace_ns);
         self.schedule_after(0, Due::Terminate(slot as u16));
-        self.schedule_after(self.case.settings.grace_ns, Due::Kill(slot as u16, incarnation));
+        self.schedule_after(grace_ns.unwrap_or(self.case.settings.grace_ns), Due::Kill(slot as u16, incarnation));
     }
 
     /// Ends a graceful stop by the end of its process. Returns whether there was one.

@@ -415,6 +415,8 @@ impl Host {
                 is_suspended: false,
                 has_children: false,
                 is_spared: false,
+                grace_ns: None,
+                restart_delay_ns: None,
                 role: None,
                 task: None,
                 interference: None,
