@@ -76,6 +76,30 @@ pub struct Runtime {
     pub has_init: bool,
     /// Each comes after those above it.
     pub mounts: Vec<MountPoint>,
+    /// What it takes from its processes, or grants them.
+    pub confinement: Confinement,
+}
+
+/// The privileges and limits of a container, as far as they differ from the usual ones.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Confinement {
+    /// The capabilities that it gets, one bit each.
+    pub added: u64,
+    /// Those that it loses, unless they are added.
+    pub dropped: u64,
+    /// Whether its processes begin with `PR_SET_NO_NEW_PRIVS`.
+    pub has_no_new_privileges: bool,
+    /// The soft and the hard limits of the first process, by the number of the resource.
+    pub limits: std::collections::BTreeMap<u32, [u64; 2]>,
+    /// `pids.max` of its control group.
+    pub tasks_max: Option<u32>,
+    /// `net.core.somaxconn`.
+    pub backlog_max: Option<u32>,
+}
+
+impl Confinement {
+    /// The default of Docker, and each other capability that the model checks.
+    pub const USUAL_CAPABILITIES: u64 = 0xa804_25fb | 0x0180_c004;
 }
 
 /// A file or folder that acts as a file system of its own.

@@ -262,6 +262,7 @@ impl Hosted {
         choices::decide_failed_pages(io);
         io.set_finished(false);
         io.set_spared(supervisor.as_ref().is_some_and(|supervisor| supervisor.is_spared()));
+        sim::internal::set_grace(io, supervisor.as_ref().and_then(|supervisor| supervisor.grace()));
         let is_watched = sim::takes_notes() || io.context().get::<OutputListener>().is_some();
         // A machine that only waits must not create the mount points of its service.
         container.runtime.mounts.iter_mut().filter(|_| !is_executable).for_each(|point| point.source = None);

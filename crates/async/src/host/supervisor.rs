@@ -4,6 +4,7 @@
 //! prints.
 
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use os::message::{Exit, Job, JobId, JobOutput, Port, Stream};
 use sim::{Io, Task, Time};
@@ -32,6 +33,11 @@ pub(crate) trait Supervisor: Send + Sync {
     /// Whether faults stay away from its machine, until the next boot.
     fn is_spared(&self) -> bool {
         false
+    }
+
+    /// The time from a stop signal to the kill, unless it is that of the case.
+    fn grace(&self) -> Option<Duration> {
+        None
     }
 
     /// Can read the disk, and add files, before the program starts.

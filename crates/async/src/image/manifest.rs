@@ -98,10 +98,19 @@ pub(crate) struct HealthCheck {
 
 /// A newer Docker writes both tables of contents, and only that of OCI has all platforms.
 pub(super) fn list(archive: &Archive) -> io::Result<Vec<Listed>> {
-    if archive.open("index.json").is_ok() {
-        let (_, index) = read::<Document>(archive, "index.json")?;
-        Ok(index.manifests.into_iter().flatten().map(|descriptor| descriptor.resolve(archive)).collect())
-    } else if archive.open("manifest.json").is_ok() {
+    let (has_index, has_manifest) = (archive.open("index.json").is_ok(), archive.open("manifest.json").is_ok());
+    let index = has_index.then(|| read::<Document>(archive, "index.json")).transpose()?;
+    let descriptors = index.and_then(|(_, index)| index.manifests).unwrap_or_default();
+    // Docker 25 leaves the index empty if it saves an image by its id.
+    if !descriptors.is_empty() || (has_index && !has_manifest) {
+        Ok(descriptors.into_iter().map(|descriptor| descriptor.resolve(archive)).collect())
+    } else if has_manifest && archive.open("version").is_ok() {
+        // The format `dir` of skopeo has the manifest of the registry, and names each file by its digest.
+        let (digest, document) = read::<Document>(archive, "manifest.json")?;
+        let manifest = document.manifest(|it| it.digest.trim_start_matches("sha256:").to_owned());
+        let manifest = manifest.ok_or_else(|| io::Error::other("expected a manifest of schema 2 or of OCI"));
+        Ok(vec![Listed { names: vec![digest], manifest }])
+    } else if has_manifest {
         let (_, manifests) = read::<Vec<Manifest>>(archive, "manifest.json")?;
         Ok(manifests
             .into_iter()
@@ -111,6 +120,14 @@ pub(super) fn list(archive: &Archive) -> io::Result<Vec<Listed>> {
         Err(io::Error::other(
             "expected a whole OCI layout or archive of `docker save`, with index.json or manifest.json",
         ))
+    }
+}
+
+impl Document {
+    /// Returns none for an index.
+    fn manifest(&self, file: fn(&Descriptor) -> String) -> Option<Manifest> {
+        let layers = self.layers.iter().flatten().map(file).collect();
+        Some(Manifest { config: file(self.config.as_ref()?), layers, repo_tags: None })
     }
 }
 
@@ -125,16 +142,12 @@ impl Descriptor {
         loop {
             names.push(self.digest.clone());
             self.check()?;
-            let (digest, Document { manifests, config, layers }) = read(archive, &self.file())?;
+            let (digest, document) = read::<Document>(archive, &self.file())?;
             expect_digest(&self.digest, &digest)?;
-            if let Some(config) = config {
-                return Ok(Manifest {
-                    config: config.file(),
-                    layers: layers.iter().flatten().map(Descriptor::file).collect(),
-                    repo_tags: None,
-                });
+            if let Some(manifest) = document.manifest(Descriptor::file) {
+                return Ok(manifest);
             }
-            let best = manifests.into_iter().flatten().min_by_key(|descriptor| descriptor.check().is_err());
+            let best = document.manifests.into_iter().flatten().min_by_key(|descriptor| descriptor.check().is_err());
             self = best.ok_or_else(|| io::Error::other("its index is empty"))?;
         }
     }

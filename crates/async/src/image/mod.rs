@@ -5,6 +5,7 @@
 //! | here | an image, and its place in the cache |
 //! | `mounts` | an image with the mounts of a container on top |
 //! | `sources` | the archive for a path or a name |
+//! | `name` | the forms of a name |
 //! | `layers` | the tree of files that the layers build |
 //! | `manifest` | the images of an archive, and their configuration |
 //! | `archive` | the files of a `docker save` archive or an OCI layout |
@@ -16,6 +17,7 @@ mod cache;
 mod layers;
 mod manifest;
 mod mounts;
+mod name;
 mod sources;
 mod streams;
 
@@ -31,6 +33,7 @@ use self::layers::Tree;
 use self::manifest::Configuration;
 pub(crate) use self::manifest::{Defaults, HealthCheck};
 pub(crate) use self::mounts::Layer;
+pub(crate) use self::sources::Pull;
 
 /// The file of an unpacked image that has its [`Summary`].
 const SUMMARY: &str = "summary.json";
@@ -59,8 +62,8 @@ struct Summary {
 
 impl Image {
     /// Opens the image with a name, or with a path from the folder of a scenario. An error is one line.
-    pub(crate) fn open(name: &str, beside: &Path) -> io::Result<Image> {
-        let (archive, manifest) = sources::find(name, beside)?;
+    pub(crate) fn open(name: &str, beside: &Path, pull: Pull) -> io::Result<Image> {
+        let (archive, manifest) = sources::find(name, beside, pull)?;
         let (digest, Configuration { created, config, rootfs, .. }) = manifest.configuration(&archive)?;
         let folder = cache::entry(
             &folder_name(&digest),

@@ -7,13 +7,22 @@ use std::{fs, io};
 use super::archive::Archive;
 use super::cache;
 use super::manifest::{Listed, Manifest, list};
+use super::name::Name;
 use super::streams::digest_of;
+use crate::launch::nurseries;
 
 /// The folder of archives, beside the scenario.
 const FOLDER: &str = "images";
 const ENDINGS: [&str; 4] = [".tar", ".tgz", ".gz", ".zst"];
 
-pub(super) fn find(name: &str, beside: &Path) -> io::Result<(Archive, Manifest)> {
+/// Whether a registry may be asked for an image.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Pull {
+    IfMissing,
+    Never,
+}
+
+pub(super) fn find(name: &str, beside: &Path, pull: Pull) -> io::Result<(Archive, Manifest)> {
     // Whether a folder `redis` exists must not decide: it often has the Dockerfile for this name.
     let path = if name.starts_with(['.', '/']) || has_ending(name) {
         beside.join(name)
@@ -23,13 +32,27 @@ pub(super) fn find(name: &str, beside: &Path) -> io::Result<(Archive, Manifest)>
         return Err(io::Error::other(
             "expected a name such as \"redis:7\", or a path such as \"redis.tar\" or \"./layout\"",
         ));
-    } else if let Some(found) = in_folder(name, &beside.join(FOLDER))? {
-        return Ok(found);
+    } else if let Some(found) = in_folder(Name::of(name), &beside.join(FOLDER))? {
+        return Ok((found.archive, found.manifest));
+    } else if let Some(tag) = Name::of(name).without_digest()
+        && let Some(Found { path, archive, manifest }) = in_folder(tag, &beside.join(FOLDER))?
+    {
+        // `docker save` drops the digest that a registry has given to an image.
+        if nurseries::program_of_copy().is_none() {
+            eprintln!("sim: using {path:?} for {name:?}: it has this tag, but does not record this digest");
+        }
+        return Ok((archive, manifest));
     } else {
-        from_tool(name)?
+        from_tool(name, pull)?
     };
     let archive = Archive::at(&path)?;
     only(list(&archive)?).map(|manifest| (archive, manifest))
+}
+
+struct Found {
+    path: PathBuf,
+    archive: Archive,
+    manifest: Manifest,
 }
 
 fn has_ending(name: &str) -> bool {
@@ -49,52 +72,55 @@ fn only(mut images: Vec<Listed>) -> io::Result<Manifest> {
     }
 }
 
-fn in_folder(name: &str, folder: &Path) -> io::Result<Option<(Archive, Manifest)>> {
+fn in_folder(name: Name<'_>, folder: &Path) -> io::Result<Option<Found>> {
     let mut paths = Vec::from_iter(fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()));
     paths.retain(|path| has_ending(&path.to_string_lossy()) || path.join("index.json").is_file());
     paths.sort();
-    let mut found: Option<(&Path, Archive, Manifest)> = None;
+    let mut found: Option<Found> = None;
     for path in &paths {
         let with_path = |error| io::Error::other(format!("{path:?}: {error}"));
         let archive = Archive::at(path).map_err(with_path)?;
         let mut images = list(&archive).map_err(with_path)?;
-        images.retain(|image| image.names.iter().any(|own| normalised(own) == normalised(name)));
-        if let Some((first, ..)) = found.as_ref().filter(|_| !images.is_empty()) {
+        images.retain(|image| image.names.iter().any(|own| name.is(own)));
+        if let Some(Found { path: first, .. }) = found.as_ref().filter(|_| !images.is_empty()) {
             // The campaign could test an old build.
             return Err(io::Error::other(format!("both {first:?} and {path:?} have it: remove one")));
         } else if !images.is_empty() {
-            found = Some((path, archive, only(images).map_err(with_path)?));
+            found = Some(Found { path: path.clone(), archive, manifest: only(images).map_err(with_path)? });
         }
     }
-    Ok(found.map(|(_, archive, manifest)| (archive, manifest)))
-}
-
-/// Removes what Docker and Podman add to a short name. A digest alone identifies an image.
-fn normalised(name: &str) -> &str {
-    let name = name.rsplit('@').next().unwrap_or(name);
-    let name = ["docker.io/", "localhost/", "library/"]
-        .iter()
-        .fold(name, |name, start| name.strip_prefix(start).unwrap_or(name));
-    name.strip_suffix(":latest").unwrap_or(name)
+    Ok(found)
 }
 
 /// A local image comes first. Only a missing one is pulled, as by `docker run`.
-fn from_tool(name: &str) -> io::Result<PathBuf> {
-    let cached = |key: &str, save: &dyn Fn(&str) -> io::Result<String>| {
-        cache::entry(&format!("{}.tar", digest_of(key.as_bytes()).replace(':', "-")), Path::is_file, |path| {
+fn from_tool(name: &str, pull: Pull) -> io::Result<PathBuf> {
+    let missing = |reason: &str| io::Error::other(format!("no archive in the folder `{FOLDER}` has it, and {reason}"));
+    let cached = |key: &str, ending: &str, is_whole: fn(&Path) -> bool, save: &dyn Fn(&str) -> io::Result<String>| {
+        cache::entry(&format!("{}.{ending}", digest_of(key.as_bytes()).replace(':', "-")), is_whole, |path| {
             save(&path.to_string_lossy()).map(drop)
         })
     };
-    let id = |tool| output(tool, &["image", "inspect", "--format", "{{.Id}}", name]);
+    let id = |tool, name| output(tool, &["image", "inspect", "--format", "{{.Id}}", name]);
     // With a name that has no tag, `save` would write all tags.
-    let save = |tool, id: String| cached(&id, &|path| output(tool, &["save", "--output", path, id.trim()]));
+    let save = |tool, id: String| {
+        cached(&id, "tar", Path::is_file, &|path| output(tool, &["save", "--output", path, id.trim()]))
+    };
     let engines = ["docker", "podman"];
-    if let Some((tool, id)) = engines.into_iter().find_map(|tool| Some((tool, id(tool).ok()?))) {
+    if let Some((tool, id)) = engines.into_iter().find_map(|tool| Some((tool, id(tool, name).ok()?))) {
         return save(tool, id);
+    } else if Name::of(name).is_id() {
+        return Err(missing("neither docker nor podman has an image with this id"));
+    } else if pull == Pull::Never {
+        return Err(missing("neither docker nor podman; Compose would not pull it"));
     }
-    let pull = |tool| output(tool, &["pull", "--platform", "linux/amd64", name]).and_then(|_| save(tool, id(tool)?));
+    let name = &Name::of(name).for_pull();
+    let pull =
+        |tool| output(tool, &["pull", "--platform", "linux/amd64", name]).and_then(|_| save(tool, id(tool, name)?));
+    // Only this format keeps the configuration as it is. That of OCI has no health check.
     let copy = || {
-        cached(name, &|path| output("skopeo", &["copy", &format!("docker://{name}"), &format!("oci-archive:{path}")]))
+        cached(name, "dir", |path| path.join("manifest.json").is_file(), &|path| {
+            output("skopeo", &["copy", &format!("docker://{name}"), &format!("dir:{path}")])
+        })
     };
     let mut reason = None;
     for result in engines.into_iter().map(pull).chain(std::iter::once_with(copy)) {
@@ -103,8 +129,7 @@ fn from_tool(name: &str) -> io::Result<PathBuf> {
             Err(error) => reason = reason.or((error.kind() != io::ErrorKind::NotFound).then(|| error.to_string())),
         }
     }
-    let reason = reason.unwrap_or_else(|| "none of docker, podman and skopeo is installed".into());
-    Err(io::Error::other(format!("no archive in the folder `{FOLDER}` has it, and {reason}")))
+    Err(missing(reason.as_deref().unwrap_or("none of docker, podman and skopeo is installed")))
 }
 
 fn output(tool: &str, arguments: &[&str]) -> io::Result<String> {

@@ -20,6 +20,8 @@ pub(crate) struct Mistake {
 /// A missing key has the line of its table. An item of a list has its own line, and the key of the list.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Position {
+    /// None for the file that the user has named.
+    file: Option<Arc<str>>,
     pub(crate) line: usize,
     /// For example `services.db.image`. It is empty for the whole file.
     key: Arc<str>,
@@ -84,6 +86,11 @@ pub(crate) enum Problem {
     UnsupportedKey,
     #[error("this key is unknown or not supported; to run without it, list it under `x-squall.ignore` of the service")]
     UnsupportedKeyOfService,
+    #[error("expected linux/amd64; received {0:.64?}")]
+    Platform(String),
+    /// The problem of the first refused key, and the other ones.
+    #[error("{first}; also refused: {}", Vec::from_iter(others.iter().map(Mistake::briefly)).join("; "))]
+    Refusals { first: Box<Problem>, others: Vec<Mistake> },
     #[error("the tag `{0}` is not supported")]
     UnsupportedTag(String),
     #[error("this key is not supported: use the output of `docker compose config`")]
@@ -110,14 +117,39 @@ pub(crate) enum Problem {
     NoDriver(String),
 }
 
+impl Mistake {
+    fn briefly(&self) -> String {
+        match self.problem {
+            Problem::UnsupportedKey | Problem::UnsupportedKeyOfService => self.at.to_string(),
+            _ => format!("{} ({})", self.at, self.problem),
+        }
+    }
+}
+
 impl Position {
+    /// The start of a further file.
+    pub(crate) fn in_file(name: &str) -> Position {
+        Position { file: Some(name.into()), ..Position::default() }
+    }
+
+    /// The start of its file.
+    pub(crate) fn top(&self) -> Position {
+        Position { file: self.file.clone(), ..Position::default() }
+    }
+
+    /// Whether the other one is this key, or a key below it on the same line.
+    pub(crate) fn contains(&self, other: &Position) -> bool {
+        let is_below = other.key.strip_prefix(&*self.key).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
+        is_below && (&self.file, self.line) == (&other.file, other.line)
+    }
+
     pub(crate) fn below(&self, name: &str) -> Position {
         let dot = if self.key.is_empty() { "" } else { "." };
-        Position { line: self.line, key: format!("{}{dot}{name:.64}", self.key).into() }
+        Position { key: format!("{}{dot}{name:.64}", self.key).into(), ..self.clone() }
     }
 
     pub(crate) fn on_line(&self, line: usize) -> Position {
-        Position { line, key: Arc::clone(&self.key) }
+        Position { line, ..self.clone() }
     }
 
     pub(crate) fn refuse(&self, problem: impl Into<Problem>) -> Mistake {
@@ -140,7 +172,7 @@ impl Position {
 /// The start of the file.
 impl Default for Position {
     fn default() -> Position {
-        Position { line: 1, key: Arc::default() }
+        Position { file: None, line: 1, key: Arc::default() }
     }
 }
 
@@ -173,6 +205,7 @@ impl fmt::Display for Mistake {
 /// For example `line 4: nodes.db.count`.
 impl fmt::Display for Position {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.file.iter().try_for_each(|file| write!(f, "{file}: "))?;
         write!(f, "line {}{}{}", self.line, if self.key.is_empty() { "" } else { ": " }, self.key)
     }
 }

@@ -180,10 +180,9 @@ impl ScenarioFile {
     }
 
     fn parse(mut source: Source) -> Result<ScenarioFile, Cause> {
-        let Source { name, file_name, text, inputs } = &mut source;
+        let Source { file_name, text, inputs, .. } = &mut source;
         let description = if ScenarioFile::is_compose(file_name.as_ref()) {
-            compose::warn_of_override(name, inputs);
-            compose::read(text, Variables::new(inputs)?)
+            compose::read(file_name, text, Variables::new(inputs)?)
         } else {
             toml::read(text, inputs)
         };

@@ -217,8 +217,38 @@ fn name_resolves_through_a_folder_or_a_tool() {
     assert_eq!(folder.run("echo $(cat calls)").text, "image pull image save image\n");
     folder.write("tools/podman", "#!/bin/sh\necho denied >&2; exit 1");
     list(":").shows(64, "`podman pull` failed: denied");
-    folder.write("tools/skopeo", "#!/bin/sh\ntest $2 = docker://db && /bin/cp db.tar \"${3#oci-archive:}\"");
-    list("chmod +x tools/*").shows(0, "");
+}
+
+#[test]
+fn image_is_pulled_only_if_compose_would_and_from_its_own_registry() {
+    let folder = Folder::with("");
+    folder.run("mkdir tools").shows(0, "");
+    folder.write("tools/podman", "#!/bin/sh\ntest $1 = pull && echo $4 >> pulls; exit 1");
+    for (services, pulls) in [
+        ("a: { image: db, pull_policy: never }", ""),
+        ("a: { image: db, build: ., pull_policy: build }", ""),
+        ("a: { build: . }", ""),
+        (&format!("a: {{ image: 'sha256:{:064}' }}", 1), ""),
+        ("a: { image: db, build: . }", "docker.io/library/db:latest\n"),
+        ("a: { image: team/db, pull_policy: never }, b: { image: team/db }", "docker.io/team/db:latest\n"),
+    ] {
+        folder.write("c.yaml", format!("services: {{ {services} }}"));
+        folder.run(&format!("chmod +x tools/*; : > pulls; {SQUALL} list c.yaml")).shows(64, "no archive in the folder");
+        assert_eq!(folder.run("cat pulls").text, pulls, "{services}");
+    }
+}
+
+#[test]
+fn archive_without_a_digest_or_with_an_empty_index_is_used() {
+    let folder = with_image(saved(&configuration(&json!({"Cmd": ["x"]}), &[]), &[]));
+    folder.write("index.json", r#"{"schemaVersion":2,"manifests":null}"#);
+    folder.run("mkdir images d; tar xf db.tar -C d; mv index.json d; tar cf images/a.tar -C d .").shows(0, "");
+    let list = |name: &str| {
+        folder.write("s.toml", format!("nodes.db.image = '{name}@sha256:{:064}'", 1));
+        folder.run(&format!("{SQUALL} list s.toml"))
+    };
+    list("db:latest").shows(0, "a.tar\" for \"db:latest@sha256:");
+    list("db").shows(64, "no archive in the folder");
 }
 
 #[test]

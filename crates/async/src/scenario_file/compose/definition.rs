@@ -1,16 +1,18 @@
 //! The keys of one service.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-use os::message::Port;
+use os::message::{Confinement, Port};
 
 use super::extension::ServiceKeys;
 use super::mapping::Keys;
 use super::mounts::{Declarations, Mount};
 use super::network::{Attachment, Networks};
+use super::restart::Restart;
 use super::variables::{PROJECT, Values, Variables};
-use super::{ports, words};
-use crate::image::HealthCheck;
+use super::{hardening, ports, words};
+use crate::image::{HealthCheck, Pull};
 use crate::scenario_file::keys::image::signal_of;
 use crate::scenario_file::keys::limits::bytes_of;
 use crate::scenario_file::keys::table::{Located, Table};
@@ -20,8 +22,11 @@ use crate::scenario_file::model::COUNT_MAX;
 
 /// These keys are about the real machine, its share for a container, or the tools of Docker.
 const MEANINGLESS: &str = "attach blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period \
-    cpu_rt_runtime cpu_shares cpus cpuset develop isolation logging mem_reservation mem_swappiness memswap_limit \
-    oom_kill_disable oom_score_adj pull_policy pull_refresh_after shm_size stop_grace_period storage_opt";
+    cpu_rt_runtime cpu_shares cpus cpuset develop device_cgroup_rules dns isolation label_file logging mem_reservation \
+    mem_swappiness memswap_limit oom_kill_disable oom_score_adj pull_refresh_after shm_size storage_opt";
+/// These values ask for what each service has anyway.
+const USUAL: [(&str, &str); 4] =
+    [("ipc", "private"), ("ipc", "shareable"), ("runtime", "runc"), ("userns_mode", "host")];
 
 /// A service as its file describes it. Its image has the defaults.
 pub(super) struct Definition {
@@ -29,6 +34,7 @@ pub(super) struct Definition {
     /// Its position is that of `build` if the file has no name for it.
     pub(super) image: Located<String>,
     pub(super) has_build: bool,
+    pub(super) pull: Pull,
     pub(super) replicas: u16,
     pub(super) command: Located<Option<Vec<String>>>,
     pub(super) entrypoint: Located<Option<Vec<String>>>,
@@ -38,6 +44,7 @@ pub(super) struct Definition {
     pub(super) groups: Located<Vec<String>>,
     pub(super) working_dir: Located<Option<String>>,
     pub(super) stop_signal: Option<String>,
+    pub(super) grace: Option<Duration>,
     pub(super) has_init: bool,
     pub(super) has_input: bool,
     pub(super) has_ports: bool,
@@ -45,7 +52,7 @@ pub(super) struct Definition {
     pub(super) ports: BTreeSet<Port>,
     pub(super) is_read_only: bool,
     pub(super) memory_bytes: Located<Option<u64>>,
-    pub(super) open_files: Located<Option<u64>>,
+    pub(super) confinement: Confinement,
     pub(super) restart: Restart,
     pub(super) health: Located<Option<HealthCheck>>,
     pub(super) dependencies: BTreeMap<String, Dependency>,
@@ -57,13 +64,6 @@ pub(super) struct Definition {
     pub(super) completes: bool,
     /// Its `x-squall`.
     pub(super) settings: Node,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Restart {
-    Never,
-    OnFailure,
-    Always,
 }
 
 pub(super) struct Dependency {
@@ -101,14 +101,16 @@ impl Definition {
             return Ok(None);
         }
         refuse_other_files(&keys.take("extends"))?;
-        keys.take("platform").unless_empty().read("linux/amd64", |name| {
-            (name == "linux" || name.contains("amd64") || name.contains("x86_64")).then_some(())
-        })?;
-        let (image, build) = (keys.take("image"), keys.take("build"));
+        refuse_other_platforms(&keys.take("platform").unless_empty())?;
+        USUAL.iter().for_each(|(key, value)| keys.skip_if(key, value));
+        let (image, build) = (keys.take("image").unless_empty(), keys.take("build"));
         let has_build = !build.is_null();
         let built = has_build.then(|| format!("{}-{name}", variables.get(PROJECT).unwrap_or_default()));
         let attachment = networks.attach(name, &mut keys, variables.inputs)?;
         let labels = [keys.take("labels").pairs(&['='])?, keys.take("annotations").pairs(&['='])?].concat();
+        let is_local = matches!(keys.take("pull_policy").optional_text()?.as_deref(), Some("never" | "build"));
+        let pull = if is_local || image.is_null() { Pull::Never } else { Pull::IfMissing };
+        let mut limits = deploy.take("resources").keys()?.take("limits").keys()?;
         let image = match (image.optional_text()?, built) {
             (Some(name), _) => Located::new(&image.at, name),
             (None, Some(name)) => Located::new(&build.at, name),
@@ -118,6 +120,7 @@ impl Definition {
         let definition = Definition {
             image,
             has_build,
+            pull,
             replicas,
             command: keys.take("command").located(command)?,
             entrypoint: keys.take("entrypoint").located(command)?,
@@ -127,15 +130,17 @@ impl Definition {
             working_dir: keys.take("working_dir").located(|node| node.unless_empty().optional_text())?,
             stop_signal: keys
                 .take("stop_signal")
+                .unless_empty()
                 .read("a signal such as SIGINT", |name| signal_of(name).map(|_| name.to_owned()))?,
+            grace: keys.take("stop_grace_period").duration()?,
             has_init: keys.take("init").is_on()?,
             has_input: keys.take("stdin_open").is_on()? | keys.take("tty").is_on()?,
             has_ports: !ports.is_empty(),
             ports: ports::read(&ports),
             is_read_only: keys.take("read_only").is_on()?,
-            memory_bytes: memory(keys.take("mem_limit"), deploy.take("resources"))?,
-            open_files: open_files(keys.take("ulimits").keys()?)?,
-            restart: restart(&keys.take("restart"), deploy.take("restart_policy"))?,
+            memory_bytes: memory(keys.take("mem_limit"), limits.take("memory"))?,
+            confinement: hardening::read(&mut keys, limits.take("pids"), variables.inputs)?,
+            restart: Restart::read(&keys.take("restart"), deploy.take("restart_policy"))?,
             health: keys.take("healthcheck").located(health)?,
             dependencies: dependencies(keys.take("depends_on"), &attachment)?,
             mounts: declarations.mounts_of(&mut keys, variables)?,
@@ -161,6 +166,11 @@ impl Definition {
 
 pub(super) fn refuse_other_files(node: &Node) -> Result<(), Mistake> {
     if node.is_null() { Ok(()) } else { Err(node.at.refuse(Problem::SeveralFiles)) }
+}
+
+fn refuse_other_platforms(node: &Node) -> Result<(), Mistake> {
+    let is_other = |name: &String| name != "linux" && !name.contains("amd64") && !name.contains("x86_64");
+    node.optional_text()?.filter(is_other).map_or(Ok(()), |name| Err(node.at.refuse(Problem::Platform(name))))
 }
 
 fn is_active(profiles: &[String], variables: &mut Variables<'_>) -> bool {
@@ -189,48 +199,35 @@ fn environment(keys: &mut Keys, variables: &mut Variables<'_>) -> Result<BTreeMa
     let known = Values::from_iter(own.clone().into_iter().filter_map(|(name, value)| Some((name, value?))));
     let outer = variables.defaults.clone();
     variables.defaults = known.into_iter().chain(outer.clone()).collect();
-    for node in keys.take("env_file").one_or_more() {
-        let (at, mut keys) = (node.at.clone(), node.keys_or("path")?);
-        let (path, is_required) = (keys.take("path").text()?, keys.take("required").flag()? != Some(false));
-        keys.finish("")?;
-        if !variables.read_file(&path, &mut values).map_err(|problem| at.refuse(problem))? && is_required {
-            return Err(at.refuse(Problem::NoFile(path)));
-        }
-    }
+    let read =
+        keys.take("env_file").one_or_more().into_iter().try_for_each(|node| env_file(node, &mut values, variables));
     variables.defaults = outer;
-    Ok(values.into_iter().map(|(name, value)| (name, Some(value))).chain(own).collect())
+    read.map(|()| values.into_iter().map(|(name, value)| (name, Some(value))).chain(own).collect())
+}
+
+fn env_file(node: Node, values: &mut Values, variables: &mut Variables<'_>) -> Result<(), Mistake> {
+    let (at, mut keys) = (node.at.clone(), node.keys_or("path")?);
+    let (path, is_required) = (keys.take("path").text()?, keys.take("required").flag()? != Some(false));
+    let is_raw = keys.take("format").unless_empty().read("raw", |text| (text == "raw").then_some(()))?.is_some();
+    keys.finish("")?;
+    let exists = if is_raw { variables.read_raw_file(&path, values) } else { variables.read_file(&path, values) };
+    if exists.map_err(|problem| at.refuse(problem))? || !is_required {
+        Ok(())
+    } else {
+        Err(at.refuse(Problem::NoFile(path)))
+    }
 }
 
 fn user(node: Node) -> Result<Option<String>, Mistake> {
     Ok(node.optional_text()?.map(|user| user.trim_end_matches(':').to_owned()).filter(|user| !user.is_empty()))
 }
 
-fn memory(own: Node, resources: Node) -> Result<Located<Option<u64>>, Mistake> {
-    // For Docker, each unit is binary.
-    let size =
-        |node: Node| node.read("a size such as 512m", |text| bytes_of(text.to_lowercase().trim_end_matches('b')));
-    let (own, of_deploy) = (own.located(size)?, resources.keys()?.take("limits").keys()?.take("memory").located(size)?);
-    Ok(if own.is_given { own } else { of_deploy })
-}
-
-fn open_files(mut ulimits: Keys) -> Result<Located<Option<u64>>, Mistake> {
-    let hard = ulimits.take("nofile").keys_or("hard")?.take("hard");
-    let limited = |count: i64| u64::try_from(count).unwrap_or(u64::MAX).min(1 << 20);
-    let count = hard.located(|node| Ok(node.number()?.map(limited)))?;
-    ulimits.finish("core memlock nproc stack").and(Ok(count))
-}
-
-fn restart(own: &Node, of_deploy: Node) -> Result<Restart, Mistake> {
-    let read = |node: &Node| {
-        node.read("no, always, on-failure or unless-stopped", |text| match text.split(':').next()? {
-            "" | "no" | "none" => Some(Restart::Never),
-            "on-failure" => Some(Restart::OnFailure),
-            "always" | "any" | "unless-stopped" => Some(Restart::Always),
-            _ => None,
-        })
-    };
-    let default = (!of_deploy.is_null()).then_some(Restart::Always);
-    Ok(read(&of_deploy.keys()?.take("condition"))?.or(read(own)?).or(default).unwrap_or(Restart::Never))
+fn memory(own: Node, of_deploy: Node) -> Result<Located<Option<u64>>, Mistake> {
+    // For Docker, each unit is binary, and 0 is no limit.
+    let bytes = |text: &str| bytes_of(text.to_lowercase().trim_end_matches('b'));
+    let size = |node: Node| Ok(node.read("a size such as 512m", bytes)?.filter(|bytes| *bytes > 0));
+    let (own, of_deploy) = (own.located(size)?, of_deploy.located(size)?);
+    Ok(if own.is_some() { own } else { of_deploy })
 }
 
 fn health(node: Node) -> Result<Option<HealthCheck>, Mistake> {
@@ -248,15 +245,12 @@ fn health(node: Node) -> Result<Option<HealthCheck>, Mistake> {
     {
         return Err(node.at.expected("NONE, or CMD or CMD-SHELL and a command"));
     }
-    let mut nanos = |key| {
-        keys.take(key)
-            .read("a time such as 1m30s", |text| humantime::parse_duration(text).ok()?.as_nanos().try_into().ok())
-    };
+    let mut nanos = |key| keys.take(key).duration().map(|time| time.map_or(0, |time| time.as_nanos() as u64));
     let check = HealthCheck {
         test,
-        interval: nanos("interval")?.unwrap_or(0),
-        timeout: nanos("timeout")?.unwrap_or(0),
-        start_period: nanos("start_period")?.unwrap_or(0),
+        interval: nanos("interval")?,
+        timeout: nanos("timeout")?,
+        start_period: nanos("start_period")?,
     };
     keys.finish("retries start_interval").and(Ok(Some(check)))
 }

@@ -50,9 +50,11 @@ type Origins<'a> = BTreeMap<&'a str, (&'a Image, Entry)>;
 pub(super) fn of(project: &Project, inputs: &mut Inputs) -> Result<Vec<FileSystem>, Mistake> {
     let mut bases = BTreeMap::new();
     for (name, service) in &project.services {
-        let image = inputs.image(&service.image).map_err(|problem| match service.has_build {
-            true => Problem::NotBuilt(problem.into()),
-            false => problem,
+        let image = inputs.image_by(&service.image, project.pull_of(&service.image)).map_err(|problem| {
+            match service.has_build {
+                true => Problem::NotBuilt(problem.into()),
+                false => problem,
+            }
         });
         bases.insert(name, image.map_err(|problem| service.image.at.refuse(problem))?.clone());
     }

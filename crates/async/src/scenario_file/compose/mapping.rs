@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
+use std::time::Duration;
 
 use crate::scenario_file::keys::table::Located;
 use crate::scenario_file::keys::tree::{Node, Value};
@@ -46,12 +47,19 @@ impl Node {
     fn is_off(&self) -> bool {
         match &self.value {
             Value::List(nodes) => nodes.is_empty(),
+            Value::Map(entries) => entries.is_empty(),
             _ => self.text().is_ok_and(|text| text.is_empty() || text == "false"),
         }
     }
 
     pub(super) fn number<T: FromStr>(&self) -> Result<Option<T>, Mistake> {
         self.read("a number", |text| text.parse().ok())
+    }
+
+    /// Go counts a time in nanoseconds, with 63 bits.
+    pub(super) fn duration(&self) -> Result<Option<Duration>, Mistake> {
+        let fits = |time: &Duration| i64::try_from(time.as_nanos()).is_ok();
+        self.read("a time such as 1m30s", |text| humantime::parse_duration(text).ok().filter(fits))
     }
 
     pub(super) fn flag(&self) -> Result<Option<bool>, Mistake> {
@@ -117,6 +125,13 @@ impl Keys {
     /// A missing key has the value null.
     pub(super) fn take(&mut self, name: &str) -> Node {
         self.left.remove(name).unwrap_or_else(|| Node { at: self.at.below(name), value: Value::Null })
+    }
+
+    /// Takes a key only if it has this value.
+    pub(super) fn skip_if(&mut self, name: &str, value: &str) {
+        if self.left.get(name).and_then(Node::scalar) == Some(value) {
+            self.left.remove(name);
+        }
     }
 
     pub(super) fn rest(self) -> Node {

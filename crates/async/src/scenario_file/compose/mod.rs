@@ -9,7 +9,9 @@
 //! | `antithesis` | test templates, and the conventions around them |
 //! | `extension` | the keys that only `x-squall` has |
 //! | `project` | the whole file, and the rules between its services |
-//! | `definition`, `mounts`, `network`, `ports` | the keys of a service |
+//! | `overrides`, `merge` | the override files, and the rules by which they apply |
+//! | `refusals` | the list of all refused keys |
+//! | `definition`, `hardening`, `restart`, `mounts`, `network`, `ports` | the keys of a service |
 //! | `zone` | the names of containers in DNS |
 //! | `yaml`, `mapping`, `variables`, `words` | the syntax |
 //! | `tests` | the comparison with Docker's reader |
@@ -18,11 +20,16 @@ mod antithesis;
 mod definition;
 pub(super) mod extension;
 mod files;
+mod hardening;
 mod mapping;
+mod merge;
 mod mounts;
 mod network;
+mod overrides;
 mod ports;
 mod project;
+mod refusals;
+mod restart;
 mod service;
 mod sharing;
 #[cfg(test)]
@@ -35,6 +42,7 @@ mod zone;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use sim::internal::knobs::GRACE_NS;
 use sim::{NodeId, TestCommand};
 
 use self::definition::Condition;
@@ -42,7 +50,6 @@ use self::extension::{ProjectKeys, ServiceKeys};
 use self::project::Project;
 use self::service::Parts;
 pub(super) use self::variables::Variables;
-use super::inputs::Inputs;
 use super::keys::server::ServerKeys;
 use super::keys::table::Kind;
 use super::keys::{Cluster, TopKeys};
@@ -51,18 +58,11 @@ use super::model::{Description, TurnRules};
 use crate::launch::layout::Layout;
 
 const START_PERIODS_MAX: Duration = Duration::from_secs(3_600);
+/// The default of `stop_grace_period`.
+const GRACE_DEFAULT_NS: u64 = 10_000_000_000;
 
-/// Warns of a second file that Compose would read.
-pub(super) fn warn_of_override(stem: &str, inputs: &mut Inputs) {
-    if let Some(name) =
-        ["yaml", "yml"].map(|end| format!("{stem}.override.{end}")).into_iter().find(|name| inputs.has_file(name))
-    {
-        inputs.warn(format!("{name} is not read; `docker compose config` merges both files"));
-    }
-}
-
-pub(super) fn read(text: &str, mut variables: Variables<'_>) -> Result<Description, Mistake> {
-    let project = Project::read(text, &mut variables)?;
+pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) -> Result<Description, Mistake> {
+    let project = Project::read(file_name, text, &mut variables)?;
     let (inputs, services) = (variables.inputs, &project.services);
     let (top, own) = <(TopKeys, ProjectKeys)>::read(&project.settings)?;
     let keys = services.values().map(|service| Ok(<(ServerKeys, ServiceKeys)>::read(&service.settings)?.0));
@@ -90,6 +90,8 @@ pub(super) fn read(text: &str, mut variables: Variables<'_>) -> Result<Descripti
     let spares_drivers = parts.iter().any(|it| !it.is_spared(false) && !it.only_drives());
     let mut scope = top.scope(services.keys().map(String::as_str).collect(), inputs);
     let start_periods = services.values().filter_map(|service| Some(service.health.as_ref()?.start_period));
+    let delays = services.values().filter_map(|service| Some(service.restart.limits?.delay));
+    let start_time = start_periods.map(Duration::from_nanos).chain(delays).sum::<Duration>();
     let cluster = Cluster {
         at: &project.at,
         groups: parts.iter().map(|it| it.group(spares_drivers, &mut scope)).collect::<Result<_, _>>()?,
@@ -97,11 +99,13 @@ pub(super) fn read(text: &str, mut variables: Variables<'_>) -> Result<Descripti
         at_answers: true,
         // An entrypoint runs `initdb` itself, and nobody can tell when that ends.
         calm_start: Some("services start without faults"),
-        start_time: start_periods.map(Duration::from_nanos).sum::<Duration>().min(START_PERIODS_MAX),
+        start_time: start_time.min(START_PERIODS_MAX),
         turn_rules: TurnRules { awaits_setup: awaits_setup.unwrap_or(!tests.is_empty()), is_rehearsal: false },
         tests: tests.clone(),
     };
-    top.resolve(cluster, scope)
+    let mut description = top.resolve(cluster, scope)?;
+    description.knobs.extend([(GRACE_NS.to_owned(), GRACE_DEFAULT_NS..=GRACE_DEFAULT_NS)]);
+    Ok(description)
 }
 
 fn layout(project: &Project, clients: u16) -> Result<Layout, Mistake> {

@@ -5,8 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::definition::{Condition, Definition, refuse_other_files};
 use super::mounts::{Declarations, absolute};
 use super::network::{Networks, host_name};
+use super::overrides::{self, File};
 use super::variables::{PROJECT, Variables};
-use super::yaml;
+use super::{merge, refusals, yaml};
+use crate::image::Pull;
 use crate::scenario_file::keys::order;
 use crate::scenario_file::keys::table::Located;
 use crate::scenario_file::keys::tree::Node;
@@ -25,10 +27,18 @@ pub(super) struct Project {
 }
 
 impl Project {
-    pub(super) fn read(text: &str, variables: &mut Variables<'_>) -> Result<Project, Mistake> {
-        let name = project_name(text, variables)?;
+    pub(super) fn read(file_name: &str, text: &str, variables: &mut Variables<'_>) -> Result<Project, Mistake> {
+        let files = overrides::files(file_name, text, variables)?;
+        let name = project_name(&files, variables)?;
         variables.defaults.entry(PROJECT.into()).or_insert(name);
-        let mut top = yaml::parse(text, &mut |text| variables.substitute(text))?.keys()?;
+        let tree = files.iter().try_fold(Node::default(), |tree, file| {
+            merge::merged(tree, yaml::parse(&file.text, &file.top, &mut |text| variables.substitute(text))?)
+        })?;
+        refusals::listed(tree, |tree| Project::of_tree(tree, variables))
+    }
+
+    fn of_tree(tree: Node, variables: &mut Variables<'_>) -> Result<Project, Mistake> {
+        let mut top = tree.keys()?;
         refuse_other_files(&top.take("include"))?;
         let (declarations, networks) =
             (Declarations::take(&mut top)?, Networks::read(top.take("networks"), variables)?);
@@ -57,6 +67,12 @@ impl Project {
         Ok(Project { at, order: start_order(&services)?, services, networks, settings: settings.keys()?.rest() })
     }
 
+    /// Compose pulls a missing image if any of its services allows that.
+    pub(super) fn pull_of(&self, image: &str) -> Pull {
+        let allows = |service: &Definition| *service.image == image && service.pull == Pull::IfMissing;
+        if self.services.values().any(allows) { Pull::IfMissing } else { Pull::Never }
+    }
+
     /// Whether any service waits for this state of another one.
     pub(super) fn awaits(&self, name: &str, condition: Condition) -> bool {
         self.services.values().any(|service| service.awaits(name, condition))
@@ -64,8 +80,13 @@ impl Project {
 }
 
 /// The other values of the file can refer to it.
-fn project_name(text: &str, variables: &mut Variables<'_>) -> Result<String, Mistake> {
-    let node = yaml::parse(text, &mut |text| Ok(text.to_owned()))?.keys()?.take("name");
+fn project_name(files: &[File], variables: &mut Variables<'_>) -> Result<String, Mistake> {
+    let mut node = Node::default();
+    for file in files {
+        let tree = yaml::parse(&file.text, &file.top, &mut |text| Ok(text.to_owned()))?;
+        let own = merge::merged(Node::default(), tree)?.keys()?.take("name");
+        node = if own.is_null() { node } else { own };
+    }
     let name = match node.optional_text()? {
         Some(name) => variables.substitute(&name).map_err(|problem| node.at.refuse(problem))?,
         None => absolute("/", &variables.inputs.origin).rsplit('/').next().unwrap_or_default().to_owned(),

@@ -6,9 +6,10 @@ use std::time::Duration;
 use os::message::{Port, Runtime};
 use sim::TestCommand;
 
-use super::definition::{Condition, Definition, Restart};
+use super::definition::{Condition, Definition};
 use super::files::FileSystem;
 use super::project::Project;
+use super::restart::Policy;
 use super::{antithesis, ports};
 use crate::launch::container::{Container, MEMORY_DEFAULT_BYTES};
 use crate::launch::keys::Keys;
@@ -17,7 +18,7 @@ use crate::scenario_file::keys::limits::checked;
 use crate::scenario_file::keys::machine::{Machine, Scope};
 use crate::scenario_file::keys::server::ServerKeys;
 use crate::scenario_file::keys::table::Located;
-use crate::scenario_file::keys::values::literal;
+use crate::scenario_file::keys::values::{Word, literal};
 use crate::scenario_file::mistake::Mistake;
 use crate::scenario_file::model::nodes::{Life, Nodes, Service};
 use crate::scenario_file::model::readiness::{Pace, Ready};
@@ -28,6 +29,7 @@ const CRASHES: [u8; 8] = [2, 101, 132, 133, 134, 135, 136, 139];
 /// With Docker's default of 30 s, a chain of three services would not start within the warm-up.
 const INTERVAL_MAX: Duration = Duration::from_secs(5);
 const HEALTH_DEFAULT: Duration = Duration::from_secs(30);
+const RLIMIT_NOFILE: u32 = 7;
 
 /// All that describes one service.
 pub(super) struct Parts<'a> {
@@ -56,6 +58,7 @@ impl<'a> Parts<'a> {
 
         let [entrypoint, command] =
             [&service.entrypoint, &service.command].map(|it| Some(literal(it.as_ref()?, &it.at)));
+        let entrypoint = entrypoint.or_else(|| self.entrypoint_alone(scope));
         let program = scope.main(&machine, entrypoint.as_deref(), command.as_deref(), &service.command.at)?;
         let own = self.keys.nodes(self.name, service.replicas..=service.replicas, vec![program]);
         let (started, after) =
@@ -63,12 +66,19 @@ impl<'a> Parts<'a> {
         let nodes = Nodes {
             ready: Some(ready),
             is_spared: self.is_spared(spares_drivers),
-            restart_codes: own.restart_codes.iter().copied().chain(restart_codes(service.restart, life)).collect(),
+            restart_codes: own
+                .restart_codes
+                .iter()
+                .copied()
+                .chain(restart_codes(service.restart.policy, life))
+                .collect(),
             after,
             service: Some(Service {
                 life,
                 started,
                 has_input: service.has_input,
+                grace: service.grace,
+                restart_limits: service.restart.limits,
                 ports: self.ports(life),
                 volumes: self.files.volumes(),
             }),
@@ -100,6 +110,18 @@ impl<'a> Parts<'a> {
         self.project.awaits(self.name, condition)
     }
 
+    /// Returns the entrypoint of the image, if an empty `command` removes its arguments. Without one, nothing would be left to run.
+    fn entrypoint_alone(&self, scope: &mut Scope<'_>) -> Option<Vec<Word>> {
+        let (service, defaults) = (self.definition(), &self.files.image.defaults);
+        let is_empty = service.command.as_ref().is_some_and(Vec::is_empty);
+        let has_words = |words: &&Vec<String>| words.iter().any(|word| !word.is_empty());
+        defaults.cmd.as_ref().filter(has_words).filter(|_| is_empty)?;
+        let words = defaults.entrypoint.as_ref().filter(has_words)?;
+        let at = &service.command.at;
+        scope.inputs.warn(format!("{at}: by the specification it removes the image's CMD, which Docker would keep"));
+        Some(literal(words, &service.image.at))
+    }
+
     fn life(&self, has_sign: bool) -> Life {
         let service = self.definition();
         // A migration often has the image of its database, with another command.
@@ -108,7 +130,7 @@ impl<'a> Parts<'a> {
         match self.is_awaited(Condition::Completed) {
             true => Life::OneShot,
             false if service.completes => Life::MustComplete,
-            false if has_sign || has_ports || !self.tests.is_empty() || service.restart == Restart::Always => {
+            false if has_sign || has_ports || !self.tests.is_empty() || service.restart.policy == Policy::Always => {
                 Life::Server
             }
             false => Life::MayComplete,
@@ -129,12 +151,12 @@ impl<'a> Parts<'a> {
         let (service, own) = (self.definition(), self.keys.limits.container()?);
         // Our limit includes the simulated disk, so Docker's can only raise it.
         let memory_bytes = own.memory_bytes.or(service.memory_bytes.filter(|bytes| *bytes > MEMORY_DEFAULT_BYTES));
-        let open_files = own.open_files.or(*service.open_files);
+        let mut confinement = service.confinement.clone();
+        confinement.limits.retain(|resource, _| *resource != RLIMIT_NOFILE || own.open_files.is_none());
         let container = checked(Container { memory_bytes, ..own }, &service.memory_bytes.at)?;
-        let container = checked(Container { open_files, ..container }, &service.open_files.at)?;
         let container = checked(Container { user: service.user.value.clone(), ..container }, &service.user.at)?;
         let mounts = self.files.mount_points(service.is_read_only);
-        let runtime = Runtime { groups: service.groups.value.clone(), has_init: service.has_init, mounts };
+        let runtime = Runtime { groups: service.groups.value.clone(), has_init: service.has_init, mounts, confinement };
 
         let set = service.environment.iter().filter_map(|(name, value)| Some((name.clone(), value.clone()?)));
         let mut env = BTreeMap::from_iter(set);
@@ -175,9 +197,9 @@ impl<'a> Parts<'a> {
 }
 
 /// Returns the exit codes that a restart policy excuses.
-fn restart_codes(restart: Restart, life: Life) -> impl Iterator<Item = u8> {
+fn restart_codes(policy: Policy, life: Life) -> impl Iterator<Item = u8> {
     // A second try would hide a failed test.
-    let restarts = restart != Restart::Never && life != Life::MustComplete;
-    let codes = u8::from(restart == Restart::OnFailure)..=u8::MAX;
+    let restarts = policy != Policy::Never && life != Life::MustComplete;
+    let codes = u8::from(policy == Policy::OnFailure)..=u8::MAX;
     codes.filter(move |code| restarts && (life == Life::OneShot || !CRASHES.contains(code)))
 }

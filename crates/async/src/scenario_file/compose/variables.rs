@@ -54,6 +54,23 @@ impl Variables<'_> {
         Ok(true)
     }
 
+    /// The same for the format of `docker run --env-file`, in which quotes and `$` are plain characters.
+    pub(super) fn read_raw_file(&mut self, name: &str, values: &mut Values) -> Result<bool, Problem> {
+        let Some(text) = self.inputs.settings(name).map_err(|problem| problem.in_file(name))? else {
+            return Ok(false);
+        };
+        let lines = (1..).zip(text.trim_start_matches('\u{feff}').lines().map(str::trim_start));
+        for (line, text) in lines.filter(|(_, text)| !text.is_empty() && !text.starts_with('#')) {
+            let (key, value) = text.split_once('=').map_or((text, None), |(key, value)| (key, Some(value.to_owned())));
+            if key.is_empty() || key.contains([' ', '\t']) || text.contains('\0') {
+                let problem = Box::new(Problem::expected("NAME=VALUE"));
+                return Err(Problem::LineOfFile { name: name.to_owned(), line, problem });
+            }
+            values.extend(value.or_else(|| self.get(key)).map(|value| (key.to_owned(), value)));
+        }
+        Ok(true)
+    }
+
     /// Returns the text behind the statement.
     fn read_statement<'t>(&mut self, text: &'t str, values: &mut Values) -> Result<&'t str, Problem> {
         let split_line = |text: &'t str| text.split_once('\n').unwrap_or((text, ""));

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use libyaml_safer::{EventData, Parser, ScalarStyle};
+use libyaml_safer::{EventData, MappingStyle, Parser, ScalarStyle, SequenceStyle};
 use regex_lite::Regex;
 
 use crate::scenario_file::keys::tree::{Node, Value};
@@ -20,26 +20,27 @@ struct Reader<'a> {
     /// Each with its expanded size.
     anchors: BTreeMap<String, (Value, usize)>,
     bytes: usize,
+    /// The number of open brackets and braces.
+    flow_depth: usize,
 }
 
 /// Replaces the variables of a text.
 type Substitute<'a> = dyn FnMut(&str) -> Result<String, Problem> + 'a;
 
-/// Reads one document.
-pub(super) fn parse(text: &str, substitute: &mut Substitute<'_>) -> Result<Node, Mistake> {
+/// Reads one document, which begins at `top`.
+pub(super) fn parse(text: &str, top: &Position, substitute: &mut Substitute<'_>) -> Result<Node, Mistake> {
     // The parser panics at a block scalar without a line break, and at a tag just before a comma. With a space there, we refuse the tag.
     let text = format!("{}\n", text.strip_suffix('\n').unwrap_or(text));
-    document(&Regex::new(r"(![^\s,]*),").expect("the pattern is valid").replace_all(&text, "$1 ,"))?;
-    let mut root = document(&text)?;
+    document(&Regex::new(r"(![^\s,]*),").expect("the pattern is valid").replace_all(&text, "$1 ,"), top)?;
+    let mut root = document(&text, top)?;
     complete(&mut root, 0, substitute).and(Ok(root))
 }
 
-fn document(text: &str) -> Result<Node, Mistake> {
-    let mut reader = Reader { text, parser: Parser::new(), anchors: BTreeMap::new(), bytes: 0 };
+fn document(text: &str, top: &Position) -> Result<Node, Mistake> {
+    let mut reader = Reader { text, parser: Parser::new(), anchors: BTreeMap::new(), bytes: 0, flow_depth: 0 };
     reader.parser.set_input(text.trim_start_matches('\u{feff}').as_bytes());
-    let top = Position::default();
-    let root = reader.next(&top, 0)?.unwrap_or_default();
-    while let Some(next) = reader.next(&top, 0)? {
+    let root = reader.next(top, 0)?.unwrap_or_default();
+    while let Some(next) = reader.next(top, 0)? {
         if !next.is_null() {
             return Err(next.at.expected("one document; `docker compose config` merges several"));
         }
@@ -56,24 +57,29 @@ impl Reader<'_> {
             let forbidden = || self.text.lines().position(|line| line.contains(is_forbidden)).unwrap_or(0);
             let line = error.problem_mark().map_or_else(forbidden, |mark| mark.line as usize) + 1;
             let message = format!("{} {}", error.problem(), error.context().unwrap_or("in YAML"));
-            Position::default().on_line(line).refuse(Problem::Syntax(message))
+            key.top().on_line(line).refuse(Problem::Syntax(message))
         })?;
         let (at, before) = (key.on_line(event.start_mark.line as usize + 1), self.bytes);
         check_depth(&at, depth)?;
         self.bytes += NODE_BYTES;
+        let (tag, is_flow) = match &event.data {
+            EventData::Scalar { tag, .. } => (tag.clone(), false),
+            EventData::SequenceStart { tag, style, .. } => (tag.clone(), *style == SequenceStyle::Flow),
+            EventData::MappingStart { tag, style, .. } => (tag.clone(), *style == MappingStyle::Flow),
+            _ => (None, false),
+        };
+        let tag = tag.as_deref().map(|tag| tag.trim_start_matches("tag:yaml.org,2002:"));
+        if let Some(tag) = tag.filter(|tag| !matches!(*tag, "str" | "merge" | "!override" | "!reset")) {
+            return Err(at.refuse(Problem::UnsupportedTag(tag.to_owned())));
+        }
+        let needs_value = tag.is_some_and(|tag| tag != "!reset" || self.flow_depth > 0);
+        self.flow_depth += usize::from(is_flow);
         let (value, anchor) = match event.data {
             EventData::StreamStart { .. } | EventData::DocumentStart { .. } | EventData::DocumentEnd { .. } => {
                 return self.next(key, depth);
             }
             EventData::StreamEnd | EventData::SequenceEnd | EventData::MappingEnd => return Ok(None),
-            EventData::Scalar { tag: Some(tag), .. }
-            | EventData::SequenceStart { tag: Some(tag), .. }
-            | EventData::MappingStart { tag: Some(tag), .. }
-                if !matches!(tag.trim_start_matches("tag:yaml.org,2002:"), "str" | "merge" | "!override") =>
-            {
-                return Err(at.refuse(Problem::UnsupportedTag(tag)));
-            }
-            EventData::Scalar { tag: Some(_), value, style: ScalarStyle::Plain, .. } if value.is_empty() => {
+            EventData::Scalar { value, style: ScalarStyle::Plain, .. } if value.is_empty() && needs_value => {
                 return Err(at.expected("a value behind the tag"));
             }
             EventData::Alias { anchor } => {
@@ -82,7 +88,7 @@ impl Reader<'_> {
                 self.bytes += bytes;
                 (value.clone(), None)
             }
-            EventData::Scalar { value, style, anchor, tag, .. } => {
+            EventData::Scalar { value, style, anchor, .. } => {
                 self.bytes += value.len();
                 (if style == ScalarStyle::Plain && tag.is_none() { plain(value) } else { Value::Quoted(value) }, anchor)
             }
@@ -91,6 +97,12 @@ impl Reader<'_> {
                 anchor,
             ),
             EventData::MappingStart { anchor, .. } => (Value::Map(self.mapping(key, depth + 1)?), anchor),
+        };
+        self.flow_depth -= usize::from(is_flow);
+        let value = match tag {
+            Some("!reset") => Value::Reset,
+            Some("!override") => Value::Override(Node { at: at.clone(), value }.into()),
+            _ => value,
         };
         if self.bytes > EXPANDED_BYTES_MAX {
             return Err(at.expected(format!("at most {} MiB with all aliases expanded", EXPANDED_BYTES_MAX >> 20)));
@@ -148,7 +160,8 @@ fn complete(node: &mut Node, depth: usize, substitute: &mut Substitute<'_>) -> R
     let Node { at, value } = node;
     check_depth(at, depth)?;
     let children: Vec<(Position, &mut Node)> = match value {
-        Value::Null | Value::Float(_) | Value::Date(_) => Vec::new(),
+        Value::Null | Value::Float(_) | Value::Date(_) | Value::Reset => Vec::new(),
+        Value::Override(node) => vec![(at.clone(), node)],
         Value::Plain(text) | Value::Quoted(text) => {
             *text = substitute(text).map_err(|problem| at.refuse(problem))?;
             Vec::new()

@@ -12,7 +12,7 @@ use sim::internal::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S, DATE_MAX_S};
 
 use self::local_files::LocalFiles;
 use super::mistake::Problem;
-use crate::image::Image;
+use crate::image::{Image, Pull};
 use crate::launch::fingerprints::{Copies, find, start_of};
 use crate::launch::{nurseries, setup};
 
@@ -72,8 +72,13 @@ impl Inputs {
     }
 
     pub(crate) fn image(&mut self, name: &str) -> Result<&Image, Problem> {
+        self.image_by(name, Pull::IfMissing)
+    }
+
+    pub(crate) fn image_by(&mut self, name: &str, pull: Pull) -> Result<&Image, Problem> {
         if let Some(folder) = self.folder.as_ref().filter(|_| !self.images.contains_key(name)) {
-            self.images.insert(name.to_owned(), Image::open(name, folder).map_err(|error| of_image(name, error))?);
+            let image = Image::open(name, folder, pull).map_err(|error| of_image(name, error))?;
+            self.images.insert(name.to_owned(), image);
         }
         Ok(&self.images[name])
     }
@@ -84,7 +89,7 @@ impl Inputs {
         self.variables.get(name).cloned()
     }
 
-    /// Returns a file of variables, if it exists. A virtual environment of Python can have the name `.env` too.
+    /// Returns a file of variables or an override file, if it exists. A virtual environment of Python can have the name `.env` too.
     pub(crate) fn settings(&mut self, name: &str) -> Result<Option<String>, Problem> {
         if let Some(path) = self.folder.as_ref().map(|folder| folder.join(name)).filter(|path| path.is_file()) {
             self.settings.insert(name.to_owned(), read_text(&path)?);

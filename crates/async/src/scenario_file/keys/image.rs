@@ -1,6 +1,7 @@
 //! Combines a command with the defaults of its image, by the rules of Docker.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use super::values::{Word, literal};
 use crate::image::{Defaults, Image};
@@ -34,21 +35,26 @@ pub(super) fn words(image: &Image, entrypoint: Option<&[Word]>, command: &[Word]
     words
 }
 
-/// Returns the number of a signal that can ask a program to stop.
+/// Returns the number of a signal such as `SIGINT`, `int`, `2` or `SIGRTMIN+3`.
 pub(crate) fn signal_of(name: &str) -> Option<i32> {
-    const SIGNALS: [(&str, i32); 9] = [
-        ("HUP", 1),
-        ("INT", 2),
-        ("QUIT", 3),
-        ("KILL", 9),
-        ("USR1", 10),
-        ("USR2", 12),
-        ("TERM", 15),
-        ("WINCH", 28),
-        ("PWR", 30),
-    ];
+    // In the order of their numbers.
+    const NAMES: &str = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP TSTP \
+        TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS";
+    // Docker counts as glibc does, which keeps two for itself.
+    const REALTIME: RangeInclusive<i32> = 34..=64;
     let name = name.to_uppercase();
-    SIGNALS.into_iter().find_map(|(own, number)| {
-        (name.trim_start_matches("SIG") == own || name.parse() == Ok(number)).then_some(number)
-    })
+    let realtime = |base: i32, offset: &str| {
+        let offset =
+            if offset.is_empty() { 0 } else { offset.parse().ok().filter(|_| offset.starts_with(['+', '-']))? };
+        base.checked_add(offset).filter(|number| REALTIME.contains(number))
+    };
+    match name.strip_prefix("SIG").unwrap_or(&name) {
+        "IOT" => signal_of("ABRT"),
+        "CLD" => signal_of("CHLD"),
+        "POLL" => signal_of("IO"),
+        name if name.starts_with("RTMIN") => realtime(*REALTIME.start(), &name[5..]),
+        name if name.starts_with("RTMAX") => realtime(*REALTIME.end(), &name[5..]),
+        name => (1..).zip(NAMES.split(' ')).find(|(_, own)| *own == name).map(|(number, _)| number),
+    }
+    .or_else(|| name.parse().ok().filter(|number| (1..=*REALTIME.end()).contains(number)))
 }

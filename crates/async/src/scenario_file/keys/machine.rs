@@ -90,7 +90,7 @@ pub(crate) struct Scope<'a> {
     pub(super) groups: Vec<&'a str>,
     pub(super) knobs: Vec<&'a str>,
     pub(super) copy: &'a [Located<String>],
-    pub(super) inputs: &'a mut Inputs,
+    pub(crate) inputs: &'a mut Inputs,
 }
 
 impl Scope<'_> {

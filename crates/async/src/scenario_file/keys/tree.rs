@@ -24,6 +24,9 @@ pub(crate) enum Value {
     Date(String),
     List(Vec<Node>),
     Map(BTreeMap<String, Node>),
+    /// The tags `!reset` and `!override` of Compose. Its reader removes them when it merges the files.
+    Reset,
+    Override(Box<Node>),
 }
 
 impl Node {
@@ -54,6 +57,7 @@ impl Node {
             Value::Float(number) => format!("{number:?}"),
             Value::List(_) => "a list".into(),
             Value::Map(_) => "a table".into(),
+            Value::Reset | Value::Override(_) => "a tag".into(),
         };
         self.at.unexpected(format_args!("{received}"), expected)
     }

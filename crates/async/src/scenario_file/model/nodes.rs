@@ -63,9 +63,21 @@ pub(crate) struct Service {
     pub(crate) started: Vec<String>,
     /// Whether its stdin stays open.
     pub(crate) has_input: bool,
+    /// The time from its stop signal to the kill, unless it is the default.
+    pub(crate) grace: Option<Duration>,
+    pub(crate) restart_limits: Option<RestartLimits>,
     /// The ports that it declares. None if ports tell nothing about it: it has its own sign of readiness, or must complete.
     pub(crate) ports: Option<BTreeSet<Port>>,
     pub(crate) volumes: Vec<Volume>,
+}
+
+/// How often and how soon a service restarts after exits of its own.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(crate) struct RestartLimits {
+    pub(crate) count: Option<u32>,
+    pub(crate) delay: Duration,
+    /// The count begins anew after a try of this length.
+    pub(crate) window: Option<Duration>,
 }
 
 /// What it means if the program exits with 0, without a fault.

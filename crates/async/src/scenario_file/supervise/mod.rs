@@ -9,6 +9,7 @@
 //! | `server` | the watch over a node's server |
 //! | `ports` | the ports that a server has opened, and must open again |
 //! | `stability` | whether a server has recovered for good |
+//! | `restarts` | the count and the delay of a service's restarts |
 //! | `probe` | the command that tells whether a node is ready |
 //! | `operator` | actions, joins, removals and test commands |
 //! | `properties` | the checkers of a scenario |
@@ -32,6 +33,7 @@ mod ports;
 mod probe;
 pub(super) mod progress;
 pub(super) mod properties;
+mod restarts;
 mod server;
 mod stability;
 mod turns;

@@ -12,6 +12,7 @@ use super::output::judge;
 use super::ports::Ports;
 use super::probe::Probe;
 use super::progress::{NodeStage, is_in_service, next_look, of_node, of_start, with};
+use super::restarts::Restarts;
 use super::stability::Stability;
 use crate::diagnostics::ending::after_line;
 use crate::host::choices::has_verdict_rules;
@@ -47,6 +48,8 @@ pub(super) fn watch(
         (node.probation, is_first_boot)
     });
     Box::new(Watch {
+        // Only an exit of its own hands them on.
+        restarts: of_node(io, |node| std::mem::take(&mut node.restarts)),
         tests: TestCommands::new(&servers.description),
         stability: has_verdict_rules(io).then(|| Stability::new(servers.clone(), io)),
         servers,
@@ -75,6 +78,7 @@ struct Watch {
     resting: Option<(Probe, Time)>,
     /// A service that has failed is not ready before this.
     uptime: Duration,
+    restarts: Restarts,
     /// Whether a fault may be the cause of its exit.
     is_signalled: bool,
     /// Only a service keeps it.
@@ -101,6 +105,19 @@ impl Watch {
     fn note_setback(&self, setback: &str, io: &Io<'_, Vocabulary>) {
         let missing = self.nodes().ready.as_ref().map(|ready| format!("{} (it last {setback})", ready.missing()));
         of_start(io, |node| node.missing = missing);
+    }
+
+    /// Returns whether its restart policy allows another restart, and counts it.
+    fn takes_restart(&self, io: &mut Io<'_, Vocabulary>) -> bool {
+        let limits = self.nodes().service.as_ref().and_then(|service| service.restart_limits);
+        let Some(limits) = limits.filter(|_| !self.is_signalled) else { return true };
+        let Some(restarts) = self.restarts.next(limits, io.now().as_duration()) else {
+            io.note(format_args!("sim: its restart policy allows no further restart"));
+            return false;
+        };
+        of_node(io, |node| node.restarts = restarts);
+        sim::internal::delay_restart(io, restarts.delay(limits));
+        true
     }
 
     fn become_ready(&mut self, io: &mut Io<'_, Vocabulary>) {
@@ -158,6 +175,10 @@ impl Supervisor for Watch {
 
     fn is_spared(&self) -> bool {
         self.nodes().is_spared
+    }
+
+    fn grace(&self) -> Option<Duration> {
+        self.nodes().service.as_ref()?.grace
     }
 
     fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {
@@ -235,7 +256,7 @@ impl Supervisor for Watch {
             };
             of_node(io, |node| node.stage = stage);
             Ending::Planned
-        } else if self.nodes().restart_codes.contains(&exit.code) {
+        } else if self.nodes().restart_codes.contains(&exit.code) && self.takes_restart(io) {
             if let Some(stability) = self.stability.as_mut().filter(|_| !self.is_signalled) {
                 stability.on_exit(exit.code, &ending, io);
             }

@@ -135,6 +135,7 @@ pub fn bind(descriptor: c_int, address: Pointer, len: c_int) -> Result<(), Error
 pub fn listen(descriptor: c_int, backlog: c_int) -> Result<(), Error> {
     with(|kernel| {
         let socket = object(kernel, descriptor)?;
+        let backlog = kernel.limit_backlog(backlog);
         kernel.machine.listen(socket, backlog, kernel.process.identity()).map(|()| announce(socket, kernel))
     })
 }

@@ -120,8 +120,12 @@ impl Kernel {
         self.check_tasks()
     }
 
-    /// Fails at `RLIMIT_NPROC`, which counts the threads and zombies of the real user.
+    /// Fails at `RLIMIT_NPROC`, which counts the threads and zombies of the real user, and at `pids.max`, which counts all.
     pub fn check_tasks(&self) -> Result<(), Error> {
+        let all = || self.relatives().map(|process| process.threads.alive.len().max(1)).sum::<usize>();
+        if self.confinement.tasks_max.is_some_and(|most| all() >= most as usize) {
+            return Err(EAGAIN);
+        }
         let own = &self.process.credentials;
         let of_user = self.relatives().filter(|process| process.credentials.user.real == own.user.real);
         let count: usize = of_user.map(|process| process.threads.alive.len().max(1)).sum();

@@ -13,6 +13,7 @@
 //! | `spins` | the threads that wait in a loop without calls |
 //! | `robust` | the mutexes that a thread holds at its end |
 //! | `jobs` | the processes that enter a node from outside |
+//! | `confinement` | the privileges and limits that a container runtime sets |
 //! | `family` | the births and deaths of processes |
 //! | `futexes` | the queues of futexes |
 //! | `aio` | the contexts and requests of asynchronous I/O |
@@ -38,6 +39,7 @@ pub mod accounts;
 pub mod aio;
 mod background;
 pub mod base;
+mod confinement;
 pub mod counters;
 pub mod credentials;
 mod descriptors;
@@ -91,7 +93,8 @@ use self::semaphores::Semaphores;
 use crate::choice::Choice;
 use crate::code::Breakpoints;
 use crate::message::{
-    Behaviour, Boot, Input, JobOutput, Output, Patient, Pause, Port, Quotas, Runtime, Step, Stream, Subject, Time,
+    Behaviour, Boot, Confinement, Input, JobOutput, Output, Patient, Pause, Port, Quotas, Runtime, Step, Stream,
+    Subject, Time,
 };
 
 /// The operating system of one node.
@@ -110,6 +113,7 @@ pub struct Kernel {
     /// The signal by which the first process was asked to stop.
     stop_signal: Option<i32>,
     has_init: bool,
+    confinement: Confinement,
     hooks: Hooks,
     /// Only an executable has them.
     jobs: Option<Box<Jobs>>,
@@ -212,6 +216,7 @@ impl Kernel {
             quotas: boot.quotas,
             stop_signal: None,
             has_init: boot.runtime.has_init,
+            confinement: boot.runtime.confinement.clone(),
             hooks,
             jobs: None,
             traces_calls: boot.traces_calls,
@@ -278,6 +283,7 @@ impl Kernel {
         groups.extend(&added);
         groups.sort_unstable();
         groups.dedup();
+        self.confine();
         self.machine.files.assign_to(user.unwrap_or(default));
         self.machine.files.attach(&runtime.mounts, &mut self.machine.base);
         match user {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use os::message::Port;
 
 use crate::scenario_file::model::nodes::Life;
+use crate::scenario_file::supervise::restarts::Restarts;
 
 /// What outlasts the programs of a node.
 #[derive(Clone, Default)]
@@ -15,6 +16,7 @@ pub(crate) struct Node {
     pub(crate) is_newcomer: bool,
     /// The exit after which a service restarts, as a sentence without its subject.
     pub(crate) last_exit: Option<String>,
+    pub(crate) restarts: Restarts,
     /// The uptime that shows that such a service is in no crash loop.
     pub(crate) probation: Duration,
     pub(crate) has_been_ready: bool,

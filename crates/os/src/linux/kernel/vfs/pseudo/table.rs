@@ -71,7 +71,10 @@ pub const TABLE: &[(&str, Source)] = &[
     ("/proc/sys/kernel/version", Line(VERSION)),
     ("/proc/sys/net/core/rmem_default", Line("212992")),
     ("/proc/sys/net/core/rmem_max", Line("212992")),
-    ("/proc/sys/net/core/somaxconn", Line("4096")),
+    (
+        "/proc/sys/net/core/somaxconn",
+        Text(|view| format!("{}\n", view.kernel.confinement.backlog_max.unwrap_or(4_096))),
+    ),
     ("/proc/sys/net/core/wmem_default", Line("212992")),
     ("/proc/sys/net/core/wmem_max", Line("212992")),
     ("/proc/sys/net/ipv4/ip_local_port_range", Line("32768\t60999")),
@@ -126,7 +129,10 @@ pub const TABLE: &[(&str, Source)] = &[
     ("/sys/fs/cgroup/memory.swap.current", Line("0")),
     ("/sys/fs/cgroup/memory.swap.max", Line("max")),
     ("/sys/fs/cgroup/pids.current", Text(|view| format!("{}\n", view.threads()))),
-    ("/sys/fs/cgroup/pids.max", Line("max")),
+    (
+        "/sys/fs/cgroup/pids.max",
+        Text(|view| view.kernel.confinement.tasks_max.map_or("max\n".into(), |most| format!("{most}\n"))),
+    ),
     ("/sys/kernel/mm/hugepages", EmptyFolder),
     ("/sys/kernel/mm/transparent_hugepage/enabled", Line("always madvise [never]")),
     ("/sys/kernel/mm/transparent_hugepage/hpage_pmd_size", Line("2097152")),

@@ -1,0 +1,84 @@
+//! The stops and restarts of a Compose file's services, and their empty commands.
+
+use serde_json::json;
+
+use crate::compose::{project, squall};
+use crate::folder::Ended;
+use crate::images::image;
+
+/// Returns the times of the lines with this part, in tenths of a second.
+fn times(ended: &Ended, part: &str) -> Vec<u64> {
+    let tenths = |line: &str| {
+        let (seconds, fraction) =
+            line.split_whitespace().find_map(|word| word.strip_suffix('s')?.split_once('.')).unwrap();
+        format!("{seconds}{}", &fraction[..1]).parse().unwrap()
+    };
+    ended.text.lines().filter(|line| line.contains(part)).map(tenths).collect()
+}
+
+#[test]
+fn restarts_have_the_count_and_the_delay_of_their_policy() {
+    let folder = project("");
+    for (keys, sleep, starts) in [
+        ("restart: 'on-failure:4'", ":", &[0, 1, 3, 7, 15][..]),
+        ("restart: always, deploy: { restart_policy: { max_attempts: 2, delay: 2s } }", ":", &[0, 20, 40]),
+        // The second try outlasts the window.
+        (
+            "deploy: { restart_policy: { condition: on-failure, max_attempts: 1, window: 1s } }",
+            "mkdir /1 || { mkdir /2 && sleep 2; }",
+            &[0, 1, 23],
+        ),
+    ] {
+        let service = format!("image: db, ports: [80], command: ['echo start; {sleep}; exit 1'], {keys}");
+        folder.write("c.yaml", format!("services: {{ a: {{ {service} }} }}"));
+        let ended = squall(&folder, "run");
+        assert_eq!(times(ended.shows(1, "sim::stopped"), "| start"), starts, "{}", ended.text);
+    }
+}
+
+#[test]
+fn start_after_a_fault_begins_the_count_anew() {
+    let folder = project(
+        r#"
+services: { a: { image: db, restart: 'on-failure:1', command: ["rm /failed || { : > /failed; exit 1; }; echo up; exec sleep 999"] } }
+x-squall: { duration: 9s, faults: { only: [stop], max_restarts: 0 }, knobs: { sim.os.kill_child_ppm: 0 } }"#,
+    );
+    let ended = squall(&folder, "replay --seed 1 --with 'at 1s stop n1 for 1s' --trace text");
+    assert_eq!(ended.shows(0, "").text.matches("called exit(1)").count(), 2, "{}", ended.text);
+}
+
+#[test]
+fn kill_follows_the_stop_signal_after_the_grace_period() {
+    let folder = project("");
+    for (keys, tenths) in [("", 100), ("stop_grace_period: 1.5s", 15), ("stop_grace_period: 12s", 120)] {
+        folder.write(
+            "c.yaml",
+            format!(
+                r#"
+services:
+  a: {{ image: db, stop_signal: SIGRTMIN+3, command: ["trap 'echo asked' 37; while :; do sleep 999 & wait; done"], {keys} }}
+x-squall:
+  duration: 20s
+  faults: {{ only: [stop], max_restarts: 0 }}
+  knobs: {{ sim.os.sigterm_ppm: 1000000, sim.os.kill_child_ppm: 0 }}"#
+            ),
+        );
+        let ended = squall(&folder, "replay --seed 1 --with 'at 1s stop n1 for 1s' --trace text");
+        let [asked, killed] = ["gets SIGTERM", "is killed"].map(|part| times(ended.shows(0, "| asked"), part)[0]);
+        assert_eq!(killed - asked, tenths, "{}", ended.text);
+    }
+}
+
+#[test]
+fn empty_command_removes_that_of_the_image_if_an_entrypoint_is_left() {
+    let folder = project("");
+    let script = "echo words: $0; exec sleep 99";
+    folder.write("both.tar", image(json!({"Entrypoint": ["sh", "-c", script], "Cmd": ["own"]}), &[]));
+    folder.write("command.tar", image(json!({"Cmd": ["sh", "-c", script, "own"]}), &[]));
+    for (name, command, word) in
+        [("both", "null", "own"), ("both", "[]", "/bin/sh"), ("both", "''", "/bin/sh"), ("command", "[]", "own")]
+    {
+        folder.write("c.yaml", format!("services: {{ a: {{ image: ./{name}.tar, command: {command} }} }}"));
+        squall(&folder, "run").shows(0, &format!("| words: {word}\n"));
+    }
+}
