@@ -46,6 +46,7 @@ fn mistake_in_an_override_names_that_file_and_its_line() {
     let folder = with_override("");
     for (rest, start) in [
         ("    user: [ #!", "did not find"),
+        ("\tuser: a #!", "found character that cannot start any token while scanning for the next token; indent with"),
         ("    user: ${U:?who} #!", "services.a.user: expected a value"),
         ("    user: 'a b' #!", "services.a.user: expected USER"),
         ("    image: ./none.tar #!", "services.a.image: image"),

@@ -57,7 +57,14 @@ impl Reader<'_> {
             let forbidden = || self.text.lines().position(|line| line.contains(is_forbidden)).unwrap_or(0);
             let line = error.problem_mark().map_or_else(forbidden, |mark| mark.line as usize) + 1;
             let message = format!("{} {}", error.problem(), error.context().unwrap_or("in YAML"));
-            key.top().on_line(line).refuse(Problem::Syntax(message))
+            // These look like a space.
+            let text = self.text.lines().nth(line - 1).unwrap_or_default();
+            let hint = match text.trim_start_matches(' ').starts_with('\t') {
+                true => "; indent with spaces, not with tabs",
+                false if self.text.contains(":\u{a0}") => "; the file has a no-break space behind a colon",
+                false => "",
+            };
+            key.top().on_line(line).refuse(Problem::Syntax(message + hint))
         })?;
         let (at, before) = (key.on_line(event.start_mark.line as usize + 1), self.bytes);
         check_depth(&at, depth)?;
