@@ -44,14 +44,12 @@ fn limits_reach_the_program() {
 }
 
 #[test]
-fn volume_may_be_external_or_the_tmpfs_of_one_container() {
+fn volume_may_be_external_or_a_tmpfs() {
     let text = r#"
 services: { a: { image: db, volumes: [outer:/srv, memory:/m], command: ["echo /srv/* $(stat -c %a /m); sleep 99"] } }
 volumes: { outer: { external: true }, memory: { driver_opts: { type: tmpfs, device: tmpfs, o: mode=750 } } }"#;
     let folder = project(text);
     squall(&folder, "run").shows(0, "volume outer begins without").shows(0, "| /srv/gone /srv/kept 750\n");
-    folder.write("c.yaml", text.replace("image: db", "image: db, scale: 2"));
-    squall(&folder, "run").shows(64, "expected one container for the volume \"memory\"");
 }
 
 #[test]

@@ -94,7 +94,6 @@ fn compare_mounts(ours: &Definition, theirs: &Value, config: &Value) {
         let volume = &config["volumes"][it["source"].as_str().unwrap_or_default()];
         // We know a volume by its `name`, or else by its key.
         let sources = [&it["source"], &volume["name"]].map(Value::as_str);
-        let sources = if volume["driver_opts"]["type"] == "tmpfs" { [None; 2] } else { sources };
         expected.insert(absolute("/", it["target"].as_str().unwrap()), (sources, it["read_only"] == true));
     }
     for target in list("tmpfs").map(|it| it.as_str().unwrap().split(':').next().unwrap()) {
