@@ -4,6 +4,7 @@
 mod aio;
 mod boots;
 mod breakpoints;
+mod buffers;
 mod commands;
 mod compose;
 mod confinement;
