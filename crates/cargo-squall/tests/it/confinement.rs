@@ -44,6 +44,19 @@ fn limits_reach_the_program() {
 }
 
 #[test]
+fn somaxconn_limits_the_backlog() {
+    let folder = project(
+        r#"
+services:
+  a: &a { image: db, volumes: ["./backlog:/backlog:ro"], command: [/backlog; sleep 99] }
+  b: { <<: *a, sysctls: { net.core.somaxconn: 7 } }"#,
+    );
+    folder.compile("backlog", &[]);
+    // Linux admits one more than the backlog.
+    squall(&folder, "run").shows(0, "a   | 101 wait").shows(0, "b   | 8 wait");
+}
+
+#[test]
 fn volume_may_be_external_or_a_tmpfs() {
     let text = r#"
 services: { a: { image: db, volumes: [outer:/srv, memory:/m], command: ["echo /srv/* $(stat -c %a /m); sleep 99"] } }
