@@ -43,3 +43,16 @@ fn a_fault_of_the_disk_is_the_result_of_a_completion() {
         folder.fuzz(8).shows(1, line);
     }
 }
+
+#[test]
+fn each_run_from_a_snapshot_has_its_own_ring() {
+    let folder = folder();
+    folder.write(
+        "s.toml",
+        "duration = '1s'
+        share_boots = true
+        faults = { only = ['pause'], styles.storm = 1 }
+        nodes.a = { command = ['./submit', 'again,sync'], ready = 'written' }",
+    );
+    folder.fuzz(8).shows(0, "no failure");
+}

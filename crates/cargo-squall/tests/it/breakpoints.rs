@@ -154,3 +154,15 @@ fn no_state_of_the_cache_changes_a_run() {
     // Not even root can write there.
     folder.run(&agrees("/proc")).shows(0, "");
 }
+
+#[test]
+fn a_program_can_measure_a_loop() {
+    // The long form is a spin loop, whose detection takes 10 s.
+    let (folder, time_ns) = (Folder::with(""), effort::effort(1_000, 10_000_000));
+    folder.compile("measure", &["-O1"]);
+    folder.write(
+        "s.toml",
+        format!("duration = '1s'\nnodes.a = {{ command = ['./measure', {time_ns}], ready = 'measured' }}"),
+    );
+    folder.run("squall run s.toml").shows(0, "| measured");
+}

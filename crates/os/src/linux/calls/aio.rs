@@ -259,20 +259,25 @@ pub fn take(
     counts: [Argument; 2],
     out: Pointer,
     timeout: Pointer,
-    mask: Pointer,
+    mask: Option<Pointer>,
 ) -> Result<usize, Error> {
     // Linux accepts any numbers here.
     let timeout_ns = timeout.read_optional::<[i64; 2]>()?.map(|[seconds, fraction_ns]| {
         seconds.saturating_mul(SECOND_NS as i64).saturating_add(fraction_ns).max(0) as u64
     });
-    let (signals, len) = if mask.is_null() { (Pointer::NULL, 0) } else { (mask.follow()?, mask.at(8).read()?) };
+    // After `SIGSTOP` and `SIGCONT`, only `io_pgetevents` goes on.
+    let breaks = if mask.is_some() { Breaks::ForHandlers } else { Breaks::ForStops };
+    let (signals, len) = match mask.filter(|mask| !mask.is_null()) {
+        Some(mask) => (mask.follow()?, mask.at(8).read()?),
+        None => (Pointer::NULL, 0),
+    };
     masked(signals, len, || {
         let (context, [least, most]) = (with(|kernel| kernel.find_context(address))?, counts.map(Argument::number));
         if least > most || isize::try_from(most).is_err() {
             return Err(EINVAL);
         }
         let (mut taken, timeout_ns) = (0, if least == 0 { Some(0) } else { timeout_ns });
-        let result = waiting::poll(Awaited::Completion(context), timeout_ns, Breaks::ForStops, |kernel| {
+        let result = waiting::poll(Awaited::Completion(context), timeout_ns, breaks, |kernel| {
             taken += kernel.aio.take(context, most - taken, |events| out.at(taken * EVENT_LEN).write_bytes(events))?;
             Ok(if taken < least { 0 } else { taken })
         });

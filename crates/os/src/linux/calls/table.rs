@@ -338,8 +338,8 @@ pub static AREAS: &[Area] = table! {
     SYS_io_destroy: "x" => Absent(ENOSYS) | Loaded(aio::close(loader, a.number())?),
     SYS_io_submit: "xlx" => Absent(ENOSYS) | Simulated(aio::submit(a.number(), b.number(), c)?),
     SYS_io_cancel: "xxx" => Absent(ENOSYS) | Simulated(aio::cancel(a.number(), b)?),
-    SYS_io_getevents: "xllxx" => Absent(ENOSYS) | Simulated(aio::take(a.number(), [b, c], d, e, Argument::NULL)?),
-    SYS_io_pgetevents: "xllxxx" => Absent(ENOSYS) | Simulated(aio::take(a.number(), [b, c], d, e, f)?),
+    SYS_io_getevents: "xllxx" => Absent(ENOSYS) | Simulated(aio::take(a.number(), [b, c], d, e, None)?),
+    SYS_io_pgetevents: "xllxxx" => Absent(ENOSYS) | Simulated(aio::take(a.number(), [b, c], d, e, Some(f))?),
     SYS_io_uring_setup: "xxxxxx" => Absent(ENOSYS),
     SYS_io_uring_enter | SYS_io_uring_register: "xxxxxx" => Refused(AVOID) | Absent(ENOSYS),
 

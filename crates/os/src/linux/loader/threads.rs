@@ -60,11 +60,13 @@ pub fn end(code: i32) -> ! {
         node::end(code);
     }
     let word = coroutines::own(|guest| guest.cleared_at_end);
-    _ = pointer(word).write_optional(0_u32);
+    let is_cleared = word != 0 && pointer(word).write(0_u32).is_ok();
     with(|kernel| {
         let list = kernel.process.threads.own().robust_list;
         robust::abandon(kernel, kernel.process.threads.running(), list);
-        kernel.wake_futex(word, true, ALL_BITS, 1);
+        if is_cleared {
+            kernel.wake_futex(word, true, ALL_BITS, 1);
+        }
         kernel.process.threads.end();
         kernel.process.signals.interrupt_receivers(&mut kernel.process.threads);
     });

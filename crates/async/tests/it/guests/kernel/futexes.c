@@ -123,6 +123,18 @@ static void an_operation_changes_a_second_word_and_may_wake_it(void) {
     FAILS(futex(word, FUTEX_WAKE_OP, 1, 1, other, FUTEX_OP(7, 0, FUTEX_OP_CMP_EQ, 0)), ENOSYS);
 }
 
+static void *end_with_a_wild_word(void *nothing) {
+    syscall(SYS_set_tid_address, -4L);
+    return nothing;
+}
+
+static void the_end_of_a_thread_ignores_a_wild_word(void) {
+    int fd = open("file", O_RDWR | O_CREAT, 0600);
+    HOLDS(mmap(NULL, PAGE, READ_WRITE, MAP_SHARED, fd, 0) != MAP_FAILED);
+    start_thread(end_with_a_wild_word, NULL);
+    settle();
+}
+
 int main(int count, char **arguments) {
     begin();
     RUN(a_wake_up_takes_the_oldest_waiters_and_counts_them);
@@ -132,5 +144,6 @@ int main(int count, char **arguments) {
     RUN(a_page_has_its_futexes_at_each_address);
     RUN(an_equal_address_or_offset_is_not_enough);
     RUN(an_operation_changes_a_second_word_and_may_wake_it);
+    RUN(the_end_of_a_thread_ignores_a_wild_word);
     return finish(count, arguments);
 }
