@@ -19,6 +19,8 @@ volumes:
   uploads:
 
 x-squall:
+  duration: 3s
+  faults: { max_restarts: 2 }
   clients:
     image: ${IMAGE:-python:3-slim}
     script: [python3, user.py, upload]

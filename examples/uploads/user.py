@@ -28,7 +28,7 @@ def upload() -> None:
         if request("PUT", name, json.dumps(list(range(2000)))) == 201:
             with ACCEPTED.open("a") as notes:
                 print(name, file=notes)
-        time.sleep(0.7)
+        time.sleep(0.17)
 
 
 def check() -> None:

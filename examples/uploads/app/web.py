@@ -1,14 +1,14 @@
 """`PUT /NAME` stores an upload for the worker. `GET /NAME` tells whether the worker has finished it."""
 
 import os
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 UPLOADS = Path("/uploads")
 
 
 class Handler(BaseHTTPRequestHandler):
-    timeout = 5
+    timeout = 2
 
     def do_PUT(self) -> None:
         final = UPLOADS / f"{Path(self.path).name}.json"
@@ -33,4 +33,4 @@ class Handler(BaseHTTPRequestHandler):
         self.end_headers()
 
 
-ThreadingHTTPServer(("", 8080), Handler).serve_forever()
+HTTPServer(("", 8080), Handler).serve_forever()

@@ -10,4 +10,4 @@ while True:
         upload.with_suffix(".done").write_text(str(total))
         upload.unlink()
         print("finished", upload.name, flush=True)
-    time.sleep(0.25)
+    time.sleep(0.05)
