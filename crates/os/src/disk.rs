@@ -7,8 +7,6 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 use serde_bytes::{ByteBuf, Bytes};
 
-use crate::shared::Report;
-
 /// The number by which both sides know a file during one boot.
 pub type FileId = u64;
 
@@ -25,8 +23,6 @@ pub struct Mount<'a> {
     pub trouble: Option<DiskError>,
     /// Whether the disk must act as ext4 does. Otherwise it may do all that POSIX allows.
     pub is_ext4: bool,
-    /// All earlier changes of its shared volumes.
-    pub shared: Vec<Report>,
 }
 
 /// A file, a folder or a link on the disk.

@@ -62,6 +62,8 @@ pub struct Boot<'a> {
     /// The files.
     #[serde(borrow)]
     pub disk: Mount<'a>,
+    /// All earlier changes of its shared volumes.
+    pub shared: Vec<Report>,
     /// Bytes for the program.
     #[serde(with = "serde_bytes")]
     pub argument: Vec<u8>,

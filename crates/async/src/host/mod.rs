@@ -311,7 +311,8 @@ impl Hosted {
             runtime: container.runtime,
             data_folders,
             real: real_files::settings(is_executable, container.image, io),
-            disk: Mount { is_ext4: behaviour.is_ext4, shared: shared.unwrap_or_default(), ..Mount::default() },
+            disk: Mount { is_ext4: behaviour.is_ext4, ..Mount::default() },
+            shared: shared.unwrap_or_default(),
             argument: encode(&boot_arguments),
         };
         let (disk, message) = Disk::boot(boot, hosted.points.as_mut().map(|points| &mut points.files), io);

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use effort::effort;
-use serde_json::json;
+use serde_json::{Value, json};
 use tar::EntryType::{Directory, Regular};
 
 use crate::compose::squall;
@@ -160,7 +160,7 @@ services:
     run("/holder map old 2", "echo W 1<> old").shows(70, "a shared mapping between b and a");
 }
 
-/// Each service appends a line, and prints it afterwards. No fault may lose one, and the other service must see it.
+/// Each service creates a file, and then names it in another one. No fault may lose the first and keep the second.
 #[test]
 fn volume_outlives_each_fault_and_runs_repeat() {
     let folder = project(
@@ -186,6 +186,29 @@ x-squall: { duration: 3s, faults: { max_restarts: 3 } }"#,
 }
 
 #[test]
+fn kill_at_a_write_leaves_half_a_file_and_all_earlier_writes_to_the_disk() {
+    let folder = project(
+        r#"
+services:
+  a:
+    image: db
+    volumes: [v:/v]
+    command: ["test -e /v/f && echo found $(cat /note /v/f) || { sleep 2; echo note > /note; { echo 1; echo 2; } > /v/f; }; sleep 999"]
+  b: { image: db, volumes: [v:/v], command: [sleep 999] }
+volumes: { v: }
+x-squall: { duration: 5s, faults: { only: [stop], max_restarts: 0 }, knobs: { sim.os.sigterm_ppm: 0, sim.os.kill_child_ppm: 0 } }"#,
+    );
+    squall(&folder, "replay --seed 1 --with 'at 1s stop n1 for 1s' --save case.json").shows(0, "");
+    let mut stored: Value = serde_json::from_slice(&fs::read(folder.0.join("case.json")).unwrap()).unwrap();
+    for (nth, found) in [(1, "found note\n"), (2, "found note 1\n")] {
+        let item = stored["plan"]["items"].as_array_mut().unwrap().last_mut().unwrap();
+        item["when"] = json!({"fact": "sim.write", "node": "n1", "from_ns": 0, "nth": nth, "point": {"effects": 1}});
+        folder.write("case.json", stored.to_string());
+        squall(&folder, "replay case.json --trace text").shows(0, found);
+    }
+}
+
+#[test]
 fn export_has_the_shared_files_that_a_crash_has_not_touched() {
     let folder = project(
         r#"
@@ -200,6 +223,17 @@ x-squall: { duration: 5s, faults: { only: [crash], max_restarts: 0 } }"#,
     for path in ["found/n1/v/d", "then/n2/part"] {
         assert_eq!(folder.run(&format!("cd {path}; echo *; cat *")).text, "moved old\n1\ntwo\nmore\n");
     }
+}
+
+#[test]
+fn file_in_place_of_a_mounted_folder_is_a_limit() {
+    let folder = project(
+        r#"
+services:
+  a: { image: db, volumes: [./real:/v], command: ["rm -r /v/d; : > /v/d; sleep 99"] }
+  b: { image: db, volumes: [./real/d/sub:/sub], restart: always, command: ["mkdir /once && sleep 0.5 || sleep 99"] }"#,
+    );
+    squall(&folder, "run").shows(70, "cannot mount \"/sub\"");
 }
 
 #[test]
@@ -273,16 +307,16 @@ fn example_finds_the_read_of_a_half_written_upload() {
 for module in list(sys.modules.values()):
     print(getattr(module, '__file__', None) or '', getattr(module, '__cached__', None) or '')";
     folder.write("modules.py", modules);
-    let files = "$(python3 modules.py) /usr/bin/python3 $(ldd /usr/bin/python3 $(python3 modules.py | grep -o '[^ ]*[.]so') | grep -o '/[^ :]*')";
+    let files = "$(python3 modules.py) /usr/bin/python3 $(ldd /usr/bin/python3 $(python3 modules.py | grep -o '[^ ]*[.]so') | grep -o '/[^ :]*' | sort -u)";
     folder.run(&format!("tar chf layer.tar --ignore-failed-read --hard-dereference {files}")).shows(0, "");
     folder.write("python.tar", image(json!({}), &[&fs::read(folder.0.join("layer.tar")).unwrap()]));
 
-    let fuzz = |fixed, seeds| {
-        folder.run(&format!("IMAGE=./python.tar FIXED={fixed} {SQUALL} fuzz compose.yaml --base 1 --seeds {seeds}"))
+    let run = |fixed, arguments: &str| {
+        folder.run(&format!("IMAGE=./python.tar FIXED={fixed} {SQUALL} compose.yaml {arguments} --base 1"))
     };
-    fuzz("1", effort(2, 50)).shows(0, "");
-    fuzz("", 50)
+    run("1", &format!("fuzz --seeds {}", effort(1, 50))).shows(0, "");
+    run("", &format!("fuzz --seeds 50 {}", effort("--no-shrink", "")))
         .shows(1, "JSONDecodeError")
-        .shows(1, "which web has not finished writing")
-        .shows(1, "creates /uploads/");
+        .shows(1, "web     creates /uploads/")
+        .shows(1, "which web has not finished writing");
 }

@@ -28,7 +28,7 @@ tables! {
         init: Option<Exec>,
         /// Groups that must be ready before this one starts.
         after: Vec<String>,
-        /// Empty folders. Each one hides a real folder with this path.
+        /// Empty folders, on another device than `/`. Each one hides a real folder with this path. A rename into one still works.
         folders: Vec<Template>,
         // Only the default suits each service: the others can leave the one node down that a client needs.
         /// The [survival budget](faults.md#survival-budget). With `"majority-returns"`, a minority can stay down after the heal.

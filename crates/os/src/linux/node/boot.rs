@@ -37,6 +37,7 @@ pub fn run(
     let heritage = real_files::heritage();
     // SAFETY: no other thread exists.
     unsafe { install(Kernel::boot(&mut boot, &real_files::Host, Hooks { linked_command, peek: spaces::peek })) };
+    with(|kernel| kernel.machine.files.replicas.history = std::mem::take(&mut boot.shared));
     let logged_in = with(|kernel| kernel.log_in(boot.user.as_deref(), &boot.runtime));
     with(|kernel| {
         kernel.machine.files.set_apart(&boot.data_folders);

@@ -96,7 +96,11 @@ impl dyn Shell {
             Rare::Answer(moment) if slot < self.cluster.nodes.len() => {
                 self.count_moments(slot, &[*moment, Moment::Answer], due)
             }
-            Rare::Published(Some(moment)) => self.count_moments(slot, &[*moment], due),
+            Rare::Published(Some(moment)) => {
+                self.count_moments(slot, &[*moment], due);
+                let incarnation = self.hosts[slot].state.incarnation;
+                self.after_request(slot, incarnation, due);
+            }
             Rare::Point(passage) => self.pass_point(slot, passage, due),
             _ => {}
         }
@@ -170,7 +174,7 @@ impl State {
     }
 
     /// Counts a request that was carried out. Adds the items that strike after it to `due`.
-    pub(super) fn after_request(&mut self, slot: Slot, request: Request, due: &mut Vec<usize>) {
+    pub(super) fn after_request(&mut self, slot: Slot, incarnation: u32, due: &mut Vec<usize>) {
         if self.aims.following.is_empty() {
             return;
         }
@@ -178,7 +182,7 @@ impl State {
             if following.slot != slot {
                 return true;
             }
-            if following.incarnation != request.incarnation {
+            if following.incarnation != incarnation {
                 return false;
             }
             following.left -= 1;

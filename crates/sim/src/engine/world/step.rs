@@ -231,7 +231,7 @@ impl<S: Types> World<S> {
                 }
                 self.carry_out(slot, effect);
                 if let Some((request, _)) = request {
-                    self.state.after_request(slot, request, &mut aimed);
+                    self.state.after_request(slot, request.incarnation, &mut aimed);
                 }
             } else if !gone {
                 self.residents[slot].held.hold(effect, &self.effects.bytes);

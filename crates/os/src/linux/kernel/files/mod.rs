@@ -156,7 +156,7 @@ fn errno(error: DiskError) -> Error {
 }
 
 impl Files {
-    pub fn mount(Mount { files, trouble, is_ext4, shared }: Mount<'static>, real: RealView) -> Files {
+    pub fn mount(Mount { files, trouble, is_ext4 }: Mount<'static>, real: RealView) -> Files {
         let (mut inodes, mut names) = (BTreeMap::new(), vec![((ROOT, String::new()), ROOT)]);
         for (id, File { attributes, entries, len, pages }) in (ROOT..).zip(files) {
             names.extend(entries.iter().map(|(name, file)| ((id, name.clone()), *file)));
@@ -185,7 +185,7 @@ impl Files {
             read: None,
             locks: Locks::default(),
             watches: Watches::default(),
-            replicas: Replicas::after(shared),
+            replicas: Replicas::default(),
             junctions: Vec::new(),
             points: Vec::new(),
             data_folders: Vec::new(),

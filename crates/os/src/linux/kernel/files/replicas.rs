@@ -23,7 +23,7 @@ pub struct Replicas {
     /// The uses that the engine knows, each with the report of its end.
     uses: BTreeMap<(FileId, Use), Report>,
     /// The changes before this boot, until the replicas exist.
-    pub(super) history: Vec<Report>,
+    pub history: Vec<Report>,
     /// Whether the present change is that of another replica. That one has reported it, with its times and its events.
     pub(super) is_following: bool,
     /// Whether a volume has changed since the last pause.
@@ -31,10 +31,6 @@ pub struct Replicas {
 }
 
 impl Replicas {
-    pub(super) fn after(history: Vec<Report>) -> Replicas {
-        Replicas { history, ..Replicas::default() }
-    }
-
     pub(super) fn add(&mut self, file: FileId, inode: &Inode) {
         if inode.mount.volume.is_some() {
             self.known.insert((inode.mount.number, inode.attributes.inode), file);
@@ -181,10 +177,9 @@ impl Files {
                 self.inode_mut(file).take_over(&[])
             }
             DiskOutput::Create(number, attributes) => {
-                let volume = mount.volume?;
-                if number >> INODE_BITS == u64::from(volume) + 1 {
-                    self.replicas.last_inodes.insert(volume, *number);
-                }
+                // Any other number is that of a removed file of the image.
+                let volume = mount.volume.filter(|volume| number >> INODE_BITS == u64::from(*volume) + 1)?;
+                self.replicas.last_inodes.insert(volume, *number);
                 self.add(Inode { mount, ..Inode::new((**attributes).clone(), true) });
             }
             DiskOutput::Link(file, (folder, name)) => {
