@@ -202,7 +202,7 @@ x-squall: { duration: 5s, faults: { only: [stop], max_restarts: 0 }, knobs: { si
     let mut stored: Value = serde_json::from_slice(&fs::read(folder.0.join("case.json")).unwrap()).unwrap();
     for (nth, found) in [(1, "found note\n"), (2, "found note 1\n")] {
         let item = stored["plan"]["items"].as_array_mut().unwrap().last_mut().unwrap();
-        item["when"] = json!({"fact": "sim.write", "node": "n1", "from_ns": 0, "nth": nth, "point": {"effects": 1}});
+        item["when"] = json!({"on": {"fact": "sim.write", "node": "n1", "nth": nth, "point": {"effects": 1}}});
         folder.write("case.json", stored.to_string());
         squall(&folder, "replay case.json --trace text").shows(0, found);
     }
@@ -230,7 +230,7 @@ fn file_in_place_of_a_mounted_folder_is_a_limit() {
     let folder = project(
         r#"
 services:
-  a: { image: db, volumes: [./real:/v], command: ["rm -r /v/d; : > /v/d; sleep 99"] }
+  a: { image: db, volumes: [./real:/v], command: ["sleep 0.2; rm -r /v/d; : > /v/d; sleep 99"] }
   b: { image: db, volumes: [./real/d/sub:/sub], restart: always, command: ["mkdir /once && sleep 0.5 || sleep 99"] }"#,
     );
     squall(&folder, "run").shows(70, "cannot mount \"/sub\"");
