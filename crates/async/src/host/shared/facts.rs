@@ -47,9 +47,8 @@ impl Writers {
             }
             Act::Change(DiskOutput::Release(_)) => _ = self.0.remove(inode),
             Act::Event(mask, _) if mask & events::CLOSE_WRITE != 0 => {
-                if self.0.extract_if(inode..=inode, |_, file| file.writer == own).next().is_some() {
-                    state(SHARED_FACT, format_args!("closes {path}"));
-                }
+                let finished = self.0.extract_if(inode..=inode, |_, file| file.writer == own);
+                finished.for_each(|_| state(SHARED_FACT, format_args!("closes {path}")));
             }
             Act::Event(mask, _) if mask & (events::OPEN | events::ACCESS) != 0 => {
                 if let Some(file) = self.0.get_mut(inode).filter(|file| file.writer != own)
