@@ -166,3 +166,16 @@ fn a_program_can_measure_a_loop() {
     );
     folder.run("squall run s.toml").shows(0, "| measured");
 }
+
+#[test]
+fn a_packet_does_not_shorten_a_busy_wait() {
+    let folder = Folder::with("");
+    folder.compile("busy_wait", &["-O1"]);
+    folder.write(
+        "s.toml",
+        "duration = '1s'
+        nodes.a.command = ['./busy_wait']
+        nodes.b.command = ['bash', '-c', 'sleep 0.01; echo > /dev/udp/a1/9; exec sleep 9999']",
+    );
+    folder.run("squall run s.toml | grep waited").shows(0, "0.05");
+}

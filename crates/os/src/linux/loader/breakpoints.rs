@@ -18,8 +18,9 @@ use super::stepping::{self, Loop};
 use super::{counters, emulation, vdso};
 use crate::code::{Question, SiteList, Sites, Suspect};
 use crate::linux::entry::traps;
-use crate::linux::kernel::Spin;
 use crate::linux::kernel::mm::Module;
+use crate::linux::kernel::scheduler::Turn;
+use crate::linux::kernel::{Kernel, Spin};
 use crate::linux::node::{fail, give_up, go_on, questions, rest, with};
 use crate::linux::platform::coroutines::{self, Registers};
 use crate::linux::platform::mappings::active;
@@ -146,7 +147,8 @@ pub fn give_way() -> bool {
         let stack =
             spaces::peek(&active(), registers[REG_RSP].saturating_sub(FRAME_LEN)..registers[REG_RSP] + FRAME_LEN);
         match with(|kernel| kernel.end_slice(&place, stepping::hash(&registers, &stack))) {
-            Spin::Continues => {}
+            // Otherwise the next packet would find its clock up to a second ahead.
+            Spin::Continues => go_on(with(Kernel::is_ahead), Turn::Continues),
             Spin::Rests(wait) => rest(wait),
             Spin::Hangs => fail(&format!("a thread spins without end in {place}")),
         }
