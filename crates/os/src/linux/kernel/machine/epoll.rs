@@ -122,30 +122,24 @@ impl Machine {
         // A socket can change after its last descriptor is closed.
         for index in (0..self.objects.get(&id).map_or(0, |object| object.watchers.len())).rev() {
             let (epoll, key) = self.object(id).watchers[index];
-            let instance = self.epoll(epoll).expect("only an instance has interests");
-            let wanted = instance.interests[&key].event.0;
-            // With a queued interest, the thread is about to wake for an earlier event.
-            let is_last = wanted & EXCLUSIVE != 0
-                && wanted & events & !MODES != 0
-                && events & (BROKEN | CLOSED) == 0
-                && instance.ready.is_empty()
-                && sleeps(epoll);
-            self.enqueue(epoll, key, events);
-            if is_last {
+            if self.enqueue(epoll, key, events) && events & (BROKEN | CLOSED) == 0 && sleeps(epoll) {
                 break;
             }
         }
     }
 
-    fn enqueue(&mut self, id: Id, key: Key, events: u32) {
+    /// Returns whether the instance can claim the events. With another queued interest, its thread is about to wake for that.
+    fn enqueue(&mut self, id: Id, key: Key, events: u32) -> bool {
         let epoll = self.epoll(id).expect("only an instance has interests");
         let Some(interest) = epoll.interests.get_mut(&key).filter(|it| it.event.0 & events & !MODES != 0) else {
-            return;
+            return false;
         };
+        let claims = interest.event.0 & EXCLUSIVE != 0 && epoll.ready.is_empty();
         if !std::mem::replace(&mut interest.is_queued, true) {
             epoll.ready.push_back(key);
         }
         self.base.wake(id, libc::EPOLLIN as u32);
+        claims
     }
 
     /// Returns the first queued interest that has events, with these. Drops those before it.
