@@ -32,7 +32,7 @@ impl Kernel {
         match space.regions().within(address..address.saturating_add(1)).next() {
             Some((_, Region { is_shared: false, .. })) => FutexKey::Unshared(address),
             Some((_, Region { view: Some(view), .. })) => {
-                FutexKey::Mirrored(Rc::as_ptr(&view.mirror).addr(), address.wrapping_sub(view.origin))
+                FutexKey::Mirrored(view.mirror.number(), address.wrapping_sub(view.origin))
             }
             Some((_, Region { backing: Backing::File { inode, origin, .. }, .. })) => {
                 FutexKey::InFile(*inode, address.wrapping_sub(*origin))

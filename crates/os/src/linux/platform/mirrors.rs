@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::ffi::{c_int, c_long};
 use std::ops::Range;
 use std::rc::Rc;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 
 use crate::linux::host::real;
 use crate::linux::kernel::error::Error;
@@ -14,8 +14,10 @@ use crate::linux::kernel::mm::PAGE_LEN;
 /// The number of forks between the boot and this real process.
 static GENERATION: AtomicU32 = AtomicU32::new(0);
 static CAN_COPY: AtomicBool = AtomicBool::new(true);
+static NEXT_NUMBER: AtomicU64 = AtomicU64::new(0);
 
 struct Memory {
+    number: u64,
     descriptor: c_int,
     /// The generation that owns the content.
     generation: Cell<u32>,
@@ -48,7 +50,8 @@ impl Memory {
                 [c"mirror".as_ptr() as usize, libc::MFD_ALLOW_SEALING as usize, 0, 0, 0, 0],
             )
         };
-        Ok(Memory { descriptor: descriptor?, generation: GENERATION.load(Ordering::Relaxed).into() })
+        let number = NEXT_NUMBER.fetch_add(1, Ordering::Relaxed);
+        Ok(Memory { number, descriptor: descriptor?, generation: GENERATION.load(Ordering::Relaxed).into() })
     }
 
     fn seek(&self, at: usize, whence: c_int) -> Result<usize, Error> {
@@ -113,6 +116,10 @@ impl RealFile for Memory {
 }
 
 impl Mirror for Memory {
+    fn number(&self) -> u64 {
+        self.number
+    }
+
     fn unshare(&self) -> Result<(), Error> {
         let own = GENERATION.load(Ordering::Relaxed);
         if self.generation.replace(own) != own {

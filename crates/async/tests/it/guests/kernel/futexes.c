@@ -111,6 +111,16 @@ static void an_equal_address_or_offset_is_not_enough(void) {
     EQUALS(futex(NULL, FUTEX_WAKE_PRIVATE, 1, 0, NULL, 0), 0);
 }
 
+static void *wait_for_ever(void *word) { return (void *)futex(word, FUTEX_WAIT, 0, 0, NULL, 0); }
+
+static void a_new_page_inherits_no_waiters(void) {
+    int *word = shared_page();
+    start_thread(wait_for_ever, word);
+    while (!waiting(word)) settle();
+    WORKS(munmap(word, PAGE));
+    for (int round = 0; round < 50; round++) EQUALS(wake(shared_page(), 9), 0);
+}
+
 static void an_operation_changes_a_second_word_and_may_wake_it(void) {
     int *word = shared_page(), *other = word + 1;
     pid_t first = queued(word), second = queued(other);
@@ -143,6 +153,7 @@ int main(int count, char **arguments) {
     RUN(a_requeue_appends_to_the_other_queue);
     RUN(a_page_has_its_futexes_at_each_address);
     RUN(an_equal_address_or_offset_is_not_enough);
+    RUN(a_new_page_inherits_no_waiters);
     RUN(an_operation_changes_a_second_word_and_may_wake_it);
     RUN(the_end_of_a_thread_ignores_a_wild_word);
     return finish(count, arguments);

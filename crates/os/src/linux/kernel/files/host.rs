@@ -23,6 +23,9 @@ pub trait RealFile {
 
 /// Real memory that maps can share, such as the copy of a mapped file.
 pub trait Mirror: RealFile {
+    /// No other mirror of this boot has it, even after the end of this one.
+    fn number(&self) -> u64;
+
     /// Gives its descriptor a copy of the memory, unless this real process has one already. Maps keep the original.
     fn unshare(&self) -> Result<(), Error>;
     fn write_at(&self, at: u64, bytes: &[u8]);

@@ -125,8 +125,8 @@ pub enum FutexKey {
     Private(usize),
     /// An address of private memory, without that flag. As on Linux, it is another futex.
     Unshared(usize),
-    /// The address of a mirror in the kernel, and a position in it.
-    Mirrored(usize, usize),
+    /// The number of a mirror, and a position in it.
+    Mirrored(u64, usize),
     /// The number of an inode, and a position in its file.
     InFile(u64, usize),
     /// An address of anonymous shared memory without a mirror. Only a fork can pass that on.
