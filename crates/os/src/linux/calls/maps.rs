@@ -45,13 +45,17 @@ fn pages(start: usize, len: usize) -> Range<usize> {
     start..start.saturating_add(len.checked_next_multiple_of(PAGE_LEN).unwrap_or(usize::MAX))
 }
 
-/// Fails unless the kernel sees each later change of a map at this address.
+/// Whether the kernel sees each later change of a map at this address.
+fn can_follow(start: usize) -> bool {
+    ADDRESSES.contains(&start) || (start < GUEST_END && !platform().shares_runtime())
+}
+
+/// Fails for a map that the kernel must follow, and cannot.
 fn check_place(start: usize, kernel: &mut Kernel) -> Result<(), Error> {
-    match start {
-        _ if ADDRESSES.contains(&start) => Ok(()),
-        _ if platform().shares_runtime() => Err(Limit::FixedMap.into()),
-        GUEST_END.. => Err(kernel.machine.base.lack("MAP_FIXED", EINVAL)),
-        _ => Ok(()),
+    match can_follow(start) {
+        true => Ok(()),
+        false if platform().shares_runtime() => Err(Limit::FixedMap.into()),
+        false => Err(kernel.machine.base.lack("MAP_FIXED", EINVAL)),
     }
 }
 
@@ -135,13 +139,13 @@ impl Call {
             active().maps().forget(&pages(start, len), kernel);
             return Ok(start);
         }
-        let needs_following = is_shared && is_writable;
-        if needs_following {
+        if is_shared && is_writable {
             check_place(start, kernel)?;
         }
         let start =
             self.real(libc::SYS_mmap, [start, len, map.clean_access() as usize, flags as usize, backing, at])?;
-        if needs_following || ADDRESSES.contains(&start) {
+        // A mirror is open for writing, so only the model can keep `mprotect` from opening a read-only file for stores.
+        if ADDRESSES.contains(&start) || (is_shared && !is_real && can_follow(start)) {
             follow(Map { start, ..map }, kernel);
             return Ok(start);
         }
@@ -157,7 +161,8 @@ impl Call {
     pub fn change(self, number: c_long) -> Result<usize, Error> {
         let [start, len, third, flags, target, _] = self.0;
         let moves = number == libc::SYS_mremap && flags as c_int & MREMAP_FIXED != 0;
-        if !(is_followed(start, len) || (moves && is_followed(target, third))) {
+        // With a length of 0, `mremap` copies the map at this address.
+        if !(is_followed(start, len.max(1)) || (moves && is_followed(target, third))) {
             return self.real(number, self.0);
         }
         with(|kernel| {
@@ -220,9 +225,13 @@ impl Call {
     fn remap(&self, kernel: &mut Kernel) -> Result<usize, Error> {
         let [start, old_len, len, flags, target, _] = self.0;
         let (old, len, flags) = (pages(start, old_len), pages(0, len).end, flags as c_int);
+        let dropped = old.end.min(start.saturating_add(len))..old.end;
         let Some(map) = active().maps().within(&pages(start, 1)).pop() else {
             let moved = self.real(libc::SYS_mremap, self.0)?;
-            active().maps().forget(&pages(moved, len), kernel);
+            active().maps().forget(&dropped, kernel);
+            if moved != start {
+                active().maps().forget(&pages(moved, len), kernel);
+            }
             return Ok(moved);
         };
         // The real kernel can have joined such parts, because clean pages are write-protected.
@@ -239,7 +248,7 @@ impl Call {
         let moved = self.real(libc::SYS_mremap, [start, old_len, len, flags as usize, target, 0])?;
         map.hold(kernel);
         if moved == start {
-            active().maps().forget(&(start + len..old.end.max(start + len)), kernel);
+            active().maps().forget(&dropped, kernel);
         } else {
             active().maps().forget(&old, kernel);
             follow(Map { start: moved, len, ..map }, kernel);

@@ -333,6 +333,14 @@ fn remap(old: Range<usize>, len: usize, mut flags: c_int, mut target: usize) -> 
         true => move_in_parts(old.clone(), len, flags, target),
         false => call(libc::SYS_mremap, [old.start, old.len(), len, flags as usize, target, 0]),
     }?;
+    // Such a call only unmaps the end, and the rest may have several regions.
+    if start == old.start {
+        let dropped = pages(start, len, ENOMEM)?.end..old.end;
+        if !dropped.is_empty() {
+            active().regions().remove(&dropped);
+        }
+        return Ok(start);
+    }
     if flags & MREMAP_DONTUNMAP == 0 {
         active().regions().remove(&old);
     }

@@ -93,6 +93,32 @@ static void a_map_moves_into_a_reservation_and_grows_out_of_it(void) {
     SAME_TEXT(text_at(fd, PAGE), "grown");
 }
 
+static void a_copy_of_it_reaches_the_file(void) {
+    int fd = new_file("file", 1);
+    char *ring = place(reserve(2), 1, fd);
+    EQUALS(mremap(ring, 0, PAGE, MREMAP_MAYMOVE | MREMAP_FIXED, ring + PAGE), ring + PAGE);
+    strcpy(ring + PAGE, "copy");
+    SAME_TEXT(text_at(fd, 0), "copy");
+}
+
+static void a_reservation_shrinks_around_it(void) {
+    int fd = new_file("file", 1);
+    char *all = reserve(3), *map = place(all + PAGE, 1, fd);
+    EQUALS(mremap(all, 3 * PAGE, 2 * PAGE, 0), all);
+    strcpy(map, "kept");
+    SAME_TEXT(text_at(fd, 0), "kept");
+    unsigned long entry = 0;
+    EQUALS(pread(open("/proc/self/pagemap", O_RDONLY), &entry, 8, (long)map / PAGE * 8), 8);
+    EQUALS(entry >> 61, 5);
+}
+
+static void one_of_a_file_that_is_open_for_reading_takes_no_store(void) {
+    new_file("file", 1);
+    char *map = reserve(1);
+    EQUALS(mmap(map, PAGE, PROT_READ, MAP_SHARED | MAP_FIXED, open("file", O_RDONLY), 0), map);
+    FAILS(mprotect(map, PAGE, READ_WRITE), EACCES);
+}
+
 static void the_page_map_shows_it_and_not_the_reservation(void) {
     char *all = reserve(3);
     *place(all + PAGE, 1, new_file("file", 1)) = 1;
@@ -114,6 +140,9 @@ int main(int count, char **arguments) {
     RUN(other_memory_replaces_it);
     RUN(changes_of_the_whole_reservation_include_it);
     RUN(a_map_moves_into_a_reservation_and_grows_out_of_it);
+    RUN(a_copy_of_it_reaches_the_file);
+    RUN(a_reservation_shrinks_around_it);
+    RUN(one_of_a_file_that_is_open_for_reading_takes_no_store);
     RUN(the_page_map_shows_it_and_not_the_reservation);
     // The first process has its memory elsewhere in the simulation.
     a_ring_wraps_and_reaches_its_file();
