@@ -155,6 +155,13 @@ static void netlink_lists_tcp(void) {
 
     request->idiag_states = 1 << TCP_ESTABLISHED, request->id.idiag_sport = 0;
     EQUALS(ask(NLM_F_DUMP, &filtered, sizeof filtered), 60);
+    // `ss -a` asks for MPTCP like this. A kernel that lacks it answers with an error.
+    struct {
+        __typeof__(filtered) start;
+        struct rtattr attribute;
+        int protocol;
+    } multipath = {filtered, {8, INET_DIAG_REQ_PROTOCOL}, 262};
+    EQUALS(ask(NLM_F_DUMP, &multipath, sizeof multipath) ?: -ENOENT, -ENOENT);
     filtered.condition.prefix_len = 16;
     EQUALS(ask(NLM_F_DUMP, &filtered, sizeof filtered), 0);
 

@@ -18,6 +18,7 @@ const SOCK_DIAG_BY_FAMILY: u16 = 20;
 /// The length of an `inet_diag_req_v2`, and the attributes behind it and behind its answers.
 const INET_REQUEST_LEN: usize = 56;
 const INET_DIAG_REQ_BYTECODE: u16 = 1;
+const INET_DIAG_REQ_PROTOCOL: u16 = 3;
 const INET_DIAG_INFO: u16 = 2;
 const INET_DIAG_SHUTDOWN: u16 = 8;
 const INET_DIAG_SKV6ONLY: u16 = 11;
@@ -50,18 +51,25 @@ impl Machine {
     }
 
     fn list_internet(&self, request: &Request<'_>) -> Result<Vec<Vec<u8>>, Error> {
-        let (asked, attributes) = request.body.split_first_chunk::<INET_REQUEST_LEN>().ok_or(EINVAL)?;
-        let (family, protocol, states) = (i32::from(asked[0]), i32::from(asked[1]), number_at(asked, 4)?);
+        let (asked, mut attributes) = request.body.split_first_chunk::<INET_REQUEST_LEN>().ok_or(EINVAL)?;
+        let (family, states) = (i32::from(asked[0]), number_at(asked, 4)?);
+        let (mut protocol, mut filter) = (i32::from(asked[1]), &[][..]);
+        while !attributes.is_empty() {
+            let len = usize::from(half_at(attributes, 0)?);
+            let value = attributes.get(4..len).ok_or(EINVAL)?;
+            match half_at(attributes, 2)? {
+                INET_DIAG_REQ_BYTECODE => filter = value,
+                // The number of MPTCP needs two bytes, and the lower one is that of TCP.
+                INET_DIAG_REQ_PROTOCOL => protocol = number_at(value, 0)?,
+                _ => return Err(Limit::NetlinkRequest.into()),
+            }
+            attributes = attributes.get(len.next_multiple_of(4)..).unwrap_or_default();
+        }
         let rows = match protocol {
             libc::IPPROTO_TCP => self.tcp.rows(self.base.now()),
             libc::IPPROTO_UDP if request.is_dump() => self.udp.rows().collect(),
             libc::IPPROTO_UDP => return Err(Limit::NetlinkRequest.into()),
             _ => return Err(ENOENT),
-        };
-        let filter = match (attributes, half_at(attributes, 2)) {
-            ([], _) => &[],
-            (_, Ok(INET_DIAG_REQ_BYTECODE)) => attributes.get(4..half_at(attributes, 0)?.into()).ok_or(EINVAL)?,
-            _ => return Err(Limit::NetlinkRequest.into()),
         };
         let wants_info = protocol == libc::IPPROTO_TCP && asked[2] >> (INET_DIAG_INFO - 1) & 1 != 0;
         let mut bodies = Vec::new();

@@ -459,7 +459,9 @@ impl Connections {
 
     /// The socket that the DNS server has for a connection.
     pub fn of_resolver(&self, connection: Connection) -> Option<Id> {
-        self.sides.get(&(connection, false)).copied().filter(|id| self.get(*id).is_of_resolver)
+        // Each segment asks, so the port spares nearly all of them the search.
+        let side = (connection.port == SERVER.port()).then_some((connection, false))?;
+        self.sides.get(&side).copied().filter(|id| self.get(*id).is_of_resolver)
     }
 
     /// Takes a segment of a connection that this machine does not have.
