@@ -197,15 +197,13 @@ impl Blueprint {
             let ids = io.nodes().iter().filter(|_| self.layout.has_groups()).map(by_id);
             return (place.names().map(|(name, host)| (name.to_owned(), host.address)).chain(ids).collect(), None);
         };
-        let (names, mut local) = match hosts.of_nodes.get(&io.id()) {
-            Some(names) => (names, names.local.clone()),
-            None => (&hosts.of_clients, vec![by_id(&io.id())]),
+        let (own, names) = match hosts.of_nodes.get(&io.id()) {
+            Some(names) => (None, names),
+            None => (Some(by_id(&io.id())), &hosts.of_clients),
         };
         let zone = (io.find_knob(DNS) == Some(1)).then(|| names.zone.clone());
-        if zone.is_none() {
-            local.extend_from_slice(&names.listed);
-        }
-        (local, zone)
+        let listed = if zone.is_some() { &names.local } else { &names.listed };
+        (own.into_iter().chain(listed.iter().cloned()).collect(), zone)
     }
 
     fn is_executable(&self, place: &ProgramContext) -> bool {

@@ -5,6 +5,7 @@ use std::net::{TcpListener, UdpSocket};
 
 use crate::compose::{project, squall};
 use crate::folder::{Ended, Folder};
+use crate::images::SQUALL;
 
 /// In the file, `LOOKUP` stands for the keys of a service that runs the guest `lookup`. Its `command` has the arguments.
 fn with_lookup(text: &str) -> Folder {
@@ -73,6 +74,24 @@ x-squall: {{ duration: 1s }}"#,
 }
 
 #[test]
+fn case_replays_in_a_folder_with_another_name() {
+    let lines = ["10.0.0.2 = project-b-1.project_default", "project-b-1.project_default = 10.0.0.2"];
+    let file = |lines: &[&str]| {
+        let services = format!("a: {{ LOOKUP, command: {} }}, b: {{ image: db }}", questions(lines));
+        format!("services: {{ {services} }}\nx-squall: {{ duration: 1s, faults: {{ only: [] }} }}")
+    };
+    let folder = with_lookup(&file(&lines));
+    squall(&folder, "replay --seed 1 --save case.json").shows(0, "");
+    folder.run("mkdir shop && cp -a c.yaml images lookup shop").shows(0, "");
+    let replay = |start: &str| folder.run(&format!("{start} {SQUALL} replay shop/c.yaml case.json --trace text"));
+    assert!(!replay("").shows(0, lines[0]).shows(0, lines[1]).text.contains("other"));
+    replay("COMPOSE_PROJECT_NAME=shop")
+        .shows(0, "10.0.0.2 = shop-b-1.shop_default")
+        .shows(0, "other versions of [\"names of containers\"]");
+    replay("sed -i s/project/shop/g shop/c.yaml;").shows(0, "shop-b-1.shop_default = 10.0.0.2");
+}
+
+#[test]
 fn service_has_its_own_port_53_and_others_reach_it_in_any_subnet() {
     let (own, other) = (["serve:53 = 0", "pipeline:53 = 74 35", "b = 172.20.0.3"], ["reach:a = 0"]);
     let folder = with_lookup(&format!(
@@ -96,12 +115,13 @@ fn files_are_those_of_docker() {
         r#"
 services:
   a: &a { image: db, command: ["for f in hosts resolv.conf; do while read line; do echo -n $$line,; done < /etc/$$f; done; echo; sleep 99"] }
-  b: { <<: *a, dns_search: [one.test, two.test], dns_opt: ["ndots:2"] }
+  b: { <<: *a, hostname: box.test, dns_search: [one.test, two.test], dns_opt: ["ndots:2"] }
 x-squall: { duration: 1s }"#,
     );
-    squall(&folder, "run")
-        .shows(0, "loopback,10.0.0.1 a,nameserver 127.0.0.11,options ndots:0,\n")
-        .shows(0, "loopback,10.0.0.2 b,nameserver 127.0.0.11,search one.test two.test,options ndots:2,\n");
+    squall(&folder, "run").shows(0, "loopback,10.0.0.1 a,nameserver 127.0.0.11,options ndots:0,\n").shows(
+        0,
+        "loopback,10.0.0.2 box.test,10.0.0.2 box,nameserver 127.0.0.11,search one.test two.test,options ndots:2,\n",
+    );
 }
 
 #[test]

@@ -85,6 +85,8 @@ pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) ->
         let program = (&*service.command, &*service.entrypoint, &service.environment, &*service.user);
         inputs.copies.insert(format!("services.{name}"), postcard::to_allocvec(&program).expect("it is plain data"));
     }
+    let containers = Vec::from_iter(layout.hosts.iter().flat_map(|hosts| hosts.of_clients.zone.names.values()));
+    inputs.copies.insert("names of containers".into(), postcard::to_allocvec(&containers).expect("it is plain data"));
 
     // A driver seldom syncs its notes, so its crash would look like a bug of the others.
     let spares_drivers = parts.iter().any(|it| !it.is_spared(false) && !it.only_drives());

@@ -5,6 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Range;
 use std::sync::Arc;
 
+use os::zone::Zone;
 use sim::NodeId;
 
 use super::mapping::Keys;
@@ -25,16 +26,20 @@ const SPARE: Range<u32> = 0x0a02_0001..0x0a03_0000;
 /// The real machine is out of reach, so it gets an address that nobody has.
 const GATEWAY: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 254);
 const NAME: &str = "a host name of at most 63 letters, digits, `-`, `_` and `.`";
+/// Stands in for the name of the folder in answers of DNS, so that a run is the same in each checkout.
+const UNNAMED: &str = "project";
 
 pub(super) struct Networks {
     project: String,
+    /// Otherwise the project has the name of its folder.
+    is_named: bool,
     /// By their keys in the file.
     declared: BTreeMap<String, Network>,
 }
 
 struct Network {
-    /// Its name in Docker.
-    name: String,
+    /// Its name in Docker, unless that follows from the project.
+    name: Option<String>,
     /// The addresses for containers.
     subnet: Range<u32>,
     has_v6: bool,
@@ -55,7 +60,7 @@ pub(super) struct Attachment {
 }
 
 impl Networks {
-    pub(super) fn read(node: Node, variables: &mut Variables<'_>) -> Result<Networks, Mistake> {
+    pub(super) fn read(node: Node, is_named: bool, variables: &mut Variables<'_>) -> Result<Networks, Mistake> {
         let (project, mut declared) = (variables.get(PROJECT).unwrap_or_default(), BTreeMap::new());
         for (key, network) in [(DEFAULT.to_owned(), Node::default())].into_iter().chain(node.entries()?) {
             let (mut keys, mut subnet) = (network.keys()?, None);
@@ -73,12 +78,11 @@ impl Networks {
                 None => external.keys()?.take("name").optional_text()?,
             };
             let name = keys.take("name").unless_empty().optional_text()?.or(usual);
-            let (name, has_v6) =
-                (name.unwrap_or_else(|| format!("{project}_{key}")), keys.take("enable_ipv6").is_on()?);
+            let has_v6 = keys.take("enable_ipv6").is_on()?;
             keys.finish("attachable driver_opts internal labels")?;
             declared.insert(key, Network { name, subnet: subnet.unwrap_or_default(), has_v6 });
         }
-        Ok(Networks { project, declared })
+        Ok(Networks { project, is_named, declared })
     }
 
     pub(super) fn attach(&self, name: &str, service: &mut Keys, inputs: &mut Inputs) -> Result<Attachment, Mistake> {
@@ -161,20 +165,41 @@ impl Networks {
             let others = Vec::from_iter(
                 visible(Some(service)).into_iter().filter(|(name, _)| first.iter().all(|it| it.0 != *name)),
             );
-            let zone = zone::of(self.domains(Some(service), services, layout), &service.search);
-            (*id, Names { local: first, zone, listed: others })
+            let short = service.hostname.as_ref().and_then(|name| name.split_once('.')).map(|(short, _)| short);
+            let local = first.iter().cloned().chain(short.map(|short| (short.to_owned(), first[0].1))).collect();
+            (*id, Names { local, zone: self.zone(Some(service), services, layout), listed: [first, others].concat() })
         };
-        let zone = zone::of(self.domains(None, services, layout), &Search::default());
+        let zone = self.zone(None, services, layout);
         let of_clients = Names { local: Vec::new(), zone, listed: Vec::from_iter(visible(None)) };
         layout.hosts = Some(Hosts { of_nodes: nodes.iter().map(of_node).collect(), of_clients });
         Ok(())
     }
 
+    /// Returns what a service or a client finds in DNS.
+    fn zone(&self, viewer: Option<&Attachment>, services: &[&Attachment], layout: &Layout) -> Zone {
+        let of = |project: &str| {
+            let domains = self.domains(project, viewer, services, layout);
+            zone::of(domains, viewer.map_or(&Search::default(), |it| &it.search))
+        };
+        if self.is_named {
+            return of(&self.project);
+        }
+        // A program may still ask for the names that it would have in this folder.
+        let zone = of(UNNAMED);
+        Zone { addresses: of(&self.project).addresses.into_iter().chain(zone.addresses).collect(), ..zone }
+    }
+
     /// Returns the networks of a service with their containers. A client is on all networks.
-    fn domains(&self, viewer: Option<&Attachment>, services: &[&Attachment], layout: &Layout) -> Vec<Domain<'_>> {
+    fn domains(
+        &self,
+        project: &str,
+        viewer: Option<&Attachment>,
+        services: &[&Attachment],
+        layout: &Layout,
+    ) -> Vec<Domain> {
         let member = |service: &Attachment, names: &[String], id: NodeId, number: u16| {
             let numbered = format!("{}-{number}", names[0]);
-            let container = service.container_name.clone().unwrap_or_else(|| format!("{}-{numbered}", self.project));
+            let container = service.container_name.clone().unwrap_or_else(|| format!("{project}-{numbered}"));
             let links = viewer.iter().flat_map(|it| &it.links).filter(|(_, other)| other.value == names[0]);
             Member {
                 address: layout.addresses.of(id),
@@ -190,7 +215,7 @@ impl Networks {
                 let Some(names) = service.names.get(key) else { continue };
                 members.extend(layout.members(group).zip(1..).map(|(id, number)| member(service, names, id, number)));
             }
-            Domain { name, has_v6: *has_v6, members }
+            Domain { name: name.clone().unwrap_or_else(|| format!("{project}_{key}")), has_v6: *has_v6, members }
         });
         domains.collect()
     }

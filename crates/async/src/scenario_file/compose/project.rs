@@ -29,19 +29,19 @@ pub(super) struct Project {
 impl Project {
     pub(super) fn read(file_name: &str, text: &str, variables: &mut Variables<'_>) -> Result<Project, Mistake> {
         let files = overrides::files(file_name, text, variables)?;
-        let name = project_name(&files, variables)?;
+        let (name, is_named) = project_name(&files, variables)?;
         variables.defaults.entry(PROJECT.into()).or_insert(name);
         let tree = files.iter().try_fold(Node::default(), |tree, file| {
             merge::merged(tree, yaml::parse(&file.text, &file.top, &mut |text| variables.substitute(text))?)
         })?;
-        refusals::listed(tree, |tree| Project::of_tree(tree, variables))
+        refusals::listed(tree, |tree| Project::of_tree(tree, is_named, variables))
     }
 
-    fn of_tree(tree: Node, variables: &mut Variables<'_>) -> Result<Project, Mistake> {
+    fn of_tree(tree: Node, is_named: bool, variables: &mut Variables<'_>) -> Result<Project, Mistake> {
         let mut top = tree.keys()?;
         refuse_other_files(&top.take("include"))?;
         let (declarations, networks) =
-            (Declarations::take(&mut top)?, Networks::read(top.take("networks"), variables)?);
+            (Declarations::take(&mut top)?, Networks::read(top.take("networks"), is_named, variables)?);
         let (listed, settings) = (top.take("services"), top.take("x-squall"));
         top.finish("name version")?;
         let (at, mut services) = (listed.at.clone(), BTreeMap::new());
@@ -79,8 +79,8 @@ impl Project {
     }
 }
 
-/// The other values of the file can refer to it.
-fn project_name(files: &[File], variables: &mut Variables<'_>) -> Result<String, Mistake> {
+/// The other values of the file can refer to it. Also returns whether the user has chosen it.
+fn project_name(files: &[File], variables: &mut Variables<'_>) -> Result<(String, bool), Mistake> {
     let mut node = Node::default();
     for file in files {
         let tree = yaml::parse(&file.text, &file.top, &mut |text| Ok(text.to_owned()))?;
@@ -93,7 +93,7 @@ fn project_name(files: &[File], variables: &mut Variables<'_>) -> Result<String,
     };
     let name =
         name.to_lowercase().replace(|letter: char| !letter.is_ascii_alphanumeric() && !"-_".contains(letter), "");
-    Ok(name.trim_start_matches(['-', '_']).to_owned())
+    Ok((name.trim_start_matches(['-', '_']).to_owned(), !node.is_null() || variables.get(PROJECT).is_some()))
 }
 
 fn start_order(services: &BTreeMap<String, Definition>) -> Result<Vec<String>, Mistake> {

@@ -7,9 +7,9 @@ use os::packet::v6_of;
 use os::zone::{SERVER, Zone};
 
 /// A network, as far as DNS knows it.
-pub(super) struct Domain<'a> {
+pub(super) struct Domain {
     /// Such as `shop_default`.
-    pub(super) name: &'a str,
+    pub(super) name: String,
     pub(super) has_v6: bool,
     pub(super) members: Vec<Member>,
 }
@@ -33,8 +33,8 @@ pub(super) struct Search {
 type Table = BTreeMap<String, Vec<IpAddr>>;
 
 /// Returns what a container on these networks finds. Docker takes the first network that has a name, and prefers links.
-pub(super) fn of(mut domains: Vec<Domain<'_>>, search: &Search) -> Zone {
-    domains.sort_by_key(|domain| domain.name);
+pub(super) fn of(mut domains: Vec<Domain>, search: &Search) -> Zone {
+    domains.sort_by(|one, other| one.name.cmp(&other.name));
     let mut zone = Zone { resolver_file: search.file(), ..Zone::default() };
     let links = domains.iter().map(|domain| (domain, domain.table(|member| &member.links)));
     let tables = Vec::from_iter(links.chain(domains.iter().map(|domain| (domain, domain.table(|it| &it.names)))));
@@ -53,7 +53,7 @@ pub(super) fn of(mut domains: Vec<Domain<'_>>, search: &Search) -> Zone {
     zone
 }
 
-impl Domain<'_> {
+impl Domain {
     fn addresses(&self, member: &Member) -> impl Iterator<Item = IpAddr> {
         [member.address.into()].into_iter().chain(self.has_v6.then(|| v6_of(member.address).into()))
     }
