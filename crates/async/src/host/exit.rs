@@ -88,9 +88,13 @@ impl ExitPolicy {
         signal == self.stop_signal() && self.has_got_sigterm
     }
 
+    pub(super) fn has_disk_excuse(&self) -> bool {
+        self.disk_errors.are_excuse()
+    }
+
     /// Whether a server has given up after a disk error. PostgreSQL and InnoDB do that with `abort`.
     pub(super) fn excuses_abort(&self, signal: i32) -> bool {
-        signal == SIGABRT && self.disk_errors.are_excuse()
+        signal == SIGABRT && self.has_disk_excuse()
     }
 
     /// Reports an exit to the engine. `ending` is its meaning unless the kill of a child excuses it.

@@ -367,6 +367,9 @@ impl Hosted {
     }
 
     fn exit(&mut self, exit: Exit, io: &mut Io<'_, Vocabulary>) {
+        if self.exit_policy.has_disk_excuse() {
+            self.supervision.iter_mut().for_each(|it| it.supervisor.on_disk_excuse());
+        }
         let ending = self.supervision.take().map_or(Ending::of(&exit), |supervision| supervision.end(&exit, io));
         self.printed.last_read.take_if(|_| ending == Ending::Planned);
         self.printed.finish(io);

@@ -46,6 +46,9 @@ pub(crate) trait Supervisor: Send + Sync {
     /// Learns that a fault asks the program to stop, or kills one of its processes.
     fn on_signal(&mut self) {}
 
+    /// Comes before an exit that a disk error may have caused.
+    fn on_disk_excuse(&mut self) {}
+
     /// Learns that a process has reported `setup_complete`.
     fn on_setup(&mut self, _: &Io<'_, Vocabulary>) {}
 

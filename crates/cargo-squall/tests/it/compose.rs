@@ -16,7 +16,7 @@ static IMAGE: LazyLock<Vec<u8>> = LazyLock::new(|| {
     "Healthcheck": {"Test": ["CMD", "stat", "/healthy"], "Interval": 1_000_000_000},
     });
     let files = archive(4321, [("srv", Directory, ""), ("srv/gone", Regular, ""), ("srv/kept", Regular, "")]);
-    image(config, &[&layer_with(&["/bin/ln", "/bin/mkdir", "/bin/rm"]), &files])
+    image(config, &[&layer_with(&["/bin/ln", "/bin/mkdir", "/bin/rm", "/bin/sync"]), &files])
 });
 
 /// Returns a folder with this file, and the image `db`.

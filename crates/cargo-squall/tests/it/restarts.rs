@@ -32,7 +32,8 @@ fn restarts_have_the_count_and_the_delay_of_their_policy() {
         let service = format!("image: db, ports: [80], command: ['echo start; {sleep}; exit 1'], {keys}");
         folder.write("c.yaml", format!("services: {{ a: {{ {service} }} }}"));
         let ended = squall(&folder, "run");
-        assert_eq!(times(ended.shows(1, "sim::stopped"), "| start"), starts, "{}", ended.text);
+        ended.shows(1, "sim::stopped").shows(1, "has used up the restarts");
+        assert_eq!(times(&ended, "| start"), starts, "{}", ended.text);
     }
 }
 
@@ -45,6 +46,40 @@ x-squall: { duration: 9s, faults: { only: [stop], max_restarts: 0 }, knobs: { si
     );
     let ended = squall(&folder, "replay --seed 1 --with 'at 1s stop n1 for 1s' --trace text");
     assert_eq!(ended.shows(0, "").text.matches("called exit(1)").count(), 2, "{}", ended.text);
+}
+
+#[test]
+fn disk_errors_and_exits_with_0_use_up_no_restart() {
+    let folder = project("");
+    let write = |service: &str| {
+        let settings = "x-squall: { duration: 9s, faults: { only: [], styles: { storm: 1 } } }";
+        folder.write("c.yaml", format!("services: {{ a: {{ image: db, {service} }} }}\n{settings}"));
+    };
+    write("command: [sleep 2], deploy: { restart_policy: { max_attempts: 1 } }");
+    assert!(times(squall(&folder, "run").shows(0, ""), "called exit(0)").len() > 2);
+
+    // The first exit follows the failed sync, and the second one has no excuse.
+    write(
+        "restart: 'on-failure:1', command: ['mkdir /1 && { sleep 2; sync /1; exit 1; }; mkdir /2 && exit 1; exec sleep 99']",
+    );
+    let ended = squall(&folder, "replay --seed 1 --with 'at 0.5s fail the syncs of n1 for 1s' --trace text");
+    assert_eq!(ended.shows(0, "").text.matches("called exit(1)").count(), 2, "{}", ended.text);
+}
+
+#[test]
+fn wait_that_has_grown_during_the_faults_ends_at_the_heal() {
+    // From 2 s on it fails 11 times, as if another service were down. The last two fall after the heal.
+    let folder = project(
+        r#"
+services:
+  a:
+    image: db
+    restart: on-failure:20
+    command: ["mkdir /0 && sleep 2 && exit 1; for n in 1 2 3 4 5 6 7 8 9 10; do mkdir /$$n && exit 1; done; exec sleep 999"]
+x-squall: { duration: 40s, faults: { only: [] } }"#,
+    );
+    let ended = squall(&folder, "replay --seed 1 --trace text");
+    assert_eq!(ended.shows(0, "").text.matches("called exit(1)").count(), 11, "{}", ended.text);
 }
 
 #[test]

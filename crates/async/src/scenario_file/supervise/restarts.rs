@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
+use sim::Io;
+
 use crate::scenario_file::model::nodes::RestartLimits;
+use crate::vocabulary::Vocabulary;
 
 /// Docker doubles its wait from this to the next, so ten restarts last well over a minute.
 const BACKOFF_MIN: Duration = Duration::from_millis(100);
@@ -10,19 +13,24 @@ const BACKOFF_MAX: Duration = Duration::from_secs(60);
 /// After a try of this length, Docker's wait is short again.
 const STABLE: Duration = Duration::from_secs(10);
 
-/// Those since the last start by a fault, which stands for `docker start`.
+/// Those since the heal or the last start by a fault, which both stand for `docker start`.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Restarts {
     count: u32,
     backoff: Duration,
+    is_healed: bool,
 }
 
 impl Restarts {
-    /// Adds the restart after a try of this length. Returns none if the limits allow no more.
-    pub(super) fn next(self, limits: RestartLimits, uptime: Duration) -> Option<Restarts> {
-        let count = if limits.window.is_some_and(|window| uptime >= window) { 0 } else { self.count };
-        let backoff = if uptime >= STABLE { BACKOFF_MIN } else { (2 * self.backoff).clamp(BACKOFF_MIN, BACKOFF_MAX) };
-        limits.count.is_none_or(|most| count < most).then_some(Restarts { count: count + 1, backoff })
+    /// Adds the restart after an exit with this code. Returns none if the limits allow no more.
+    pub(super) fn next(self, limits: RestartLimits, code: u8, io: &Io<'_, Vocabulary>) -> Option<Restarts> {
+        let (uptime, is_healed) = (io.now().as_duration(), io.is_healed());
+        // A wait that has grown during the faults could outlast `recover_within`.
+        let last = if self.is_healed == is_healed { self } else { Restarts::default() };
+        let count = if limits.window.is_some_and(|window| uptime >= window) { 0 } else { last.count };
+        let count = count + u32::from(code != 0);
+        let backoff = if uptime >= STABLE { BACKOFF_MIN } else { (2 * last.backoff).clamp(BACKOFF_MIN, BACKOFF_MAX) };
+        limits.count.is_none_or(|most| count <= most).then_some(Restarts { count, backoff, is_healed })
     }
 
     pub(super) fn delay(self, limits: RestartLimits) -> Duration {

@@ -60,6 +60,7 @@ pub(super) fn watch(
         uptime,
         resting: None,
         is_signalled: false,
+        has_disk_excuse: false,
         last_line: None,
     })
 }
@@ -81,6 +82,7 @@ struct Watch {
     restarts: Restarts,
     /// Whether a fault may be the cause of its exit.
     is_signalled: bool,
+    has_disk_excuse: bool,
     /// Only a service keeps it.
     last_line: Option<String>,
 }
@@ -108,11 +110,11 @@ impl Watch {
     }
 
     /// Returns whether its restart policy allows another restart, and counts it.
-    fn takes_restart(&self, io: &mut Io<'_, Vocabulary>) -> bool {
+    fn takes_restart(&self, code: u8, io: &mut Io<'_, Vocabulary>) -> bool {
         let limits = self.nodes().service.as_ref().and_then(|service| service.restart_limits);
-        let Some(limits) = limits.filter(|_| !self.is_signalled) else { return true };
-        let Some(restarts) = self.restarts.next(limits, io.now().as_duration()) else {
-            io.note(format_args!("sim: its restart policy allows no further restart"));
+        let Some(limits) = limits.filter(|_| !self.is_signalled && !self.has_disk_excuse) else { return true };
+        let Some(restarts) = self.restarts.next(limits, code, io) else {
+            state(OPERATOR_FACT, 0, format_args!("has used up the restarts that its policy allows"), io);
             return false;
         };
         of_node(io, |node| node.restarts = restarts);
@@ -167,6 +169,10 @@ impl Supervisor for Watch {
     fn on_signal(&mut self) {
         self.is_signalled = true;
         self.tests.disturb();
+    }
+
+    fn on_disk_excuse(&mut self) {
+        self.has_disk_excuse = true;
     }
 
     fn on_setup(&mut self, io: &Io<'_, Vocabulary>) {
@@ -256,7 +262,7 @@ impl Supervisor for Watch {
             };
             of_node(io, |node| node.stage = stage);
             Ending::Planned
-        } else if self.nodes().restart_codes.contains(&exit.code) && self.takes_restart(io) {
+        } else if self.nodes().restart_codes.contains(&exit.code) && self.takes_restart(exit.code, io) {
             if let Some(stability) = self.stability.as_mut().filter(|_| !self.is_signalled) {
                 stability.on_exit(exit.code, &ending, io);
             }
