@@ -114,12 +114,16 @@ fn from_tool(name: &str, pull: Pull) -> io::Result<PathBuf> {
         return Err(missing("neither docker nor podman; Compose would not pull it"));
     }
     let name = &Name::of(name).for_pull();
-    let pull =
-        |tool| output(tool, &["pull", "--platform", "linux/amd64", name]).and_then(|_| save(tool, id(tool, name)?));
+    // Without this transport, Podman would take the start of a name such as `dir:5000/app` for one.
+    let remote = &format!("docker://{name}");
+    let pull = |tool| {
+        output(tool, &["pull", "--platform", "linux/amd64", if tool == "podman" { remote } else { name }])
+            .and_then(|_| save(tool, id(tool, name)?))
+    };
     // Only this format keeps the configuration as it is. That of OCI has no health check.
     let copy = || {
         cached(name, "dir", |path| path.join("manifest.json").is_file(), &|path| {
-            output("skopeo", &["copy", &format!("docker://{name}"), &format!("dir:{path}")])
+            output("skopeo", &["copy", remote, &format!("dir:{path}")])
         })
     };
     let mut reason = None;

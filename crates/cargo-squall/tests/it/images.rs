@@ -229,8 +229,9 @@ fn image_is_pulled_only_if_compose_would_and_from_its_own_registry() {
         ("a: { image: db, build: ., pull_policy: build }", ""),
         ("a: { build: . }", ""),
         (&format!("a: {{ image: 'sha256:{:064}' }}", 1), ""),
-        ("a: { image: db, build: . }", "docker.io/library/db:latest\n"),
-        ("a: { image: team/db, pull_policy: never }, b: { image: team/db }", "docker.io/team/db:latest\n"),
+        ("a: { image: db, build: . }", "docker://docker.io/library/db:latest\n"),
+        ("a: { image: 'dir:5000/db', pull_policy: every_1d }", "docker://dir:5000/db:latest\n"),
+        ("a: { image: team/db, pull_policy: never }, b: { image: team/db }", "docker://docker.io/team/db:latest\n"),
     ] {
         folder.write("c.yaml", format!("services: {{ {services} }}"));
         folder.run(&format!("chmod +x tools/*; : > pulls; {SQUALL} list c.yaml")).shows(64, "no archive in the folder");
