@@ -20,8 +20,8 @@ pub(crate) struct Mistake {
 /// A missing key has the line of its table. An item of a list has its own line, and the key of the list.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Position {
-    /// None for the file that the user has named.
-    file: Option<Arc<str>>,
+    /// None if the user's file is the only one.
+    pub(crate) file: Option<Arc<str>>,
     pub(crate) line: usize,
     /// For example `services.db.image`. It is empty for the whole file.
     key: Arc<str>,
@@ -86,8 +86,9 @@ pub(crate) enum Problem {
     UnsupportedKey,
     #[error("this key is unknown or not supported; to run without it, list it under `x-squall.ignore` of the service")]
     UnsupportedKeyOfService,
-    #[error("expected linux/amd64; received {0:.64?}")]
-    Platform(String),
+    /// A value that Compose may accept.
+    #[error("expected {expected}; received {received:.64?}")]
+    UnsupportedValue { expected: &'static str, received: String },
     /// The problem of the first refused key, and the other ones.
     #[error("{first}; also refused: {}", Vec::from_iter(others.iter().map(Mistake::briefly)).join("; "))]
     Refusals { first: Box<Problem>, others: Vec<Mistake> },
@@ -127,7 +128,7 @@ impl Mistake {
 }
 
 impl Position {
-    /// The start of a further file.
+    /// The start of one of several files.
     pub(crate) fn in_file(name: &str) -> Position {
         Position { file: Some(name.into()), ..Position::default() }
     }

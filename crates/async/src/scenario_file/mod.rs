@@ -133,7 +133,10 @@ impl ScenarioFile {
             let file_name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
             ScenarioFile::parse(Source { name, file_name, text, inputs })
         };
-        read().map_err(|cause| Error { path: Some(path.to_owned()), ..Error::new(cause) })
+        read().map_err(|mut cause| {
+            let file = if let Cause::AtKey(mistake) = &mut cause { mistake.at.file.take() } else { None };
+            Error { path: Some(file.map_or(path.to_owned(), |file| path.with_file_name(&*file))), ..Error::new(cause) }
+        })
     }
 
     /// The name of the scenario.

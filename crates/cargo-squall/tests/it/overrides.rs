@@ -36,7 +36,7 @@ fn override_applies_to_the_file_that_compose_would_take() {
     folder.write("test.yaml", says("test"));
     folder.write(".env", "COMPOSE_FILE=./c.yaml:compose.override.yml:test.yaml");
     run("c.yaml").shows(0, "| from test");
-    run("compose.yaml").shows(0, "| from base");
+    run("compose.yaml").shows(0, "| from base").shows(0, "COMPOSE_FILE does not apply");
     folder.write(".env", "COMPOSE_FILE=c.yaml:none.yaml");
     run("c.yaml").shows(64, "none.yaml: line 1: expected this file");
 }
@@ -47,6 +47,11 @@ fn mistake_in_an_override_names_that_file_and_its_line() {
     for (rest, start) in [
         ("    user: [ #!", "did not find"),
         ("\tuser: a #!", "found character that cannot start any token while scanning for the next token; indent with"),
+        (
+            "    user:\u{a0}a: b: c #!",
+            "mapping values are not allowed in this context in YAML; the file has a no-break space",
+        ),
+        ("\u{a0} \u{a0} user: a #!", "expected spaces before this key, not no-break spaces"),
         ("    user: ${U:?who} #!", "services.a.user: expected a value"),
         ("    user: 'a b' #!", "services.a.user: expected USER"),
         ("    image: ./none.tar #!", "services.a.image: image"),
@@ -63,7 +68,34 @@ fn mistake_in_an_override_names_that_file_and_its_line() {
         let line = text.lines().position(|line| line.ends_with("#!")).unwrap() + 1 + usize::from(rest.contains("[ #"));
         folder.write("compose.override.yaml", text);
         let ended = folder.run(&format!("{SQUALL} list compose.yaml"));
-        ended.shows(64, &format!("compose.override.yaml: line {line}: {start}"));
+        ended.shows(64, &format!("squall: compose.override.yaml: line {line}: {start}"));
+    }
+}
+
+#[test]
+fn mistake_in_a_key_of_both_files_names_the_one_that_has_made_it() {
+    let folder = project("");
+    let file = |keys: &str, settings: &str| format!("services: {{ a: {{ {keys} }} }}\nx-squall: {{ {settings} }}");
+    let (base, check) =
+        ("image: db, group_add: [7], healthcheck: { test: [CMD, sh] }", "healthcheck: { interval: 1s }");
+    for (keys, [other, settings], message) in [
+        (base, ["group_add: [none]", ""], " compose.override.yaml: line 1: services.a.group_add: "),
+        (
+            base,
+            ["healthcheck: { test: [CMD, none] }", ""],
+            " compose.override.yaml: line 1: services.a.healthcheck.test: ",
+        ),
+        (base, ["", "duration: [3s, 4s]"], "/compose.override.yaml: line 2: x-squall.duration: "),
+        (
+            "image: db, healthcheck: { test: [CMD, none] }",
+            [check, ""],
+            " compose.yaml: line 1: services.a.healthcheck.test: ",
+        ),
+        ("image: db, uts: host", ["pid: host", ""], "also refused: compose.yaml: line 1: services.a.uts"),
+    ] {
+        folder.write("compose.yaml", file(keys, "duration: [1s, 2s]"));
+        folder.write("compose.override.yaml", file(other, settings));
+        folder.run(&format!("{SQUALL} run ./compose.yaml")).shows(64, message);
     }
 }
 
@@ -102,19 +134,25 @@ fn one_message_lists_all_refused_keys() {
     platform: linux/arm64
     env_file: none
     secrets: [s]
-secrets: { s: { external: true } }",
+    volumes: [far:/far, { type: image, source: db, target: /db }]
+secrets: { s: { external: true } }
+volumes: { far: { driver: nfs } }
+networks: { lan: { driver: macvlan } }",
     );
     let ended = folder.run(&format!("{SQUALL} list compose.yaml"));
     let message = ended.shows(64, "also refused").text.lines().last().unwrap();
     for key in [
         "line 4: services.a.privileged",
         "line 5: services.a.network_mode",
-        "line 6: services.a.volumes: a run cannot use",
+        "line 6: services.a.volumes (a run cannot use",
         "line 9: services.b.platform (expected linux/amd64",
-        "line 12: secrets.s.external",
+        "line 12: services.b.volumes.type",
+        "line 13: secrets.s.external",
+        "line 14: volumes.far.driver",
+        "line 15: networks.lan.driver: expected bridge or overlay",
         "compose.override.yaml: line 2: services.b.pid",
     ] {
         assert!(message.contains(key), "{key}: {message}");
     }
-    assert_eq!(message.matches("line ").count(), 6, "{message}");
+    assert_eq!(message.matches("line ").count(), 9, "{message}");
 }

@@ -18,7 +18,7 @@ fn what_an_image_lacks_is_a_mistake_at_its_key() {
         ("group_add: [wheel]", "line 4: services.a.group_add: cannot start in the groups [\"wheel\"]"),
         ("working_dir: /etc/passwd", "line 4: services.a.working_dir: "),
         ("working_dir: /srv\n    user: '77'", "line 4: services.a.working_dir: cannot enter"),
-        ("healthcheck: { test: [CMD, curl] }", "line 4: services.a.healthcheck: cannot run \"curl\""),
+        ("healthcheck: { test: [CMD, curl] }", "line 4: services.a.healthcheck.test: cannot run \"curl\""),
         ("x-squall: { ready: { command: [/none] } }", "line 4: services.a.x-squall.ready.command: cannot run"),
         ("\nx-squall: { check: { command: [none] } }", "line 5: x-squall.check.command: cannot run \"none\""),
     ] {

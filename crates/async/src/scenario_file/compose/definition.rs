@@ -22,7 +22,7 @@ use crate::scenario_file::model::COUNT_MAX;
 
 /// These keys are about the real machine, its share for a container, or the tools of Docker.
 const MEANINGLESS: &str = "attach blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period \
-    cpu_rt_runtime cpu_shares cpus cpuset develop device_cgroup_rules dns isolation label_file logging mem_reservation \
+    cpu_rt_runtime cpu_shares cpus cpuset develop device_cgroup_rules isolation label_file logging mem_reservation \
     mem_swappiness memswap_limit oom_kill_disable oom_score_adj pull_refresh_after shm_size storage_opt";
 /// These values ask for what each service has anyway.
 const USUAL: [(&str, &str); 4] =
@@ -101,16 +101,26 @@ impl Definition {
             return Ok(None);
         }
         refuse_other_files(&keys.take("extends"))?;
-        refuse_other_platforms(&keys.take("platform").unless_empty())?;
+        let is_ours = |name: &str| name == "linux" || name.contains("amd64") || name.contains("x86_64");
+        keys.take("platform").unless_empty().support("linux/amd64", is_ours)?;
         USUAL.iter().for_each(|(key, value)| keys.skip_if(key, value));
         let (image, build) = (keys.take("image").unless_empty(), keys.take("build"));
         let has_build = !build.is_null();
         let built = has_build.then(|| format!("{}-{name}", variables.get(PROJECT).unwrap_or_default()));
         let attachment = networks.attach(name, &mut keys, variables.inputs)?;
         let labels = [keys.take("labels").pairs(&['='])?, keys.take("annotations").pairs(&['='])?].concat();
-        let is_local = matches!(keys.take("pull_policy").optional_text()?.as_deref(), Some("never" | "build"));
-        let pull = if is_local || image.is_null() { Pull::Never } else { Pull::IfMissing };
-        let mut limits = deploy.take("resources").keys()?.take("limits").keys()?;
+        let policy = keys.take("pull_policy").unless_empty().read("a policy such as missing, never or build", pull)?;
+        let pull = if image.is_null() { Pull::Never } else { policy.unwrap_or(Pull::IfMissing) };
+        let mut resources = deploy.take("resources").keys()?;
+        let mut limits = resources.take("limits").keys()?;
+        for (node, effect) in [
+            (keys.take("dns"), "no query is forwarded to these servers"),
+            (resources.take("reservations").keys()?.take("devices"), "the service does not get these devices"),
+        ] {
+            if !node.is_null() && !node.is_off() {
+                variables.inputs.warn(format!("{}: {effect}", node.at));
+            }
+        }
         let image = match (image.optional_text()?, built) {
             (Some(name), _) => Located::new(&image.at, name),
             (None, Some(name)) => Located::new(&build.at, name),
@@ -141,7 +151,7 @@ impl Definition {
             memory_bytes: memory(keys.take("mem_limit"), limits.take("memory"))?,
             confinement: hardening::read(&mut keys, limits.take("pids"), variables.inputs)?,
             restart: Restart::read(&keys.take("restart"), deploy.take("restart_policy"))?,
-            health: keys.take("healthcheck").located(health)?,
+            health: health(keys.take("healthcheck"))?,
             dependencies: dependencies(keys.take("depends_on"), &attachment)?,
             mounts: declarations.mounts_of(&mut keys, variables)?,
             attachment,
@@ -168,9 +178,13 @@ pub(super) fn refuse_other_files(node: &Node) -> Result<(), Mistake> {
     if node.is_null() { Ok(()) } else { Err(node.at.refuse(Problem::SeveralFiles)) }
 }
 
-fn refuse_other_platforms(node: &Node) -> Result<(), Mistake> {
-    let is_other = |name: &String| name != "linux" && !name.contains("amd64") && !name.contains("x86_64");
-    node.optional_text()?.filter(is_other).map_or(Ok(()), |name| Err(node.at.refuse(Problem::Platform(name))))
+/// A run must repeat, so no policy replaces a local image.
+fn pull(policy: &str) -> Option<Pull> {
+    match policy {
+        "never" | "build" => Some(Pull::Never),
+        "missing" | "if_not_present" | "always" | "refresh" | "daily" | "weekly" => Some(Pull::IfMissing),
+        _ => policy.starts_with("every_").then_some(Pull::IfMissing),
+    }
 }
 
 fn is_active(profiles: &[String], variables: &mut Variables<'_>) -> bool {
@@ -230,11 +244,12 @@ fn memory(own: Node, of_deploy: Node) -> Result<Located<Option<u64>>, Mistake> {
     Ok(if own.is_some() { own } else { of_deploy })
 }
 
-fn health(node: Node) -> Result<Option<HealthCheck>, Mistake> {
+/// Its position is that of its test, which can be in another file than its other keys.
+fn health(node: Node) -> Result<Located<Option<HealthCheck>>, Mistake> {
     if node.is_null() {
-        return Ok(None);
+        return node.located(|_| Ok(None));
     }
-    let mut keys = node.keys()?;
+    let (at, mut keys) = (node.at.clone(), node.keys()?);
     let (is_off, node) = (keys.take("disable").is_on()?, keys.take("test"));
     let test = match node.text() {
         _ if is_off => vec!["NONE".into()],
@@ -252,7 +267,8 @@ fn health(node: Node) -> Result<Option<HealthCheck>, Mistake> {
         timeout: nanos("timeout")?,
         start_period: nanos("start_period")?,
     };
-    keys.finish("retries start_interval").and(Ok(Some(check)))
+    let at = if is_off || node.is_null() { at } else { node.at };
+    keys.finish("retries start_interval").and(Ok(Located::new(&at, Some(check))))
 }
 
 fn dependencies(node: Node, attachment: &Attachment) -> Result<BTreeMap<String, Dependency>, Mistake> {

@@ -69,12 +69,16 @@ fn security_options(node: Node, inputs: &mut Inputs) -> Result<bool, Mistake> {
 
 fn ulimits(node: Node) -> Result<BTreeMap<u32, [u64; 2]>, Mistake> {
     let mut limits = BTreeMap::new();
-    for (name, node) in node.entries()?.into_iter().filter(|(name, _)| !name.starts_with("x-")) {
+    for (name, node) in node.entries()?.into_iter().filter(|(name, node)| !name.starts_with("x-") && !node.is_null()) {
         let resource = (0..).zip(RESOURCES.split(' ')).find(|(_, own)| *own == name);
         let (resource, _) = resource.ok_or_else(|| node.at.refuse(Problem::UnsupportedKey))?;
         let ends = match node.scalar() {
             Some(_) => [node.clone(), node],
-            None => node.keys().map(|mut keys| [keys.take("soft"), keys.take("hard")])?,
+            None => {
+                let mut keys = node.keys()?;
+                let ends = [keys.take("soft"), keys.take("hard")];
+                keys.finish("").and(Ok(ends))?
+            }
         };
         let highest = if name == "nofile" { Quotas::OPEN_FILES_MAX.into() } else { u64::MAX };
         // -1 means no limit.

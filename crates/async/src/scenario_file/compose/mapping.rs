@@ -33,6 +33,12 @@ impl Node {
         self.optional_text()?.map(|text| read(&text).ok_or_else(|| refuse(&text))).transpose()
     }
 
+    /// Refuses the values of a key that Squall does not simulate.
+    pub(super) fn support(&self, expected: &'static str, works: impl FnOnce(&str) -> bool) -> Result<(), Mistake> {
+        let refuse = |received| Err(self.at.refuse(Problem::UnsupportedValue { expected, received }));
+        self.optional_text()?.filter(|text| !works(text)).map_or(Ok(()), refuse)
+    }
+
     /// Reads a value that can still prove wrong beside an image or another service.
     pub(super) fn located<T>(self, read: impl FnOnce(Node) -> Result<T, Mistake>) -> Result<Located<T>, Mistake> {
         Ok(Located { at: self.at.clone(), is_given: !self.is_null(), value: read(self)? })
@@ -44,7 +50,7 @@ impl Node {
     }
 
     /// Whether a key with this value asks for nothing.
-    fn is_off(&self) -> bool {
+    pub(super) fn is_off(&self) -> bool {
         match &self.value {
             Value::List(nodes) => nodes.is_empty(),
             Value::Map(entries) => entries.is_empty(),

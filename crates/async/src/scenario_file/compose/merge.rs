@@ -6,7 +6,7 @@ use super::mounts::absolute;
 use crate::scenario_file::keys::tree::{Node, Value};
 use crate::scenario_file::mistake::Mistake;
 
-/// Of the keys that Squall ignores, only the presence matters.
+/// Compose merges the last four, which Squall does not read.
 const REPLACED: [&str; 9] = [
     "services.*.command",
     "services.*.entrypoint",
@@ -45,11 +45,12 @@ fn merge(base: Option<Node>, other: Node, path: &[&str]) -> Result<Option<Node>,
         Some(base) if !base.is_null() && !matches!(other.value, Value::Reset | Value::Override(_)) => base,
         _ => return Ok(untagged(other)),
     };
-    let at = base.at.clone();
-    let value = if is(&REPLACED) || matches("services.*.environment.*", path) {
+    let (of_base, of_other) = (base.at.clone(), other.at.clone());
+    let is_of_pair = path.split_last().is_some_and(|(_, outer)| PAIRS.iter().any(|pattern| matches(pattern, outer)));
+    let value = if is(&REPLACED) || is_of_pair {
         return Ok(untagged(other));
     } else if other.is_null() {
-        base.value
+        return Ok(Some(base));
     } else if matches("services.*.build", path) {
         return Ok(untagged(other));
     } else if is(&PAIRS) {
@@ -68,7 +69,8 @@ fn merge(base: Option<Node>, other: Node, path: &[&str]) -> Result<Option<Node>,
             _ => return Ok(untagged(other)),
         }
     };
-    Ok(Some(Node { at, value }))
+    // The earlier file is usually right by itself, so a list that is wrong as a whole has got that way here.
+    Ok(Some(Node { at: if let Value::List(_) = value { of_other } else { of_base }, value }))
 }
 
 fn matches(pattern: &str, path: &[&str]) -> bool {

@@ -125,7 +125,10 @@ impl Declarations {
                 let permissions = permissions(&options.take("mode"))?;
                 Source::Tmpfs { permissions, owner: [0; 2], volume: None }
             }
-            _ => return Err(kind.at.expected("bind, volume or tmpfs")),
+            other => {
+                let (expected, received) = ("bind, volume or tmpfs", other.to_owned());
+                return Err(kind.at.refuse(Problem::UnsupportedValue { expected, received }));
+            }
         };
         options.finish("labels propagation recursive selinux size")?;
         let (source, target) = (Located::new(&source.at, value), keys.take("target"));
@@ -147,7 +150,7 @@ impl Declarations {
         if is_external(&keys.take("external")) {
             variables.inputs.warn(format!("the external volume {key} begins without the data that Docker has for it"));
         }
-        keys.take("driver").read("the driver `local`", |driver| (driver == "local").then_some(()))?;
+        keys.take("driver").support("the driver `local`", |driver| driver == "local")?;
         let name = keys.take("name").optional_text()?.unwrap_or(key.to_owned());
         let options = keys.take("driver_opts");
         keys.finish("labels")?;

@@ -64,13 +64,12 @@ impl Networks {
         let (project, mut declared) = (variables.get(PROJECT).unwrap_or_default(), BTreeMap::new());
         for (key, network) in [(DEFAULT.to_owned(), Node::default())].into_iter().chain(node.entries()?) {
             let (mut keys, mut subnet) = (network.keys()?, None);
-            keys.take("driver")
-                .read("bridge or overlay", |driver| matches!(driver, "bridge" | "overlay").then_some(()))?;
+            keys.take("driver").support("bridge or overlay", |driver| matches!(driver, "bridge" | "overlay"))?;
             for pool in keys.take("ipam").keys()?.take("config").one_or_more() {
                 let addresses = pool.keys()?.take("subnet").read("a subnet such as 10.5.0.0/16", hosts_of)?;
                 subnet = subnet.or(addresses.filter(|addresses| !addresses.is_empty()));
             }
-            keys.take("enable_ipv4").read("true", |text| (text == "true").then_some(()))?;
+            keys.take("enable_ipv4").support("true", |text| text == "true")?;
             // Older files have the name under `external`.
             let external = keys.take("external");
             let usual = match external.scalar() {

@@ -26,6 +26,11 @@ pub(super) fn files(name: &str, text: &str, variables: &mut Variables<'_>) -> Re
         Some(mut names) => {
             let is_first =
                 names.next().is_some_and(|it| absolute(&inputs.origin, it) == absolute(&inputs.origin, name));
+            if !is_first {
+                inputs.warn(format!(
+                    "COMPOSE_FILE does not apply: seen from the folder of {name}, it begins with another file"
+                ));
+            }
             Vec::from_iter(names.filter(|_| is_first))
         }
         // A bundle has only the files that were read.
@@ -41,6 +46,7 @@ pub(super) fn files(name: &str, text: &str, variables: &mut Variables<'_>) -> Re
         inputs.warn(format!("merging {other} into {name}"));
         // So a case warns if the file has changed.
         inputs.copies.insert(format!("text of {other}"), text.clone().into());
+        files[0].top = Position::in_file(name);
         files.push(File { top: Position::in_file(other), text });
         if listed.is_none() {
             break;

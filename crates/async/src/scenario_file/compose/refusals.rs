@@ -34,7 +34,7 @@ fn is_refusal(problem: &Problem) -> bool {
         problem,
         Problem::UnsupportedKey
             | Problem::UnsupportedKeyOfService
-            | Problem::Platform(_)
+            | Problem::UnsupportedValue { .. }
             | Problem::SeveralFiles
             | Problem::External
             | Problem::ReservedTarget(_)

@@ -122,6 +122,7 @@ impl Reader<'_> {
         let mut entries = BTreeMap::new();
         while let Some(key) = self.next(outer, depth)? {
             let name = key.text()?;
+            key.at.require(!name.starts_with('\u{a0}'), "spaces before this key, not no-break spaces")?;
             let at = key.at.below(&name);
             let value = self.next(&at, depth)?.unwrap_or_default().value;
             if let Some(first) = entries.insert(name, Node { at, value }) {

@@ -7,7 +7,7 @@ services:
     entrypoint: []
     healthcheck: { test: [CMD, b] }
     environment: { CHANGED: 2, ADDED: 2, S_UNSET: }
-    labels: { b: 2 }
+    labels: { b: 2, emptied: }
     ports: ["82"]
     expose: ["90", "91"]
     group_add: [b]

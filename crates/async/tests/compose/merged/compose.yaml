@@ -7,7 +7,7 @@ services:
     entrypoint: [c]
     healthcheck: { test: [CMD, a], interval: 1s }
     environment: [KEPT=1, CHANGED=1, S_UNSET=1]
-    labels: [a=1]
+    labels: [a=1, emptied=1]
     ports: [80, "8081:81"]
     expose: ["90"]
     group_add: [a]
