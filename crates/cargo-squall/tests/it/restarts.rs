@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::compose::{project, squall};
 use crate::folder::Ended;
-use crate::images::image;
+use crate::images::{SQUALL, image};
 
 /// Returns the times of the lines with this part, in tenths of a second.
 fn times(ended: &Ended, part: &str) -> Vec<u64> {
@@ -102,6 +102,13 @@ x-squall:
         let [asked, killed] = ["gets SIGTERM", "is killed"].map(|part| times(ended.shows(0, "| asked"), part)[0]);
         assert_eq!(killed - asked, tenths, "{}", ended.text);
     }
+}
+
+#[test]
+fn shrunk_case_keeps_the_grace_period() {
+    let folder = project("services: { a: { image: db, command: [exit 1] } }");
+    folder.run(&format!("SIM_DIR=found {SQUALL} fuzz c.yaml --seeds 1")).shows(1, "shrunk:");
+    folder.run("cat found/c/*.json").shows(0, "\"sim.grace_ns\": 10000000000");
 }
 
 #[test]

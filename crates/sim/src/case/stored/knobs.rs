@@ -86,7 +86,7 @@ knobs! {
     /// At 1, the heal ends the stalls of disks only in its core. The system must then replace a leader that is alive and cannot write.
     LASTING_STALLS = "sim.lasting_stalls" { is_shrunk: true }
     /// The time from `SIGTERM` to the kill. At 0 it is 2 s.
-    GRACE_NS = "sim.grace_ns" { is_shrunk: true }
+    GRACE_NS = "sim.grace_ns" {}
     /// The time after the heal in which clients may finish their work. A case keeps its value when its scenario gets another one.
     FINISH_NS = "sim.finish_ns" { max: Some(u64::MAX) }
     /// The version in which the nodes begin, counted back from the newest one.
