@@ -15,7 +15,7 @@ use std::ops::Range;
 use libc::{REG_RIP, REG_RSP};
 
 use super::stepping::{self, Loop};
-use super::{counters, emulation, vdso};
+use super::{counters, emulation};
 use crate::code::{Question, SiteList, Sites, Suspect};
 use crate::linux::entry::traps;
 use crate::linux::kernel::mm::Module;
@@ -166,9 +166,9 @@ pub fn give_way() -> bool {
     true
 }
 
-/// Tells the watchdog of the loop in which it has found the running thread.
-pub fn report_loop(Loop { head, body, is_periodic }: Loop) {
+/// Tells the watchdog of the loop in which it has found the running thread. A loop that `is_measuring` may end by itself, as the time passes.
+pub fn report_loop(Loop { head, body, is_periodic }: Loop, is_measuring: bool) {
     let head = active().code().module(head).map(|module| module.location(head));
-    let (is_alone, now_ns) = with(|kernel| (kernel.is_alone() && !vdso::is_measuring(), kernel.machine.base.now()));
+    let (is_alone, now_ns) = with(|kernel| (kernel.is_alone() && !is_measuring, kernel.machine.base.now()));
     questions::ask::<()>(&Question::Suspect(Suspect { head, body, is_periodic, is_alone, now_ns }));
 }

@@ -140,7 +140,8 @@ fn is_refusal(info: &[u64; 16]) -> bool {
 /// Serves a fault of the guest that does not concern its kernel. Returns false for any other one.
 fn serve_unnoticed(info: &[u64; 16], registers: &mut Registers) -> bool {
     if is_watchdog(info[0] as c_int, info[1] as c_int) {
-        breakpoints::report_loop(Loop { head: info[2] as usize, body: info[3] as u32, is_periodic: info[4] != 0 });
+        let found = Loop { head: info[2] as usize, body: info[3] as u32, is_periodic: info[4] != 0 };
+        breakpoints::report_loop(found, vdso::is_measuring());
         return true;
     }
     if !is_refusal(info) {
