@@ -78,6 +78,8 @@ pub struct Runtime {
     pub has_init: bool,
     /// Each comes after those above it.
     pub mounts: Vec<MountPoint>,
+    /// A folder that it creates once the mounts are there, whether or not the user could.
+    pub working_folder: Option<String>,
     /// What it takes from its processes, or grants them.
     pub confinement: Confinement,
 }

@@ -88,6 +88,47 @@ services:
 }
 
 #[test]
+fn shared_mount_covers_neither_a_text_nor_the_working_folder() {
+    let folder = project(
+        r#"
+services:
+  a:
+    image: db
+    user: app
+    working_dir: /v/work
+    volumes: [v:/v, ./real:/real, /dev/null:/real/old]
+    configs: [{ source: text, target: /v/etc/text }]
+    command: ["echo found $(cat /v/etc/text /real/old /real/d/old) in $$PWD; sleep 99"]
+  b: { image: db, volumes: [v:/v, ./real:/real], command: ["sleep 1; echo other $(cat /real/old) /v/*; sleep 99"] }
+volumes: { v: }
+configs: { text: { content: "given " } }"#,
+    );
+    squall(&folder, "run").shows(0, "| found given two in /v/work\n").shows(0, "| other one /v/etc /v/work\n");
+}
+
+#[test]
+fn subpath_shows_a_part_of_a_volume_whether_or_not_that_is_shared() {
+    let folder = project(
+        r#"
+services:
+  init: { image: db, volumes: [v:/srv], command: ["mkdir /srv/made && echo early > /srv/made/f"] }
+  a:
+    image: db
+    depends_on: &after { init: { condition: service_completed_successfully } }
+    volumes:
+      - { type: volume, source: v, target: /part, volume: { subpath: "$PART" } }
+      - { type: volume, source: v, target: /file, volume: { subpath: first } }
+    command: ["sleep 1; echo found $(cat /file /part/*); sleep 99"]
+  b: { image: db, depends_on: *after, volumes: ["$OTHER:/v"], command: ["echo late > /v/made/g; sleep 99"] }
+volumes: { v: , w: }"#,
+    );
+    let run = |part, other| folder.run(&format!("PART={part} OTHER={other} {SQUALL} run c.yaml"));
+    run("./made/", "v").shows(0, "| found image early late\n");
+    run("made", "w").shows(0, "| found image early\n");
+    run("../w", "w").shows(64, "line 8: services.a.volumes.volume.subpath: expected a relative path");
+}
+
+#[test]
 fn replicas_jobs_and_one_shot_services_use_the_same_volume() {
     let folder = project(
         r#"

@@ -43,8 +43,8 @@ struct Contents<'a> {
     archives: PathBuf,
 }
 
-/// The folder with which each named volume begins.
-type Origins<'a> = BTreeMap<&'a str, (&'a Image, Entry)>;
+/// The image and the path of the folder with which each named volume begins.
+type Origins<'a> = BTreeMap<&'a str, (&'a Image, &'a str)>;
 
 /// Returns one for each service, in the order of their names.
 pub(super) fn of(project: &Project, inputs: &mut Inputs) -> Result<Vec<FileSystem>, Mistake> {
@@ -80,11 +80,11 @@ fn origins<'a>(project: &'a Project, bases: &'a BTreeMap<&String, Image>) -> Ori
     let (mut origins, mut filled) = (Origins::new(), Vec::new());
     for (service, image) in project.order.iter().map(|name| (&project.services[name], &bases[name])) {
         for Mount { source, target, .. } in &service.mounts {
-            if let (Source::Volume { name: Some(name), copies: true }, Some(folder)) =
-                (&source.value, folder_at(target, image))
+            if let Source::Volume { name: Some(name), copies: true } = &source.value
+                && folder_at(target, image).is_some()
                 && !filled.contains(&name)
             {
-                origins.insert(name, (image, folder));
+                origins.insert(name, (image, target));
                 filled.extend((!image.list(target).is_empty()).then_some(name));
             }
         }
@@ -161,14 +161,24 @@ impl Contents<'_> {
             for (place, mount, base, _) in users {
                 layer.make_folder(&place.root()).map_err(|error| at.refuse(error))?;
                 // The node creates a missing folder when it starts. An inner source can be one that a copy leaves out.
-                let is_missing = matches!(&*mount.source, Source::Bind { path, .. } if !Path::new(path).exists());
-                if !is_missing && layer.find(&place.in_image()).is_none() {
+                let adds_nothing = match &*mount.source {
+                    Source::Bind { path, .. } => !Path::new(path).exists(),
+                    other => other.shared_path().is_some_and(|name| name.contains('/')),
+                };
+                if !adds_nothing && layer.find(&place.in_image()).is_none() {
                     let entry = self.entry(mount, base, owner, layer)?;
                     layer.mount(&place.in_image(), entry).map_err(|error| mount.at.refuse(error))?;
                 }
             }
         }
         Ok(())
+    }
+
+    /// Returns the first content of a named volume, or of a part of it.
+    fn origin(&self, name: &str) -> Option<(&Image, Entry)> {
+        let (volume, subpath) = name.split_once('/').unwrap_or((name, ""));
+        let (image, folder) = self.origins.get(volume)?;
+        Some((image, image.find(&format!("{folder}/{subpath}"))?))
     }
 
     /// Returns the first content of a mount. A real file gets this owner, because its own differs between machines.
@@ -189,7 +199,7 @@ impl Contents<'_> {
             },
             Source::Volume { name, copies } => {
                 let own = || folder_at(target, base).filter(|_| *copies).map(|folder| (base, folder));
-                match name.as_deref().map_or_else(own, |name| self.origins.get(name).cloned()) {
+                match name.as_deref().map_or_else(own, |name| self.origin(name)) {
                     Some((image, folder)) => layer.of_image(image, folder),
                     None => layer.folder(0o755, ROOT),
                 }
@@ -211,13 +221,23 @@ impl FileSystem {
             is_tmpfs,
             source: self.shared.get(path).cloned(),
         };
-        // Compose copies a text into the container.
-        let own = self.mounts.iter().filter(|mount| !matches!(*mount.source, Source::Text { .. }));
+        // Compose copies a text into the container. Only a mount can put it above a shared one.
+        let own =
+            self.mounts.iter().filter(|it| !matches!(*it.source, Source::Text { .. }) || self.is_shared(&it.target));
         let own =
             own.map(|mount| point(&mount.target, mount.is_read_only, matches!(*mount.source, Source::Tmpfs { .. })));
         let usual =
             [point("/", is_read_only, false), point("/dev/shm", false, true), point(antithesis::OUTPUT, false, false)];
         usual.into_iter().chain(own).collect()
+    }
+
+    /// The working folder, if a shared mount covers that of the image.
+    pub(super) fn shared_working_folder(&self) -> Option<String> {
+        Some(self.image.resolve(self.image.defaults.working_dir.as_deref()?)).filter(|path| self.is_shared(path))
+    }
+
+    fn is_shared(&self, path: &str) -> bool {
+        self.shared.keys().any(|target| Path::new(path).starts_with(target))
     }
 
     /// The mounts whose changes a one-shot service can hand on.

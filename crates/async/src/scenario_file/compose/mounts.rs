@@ -31,7 +31,7 @@ pub(super) enum Source {
         path: String,
         may_be_missing: bool,
     },
-    /// `copies` tells whether the image fills it.
+    /// `copies` tells whether the image fills it. The name of a part of a volume is `VOLUME/SUBPATH`.
     Volume {
         name: Option<String>,
         copies: bool,
@@ -119,7 +119,13 @@ impl Declarations {
             )?,
             "volume" => {
                 let copies = !options.take("nocopy").is_on()?;
-                self.volume(source.optional_text()?.as_deref(), copies, &source.at, variables)?
+                match self.volume(source.optional_text()?.as_deref(), copies, &source.at, variables)? {
+                    // Docker copies when it creates the containers, before any of them has made this folder.
+                    Source::Volume { name: Some(name), .. } if let Some(path) = subpath(options.take("subpath"))? => {
+                        Source::Volume { name: Some(name + &path), copies: false }
+                    }
+                    whole => whole,
+                }
             }
             "tmpfs" => {
                 let permissions = permissions(&options.take("mode"))?;
@@ -165,6 +171,13 @@ impl Declarations {
 
 fn declared(name: &str, all: &BTreeMap<String, Node>, at: &Position) -> Result<Keys, Mistake> {
     all.get(name).ok_or_else(|| at.refuse(Problem::Undeclared(name.to_owned())))?.clone().keys()
+}
+
+/// Returns it with a leading slash, unless it means the whole volume.
+fn subpath(node: Node) -> Result<Option<String>, Mistake> {
+    let is_inside = |path: &str| !path.starts_with('/') && path.split('/').all(|name| name != "..");
+    let path = node.read("a relative path without `..`", |path| is_inside(path).then(|| absolute("/", path)))?;
+    Ok(path.filter(|path| path != "/"))
 }
 
 /// An old form has a mapping with the name.

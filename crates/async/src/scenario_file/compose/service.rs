@@ -156,7 +156,13 @@ impl<'a> Parts<'a> {
         let container = checked(Container { memory_bytes, ..own }, &service.memory_bytes.at)?;
         let container = checked(Container { user: service.user.value.clone(), ..container }, &service.user.at)?;
         let mounts = self.files.mount_points(service.is_read_only);
-        let runtime = Runtime { groups: service.groups.value.clone(), has_init: service.has_init, mounts, confinement };
+        let runtime = Runtime {
+            groups: service.groups.value.clone(),
+            has_init: service.has_init,
+            mounts,
+            working_folder: self.files.shared_working_folder(),
+            confinement,
+        };
 
         let set = service.environment.iter().filter_map(|(name, value)| Some((name.clone(), value.clone()?)));
         let mut env = BTreeMap::from_iter(set);

@@ -285,7 +285,7 @@ impl Kernel {
         groups.dedup();
         self.confine();
         self.machine.files.assign_to(user.unwrap_or(default));
-        self.machine.files.attach(&runtime.mounts, &mut self.machine.base);
+        self.machine.files.attach(runtime, &mut self.machine.base);
         match user {
             None => Err(Subject::User),
             Some(_) if added.len() < runtime.groups.len() => Err(Subject::Groups),

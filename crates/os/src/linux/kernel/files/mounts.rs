@@ -10,12 +10,12 @@ use super::inode::Mounted;
 use crate::disk::{Attributes, FileId, Owner, ROOT};
 use crate::linux::kernel::base::Base;
 use crate::linux::kernel::credentials::Credentials;
-use crate::message::{MountPoint, Output};
+use crate::message::{MountPoint, Output, Runtime};
 use crate::shared::{Act, Report};
 
 impl Files {
     /// Marks the files that the node knows so far. Each later one inherits the mark of its folder.
-    pub fn attach(&mut self, points: &[MountPoint], base: &mut Base) {
+    pub fn attach(&mut self, Runtime { mounts: points, working_folder, .. }: &Runtime, base: &mut Base) {
         let mut tops = Vec::new();
         for (number, point @ MountPoint { path, is_read_only, is_tmpfs, source }) in (1..=u8::MAX).zip(points) {
             let mount = Mounted { number, is_read_only: *is_read_only, is_apart: path != "/", volume: None };
@@ -52,6 +52,10 @@ impl Files {
                 let report = Report { volume: 0, mount: 0, inode: 0, path: path.clone(), act: Act::CannotMount };
                 base.outputs.push(Output::Shared(report.into()));
             }
+        }
+        if let Some(path) = working_folder {
+            // If a file is in the way, the program says so when it starts.
+            self.make_path(ROOT, path, Attributes::FOLDER, base);
         }
     }
 
