@@ -3,6 +3,7 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the way of a report to the other nodes |
+//! | `history` | the changes that a boot can do without |
 //! | `uses` | the locks, maps, pipes and sockets that two services cannot have in common |
 //! | `facts` | what a trace shows of the volumes |
 //! | `export` | their files for `--export-disk` |
@@ -11,6 +12,7 @@
 
 mod export;
 mod facts;
+mod history;
 mod uses;
 
 use std::collections::BTreeMap;
@@ -28,7 +30,7 @@ use self::uses::Uses;
 use crate::diagnostics::ending::give_up;
 use crate::vocabulary::Vocabulary;
 
-/// Each boot gets all changes so far in one message.
+/// A service that sleeps for the whole run gets all changes in one message.
 const HISTORY_BYTES_MAX: usize = 1 << 30;
 
 /// A watcher wakes after 1 µs to 1 ms. So it sometimes runs before the next call of the writer, and sometimes after many.
@@ -141,6 +143,7 @@ impl Share {
         // A plain scenario can run the nodes of a file by its name, without its checks.
         let share = Share { own: io.id(), volumes: io.context().get().unwrap_or_default() };
         let mut volumes = share.lock();
+        history::compact(&mut volumes.history);
         let (name, found) = (name.to_owned(), volumes.history.len());
         let member = Member { name, mounts, found, is_running: true, ..Member::default() };
         let history = volumes.history.iter().filter(|it| member.has(it.volume)).map(|it| (**it).clone()).collect();
