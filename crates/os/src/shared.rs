@@ -97,8 +97,6 @@ pub mod events {
     pub const OPEN: u32 = 0x20;
     /// `IN_MOVED_FROM` and `IN_MOVED_TO`.
     pub const MOVE: u32 = 0xc0;
-    /// `IN_DELETE_SELF`.
-    pub const DELETE_SELF: u32 = 0x400;
     /// `IN_ALL_EVENTS`.
     pub const ALL: u32 = 0xfff;
 }

@@ -491,7 +491,7 @@ impl Hosted {
             Output::Shared(report) => {
                 if let Act::Change(change) = &report.act {
                     activity::on_disk(change, io);
-                    self.points.iter_mut().for_each(|points| points.on_disk(change, io));
+                    self.points.iter_mut().for_each(|points| points.on_shared(&report.path, change, io));
                 }
                 self.share.as_ref().expect("only a shared mount has reports").take(*report, io);
             }

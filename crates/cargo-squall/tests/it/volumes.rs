@@ -156,8 +156,11 @@ fn watcher_wakes_for_the_write_of_another_service_and_for_its_kill() {
     let folder = project(
         r#"
 services:
-  a: { image: db, volumes: [v:/v], command: ["sleep 2; echo > /v/whole; exec 3> /v/half; exec sleep 999"] }
-  b: { image: db, volumes: [v:/v, ./holder:/holder], command: ["/holder watch /v 0; /holder watch /v 999"] }
+  a: { image: db, volumes: [v:/v], command: ["sleep 2; echo > /v/whole; exec 3> /v/open; exec sleep 999"] }
+  b:
+    image: db
+    volumes: [v:/v, ./holder:/holder]
+    command: ["/holder watch /v 0; sleep 0.1; mv /v/open /v/half; /holder watch /v 999"]
 volumes: { v: }"#,
     );
     folder.compile("holder", &[]);
@@ -168,6 +171,24 @@ volumes: { v: }"#,
         "\nx-squall: { duration: 5s, faults: { only: [stop], max_restarts: 0 }, knobs: { sim.os.sigterm_ppm: 0 } }";
     folder.write("c.yaml", fs::read_to_string(folder.0.join("c.yaml")).unwrap() + keys);
     squall(&folder, "replay --seed 1 --with 'at 3s stop n1 for 9s' --trace text").shows(0, "closed half");
+}
+
+#[test]
+fn watch_of_a_file_ends_as_on_linux_when_another_service_removes_or_replaces_it() {
+    let change = "sleep 0.3; rm old; sleep 0.3; : > new; mv new d/old";
+    let folder = project(&format!(
+        r#"
+x-service: &service {{ image: db, volumes: [./holder:/holder:ro, ./real:/v], working_dir: /v }}
+services:
+  a: {{ <<: *service, command: ["{change}; sleep 99"] }}
+  b: {{ <<: *service, command: ["/holder follow old $MASK; /holder follow d/old $MASK; sleep 99"] }}"#
+    ));
+    folder.compile("holder", &[]);
+    // `IN_MODIFY` alone, and `IN_ATTRIB` with `IN_DELETE_SELF`.
+    for (mask, events) in [(0x2, "8000"), (0x404, "4 400 8000")] {
+        let ended = folder.run(&format!("MASK={mask} {SQUALL} run c.yaml"));
+        ended.shows(0, &format!("| {events} old\n")).shows(0, &format!("| {events} d/old\n"));
+    }
 }
 
 #[test]
@@ -247,6 +268,32 @@ x-squall: { duration: 5s, faults: { only: [stop], max_restarts: 0 }, knobs: { si
         folder.write("case.json", stored.to_string());
         squall(&folder, "replay case.json --trace text").shows(0, found);
     }
+}
+
+#[test]
+fn full_disk_leaves_a_shared_volume_its_room() {
+    let folder = project(
+        r#"
+x-service: &service { image: db, volumes: [v:/v], command: ["sleep 3; echo > /v/f && echo free $(stat -f -c %a /v /); sleep 999"] }
+services: { a: *service, b: *service }
+volumes: { v: }
+x-squall: { duration: 5s, faults: { only: [no_space], max_restarts: 0 } }"#,
+    );
+    squall(&folder, "replay --seed 1 --with 'at 1s fill the disk of n1 for 3s' --trace text")
+        .shows(0, "free 8388608 0");
+}
+
+#[test]
+fn sweep_strikes_a_write_to_the_file_of_another_service() {
+    let folder = project(
+        r#"
+services:
+  a: { image: db, volumes: [v:/v], command: [": >> /v/log; sleep 999"] }
+  b: { image: db, volumes: [v:/v], command: ["while sleep 0.5; do test -e /v/log && echo >> /v/log; done"] }
+volumes: { v: }
+x-squall: { duration: 4s, faults: { only: [crash], styles: { long: 1 } } }"#,
+    );
+    squall(&folder, "fuzz --base 1 --seeds 4 --sweep --verbose").shows(0, "b's write to `log`: crash ");
 }
 
 #[test]

@@ -19,7 +19,7 @@ const NEW_ROLE: Duration = Duration::from_secs(1);
 pub(crate) struct Files {
     entries: BTreeMap<Entry, FileId>,
     /// The last name that each file has got.
-    names: BTreeMap<FileId, String>,
+    pub(super) names: BTreeMap<FileId, String>,
     /// The last two syncs, renames and removals, the latest first. A repetition does not count.
     recent: [Option<String>; 2],
     /// What has emptied each file since its last write.

@@ -62,6 +62,16 @@ impl Points {
         }
     }
 
+    /// Another service or an earlier boot may have given the file its name.
+    pub(super) fn on_shared(&mut self, path: &str, change: &DiskOutput, io: &mut Io<'_, Vocabulary>) {
+        if let DiskOutput::Write(file, ..) | DiskOutput::Resize(file, _) = change
+            && let Some((_, name)) = path.rsplit_once('/').filter(|_| !path.ends_with(" (deleted)"))
+        {
+            self.files.names.insert(*file, name.to_owned());
+        }
+        self.on_disk(change, io);
+    }
+
     pub(super) fn on_message(&self, message: &Message, io: &mut Io<'_, Vocabulary>) {
         let Message { peer, connection, turn, head, len } = message;
         let Some(peer) = self.addresses.owner(*peer) else { return };

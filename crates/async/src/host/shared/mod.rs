@@ -92,11 +92,11 @@ impl Volumes {
         }
         self.history.push(Arc::clone(report));
         publish(moment, io);
-        // Each node finds out by itself that a file is gone.
+        // Each node finds out by itself that a file is gone. That ends its watches with an event, whatever they have asked for.
         let may_delete = moment == Some(Moment::Rename);
         for (id, member) in self.others(own, report.volume) {
             member.inbox.push(Arc::clone(report));
-            if may_delete && member.watches(report.volume, events::DELETE_SELF) {
+            if may_delete && member.watches(report.volume, events::ALL) {
                 member.wake(*id, io);
             }
         }
@@ -188,9 +188,9 @@ impl Share {
         }
     }
 
-    /// Notes the end of the program. Its machine still reports the files that it closes.
+    /// Notes the end of the program. Its machine still gets the news so far, and reports the files that it closes by their present names.
     pub(super) fn leave(&self) {
-        self.with_member(|member| (member.is_running, member.is_due, member.inbox) = (false, false, Vec::new()));
+        self.with_member(|member| member.is_running = false);
         self.lock().uses.end_all(self.own);
     }
 

@@ -1,4 +1,5 @@
 // `holder USE PATH SECONDS`: uses a file in one way for some time. `watch` sleeps until a file in a folder is closed after a write.
+// `follow` shows the events of a file up to the end of its watch. It has a mask in place of the seconds.
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <stdio.h>
@@ -36,6 +37,13 @@ int main(int count, char **arguments) {
         int watcher = inotify_init();
         inotify_add_watch(watcher, path, IN_CLOSE_WRITE);
         if (read(watcher, &got, sizeof got) > 0) printf("closed %s\n", got.event.name);
+    }
+    if (!strcmp(use, "follow")) {
+        struct inotify_event event = {0};
+        int watcher = inotify_init();
+        inotify_add_watch(watcher, path, atoi(arguments[3]));
+        while (event.mask != IN_IGNORED && read(watcher, &event, sizeof event) > 0) printf("%x ", event.mask);
+        return puts(path) < 0;
     }
     fflush(stdout);
     sleep(atoi(arguments[3]));

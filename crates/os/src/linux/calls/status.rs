@@ -7,7 +7,7 @@ use libc::{AT_EMPTY_PATH, AT_SYMLINK_NOFOLLOW, S_IFCHR, S_IFDIR, S_IFIFO, S_IFLN
 use super::descriptors::check_flags;
 use super::files::SECTOR_LEN;
 use super::memory::{Plain, Pointer};
-use crate::disk::Owner;
+use crate::disk::{Owner, ROOT};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::device::Device;
 use crate::linux::kernel::error::{EBADF, EINVAL, ENOENT, Error};
@@ -106,8 +106,8 @@ fn find(start: c_int, path: Pointer, flags: c_int) -> Result<(Found, stat64), Er
     with(|kernel| path.find(kernel, flags).and_then(|found| of(kernel, &found).map(|status| (found, status))))
 }
 
-fn find_open(descriptor: c_int) -> Result<stat64, Error> {
-    if descriptor < 0 { Err(EBADF) } else { Ok(find(descriptor, Pointer::NULL, AT_EMPTY_PATH)?.1) }
+fn find_open(descriptor: c_int) -> Result<(Found, stat64), Error> {
+    if descriptor < 0 { Err(EBADF) } else { find(descriptor, Pointer::NULL, AT_EMPTY_PATH) }
 }
 
 pub fn stat(start: c_int, path: Pointer, flags: c_int, out: Pointer) -> Result<(), Error> {
@@ -115,7 +115,7 @@ pub fn stat(start: c_int, path: Pointer, flags: c_int, out: Pointer) -> Result<(
 }
 
 pub fn stat_open(descriptor: c_int, out: Pointer) -> Result<(), Error> {
-    out.write(find_open(descriptor)?)
+    out.write(find_open(descriptor)?.1)
 }
 
 /// Writes the status of a file in the newer format.
@@ -148,17 +148,18 @@ pub fn statx(start: c_int, path: Pointer, flags: c_int, wanted: u32, out: Pointe
 }
 
 pub fn describe_system_at(path: Pointer, out: Pointer) -> Result<(), Error> {
-    find(libc::AT_FDCWD, path, 0).and_then(|(_, status)| describe_system(&status, out))
+    find(libc::AT_FDCWD, path, 0).and_then(|(found, status)| describe_system(&found, &status, out))
 }
 
 pub fn describe_system_of(descriptor: c_int, out: Pointer) -> Result<(), Error> {
-    find_open(descriptor).and_then(|status| describe_system(&status, out))
+    find_open(descriptor).and_then(|(found, status)| describe_system(&found, &status, out))
 }
 
 /// Describes a file system that is the same on each machine.
-fn describe_system(file: &stat64, out: Pointer) -> Result<(), Error> {
+fn describe_system(found: &Found, file: &stat64, out: Pointer) -> Result<(), Error> {
+    let own = if let Found::Own(own) = found { *own } else { ROOT };
     let (mut system, free) =
-        (libc::statfs64::zero(), with(|kernel| kernel.machine.files.free_pages(&mut kernel.machine.base)));
+        (libc::statfs64::zero(), with(|kernel| kernel.machine.files.free_pages(own, &mut kernel.machine.base)));
     let kind = if file.st_dev == SHARED_MEMORY { libc::TMPFS_MAGIC } else { libc::EXT4_SUPER_MAGIC };
     (system.f_type, system.f_bsize, system.f_frsize, system.f_namelen) = (kind, 4_096, 4_096, 255);
     (system.f_blocks, system.f_bfree, system.f_bavail) = (DISK_PAGES, free, free);

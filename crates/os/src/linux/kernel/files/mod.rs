@@ -373,8 +373,8 @@ impl Files {
     }
 
     /// A full disk counts as a failed call, because a program may refuse its work for it.
-    pub fn free_pages(&mut self, base: &mut Base) -> u64 {
-        if self.trouble != Some(DiskError::NoSpace) {
+    pub fn free_pages(&mut self, file: FileId, base: &mut Base) -> u64 {
+        if self.trouble != Some(DiskError::NoSpace) || self.is_shared(file) {
             return DISK_PAGES / 2;
         }
         self.fail(ROOT, DiskError::NoSpace, base);

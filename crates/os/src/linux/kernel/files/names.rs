@@ -277,10 +277,11 @@ impl Files {
         self.move_openings(file, at, None, base);
         self.hide(at, file, base);
         self.inode_mut(folder).entries.remove(name);
+        // In another replica, the removal ends the watches of the file.
+        self.notify_inode((file, ""), when(!is_folder, libc::IN_ATTRIB), base);
         if self.inode(file).is_stored || self.is_shared(file) {
             self.tell(file, DiskOutput::Remove((folder, name.to_owned())), base);
         }
-        self.notify_inode((file, ""), when(!is_folder, libc::IN_ATTRIB), base);
         self.unname(file, base);
         self.notify_inode(at, libc::IN_DELETE | when(is_folder, libc::IN_ISDIR), base);
     }
@@ -377,9 +378,6 @@ impl Files {
         let (swapped, replaced) = (other.filter(|_| swaps), other.filter(|_| !swaps));
         let moved = || [file].into_iter().chain(swapped);
         self.hide(from, file, base);
-        let entries = [from, to].map(|(folder, name)| (folder, name.to_owned()));
-        let [old, new] = entries;
-        self.tell(file, if swaps { DiskOutput::Exchange(old, new) } else { DiskOutput::Rename(old, new) }, base);
         self.move_openings(file, from, Some(to), base);
         other.into_iter().for_each(|other| self.move_openings(other, to, swapped.and(Some(from)), base));
         self.inode_mut(from.0).entries.remove(from.1);
@@ -389,6 +387,9 @@ impl Files {
             replaced.into_iter().for_each(|it| self.notify_inode((it, ""), libc::IN_ATTRIB | self.flag_of(it), base));
             self.notify_inode((moved, ""), libc::IN_MOVE_SELF, base);
         }
+        // In another replica, the rename ends the watches of a replaced file.
+        let [old, new] = [from, to].map(|(folder, name)| (folder, name.to_owned()));
+        self.tell(file, if swaps { DiskOutput::Exchange(old, new) } else { DiskOutput::Rename(old, new) }, base);
         let before = self.enter(to, file);
         match swapped {
             Some(swapped) => _ = self.enter(from, swapped),
