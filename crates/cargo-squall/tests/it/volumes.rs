@@ -195,7 +195,7 @@ services:
 fn use_between_two_services_is_a_limit_and_any_other_one_works() {
     let folder = project(
         r#"
-x-service: &service { image: db, volumes: [./holder:/holder:ro, ./real:/v], working_dir: /v }
+x-service: &service { image: db, volumes: [./holder:/holder:ro, ./real:/v, ./real:/again], working_dir: /v }
 services:
   a: { <<: *service, command: ["$FIRST; exec sleep 99"] }
   b: { <<: *service, command: ["sleep 1; $SECOND; exec sleep 99"] }"#,
@@ -217,6 +217,9 @@ services:
     }
     run("/holder flock-shared old 9", "/holder flock-shared old 0; /holder flock d/old 0; echo done")
         .shows(0, "| done");
+    let in_turn = "for use in flock map-write; do /holder $use old 0; /holder $use /again/old 0; done; echo done";
+    run(&format!("echo >> old; {in_turn}"), ":").shows(0, "| done");
+    run("/holder flock old 9 & sleep 1; /holder flock /again/old 0", ":").shows(70, "between two mounts of a");
     run("/holder map-write old 9", "cat old").shows(0, "| Mne");
     run("echo >> old; /holder map old 2", "echo W 1<> old").shows(0, "mapped W");
     run("/holder map old 2", "echo W 1<> old").shows(70, "a shared mapping between b and a");

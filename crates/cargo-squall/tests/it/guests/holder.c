@@ -46,6 +46,6 @@ int main(int count, char **arguments) {
         return puts(path) < 0;
     }
     fflush(stdout);
-    sleep(atoi(arguments[3]));
+    if (atoi(arguments[3])) sleep(atoi(arguments[3]));
     if (map) printf("mapped %c\n", *map);
 }

@@ -33,7 +33,7 @@ fn set(object: Id, owner: Owner, bytes: Range<u64>, is_exclusive: Option<bool>, 
 /// Only the engine knows whether another node has a lock on a shared file.
 fn announce(kernel: &mut Kernel, file: FileId, is_exclusive: Option<bool>) {
     if let Some(used) = is_exclusive.map(|is_exclusive| if is_exclusive { Use::WriteLock } else { Use::ReadLock }) {
-        kernel.machine.files.begin_use(file, used, &mut kernel.machine.base);
+        kernel.begin_use(file, used);
     }
 }
 

@@ -119,7 +119,7 @@ impl Call {
             } else {
                 Use::ReadMap
             };
-            kernel.machine.files.begin_use(file, used, &mut kernel.machine.base);
+            kernel.begin_use(file, used);
         }
         let backing = kernel.machine.files.backing(file, mirror)? as usize;
         kernel.machine.files.note_access(file, &kernel.machine.base);

@@ -461,12 +461,12 @@ impl Kernel {
 
     /// Takes the actions for the engine. `is_busy` tells that a thread could go on.
     pub fn pause(&mut self, is_busy: bool) -> Pause {
-        let (ended_uses, machine) = (self.ended_uses(), &mut self.machine);
-        let last = machine.base.outputs.last();
+        let last = self.machine.base.outputs.last();
         let has_ended = matches!(last, Some(Output::Panicked(_) | Output::Exited { .. } | Output::Killed { .. }));
-        let end = machine.base.outputs.pop_if(|_| has_ended);
+        let end = self.machine.base.outputs.pop_if(|_| has_ended);
+        self.end_uses();
+        let machine = &mut self.machine;
         machine.files.describe_all(&mut machine.base);
-        ended_uses.into_iter().for_each(|(file, used)| machine.files.end_use(file, used, &mut machine.base));
         machine.files.replicas.has_changed = false;
         match end {
             Some(end) => machine.base.outputs.push(end),

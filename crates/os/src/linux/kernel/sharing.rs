@@ -1,4 +1,4 @@
-//! The end of the [uses](Use) of shared files. Other nodes run only during a pause, so it is enough to look there.
+//! The end of the [uses](Use) of shared files. It is enough to look at a pause, when other nodes run, and before a new use.
 
 use super::Kernel;
 use super::mm::{Backing, Region};
@@ -7,9 +7,17 @@ use crate::disk::FileId;
 use crate::shared::Use;
 
 impl Kernel {
-    pub(super) fn ended_uses(&self) -> Vec<(FileId, Use)> {
+    /// Begins a lock or a map. An earlier one of this step may have gone through another mount of the same volume.
+    pub fn begin_use(&mut self, file: FileId, used: Use) {
+        self.end_uses();
+        self.machine.files.begin_use(file, used, &mut self.machine.base);
+    }
+
+    pub(super) fn end_uses(&mut self) {
         let ended = self.machine.files.replicas.uses().filter(|(file, used, inode)| !self.lasts(*file, *used, *inode));
-        ended.map(|(file, used, _)| (file, used)).collect()
+        for (file, used, _) in Vec::from_iter(ended) {
+            self.machine.files.end_use(file, used, &mut self.machine.base);
+        }
     }
 
     fn lasts(&self, file: FileId, used: Use, number: u64) -> bool {
