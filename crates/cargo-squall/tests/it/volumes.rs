@@ -152,6 +152,21 @@ volumes: { v: , memory: { driver_opts: { type: tmpfs } } }"#,
 }
 
 #[test]
+fn reader_that_takes_the_disk_faults_from_a_volume_gets_a_warning() {
+    let folder = project(
+        r#"
+services:
+  db: { image: db, volumes: [v:/data], command: [sleep 99] }
+  backup: { image: db, volumes: ["v:/v:$MODE"], command: [sleep 99] }
+volumes: { v: }"#,
+    );
+    for (mode, warns) in [("ro", true), ("rw", false)] {
+        let ended = folder.run(&format!("MODE={mode} {SQUALL} run c.yaml"));
+        assert_eq!(ended.shows(0, "").text.contains("another service reads \"/data\" of db, so no crash"), warns);
+    }
+}
+
+#[test]
 fn watcher_wakes_for_the_write_of_another_service_and_for_its_kill() {
     let folder = project(
         r#"

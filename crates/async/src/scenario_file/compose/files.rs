@@ -60,6 +60,7 @@ pub(super) fn of(project: &Project, inputs: &mut Inputs) -> Result<Vec<FileSyste
     }
     let archives = fs::canonicalize(&inputs.origin).unwrap_or_default().join("images");
     let (origins, sharing) = (origins(project, &bases), Sharing::of(project));
+    sharing.warnings(project).for_each(|warning| inputs.warn(warning));
     let contents = Contents { project, bases: &bases, origins, sharing, archives };
     let assemble = |(name, service): (&String, &Definition)| {
         let (key, base) = (format!("mounts of {name}"), &bases[name]);

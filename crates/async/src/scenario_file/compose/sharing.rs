@@ -26,6 +26,20 @@ impl<'a> Sharing<'a> {
         Sharing(roots)
     }
 
+    /// Returns a warning for each volume that only its readers make shared. A backup service would otherwise end the test of a
+    /// database's syncs, and nobody would notice.
+    pub(super) fn warnings(&self, project: &Project) -> impl Iterator<Item = String> {
+        self.0.iter().filter_map(|root| {
+            let is_within = |mount: &&Mount| mount.source.shared_path().is_some_and(|it| Path::new(it).starts_with(root));
+            let writable = project.services.iter().filter_map(|(name, service)| {
+                let mount = service.mounts.iter().filter(is_within).find(|mount| !mount.is_read_only)?;
+                Some((name, service.replicas, &mount.target))
+            });
+            let [(name, 1, target)] = writable.collect::<Vec<_>>()[..] else { return None };
+            Some(format!("another service reads {target:?} of {name}, so no crash loses a write there, and no disk fault strikes it"))
+        })
+    }
+
     /// Returns the place of a source in its volume, if that is shared.
     pub(super) fn place(&self, source: &Source) -> Option<os::shared::Source> {
         let path = source.shared_path()?;
