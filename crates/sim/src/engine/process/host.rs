@@ -44,6 +44,8 @@ pub(crate) struct HostState {
     pub(crate) is_suspended: bool,
     /// The value of [`Io::set_has_children`](crate::Io::set_has_children).
     pub(crate) has_children: bool,
+    /// Whether a step has changed a shared file. Otherwise nobody needs to search its effects for such a change.
+    pub(crate) has_published: bool,
     /// The value of [`Io::set_spared`](crate::Io::set_spared).
     pub(crate) is_spared: bool,
     /// The values of [`set_grace`](crate::internal::set_grace) and [`delay_restart`](crate::internal::delay_restart).

@@ -24,11 +24,13 @@ pub struct SharedFile {
 /// Tells that other processes can already see a change of this call. So no fault strikes between the actions before it. A plan item
 /// that waits for this moment strikes behind it.
 pub fn publish<P: Protocol>(moment: Option<Moment>, io: &mut Io<'_, P>) {
+    io.host.has_published = true;
     io.effects.list.push(Effect::Rare(Box::new(Rare::Published(moment))));
 }
 
 /// Makes the deadline of another process due after a time. Like [`publish`], it keeps faults from the actions before it.
 pub fn wake<P: Protocol>(other: NodeId, after_ns: u64, io: &mut Io<'_, P>) {
+    io.host.has_published = true;
     io.effects.list.push(Effect::Rare(Box::new(Rare::Wake(other, after_ns))));
 }
 

@@ -414,6 +414,7 @@ impl Host {
                 is_machine: false,
                 is_suspended: false,
                 has_children: false,
+                has_published: false,
                 is_spared: false,
                 grace_ns: None,
                 restart_delay_ns: None,

@@ -204,7 +204,8 @@ impl<S: Types> World<S> {
         // The items that a disk request has made due.
         let mut aimed = Vec::new();
         let mut states_facts = true;
-        let published = list.iter().rposition(Effect::is_published);
+        let has_published = self.state.hosts[slot].state.has_published;
+        let published = if has_published { list.iter().rposition(Effect::is_published) } else { None };
         for (index, effect) in list.drain(..).enumerate() {
             let (request, may_strike) = (request_of(&effect), Some(index) > published);
             if effect.leaves() && !may_strike {
