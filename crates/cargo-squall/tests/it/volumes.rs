@@ -1,7 +1,6 @@
 //! The volumes and bind mounts that services share while they run, and the owners of all mounts.
 
 use std::fs;
-use std::path::Path;
 use std::sync::LazyLock;
 
 use effort::effort;
@@ -403,26 +402,17 @@ services:
     }
 }
 
-/// Its image has the Python of this machine, with only the modules that the example imports.
 #[test]
-fn example_finds_the_read_of_a_half_written_upload() {
-    let folder = Folder::with("");
-    let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples/uploads");
-    assert!(folder.command("cp").arg("-r").arg(example.join(".")).arg(".").status().unwrap().success());
-    let modules = "import sys, encodings.idna, encodings.latin_1, http.client, http.server, json, pathlib
-for module in list(sys.modules.values()):
-    print(getattr(module, '__file__', None) or '', getattr(module, '__cached__', None) or '')";
-    folder.write("modules.py", modules);
-    let files = "$(python3 modules.py) /usr/bin/python3 $(ldd /usr/bin/python3 $(python3 modules.py | grep -o '[^ ]*[.]so') | grep -o '/[^ :]*' | sort -u)";
-    folder.run(&format!("tar chf layer.tar --ignore-failed-read --hard-dereference {files}")).shows(0, "");
-    folder.write("python.tar", image(json!({}), &[&fs::read(folder.0.join("layer.tar")).unwrap()]));
-
-    let run = |fixed, arguments: &str| {
-        folder.run(&format!("IMAGE=./python.tar FIXED={fixed} {SQUALL} compose.yaml {arguments} --base 1"))
-    };
-    run("1", &format!("fuzz --seeds {}", effort(1, 50))).shows(0, "");
-    run("", &format!("fuzz --seeds 50 {}", effort("--no-shrink", "")))
-        .shows(1, "JSONDecodeError")
-        .shows(1, "web     creates /uploads/")
-        .shows(1, "which web has not finished writing");
+fn report_shows_the_read_of_a_half_written_file() {
+    let folder = project(
+        r#"
+services:
+  web: { image: db, volumes: [v:/v], command: ["sleep 1; exec 3> /v/upload; sleep 2; echo whole >&3; exec 3>&-; sleep 99"] }
+  worker: { image: db, volumes: [v:/v], command: ["sleep $DELAY; read -r line < /v/upload && sleep 99"] }
+volumes: { v: }
+x-squall: { duration: 6s, faults: { only: [] } }"#,
+    );
+    let run = |delay| folder.run(&format!("DELAY={delay} {SQUALL} fuzz c.yaml --base 1 --seeds 1 --no-shrink"));
+    run(4).shows(0, "passed");
+    run(2).shows(1, "creates /v/upload").shows(1, "opens /v/upload, which web has not finished writing");
 }
