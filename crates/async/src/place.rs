@@ -16,7 +16,7 @@ use crate::record;
 /// The time until the heal, for a node that boots during the warm-up.
 pub(crate) const UNKNOWN: Duration = Duration::MAX;
 
-/// The time between two looks of such a node.
+/// The interval at which such a node polls for the heal.
 const HEAL_POLL: Duration = Duration::from_millis(100);
 
 /// What a program knows about the cluster, and about its own place in it.

@@ -47,7 +47,7 @@ pub(crate) struct Setups {
     pub(crate) versions: Vec<Vec<String>>,
     pub(crate) of_other_nodes: Option<SetupOf>,
     pub(crate) of_clients: Option<SetupOf>,
-    /// It decides which of the others apply.
+    /// If there are supervisors, they choose the set-up of each boot.
     pub(crate) supervised: Option<Supervised>,
 }
 

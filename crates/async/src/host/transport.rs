@@ -74,7 +74,7 @@ impl Transport {
         pause_begins_or_ends || self.wakes_at.is_some_and(|time| time <= io.now())
     }
 
-    /// `news` are those of its shared volumes.
+    /// `news` has what other nodes have done to its shared volumes since its last step.
     pub(super) fn step(
         &mut self,
         news: Option<Input>,

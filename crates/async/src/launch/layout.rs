@@ -40,7 +40,7 @@ pub(crate) struct Names {
     /// Those in its `/etc/hosts`. The first name of a node is its own.
     pub(crate) local: Vec<(String, Ipv4Addr)>,
     pub(crate) zone: Zone,
-    /// Those in this file if the case has no DNS.
+    /// Those in its `/etc/hosts` if the case has no DNS.
     pub(crate) listed: Vec<(String, Ipv4Addr)>,
 }
 

@@ -12,7 +12,7 @@ use super::Member;
 use crate::record::{ProgramFact, Recorded};
 use crate::vocabulary::Vocabulary;
 
-/// The files that were written and not closed since, by the number of their inode. The end of a program closes none here.
+/// The files that were written and not closed since, by the number of their inode. A file stays here if its writer is killed.
 #[derive(Clone, Default)]
 pub(super) struct Writers(BTreeMap<u64, Unfinished>);
 

@@ -60,11 +60,11 @@ struct Member {
     watched: BTreeMap<VolumeId, u32>,
     /// What it gets with its next step.
     inbox: Vec<Arc<Report>>,
-    /// Whether a watch may wait for that.
+    /// Whether the inbox may wake an inotify watch, so that the node needs a step.
     is_due: bool,
 }
 
-/// The part of one boot in the shared volumes. It ends with the program.
+/// The handle by which one boot of a node uses the shared volumes, until its program ends.
 pub(super) struct Share {
     own: NodeId,
     volumes: Arc<Mutex<Volumes>>,

@@ -26,8 +26,8 @@ impl<'a> Sharing<'a> {
         Sharing(roots)
     }
 
-    /// Returns a warning for each volume that only its readers make shared. A backup service would otherwise end the test of a
-    /// database's syncs, and nobody would notice.
+    /// Returns a warning for each volume that only its readers make shared. A shared volume loses no write, so a backup
+    /// service would silently hide a missing sync in its database.
     pub(super) fn warnings(&self, project: &Project) -> impl Iterator<Item = String> {
         self.0.iter().filter_map(|root| {
             let is_within = |mount: &&Mount| mount.source.shared_path().is_some_and(|it| Path::new(it).starts_with(root));

@@ -267,10 +267,7 @@ pub fn take(
     });
     // After `SIGSTOP` and `SIGCONT`, only `io_pgetevents` goes on.
     let breaks = if mask.is_some() { Breaks::ForHandlers } else { Breaks::ForStops };
-    let (signals, len) = match mask.filter(|mask| !mask.is_null()) {
-        Some(mask) => (mask.follow()?, mask.at(8).read()?),
-        None => (Pointer::NULL, 0),
-    };
+    let (signals, len) = waiting::follow_mask(mask)?;
     masked(signals, len, || {
         let (context, [least, most]) = (with(|kernel| kernel.find_context(address))?, counts.map(Argument::number));
         if least > most || isize::try_from(most).is_err() {

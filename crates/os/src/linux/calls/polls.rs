@@ -128,10 +128,7 @@ pub fn poll_masked(
 
 /// Carries out `select`, or `pselect6` with the address of its mask and length.
 pub fn select(end: c_int, sets: [Pointer; 3], timeout: Pointer, mask: Option<Pointer>) -> Result<usize, Error> {
-    let (signals, len) = match mask.filter(|mask| !mask.is_null()) {
-        Some(mask) => (mask.follow()?, mask.at(8).read()?),
-        None => (Pointer::NULL, 0),
-    };
+    let (signals, len) = waiting::follow_mask(mask)?;
     let unit_ns = if mask.is_some() { 1 } else { 1_000 };
     timed(timeout, unit_ns, |timeout_ns| masked(signals, len, || select_from(end, sets, timeout_ns)))
 }

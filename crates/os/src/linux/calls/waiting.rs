@@ -117,6 +117,14 @@ pub fn read_mask(mask: Pointer, len: usize) -> Result<u64, Error> {
     if len == size_of::<u64>() { mask.read() } else { Err(EINVAL) }
 }
 
+/// Reads the address and the length of a mask. `pselect6` and `io_pgetevents` pass both behind one pointer.
+pub fn follow_mask(pair: Option<Pointer>) -> Result<(Pointer, usize), Error> {
+    match pair.filter(|pair| !pair.is_null()) {
+        Some(pair) => Ok((pair.follow()?, pair.at(8).read()?)),
+        None => Ok((Pointer::NULL, 0)),
+    }
+}
+
 /// Runs a call with another mask, if there is one. The handlers that have interrupted it still run under this mask.
 pub fn masked<T>(mask: Pointer, len: usize, call: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
     if mask.is_null() {

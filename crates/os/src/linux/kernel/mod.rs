@@ -107,7 +107,7 @@ pub struct Kernel {
     pub segments: Segments,
     pub semaphores: Semaphores,
     pub aio: Aio,
-    /// The number of places that the queues of all futexes have given.
+    /// Counts the waits for all futexes, so that each queue keeps the order of arrival.
     futex_arrivals: u64,
     pub quotas: Quotas,
     /// The signal by which the first process was asked to stop.

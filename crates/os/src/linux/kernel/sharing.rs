@@ -1,4 +1,5 @@
-//! The end of the [uses](Use) of shared files. It is enough to look at a pause, when other nodes run, and before a new use.
+//! Finds the [uses](Use) of shared files that have ended. The kernel checks before each handover and each new use: only then can
+//! another mount meet one.
 
 use super::Kernel;
 use super::mm::{Backing, Region};

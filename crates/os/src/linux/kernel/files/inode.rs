@@ -17,7 +17,7 @@ use crate::shared::VolumeId;
 pub struct Mounted {
     pub number: u8,
     pub is_read_only: bool,
-    /// Whether it is any other one than the root.
+    /// Whether it is on the second device, as each mount but the root is.
     pub is_apart: bool,
     /// The shared volume of which it is a replica.
     pub volume: Option<VolumeId>,

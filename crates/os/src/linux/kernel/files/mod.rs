@@ -131,7 +131,7 @@ pub struct Files {
     junctions: Vec<(Entry, FileId)>,
     /// The paths at which the second device begins, each with whether it is read-only.
     pub points: Vec<(String, bool)>,
-    /// Those of them that are no mounts.
+    /// The `folders` of a scenario. They are on the second device, but are not mounts.
     data_folders: Vec<FileId>,
     /// The user with which the node has started.
     pub first_user: Owner,

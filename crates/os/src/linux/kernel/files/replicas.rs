@@ -47,7 +47,7 @@ impl Replicas {
         *last
     }
 
-    /// Each use with its file, and the number of that.
+    /// Each use, with its file and the inode number of that file.
     pub fn uses(&self) -> impl Iterator<Item = (FileId, Use, u64)> {
         self.uses.iter().map(|((file, used), end)| (*file, *used, end.inode))
     }

@@ -128,7 +128,7 @@ impl Machine {
         }
     }
 
-    /// Returns whether the instance can claim the events. With another queued interest, its thread is about to wake for that.
+    /// Returns whether the interest is exclusive and its instance had no events. Otherwise its thread is about to wake for an earlier one.
     fn enqueue(&mut self, id: Id, key: Key, events: u32) -> bool {
         let epoll = self.epoll(id).expect("only an instance has interests");
         let Some(interest) = epoll.interests.get_mut(&key).filter(|it| it.event.0 & events & !MODES != 0) else {

@@ -114,7 +114,7 @@ pub struct Futex {
     pub key: FutexKey,
     /// Those of `FUTEX_WAIT_BITSET`.
     pub bits: u32,
-    /// Each later place in any queue has a higher one.
+    /// A sequence number: a later waiter has a higher one.
     pub arrival: u64,
 }
 
