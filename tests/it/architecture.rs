@@ -69,10 +69,28 @@ const RULES: [Rule; 23] = [
             "twox-hash",
         ]),
     },
+    // Built-in clients are ordinary programs. They know no engine, and no library that could repeat a request.
+    Rule {
+        name: "clients",
+        inside: &[],
+        outside: Only(&[
+            "base64",
+            "bytes",
+            "fallible-iterator",
+            "getrandom",
+            "httparse",
+            "memchr",
+            "percent-encoding",
+            "postgres-protocol",
+            "serde",
+            "serde_json",
+            "thiserror",
+        ]),
+    },
     // Only this crate and the tests of users know a runtime.
     Rule {
         name: "async",
-        inside: &["binary", "campaign", "hosting", "oracle", "os", "sim"],
+        inside: &["binary", "campaign", "clients", "hosting", "oracle", "os", "sim"],
         outside: Only(&[
             "flate2",
             "humantime",

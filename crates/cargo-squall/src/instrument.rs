@@ -24,11 +24,12 @@ pub const VARIABLES: [&str; 3] = [RUNTIME, "RUSTC_WRAPPER", "CARGO_BUILD_BUILD_D
 const SOURCE: &str = include_str!("../runtime/runtime.rs");
 
 /// The packages without probes.
-pub const HARNESS: [&str; 9] = [
+pub const HARNESS: [&str; 10] = [
     "squall",
     "squall-async",
     "squall-binary",
     "squall-campaign",
+    "squall-clients",
     "squall-history",
     "squall-hosting",
     "squall-oracle",

@@ -503,6 +503,8 @@ impl Mains {
             };
             let main = main.expect("two different scenarios of one test need different names");
             let replaced = launch.executable.take().map(|path| Main::Executable(path.into()));
+            #[cfg(feature = "toml")]
+            let client = launch.client.take();
             match launch.carry_out() {
                 Ok(()) => {}
                 // Only a supervised process replaces its program.
@@ -510,6 +512,12 @@ impl Mains {
                     os::cannot_start(Subject::Folder, error.to_string(), "choose a folder that its user may enter")
                 }
                 Err(error) => return error.to_string(),
+            }
+            #[cfg(feature = "toml")]
+            if let Some(client) = client {
+                os::exit(
+                    failure_of(client.run()).unwrap_or(Exit { reason: "has prepared the service".into(), code: 0 }),
+                );
             }
             os::exit(match replaced.as_ref().unwrap_or(main) {
                 Main::Linked(function) => function(place.expect("a process without a place is idle")),

@@ -50,6 +50,9 @@ pub struct Setup {
     files: Vec<(PathBuf, Option<Vec<u8>>)>,
     /// What the process runs in place of its program.
     pub(crate) executable: Option<PathBuf>,
+    /// Or else this.
+    #[cfg(feature = "toml")]
+    pub(crate) client: Option<clients::internal::Job>,
     pub(crate) container: Container,
     pub(crate) keys: Keys,
     /// The absolute paths of [`os::message::Boot::data_folders`].
@@ -183,7 +186,7 @@ impl Setup {
         host: &str,
         is_executable: bool,
     ) -> Result<(Launch, Files, Container), SetupError> {
-        let Setup { arguments, variables, current_dir, files, executable, container, keys: _, data_folders: _ } = self;
+        let Setup { arguments, variables, current_dir, files, executable, container, .. } = self;
         container.check().map_err(SetupError::Container)?;
         if arguments.len() > os::ARGUMENTS_MAX {
             return Err(SetupError::TooManyArguments(arguments.len()));
@@ -205,6 +208,8 @@ impl Setup {
             variables: variables.map(|pair| variable(&pair)).collect::<Result<_, _>>()?,
             current_dir: current_dir.map(|path| working_folder(&path)).transpose()?,
             executable: executable.map(PathBuf::into_os_string),
+            #[cfg(feature = "toml")]
+            client: self.client,
         };
         let files = named(files, launch.current_dir.as_deref())?;
         Ok((launch, files, container))
@@ -262,6 +267,8 @@ pub(crate) struct Launch {
     variables: Vec<CString>,
     current_dir: Option<String>,
     pub(crate) executable: Option<OsString>,
+    #[cfg(feature = "toml")]
+    pub(crate) client: Option<clients::internal::Job>,
 }
 
 impl Launch {

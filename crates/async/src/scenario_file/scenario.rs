@@ -40,7 +40,7 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
     let spared = spared.flat_map(|(group, _)| layout.members(group)).collect();
     let recovered = Recovered::new(
         description.nodes.len(),
-        description.setup.is_some(),
+        description.setup.is_some() || description.built_in().is_some(),
         description.turn_rules,
         properties::ledger(&description),
         operator.clone(),

@@ -3,29 +3,35 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use clients::internal::Url;
 use oracle::isolation::Level;
 use oracle::messages::Delivery;
 use sim::HeavyLoad;
 
+use super::built_in;
 use super::limits::{LimitKeys, Size};
 use super::machine::{Machine, MachineKeys, Scope};
 use super::table::{Kind, Located, Table, tables, values};
 use super::tree::Node;
 use super::values::{Between, Count, Line, OneOf, Within, words};
+use crate::launch::layout::Layout;
 use crate::scenario_file::mistake::{Mistake, Position};
 use crate::scenario_file::model::COUNT_MAX;
-use crate::scenario_file::model::clients::{Clients, Model, OPERATIONS_MAX, VALUE_BYTES_MAX, Workload};
+use crate::scenario_file::model::clients::{ClientProgram, Clients, Model, OPERATIONS_MAX, VALUE_BYTES_MAX, Workload};
 
 tables! {
     struct ClientKeys {
         /// The number of clients.
         count: Between<Count> = 1,
-        /// A client that carries out the operations of a `model`.
+        /// The service for a [built-in client](built-in-clients.md), such as `"redis://db"`, `"postgres://app:secret@db/shop"` or
+        /// `"http://web:8080"`.
+        url: Option<Url>,
+        /// Or else a client of your own that carries out the operations of a `model`.
         command: Option<Line>,
         // It has a key of its own: a client that has only lost its `model` would read no operation, exit, and pass.
         /// Or else a client that [runs freely](scenario-files.md#scripts).
         script: Option<Line>,
-        /// The [operations](scenario-files.md#clients-with-a-model) that the harness draws.
+        /// The [operations](scenario-files.md#clients-with-a-model) that the harness draws. With a `url`, the default is `"register"`.
         model: Option<OneOf<Model>>,
         /// The promise for transactions. The models `list-append` and `registers` need it.
         isolation: Option<OneOf<Level>>,
@@ -73,15 +79,19 @@ words! {
 }
 
 impl ClientKeys {
+    pub(super) fn model(&self) -> Option<Model> {
+        self.model.or(self.url.is_given.then_some(Model::Register))
+    }
+
     /// A `duration` limits the cost of a seed. An explicit `interval` of a model may be a rate limit, which heavy seeds would break.
     /// A script has an `interval` only so that it can follow its seed.
     pub(super) fn suit_heavy_seeds(&self, has_duration: bool) -> bool {
-        self.heavy.is_given || (!has_duration && self.model.is_given != self.interval.is_given)
+        self.heavy.is_given || (!has_duration && self.model().is_some() != self.interval.is_given)
     }
 
     pub(super) fn interval_ms(&self) -> Option<RangeInclusive<u64>> {
         let ms = |time: &Duration| time.as_millis() as u64;
-        (self.model.is_given || self.interval.is_given).then(|| ms(self.interval.start())..=ms(self.interval.end()))
+        (self.model().is_some() || self.interval.is_given).then(|| ms(self.interval.start())..=ms(self.interval.end()))
     }
 
     /// `at` is the table.
@@ -90,28 +100,34 @@ impl ClientKeys {
         at: &Position,
         keys: &MachineKeys,
         machine: &Machine,
+        layout: &Layout,
+        keeps_accounts: bool,
         scope: &mut Scope<'_>,
     ) -> Result<Clients, Mistake> {
-        let line = match (self.command.is_given, self.model.is_given, self.script.is_given) {
-            (true, true, false) => &self.command,
-            (false, false, true) => &self.script,
-            _ => return Err(at.expected("a `command` with a `model`, or else a `script`")),
+        let line = match (self.url.is_given, self.command.is_given, self.model.is_given, self.script.is_given) {
+            (true, false, _, false) | (false, true, true, false) => &self.command,
+            (false, false, false, true) => &self.script,
+            _ => return Err(at.expected("a `url`, a `command` with a `model`, or else a `script`")),
         };
         let mut texts = line.iter().flatten().chain(keys.env.values()).chain(keys.files.values());
-        let takes_interval = self.model.is_given || texts.any(|text| text.has_interval());
+        let takes_interval = self.model().is_some() || texts.any(|text| text.has_interval());
         self.interval.only_if(takes_interval, "a `model` beside it, or a script that takes {interval_ms}")?;
-        Ok(Clients {
-            workload: self.workload()?,
-            interval_ms: self.interval_ms(),
-            heavy: self.heavy.load(*self.count.end())?,
-            are_paused: *self.pause,
-            command: scope.main(machine, keys.entrypoint.as_deref(), line.as_deref(), &line.at)?,
-        })
+        let (mut workload, heavy) = (self.workload()?, self.heavy.load(*self.count.end())?);
+        let program = match (&*self.url, &mut workload) {
+            (Some(url), Some(workload)) => {
+                keys.entrypoint.only_if(false, "a `command` or a `script` beside it")?;
+                ClientProgram::BuiltIn(built_in::resolve(self, url, workload, layout, keeps_accounts)?)
+            }
+            _ => ClientProgram::Command(
+                scope.main(machine, keys.entrypoint.as_deref(), line.as_deref(), &line.at)?.into(),
+            ),
+        };
+        Ok(Clients { program, workload, interval_ms: self.interval_ms(), heavy, are_paused: *self.pause })
     }
 
     fn workload(&self) -> Result<Option<Workload>, Mistake> {
-        let ClientKeys { model, isolation, delivery, ordered, skip, timeout, .. } = self;
-        let has_messages = **model == Some(Model::Messages);
+        let (ClientKeys { isolation, delivery, ordered, skip, timeout, .. }, model) = (self, self.model());
+        let has_messages = model == Some(Model::Messages);
         delivery
             .at
             .require(delivery.is_given == has_messages, "`delivery` with the model messages, and with no other")?;
@@ -120,9 +136,9 @@ impl ClientKeys {
             isolation.is_given == model.is_some_and(Model::has_transactions),
             "`isolation` with the models list-append and registers, and with no other",
         )?;
-        timeout.only_if(model.is_given, "a `model` beside it")?;
-        skip.at.require(model.is_given || skip.is_empty(), "a `model` beside it")?;
-        let Some(model) = **model else { return Ok(None) };
+        timeout.only_if(model.is_some(), "a `model` beside it")?;
+        skip.at.require(model.is_some() || skip.is_empty(), "a `model` beside it")?;
+        let Some(model) = model else { return Ok(None) };
         let optional = model.optional_verbs();
         if let Some(verb) = skip.iter().find(|verb| !optional.contains(&verb.as_str())) {
             return Err(verb.at.unexpected(&verb.value, format_args!("some of {optional:?}")));

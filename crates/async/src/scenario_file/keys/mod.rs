@@ -6,6 +6,7 @@
 //! |---|---|
 //! | here | the top level |
 //! | `server`, `clients`, `faults`, `known`, `operator`, `limits` | the other tables |
+//! | `built_in` | the clients behind `clients.url` |
 //! | `machine`, `image` | how words become a command |
 //! | `order` | the start order |
 //! | `table`, `values` | the declaration of a table, and the kinds of value |
@@ -13,6 +14,7 @@
 //! | `tree` | the values of a file, with their positions |
 //! | `shape` | what the manual and the schema say about a table |
 
+mod built_in;
 mod clients;
 pub(super) mod faults;
 pub(super) mod image;
@@ -177,6 +179,7 @@ impl TopKeys {
         // This leaves room for two timeouts, such as those of a split vote.
         let recovery = RECOVER_WITHIN + 2 * self.longest_timeout.unwrap_or_default() + cluster.start_time;
         let follows_images = !faults.styles.is_classic();
+        let keeps_accounts = !self.setup.is_given && cluster.groups.iter().all(|it| it.machine.image.is_none());
         let description = Description {
             date_s: *self.date,
             duration: self.duration.value.clone(),
@@ -190,7 +193,9 @@ impl TopKeys {
             known: self.known.iter().map(|(name, keys)| known::resolve(name, keys)).collect::<Result<_, _>>()?,
             faults,
             client_machines: self.client_machines(),
-            clients: clients.map(|(it, keys)| it.resolve(&self.clients.at, keys, &machine, scope)).transpose()?,
+            clients: clients
+                .map(|(it, keys)| it.resolve(&self.clients.at, keys, &machine, &cluster.layout, keeps_accounts, scope))
+                .transpose()?,
             setup: self.setup.as_ref().map(|it| Ok((scope.exec(&machine, &it.command)?, *it.timeout))).transpose()?,
             check: self.check.as_ref().map(|it| scope.exec(&machine, &it.command)).transpose()?,
             actions: operator::actions(&self.actions, &cluster, clients.and(Some(&machine)), scope)?,
@@ -226,7 +231,7 @@ impl TopKeys {
     }
 
     fn check_load(&self) -> Result<(), Mistake> {
-        let Some((clients, _)) = self.clients.as_ref().filter(|(it, _)| it.model.is_given) else { return Ok(()) };
+        let Some((clients, _)) = self.clients.as_ref().filter(|(it, _)| it.model().is_some()) else { return Ok(()) };
         let operations = self.duration.end().as_millis() / clients.interval.start().as_millis();
         if operations > OPERATIONS_MAX.into() {
             let at = if clients.interval.is_given { &clients.interval.at } else { &self.duration.at };

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use clients::internal::Url;
 use regex_lite::Regex;
 use serde_json::json;
 
@@ -15,6 +16,12 @@ use crate::scenario_file::model::template::Template;
 
 /// The manual refers to another page for a longer list of words.
 const WORDS_MAX: usize = 12;
+
+impl Described for Url {
+    fn shape() -> Shape {
+        Shape::new("URL", json!({"type": "string"}))
+    }
+}
 
 impl<K: Described> Described for Lenient<K> {
     fn shape() -> Shape {

@@ -3,9 +3,10 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use clients::internal::{self as built_in, Protocol};
 use oracle::isolation::Level;
 use oracle::messages::Delivery;
-use sim::HeavyLoad;
+use sim::{HeavyLoad, NodeId};
 
 use super::command::Command;
 
@@ -16,7 +17,7 @@ pub(crate) const OPERATIONS_MAX: u32 = 100_000;
 pub(crate) const VALUE_BYTES_MAX: u64 = 256 << 10;
 
 pub(crate) struct Clients {
-    pub(crate) command: Command,
+    pub(crate) program: ClientProgram,
     /// None for a script.
     pub(crate) workload: Option<Workload>,
     /// The time between two operations. A script has it only if the file lets the seeds draw it.
@@ -24,6 +25,22 @@ pub(crate) struct Clients {
     pub(crate) heavy: HeavyLoad,
     /// Whether long faults also pause them.
     pub(crate) are_paused: bool,
+}
+
+pub(crate) enum ClientProgram {
+    Command(Box<Command>),
+    BuiltIn(BuiltIn),
+}
+
+pub(crate) struct BuiltIn {
+    /// The position of the URL, for a mistake that only a run shows.
+    pub(crate) key: String,
+    pub(crate) protocol: Protocol,
+    pub(crate) model: built_in::Model,
+    /// Each node that a seed can have, with its port.
+    pub(crate) servers: Vec<(NodeId, u16)>,
+    /// Whether the users of the service are safe from the faults of a cold start. Those of a `setup` or an entrypoint are not.
+    pub(crate) keeps_accounts: bool,
 }
 
 #[derive(Clone)]

@@ -22,7 +22,7 @@ use std::time::Duration;
 
 use sim::{CrashModel, NodeId, PlanStyle, Plans, Site, TestCommand};
 
-use self::clients::{Clients, Workload};
+use self::clients::{BuiltIn, ClientProgram, Clients, Workload};
 use self::command::Command;
 use self::nodes::Nodes;
 use self::patterns::Goals;
@@ -111,6 +111,10 @@ pub(crate) struct TurnRules {
 impl Description {
     pub(crate) fn workload(&self) -> Option<&Workload> {
         self.clients.as_ref()?.workload.as_ref()
+    }
+
+    pub(crate) fn built_in(&self) -> Option<&BuiltIn> {
+        if let ClientProgram::BuiltIn(client) = &self.clients.as_ref()?.program { Some(client) } else { None }
     }
 
     /// Returns the nodes of the groups with these names.

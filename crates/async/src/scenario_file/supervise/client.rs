@@ -5,9 +5,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use clients::internal::Task as ClientTask;
 use os::message::{Exit, JobId, JobOutput, Stream};
 use sim::{Io, Task, Time};
 
+use super::built_in::{self, Preparation};
 use super::dialogue::Dialogue;
 use super::operator::Tasks;
 use super::progress::{self, Stage, of_client};
@@ -19,6 +21,7 @@ use crate::host::supervisor::{Order, Supervisor};
 use crate::launch::setup::Setup;
 use crate::place::ProgramContext;
 use crate::scenario_file::model::Description;
+use crate::scenario_file::model::clients::ClientProgram;
 use crate::scenario_file::model::command::Command;
 use crate::scenario_file::workload::SCRIPT_STARTED;
 use crate::supervision::known;
@@ -35,9 +38,12 @@ pub(crate) fn commands(description: &Description) -> impl Iterator<Item = &Comma
 fn command_of(stage: Stage, description: &Description) -> Option<&Command> {
     match stage {
         Stage::SettingUp => description.setup.as_ref().map(|(command, _)| command),
-        Stage::Working => description.clients.as_ref().map(|clients| &clients.command),
+        Stage::Working => match &description.clients.as_ref()?.program {
+            ClientProgram::Command(command) => Some(command),
+            ClientProgram::BuiltIn(_) => None,
+        },
         Stage::Checking => description.check.as_ref(),
-        Stage::Waiting | Stage::Resting | Stage::Done => None,
+        Stage::Waiting | Stage::Preparing | Stage::Resting | Stage::Done => None,
     }
 }
 
@@ -55,12 +61,19 @@ pub(crate) fn boot(
     // Only the first boot installs files.
     let setup = commands(description).fold(Setup::new(), |setup, command| command.install(setup, &whole));
     let own = if stage == Stage::Working { whole } else { view::of_operator(place, io) };
-    let setup =
+    let mut setup =
         command_of(stage, description).into_iter().fold(setup, |setup, command| command.launch(setup, &own, io));
+    setup.client = match stage {
+        Stage::Preparing => built_in::job(description, ClientTask::Prepare, io),
+        Stage::Working => built_in::job(description, ClientTask::Work, io),
+        _ => None,
+    };
+    let dialogue = |workload| Dialogue::new(workload, description.built_in().is_some());
     let client = Client {
         description: Arc::clone(description),
         stage,
-        dialogue: description.workload().filter(|_| stage == Stage::Working).cloned().map(Dialogue::new),
+        dialogue: description.workload().filter(|_| stage == Stage::Working).cloned().map(dialogue),
+        preparation: Preparation::default(),
         tasks: Tasks::new(description, place),
         has_begun: false,
         last_line: None,
@@ -74,6 +87,7 @@ struct Client {
     description: Arc<Description>,
     stage: Stage,
     dialogue: Option<Dialogue>,
+    preparation: Preparation,
     tasks: Tasks,
     has_begun: bool,
     last_line: Option<String>,
@@ -120,7 +134,10 @@ impl Client {
 
     fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
         match progress::with(io, |progress| (progress.startup.has_started(), progress.is_set_up)) {
-            (true, false) if io.id() == io.clients()[0] => self.start(Stage::SettingUp, "set-up", io),
+            (true, false) if io.id() == io.clients()[0] => {
+                let stage = if self.description.setup.is_some() { Stage::SettingUp } else { Stage::Preparing };
+                self.start(stage, "set-up", io)
+            }
             (true, true) if self.description.clients.is_some() => self.start(Stage::Working, "client", io),
             (true, true) => {
                 self.enter(self.after_work(), io);
@@ -171,6 +188,9 @@ impl Supervisor for Client {
 
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         self.description.goals.hear(line, io);
+        if let Some(client) = self.description.built_in().filter(|_| self.stage == Stage::Preparing) {
+            self.preparation.hear(client, line, io);
+        }
         // A client with a model prints the errors of each fault, and these must not excuse a wrong answer.
         if self.dialogue.is_none() {
             known::hear(line, io);
@@ -200,7 +220,8 @@ impl Supervisor for Client {
         let ending = self.describe(exit);
         match (self.stage, exit.code) {
             _ if self.dialogue.is_some() => return Ending::Failed,
-            (Stage::SettingUp, 0) => {
+            (Stage::SettingUp, 0) if self.description.built_in().is_some() => self.enter(Stage::Preparing, io),
+            (Stage::SettingUp | Stage::Preparing, 0) => {
                 progress::with(io, |progress| progress.is_set_up = true);
                 state("set_up", 0, format_args!("has set the service up"), io);
                 self.enter(if self.description.clients.is_some() { Stage::Working } else { Stage::Waiting }, io);
@@ -219,7 +240,7 @@ impl Supervisor for Client {
                 state(label, 0, format_args!("ran the check, which {ending}"), io);
                 self.enter(Stage::Done, io);
             }
-            (Stage::Waiting | Stage::Resting | Stage::Done, _) => return Ending::Failed,
+            (Stage::Waiting | Stage::Preparing | Stage::Resting | Stage::Done, _) => return Ending::Failed,
         }
         Ending::Planned
     }
@@ -247,7 +268,7 @@ impl Supervisor for Client {
                 self.start(Stage::Checking, "check", io)
             }
             Stage::Resting => self.poll(io),
-            Stage::Checking | Stage::Done => None,
+            Stage::Preparing | Stage::Checking | Stage::Done => None,
         }
     }
 

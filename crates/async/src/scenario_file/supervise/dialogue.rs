@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use clients::internal::Failure;
 use sim::{Io, OperationId, Time};
 
 use super::progress::{self, of_client, with_course};
+use super::properties::PROTOCOL;
 use crate::diagnostics::ending::give_up;
 use crate::host::choices::has_verdict_rules;
 use crate::host::supervisor::Order;
@@ -12,6 +14,7 @@ use crate::record::Recorded;
 use crate::scenario_file::model::clients::Workload;
 use crate::scenario_file::workload::agenda::Next;
 use crate::scenario_file::workload::{Request, Rest, final_write, goal_of};
+use crate::supervision::reported::state;
 use crate::supervision::stages::POLL;
 use crate::vocabulary::Vocabulary;
 
@@ -46,14 +49,15 @@ struct Open {
 
 pub(crate) struct Dialogue {
     workload: Workload,
+    is_built_in: bool,
     open: Option<Open>,
     /// The timeout of the open operation, or else the earliest time of the next one.
     pub(crate) deadline: Time,
 }
 
 impl Dialogue {
-    pub(crate) fn new(workload: Workload) -> Dialogue {
-        Dialogue { workload, open: None, deadline: Time::ZERO }
+    pub(crate) fn new(workload: Workload, is_built_in: bool) -> Dialogue {
+        Dialogue { workload, is_built_in, open: None, deadline: Time::ZERO }
     }
 
     /// Whether the client has done its work after the heal.
@@ -95,6 +99,13 @@ impl Dialogue {
             );
         };
         let Some(reply) = request.reply(line) else {
+            if self.is_built_in {
+                // Without a failure, the line has a result outside of the model, such as a negative element.
+                let what = Failure::parse(line).map_or(format!("the result was {shown:?}"), |it| it.text().to_owned());
+                let asked = String::from_iter(request.line.chars().take(SHOWN_CHARACTERS_MAX));
+                state(PROTOCOL.broken, 0, format_args!("asked `{asked}`, and {what}"), io);
+                return self.answer(id, purpose, request.unknown(), &what, io);
+            }
             let Request { line: asked, example, .. } = request;
             let way_out = format!("print a line such as `{example}`, `rejected` or `unknown`, and logs to stderr");
             give_up(&format!("printed {shown:?}, which is no answer to `{asked}`"), &way_out, "");

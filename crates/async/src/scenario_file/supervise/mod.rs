@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `client` | the stages of a client's machine |
 //! | `dialogue` | the operations and answers of one client program |
+//! | `built_in` | the start of a built-in client, and mistakes in its URL |
 //! | `group` | the part of the model that the nodes of a group share |
 //! | `node` | the stages of a node |
 //! | `server` | the watch over a node's server |
@@ -21,6 +22,7 @@
 //! | `changes` | the nodes that leave or have left |
 //! | `view` | the values of placeholders that depend on the run |
 
+mod built_in;
 mod changes;
 pub(super) mod client;
 mod dialogue;

@@ -19,6 +19,7 @@ use crate::vocabulary::Vocabulary;
 
 pub(crate) const OUTPUT: Reported = Reported::new("output", "forbidden_output");
 pub(crate) const CLIENT: Reported = Reported::new("client", "client_failed");
+pub(crate) const PROTOCOL: Reported = Reported::new("protocol", "protocol_broken");
 pub(crate) const COMMAND: Reported = Reported::new("command", "command_failed");
 pub(crate) const CHECK: Reported = Reported { passed: Some(CHECK_PASSED), ..Reported::new("check", "check_failed") };
 
@@ -44,6 +45,7 @@ pub(crate) fn of(description: &Description) -> Properties {
         description.check.as_ref().map(|_| stated(CHECK)),
         init,
         command,
+        description.built_in().map(|_| stated(PROTOCOL)),
     ];
     Properties(all.into_iter().flatten().collect())
 }

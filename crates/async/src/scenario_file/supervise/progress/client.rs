@@ -32,6 +32,8 @@ pub(crate) enum Stage {
     #[default]
     Waiting,
     SettingUp,
+    /// A built-in client creates its tables.
+    Preparing,
     Working,
     /// Until the check can begin.
     Resting,
@@ -49,6 +51,7 @@ impl Machine {
         let setback = self.setback.as_ref().map_or(String::new(), |setback| format!(" (it last {setback})"));
         match self.stage {
             Stage::Waiting | Stage::SettingUp => format!("the set-up on {id}{setback} did not succeed"),
+            Stage::Preparing => format!("{id}{setback} could not use the service of `clients.url`"),
             Stage::Working if self.must_read_back => format!("{id}{setback} could not read its final write back"),
             Stage::Working if self.has_read => format!("the service answered reads, but {id}{setback} could not write"),
             Stage::Working => format!("{id}{setback} got no answers to its final reads"),

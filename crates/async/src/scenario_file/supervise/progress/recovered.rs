@@ -110,7 +110,7 @@ impl Liveness<Vocabulary> for Recovered {
             return progress.never_ready(node);
         }
         // Those that wait or rest depend on the others.
-        let is_busy = |stage| [Stage::SettingUp, Stage::Working, Stage::Checking].contains(&stage);
+        let is_busy = |stage| [Stage::SettingUp, Stage::Preparing, Stage::Working, Stage::Checking].contains(&stage);
         let busy = progress.clients.iter().filter(|(_, it)| is_busy(it.stage));
         let busy = busy.min_by_key(|(_, it)| it.stage == Stage::Working && it.has_read);
         let spin =

@@ -1,0 +1,84 @@
+//! The key `clients.url`, which selects a built-in client.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | the servers of the URL |
+//! | `redis`, `postgres`, `http` | the models and the settings of each protocol |
+
+mod http;
+mod postgres;
+mod redis;
+
+use clients::internal::{self as built_in, Host, Scheme, Url, UrlError};
+use sim::NodeId;
+
+use super::clients::ClientKeys;
+use super::table::Kind;
+use super::tree::Node;
+use super::values::Words;
+use crate::launch::layout::Layout;
+use crate::scenario_file::mistake::{Mistake, Problem};
+use crate::scenario_file::model::clients::{BuiltIn, Model, Workload};
+
+impl Kind for Url {
+    type Value = Url;
+
+    fn read(node: &Node) -> Result<Url, Mistake> {
+        String::read(node)?.parse().map_err(|error: UrlError| node.at.refuse(error))
+    }
+}
+
+impl From<UrlError> for Problem {
+    fn from(error: UrlError) -> Problem {
+        Problem::Refused(error.to_string())
+    }
+}
+
+/// The protocol may add to the operations that the workload skips.
+pub(super) fn resolve(
+    keys: &ClientKeys,
+    url: &Url,
+    workload: &mut Workload,
+    layout: &Layout,
+    keeps_accounts: bool,
+) -> Result<BuiltIn, Mistake> {
+    let at = &keys.url.at;
+    let mut servers = Vec::new();
+    for Host { name, port } in &url.hosts {
+        let nodes = nodes_named(name, layout);
+        if nodes.is_empty() {
+            let groups = Vec::from_iter(layout.names());
+            return Err(at.unexpected(name, format_args!("a host among {groups:?}, or one of their nodes")));
+        }
+        servers.extend(nodes.into_iter().map(|id| (id, *port)));
+    }
+    let (model, protocol) = match url.scheme {
+        Scheme::Redis | Scheme::Sentinel => {
+            (model(keys, workload, redis::MODELS)?, redis::resolve(keys, url, workload)?)
+        }
+        Scheme::Postgres => (model(keys, workload, postgres::MODELS)?, postgres::resolve(keys, url, workload)?),
+        Scheme::Http => (model(keys, workload, http::MODELS)?, http::resolve(keys, url, workload)?),
+    };
+    Ok(BuiltIn { key: at.to_string(), protocol, model, servers, keeps_accounts })
+}
+
+/// Returns the nodes of a group, or else the one node with this name that each seed has.
+fn nodes_named(name: &str, layout: &Layout) -> Vec<NodeId> {
+    match layout.names().position(|group| group == name) {
+        Some(group) => layout.members(group).collect(),
+        None => (1..=*layout.nodes().start()).map(NodeId::node).filter(|id| layout.host_name(*id) == name).collect(),
+    }
+}
+
+fn model(
+    keys: &ClientKeys,
+    workload: &Workload,
+    models: &[(Model, built_in::Model)],
+) -> Result<built_in::Model, Mistake> {
+    let find = |wanted| models.iter().find(|(model, _)| *model == wanted).map(|(_, own)| *own);
+    find(workload.model).ok_or_else(|| {
+        let words = Model::words().into_iter().filter(|(_, model)| find(*model).is_some());
+        let words = Vec::from_iter(words.map(|(word, _)| word)).join("`, `");
+        keys.model.at.expected(format_args!("one of `{words}` with this `url`, or else a `command`"))
+    })
+}

@@ -1,0 +1,69 @@
+//! The start of a built-in client, and the judgement of its preparation.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use campaign::internal::refuse_mistake;
+use clients::internal::{Failure, Job, Server, Task};
+use sim::{Io, NodeId, Time};
+
+use super::progress::of_client;
+use super::properties::PROTOCOL;
+use crate::launch::layout::Layout;
+use crate::scenario_file::model::Description;
+use crate::scenario_file::model::clients::BuiltIn;
+use crate::supervision::reported::state;
+use crate::vocabulary::Vocabulary;
+
+/// The time for which a server may deny a client or stay silent, before the URL counts as wrong. An application may create its user late.
+const PATIENCE: Duration = Duration::from_secs(15);
+
+/// Returns what the process of a client runs, if the scenario has a built-in one.
+pub(super) fn job(description: &Description, task: Task, io: &Io<'_, Vocabulary>) -> Option<Job> {
+    let (BuiltIn { protocol, model, servers, .. }, workload) = (description.built_in()?, description.workload()?);
+    let servers = servers.iter().filter(|(id, _)| io.nodes().contains(id));
+    Some(Job {
+        task,
+        protocol: protocol.clone(),
+        model: *model,
+        servers: servers.map(|(id, port)| server(&description.layout, *id, *port)).collect(),
+        number: io.id().number(),
+        timeout: workload.timeout,
+    })
+}
+
+pub(super) fn server(layout: &Layout, id: NodeId, port: u16) -> Server {
+    Server { name: layout.host_name(id), address: SocketAddr::new(layout.addresses.of(id).into(), port) }
+}
+
+/// Tells a wrong URL from a service that is not ready.
+#[derive(Default)]
+pub(super) struct Preparation {
+    first_doubt: Option<Time>,
+}
+
+impl Preparation {
+    /// Takes the failure of one try.
+    pub(super) fn hear(&mut self, client: &BuiltIn, line: &str, io: &mut Io<'_, Vocabulary>) {
+        let Some(failure) = Failure::parse(line) else { return };
+        let (key, text) = (&client.key, failure.text());
+        of_client(io, |machine| machine.setback = Some(format!("found that {text}")));
+        // The faults of a cold start can make a server hang, or lose the user that a set-up has created.
+        let mistake = match failure {
+            Failure::Silent(_) if io.is_warming_up() => format!("{key}: {text}; expected a server for this protocol"),
+            Failure::Foreign(_) if io.is_warming_up() || client.keeps_accounts => {
+                refuse_mistake(&format!("{key}: {text}"))
+            }
+            Failure::Foreign(_) | Failure::Garbage(_) => {
+                return state(PROTOCOL.broken, 0, format_args!("prepared the service, and {text}"), io);
+            }
+            Failure::Denied(_) if io.is_warming_up() || client.keeps_accounts => {
+                format!("{key}: {text}")
+            }
+            _ => return,
+        };
+        if io.now() >= *self.first_doubt.get_or_insert(io.now()) + PATIENCE {
+            refuse_mistake(&mistake);
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! Why an operation has no result.
+
+use std::fmt;
+
+/// A server's text can have any length.
+const TEXT_CHARACTERS_MAX: usize = 300;
+
+/// Each text is a sentence that begins with the name of the server. A failure prints as one line.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Failure {
+    /// The operation had no effect, and never will.
+    Rejected(String),
+    /// It may take effect at any later time, or never.
+    Unknown(String),
+    /// The server has accepted a connection, and has sent nothing on it. It may wait for the rest of a message of another protocol.
+    Silent(String),
+    /// The server refuses what the URL names, such as the password or the database.
+    Denied(String),
+    /// The first answer on a connection is not one of the protocol.
+    Foreign(String),
+    /// The server has broken the protocol, or has returned data that no client wrote.
+    Garbage(String),
+}
+
+impl Failure {
+    /// For a step before the operation was sent, such as a login.
+    pub(super) fn before_sending(self) -> Failure {
+        match self {
+            Failure::Unknown(text) | Failure::Silent(text) => Failure::Rejected(text),
+            other => other,
+        }
+    }
+
+    /// Leaves only the kinds that can answer an operation.
+    pub(super) fn of_operation(self) -> Failure {
+        match self {
+            Failure::Silent(text) => Failure::Unknown(text),
+            Failure::Denied(text) => Failure::Rejected(text),
+            Failure::Foreign(text) => Failure::Garbage(text),
+            other => other,
+        }
+    }
+
+    /// Reads a line that a client has printed.
+    pub fn parse(line: &str) -> Option<Failure> {
+        let (word, text) = line.split_once(' ')?;
+        let kinds =
+            [Failure::Rejected, Failure::Unknown, Failure::Silent, Failure::Denied, Failure::Foreign, Failure::Garbage];
+        kinds.into_iter().find(|kind| kind(String::new()).parts().0 == word).map(|kind| kind(text.to_owned()))
+    }
+
+    pub fn text(&self) -> &str {
+        self.parts().1
+    }
+
+    fn parts(&self) -> (&'static str, &str) {
+        match self {
+            Failure::Rejected(text) => ("rejected", text),
+            Failure::Unknown(text) => ("unknown", text),
+            Failure::Silent(text) => ("silent", text),
+            Failure::Denied(text) => ("denied", text),
+            Failure::Foreign(text) => ("foreign", text),
+            Failure::Garbage(text) => ("garbage", text),
+        }
+    }
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (word, text) = self.parts();
+        let text = String::from_iter(text.chars().take(TEXT_CHARACTERS_MAX));
+        write!(f, "{word} {}", text.replace(char::is_control, " "))
+    }
+}
+
+/// Returns the beginning of some bytes of a server, in quotes.
+pub(super) fn quoted(bytes: &[u8]) -> String {
+    const SHOWN: usize = 60;
+    let rest = if bytes.len() > SHOWN { "…" } else { "" };
+    format!("\"{}{rest}\"", bytes[..bytes.len().min(SHOWN)].escape_ascii())
+}
