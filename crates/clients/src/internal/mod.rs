@@ -12,6 +12,7 @@
 //! | `servers` | the choice of a server |
 //! | `link` | a connection with a deadline and a limit for its answers |
 //! | `failure` | why an operation has no result |
+//! | `scripted` | a server for tests |
 
 mod failure;
 pub mod http;
@@ -19,6 +20,8 @@ mod link;
 mod operation;
 pub mod postgres;
 pub mod redis;
+#[cfg(test)]
+mod scripted;
 mod servers;
 mod url;
 
