@@ -2,13 +2,27 @@
 
 use clients::internal::redis::Settings;
 use clients::internal::{self as built_in, Protocol, Url};
+use oracle::messages::Delivery;
 
 use crate::scenario_file::keys::clients::ClientKeys;
 use crate::scenario_file::mistake::Mistake;
 use crate::scenario_file::model::clients::{Model, Workload};
 
-pub(super) const MODELS: &[(Model, built_in::Model)] = &[(Model::Register, built_in::Model::Register)];
+pub(super) const MODELS: &[(Model, built_in::Model)] = &[
+    (Model::Register, built_in::Model::Register),
+    (Model::Map, built_in::Model::Map),
+    (Model::Counter, built_in::Model::Counter),
+    (Model::Set, built_in::Model::Set),
+    (Model::Messages, built_in::Model::Messages),
+];
 
-pub(super) fn resolve(keys: &ClientKeys, url: &Url, _: &mut Workload) -> Result<Protocol, Mistake> {
-    Settings::new(url).map(Protocol::Redis).map_err(|error| keys.url.at.refuse(error))
+pub(super) fn resolve(keys: &ClientKeys, url: &Url, workload: &mut Workload) -> Result<Protocol, Mistake> {
+    let mut settings = Settings::new(url).map_err(|error| keys.url.at.refuse(error))?;
+    // A client that restarts cannot know whether the harness has seen its last batch.
+    keys.delivery.at.require(
+        matches!(workload.delivery, None | Some(Delivery::AtLeastOnce | Delivery::AtMostOnce)),
+        "`at-least-once` or `at-most-once` with this `url`: a list of Redis cannot promise both",
+    )?;
+    settings.delivers_at_most_once = workload.delivery == Some(Delivery::AtMostOnce);
+    Ok(Protocol::Redis(settings))
 }
