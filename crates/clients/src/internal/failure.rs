@@ -16,6 +16,8 @@ pub enum Failure {
     Silent(String),
     /// The server refuses what the URL names, such as the password or the database.
     Denied(String),
+    /// A response does not fit its template. The text begins with the key of the template.
+    Unfit(String),
     /// The first answer on a connection is not one of the protocol.
     Foreign(String),
     /// The server has broken the protocol, or has returned data that no client wrote.
@@ -44,8 +46,15 @@ impl Failure {
     /// Reads a line that a client has printed.
     pub fn parse(line: &str) -> Option<Failure> {
         let (word, text) = line.split_once(' ')?;
-        let kinds =
-            [Failure::Rejected, Failure::Unknown, Failure::Silent, Failure::Denied, Failure::Foreign, Failure::Garbage];
+        let kinds = [
+            Failure::Rejected,
+            Failure::Unknown,
+            Failure::Silent,
+            Failure::Denied,
+            Failure::Unfit,
+            Failure::Foreign,
+            Failure::Garbage,
+        ];
         kinds.into_iter().find(|kind| kind(String::new()).parts().0 == word).map(|kind| kind(text.to_owned()))
     }
 
@@ -59,6 +68,7 @@ impl Failure {
             Failure::Unknown(text) => ("unknown", text),
             Failure::Silent(text) => ("silent", text),
             Failure::Denied(text) => ("denied", text),
+            Failure::Unfit(text) => ("unfit", text),
             Failure::Foreign(text) => ("foreign", text),
             Failure::Garbage(text) => ("garbage", text),
         }

@@ -3,17 +3,17 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use clients::internal::Url;
+use clients::internal::{Scheme, Url};
 use oracle::isolation::Level;
 use oracle::messages::Delivery;
 use sim::HeavyLoad;
 
-use super::built_in;
+use super::built_in::{self, RequestKeys};
 use super::limits::{LimitKeys, Size};
 use super::machine::{Machine, MachineKeys, Scope};
 use super::table::{Kind, Located, Table, tables, values};
 use super::tree::Node;
-use super::values::{Between, Count, Line, OneOf, Within, words};
+use super::values::{Between, Count, Line, Map, OneOf, Within, words};
 use crate::launch::layout::Layout;
 use crate::scenario_file::mistake::{Mistake, Position};
 use crate::scenario_file::model::COUNT_MAX;
@@ -26,6 +26,8 @@ tables! {
         /// The service for a [built-in client](built-in-clients.md), such as `"redis://db"`, `"postgres://app:secret@db/shop"` or
         /// `"http://web:8080"`.
         url: Option<Url>,
+        /// The [request](clients/http.md) for each verb of the model, if the `url` begins with `http://`.
+        requests: Map<RequestKeys>,
         /// Or else a client of your own that carries out the operations of a `model`.
         command: Option<Line>,
         // It has a key of its own: a client that has only lost its `model` would read no operation, exit, and pass.
@@ -112,6 +114,8 @@ impl ClientKeys {
         let mut texts = line.iter().flatten().chain(keys.env.values()).chain(keys.files.values());
         let takes_interval = self.model().is_some() || texts.any(|text| text.has_interval());
         self.interval.only_if(takes_interval, "a `model` beside it, or a script that takes {interval_ms}")?;
+        let is_http = self.url.as_ref().is_some_and(|url| url.scheme == Scheme::Http);
+        self.requests.only_if(is_http, "a `url` beside it that begins with `http://`")?;
         let (mut workload, heavy) = (self.workload()?, self.heavy.load(*self.count.end())?);
         let program = match (&*self.url, &mut workload) {
             (Some(url), Some(workload)) => {

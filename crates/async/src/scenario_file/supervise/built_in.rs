@@ -51,6 +51,7 @@ impl Preparation {
         // The faults of a cold start can make a server hang, or lose the user that a set-up has created.
         let mistake = match failure {
             Failure::Silent(_) if io.is_warming_up() => format!("{key}: {text}; expected a server for this protocol"),
+            Failure::Unfit(_) if io.is_warming_up() => text.to_owned(),
             Failure::Foreign(_) if io.is_warming_up() || client.keeps_accounts => {
                 refuse_mistake(&format!("{key}: {text}"))
             }

@@ -85,8 +85,19 @@ impl Head {
         self.header(name).is_some_and(|list| list.split(',').any(|item| item.trim().eq_ignore_ascii_case(word)))
     }
 
+    /// Whether only the end of the connection marks that of the body. Then a crash of the server can cut it short unnoticed.
+    pub(super) fn ends_by_close(&self) -> bool {
+        let has_length = self.lists("transfer-encoding", "chunked") || self.header("content-length").is_some();
+        !has_length && ![204, 304].contains(&self.status)
+    }
+
     /// Waits for the body, by the rules of RFC 9112, section 6.3. The response to `HEAD` has none.
     pub(in crate::internal) fn body(&mut self, link: &mut Link) -> Result<Vec<u8>, Failure> {
+        // The head has shown that the server speaks HTTP, so no failure is foreign.
+        self.receive_body(link).map_err(Failure::of_operation)
+    }
+
+    fn receive_body(&mut self, link: &mut Link) -> Result<Vec<u8>, Failure> {
         if [204, 304].contains(&self.status) {
             Ok(Vec::new())
         } else if self.lists("transfer-encoding", "chunked") {

@@ -12,6 +12,7 @@ mod redis;
 use clients::internal::{self as built_in, Host, Scheme, Url, UrlError};
 use sim::NodeId;
 
+pub(super) use self::http::RequestKeys;
 use super::clients::ClientKeys;
 use super::table::Kind;
 use super::tree::Node;
