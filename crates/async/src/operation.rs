@@ -6,7 +6,7 @@ use std::fmt::Debug;
 use oracle::isolation::{Reads, Transaction};
 use oracle::linearizability::Output;
 use oracle::linearizability::model::{counter, lock, map, queue, register, set};
-use oracle::{bank, messages};
+use oracle::{bank, messages, replicated};
 use serde::Serialize;
 
 /// An operation that a client can [invoke](crate::ClientCall::invoke). Those of all ready-made models and workloads implement it.
@@ -53,4 +53,8 @@ impl ClientOperation for bank::Operation {
 
 impl ClientOperation for messages::Operation {
     type Output = messages::Output;
+}
+
+impl ClientOperation for replicated::Operation {
+    type Output = replicated::Output;
 }

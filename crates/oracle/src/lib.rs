@@ -49,6 +49,7 @@
 //! | [`linearizability`] | the answers that clients see, for any system |
 //! | [`membership`] | groups with failure detection: SWIM and similar protocols |
 //! | [`messages`] | brokers, streams and job queues: lost, repeated, reordered and invented messages |
+//! | [`replicated`] | replicated stores: after the heal, all replicas have each acknowledged write, and agree |
 //! | [`ring`] | keys distributed over nodes by a hash ring, with one copy each and numbered epochs |
 //! | [`versions`] | weaker promises, such as monotonic reads, for replies with version numbers |
 //!
@@ -65,6 +66,7 @@ pub mod linearizability;
 pub mod membership;
 pub mod messages;
 mod pending;
+pub mod replicated;
 pub mod ring;
 #[cfg(test)]
 mod story;

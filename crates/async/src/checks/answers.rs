@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use campaign::internal::Gap;
 use oracle::isolation::Reads;
 use oracle::linearizability::Answer;
-use oracle::messages;
+use oracle::{messages, replicated};
 use sim::internal::labels::RECOVERY;
 use sim::{Checks, Evaluated, Event, Extent, Finding, Observed, UNANSWERED};
 
@@ -18,7 +18,7 @@ pub(crate) struct Answers {
     has_recovery: bool,
     /// The number of rejected and unknown operations.
     unanswered: u64,
-    /// Whether a transaction has read a value, or a client has received a message. Other workloads leave it unknown.
+    /// Whether a transaction has read a value, or a client has received a message or an element. Other workloads leave it unknown.
     has_data: Option<bool>,
 }
 
@@ -54,6 +54,9 @@ fn has_data(reply: &Recorded) -> Option<bool> {
         (_, Some(Answer::Returned(output))) => {
             Some(matches!(output, messages::Output::Received(all) if !all.is_empty()))
         }
-        _ => None,
+        _ => match reply.read::<replicated::Reply>()? {
+            Answer::Returned(output) => Some(matches!(output, replicated::Output::Elements(all) if !all.is_empty())),
+            Answer::Unknown | Answer::Rejected => None,
+        },
     }
 }

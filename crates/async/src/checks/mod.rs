@@ -5,6 +5,7 @@
 //! | `linearizability` | the operations of clients against a model |
 //! | `transactions` | the operations as transactions, or on a bank |
 //! | `messages` | the operations as those on a broker |
+//! | `replicated` | the operations as those on a replicated store |
 //! | `assertions` | the assertions of the Antithesis SDK |
 //! | `records` | the output of that SDK, as valid JSON |
 //! | `malformed` | refuses a run with a malformed record |
@@ -18,4 +19,5 @@ pub(crate) mod linearizability;
 pub(crate) mod malformed;
 mod messages;
 mod records;
+mod replicated;
 mod transactions;

@@ -158,7 +158,7 @@ fn goals(description: &Description) -> Vec<(&'static str, u64)> {
 }
 
 /// The time that the operator may need after the heal: for an action, or for the three commands of a replacement.
-fn time_for_operator(description: &Description) -> Duration {
+pub(super) fn time_for_operator(description: &Description) -> Duration {
     let changes = description.nodes.iter().filter_map(|nodes| Some(3 * nodes.members.as_ref()?.timeout));
     // The last test command waits for the recovery, and for the others.
     let tests = (!description.tests.is_empty()).then_some(description.recover_within);

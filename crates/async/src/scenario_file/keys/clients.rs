@@ -1,12 +1,13 @@
 //! The table `clients`.
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use clients::internal::{Scheme, Url};
 use oracle::isolation::Level;
 use oracle::messages::Delivery;
-use sim::HeavyLoad;
+use sim::{HeavyLoad, NodeId};
 
 use super::built_in::{self, RequestKeys};
 use super::limits::{LimitKeys, Size};
@@ -41,6 +42,9 @@ tables! {
         delivery: Option<OneOf<Delivery>>,
         /// Whether the messages of each key arrive in order. Each key then has one receiver.
         ordered: bool = false,
+        /// The groups or nodes that the model [`replicated`](../guides/checking/replicated.md) reads. By default they are the hosts of `url`, or
+        /// else the only group.
+        replicas: Vec<String>,
         /// Operations that the service lacks, such as `["append", "swap"]`.
         skip: Vec<String>,
         /// The [usual time](plans.md#load) between two operations of a client; it has at most 100,000. A script gets it as
@@ -71,7 +75,8 @@ tables! {
 words! {
     Model {
         "register" = Register, "map" = Map, "counter" = Counter, "set" = Set, "queue" = Queue, "lock" = Lock,
-        "list-append" = ListAppend, "registers" = Registers, "bank" = Bank, "messages" = Messages
+        "list-append" = ListAppend, "registers" = Registers, "bank" = Bank, "messages" = Messages,
+        "replicated" = Replicated
     }
     Level {
         "read-committed" = ReadCommitted, "snapshot-isolation" = SnapshotIsolation, "serializable" = Serializable,
@@ -116,7 +121,7 @@ impl ClientKeys {
         self.interval.only_if(takes_interval, "a `model` beside it, or a script that takes {interval_ms}")?;
         let is_http = self.url.as_ref().is_some_and(|url| url.scheme == Scheme::Http);
         self.requests.only_if(is_http, "a `url` beside it that begins with `http://`")?;
-        let (mut workload, heavy) = (self.workload()?, self.heavy.load(*self.count.end())?);
+        let (mut workload, heavy) = (self.workload(layout)?, self.heavy.load(*self.count.end())?);
         let program = match (&*self.url, &mut workload) {
             (Some(url), Some(workload)) => {
                 keys.entrypoint.only_if(false, "a `command` or a `script` beside it")?;
@@ -129,7 +134,7 @@ impl ClientKeys {
         Ok(Clients { program, workload, interval_ms: self.interval_ms(), heavy, are_paused: *self.pause })
     }
 
-    fn workload(&self) -> Result<Option<Workload>, Mistake> {
+    fn workload(&self, layout: &Layout) -> Result<Option<Workload>, Mistake> {
         let (ClientKeys { isolation, delivery, ordered, skip, timeout, .. }, model) = (self, self.model());
         let has_messages = model == Some(Model::Messages);
         delivery
@@ -140,6 +145,7 @@ impl ClientKeys {
             isolation.is_given == model.is_some_and(Model::has_transactions),
             "`isolation` with the models list-append and registers, and with no other",
         )?;
+        self.replicas.only_if(model == Some(Model::Replicated), "the model replicated beside it")?;
         timeout.only_if(model.is_some(), "a `model` beside it")?;
         skip.at.require(model.is_some() || skip.is_empty(), "a `model` beside it")?;
         let Some(model) = model else { return Ok(None) };
@@ -154,7 +160,29 @@ impl ClientKeys {
             isolation: **isolation,
             delivery: **delivery,
             is_ordered: **ordered,
+            replicas: if model == Model::Replicated { self.replicas(layout)? } else { BTreeMap::new() },
         }))
+    }
+
+    fn replicas(&self, layout: &Layout) -> Result<BTreeMap<NodeId, String>, Mistake> {
+        let (groups, nodes_named) = (Vec::from_iter(layout.names()), |name: &str| built_in::nodes_named(name, layout));
+        let of_url = self.url.as_ref().map(|url| Vec::from_iter(url.hosts.iter().flat_map(|it| nodes_named(&it.name))));
+        let expected = format!("some of the groups {groups:?}, or of their nodes");
+        let mut replicas = Vec::new();
+        for name in self.replicas.iter() {
+            let nodes = nodes_named(name);
+            if nodes.is_empty() {
+                return Err(name.at.unexpected(&name.value, expected));
+            } else if of_url.as_ref().is_some_and(|known| nodes.iter().any(|id| !known.contains(id))) {
+                return Err(name.at.unexpected(&name.value, "a host of `url`, or one of its nodes"));
+            }
+            replicas.extend(nodes);
+        }
+        if replicas.is_empty() {
+            self.replicas.at.require(!self.replicas.is_given && (of_url.is_some() || groups.len() == 1), expected)?;
+            replicas = of_url.unwrap_or_else(|| layout.members(0).collect());
+        }
+        Ok(replicas.into_iter().map(|id| (id, layout.host_name(id))).collect())
     }
 }
 

@@ -11,8 +11,19 @@ use crate::supervision::known::{self, KnownFailure};
 use crate::supervision::pattern::Pattern;
 
 /// The properties that a file can have, apart from its assertions and those of the engine.
-const OF_FILES: [&str; 10] =
-    ["linearizability", "isolation", "bank", "messages", "client", "check", "command", "output", "init", "recovery"];
+const OF_FILES: [&str; 11] = [
+    "linearizability",
+    "isolation",
+    "bank",
+    "messages",
+    "replicated",
+    "client",
+    "check",
+    "command",
+    "output",
+    "init",
+    "recovery",
+];
 
 tables! {
     struct KnownKeys {

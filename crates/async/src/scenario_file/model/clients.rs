@@ -1,5 +1,6 @@
 //! The clients, and the operations that they carry out.
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -55,6 +56,8 @@ pub(crate) struct Workload {
     /// Exactly the model of messages has it.
     pub(crate) delivery: Option<Delivery>,
     pub(crate) is_ordered: bool,
+    /// Each replica that a seed can have, with its name. Only the model `replicated` has some.
+    pub(crate) replicas: BTreeMap<NodeId, String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -69,6 +72,7 @@ pub(crate) enum Model {
     Registers,
     Bank,
     Messages,
+    Replicated,
 }
 
 impl Model {
@@ -89,6 +93,7 @@ impl Model {
             Model::Registers => &["read", "write"],
             Model::Messages => &["send", "receive"],
             Model::Bank => &["read", "transfer"],
+            Model::Replicated => &["add", "read"],
         }
     }
 

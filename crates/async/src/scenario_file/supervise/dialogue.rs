@@ -5,7 +5,7 @@ use std::time::Duration;
 use clients::internal::Failure;
 use sim::{Io, OperationId, Time};
 
-use super::progress::{self, of_client, with_course};
+use super::progress::{self, of_client, with_course, with_survey};
 use super::properties::PROTOCOL;
 use crate::diagnostics::ending::give_up;
 use crate::host::choices::has_verdict_rules;
@@ -13,7 +13,8 @@ use crate::host::supervisor::Order;
 use crate::record::Recorded;
 use crate::scenario_file::model::clients::Workload;
 use crate::scenario_file::workload::agenda::Next;
-use crate::scenario_file::workload::{Request, Rest, final_write, goal_of};
+use crate::scenario_file::workload::survey::{Step, Survey};
+use crate::scenario_file::workload::{Request, Rest, final_write, goal_of, read_replica};
 use crate::supervision::reported::state;
 use crate::supervision::stages::POLL;
 use crate::vocabulary::Vocabulary;
@@ -39,6 +40,7 @@ enum Purpose {
     FinalRead,
     FinalWrite,
     ReadBack,
+    ReplicaRead,
 }
 
 struct Open {
@@ -62,7 +64,9 @@ impl Dialogue {
 
     /// Whether the client has done its work after the heal.
     pub(crate) fn is_over(&self, io: &Io<'_, Vocabulary>) -> bool {
-        io.is_healed() && self.open.is_none() && self.final_operation(io).is_none()
+        io.is_healed()
+            && self.open.is_none()
+            && survey_step(io).map_or_else(|| self.final_operation(io).is_none(), |step| step == Step::End)
     }
 
     /// Returns the next operation after the heal, without taking it. A client reads all data, and then writes until some client has succeeded.
@@ -119,17 +123,20 @@ impl Dialogue {
 
     fn answer(&mut self, id: OperationId, purpose: Purpose, reply: Recorded, what: &str, io: &mut Io<'_, Vocabulary>) {
         let rest = match purpose {
-            Purpose::Load => Rest::Ready,
+            Purpose::Load | Purpose::ReplicaRead => Rest::Ready,
             Purpose::FinalWrite if final_write::has_succeeded(&reply) => Rest::Nothing,
             Purpose::FinalWrite => Rest::Pending,
             _ => with_course(io, |course| self.workload.model.rest(id, &reply, course, io)),
         };
+        if purpose == Purpose::ReplicaRead {
+            with_survey(io, |survey| survey.end_read((!reply.is_returned()).then_some(what)));
+        }
         let is_done = rest == Rest::Nothing;
         progress::with(io, |progress| progress.has_final_write |= purpose == Purpose::FinalWrite && is_done);
         let wait = of_client(io, |machine| {
             let mut doublings = 0;
             match purpose {
-                Purpose::Load => {}
+                Purpose::Load | Purpose::ReplicaRead => {}
                 Purpose::FinalRead => machine.final_reads += u32::from(is_done),
                 Purpose::FinalWrite => {
                     doublings = machine.final_writes.min(RETRY_DOUBLINGS_MAX);
@@ -173,6 +180,9 @@ impl Dialogue {
 
     /// Takes the next operation after the heal, or else sets the deadline.
     fn next_final(&mut self, io: &Io<'_, Vocabulary>) -> Option<Open> {
+        if let Some(step) = survey_step(io) {
+            return self.next_of_survey(step, io);
+        }
         let open = self.final_operation(io).expect("a client without a final operation is over");
         // A write could replace the wrong value that another client is about to read from its own replica.
         if open.purpose == Purpose::FinalWrite && !progress::with(io, |progress| progress.has_final_reads()) {
@@ -181,6 +191,29 @@ impl Dialogue {
         }
         of_client(io, |machine| machine.final_tries += 1);
         Some(open)
+    }
+
+    fn next_of_survey(&mut self, step: Step, io: &Io<'_, Vocabulary>) -> Option<Open> {
+        let (tries, free_ordinal) = of_client(io, |machine| (machine.final_tries, machine.free_ordinal));
+        let [id, free] =
+            [FIRST_FINAL + tries + 1, free_ordinal].map(|ordinal| OperationId { client: io.id(), ordinal });
+        let (request, purpose) = match step {
+            Step::Read(replica) => {
+                (with_survey(io, |survey| read_replica(replica, survey.begin_read(replica)))?, Purpose::ReplicaRead)
+            }
+            Step::Write => {
+                of_client(io, |machine| machine.has_read = true);
+                let request = with_course(io, |course| final_write::draw(&self.workload, id, free, course, io));
+                (request.expect("`add` cannot be skipped"), Purpose::FinalWrite)
+            }
+            Step::Pause | Step::Wait | Step::End => {
+                let wait = if step == Step::Pause { with_survey(io, Survey::end_round)? } else { POLL };
+                self.deadline = io.now() + wait;
+                return None;
+            }
+        };
+        of_client(io, |machine| machine.final_tries += 1);
+        Some(Open { id, request, purpose })
     }
 
     /// Returns the operation that is due before the heal, or else sets the deadline.
@@ -205,4 +238,10 @@ impl Dialogue {
         self.deadline = io.now() + wait.min(progress::until_next_phase(io));
         None
     }
+}
+
+/// Returns what this client does next after the heal, if it has the model `replicated`.
+fn survey_step(io: &Io<'_, Vocabulary>) -> Option<Step> {
+    let has_written = progress::with(io, |progress| progress.has_final_write);
+    with_survey(io, |survey| survey.step(has_written, io))
 }

@@ -6,6 +6,7 @@ use oracle::bank::Balanced;
 use oracle::isolation::Isolation;
 use oracle::linearizability::{Counter, Lock, Map, Queue, Register, Set};
 use oracle::messages::Messages;
+use oracle::replicated::Replicas;
 use sim::internal::BoxedChecks;
 use sim::{Case, Checker, Checks, Evaluated, Finding, Observed, Property};
 
@@ -13,6 +14,8 @@ use crate::checks::linearizability::Linearizable;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::clients::Model;
 use crate::scenario_file::model::nodes::Life;
+use crate::scenario_file::scenario::time_for_operator;
+use crate::scenario_file::workload::survey::Survey;
 use crate::scenario_file::workload::{BANK, Ledger};
 use crate::supervision::reported::{INIT, Reported};
 use crate::vocabulary::Vocabulary;
@@ -63,17 +66,26 @@ fn of_model(description: &Description) -> Option<BoxedChecks<Vocabulary>> {
         Model::ListAppend | Model::Registers => {
             named("isolation", Isolation::new(workload.isolation.expect("the file demands a level")))
         }
-        Model::Messages => named("messages", ledger(description).expect("the file demands a delivery").messages),
+        Model::Messages | Model::Replicated => match ledger(description).expect("the file demands a delivery") {
+            Ledger::Messages { checker, .. } => named("messages", checker),
+            Ledger::Replicas(survey) => named("replicated", survey.checker),
+        },
         Model::Bank => named("bank", Balanced::new(BANK)),
     })
 }
 
-/// The checker of the model `messages`. It decides before the bound of the recovery, whose failure would explain less.
+/// The checker of the model `messages` or `replicated`. It decides before the bound of the recovery, whose failure would explain less.
 pub(crate) fn ledger(description: &Description) -> Option<Ledger> {
-    let workload = description.workload()?;
-    let messages = Messages::new(workload.delivery?).redelivers_within(description.recover_within * 3 / 4);
+    let (workload, patience) = (description.workload()?, description.recover_within * 3 / 4);
+    if workload.model == Model::Replicated {
+        let checker = Replicas::converge_within(patience + time_for_operator(description));
+        // A divergence takes two rounds of reads, and these must fit into the last quarter.
+        let survey = Survey::new(checker, workload.replicas.clone(), description.recover_within / 16);
+        return Some(Ledger::Replicas(survey.into()));
+    }
+    let messages = Messages::new(workload.delivery?).redelivers_within(patience);
     let is_ordered = workload.is_ordered;
-    Some(Ledger { messages: if is_ordered { messages.ordered() } else { messages }, is_ordered })
+    Some(Ledger::Messages { checker: if is_ordered { messages.ordered() } else { messages }, is_ordered })
 }
 
 fn named(name: &'static str, checker: impl Checker<Vocabulary>) -> BoxedChecks<Vocabulary> {

@@ -12,8 +12,8 @@ use oracle::messages::Operation::Send;
 use sim::{Io, OperationId};
 
 use super::{
-    ACCOUNTS, Course, LISTS, Request, VALUES, key_sets, messages, of_bank, of_counter, of_lock, of_map, of_messages,
-    of_queue, of_register, of_set, of_transaction,
+    ACCOUNTS, Course, LISTS, Request, VALUES, add_element, key_sets, messages, of_bank, of_counter, of_lock, of_map,
+    of_messages, of_queue, of_register, of_set, of_transaction,
 };
 use crate::record::Recorded;
 use crate::scenario_file::model::clients::{Model, Workload};
@@ -60,6 +60,7 @@ pub(crate) fn draw(
             let message = u64::from(free.ordinal) * 100_000 + u64::from(free.client.number());
             one(of_messages(Send { key: *messages::own_keys(course, io).first()?, message }))
         }
+        Model::Replicated => one(add_element(free, io)),
     };
     candidates.filter(|it| !it.is_read()).find(|it| !workload.skip.iter().any(|verb| verb == it.verb()))
 }

@@ -5,13 +5,13 @@ use oracle::linearizability::Answer;
 use oracle::messages::{KEYS, Operation, Output};
 use sim::{Io, OperationId};
 
-use super::Course;
+use super::{Course, Ledger};
 use crate::record::Recorded;
 use crate::vocabulary::Vocabulary;
 
 /// The keys from which this client receives. With an order each key has one receiver, as in a consumer group.
 pub(crate) fn own_keys(course: &Course<'_>, io: &Io<'_, Vocabulary>) -> Vec<u32> {
-    let is_ordered = course.ledger.is_some_and(|ledger| ledger.is_ordered);
+    let is_ordered = matches!(course.ledger, Some(Ledger::Messages { is_ordered: true, .. }));
     (0..KEYS)
         .zip(io.clients().iter().cycle())
         .filter(|(_, client)| !is_ordered || **client == io.id())
@@ -37,5 +37,5 @@ pub(crate) fn is_empty(reply: &Recorded) -> bool {
 /// Whether the key of a final receive must deliver more.
 pub(crate) fn is_awaited(id: OperationId, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> bool {
     let Some(Operation::Receive { key }) = draw(id, course, io) else { return false };
-    course.ledger.is_some_and(|ledger| ledger.messages.awaits(key))
+    matches!(course.ledger, Some(Ledger::Messages { checker, .. }) if checker.awaits(key))
 }

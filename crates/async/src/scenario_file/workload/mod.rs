@@ -6,6 +6,7 @@
 //! | `final_write` | the write after the heal |
 //! | `load` | the planned times of operations |
 //! | `messages` | the receivers of the model `messages` |
+//! | `survey` | the reads of the model `replicated` |
 //! | `key_sets` | the keys of transactions over time |
 
 pub(super) mod agenda;
@@ -13,6 +14,7 @@ pub(super) mod final_write;
 mod key_sets;
 pub(super) mod load;
 mod messages;
+pub(super) mod survey;
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -24,11 +26,12 @@ use oracle::bank::{self, Bank};
 use oracle::isolation::{Access, Reads, Transaction};
 use oracle::linearizability::model::{counter, lock, map, queue, register, set};
 use oracle::linearizability::{Answer, Counter, Lock, Map, Output, Queue, Register, Set};
-use oracle::messages as broker;
+use oracle::{messages as broker, replicated};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim::{Io, OperationId, VALUE_BYTES};
+use sim::{Checker, Io, NodeId, Observed, OperationId, VALUE_BYTES};
 
+use self::survey::Survey;
 use crate::record::{Recorded, interned};
 use crate::scenario_file::model::clients::{Clients, Model, VALUE_BYTES_MAX, Workload};
 use crate::vocabulary::Vocabulary;
@@ -52,7 +55,9 @@ pub(crate) fn goal_of(verb: &str) -> &'static str {
 /// Returns the coverage goals that show work before the heal.
 pub(crate) fn goals(clients: &Clients) -> Vec<&'static str> {
     let Some(Workload { model, skip, .. }) = &clients.workload else { return vec![SCRIPT_STARTED] };
-    model.verbs().iter().filter(|verb| !skip.iter().any(|skipped| skipped == *verb)).map(|verb| goal_of(verb)).collect()
+    // Replicas are read only after the heal.
+    let verbs = if *model == Model::Replicated { &["add"] } else { model.verbs() };
+    verbs.iter().filter(|verb| !skip.iter().any(|skipped| skipped == *verb)).map(|verb| goal_of(verb)).collect()
 }
 
 /// The size of the values of this seed.
@@ -76,11 +81,20 @@ impl Course<'_> {
     }
 }
 
-/// What the clients know of the messages of their run.
+/// A copy of the checker, for the models whose clients read until it has seen all data.
 #[derive(Clone)]
-pub(crate) struct Ledger {
-    pub(crate) messages: broker::Messages,
-    pub(crate) is_ordered: bool,
+pub(crate) enum Ledger {
+    Messages { checker: broker::Messages, is_ordered: bool },
+    Replicas(Box<Survey>),
+}
+
+impl Ledger {
+    pub(crate) fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
+        match self {
+            Ledger::Messages { checker, .. } => _ = checker.observe(observed),
+            Ledger::Replicas(survey) => survey.observe(observed),
+        }
+    }
 }
 
 /// What a final read has left of its part.
@@ -144,6 +158,8 @@ impl Model {
             ),
             Model::Bank => of_bank(BANK.operation(Draw::of(id, io))),
             Model::Messages => of_messages(messages::draw(id, course, io)?),
+            Model::Replicated if matches!(course.ledger, Some(Ledger::Replicas(it)) if !it.has_room()) => return None,
+            Model::Replicated => add_element(id, io),
         })
     }
 }
@@ -243,6 +259,19 @@ fn of_messages(operation: broker::Operation) -> Request {
         }
         _ => unreachable!("the workload only sends and receives"),
     }
+}
+
+fn add_element(id: OperationId, io: &Io<'_, Vocabulary>) -> Request {
+    let element = replicated::element(Draw::of(id, io));
+    Request::new(&replicated::Operation::Add(element), format!("add {element}"), "ok", |json| {
+        json.is_empty().then_some(replicated::Output::Added)
+    })
+}
+
+pub(crate) fn read_replica(replica: NodeId, name: &str) -> Request {
+    Request::new(&replicated::Operation::Read(replica), format!("read {name}"), "ok [100001, 200001]", |json| {
+        serde_json::from_str(json).ok().map(replicated::Output::Elements)
+    })
 }
 
 /// `R` is the result of one read.

@@ -17,6 +17,7 @@ pub(super) const MODELS: &[(Model, built_in::Model)] = &[
     (Model::Map, built_in::Model::Map),
     (Model::Counter, built_in::Model::Counter),
     (Model::Set, built_in::Model::Set),
+    (Model::Replicated, built_in::Model::Replicated),
 ];
 
 tables! {

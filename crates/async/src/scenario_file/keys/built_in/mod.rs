@@ -64,7 +64,7 @@ pub(super) fn resolve(
 }
 
 /// Returns the nodes of a group, or else the one node with this name that each seed has.
-fn nodes_named(name: &str, layout: &Layout) -> Vec<NodeId> {
+pub(super) fn nodes_named(name: &str, layout: &Layout) -> Vec<NodeId> {
     match layout.names().position(|group| group == name) {
         Some(group) => layout.members(group).collect(),
         None => (1..=*layout.nodes().start()).map(NodeId::node).filter(|id| layout.host_name(*id) == name).collect(),

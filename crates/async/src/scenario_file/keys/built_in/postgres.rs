@@ -15,6 +15,7 @@ pub(super) const MODELS: &[(Model, built_in::Model)] = &[
     (Model::Set, built_in::Model::Set),
     (Model::ListAppend, built_in::Model::ListAppend),
     (Model::Bank, built_in::Model::Bank),
+    (Model::Replicated, built_in::Model::Replicated),
 ];
 
 pub(super) fn resolve(keys: &ClientKeys, url: &Url, workload: &mut Workload) -> Result<Protocol, Mistake> {

@@ -1,7 +1,7 @@
 //! The built-in client for Redis.
 
 use clients::internal::redis::Settings;
-use clients::internal::{self as built_in, Protocol, Url};
+use clients::internal::{self as built_in, Protocol, Scheme, Url};
 use oracle::messages::Delivery;
 
 use crate::scenario_file::keys::clients::ClientKeys;
@@ -14,6 +14,7 @@ pub(super) const MODELS: &[(Model, built_in::Model)] = &[
     (Model::Counter, built_in::Model::Counter),
     (Model::Set, built_in::Model::Set),
     (Model::Messages, built_in::Model::Messages),
+    (Model::Replicated, built_in::Model::Replicated),
 ];
 
 pub(super) fn resolve(keys: &ClientKeys, url: &Url, workload: &mut Workload) -> Result<Protocol, Mistake> {
@@ -22,6 +23,10 @@ pub(super) fn resolve(keys: &ClientKeys, url: &Url, workload: &mut Workload) -> 
     keys.delivery.at.require(
         matches!(workload.delivery, None | Some(Delivery::AtLeastOnce | Delivery::AtMostOnce)),
         "`at-least-once` or `at-most-once` with this `url`: a list of Redis cannot promise both",
+    )?;
+    keys.url.at.require(
+        url.scheme != Scheme::Sentinel || workload.model != Model::Replicated,
+        "`redis://` and the nodes with data, because the model replicated reads each host",
     )?;
     settings.delivers_at_most_once = workload.delivery == Some(Delivery::AtMostOnce);
     Ok(Protocol::Redis(settings))

@@ -17,6 +17,7 @@ use super::turns::{Phase, Turn, Turns};
 use super::volumes::Filled;
 use crate::scenario_file::model::nodes::Life;
 use crate::scenario_file::workload::agenda::Next;
+use crate::scenario_file::workload::survey::Survey;
 use crate::scenario_file::workload::{Course, Ledger};
 use crate::supervision::stages::POLL;
 use crate::supervision::startup::{NodeStart, Startup};
@@ -86,6 +87,11 @@ pub(crate) fn with_course<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&Cours
     })
 }
 
+/// Lends the survey of the replicas, if the model has one.
+pub(crate) fn with_survey<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Survey) -> T) -> Option<T> {
+    with(io, |progress| if let Some(Ledger::Replicas(it)) = &mut progress.ledger { Some(action(it)) } else { None })
+}
+
 /// Returns the time for which a supervisor can sleep without missing the end of the warm-up, or the heal.
 pub(crate) fn until_next_phase(io: &Io<'_, Vocabulary>) -> Duration {
     if io.is_warming_up() { POLL } else { io.until_heal().max(Duration::from_nanos(1)) }
@@ -148,6 +154,13 @@ impl Progress {
             .or_else(test)
             .or_else(workload)
             .or_else(|| busy.map(|id| format!("an action on {id} did not end")))
+    }
+
+    /// Says why a client of the model `replicated` is still at work.
+    fn missing_of_replicas(&self, client: NodeId) -> Option<String> {
+        let Some(Ledger::Replicas(survey)) = &self.ledger else { return None };
+        let reader = self.clients.keys().next().filter(|_| self.clients[&client].stage == Stage::Working)?;
+        self.changes.missing().or_else(|| survey.missing(*reader, self.has_final_write))
     }
 
     /// Returns the test command that a node must start now.

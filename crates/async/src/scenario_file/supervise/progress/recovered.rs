@@ -1,8 +1,8 @@
 //! The liveness property of a scenario file. It owns the progress of a run, and keeps it up to date with the events.
 
 use sim::{
-    Case, Checker, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, RunContext,
-    RunState, WarmUp,
+    Case, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, RunContext, RunState,
+    WarmUp,
 };
 
 use super::{Ledger, Machine, Node, NodeStage, Progress, Stage, TURN_ENDED};
@@ -73,7 +73,7 @@ impl Liveness<Vocabulary> for Recovered {
 
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
         let mut progress = self.progress.lock();
-        progress.ledger.iter_mut().for_each(|ledger| _ = ledger.messages.observe(observed));
+        progress.ledger.iter_mut().for_each(|ledger| ledger.observe(observed));
         progress.changes.observe(observed);
         progress.startup.observe(observed);
         match observed.what {
@@ -115,7 +115,7 @@ impl Liveness<Vocabulary> for Recovered {
         let busy = busy.min_by_key(|(_, it)| it.stage == Stage::Working && it.has_read);
         let spin =
             progress.spinning.first_key_value().map(|(id, place)| format!("{id} did not leave its loop in {place}"));
-        busy.map(|(id, machine)| machine.missing(*id))
+        busy.map(|(id, machine)| progress.missing_of_replicas(*id).unwrap_or_else(|| machine.missing(*id)))
             .or(spin)
             .or_else(|| progress.missing_of_operator())
             .or_else(|| Some(progress.turns.open().next()?.missing().1))
