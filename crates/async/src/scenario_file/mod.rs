@@ -51,6 +51,13 @@ use self::inputs::Inputs;
 use self::mistake::{Mistake, Problem};
 use self::model::Description;
 
+/// What the program `squall` needs. It can change in any release.
+#[cfg(feature = "cli")]
+#[doc(hidden)]
+pub mod internal {
+    pub use super::commands::init::{Init, Language, NODES_MAX};
+}
+
 /// The knob with the time between two operations of a client.
 const INTERVAL_MS: &str = "client_interval_ms";
 
@@ -91,7 +98,7 @@ enum Cause {
     DamagedBundle,
     #[cfg(feature = "cli")]
     #[error(transparent)]
-    Init(#[from] commands::InitError),
+    Init(#[from] commands::init::InitError),
 }
 
 impl Error {

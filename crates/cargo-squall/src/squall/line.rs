@@ -5,10 +5,12 @@ use std::path::{Path, PathBuf};
 
 use campaign::cli::Exec;
 use campaign::internal::cli;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Arg, CommandFactory, Parser, ValueHint, value_parser};
 use clap_complete::Shell;
 use squall_async::Seed;
 use squall_async::scenario_file::ScenarioFile;
+use squall_async::scenario_file::internal::{Language, NODES_MAX};
 
 use crate::line::with_version;
 
@@ -16,7 +18,7 @@ use crate::line::with_version;
 const FILE: &str = "scenario_file";
 
 const EXAMPLES: [&str; 19] = [
-    "init redis.toml -- redis-server --protected-mode no --dir /data",
+    "init -- redis-server --appendonly yes",
     "run redis.toml",
     "fuzz redis.toml --time 5m",
     "replay redis.toml sim-seeds/redis/check-3a7f.json --logs logs",
@@ -42,7 +44,7 @@ A scenario file describes the servers and their clients, in TOML or as a Compose
 A seed selects the faults and the operations of one run. A case is one run as a file.
 
 First steps:
-  squall init redis.toml -- redis-server --protected-mode no --dir /data
+  squall init -- redis-server --appendonly yes
   squall run redis.toml
   squall fuzz redis.toml --time 5m
 
@@ -52,11 +54,17 @@ First steps:
 #[derive(Parser)]
 #[command(after_help = FIRST_STEPS, disable_help_subcommand = true)]
 pub enum Command {
-    /// Boot a server, and write a scenario file and a client for it
+    /// Boot a server, and write a scenario file for it
     Init {
         /// The new scenario file [default: named after the server]
         #[arg(value_name = "SCENARIO_FILE", value_parser = new_file)]
         file: Option<PathBuf>,
+        /// Number of nodes; Redis and PostgreSQL get one primary, and replicas
+        #[arg(long, value_name = "N", default_value = "1", value_parser = value_parser!(u16).range(1..=i64::from(NODES_MAX)))]
+        nodes: u16,
+        /// Write a client to fill in [default: shell, unless the protocol has a built-in client]
+        #[arg(long, value_name = "LANGUAGE", value_parser = language())]
+        client: Option<Language>,
         /// The server and its arguments; it must stay in the foreground
         #[arg(last = true, required = true, value_name = "COMMAND")]
         words: Vec<String>,
@@ -180,6 +188,11 @@ fn is_toml(word: impl AsRef<Path>) -> bool {
 
 fn new_file(word: &str) -> Result<PathBuf, &'static str> {
     if is_toml(word) { Ok(word.into()) } else { Err("expected a name with `.toml`, and the server behind `--`") }
+}
+
+fn language() -> impl TypedValueParser<Value = Language> {
+    PossibleValuesParser::new(["python", "shell"])
+        .map(|name| if name == "python" { Language::Python } else { Language::Shell })
 }
 
 /// Returns the script for a shell.

@@ -11,6 +11,7 @@ use std::{env, fs};
 use campaign::cli::{Exit, shell_quoted};
 use campaign::internal::cli;
 use squall_async::scenario_file::ScenarioFile;
+use squall_async::scenario_file::internal::Init;
 
 use self::line::{Command, Line, OnFile};
 
@@ -36,8 +37,8 @@ pub fn main() -> ExitCode {
 
 fn run(Line { command, file, others }: Line, inherited: Option<&Path>) -> Result<ExitCode, String> {
     match (command, file) {
-        (Command::Init { file, words }, _) => {
-            eprintln!("{}", ScenarioFile::init(file, words).map_err(|error| error.to_string())?);
+        (Command::Init { file, nodes, client, words }, _) => {
+            eprintln!("{}", Init { file, words, nodes, client }.run()?);
             Ok(ExitCode::SUCCESS)
         }
         (Command::OnFile(_), Some(path)) => restart(&path, &others),

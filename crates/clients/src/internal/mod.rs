@@ -7,6 +7,7 @@
 //! |---|---|
 //! | here | the program |
 //! | `redis`, `postgres`, `http` | one protocol each, with its rules for errors |
+//! | `probe` | the protocol of an unknown port, for `squall init` |
 //! | `url` | the value of `clients.url` |
 //! | `operation` | the operations of all models, and their results |
 //! | `servers` | the choice of a server |
@@ -19,6 +20,7 @@ pub mod http;
 mod link;
 mod operation;
 pub mod postgres;
+mod probe;
 pub mod redis;
 #[cfg(test)]
 mod scripted;
@@ -35,6 +37,7 @@ pub use self::failure::Failure;
 use self::link::Deadline;
 pub use self::operation::Model;
 use self::operation::{Operation, Output};
+pub use self::probe::Dialect;
 pub use self::servers::Server;
 use self::servers::Servers;
 pub use self::url::{Host, Scheme, Url, UrlError};
@@ -69,6 +72,8 @@ pub enum Protocol {
     Redis(redis::Settings),
     Postgres(postgres::Settings),
     Http(http::Settings),
+    /// The client only prints the [`Dialect`] of each server.
+    Unknown,
 }
 
 /// The client of one protocol. It connects when it needs to, and gives up a connection whose state it does not know.
@@ -88,6 +93,7 @@ impl Job {
             Protocol::Redis(settings) => Box::new(redis::Redis::new(settings, model, servers)),
             Protocol::Postgres(settings) => Box::new(postgres::Postgres::new(settings, model, servers)),
             Protocol::Http(settings) => Box::new(http::Http::new(settings, model, servers)),
+            Protocol::Unknown => return probe::run(servers.all()),
         };
         // The harness restarts a client that is late, and its error would be lost.
         let patience = timeout - timeout / 10;

@@ -4,18 +4,15 @@
 //! |---|---|
 //! | here | a run without faults |
 //! | `console` | `squall run` |
-//! | `draft` | `squall init` |
-//! | `survey` | what the boot of an unknown server shows |
+//! | `init` | `squall init` |
 
 mod console;
-mod draft;
-mod survey;
+pub(super) mod init;
 
 use std::sync::Arc;
 
 use sim::{CHOICE_PREFIX, Case, Expansion, FaultKind, Outcome, Record, RunOptions, Seed};
 
-pub(super) use self::draft::InitError;
 use super::ScenarioFile;
 use super::supervise::operator;
 use crate::host::listener::OutputListener;

@@ -73,12 +73,16 @@ impl Template {
         }
     }
 
-    /// Returns the template for a word of a command line. It keeps the placeholders that need no other table, and escapes other braces.
+    /// Returns the template for a word of a command line. It keeps the placeholders that need only this group, and escapes other braces.
     #[cfg(feature = "cli")]
-    pub(crate) fn escape(word: &str) -> String {
-        if Template::new(word).is_ok_and(|template| template.check(&[], &[]).is_ok()) {
-            return word.to_owned();
-        }
+    pub(crate) fn escape(word: &str, group: &str) -> String {
+        let is_valid = Template::new(word).is_ok_and(|template| template.check(&[group], &[]).is_ok());
+        if is_valid { word.to_owned() } else { Template::escape_all(word) }
+    }
+
+    /// Returns the template for a text whose braces mean nothing.
+    #[cfg(feature = "cli")]
+    pub(crate) fn escape_all(word: &str) -> String {
         let braces = regex_lite::Regex::new(r"\$?\{[a-z][^}]*\}").expect("the pattern is valid");
         braces
             .replace_all(word, |found: &regex_lite::Captures<'_>| {

@@ -1,8 +1,8 @@
 #!/bin/sh
 # A client for one register. It reads an operation a line, and prints the answer. Fill in the two functions.
-host=$1 port=$2
+hosts=$1 port=$2
 
-# Stores the number $1. It must succeed only if the server has acknowledged the write.
+# Stores the number $1 at $host and $port. It must succeed only if the server has acknowledged the write.
 put() {
     echo "$0: fill in put() and get()" >&2; exit 1
 }
@@ -12,7 +12,10 @@ get() {
     false
 }
 
+# The hosts take turns, so a node that is down stops no client.
 while read -r operation value; do
+    host=${hosts%%,*}
+    [ "$host" = "$hosts" ] || hosts=${hosts#*,},$host
     if [ "$operation" = write ]; then
         put "$value" < /dev/null >&2 && echo ok || echo unknown
     else
