@@ -1,4 +1,4 @@
-//! `squall init`, `squall run` and `squall exec`.
+//! `squall run` and `squall exec`.
 
 use crate::folder::{Folder, service};
 
@@ -10,46 +10,6 @@ count = 2
 env.OWNER = '{name}'
 command = ['sh', '-c', 'cd /; n=0; while :; do echo $n > /sim/clock; n=$((n + 1)); sleep 1; done']
 "#;
-
-#[test]
-fn init_finds_the_port_and_the_folder_and_overwrites_nothing() {
-    let folder = Folder::with("");
-    let server = r#"sh -ec 'cd $0; mkdir /wal /wal/a; : "{a: 1}" --help; exec /.scenario/_/_/_/_/service serve register sound' /srv/data"#;
-    folder.run(&format!("squall init db.toml -- {server}")).shows(0, ":7000\ndata:    /srv/data, /wal\n");
-    folder.run("cat db.toml").shows(0, "folders = [\"/srv/data\"]\nready.port = 7000\n");
-    folder.run("squall run db.toml").shows(1, "db1 (n1) at 0.").shows(1, "fill in put() and get()");
-
-    // Each client has a register of its own, which the checker must refuse.
-    folder.run(r"sed -i 's/echo .*fill in.*/echo $1 > v/; s/^    false/cat v || :/' db-client.sh").shows(0, "");
-    folder.run("squall run db.toml").shows(1, "db::linearizability");
-    folder.run("sed -i 's/count = 2/count = 1/' db.toml; squall run db.toml").shows(0, "0 rejected, 0 unknown");
-
-    folder.run(&format!("squall init db.toml -- {server}")).shows(64, "\"db.toml\" exists");
-    folder.run(&format!("rm db.toml; squall init db.toml -- {server}")).shows(64, "\"db-client.sh\" exists");
-    folder.run("grep -c 'cat v' db*").shows(0, "1\n");
-}
-
-#[test]
-fn init_tells_a_file_from_a_folder_and_keeps_placeholders() {
-    let server = "sh -ec ': > $0; cd $1; exec /.scenario/_/_/_/_/service listen 53' /journal/db '/of-{name}'";
-    Folder::with("")
-        .run(&format!("squall init -- {server} 2>&1 && cat sh.toml"))
-        .shows(0, r#"folders = ["/journal", "/of-{name}"]"#);
-}
-
-#[test]
-fn init_of_a_useless_command_says_why_in_one_line() {
-    let folder = Folder::with("");
-    for (command, line) in [
-        ("sleep 999", "sleep did not listen on any port within 60s"),
-        ("true", "true must stay in the foreground, but called exit(0)"),
-        ("sh -c 'echo bad flag; exit 2'", "sh called exit(2) after the line \"bad flag\""),
-        ("./absent", "cannot run \"./absent\""),
-    ] {
-        assert_eq!(folder.run(&format!("squall init -- {command}")).shows(64, line).text.lines().count(), 1);
-    }
-    assert_eq!(folder.run("ls").text, "s.toml\nservice\n");
-}
 
 #[test]
 fn run_prints_each_line_under_its_name_and_calls_change_nothing() {

@@ -15,6 +15,7 @@ mod endless;
 mod folder;
 mod gaps;
 mod images;
+mod init;
 mod inputs;
 mod inspection;
 mod known;

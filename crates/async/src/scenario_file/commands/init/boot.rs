@@ -101,7 +101,8 @@ pub(super) fn findings(draft: &Draft, survey: &Survey, port: u16) -> Vec<String>
     let joined = |texts: BTreeSet<String>| Vec::from_iter(texts).join(", ");
     let sockets =
         survey.sockets.iter().map(|(address, is_tcp)| format!("{address}{}", if *is_tcp { "" } else { " (UDP)" }));
-    let is_data = |path: &&String| !WITHOUT_DATA.iter().chain(&["/tmp"]).any(|tree| Path::new(path).starts_with(tree));
+    let is_data =
+        |path: &&String| !WITHOUT_DATA.iter().chain(&["/dev", "/tmp"]).any(|tree| Path::new(path).starts_with(tree));
     let written =
         draft.folders.iter().chain(&survey.created).chain(&survey.real_data).filter(is_data).cloned().collect();
     let data = joined(outermost(&written).cloned().collect());
