@@ -15,6 +15,8 @@ mod login;
 mod report;
 mod session;
 mod tables;
+#[cfg(test)]
+mod tests;
 mod transaction;
 
 use std::collections::BTreeMap;
@@ -59,7 +61,7 @@ impl Settings {
 
 pub(super) struct Postgres {
     settings: Settings,
-    table: Table,
+    model: Model,
     servers: Servers,
     /// An idle connection to a server that accepts writes.
     primary: Option<Session>,
@@ -69,7 +71,7 @@ pub(super) struct Postgres {
 
 impl Postgres {
     pub(super) fn new(settings: Settings, model: Model, servers: Servers) -> Postgres {
-        Postgres { settings, table: Table::of(model), servers, primary: None, replicas: BTreeMap::new() }
+        Postgres { settings, model, servers, primary: None, replicas: BTreeMap::new() }
     }
 
     fn transact<T>(
@@ -82,7 +84,7 @@ impl Postgres {
             None => self.find_primary(deadline)?,
         };
         let result = Transaction::run(&mut session, self.settings.isolation, deadline, statements);
-        // After any other error, the next server may be the better one.
+        // After an error other than a conflict, the next server may be the better one.
         if result.as_ref().err().is_none_or(Error::is_conflict) && session.make_idle() {
             self.primary = Some(session);
         }
@@ -114,7 +116,7 @@ impl Postgres {
 
 impl Client for Postgres {
     fn prepare(&mut self, deadline: Deadline) -> Result<(), Failure> {
-        let table = self.table;
+        let table = Table::of(self.model);
         // Some relatives of PostgreSQL cannot change a schema and its data in one transaction.
         self.transact(deadline, |transaction| table.create(transaction)).map_err(Error::into_failure)?;
         self.transact(deadline, |transaction| table.reset(transaction)).map_err(Error::into_failure)
@@ -125,6 +127,6 @@ impl Client for Postgres {
             Operation::ElementsAt(name) => self.read_replica(name, deadline),
             _ => self.transact(deadline, |transaction| tables::carry_out(operation, transaction)),
         };
-        result.map_err(|error| error.of_operation(self.table.name))
+        result.map_err(|error| error.of_operation(Table::of(self.model).name))
     }
 }

@@ -7,6 +7,8 @@ use postgres_protocol::message::backend::ErrorFields;
 
 use crate::internal::{Failure, Server};
 
+const UNDEFINED_TABLE: &str = "42P01";
+
 /// Why a transaction has no result.
 pub(super) enum Error {
     /// The server has refused a statement, and the transaction has not committed.
@@ -33,7 +35,7 @@ impl Error {
     }
 
     pub(super) fn is_missing_table(&self) -> bool {
-        matches!(self, Error::Refused(report) if report.code == "42P01")
+        matches!(self, Error::Refused(report) if report.code == UNDEFINED_TABLE)
     }
 
     /// For an error of a statement that was `COMMIT`.
@@ -56,7 +58,7 @@ impl Error {
 
     pub(super) fn of_operation(self, table: &str) -> Failure {
         match self {
-            Error::Refused(report) if report.code == "42P01" => Failure::Garbage(format!(
+            Error::Refused(report) if report.code == UNDEFINED_TABLE => Failure::Garbage(format!(
                 "{} has lost the table {table}, whose creation the service had acknowledged: {}",
                 report.server, report.message
             )),

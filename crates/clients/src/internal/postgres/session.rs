@@ -15,6 +15,8 @@ use crate::internal::{Failure, Server};
 /// A type and a length.
 const HEADER_BYTES: usize = 5;
 
+const EXPECTED: &str = "a message of PostgreSQL";
+
 /// SQL, and the values of its parameters.
 pub(super) type Statement<'a> = (&'a str, &'a [&'a str]);
 
@@ -70,19 +72,25 @@ impl Session {
     /// Rolls back an open transaction. Returns whether the session can serve another operation.
     pub(super) fn make_idle(&mut self) -> bool {
         let is_open = matches!(self.state, State::InTransaction | State::Aborted);
-        (!is_open || self.execute([("ROLLBACK", &[])]).is_ok()) && self.state == State::Idle
+        (!is_open || self.execute(("ROLLBACK", &[])).is_ok()) && self.state == State::Idle
     }
 
-    /// Sends the statements at once. After an error, the server skips the remaining ones.
+    pub(super) fn execute(&mut self, statement: Statement<'_>) -> Result<Reply, Error> {
+        let mut replies = Vec::new();
+        self.execute_all(&[statement], &mut replies)?;
+        Ok(replies.remove(0))
+    }
+
+    /// Sends the statements at once, and adds a reply for each. After an error, the server skips the remaining ones.
     ///
     /// They have no names, because a pooler may give the next transaction to another process.
-    pub(super) fn execute<const N: usize>(&mut self, statements: [Statement<'_>; N]) -> Result<[Reply; N], Error> {
+    pub(super) fn execute_all(&mut self, statements: &[Statement<'_>], replies: &mut Vec<Reply>) -> Result<(), Error> {
         self.send(|buffer| {
-            statements.into_iter().try_for_each(|statement| encode(statement, buffer))?;
+            statements.iter().try_for_each(|statement| encode(*statement, buffer))?;
             frontend::sync(buffer);
             Ok(())
         })?;
-        let (mut replies, mut rows) = (Vec::new(), Vec::new());
+        let mut rows = Vec::new();
         loop {
             match self.receive(b"12DCZ") {
                 Ok(Message::DataRow(row)) => {
@@ -92,9 +100,8 @@ impl Session {
                     let tag = body.tag().map_err(|_| self.unexpected("the tag of a command"))?.to_owned();
                     replies.push(Reply { rows: std::mem::take(&mut rows), tag });
                 }
-                Ok(Message::ReadyForQuery(_)) => {
-                    return replies.try_into().map_err(|_| self.unexpected("one answer for each statement").into());
-                }
+                Ok(Message::ReadyForQuery(_)) if replies.len() == statements.len() => return Ok(()),
+                Ok(Message::ReadyForQuery(_)) => return Err(self.unexpected("one answer for each statement").into()),
                 Ok(_) => {}
                 Err(Error::Refused(report)) if report.keeps_session() => {
                     // The error stands even if the connection fails now. The session then stays busy.
@@ -155,7 +162,6 @@ impl Session {
     }
 
     fn next_message(&mut self, types: &[u8]) -> Result<Message, Failure> {
-        const EXPECTED: &str = "a message of PostgreSQL";
         const KEPT_BYTES: usize = 64;
         let link = &mut self.link;
         let (kind, length) = loop {
@@ -180,9 +186,11 @@ impl Session {
 
 /// Reads an error in the form of protocol 2, which has no length. A server that cannot fork still sends one.
 fn plain_error(link: &mut Link) -> Result<Failure, Failure> {
+    const BYTES_MAX: usize = 1_000;
     while !link.unread().ends_with(b"\n\0") {
-        if !link.try_fill()? {
-            return Ok(link.garbage(link.unread(), "a message of PostgreSQL"));
+        // Other protocols end a line such as `ERROR` with CRLF.
+        if link.unread().len() > BYTES_MAX || link.unread().contains(&b'\r') || !link.try_fill()? {
+            return Ok(link.garbage(link.unread(), EXPECTED));
         }
     }
     let text = String::from_utf8_lossy(&link.unread()[1..]);

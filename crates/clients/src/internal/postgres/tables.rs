@@ -110,8 +110,10 @@ pub(super) fn carry_out(operation: &Operation<'_>, transaction: &mut Transaction
 /// Reads the elements of one server, which may be a standby.
 pub(super) fn read_replica(session: &mut Session) -> Result<Output, Error> {
     // A standby refuses `SERIALIZABLE`, which may be the default.
-    match session.execute([("BEGIN ISOLATION LEVEL REPEATABLE READ", &[]), (ELEMENTS, &[]), ("COMMIT", &[])]) {
-        Ok([_, elements, _]) => Ok(Output::Numbers(numbers(&elements.rows, session)?)),
+    let statements = ["BEGIN ISOLATION LEVEL REPEATABLE READ", ELEMENTS, "COMMIT"].map(|sql| (sql, &[][..]));
+    let mut replies = Vec::new();
+    match session.execute_all(&statements, &mut replies) {
+        Ok(()) => Ok(Output::Numbers(numbers(&replies[1].rows, session)?)),
         // A standby that lags may not have the table yet.
         Err(error) if error.is_missing_table() => Ok(Output::Numbers(Vec::new())),
         Err(error) => Err(error),

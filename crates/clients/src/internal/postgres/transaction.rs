@@ -55,14 +55,16 @@ impl Transaction<'_> {
 
     pub(super) fn execute(&mut self, sql: &str, values: &[&str]) -> Result<Reply, Error> {
         let reply = if let Some(begin) = self.begin.take() {
-            // A pooler can move a connection to a standby, so the answer at the login is not enough.
-            let [_, _, is_read_only, reply] =
-                self.session.execute([(begin, &[]), LIMIT_IDLE_TIME, IS_READ_ONLY, (sql, values)])?;
-            judge_writable(&is_read_only, self.session)?;
-            reply
+            let mut replies = Vec::new();
+            let statements = [(begin, &[][..]), LIMIT_IDLE_TIME, IS_READ_ONLY, (sql, values)];
+            let result = self.session.execute_all(&statements, &mut replies);
+            // A pooler can move a connection to a standby. That explains an error too, such as a missing table.
+            if let Some(is_read_only) = replies.get(2) {
+                judge_writable(is_read_only, self.session)?;
+            }
+            result.map(|()| replies.remove(3))?
         } else {
-            let [reply] = self.session.execute([(sql, values)])?;
-            reply
+            self.session.execute((sql, values))?
         };
         if self.session.state() != State::InTransaction {
             return Err(self.session.unexpected("the status of an open transaction").into());
@@ -80,7 +82,7 @@ impl Transaction<'_> {
 
 /// A standby may lag, so even a read must not go there.
 pub(super) fn demand_writable(session: &mut Session) -> Result<(), Error> {
-    let [is_read_only] = session.execute([IS_READ_ONLY])?;
+    let is_read_only = session.execute(IS_READ_ONLY)?;
     Ok(judge_writable(&is_read_only, session)?)
 }
 
@@ -93,7 +95,7 @@ fn judge_writable(is_read_only: &Reply, session: &Session) -> Result<(), Failure
 }
 
 fn commit(session: &mut Session) -> Result<(), Error> {
-    let [reply] = session.execute([("COMMIT", &[])]).map_err(Error::at_commit)?;
+    let reply = session.execute(("COMMIT", &[])).map_err(Error::at_commit)?;
     match (&*reply.tag, session.warning()) {
         ("COMMIT", None) => Ok(()),
         // After a cancelled wait for a synchronous standby, only a warning says that a failover may lose the commit.
