@@ -12,6 +12,7 @@ use sim::{NodeId, OperationId};
 
 use crate::operation::ClientOperation;
 use crate::record;
+use crate::vocabulary::packet::process_at;
 
 /// The time until the heal, for a node that boots during the warm-up.
 pub(crate) const UNKNOWN: Duration = Duration::MAX;
@@ -132,6 +133,15 @@ pub struct Host {
 }
 
 impl Host {
+    /// Returns the id by which plans and checkers know this machine.
+    ///
+    /// # Panics
+    /// Panics if no machine of a [`Program`](crate::Program) has its address.
+    #[track_caller]
+    pub fn id(&self) -> NodeId {
+        process_at(self.address).expect("the address is that of a simulated machine")
+    }
+
     /// Returns the address with a port.
     pub fn at(&self, port: u16) -> SocketAddr {
         SocketAddr::new(IpAddr::V4(self.address), port)

@@ -167,7 +167,7 @@ pub(super) fn time_for_operator(description: &Description) -> Duration {
 
 /// Longer runs write more data, so the check gets more time.
 fn time_for_check(description: &Description) -> fn(&Case) -> Duration {
-    if description.check.is_none() || !description.is_open_ended {
+    if !description.has_check() || !description.is_open_ended {
         return |_| Duration::ZERO;
     }
     |case| {

@@ -23,6 +23,7 @@ mod pair;
 mod pauses;
 mod processes;
 mod processors;
+mod replicated;
 mod report;
 mod run;
 mod setup;

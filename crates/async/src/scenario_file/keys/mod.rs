@@ -117,6 +117,9 @@ tables! {
     struct CheckKeys {
         /// An exit code other than 0 violates the property `check`.
         command: Exec,
+        /// A group or a service, to run it [inside each healed node](scenario-files.md#a-check-inside-the-nodes); or `"clients"`, for the
+        /// machine of each client.
+        on: String = "clients",
     }
 }
 
@@ -159,7 +162,7 @@ impl TopKeys {
 
     /// The number of machines for clients. The commands `setup` and `check` need one.
     pub(super) fn client_machines(&self) -> RangeInclusive<u16> {
-        let needed = u16::from(self.setup.is_given || self.check.is_given);
+        let needed = u16::from(self.setup.is_given || self.check_of_clients().is_some());
         self.clients.as_ref().map_or(needed..=needed, |(clients, _)| clients.count.value.clone())
     }
 
@@ -197,7 +200,8 @@ impl TopKeys {
                 .map(|(it, keys)| it.resolve(&self.clients.at, keys, &machine, &cluster.layout, keeps_accounts, scope))
                 .transpose()?,
             setup: self.setup.as_ref().map(|it| Ok((scope.exec(&machine, &it.command)?, *it.timeout))).transpose()?,
-            check: self.check.as_ref().map(|it| scope.exec(&machine, &it.command)).transpose()?,
+            check: self.check_of_clients().map(|it| scope.exec(&machine, &it.command)).transpose()?,
+            node_check: self.check.as_ref().map_or(Ok(None), |it| operator::node_check(it, &cluster, scope))?,
             actions: operator::actions(&self.actions, &cluster, clients.and(Some(&machine)), scope)?,
             layout: cluster.layout,
             nodes: cluster.groups.into_iter().map(|group| group.nodes).collect(),
@@ -207,6 +211,10 @@ impl TopKeys {
         // Only now are the images of the clients open too.
         let of_images = scope.inputs.date_of_images().filter(|_| follows_images);
         Ok(Description { date_s: description.date_s.or(of_images), ..description })
+    }
+
+    fn check_of_clients(&self) -> Option<&CheckKeys> {
+        self.check.as_ref().filter(|check| *check.on == operator::CLIENTS)
     }
 
     fn check_faults(&self, faults: &Faults, cluster: &Cluster<'_>) -> Result<(), Mistake> {

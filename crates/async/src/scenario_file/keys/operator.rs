@@ -1,4 +1,4 @@
-//! The tables `actions.NAME`, and the places where they run.
+//! The tables `actions.NAME`, and the places where they and the check run.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,14 +9,16 @@ use super::machine::{Machine, Scope};
 use super::table::{Kind, Located, Table, tables};
 use super::tree::Node;
 use super::values::Exec;
-use super::{Cluster, Group};
+use super::{CheckKeys, Cluster, Group};
 use crate::scenario_file::mistake::Mistake;
 use crate::scenario_file::model::Action;
+use crate::scenario_file::model::command::Command;
+use crate::scenario_file::model::nodes::Life;
 
 /// A plan has ids for all runs of this many actions.
 const ACTIONS_MAX: usize = 64;
 /// The value of `on` for the machine of a client.
-const CLIENTS: &str = "clients";
+pub(super) const CLIENTS: &str = "clients";
 
 tables! {
     struct ActionKeys {
@@ -63,6 +65,25 @@ pub(super) fn actions(
         Ok(Action { name: name.clone(), group: *group, site: site.clone(), command, timeout: *keys.timeout })
     };
     tables.iter().map(action).collect()
+}
+
+/// Returns the check and the position of its group, unless it runs on the machines of the clients.
+pub(super) fn node_check(
+    CheckKeys { command, on }: &CheckKeys,
+    cluster: &Cluster<'_>,
+    scope: &mut Scope<'_>,
+) -> Result<Option<(usize, Command)>, Mistake> {
+    if **on == CLIENTS {
+        return Ok(None);
+    }
+    let names = Vec::from_iter(cluster.groups.iter().map(|group| group.nodes.name.as_str()).chain([CLIENTS]));
+    let Some(position) = names.iter().position(|name| *name == on.as_str()) else {
+        return Err(on.at.unexpected(&on.value, format_args!("one of {names:?}")));
+    };
+    let Group { nodes, machine, .. } = &cluster.groups[position];
+    on.at
+        .require(!matches!(nodes.life(), Life::OneShot | Life::MustComplete), "a service that still runs at the end")?;
+    Ok(Some((position, scope.exec(machine, command)?)))
 }
 
 /// Returns the groups and their roles.

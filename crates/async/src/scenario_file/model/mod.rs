@@ -62,7 +62,10 @@ pub(crate) struct Description {
     pub(crate) clients: Option<Clients>,
     /// The command, and the time for one try.
     pub(crate) setup: Option<(Command, Duration)>,
+    /// The check on the machine of each client.
     pub(crate) check: Option<Command>,
+    /// Or else the check inside each node of the group at this position.
+    pub(crate) node_check: Option<(usize, Command)>,
     pub(crate) actions: Vec<Action>,
     /// The test commands of a Compose file, by their names.
     pub(crate) tests: BTreeMap<String, TestCommand>,
@@ -111,6 +114,10 @@ pub(crate) struct TurnRules {
 impl Description {
     pub(crate) fn workload(&self) -> Option<&Workload> {
         self.clients.as_ref()?.workload.as_ref()
+    }
+
+    pub(crate) fn has_check(&self) -> bool {
+        self.check.is_some() || self.node_check.is_some()
     }
 
     pub(crate) fn built_in(&self) -> Option<&BuiltIn> {

@@ -18,6 +18,7 @@ pub(crate) struct Gaps {
     /// Whether commands run inside the nodes. Their requests need no network.
     has_jobs: bool,
     has_faults: bool,
+    has_clients: bool,
     /// The time with faults.
     duration: Duration,
     healed_at: Option<Time>,
@@ -28,11 +29,17 @@ pub(crate) struct Gaps {
     last_end: Time,
     /// Whether a check has got data from a node, once one has passed.
     is_check_answered: Option<bool>,
+    /// Whether a check has passed inside a node.
+    is_node_checked: bool,
     activity: RunState<Activity>,
 }
 
 pub(crate) fn of(description: &Description) -> Gaps {
-    Gaps { has_jobs: !description.tests.is_empty() || !description.actions.is_empty(), ..Gaps::default() }
+    Gaps {
+        has_jobs: !description.tests.is_empty() || !description.actions.is_empty(),
+        has_clients: description.clients.is_some(),
+        ..Gaps::default()
+    }
 }
 
 impl Gaps {
@@ -50,6 +57,11 @@ impl Gaps {
     /// A check judges the notes of its client, or the data of the nodes. A service that never syncs may well have its data in memory.
     fn lacks_data(&self, activity: &Activity) -> Option<bool> {
         let are_nodes_empty = activity.has_synced && !activity.has_stored && !self.has_jobs;
+        // Inside a node it sees no notes. Without clients, the nodes make their own data.
+        if self.is_node_checked {
+            let are_idle = !activity.has_traffic && !activity.has_written && !self.has_jobs;
+            return Some(are_idle || (self.has_clients && are_nodes_empty));
+        }
         Some((!self.is_check_answered? || are_nodes_empty) && !activity.has_notes)
     }
 }
@@ -71,6 +83,7 @@ impl Checks<Vocabulary> for Gaps {
                 self.scripts.insert(node);
                 self.first_start.get_or_insert(time);
             }
+            Event::Fact(fact) if fact.label() == CHECK_PASSED && !node.is_client() => self.is_node_checked = true,
             Event::Fact(fact) if fact.label() == CHECK_PASSED => {
                 *self.is_check_answered.get_or_insert(false) |= self.activity.lock().in_contact.contains(&node);
             }

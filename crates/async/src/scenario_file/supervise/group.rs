@@ -18,12 +18,17 @@ impl Servers {
         &self.description.nodes[self.group]
     }
 
+    /// The check, if it runs inside its nodes.
+    pub(super) fn check(&self) -> Option<&Command> {
+        self.description.node_check.as_ref().filter(|(group, _)| *group == self.group).map(|(_, command)| command)
+    }
+
     /// Returns all that runs on its machines.
     pub(crate) fn commands(&self) -> impl Iterator<Item = &Command> {
         let Nodes { programs, init, ready, members, .. } = self.nodes();
         let probe = ready.iter().filter_map(|ready| Some(ready.probe()?.0));
         let own = programs.iter().chain(init).chain(probe).chain(members.iter().flat_map(|members| &members.init));
         let changes = members.iter().flat_map(|members| members.join.iter().chain([&members.leave]));
-        own.chain(self.description.actions_on(Some(self.group))).chain(changes)
+        own.chain(self.description.actions_on(Some(self.group))).chain(changes).chain(self.check())
     }
 }

@@ -12,7 +12,7 @@
 //! | `stability` | whether a server has recovered for good |
 //! | `restarts` | the count and the delay of a service's restarts |
 //! | `probe` | the command that tells whether a node is ready |
-//! | `operator` | actions, joins, removals and test commands |
+//! | `operator` | actions, joins, removals, test commands, and the check inside a node |
 //! | `properties` | the checkers of a scenario |
 //! | `output` | the lines that fail a run |
 //! | `gaps` | the runs that test nothing |

@@ -4,7 +4,7 @@ use os::message::{Exit, Stream};
 use sim::{Io, Membership, Time};
 
 use super::group::Servers;
-use super::operator::Tasks;
+use super::operator::{NodeCheck, Tasks};
 use super::probe::Probe;
 use super::progress::{self, of_node};
 use super::{output, server, view};
@@ -23,7 +23,7 @@ use crate::vocabulary::Vocabulary;
 impl Servers {
     pub(crate) fn boot(self, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
         let (nodes, tasks) = (self.nodes(), Tasks::new(&self.description, place));
-        let place = &view::of_program(place, io);
+        let (whole, place) = (place, &view::of_program(place, io));
 
         // Only a new disk gets files, so it gets those of all commands.
         let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, place));
@@ -48,8 +48,12 @@ impl Servers {
         } else {
             let probe = nodes.ready.as_ref().and_then(Ready::probe);
             let probe = probe.map(|(command, pace)| Probe::new(command.words(place, io), pace.clone()));
+            let check = NodeCheck::new(&self, whole, io);
             let versions = newcomer.map_or(&nodes.programs, |newcomer| &newcomer.programs);
-            (versions[place.version_position()].launch(setup, place, io), Some(server::watch(self, probe, tasks, io)))
+            (
+                versions[place.version_position()].launch(setup, place, io),
+                Some(server::watch(self, probe, tasks, check, io)),
+            )
         }
     }
 }

@@ -45,7 +45,7 @@ pub(crate) fn of(description: &Description) -> Properties {
     let all = [
         of_clients,
         has_pattern.then(|| stated(OUTPUT)),
-        description.check.as_ref().map(|_| stated(CHECK)),
+        description.has_check().then(|| stated(CHECK)),
         init,
         command,
         description.built_in().map(|_| stated(PROTOCOL)),

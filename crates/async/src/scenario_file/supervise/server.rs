@@ -7,7 +7,7 @@ use os::message::{Exit, JobId, JobOutput, Port, Stream};
 use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
 use super::group::Servers;
-use super::operator::{Tasks, TestCommands};
+use super::operator::{NodeCheck, Tasks, TestCommands};
 use super::output::judge;
 use super::ports::Ports;
 use super::probe::Probe;
@@ -36,6 +36,7 @@ pub(super) fn watch(
     servers: Servers,
     probe: Option<Probe>,
     tasks: Tasks,
+    check: Option<NodeCheck>,
     io: &Io<'_, Vocabulary>,
 ) -> Box<dyn Supervisor> {
     let nodes = servers.nodes();
@@ -57,6 +58,7 @@ pub(super) fn watch(
         is_ready: false,
         probe,
         tasks,
+        check,
         uptime,
         resting: None,
         is_signalled: false,
@@ -73,6 +75,7 @@ struct Watch {
     probe: Option<Probe>,
     tasks: Tasks,
     tests: TestCommands,
+    check: Option<NodeCheck>,
     /// A case without the verdict rules has none.
     stability: Option<Stability>,
     /// The health check of a service until the heal, and the next look for that.
@@ -226,6 +229,7 @@ impl Supervisor for Watch {
 
     fn on_job(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
         self.tests.hear(job, output, io);
+        self.check.iter_mut().for_each(|check| check.hear(job, output, io));
         if self.tasks.hear(job, output, io) {
             self.enter_service(io);
         }
@@ -298,7 +302,8 @@ impl Supervisor for Watch {
         self.resting.iter_mut().for_each(|(_, look)| *look = next_look(io));
         // A test command may rely on the server of its own container.
         let is_intact = self.is_ready && !(self.is_signalled && self.stability.is_some());
-        self.tasks.act(io).or_else(|| self.tests.act(is_intact, io)).or_else(|| self.probe.as_mut()?.act(io.now()))
+        let of_operator = self.tasks.act(io).or_else(|| self.tests.act(is_intact, io));
+        of_operator.or_else(|| self.check.as_mut()?.act(io)).or_else(|| self.probe.as_mut()?.act(io.now()))
     }
 
     fn deadline(&self) -> Option<Time> {
@@ -307,6 +312,7 @@ impl Supervisor for Watch {
             .map(|probe| probe.deadline)
             .chain(self.tasks.deadline())
             .chain(self.tests.deadline)
+            .chain(self.check.as_ref().and_then(|check| check.deadline))
             .chain(self.ready_at())
             .chain(self.stability.as_ref().and_then(|stability| stability.deadline))
             .chain(self.resting.as_ref().map(|(_, look)| *look))

@@ -16,6 +16,8 @@ fn main() -> io::Result<()> {
         ["forget", model] => fs::write("journal", "").and_then(|()| serve(model, true)),
         ["forward", host] => io::stdin().lines().try_for_each(|line| line.map(|line| println!("{}", ask(host, &line)))),
         ["ask", host, line] => process::exit(i32::from(!ask(host, line).starts_with("ok"))),
+        ["replicate", hosts, quality] => replicate(hosts, quality),
+        ["spread", hosts] => spread(&hosts.split(',').collect::<Vec<_>>()),
         ["consume", host] => consume(host),
         // It notes each acknowledged addition, and the check demands them all.
         ["add", host] => loop {
@@ -62,6 +64,41 @@ fn consume(host: &str) -> io::Result<()> {
         let (all, seen): (Vec<_>, &mut usize) =
             (all.split([',', ']']).filter(|it| !it.is_empty()).collect(), seen.entry(line).or_default());
         println!("ok [{}]", all.get(std::mem::replace(seen, all.len())..).unwrap_or_default().join(","));
+    }
+    Ok(())
+}
+
+/// Serves a set, and copies the elements of its peers. A `lazy` one does not copy after a restart.
+fn replicate(hosts: &str, quality: &str) -> io::Result<()> {
+    let is_lazy = quality == "lazy" && fs::exists("journal")?;
+    let elements = |host: &str| {
+        let answer = ask(host, "read");
+        let all = answer.strip_prefix("ok [").unwrap_or_default().split([',', ' ', ']']);
+        Vec::from_iter(all.filter(|it| !it.is_empty()).map(str::to_owned))
+    };
+    thread::scope(|scope| {
+        scope.spawn(|| {
+            if is_lazy {
+                return;
+            }
+            loop {
+                thread::park_timeout(PATIENCE);
+                let own = elements("127.0.0.1");
+                for element in hosts.split(',').flat_map(elements).filter(|it| !own.contains(it)) {
+                    ask("127.0.0.1", &format!("add {element}"));
+                }
+            }
+        });
+        serve("set", true)
+    })
+}
+
+/// Writes to the hosts in turn, and reads the one with the number in its name.
+fn spread(hosts: &[&str]) -> io::Result<()> {
+    for (line, host) in io::stdin().lines().zip(hosts.iter().cycle()) {
+        let line = line?;
+        let replica = line.strip_prefix("read db").map(|number| hosts[number.parse::<usize>().expect("a number") - 1]);
+        println!("{}", replica.map_or_else(|| ask(host, &line), |replica| ask(replica, "read")));
     }
     Ok(())
 }

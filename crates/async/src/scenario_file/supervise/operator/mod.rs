@@ -3,16 +3,19 @@
 //! | module | holds |
 //! |---|---|
 //! | here | what the engine knows of the commands |
+//! | `check` | the command `check` inside a node |
 //! | `commands` | the test commands of one boot |
 //! | `tasks` | its actions, joins and removals |
 //! | `transcript` | the output of a job |
 
+mod check;
 mod commands;
 mod tasks;
 mod transcript;
 
 use sim::{Operator, Pool, Site};
 
+pub(crate) use self::check::NodeCheck;
 pub(crate) use self::commands::TestCommands;
 #[cfg(feature = "cli")]
 pub(crate) use self::tasks::FIRST_JOB;

@@ -176,7 +176,15 @@ impl Progress {
     }
 
     fn has_recovered(&self) -> bool {
-        self.is_at_rest() && self.clients.values().all(|it| it.stage == Stage::Done)
+        self.is_at_rest()
+            && self.clients.values().all(|it| it.stage == Stage::Done)
+            && self.unchecked().next().is_none()
+    }
+
+    /// Returns the healed nodes in which the check has not ended. A service that has completed has no container for it.
+    pub(crate) fn unchecked(&self) -> impl Iterator<Item = NodeId> {
+        let is_unchecked = |node: &Node| node.has_check && !node.is_checked && !node.has_completed();
+        self.healed().copied().filter(move |id| self.nodes.get(id).is_some_and(is_unchecked))
     }
 
     pub(crate) fn has_run(&self, id: NodeId) -> bool {

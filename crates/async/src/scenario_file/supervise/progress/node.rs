@@ -28,6 +28,9 @@ pub(crate) struct Node {
     pub(crate) relapse: Option<String>,
     /// Why it has not recovered for good, as such a sentence.
     pub(crate) unstable: Option<String>,
+    /// Whether the check runs inside it, and whether that has ended.
+    pub(crate) has_check: bool,
+    pub(super) is_checked: bool,
 }
 
 /// A node never goes back to an earlier stage: after a wipe it runs `init` again, but stays `Started` for those that depend on it.

@@ -8,6 +8,7 @@ use sim::{
 use super::{Ledger, Machine, Node, NodeStage, Progress, Stage, TURN_ENDED};
 use crate::host::shared::Volumes;
 use crate::scenario_file::model::TurnRules;
+use crate::scenario_file::supervise::properties::{CHECK, CHECK_PASSED};
 use crate::scenario_file::supervise::turns::Turns;
 use crate::supervision::startup::Startup;
 use crate::vocabulary::Vocabulary;
@@ -80,6 +81,10 @@ impl Liveness<Vocabulary> for Recovered {
             Event::Fact(fact) if fact.label() == OPERATOR_FACT && fact.subject() > TURN_ENDED => {
                 progress.turns.end((fact.subject() - TURN_ENDED) as u32)
             }
+            // A crash can drop the actions of a node's last step.
+            Event::Fact(fact) if fact.is_sentence(CHECK_PASSED) || fact.is_sentence(CHECK.broken) => {
+                progress.nodes.get_mut(&observed.node).into_iter().for_each(|node| node.is_checked = true);
+            }
             Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. }) => {
                 progress.spinning.remove(&observed.node);
                 progress.operating.remove(&observed.node);
@@ -118,6 +123,7 @@ impl Liveness<Vocabulary> for Recovered {
         busy.map(|(id, machine)| progress.missing_of_replicas(*id).unwrap_or_else(|| machine.missing(*id)))
             .or(spin)
             .or_else(|| progress.missing_of_operator())
+            .or_else(|| Some(format!("the check on {} did not end", progress.unchecked().next()?)))
             .or_else(|| Some(progress.turns.open().next()?.missing().1))
             .unwrap_or_else(|| "the clients did not begin".into())
     }
