@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use squall_async::oracle::linearizability::Answer;
 use squall_async::oracle::replicated::{Operation, Output, Replicas, element};
-use squall_async::{Host, ProgramContext, program};
+use squall_async::{AllReturn, Host, ProgramContext, program};
 use tokio::net::UdpSocket;
 use tokio::time::{sleep, timeout};
 
@@ -72,7 +72,8 @@ async fn client(client: ProgramContext) {
 
 fn run(name: &str, copies: usize) -> Run {
     let store = program(name, move |node| serve(node, copies)).nodes(3..=3).clients(2..=2, client).operations(5..=5);
-    calmly(store.without_choices().checker("replicated", Replicas::converge_within(Duration::from_secs(2))))
+    let store = store.survival(AllReturn).without_choices();
+    calmly(store.checker("replicated", Replicas::converge_within(Duration::from_secs(2))))
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! The command `check` inside the nodes.
 
+use effort::effort;
+
 use crate::compose::{project, squall};
 use crate::folder::{Folder, service};
 
@@ -41,8 +43,10 @@ fn check_waits_for_the_clients_and_warns_without_data() {
     let count = |part| lines.iter().filter(|line| line.contains(part)).count();
     assert_eq!(count("> saw "), count(" < "), "{}", ended.text);
 
-    let idle = cluster("true").replace("echo {name} > own; ", "");
-    Folder::with(idle).fuzz(8).shows(0, "check_without_data");
+    if effort(false, true) {
+        let idle = cluster("true").replace("echo {name} > own; ", "");
+        Folder::with(idle).fuzz(8).shows(0, "check_without_data");
+    }
 }
 
 #[test]

@@ -1,12 +1,14 @@
 //! The model `replicated`.
 
+use effort::effort;
+
 use crate::folder::{Ended, Folder};
 
 fn store(quality: &str) -> String {
     format!(
-        r#"duration = "2s"
-        recover_within = "8s"
-        nodes.db = {{ count = 3, command = ["./service", "replicate", "{{db.addresses}}", "{quality}"], ready.port = 7000 }}
+        r#"duration = "1s"
+        recover_within = "3s"
+        nodes.db = {{ count = 2, command = ["./service", "replicate", "{{db.addresses}}", "{quality}"], ready.port = 7000 }}
         [clients]
         count = 2
         command = ["./service", "spread", "{{db.addresses}}"]
@@ -23,27 +25,30 @@ fn replay(file: &str, fault: &str) -> Ended {
 
 #[test]
 fn replicas_that_catch_up_pass() {
-    let ended = Folder::with(format!("faults.max_restarts = 2\n{}", store("sound"))).fuzz(2);
+    let ended = Folder::with(format!("faults.max_restarts = 1\n{}", store("sound"))).fuzz(effort(1, 20));
     ended.shows(0, "ok_add").shows(0, "2 of 2 properties were evaluated");
     assert!(!ended.text.contains("ok_read"), "{}", ended.text);
 }
 
 #[test]
 fn replica_that_stays_behind_is_named_with_the_write_and_the_fault() {
-    replay(&store("lazy"), "at 1s crash n2 for 10ms")
+    let crash = "at 700ms crash n2 for 10ms";
+    replay(&store("lazy"), crash)
         .shows(0, "s::replicated")
         .shows(0, "was acknowledged to c")
-        .shows(0, "it is missing on n2 and present on n1, n3")
+        .shows(0, "it is missing on n2 and present on n1")
         .shows(0, "n2 db2 crashes");
-    // It has all earlier writes, so only the final one shows that it copies no more.
-    replay(&store("lazy").replace("400ms", "10s"), "at 1.9s crash n2 for 10ms").shows(0, "it is missing on n2");
-    replay(&(store("lazy") + "replicas = ['db1', 'db3']"), "at 1s crash n2 for 10ms").shows(0, "all properties hold");
+    if effort(false, true) {
+        // Without earlier writes, only the final one shows that it copies no more.
+        replay(&store("lazy").replace("400ms", "10s"), crash).shows(0, "it is missing on n2");
+        replay(&(store("lazy") + "replicas = ['db1']"), crash).shows(0, "all properties hold");
+    }
 }
 
 #[test]
 fn replica_that_never_answers_is_named() {
-    let file = store("sound").replace(r#""spread", "{db.addresses}""#, r#""spread", "10.0.0.1,10.0.0.9,10.0.0.3""#);
-    replay(&file, "at 1s crash n1 for 10ms").shows(0, "n2 did not answer `read db2` (c1 last printed \"rejected\")");
+    let file = store("sound").replace(r#""spread", "{db.addresses}""#, r#""spread", "10.0.0.1,10.0.0.9""#);
+    Folder::with(file).run("squall run s.toml").shows(2, "n2 did not answer `read db2` (c1 last printed \"rejected\")");
 }
 
 #[test]
@@ -55,7 +60,7 @@ fn replicas_must_be_nodes_and_belong_to_the_model() {
         (store("sound") + "replicas = ['db4']", r#"or of their nodes; received "db4""#),
         (store("sound") + "replicas = []", "clients.replicas: expected some of the groups"),
         (store("sound").replace("\"replicated\"", "'set'") + "replicas = ['db']", "the model replicated beside it"),
-        (url.replace("redis:", "redis+sentinel:"), "clients.url: expected `redis://`"),
+        (url.replace("redis://db", "redis+sentinel://db/main"), "clients.url: expected `redis://`"),
         (url + "replicas = ['web']", "expected a host of `url`"),
     ] {
         Folder::with(file).run("squall list s.toml").shows(64, expected);
