@@ -29,9 +29,39 @@ x-squall:
     leader_lost: (changed|lost) leader
   clients:
     count: [2, 4]
-    image: etcd
-    command: [python3, client.py, "{etcd1.addresses},{etcd2.addresses},{etcd3.addresses}"]
+    url: http://etcd1:2379,etcd2:2379,etcd3:2379/v3/kv
     model: map
+    timeout: 1500ms
+    requests:
+      get:
+        method: POST
+        path: /range
+        body: '{"key": "{key.base64}"}'
+        answer: /kvs/0/value
+        decode: base64
+        version: /kvs/0/mod_revision
+      put:
+        method: POST
+        path: /put
+        body: '{"key": "{key.base64}", "value": "{value.base64}"}'
+      delete:
+        method: POST
+        path: /deleterange
+        body: '{"key": "{key.base64}"}'
+      swap:
+        method: POST
+        path: /txn
+        body: |
+          {"compare": [{"key": "{key.base64}", "target": "VALUE", "value": "{from.base64}"}],
+           "success": [{"request_put": {"key": "{key.base64}", "value": "{to.base64}"}}]}
+        answer: /succeeded
+      append:
+        method: POST
+        path: /txn
+        body: |
+          {"compare": [{"key": "{key.base64}", "target": "MOD", "mod_revision": "{version}"}],
+           "success": [{"request_put": {"key": "{key.base64}", "value": "{value.base64}"}}]}
+        answer: /succeeded
   # The other known failures of etcd.toml need a crash during the first start.
   known:
     torn_wal:

@@ -2,17 +2,16 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import java.io.BufferedReader;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.PrintStream;
-import java.net.ServerSocket;
-import java.net.Socket;
+import java.net.InetSocketAddress;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.util.concurrent.Executors;
 
-/** A counter in a mapped file. Each request is a line with a number to add, and its answer is the sum. */
+/** A counter in a mapped file. A request adds the number in its body, if it has one, and its response has the sum. */
 public final class Counter {
     private final MappedByteBuffer count;
 
@@ -34,26 +33,21 @@ public final class Counter {
         return count.getLong(0);
     }
 
-    private void serve(Socket client) {
-        try (client) {
-            var lines = new BufferedReader(new InputStreamReader(client.getInputStream()));
-            var answers = new PrintStream(client.getOutputStream());
-            for (String line; (line = lines.readLine()) != null; ) {
-                answers.println(add(Long.parseLong(line)));
-            }
-        } catch (IOException lost) {
-            System.err.println(lost);
+    private void serve(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            var amount = new String(exchange.getRequestBody().readAllBytes());
+            var sum = Long.toString(add(amount.isEmpty() ? 0 : Long.parseLong(amount))).getBytes();
+            exchange.sendResponseHeaders(200, sum.length);
+            exchange.getResponseBody().write(sum);
         }
     }
 
     public static void main(String[] arguments) throws IOException {
         var counter = new Counter();
-        try (var listener = new ServerSocket(7000)) {
-            System.out.println("listening");
-            while (true) {
-                var client = listener.accept();
-                new Thread(() -> counter.serve(client)).start();
-            }
-        }
+        var server = HttpServer.create(new InetSocketAddress(7000), 0);
+        server.createContext("/count", counter::serve);
+        server.setExecutor(Executors.newCachedThreadPool());
+        server.start();
+        System.out.println("listening");
     }
 }

@@ -9,6 +9,7 @@ fn a_mistake_gets_one_line() {
     let node = |rest: &str| format!("{NODE}{rest}");
     let command = |words: &str| format!("[nodes.db]\ncommand = {words}");
     let clients = |rest: &str| node(&format!("[clients]\ncommand = ['./service']\n{rest}"));
+    let http = |rest: &str| node(&format!("[clients]\nurl = 'http://db'\nrequests.read.path = '/'\n{rest}"));
     for (scenario, cause) in [
         (String::new(), "line 1: nodes: expected at least one table"),
         ("[nodes]".into(), "expected at least one table [nodes.NAME]"),
@@ -59,6 +60,16 @@ fn a_mistake_gets_one_line() {
         (command("['./service', '{bd.names}']"), "names the group `bd`"),
         (command("['./service', '{db: {name}']"), "expected a `}`"),
         (command("['./service', '{knob.x}']"), "{knob.x}: expected one of the knobs []"),
+        (http(""), "line 5: clients.requests.write: this key is missing"),
+        (http("requests.write.path = '/'"), "line 6: clients.requests.write: expected {value} in its `path`"),
+        (http("requests.write.path = '/{valeu}'"), "line 6: clients.requests.write.path: expected {key}, {value}"),
+        (
+            http("requests.put.path = '/'"),
+            "clients.requests.put: expected one of the verbs `read`, `write`, `swap`, or",
+        ),
+        (http("requests.read.statuses.4xx = 'no'"), "line 6: clients.requests.read.statuses.4xx: expected a status"),
+        (http("model = 'counter'"), "clients.requests: expected a request for `add` or `add-and-read`"),
+        (http("").replace("http:", "redis:"), "line 5: clients.requests: expected a `url` beside it that begins"),
         (clients("model = 'stack'"), "line 5: clients.model: unknown value `stack`"),
         (clients("model = 'list-append'"), "line 3: clients.isolation: expected `isolation` with"),
         (clients("model = 'map'\nskip = ['get']"), "line 6: clients.skip: expected some of"),

@@ -1,5 +1,7 @@
 //! One request from its template, and the meaning of its response.
 
+use std::time::Duration;
+
 use super::settings::{Request, Settings};
 use super::template::{Escape, Values};
 use super::transport::{Response, Transport};
@@ -37,8 +39,14 @@ pub(super) struct Exchange<'a> {
     pub(super) deadline: Deadline,
     /// The only server that may answer.
     pub(super) replica: Option<&'a str>,
-    /// A description of the last response, which only the trial keeps.
-    pub(super) last: Option<String>,
+    pub(super) trial: Option<Trial>,
+}
+
+pub(super) struct Trial {
+    /// The time for each request. A trial has a dozen, which a slow service could not answer in the time of one operation.
+    pub(super) patience: Duration,
+    /// A description of the last response.
+    pub(super) last: String,
 }
 
 impl From<Failure> for Setback {
@@ -54,12 +62,13 @@ impl<'a> Exchange<'a> {
         let headers = self.headers(request, values)?;
         let filled =
             wire::Request { method: &request.method, target: &target, headers: &headers, body: body.as_bytes() };
-        let response = self.transport.send(&filled, self.replica, self.deadline)?;
+        let deadline = self.trial.as_ref().map_or(self.deadline, |trial| Deadline::after(trial.patience));
+        let response = self.transport.send(&filled, self.replica, deadline)?;
         let status = response.head.status;
         let meaning = request.stated(status).unwrap_or_else(|| request.verb.meaning(status, request.is_tried()));
         let reply = Reply { request, response, target, is_no: meaning == Meaning::No };
-        if let Some(last) = &mut self.last {
-            *last = reply.describe();
+        if let Some(trial) = &mut self.trial {
+            trial.last = reply.describe();
         }
         let of_work = match meaning {
             Meaning::Ok | Meaning::No => return Ok(reply),

@@ -14,12 +14,14 @@ mod exchange;
 mod operations;
 mod settings;
 mod template;
+#[cfg(test)]
+mod tests;
 mod transport;
 mod trial;
 mod verb;
 pub(super) mod wire;
 
-use self::exchange::Exchange;
+use self::exchange::{Exchange, Trial};
 pub use self::settings::{Draft, DraftError, Field, Settings};
 use self::transport::Transport;
 pub use self::verb::Meaning;
@@ -43,7 +45,8 @@ impl Http {
 impl Client for Http {
     fn prepare(&mut self, deadline: Deadline) -> Result<(), Failure> {
         let Http { settings, transport, tried } = self;
-        let mut exchange = Exchange { settings, transport, deadline, replica: None, last: Some(String::new()) };
+        let trial = Some(Trial { patience: deadline.left().unwrap_or_default(), last: String::new() });
+        let mut exchange = Exchange { settings, transport, deadline, replica: None, trial };
         for request in &settings.requests[*tried..] {
             exchange.try_out(request.verb).map_err(|it| it.of_trial).inspect_err(|_| exchange.transport.move_on())?;
             *tried += 1;
@@ -54,7 +57,7 @@ impl Client for Http {
     fn call(&mut self, operation: &Operation<'_>, deadline: Deadline) -> Result<Output, Failure> {
         let Http { settings, transport, .. } = self;
         let replica = if let Operation::ElementsAt(name) = operation { Some(*name) } else { None };
-        let result = Exchange { settings, transport, deadline, replica, last: None }.carry_out(operation);
+        let result = Exchange { settings, transport, deadline, replica, trial: None }.carry_out(operation);
         if result.is_err() && replica.is_none() {
             transport.move_on();
         }

@@ -103,6 +103,6 @@ impl Exchange<'_> {
 
     /// Blames a template for the last response.
     pub(super) fn unfit(&self, verb: Verb, expected: &str) -> Failure {
-        self.settings.request(verb).unfit(expected, self.last.as_deref().unwrap_or_default())
+        self.settings.request(verb).unfit(expected, self.trial.as_ref().map_or("", |trial| &trial.last))
     }
 }

@@ -5,6 +5,7 @@
 //! Each trial can be repeated, and has its own key. So neither a late write of an earlier try nor a stale read can fail it for good.
 
 use super::exchange::{Exchange, Setback};
+use super::settings::Request;
 use super::verb::Verb;
 use crate::internal::operation::{Output, REGISTER};
 
@@ -59,7 +60,10 @@ impl Exchange<'_> {
             }
             Verb::Has => {
                 self.add(KEPT)?;
-                let has = self.ask(verb, &[("element", &KEPT.to_string())])?;
+                let reply = self.send(request, &[("element", &KEPT.to_string())])?;
+                let is_echo = request.answer.is_some() && request.number(&reply.response.body) == Ok(KEPT);
+                self.require(!is_echo, verb, "an `answer` other than the element itself, because 0 means no")?;
+                let has = reply.read(Request::says_yes)? == Some(true);
                 self.require(has, verb, "a yes for an element that `add` had added")?;
                 let has = self.ask(verb, &[("element", &NEVER_ADDED.to_string())])?;
                 self.require(!has, verb, "a no for a missing element")

@@ -1,1 +1,0 @@
-../python/client.py
