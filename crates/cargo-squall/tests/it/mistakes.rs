@@ -73,7 +73,7 @@ fn a_mistake_gets_one_line() {
         (clients("model = 'stack'"), "line 5: clients.model: unknown value `stack`"),
         (clients("model = 'list-append'"), "line 3: clients.isolation: expected `isolation` with"),
         (clients("model = 'map'\nskip = ['get']"), "line 6: clients.skip: expected some of"),
-        (clients(""), "expected a `command` with a `model`, or else a `script`"),
+        (clients(""), "expected a `url`, a `command` with a `model`, or else a `script`"),
         (
             node("[clients]\nscript = ['./service']\ntimeout = '1s'"),
             "line 5: clients.timeout: expected a `model` beside",
