@@ -52,7 +52,7 @@ pub struct Setup {
     pub(crate) executable: Option<PathBuf>,
     /// Or else this.
     #[cfg(feature = "toml")]
-    pub(crate) client: Option<clients::internal::Job>,
+    pub(crate) client: Option<clients::internal::Program>,
     pub(crate) container: Container,
     pub(crate) keys: Keys,
     /// The absolute paths of [`os::message::Boot::data_folders`].
@@ -268,7 +268,7 @@ pub(crate) struct Launch {
     current_dir: Option<String>,
     pub(crate) executable: Option<OsString>,
     #[cfg(feature = "toml")]
-    pub(crate) client: Option<clients::internal::Job>,
+    pub(crate) client: Option<clients::internal::Program>,
 }
 
 impl Launch {

@@ -45,6 +45,7 @@ mod search_path;
 mod starts;
 mod sweep;
 mod templates;
+mod traffic;
 mod unstartable;
 mod variations;
 mod verdicts;

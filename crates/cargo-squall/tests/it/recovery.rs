@@ -61,7 +61,7 @@ fn a_write_after_the_heal_is_read_back() {
 fn faults_wait_for_the_declared_ports_but_not_for_ever() {
     let folder = with_listener(project(""));
     for (keys, ready_s) in [
-        ("ports: ['8080:80'], command: [sleep 7; exec /listener 80 999]", 8),
+        ("ports: ['8080:80'], x-squall: { paths: [] }, command: [sleep 7; exec /listener 80 999]", 8),
         ("expose: [80, 81], command: [/listener 80 999 & sleep 3; exec /listener 81 999]", 4),
         ("expose: [80, 81], command: [exec /listener 80 999]", 5),
         ("expose: [80], command: [exec /listener 81 999]", 20),

@@ -8,6 +8,7 @@
 //! | here | the program |
 //! | `redis`, `postgres`, `http` | one protocol each, with its rules for errors |
 //! | `probe` | the protocol of an unknown port, for `squall init` |
+//! | `visitor` | the default traffic of a Compose file |
 //! | `url` | the value of `clients.url` |
 //! | `operation` | the operations of all models, and their results |
 //! | `servers` | the choice of a server |
@@ -26,6 +27,7 @@ pub mod redis;
 mod scripted;
 mod servers;
 mod url;
+pub mod visitor;
 
 use std::io::{self, BufRead, Write};
 use std::thread;
@@ -44,6 +46,13 @@ pub use self::url::{Host, Scheme, Url, UrlError};
 
 /// The time between two tries of the preparation.
 const RETRY: Duration = Duration::from_millis(250);
+
+/// What the machine of a client runs.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum Program {
+    Client(Box<Job>),
+    Visitor(Vec<Server>),
+}
 
 /// What one client needs to know.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -82,6 +91,15 @@ trait Client {
     fn prepare(&mut self, deadline: Deadline) -> Result<(), Failure>;
 
     fn call(&mut self, operation: &Operation<'_>, deadline: Deadline) -> Result<Output, Failure>;
+}
+
+impl Program {
+    pub fn run(self) -> io::Result<()> {
+        match self {
+            Program::Client(job) => job.run(),
+            Program::Visitor(servers) => visitor::run(&servers),
+        }
+    }
 }
 
 impl Job {

@@ -20,6 +20,7 @@ use crate::scenario_file::ScenarioFile;
 use crate::scenario_file::model::Action;
 use crate::scenario_file::supervise::operator::{CANCELLED, FIRST_JOB};
 use crate::scenario_file::supervise::properties::CHECK_PASSED;
+use crate::scenario_file::supervise::traffic::LEARNED;
 use crate::supervision::startup::READY;
 
 /// A JVM has dozens of threads.
@@ -175,6 +176,8 @@ struct Summary {
     threads: Vec<String>,
     /// What the operator has done.
     operations: Vec<String>,
+    /// What the default traffic has learned.
+    pages: Vec<String>,
     /// The goal of each action.
     actions: Vec<&'static str>,
     clues: Clues,
@@ -191,6 +194,7 @@ impl Summary {
             Event::Fact(fact) if fact.label == OPERATOR_FACT => {
                 self.operations.push(format!("{} {}", self.layout.host_name(id), fact.fact))
             }
+            Event::Fact(fact) if fact.label == LEARNED => self.pages.push(fact.fact.clone()),
             _ if id.is_client() => {}
             Event::Process(ProcessEvent::Booted { .. }) => _ = self.ready.entry(id).or_default(),
             Event::Fact(fact) if fact.label == READY => {
@@ -231,6 +235,7 @@ impl Summary {
         } else if tries > 0 {
             row("answered:", &format!("{} of {tries} connections and datagrams of the clients", contacts.min(tries)));
         }
+        self.pages.iter().for_each(|page| row("traffic:", page));
         self.operations.iter().for_each(|operation| row("operator:", operation));
         if counted(CHECK_PASSED) > 0 {
             row("check:", "passed");

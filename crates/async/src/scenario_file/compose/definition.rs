@@ -11,7 +11,7 @@ use super::mounts::{Declarations, Mount};
 use super::network::{Attachment, Networks};
 use super::restart::Restart;
 use super::variables::{PROJECT, Values, Variables};
-use super::{hardening, ports, words};
+use super::{hardening, ports, traffic, words};
 use crate::image::{HealthCheck, Pull};
 use crate::scenario_file::keys::image::signal_of;
 use crate::scenario_file::keys::limits::bytes_of;
@@ -50,6 +50,9 @@ pub(super) struct Definition {
     pub(super) has_ports: bool,
     /// Those of the container, from `ports` and `expose`.
     pub(super) ports: BTreeSet<Port>,
+    /// Those from `ports`.
+    pub(super) published: BTreeSet<Port>,
+    pub(super) paths: Located<Vec<String>>,
     pub(super) is_read_only: bool,
     pub(super) memory_bytes: Located<Option<u64>>,
     pub(super) confinement: Confinement,
@@ -90,7 +93,7 @@ impl Definition {
     ) -> Result<Option<Definition>, Mistake> {
         let (at, mut keys) = (node.at.clone(), node.keys()?);
         let settings = keys.take("x-squall").keys()?.rest();
-        let ServiceKeys { ignore, completes } = ServiceKeys::take(&settings)?;
+        let ServiceKeys { ignore, completes, paths } = ServiceKeys::take(&settings)?;
         ignore.value.texts()?.iter().for_each(|key| _ = keys.take(key));
         let mut deploy = keys.take("deploy").keys()?;
         let count = |node: Node| {
@@ -126,7 +129,8 @@ impl Definition {
             (None, Some(name)) => Located::new(&build.at, name),
             (None, None) => return Err(at.expected("an `image` or a `build`")),
         };
-        let ports = [keys.take("ports").one_or_more(), keys.take("expose").one_or_more()].concat();
+        let published = keys.take("ports").one_or_more();
+        let ports = [published.clone(), keys.take("expose").one_or_more()].concat();
         let definition = Definition {
             image,
             has_build,
@@ -147,6 +151,8 @@ impl Definition {
             has_input: keys.take("stdin_open").is_on()? | keys.take("tty").is_on()?,
             has_ports: !ports.is_empty(),
             ports: ports::read(&ports),
+            published: ports::read(&published),
+            paths: traffic::paths(paths.value)?,
             is_read_only: keys.take("read_only").is_on()?,
             memory_bytes: memory(keys.take("mem_limit"), limits.take("memory"))?,
             confinement: hardening::read(&mut keys, limits.take("pids"), variables.inputs)?,

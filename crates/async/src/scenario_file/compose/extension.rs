@@ -19,6 +19,8 @@ tables! {
         completes: Lenient<bool>,
         /// Its own keys that Squall must not read.
         ignore: Lenient<Vec<String>>,
+        /// The paths for its [default traffic](../guides/servers/compose.md#default-traffic), in place of `/`. With `[]` it gets none.
+        paths: Lenient<Vec<String>>,
     }
 }
 

@@ -7,6 +7,7 @@
 //! | `files` | the image of each service, with its mounts |
 //! | `sharing` | the volumes that services share while they run |
 //! | `antithesis` | test templates, and the conventions around them |
+//! | `traffic` | the ports and paths that get requests by default |
 //! | `extension` | the keys that only `x-squall` has |
 //! | `project` | the whole file, and the rules between its services |
 //! | `overrides`, `merge` | the override files, and the rules by which they apply |
@@ -34,6 +35,7 @@ mod service;
 mod sharing;
 #[cfg(test)]
 mod tests;
+mod traffic;
 mod variables;
 mod words;
 mod yaml;
@@ -107,6 +109,7 @@ pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) ->
     };
     let mut description = top.resolve(cluster, scope)?;
     description.knobs.extend([(GRACE_NS.to_owned(), GRACE_DEFAULT_NS..=GRACE_DEFAULT_NS)]);
+    traffic::add(&project, &mut description, inputs)?;
     Ok(description)
 }
 

@@ -43,6 +43,7 @@ struct Network {
     /// The addresses for containers.
     subnet: Range<u32>,
     has_v6: bool,
+    is_internal: bool,
 }
 
 /// How a service appears on the network.
@@ -78,8 +79,9 @@ impl Networks {
             };
             let name = keys.take("name").unless_empty().optional_text()?.or(usual);
             let has_v6 = keys.take("enable_ipv6").is_on()?;
-            keys.finish("attachable driver_opts internal labels")?;
-            declared.insert(key, Network { name, subnet: subnet.unwrap_or_default(), has_v6 });
+            let is_internal = keys.take("internal").is_on().unwrap_or(false);
+            keys.finish("attachable driver_opts labels")?;
+            declared.insert(key, Network { name, subnet: subnet.unwrap_or_default(), has_v6, is_internal });
         }
         Ok(Networks { project, is_named, declared })
     }
@@ -135,6 +137,11 @@ impl Networks {
         }
         let search = Search { domains: words(service.take("dns_search"))?, options: words(service.take("dns_opt"))? };
         Ok(Attachment { at, hostname, container_name, address, names, links, extra_hosts, search })
+    }
+
+    /// Whether all networks of a service are internal.
+    pub(super) fn isolate(&self, service: &Attachment) -> bool {
+        service.names.keys().all(|network| self.declared[network].is_internal)
     }
 
     /// Gives the nodes their addresses and names. There is one service for each group.

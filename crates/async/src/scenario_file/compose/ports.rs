@@ -1,6 +1,6 @@
 //! The ports that a service declares, by `ports`, `expose` and the `EXPOSE` of its image.
 //!
-//! They only tell what to wait for. So an entry that names no port is left out, and is no mistake.
+//! They only tell what to wait for, and where to send requests. So an entry that names no port is left out, and is no mistake.
 
 use std::collections::BTreeSet;
 

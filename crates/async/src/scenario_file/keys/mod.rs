@@ -196,6 +196,7 @@ impl TopKeys {
             known: self.known.iter().map(|(name, keys)| known::resolve(name, keys)).collect::<Result<_, _>>()?,
             faults,
             client_machines: self.client_machines(),
+            traffic: None,
             clients: clients
                 .map(|(it, keys)| it.resolve(&self.clients.at, keys, &machine, &cluster.layout, keeps_accounts, scope))
                 .transpose()?,

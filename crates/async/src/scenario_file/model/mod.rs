@@ -5,6 +5,7 @@
 //! | here | the whole scenario, its faults and actions |
 //! | `nodes`, `readiness` | a group or a service |
 //! | `clients` | the clients, and their operations |
+//! | `traffic` | the default requests of a Compose file |
 //! | `command`, `template` | an executable with its arguments and files, and texts with placeholders |
 //! | `patterns` | the goals and roles that lines of output give |
 
@@ -14,6 +15,7 @@ pub(super) mod nodes;
 pub(super) mod patterns;
 pub(super) mod readiness;
 pub(super) mod template;
+pub(super) mod traffic;
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -26,6 +28,7 @@ use self::clients::{BuiltIn, ClientProgram, Clients, Workload};
 use self::command::Command;
 use self::nodes::Nodes;
 use self::patterns::Goals;
+use self::traffic::Traffic;
 use crate::launch::layout::Layout;
 use crate::record::interned;
 use crate::supervision::known::KnownFailure;
@@ -60,6 +63,7 @@ pub(crate) struct Description {
     /// `setup` and `check` need a machine even without clients.
     pub(crate) client_machines: RangeInclusive<u16>,
     pub(crate) clients: Option<Clients>,
+    pub(crate) traffic: Option<Traffic>,
     /// The command, and the time for one try.
     pub(crate) setup: Option<(Command, Duration)>,
     /// The check on the machine of each client.

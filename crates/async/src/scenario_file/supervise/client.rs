@@ -5,7 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use clients::internal::Task as ClientTask;
+use clients::internal::{Program, Task as ClientTask};
 use os::message::{Exit, JobId, JobOutput, Stream};
 use sim::{Io, Task, Time};
 
@@ -14,7 +14,7 @@ use super::dialogue::Dialogue;
 use super::operator::Tasks;
 use super::progress::{self, Stage, of_client};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
-use super::view;
+use super::{traffic, view};
 use crate::diagnostics::ending::after_line;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
@@ -52,6 +52,9 @@ pub(crate) fn boot(
     place: &ProgramContext,
     io: &Io<'_, Vocabulary>,
 ) -> (Setup, Option<Box<dyn Supervisor>>) {
+    if description.traffic.as_ref().is_some_and(|traffic| traffic.machine == io.id()) {
+        return traffic::boot(description, io);
+    }
     let stage = of_client(io, |machine| {
         // Only the first boot has calls.
         machine.agenda.ordinals.extend(place.calls.iter().map(|call| call.ordinal));
@@ -64,8 +67,8 @@ pub(crate) fn boot(
     let mut setup =
         command_of(stage, description).into_iter().fold(setup, |setup, command| command.launch(setup, &own, io));
     setup.client = match stage {
-        Stage::Preparing => built_in::job(description, ClientTask::Prepare, io),
-        Stage::Working => built_in::job(description, ClientTask::Work, io),
+        Stage::Preparing => built_in::job(description, ClientTask::Prepare, io).map(Box::new).map(Program::Client),
+        Stage::Working => built_in::job(description, ClientTask::Work, io).map(Box::new).map(Program::Client),
         _ => None,
     };
     let dialogue = |workload| Dialogue::new(workload, description.built_in().is_some());

@@ -5,6 +5,7 @@
 //! | `client` | the stages of a client's machine |
 //! | `dialogue` | the operations and answers of one client program |
 //! | `built_in` | the start of a built-in client, and mistakes in its URL |
+//! | `traffic` | the default requests of a Compose file |
 //! | `group` | the part of the model that the nodes of a group share |
 //! | `node` | the stages of a node |
 //! | `server` | the watch over a node's server |
@@ -38,6 +39,7 @@ pub(super) mod properties;
 mod restarts;
 mod server;
 mod stability;
+pub(super) mod traffic;
 mod turns;
 pub(super) mod view;
 mod volumes;

@@ -52,7 +52,7 @@ impl Request<'_> {
 }
 
 impl Head {
-    fn receive(link: &mut Link) -> Result<Head, Failure> {
+    pub(in crate::internal) fn receive(link: &mut Link) -> Result<Head, Failure> {
         let (head, length) = loop {
             let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
             let (mut response, bytes) = (httparse::Response::new(&mut headers), link.unread());

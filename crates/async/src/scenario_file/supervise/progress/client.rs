@@ -24,6 +24,16 @@ pub(crate) struct Machine {
     pub(crate) free_ordinal: u32,
     /// The last thing that went wrong, as a sentence without its subject.
     pub(crate) setback: Option<String>,
+    /// Only the machine of the default traffic has it.
+    pub(crate) visits: Option<Visits>,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) enum Visits {
+    /// The warm-up waits for it.
+    Learning,
+    /// The sentence about the page that has not recovered.
+    Missing(String),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
@@ -49,6 +59,13 @@ impl Machine {
     /// Says what the client has failed to do.
     pub(super) fn missing(&self, id: NodeId) -> String {
         let setback = self.setback.as_ref().map_or(String::new(), |setback| format!(" (it last {setback})"));
+        match &self.visits {
+            Some(Visits::Learning) => {
+                return format!("{id} had no time to try the published ports; raise `recover_within`");
+            }
+            Some(Visits::Missing(sentence)) => return sentence.clone(),
+            None => {}
+        }
         match self.stage {
             Stage::Waiting | Stage::SettingUp => format!("the set-up on {id}{setback} did not succeed"),
             Stage::Preparing => format!("{id}{setback} could not use the service of `clients.url`"),

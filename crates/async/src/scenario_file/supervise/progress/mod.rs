@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use sim::{Io, NodeId, Time, WarmUp};
 
-pub(crate) use self::client::{Machine, Stage};
+pub(crate) use self::client::{Machine, Stage, Visits};
 pub(crate) use self::node::{Node, NodeStage};
 pub(crate) use self::recovered::Recovered;
 use super::changes::Changes;
@@ -209,6 +209,9 @@ impl Progress {
                 NodeId::node(1),
                 "all services have exited; a server must stay in the foreground".into(),
             ),
+            _ if let Some((id, machine)) = self.clients.iter().find(|(_, it)| it.visits == Some(Visits::Learning)) => {
+                WarmUp::Starting(*id, machine.missing(*id))
+            }
             _ if !self.has_answer && self.clients.values().any(may_get_answer) => WarmUp::Unanswered,
             _ => WarmUp::Complete,
         }
@@ -217,6 +220,10 @@ impl Progress {
     /// The nodes that must recover.
     fn healed(&self) -> impl Iterator<Item = &NodeId> {
         self.startup.core.iter().flatten().filter(|id| !self.changes.is_leaving(**id) && !self.changes.has_left(**id))
+    }
+
+    pub(crate) fn are_nodes_ready(&self) -> bool {
+        self.unready().is_none()
     }
 
     fn unready(&self) -> Option<NodeId> {

@@ -1,0 +1,280 @@
+//! The supervisor of the visitor, which gives a Compose file its default traffic.
+//!
+//! The warm-up learns which pages answer steadily. They get requests during the faults, with any result. After the heal the property
+//! `recovery` waits until they are steady again.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | the phases, and what they report |
+//! | `port` | the order and the pace of requests |
+//! | `page` | the rule for good answers |
+
+mod page;
+mod port;
+
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+use std::time::Duration;
+
+use campaign::internal::refuse_mistake;
+use clients::internal::Program;
+use clients::internal::visitor::Answer;
+use os::message::{Exit, Stream};
+use sim::sample::octaves;
+use sim::{Io, Time};
+
+use self::page::{Page, STREAK, Standing, Tally};
+use self::port::Port;
+use super::built_in;
+use super::progress::{self, Stage, Visits, of_client};
+use crate::host::exit::Ending;
+use crate::host::supervisor::{Order, Supervisor};
+use crate::launch::setup::Setup;
+use crate::scenario_file::model::Description;
+use crate::scenario_file::model::traffic::Site;
+use crate::supervision::reported::state;
+use crate::supervision::stages::POLL;
+use crate::vocabulary::Vocabulary;
+
+/// The label of the facts that tell what the warm-up has learned.
+pub(crate) const LEARNED: &str = "page_learned";
+const CHANGED: &str = "page_changed";
+
+/// Counts the good answers during the faults.
+const ANSWERED: &str = "ok_get";
+
+/// The time between two requests to a port during the faults.
+const PAUSE_MS: RangeInclusive<u64> = 32..=2_047;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    /// It waits for the services and the set-up.
+    Starting,
+    /// Since this time.
+    Learning(Time),
+    Faults,
+    Healed,
+    Done,
+}
+
+/// Returns the time that the warm-up may need for the traffic.
+pub(crate) fn time_to_learn(description: &Description) -> Duration {
+    description.traffic.as_ref().map_or(Duration::ZERO, |_| description.recover_within + Duration::from_secs(1))
+}
+
+/// The machine of a client never crashes, so this is its only boot.
+pub(super) fn boot(description: &Arc<Description>, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
+    let server = |site: &Site| built_in::server(&description.layout, site.node, site.port);
+    let port = |site| Port::new(server(site).to_string(), site, description.recover_within);
+    let mut setup = Setup::new();
+    setup.client = Some(Program::Visitor(sites(description).iter().map(server).collect()));
+    of_client(io, |machine| (machine.stage, machine.visits) = (Stage::Working, Some(Visits::Learning)));
+    let ports = sites(description).iter().map(port).collect();
+    let visitor = Visitor { description: Arc::clone(description), ports, phase: Phase::Starting, deadline: None };
+    (setup, Some(Box::new(visitor)))
+}
+
+fn sites(description: &Description) -> &[Site] {
+    description.traffic.as_ref().map_or(&[], |traffic| &traffic.sites)
+}
+
+struct Visitor {
+    description: Arc<Description>,
+    /// One for each site.
+    ports: Vec<Port>,
+    phase: Phase,
+    deadline: Option<Time>,
+}
+
+impl Visitor {
+    fn pages(&self) -> impl Iterator<Item = (&Site, &Port, &Page)> {
+        let ports = sites(&self.description).iter().zip(&self.ports);
+        ports.flat_map(|(site, port)| port.pages.iter().map(move |page| (site, port, page)))
+    }
+
+    fn has_work(&self) -> bool {
+        self.ports.iter().any(|port| port.has_work(self.phase))
+    }
+
+    /// Returns the pages with this path on all ports and replicas of a service.
+    fn of_service<'a>(&'a self, site: &'a Site, path: &'a str) -> impl Iterator<Item = (&'a Port, &'a Page)> {
+        let group = |site: &Site| self.description.layout.group_of(site.node);
+        let pages = self.pages().filter(move |(other, _, page)| group(other) == group(site) && page.path == path);
+        pages.map(|(_, port, page)| (port, page))
+    }
+
+    /// Whether the file names a page that has not answered well anywhere.
+    fn is_owed(&self, site: &Site, page: &Page) -> bool {
+        site.key.is_some()
+            && !self.of_service(site, &page.path).any(|(_, it)| matches!(it.standing, Standing::Judged(_)))
+    }
+
+    /// Gives each page for which the rule has a new standing that one.
+    fn rank(&mut self, rule: impl Fn(&Visitor, &Site, &Page) -> Option<Standing>) {
+        let standings = Vec::from_iter(self.pages().map(|(site, _, page)| rule(self, site, page)));
+        for (page, standing) in self.ports.iter_mut().flat_map(|port| &mut port.pages).zip(standings) {
+            page.standing = standing.unwrap_or(page.standing);
+        }
+    }
+
+    /// Drops the pages that have had their time. A backend may fail until its database is up.
+    fn lose_patience(&mut self, elapsed: Duration) {
+        let limit = self.description.recover_within;
+        self.rank(|visitor, site, page| {
+            let is_failing = page.last.is_some() && page.streak.count == 0;
+            let is_over = || elapsed >= limit || (elapsed >= limit / 2 && is_failing && !visitor.is_owed(site, page));
+            (page.standing == Standing::Unknown && is_over()).then_some(Standing::Dropped)
+        });
+    }
+
+    fn refuse_owed_pages(&self) {
+        let Some((site, _, page)) = self.pages().find(|(site, _, page)| self.is_owed(site, page)) else { return };
+        let (port, page) = self.of_service(site, &page.path).max_by_key(|(_, it)| it.status()).expect("it has itself");
+        refuse_mistake(&format!(
+            "{}: expected {} to answer with a status below 400, {STREAK} times in a row without faults; {} {}",
+            site.key.as_deref().unwrap_or_default(),
+            page.path,
+            port.server,
+            last_failure(page),
+        ));
+    }
+
+    fn end_learning(&mut self, io: &mut Io<'_, Vocabulary>) {
+        self.rank(|visitor, site, page| match page.standing {
+            Standing::Unknown => Some(Standing::Dropped),
+            Standing::Judged(status @ ..400) => {
+                let is_peer = |other: &Site| (other.program, other.port) == (site.program, site.port);
+                let declines = |it: &Page| it.path == page.path && it.status() >= Some(400) && !it.takes_load();
+                visitor.pages().any(|(other, _, it)| is_peer(other) && declines(it)).then_some(Standing::OfRole(status))
+            }
+            _ => None,
+        });
+        for (_, port, page) in self.pages() {
+            let verdict = match page.standing {
+                Standing::Judged(status @ ..400) => format!("answers {status}"),
+                Standing::Judged(status) => {
+                    format!("answers {status}, which tests little: name a page in `x-squall.paths`")
+                }
+                Standing::OfRole(status) => format!("answers {status}, and is not judged, because its peers differ"),
+                Standing::Unknown | Standing::Dropped => format!("is left out: it {}", last_failure(page)),
+            };
+            state(LEARNED, 0, format_args!("GET {}{} {verdict}", port.server, page.path), io);
+        }
+        progress::with(io, |progress| progress.has_answer = true);
+        of_client(io, |machine| machine.visits = Some(Visits::Missing(String::new())));
+        self.phase = Phase::Faults;
+    }
+
+    fn begin_recovery(&mut self, io: &Io<'_, Vocabulary>) {
+        for port in &mut self.ports {
+            port.due = io.now();
+            port.forget_streaks();
+            port.pages.iter_mut().for_each(|page| page.tally = Tally::default());
+        }
+        self.phase = Phase::Healed;
+    }
+
+    /// Tells the property `recovery` which page it waits for, or else ends the work.
+    fn judge(&mut self, io: &mut Io<'_, Vocabulary>) {
+        // An answer proves nothing while a service is still down: it may come from a cache.
+        let are_ready = progress::with(io, |progress| progress.are_nodes_ready());
+        if !are_ready {
+            self.ports.iter_mut().for_each(Port::forget_streaks);
+        }
+        let open = self.pages().filter(|(_, port, page)| port.wants(page, Phase::Healed));
+        let Some((site, _, page)) = open.max_by_key(|(_, _, page)| page.tally.failures) else {
+            self.phase = Phase::Done;
+            of_client(io, |machine| machine.stage = Stage::Done);
+            return state("finished", 0, format_args!("has finished"), io);
+        };
+        let Standing::Judged(status) = page.standing else { unreachable!("only judged pages are open") };
+        let (name, Tally { requests, failures, .. }) = (self.description.layout.host_name(site.node), &page.tally);
+        let now = match failures {
+            0 => format!("has had time for only {} of {STREAK} good answers since", page.streak.count),
+            _ => {
+                format!("failed {failures} of {requests} such requests after the heal (it last {})", last_failure(page))
+            }
+        };
+        let (Site { node, port, .. }, path) = (site, &page.path);
+        let text =
+            format!("{name} ({node}) answered `GET {path}` on port {port} with {status} before the faults, but {now}");
+        of_client(io, |machine| machine.visits = Some(Visits::Missing(text)));
+    }
+
+    fn advance(&mut self, io: &mut Io<'_, Vocabulary>) {
+        if self.phase == Phase::Starting && progress::with(io, |it| it.startup.awaited().is_none() && it.is_set_up) {
+            self.phase = Phase::Learning(io.now());
+        }
+        match self.phase {
+            // A run that demands no recovery does not wait for ever.
+            Phase::Starting | Phase::Learning(_) if !io.is_warming_up() => self.end_learning(io),
+            Phase::Learning(since) => {
+                self.lose_patience(io.now() - since);
+                if !self.has_work() {
+                    self.refuse_owed_pages();
+                    self.end_learning(io);
+                }
+            }
+            _ => {}
+        }
+        if self.phase == Phase::Faults && io.is_healed() {
+            self.begin_recovery(io);
+        }
+        if self.phase == Phase::Healed {
+            self.judge(io);
+        }
+    }
+}
+
+/// Returns a sentence without its subject.
+fn last_failure(page: &Page) -> String {
+    let failure = page.tally.last_failure.as_ref().or(page.last.as_ref().filter(|it| it.status().is_none()));
+    failure.map_or("had no time for enough answers".into(), Answer::to_string)
+}
+
+impl Supervisor for Visitor {
+    fn gives_input(&self) -> bool {
+        true
+    }
+
+    /// A closed port is no mistake of the user.
+    fn counts_contacts(&self) -> bool {
+        false
+    }
+
+    fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
+        let Some((server, answer)) = Answer::parse(line).filter(|_| stream == Stream::Stdout) else { return };
+        let port = self.ports.iter_mut().find(|port| port.server == server).expect("the visitor has only these");
+        if let Some(page) = port.hear(&answer, self.phase, io.now()).filter(|_| !io.is_warming_up()) {
+            state(CHANGED, 0, format_args!("asked {server} for {}, and it {answer}", page.path), io);
+        }
+        if self.phase == Phase::Faults && !io.is_warming_up() {
+            io.count(ANSWERED, answer.status().is_some_and(|status| status < 400).into());
+            port.due = io.now() + Duration::from_millis(octaves(io.draw("visit"), &PAUSE_MS));
+        }
+    }
+
+    fn on_exit(&mut self, _: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
+        Ending::Failed
+    }
+
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        // The property `recovery` lets the run wait.
+        io.set_finished(true);
+        self.advance(io);
+        let (phase, now) = (self.phase, io.now());
+        let lines = String::from_iter(self.ports.iter_mut().filter_map(|port| port.request(phase, now)));
+        let next_phase = match phase {
+            Phase::Starting | Phase::Learning(_) => Some(now + POLL),
+            Phase::Faults => Some(now + progress::until_next_phase(io)),
+            Phase::Healed | Phase::Done => None,
+        };
+        let waiting = self.ports.iter().filter(|port| port.is_idle() && port.has_work(phase));
+        self.deadline = waiting.map(|port| port.due).chain(next_phase).min();
+        (!lines.is_empty()).then_some(Order::Write(lines))
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        self.deadline
+    }
+}
