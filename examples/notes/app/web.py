@@ -8,16 +8,19 @@ from typing import Any
 
 import psycopg2  # type: ignore[import-untyped]
 
+FIXED = bool(os.environ.get("FIXED"))
+
 
 def connect() -> Any:
-    new = psycopg2.connect("")
+    # Without keepalives, a query waits for hours if the database's machine crashes before it answers.
+    new = psycopg2.connect("keepalives_idle=5 keepalives_interval=1" if FIXED else "")
     new.autocommit = True
     return new
 
 
 def query(sql: str, *values: str) -> list[Any]:
     global connection
-    if os.environ.get("FIXED") and connection.closed:
+    if FIXED and connection.closed:
         connection = connect()
     with connection.cursor() as cursor:
         cursor.execute(sql, values)

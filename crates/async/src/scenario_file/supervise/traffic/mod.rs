@@ -190,9 +190,9 @@ impl Visitor {
         let Standing::Judged(status) = page.standing else { unreachable!("only judged pages are open") };
         let (name, Tally { requests, failures, .. }) = (self.description.layout.host_name(site.node), &page.tally);
         let now = match failures {
-            0 => format!("has had time for only {} of {STREAK} good answers since", page.streak.count),
+            0 => format!("had time for only {} of {STREAK} good answers", page.streak.count),
             _ => {
-                format!("failed {failures} of {requests} such requests after the heal (it last {})", last_failure(page))
+                format!("failed {failures} of {requests} such requests (it last {})", last_failure(page))
             }
         };
         let (Site { node, port, .. }, path) = (site, &page.path);
