@@ -197,6 +197,38 @@ fn own_path(server: &Server, base: &str, location: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::internal::scripted::Scripted;
+
+    #[test]
+    fn loops_streams_and_endless_bodies_end_with_their_status() {
+        let scripted = Scripted::start("web", |peer| {
+            let request = peer.take_line()?;
+            while !peer.take_line()?.is_empty() {}
+            peer.note(&*request);
+            peer.send(match request.split(' ').nth(1)? {
+                "/moved" => "HTTP/1.1 302 Found\r\nLocation: /broken\r\nContent-Length: 0\r\n\r\n",
+                "/broken" => "HTTP/1.1 500 Error\r\nContent-Length: 6\r\n\r\nno\ndb\n",
+                "/loop" => "HTTP/1.1 302 Found\r\nLocation: loop\r\nContent-Length: 0\r\n\r\n",
+                "/events" => "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n",
+                "/endless" => "HTTP/1.1 200 OK\r\n\r\n",
+                _ => "-ERR\r\n",
+            })?;
+            while request.contains("/endless") && peer.send([0; 4096]).is_some() {}
+            peer.hang()
+        });
+        for (path, expected, requests) in [
+            ("/moved", r#"answered 500 "no\ndb""#, 2),
+            ("/loop", "answered 302", 1 + REDIRECTS_MAX),
+            ("/events", "answered 200", 1),
+            ("/endless", "answered 200", 1),
+            ("/other", NO_HTTP, 1),
+        ] {
+            let visit = Visit { server: "web", path: Some(path), timeout: Duration::from_secs(600) };
+            let answer = visit.carry_out(&scripted.server);
+            assert_eq!((&*answer.to_string(), scripted.notes().len()), (expected, requests));
+            assert_eq!(Answer::parse(&format!("web {}", answer.line())), Some(("web", answer)));
+        }
+    }
 
     #[test]
     fn redirects_stay_on_their_port() {

@@ -1,4 +1,4 @@
-// `site PORT COUNT FIRST STATUS...` answers COUNT requests with the status FIRST, and then with each STATUS in turn. 0 is no HTTP.
+// `site PORT STATUS` answers `GET /` with this status, and other paths with 404. With 0 it speaks another protocol.
 //
 // With `DB=ADDRESS`, it connects to port 5432 once, and answers 500 when that connection is dead. With `FIXED=1` it then connects again.
 #include <arpa/inet.h>
@@ -20,12 +20,11 @@ int main(int count, char **words) {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(atoi(words[1]))};
     int own = socket(AF_INET, SOCK_STREAM, 0), on = 1, db = getenv("DB") ? connect_to_db() : -1;
     setsockopt(own, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    if (count < 5 || bind(own, (struct sockaddr *)&address, sizeof address) || listen(own, 8)) return 2;
+    if (count != 3 || bind(own, (struct sockaddr *)&address, sizeof address) || listen(own, 8)) return 2;
     signal(SIGPIPE, SIG_IGN);
-    for (int turn = -atoi(words[2]);; turn++) {
-        static char request[1 << 16];
-        int peer = accept(own, NULL, NULL), status = atoi(words[turn < 0 ? 3 : 4 + turn % (count - 4)]), got = 0, more;
-        memset(request, 0, 1024);
+    for (;;) {
+        char request[1024] = {0};
+        int peer = accept(own, NULL, NULL), status = atoi(words[2]), got = 0, more;
         while (!strstr(request, "\r\n\r\n") && (more = read(peer, request + got, 1023 - got)) > 0) got += more;
         if (db >= 0 && send(db, "?", 1, 0) < 0) {
             dprintf(2, "the query failed: %s\n", strerror(errno));
@@ -35,11 +34,6 @@ int main(int count, char **words) {
         if (status == 0) {
             dprintf(2, "a stranger came %s\n", strstr(request, "Host:") ? "with a host" : "without a host");
             dprintf(peer, "-ERR\r\n");
-        } else if (strstr(request, "GET /moved ")) {
-            dprintf(peer, "HTTP/1.1 302 Found\r\nLocation: /\r\n\r\n");
-        } else if (strstr(request, "GET /endless ")) {
-            dprintf(peer, "HTTP/1.1 200 OK\r\n\r\n");
-            while (write(peer, request, sizeof request) > 0) {}
         } else {
             dprintf(peer, "HTTP/1.1 %d Status\r\n\r\ntext", strstr(request, "GET / ") ? status : 404);
         }

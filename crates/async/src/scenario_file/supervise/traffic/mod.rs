@@ -38,7 +38,6 @@ use crate::vocabulary::Vocabulary;
 
 /// The label of the facts that tell what the warm-up has learned.
 pub(crate) const LEARNED: &str = "page_learned";
-const CHANGED: &str = "page_changed";
 
 /// Counts the good answers during the faults.
 const ANSWERED: &str = "ok_get";
@@ -165,15 +164,6 @@ impl Visitor {
         self.phase = Phase::Faults;
     }
 
-    fn begin_recovery(&mut self, io: &Io<'_, Vocabulary>) {
-        for port in &mut self.ports {
-            port.due = io.now();
-            port.forget_streaks();
-            port.pages.iter_mut().for_each(|page| page.tally = Tally::default());
-        }
-        self.phase = Phase::Healed;
-    }
-
     /// Tells the property `recovery` which page it waits for, or else ends the work.
     fn judge(&mut self, io: &mut Io<'_, Vocabulary>) {
         // An answer proves nothing while a service is still down: it may come from a cache.
@@ -218,7 +208,8 @@ impl Visitor {
             _ => {}
         }
         if self.phase == Phase::Faults && io.is_healed() {
-            self.begin_recovery(io);
+            self.ports.iter_mut().for_each(|port| port.begin_recovery(io.now()));
+            self.phase = Phase::Healed;
         }
         if self.phase == Phase::Healed {
             self.judge(io);
@@ -245,9 +236,7 @@ impl Supervisor for Visitor {
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         let Some((server, answer)) = Answer::parse(line).filter(|_| stream == Stream::Stdout) else { return };
         let port = self.ports.iter_mut().find(|port| port.server == server).expect("the visitor has only these");
-        if let Some(page) = port.hear(&answer, self.phase, io.now()).filter(|_| !io.is_warming_up()) {
-            state(CHANGED, 0, format_args!("asked {server} for {}, and it {answer}", page.path), io);
-        }
+        port.hear(&answer, self.phase, io.now());
         if self.phase == Phase::Faults && !io.is_warming_up() {
             io.count(ANSWERED, answer.status().is_some_and(|status| status < 400).into());
             port.due = io.now() + Duration::from_millis(octaves(io.draw("visit"), &PAUSE_MS));

@@ -6,7 +6,7 @@ use clients::internal::visitor::{Answer, Visit};
 use sim::Time;
 
 use super::Phase;
-use super::page::{Page, Standing, Streak};
+use super::page::{Page, Standing, Streak, Tally};
 use crate::scenario_file::model::traffic::Site;
 
 /// The time between two requests for a page, before and after the faults.
@@ -85,24 +85,24 @@ impl Port {
         Some(format!("{}\n", Visit { server: &self.server, path, timeout: self.timeout }))
     }
 
-    /// Takes the answer to the open request. Returns its page if the answer differs from the one before.
-    pub(super) fn hear(&mut self, answer: &Answer, phase: Phase, now: Time) -> Option<&Page> {
+    /// Takes the answer to the open request.
+    pub(super) fn hear(&mut self, answer: &Answer, phase: Phase, now: Time) {
         let waited = now - self.sent_at.take().expect("the visitor answers only requests");
         self.speaks_http |= answer.status().is_some();
         if *answer == Answer::Foreign && !self.speaks_http {
             for page in &mut self.pages {
                 (page.standing, page.last) = (Standing::Dropped, Some(Answer::Foreign));
             }
-            return None;
+            return;
         }
         let is_probe = !self.is_probed;
         self.is_probed |= !matches!(answer, Answer::Unreached(_));
         if is_probe && self.speaks_http {
-            return None;
+            return;
         }
         let (enough, count) = (self.enough(), self.pages.len() as u32);
         let page = &mut self.pages[self.turn];
-        let (was_good, before) = (page.streak.count > 0, page.status());
+        let was_good = page.streak.count > 0;
         let is_good = page.hear(answer.clone(), waited);
         if let (Standing::Unknown, Some(status), true) = (page.standing, page.status(), page.is_steady(enough)) {
             page.standing = Standing::Judged(status);
@@ -120,7 +120,12 @@ impl Port {
             false => 1 << page.tally.failures.min(DOUBLINGS_MAX),
         };
         self.due = now + self.pause * factor / count;
-        (page.status() != before).then_some(page)
+    }
+
+    pub(super) fn begin_recovery(&mut self, now: Time) {
+        self.due = now;
+        self.forget_streaks();
+        self.pages.iter_mut().for_each(|page| page.tally = Tally::default());
     }
 
     pub(super) fn forget_streaks(&mut self) {
@@ -129,5 +134,76 @@ impl Port {
 
     fn enough(&self) -> Duration {
         self.recover_within / 6 / self.pages.len() as u32
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sim::NodeId;
+
+    use super::*;
+
+    const BOUND: Duration = Duration::from_secs(60);
+
+    /// Returns the status of the request with this index and time.
+    type Server<'a> = &'a mut dyn FnMut(u32, Time) -> u16;
+
+    /// Returns whether the port ends its phase within the bound, if each answer takes this time.
+    fn settles(port: &mut Port, phase: Phase, delay: Duration, server: Server<'_>) -> bool {
+        let (start, mut index) = (port.due, 0);
+        let mut now = start;
+        while now - start < BOUND && port.request(phase, now).is_some() {
+            now = now + delay.min(port.timeout);
+            let answer = match delay < port.timeout {
+                true => Answer::Status(server(index, now), String::new()),
+                false => Answer::Lost("did not answer in time".into()),
+            };
+            port.hear(&answer, phase, now);
+            (now, index) = (now.max(port.due), index + 1);
+        }
+        !port.has_work(phase)
+    }
+
+    /// Returns none if the page never gets steady before the faults.
+    fn recovers(before: Server<'_>, after: Server<'_>, delay: Duration) -> Option<bool> {
+        let site = Site { node: NodeId::node(1), port: 80, program: 0, paths: vec!["/".into()], key: None };
+        let mut port = Port::new("web:80".into(), &site, BOUND);
+        settles(&mut port, Phase::Learning(Time::ZERO), Duration::ZERO, before).then(|| {
+            port.begin_recovery(port.due);
+            settles(&mut port, Phase::Healed, delay, after)
+        })
+    }
+
+    #[test]
+    fn a_page_must_answer_as_well_as_before_and_for_good() {
+        for (before, after, expected) in [
+            (&[200][..], &[302][..], Some(true)),
+            (&[200], &[429], Some(true)),
+            (&[200], &[404], Some(false)),
+            (&[200], &[200, 200, 200, 500], Some(false)),
+            (&[401], &[404], Some(true)),
+            (&[404], &[502], Some(false)),
+            (&[200, 500], &[500], None),
+        ] {
+            let cycle = |statuses: &'static [u16]| move |index: u32, _: Time| statuses[index as usize % statuses.len()];
+            let verdict = recovers(&mut cycle(before), &mut cycle(after), Duration::ZERO);
+            assert_eq!(verdict, expected, "{before:?} {after:?}");
+        }
+    }
+
+    #[test]
+    fn a_slow_start_a_large_pool_a_rate_limit_and_a_slow_network_are_no_failures() {
+        let failing = |count: u32| move |index: u32, _: Time| if index < count { 502 } else { 200 };
+        assert_eq!(recovers(&mut failing(50), &mut failing(90), Duration::ZERO), Some(true));
+        assert_eq!(recovers(&mut failing(0), &mut failing(0), Duration::from_secs(12)), Some(true));
+        let mut free_at = Time::ZERO;
+        let mut limited = |_: u32, now: Time| match now >= free_at {
+            true => {
+                free_at = now + Duration::from_secs(2);
+                200
+            }
+            false => 503,
+        };
+        assert_eq!(recovers(&mut failing(0), &mut limited, Duration::ZERO), Some(true));
     }
 }
