@@ -14,6 +14,8 @@ mod connection;
 mod discovery;
 mod errors;
 mod resp;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeMap;
 
