@@ -5,6 +5,7 @@ mod aio;
 mod boots;
 mod breakpoints;
 mod buffers;
+mod built_in;
 mod commands;
 mod compose;
 mod confinement;

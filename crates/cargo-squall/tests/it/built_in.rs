@@ -1,0 +1,70 @@
+//! Built-in clients, with a tiny server for the protocol of Redis.
+
+use crate::folder::{Ended, Folder};
+
+const CLIENT: &str = "url = 'redis://:secret@db'\nmodel = 'counter'";
+
+fn folder() -> Folder {
+    let folder = Folder::with("");
+    folder.compile("tiny_redis", &[]);
+    folder
+}
+
+fn scenario(manner: &str, clients: &str) -> String {
+    format!("nodes.db = {{ command = ['./tiny_redis', '{manner}'], ready.port = 6379 }}\n[clients]\n{clients}")
+}
+
+#[track_caller]
+fn assert_refused(ended: &Ended, part: &str) {
+    // A slow machine also prints its progress.
+    let lines = ended.shows(64, part).text.lines().filter(|line| !line.starts_with("sim: after "));
+    assert_eq!(lines.count(), 1, "{}", ended.text);
+}
+
+#[test]
+fn a_wrong_url_gets_one_line_that_names_the_key() {
+    let folder = folder();
+    for (manner, url, problem) in [
+        ("sound", "redis://:hunter2@db", "db1:6379 answered WRONGPASS"),
+        ("http", "redis://db", "db1:6379 sent \"HTTP/1.1 400 Bad Request"),
+        ("silent", "redis://db", "db1:6379 did not answer in time; expected a server for this protocol"),
+        ("sound", "redis://:hunter2@cache", "expected a host among [\"db\"]"),
+        ("sound", "redis://:hunter2@db/shop", "expected at most the number of a database"),
+    ] {
+        let ended = folder.calmly(&scenario(manner, &format!("url = '{url}'")));
+        assert_refused(&ended, &format!("line 5: clients.url: {problem}"));
+        assert!(!ended.text.contains("hunter2"), "{}", ended.text);
+    }
+}
+
+#[test]
+fn a_promise_that_the_client_lacks_gets_one_line_that_names_the_key() {
+    let folder = Folder::with("");
+    for (keys, problem) in [
+        ("model = 'lock'", "line 6: clients.model: expected one of `register`, `map`, "),
+        ("model = 'messages'\ndelivery = 'exactly-once'", "line 7: clients.delivery: expected `at-least-once` or"),
+    ] {
+        let scenario = format!("nodes.db.command = ['./service']\n[clients]\nurl = 'redis://db'\n{keys}");
+        assert_refused(&folder.calmly(&scenario), problem);
+    }
+}
+
+#[test]
+fn garbage_and_an_endless_answer_fail_the_run() {
+    let folder = folder();
+    for (manner, problem) in [("garbage", r#"sent "\xff"#), ("endless", "sent an answer of more than 16 MiB")] {
+        let ended = folder.calmly(&format!("knobs.'sim.os.split_ppm' = 0\n{}", scenario(manner, CLIENT)));
+        ended.shows(1, "s::protocol").shows(1, &format!("db1:6379 {problem}"));
+    }
+}
+
+#[test]
+fn a_counter_in_memory_passes_until_a_crash_and_the_failure_replays() {
+    let folder = folder();
+    folder.calmly(&scenario("sound", CLIENT)).shows(0, "");
+    folder.write("s.toml", format!("duration = '2s'\nfaults.only = ['crash']\n{}", scenario("sound", CLIENT)));
+    let (found, replayed) = (folder.fuzz(20), folder.run("squall replay s.toml found/s/*.json"));
+    let failure = found.shows(1, "FAILED s  s::linearizability ").after("sim: FAILED");
+    assert!(failure.contains(" digest "), "{failure}");
+    assert_eq!(replayed.shows(1, "").after("sim: FAILED"), failure);
+}
