@@ -81,7 +81,7 @@ impl Draft {
 
     /// Gives the nodes this file, if it is a text beside the scenario.
     pub(super) fn copy(&mut self, name: &str) {
-        if self.inputs().text(name).is_ok_and(|text| text.is_some()) {
+        if self.words.iter().all(|word| word != name) && self.inputs().text(name).is_ok_and(|text| text.is_some()) {
             self.copies.insert(name.to_owned());
         }
     }

@@ -21,6 +21,15 @@ faults.without = ["wall_jump"]
 recover_within = "150s"
 "#;
 
+/// A linearizable model would demand more than Redis gives, even with all syncs:
+///
+/// 1. Redis appends a write to its log, and is killed before the sync.
+/// 2. It restarts, loads that write from the page cache, and takes the log as synced. A client reads the value.
+/// 3. The machine crashes, and the old value returns. No acknowledged write is lost.
+const MODEL: &str = r#"# Each acknowledged write must survive. Redis promises that only with `appendonly yes` and `appendfsync always`.
+model = "replicated"
+"#;
+
 /// Adds what keeps the server in the foreground, within reach of the clients, and away from real data.
 pub(super) fn prepare(draft: &mut Draft) {
     if !NAMES.iter().any(|name| draft.program().starts_with(name)) {
@@ -77,17 +86,13 @@ pub(super) fn finish(draft: &mut Draft, port: u16) -> Clients {
         draft.count = 1;
         draft.settings += REPLICATION;
     }
-    let (model, tests) = match draft.replicas {
-        Some(_) => ("replicated", "each acknowledged write is on each node after the faults"),
-        None => ("map", "reads and writes of a map are linearizable, so no acknowledged write is lost"),
+    // No shard has all the data.
+    let (model, tests) = match config.is_on("cluster-enabled") {
+        true => ("model = \"map\"\n", "reads and writes of a map are linearizable"),
+        false => (MODEL, "each acknowledged write is on each node after the faults"),
     };
-    let table = format!(
-        "[clients]\ncount = [2, 4]\nurl = \"redis://{}{}\"\n\
-         # The model demands each acknowledged write. Redis keeps them only with `appendonly yes` and `appendfsync always`.\n\
-         model = \"{model}\"\n",
-        login.unwrap_or_default(),
-        draft.hosts(port),
-    );
+    let url = format!("redis://{}{}", login.unwrap_or_default(), draft.hosts(port));
+    let table = format!("[clients]\ncount = [2, 4]\nurl = \"{url}\"\n{model}");
     Clients { table, tests }
 }
 
