@@ -12,22 +12,58 @@ use crate::folder::{Folder, SQUALL};
 use crate::images::{self, archive, image, layer_with};
 
 pub fn model() -> impl Fn(Trial<'_>) -> Verdict {
-    toml("clients = { count = 2, command = ['COUNTER', 'forward', 'db1'], model = 'counter', interval = '200ms' }")
+    toml(
+        "serve",
+        "clients = { count = 2, command = ['COUNTER', 'forward', 'db1'], model = 'counter', interval = '200ms' }",
+    )
 }
 
 pub fn script() -> impl Fn(Trial<'_>) -> Verdict {
-    toml("clients.script = ['COUNTER', 'add', 'db1']\ncheck.command = ['COUNTER', 'check', 'db1']")
+    toml("serve", "clients.script = ['COUNTER', 'add', 'db1']\ncheck.command = ['COUNTER', 'check', 'db1']")
 }
 
 pub fn test_commands() -> impl Fn(Trial<'_>) -> Verdict {
-    compose("workload: { image: db, command: [sleep, '9999'], volumes: ['./t:/opt/antithesis/test/v1/t'] }")
+    compose("serve", "workload: { image: db, command: [sleep, '9999'], volumes: ['./t:/opt/antithesis/test/v1/t'] }")
 }
 
 pub fn compose_alone() -> impl Fn(Trial<'_>) -> Verdict {
-    compose("")
+    compose("serve", "")
 }
 
-fn toml(clients: &'static str) -> impl Fn(Trial<'_>) -> Verdict {
+pub fn redis() -> impl Fn(Trial<'_>) -> Verdict {
+    toml("serve-redis", "clients = { count = 2, url = 'redis://db:7000', model = 'counter', interval = '200ms' }")
+}
+
+pub fn postgres() -> impl Fn(Trial<'_>) -> Verdict {
+    toml("serve-postgres", "clients = { count = 2, url = 'postgres://db:7000', model = 'counter', interval = '200ms' }")
+}
+
+pub fn http() -> impl Fn(Trial<'_>) -> Verdict {
+    toml(
+        "serve-http",
+        "[clients]
+        count = 2
+        url = 'http://db:7000'
+        model = 'counter'
+        interval = '200ms'
+        requests.read.path = '/'
+        requests.add-and-read = { path = '/{amount}', statuses = { 503 = 'rejected' } }",
+    )
+}
+
+pub fn default_traffic() -> impl Fn(Trial<'_>) -> Verdict {
+    compose("serve-http", "")
+}
+
+pub fn replicated() -> impl Fn(Trial<'_>) -> Verdict {
+    toml(
+        "serve-redis",
+        "nodes.replica = { command = ['COUNTER', 'follow', 'FLAW'], ready.port = 7000 }
+        clients = { count = 2, url = 'redis://db:7000,replica:7000', model = 'replicated', interval = '200ms' }",
+    )
+}
+
+fn toml(verb: &'static str, clients: &'static str) -> impl Fn(Trial<'_>) -> Verdict {
     let (folder, counter) = (Folder::with(""), counter().display().to_string());
     move |trial| {
         let scenario = format!(
@@ -36,14 +72,14 @@ fn toml(clients: &'static str) -> impl Fn(Trial<'_>) -> Verdict {
             faults.with = ['io_error']
             nodes.db = {{ command = {}, ready.port = 7000, restart_codes = [{TRY_AGAIN}] }}
             {clients}",
-            command(trial)
+            command(verb, trial)
         );
-        folder.write("s.toml", scenario.replace("COUNTER", &counter));
+        folder.write("s.toml", scenario.replace("FLAW", trial.flaw).replace("COUNTER", &counter));
         fuzz(&folder, "squall fuzz s.toml", trial)
     }
 }
 
-fn compose(other_service: &'static str) -> impl Fn(Trial<'_>) -> Verdict {
+fn compose(verb: &'static str, other_service: &'static str) -> impl Fn(Trial<'_>) -> Verdict {
     let folder = Folder::with("");
     folder.run("mkdir images t").shows(0, "");
     let libraries = layer_with(&[&counter().display().to_string()]);
@@ -58,7 +94,7 @@ fn compose(other_service: &'static str) -> impl Fn(Trial<'_>) -> Verdict {
 services:
   db: {{ image: db, command: {}, ports: [7000], restart: on-failure }}
   {other_service}",
-            command(trial)
+            command(verb, trial)
         );
         folder.write("c.yaml", file.replace("COUNTER", "counter"));
         fuzz(&folder, &format!("{} fuzz c.yaml", images::SQUALL), trial)
@@ -70,10 +106,10 @@ fn counter() -> PathBuf {
 }
 
 /// Returns a list that is valid in TOML and in YAML.
-fn command(Trial { flaw, start, .. }: Trial<'_>) -> Value {
-    let serve = format!("\"COUNTER\" serve {flaw}");
+fn command(verb: &str, Trial { flaw, start, .. }: Trial<'_>) -> Value {
+    let serve = format!("\"COUNTER\" {verb} {flaw}");
     match start {
-        Start::Plain => json!(["COUNTER", "serve", flaw]),
+        Start::Plain => json!(["COUNTER", verb, flaw]),
         Start::Wrapped => json!(["sh", "-c", format!("{serve} || exit")]),
         Start::WithHelper => json!(["sh", "-c", format!("sleep 9999 & exec {serve}")]),
         Start::Slow => json!(["sh", "-c", format!("sleep 3; exec {serve}")]),

@@ -72,13 +72,17 @@ forms! {
     test_commands: "Compose with test commands", files::test_commands, &[];
     compose_alone: "Compose alone", files::compose_alone, &["no_traffic"];
     rust: "Rust", program::form, &[];
+    redis: "Redis", files::redis, &[];
+    postgres: "PostgreSQL", files::postgres, &[];
+    http: "HTTP", files::http, &[];
+    default_traffic: "default traffic", files::default_traffic, &[];
+    replicated: "`replicated`", files::replicated, &[];
 }
 
 fn assert_red(column: &str, run: impl Fn(Trial<'_>) -> Verdict) {
-    let position = COLUMNS.iter().position(|name| *name == column).expect("each form has a column");
     let mut wrong = Vec::new();
-    for (flaw, cells) in table() {
-        let Some(expected) = code_in(&cells[position]) else { continue };
+    for (flaw, cell) in cells_of(column) {
+        let Some(expected) = code_in(&cell) else { continue };
         let verdict = run(Trial { flaw: &flaw, start: Start::Plain, base: 1, seeds: SEEDS_MAX });
         println!("{flaw}: {verdict:?}");
         if verdict.failure.as_ref().and_then(|(signature, _)| signature.rsplit("::").next()) != Some(expected) {
@@ -98,18 +102,24 @@ fn assert_green(warnings: &[&str], run: impl Fn(Trial<'_>) -> Verdict) {
     }
 }
 
-/// Returns each flaw with its cells. A cell has a property in backquotes, or else the reason why it does not apply.
-fn table() -> Vec<(String, Vec<String>)> {
+/// Returns each flaw with its cell. A cell has a property in backquotes, or else the reason why it does not apply.
+fn cells_of(column: &str) -> Vec<(String, String)> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/guides/checking/verdicts.md");
     let page = fs::read_to_string(path).expect("the manual has this page");
-    let lines = page.lines().skip_while(|line| !line.starts_with("| flaw |")).take_while(|line| !line.is_empty());
-    let mut rows =
-        lines.map(|line| Vec::from_iter(line.split_terminator('|').skip(1).map(|cell| cell.trim().to_owned())));
-    assert_eq!(rows.next().expect("the page has the table")[2..], *COLUMNS);
-    let rows = rows.skip(1).map(|row| (code_in(&row[0]).expect("a flaw").to_owned(), row[2..].to_vec()));
-    let table = Vec::from_iter(rows);
-    assert!(table.len() >= 12 && table.iter().all(|(_, cells)| cells.iter().all(|cell| !cell.is_empty())));
-    table
+    let (mut columns, mut found) = (Vec::new(), Vec::new());
+    for table in page.split("\n\n").filter(|block| block.starts_with("| flaw |")) {
+        let mut rows = table.lines().map(|line| Vec::from_iter(line.split_terminator('|').skip(1).map(str::trim)));
+        let head = rows.next().expect("a table has a head");
+        if let Some(position) = head.iter().position(|name| *name == column) {
+            found.extend(
+                rows.skip(1).map(|row| (code_in(row[0]).expect("a flaw").to_owned(), row[position].to_owned())),
+            );
+        }
+        columns.extend(head.into_iter().filter(|name| !["flaw", "the server"].contains(name)));
+    }
+    assert_eq!(columns, COLUMNS);
+    assert!(found.len() >= 12 && found.iter().all(|(_, cell)| !cell.is_empty()));
+    found
 }
 
 fn code_in(cell: &str) -> Option<&str> {

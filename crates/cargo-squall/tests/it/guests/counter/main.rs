@@ -1,5 +1,6 @@
 //! The counter as an executable, with a client for the model, a script and a check.
 
+mod protocols;
 mod service;
 
 use std::collections::BTreeSet;
@@ -13,8 +14,13 @@ use service::{PAUSE, ask, count_in, serve};
 fn main() -> io::Result<()> {
     let arguments: Vec<String> = env::args().skip(1).collect();
     let [command, word] = &arguments[..] else { panic!("expected a command, and a flaw or a host") };
-    if command == "serve" {
-        return serve(word);
+    match command.as_str() {
+        "serve" => return serve(word),
+        "serve-redis" => return protocols::serve(word, protocols::redis),
+        "serve-postgres" => return protocols::serve(word, protocols::postgres),
+        "serve-http" => return protocols::serve(word, protocols::http),
+        "follow" => return protocols::follow(word),
+        _ => {}
     }
     let host = &(word.as_str(), 0).to_socket_addrs()?.next().expect("the host has an address").ip().to_string();
     match command.as_str() {

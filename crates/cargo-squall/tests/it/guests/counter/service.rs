@@ -14,68 +14,134 @@ pub const PAUSE: Duration = Duration::from_millis(200);
 /// The exit code by which the server asks for a restart.
 pub const TRY_AGAIN: i32 = 75;
 
-/// Answers `read`, `add 1` and `add-and-read 1`. With any other word than the name of a flaw, it is correct.
+pub struct Counter {
+    flaw: String,
+    has_restarted: bool,
+    pub data: Data,
+}
+
+#[derive(Clone, Default)]
+pub struct Data {
+    pub count: u64,
+    /// Only the clients of the model `replicated` add some.
+    pub elements: Vec<u64>,
+}
+
+/// The answer to a write.
+pub enum Written {
+    /// With the new count.
+    Ok(u64),
+    Rejected,
+    Unknown,
+}
+
+/// Answers `read`, `add 1` and `add-and-read 1`, one on each connection.
 pub fn serve(flaw: &str) -> io::Result<()> {
-    let saved = match fs::read("count") {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => None,
-        bytes => Some(parse(&bytes?).expect("the file is whole")),
-    };
-    let late_flaw = if saved.is_some() { flaw } else { "" };
-    let mut count = match (late_flaw, saved.unwrap_or(0)) {
-        ("forgets", _) => 0,
-        ("repeats", count @ 1..) => count + 1,
-        (_, count) => count,
-    };
-    // The last process may have ended before its sync.
-    save(count, flaw)?;
-    let listener = match late_flaw {
-        "exits" => return Ok(()),
-        "deaf" => hang(),
-        "loopback" => TcpListener::bind("127.0.0.1:7000")?,
-        _ => TcpListener::bind("0.0.0.0:7000")?,
-    };
-    if late_flaw == "crash_loop" {
-        thread::Builder::new().spawn(|| {
-            thread::park_timeout(PATIENCE);
-            process::exit(TRY_AGAIN)
-        })?;
-    }
+    let Some((mut counter, listener)) = Counter::start(flaw)? else { return Ok(()) };
     for mut client in listener.incoming().flatten() {
         let Ok(request) = read_line(&client) else { continue };
-        let done = if request == "add 1" { "ok\n".to_owned() } else { format!("ok {}\n", count + 1) };
-        let answer = match request.as_str() {
-            _ if late_flaw == "hangs" => hang(),
-            "read" if late_flaw == "invents" => format!("ok {}\n", count + 1_000),
-            "read" if flaw == "stale" => format!("ok {}\n", count.saturating_sub(1)),
-            "read" => format!("ok {count}\n"),
-            _ if late_flaw == "read_only" => "rejected\n".into(),
-            _ => {
-                if flaw == "answers_first" {
-                    drop(client.write_all(done.as_bytes()));
-                }
-                let is_saved = save(count + 1, flaw).is_ok();
-                count += u64::from(is_saved || flaw == "false_rejection");
-                match is_saved {
-                    true => done,
-                    false if flaw == "false_rejection" => "rejected\n".into(),
-                    // The file may have the new count.
-                    false => "unknown\n".into(),
-                }
-            }
-        };
-        drop(client.write_all(answer.as_bytes()));
+        let mut answer = |line: String| drop(client.write_all((line + "\n").as_bytes()));
+        if request == "read" {
+            answer(format!("ok {}", counter.read().count));
+            continue;
+        }
+        counter.add(1, None, |written| match written {
+            Written::Ok(_) if request == "add 1" => answer("ok".into()),
+            Written::Ok(count) => answer(format!("ok {count}")),
+            Written::Rejected => answer("rejected".into()),
+            Written::Unknown => answer("unknown".into()),
+        });
     }
     Ok(())
 }
 
-fn parse(bytes: &[u8]) -> Option<u64> {
-    str::from_utf8(bytes).ok()?.strip_prefix("count ")?.strip_suffix('\n')?.parse().ok()
+impl Counter {
+    /// With any other word than the name of a flaw, it is correct. Returns none if the server must exit.
+    pub fn start(flaw: &str) -> io::Result<Option<(Counter, TcpListener)>> {
+        let saved = match fs::read("count") {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+            bytes => Some(parse(&bytes?).expect("the file is whole")),
+        };
+        let mut counter =
+            Counter { flaw: flaw.into(), has_restarted: saved.is_some(), data: saved.unwrap_or_default() };
+        match counter.late_flaw() {
+            "forgets" => counter.data = Data::default(),
+            "repeats" if counter.data.count > 0 => counter.data.count += 1,
+            _ => {}
+        }
+        // The last process may have ended before its sync.
+        save(&counter.data, flaw)?;
+        let listener = match counter.late_flaw() {
+            "exits" => return Ok(None),
+            "deaf" => hang(),
+            "loopback" => TcpListener::bind("127.0.0.1:7000")?,
+            _ => TcpListener::bind("0.0.0.0:7000")?,
+        };
+        if counter.late_flaw() == "crash_loop" {
+            thread::Builder::new().spawn(|| {
+                thread::park_timeout(PATIENCE);
+                process::exit(TRY_AGAIN)
+            })?;
+        }
+        Ok(Some((counter, listener)))
+    }
+
+    pub fn read(&self) -> Data {
+        let Data { count, mut elements } = self.data.clone();
+        match self.late_flaw() {
+            "hangs" => hang(),
+            "invents" => Data { count: count + 1_000, elements: [elements, vec![7]].concat() },
+            _ if self.flaw == "stale" => {
+                elements.pop();
+                Data { count: count.saturating_sub(1), elements }
+            }
+            _ => Data { count, elements },
+        }
+    }
+
+    pub fn add(&mut self, amount: u64, element: Option<u64>, answer: impl FnOnce(Written)) {
+        let mut new = self.data.clone();
+        new.count += amount;
+        new.elements.extend(element);
+        match self.late_flaw() {
+            "hangs" => hang(),
+            "read_only" => answer(Written::Rejected),
+            _ if self.flaw == "answers_first" => {
+                answer(Written::Ok(new.count));
+                self.replace(new);
+            }
+            _ => answer(self.replace(new)),
+        }
+    }
+
+    fn replace(&mut self, new: Data) -> Written {
+        let written = match save(&new, &self.flaw) {
+            Ok(()) => Written::Ok(new.count),
+            Err(_) if self.flaw == "false_rejection" => Written::Rejected,
+            // The file may have the new data.
+            Err(_) => return Written::Unknown,
+        };
+        self.data = new;
+        written
+    }
+
+    /// Most flaws show only after a restart.
+    fn late_flaw(&self) -> &str {
+        if self.has_restarted { &self.flaw } else { "" }
+    }
 }
 
-fn save(count: u64, flaw: &str) -> io::Result<()> {
+fn parse(bytes: &[u8]) -> Option<Data> {
+    let mut numbers =
+        str::from_utf8(bytes).ok()?.strip_prefix("count ")?.strip_suffix('\n')?.split(' ').map(str::parse);
+    Some(Data { count: numbers.next()?.ok()?, elements: numbers.collect::<Result<_, _>>().ok()? })
+}
+
+fn save(Data { count, elements }: &Data, flaw: &str) -> io::Result<()> {
+    let elements = String::from_iter(elements.iter().map(|element| format!(" {element}")));
     let replace = || {
         let mut file = File::create("new")?;
-        file.write_all(format!("count {count}\n").as_bytes())?;
+        file.write_all(format!("count {count}{elements}\n").as_bytes())?;
         if flaw != "unsynced_file" {
             file.sync_all()?;
         }
