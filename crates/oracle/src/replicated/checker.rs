@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use sim::{
-    Case, Checker, Event, Flaw, Judgement, NodeId, Observed, OperationId, PlanEvent, Time, UNANSWERED, UNREAD, Witness,
+    Case, Checker, Event, Flaw, Judgement, NodeId, Observed, OperationId, PlanEvent, ProcessEvent, Time, UNANSWERED,
+    UNREAD, Witness,
 };
 
 use super::{Operation, Output, Replicating, Reply};
@@ -26,6 +27,8 @@ pub struct Replicas {
     /// The last read of each healed replica that began after the heal.
     views: BTreeMap<NodeId, View>,
     open: BTreeMap<OperationId, Open>,
+    /// The deaths of each node, in order of time.
+    deaths: BTreeMap<NodeId, Vec<Witness>>,
     unanswered: u64,
 }
 
@@ -76,6 +79,7 @@ impl Replicas {
             acknowledged: 0,
             views: BTreeMap::new(),
             open: BTreeMap::new(),
+            deaths: BTreeMap::new(),
             unanswered: 0,
         }
     }
@@ -180,16 +184,15 @@ impl Replicas {
             return Ok(());
         }
         let lost = self.writes.iter().filter_map(|(&element, write)| match write.outcome {
-            Outcome::Acknowledged(at) if self.is_overdue(view, element, at.time) => Some((element, write.began, at)),
+            Outcome::Acknowledged(at) if self.is_overdue(view, element, at.time) => Some((element, at)),
             _ => None,
         });
-        let Some((element, began, at)) = lost.clone().min_by_key(|(.., at)| at.event) else { return Ok(()) };
+        let Some((element, at)) = lost.clone().min_by_key(|(_, at)| at.event) else { return Ok(()) };
         let mut flaw = self.blame(element, format!("was acknowledged to {} at {}", at.node, at.time), at.time, view);
         if let more @ 1.. = lost.count() - 1 {
             flaw.explanation += &format!("; {replica} lacks {more} more");
         }
-        // A crash can strike while the acknowledgement is on its way.
-        flaw.witnesses.splice(0..0, [began, at]);
+        flaw.witnesses.insert(1, at);
         Err(flaw)
     }
 
@@ -207,10 +210,7 @@ impl Replicas {
         });
         let Some((element, since, other)) = disputed else { return Ok(()) };
         let began = self.writes[&element].began;
-        let mut flaw =
-            self.blame(element, format!("of {} at {} has an unknown result", began.node, began.time), since, other);
-        flaw.witnesses.insert(0, began);
-        Err(flaw)
+        Err(self.blame(element, format!("of {} at {} has an unknown result", began.node, began.time), since, other))
     }
 
     /// Names the replicas with a write, and those that have lacked it after `since`. `overdue` is the read that proves the failure.
@@ -226,9 +226,13 @@ impl Replicas {
             true => format!("each replica that has answered ({})", names(false)),
             false => format!("{} and present on {holders}", names(false)),
         };
+        // Among hundreds of faults, a report would show only the last ones. A crash can also strike before the acknowledgement arrives.
+        let began = self.writes[&element].began;
+        let deaths = self.deaths.values().filter_map(|deaths| deaths.iter().find(|death| began.event < death.event));
+        let deaths = deaths.map(|death| Witness { subject: began.subject, ..*death });
         Flaw {
             explanation: format!("write {element} {origin}, but {waited:?} after the heal it is missing on {replicas}"),
-            witnesses: views().map(|(_, view)| view.ended).collect(),
+            witnesses: [began].into_iter().chain(deaths).chain(views().map(|(_, view)| view.ended)).collect(),
         }
     }
 }
@@ -256,6 +260,9 @@ impl<P: Replicating> Checker<P> for Replicas {
                 self.unanswered += u64::from(!matches!(reply, Answer::Returned(_)));
                 let judged = self.answer(open, reply, observed.witness(id.number()));
                 return judged.unwrap_or_else(|flaw| Judgement::Violated(Box::new(flaw)));
+            }
+            Event::Process(ProcessEvent::Died(_)) if !observed.node.is_client() => {
+                self.deaths.entry(observed.node).or_default().push(observed.witness(0));
             }
             Event::Plan(PlanEvent::Healed { core }) => {
                 self.healed_at = Some(observed.time);

@@ -82,6 +82,14 @@ fn loss_names_the_write_its_acknowledgement_and_the_replicas() {
 }
 
 #[test]
+fn evidence_has_the_first_crash_of_each_node_after_the_write_began() {
+    let history = "n2 crashes, c1 asks 7, n1 crashes, c1 ok, c2 crashes, n1 n2 crashes, healed n1, WAIT, n1 has";
+    let flaw = story::run::<Store>(&mut checker(), &lines(history)).expect_err("the write is lost");
+    let witnesses = Vec::from_iter(flaw.witnesses.iter().map(|it| format!("{} in {}", it.node, it.event)));
+    assert_eq!(witnesses, ["c1 in 2", "c1 in 4", "n1 in 3", "n2 in 6", "c2 in 13"]);
+}
+
+#[test]
 fn replicas_must_agree_about_a_write_without_an_answer() {
     refuses(
         "c1 asks 7, c1 unknown, healed n1 n2, WAIT, n1 has 7, n2 has, n1 has 7",
