@@ -81,10 +81,10 @@ fn init_writes_a_cluster_with_the_group_that_its_command_names() {
     let folder = Folder::with("");
     let server =
         r#"sh -ec '[ $0 = db1,db2,db3 ]; cd $1; exec /.scenario/_/_/_/_/service listen 53' '{db.names}' '/of-{name}'"#;
-    folder.run(&format!("squall init --nodes 3 -- {server}")).shows(0, "wrote:   sh.toml, db-client.sh");
+    folder.run(&format!("squall init --nodes 3 -- {server}")).shows(0, "wrote:   sh.toml, sh-client.sh");
     let text = folder.run("cat sh.toml");
-    text.shows(0, "[nodes.db]\ncount = 3\n").shows(0, r#"["./db-client.sh", "{db.names}", 53]"#);
-    let answers = r"sed -i 's/^    false/echo $host | tr -d db/' db-client.sh; yes read | head -4 | sh db-client.sh db1,db2,db3 53";
+    text.shows(0, "[nodes.db]\ncount = 3\n").shows(0, r#"["./sh-client.sh", "{db.names}", 53]"#);
+    let answers = r"sed -i 's/^    false/echo $host | tr -d db/' sh-client.sh; yes read | head -4 | sh sh-client.sh db1,db2,db3 53";
     folder.run(answers).shows(0, "ok 1\nok 2\nok 3\nok 1\n");
     folder
         .run("squall init py.toml --client python -- ./service listen 53 2>&1 && cat py.toml")

@@ -7,6 +7,8 @@ It reads an operation a line from stdin, and prints one answer for each:
 - `unknown`: it may take effect at any later time, or never.
 """
 
+from __future__ import annotations
+
 import itertools
 import json
 import random

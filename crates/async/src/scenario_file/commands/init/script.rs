@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::draft::Draft;
-use super::{create, refuse_existing};
+use super::{create, name_of, refuse_existing};
 use crate::scenario_file::Error;
 
 /// The first `python3` in `PATH` can be the shim of a version manager, which needs the variables of a shell.
@@ -21,9 +21,10 @@ pub enum Language {
 
 /// Writes the scenario and its client, and returns the path of the client.
 pub(super) fn write(draft: &mut Draft, language: Language, port: u16) -> Result<PathBuf, Error> {
+    let stem = name_of(&draft.path);
     let (name, text) = match language {
-        Language::Python => (format!("{}-client.py", draft.group), include_str!("client.py")),
-        Language::Shell => (format!("{}-client.sh", draft.group), include_str!("client.sh")),
+        Language::Python => (format!("{stem}-client.py"), include_str!("client.py")),
+        Language::Shell => (format!("{stem}-client.sh"), include_str!("client.sh")),
     };
     let program = match language {
         Language::Python if Path::new(PYTHON).exists() => format!("\"{PYTHON}\", \"{name}\""),
