@@ -13,6 +13,9 @@ use crate::internal::link::Deadline;
 /// The `{version}` of a missing key, as in etcd and Consul.
 pub(super) const NO_VERSION: &str = "0";
 
+/// It stands among the values of a write whose key is missing. The version cannot tell, because some stores count from 0.
+pub(super) const MISSING: (&str, &str) = ("missing", "");
+
 /// Client errors that say "not now", and so nothing about a template.
 const TRANSIENT: [u16; 6] = [408, 409, 421, 423, 425, 429];
 
@@ -85,7 +88,7 @@ impl<'a> Exchange<'a> {
     }
 
     fn headers(&self, request: &Request, values: &Values<'_>) -> Result<Vec<(String, String)>, Failure> {
-        let is_missing = values.contains(&("version", NO_VERSION));
+        let is_missing = values.contains(&MISSING);
         let mut headers = Vec::new();
         for (name, template) in &request.headers {
             let value = template.fill(values, Escape::None);

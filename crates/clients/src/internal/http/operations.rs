@@ -1,6 +1,6 @@
 //! Carries out the operations of the models.
 
-use super::exchange::{Exchange, NO_VERSION, Setback};
+use super::exchange::{Exchange, MISSING, NO_VERSION, Setback};
 use super::settings::Request;
 use super::template::Values;
 use super::verb::Verb;
@@ -89,8 +89,10 @@ impl Exchange<'_> {
             _ => {}
         }
         let to = if verb == Verb::Append { [text, to].concat() } else { to.to_owned() };
+        let mut values = vec![("key", key), ("value", &to), ("from", from), ("to", &to), ("version", version)];
+        values.extend(entry.is_none().then_some(MISSING));
         // A new version can have the old value. So a refused swap is not false.
-        if !self.ask(verb, &[("key", key), ("value", &to), ("from", from), ("to", &to), ("version", version)])? {
+        if !self.ask(verb, &values)? {
             let of_trial = self.unfit(verb, "a yes for the {version} that it had just read");
             return Err(Setback {
                 of_work: Failure::Rejected("the service has another version of the key".into()),

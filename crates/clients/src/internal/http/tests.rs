@@ -112,6 +112,8 @@ fn store() -> Scripted {
         };
         match (method, &tag) {
             _ if key.contains('/') => response("404", ""),
+            // RFC 9110, section 13.1.1, allows this in spite of a false condition.
+            ("PUT", Some(_)) if entries.get(key) == request.last() => response("200", ""),
             _ if request.iter().any(is_refused) => response("412", ""),
             ("GET", _) if key.is_empty() => response("200", &format!("{:?}", Vec::from_iter(entries.keys()))),
             ("PUT" | "POST", _) => {
@@ -135,6 +137,13 @@ fn map_with_versions_passes_its_trial_and_works() {
     let answers = operations.map(|operation| call(&mut client, &operation)).join(", ");
     assert_eq!(answers, r#"ok null, ok false, ok, ok, ok "bb", ok false, ok, ok true, ok "b", ok, ok, ok null"#);
     assert!(server.notes().contains(&"PUT /x|If-None-Match: *|Content-Type: text/plain|b".into()));
+}
+
+#[test]
+fn key_with_the_version_0_is_not_missing() {
+    let server = serve("web1", |_| response("200 OK\r\nETag: 0", "a"));
+    assert_eq!(call(&mut client(Model::Map, &map(), &[&server]), &SWAP), "ok true");
+    assert_eq!(server.notes(), ["GET /x|", "PUT /x|If-Match: 0|Content-Type: text/plain|b"]);
 }
 
 #[test]

@@ -104,9 +104,10 @@ impl Exchange<'_> {
         let Some(old) = self.entry(key)? else {
             return Err(self.unfit(Verb::Get, "the value that it had just read").into());
         };
-        // A version can be a hash of the value.
-        self.change(self.writer(), key, "", if old.text == FIRST { SECOND } else { FIRST })?;
-        let values = [("key", key), ("value", FIRST), ("from", &old.text), ("to", FIRST), ("version", &old.version)];
+        // A version can be a hash of the value. And a server may accept an old one for the value that it has (RFC 9110, section 13.1.1).
+        let (new, late) = if old.text == FIRST { (SECOND, FIRST) } else { (FIRST, SECOND) };
+        self.change(self.writer(), key, "", new)?;
+        let values = [("key", key), ("value", late), ("from", &old.text), ("to", late), ("version", &old.version)];
         let is_accepted = matches!(self.ask(verb, &values), Ok(true));
         self.require(!is_accepted, verb, "a no for an old {version}")
     }

@@ -18,7 +18,6 @@ pub(super) const MODELS: &[(Model, built_in::Model)] = &[
     (Model::Counter, built_in::Model::Counter),
     (Model::Set, built_in::Model::Set),
     (Model::Replicated, built_in::Model::Replicated),
-    (Model::Replicated, built_in::Model::Replicated),
 ];
 
 tables! {
