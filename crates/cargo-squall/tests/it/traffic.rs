@@ -63,6 +63,10 @@ networks: { inner: { internal: true } }";
     ended.shows(0, "GET cache:80/ is left out: it does not speak HTTP");
     assert_eq!(ended.shows(0, "came without a host").text.matches("a stranger came").count(), 1);
 
+    write(&folder, "a: *site", "setup_complete: true");
+    let text = squall(&folder, "run").text;
+    assert!(text.contains("no service reported `setup_complete`") && !text.contains("answers 200"), "{text}");
+
     for (keys, line) in [
         ("x-squall: { paths: [/, /typo] }", "expected /typo to answer with a status below 400"),
         ("x-squall: { paths: [\"/ HTTP/1.1\\r\\n\"] }", "expected a path such as /api/items"),

@@ -167,12 +167,17 @@ impl Progress {
     pub(crate) fn start_turn(&mut self, node: NodeId) -> Option<Turn> {
         let phase = if self.has_recovered() {
             Phase::Recovered
-        } else if self.startup.awaited().is_none() && self.is_set_up && !self.awaits_setup {
+        } else if self.is_set_up_for_work() {
             Phase::SetUp
         } else {
             Phase::Starting
         };
         self.turns.start(node, phase)
+    }
+
+    /// Whether the nodes are ready, `setup` has succeeded, and nobody waits for `setup_complete`.
+    pub(crate) fn is_set_up_for_work(&self) -> bool {
+        self.startup.awaited().is_none() && self.is_set_up && !self.awaits_setup
     }
 
     fn has_recovered(&self) -> bool {

@@ -192,7 +192,7 @@ impl Visitor {
     }
 
     fn advance(&mut self, io: &mut Io<'_, Vocabulary>) {
-        if self.phase == Phase::Starting && progress::with(io, |it| it.startup.awaited().is_none() && it.is_set_up) {
+        if self.phase == Phase::Starting && progress::with(io, |progress| progress.is_set_up_for_work()) {
             self.phase = Phase::Learning(io.now());
         }
         match self.phase {

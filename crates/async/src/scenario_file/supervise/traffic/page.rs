@@ -58,6 +58,10 @@ impl Page {
         let is_good = answer.status().is_some_and(|status| self.accepts(status));
         self.tally.requests += 1;
         if is_good {
+            // After the heal a success needs a whole streak of successes, so it needs one before the faults too.
+            if self.standing == Standing::Unknown && self.status() >= Some(400) && answer.status() < Some(400) {
+                self.streak = Streak::default();
+            }
             self.streak = Streak { count: self.streak.count + 1, waited: self.streak.waited + waited };
         } else {
             self.streak = Streak::default();

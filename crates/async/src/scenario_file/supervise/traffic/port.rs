@@ -184,6 +184,8 @@ mod tests {
             (&[401], &[404], Some(true)),
             (&[404], &[502], Some(false)),
             (&[200, 500], &[500], None),
+            (&[200, 404], &[200, 404], None),
+            (&[404, 200], &[404, 200], None),
         ] {
             let cycle = |statuses: &'static [u16]| move |index: u32, _: Time| statuses[index as usize % statuses.len()];
             let verdict = recovers(&mut cycle(before), &mut cycle(after), Duration::ZERO);
