@@ -70,7 +70,9 @@ impl Gap {
     pub(crate) fn advice(self) -> &'static str {
         match self {
             Gap::ShortScript => "let it repeat its requests until the heal kills it",
-            Gap::NoTraffic => "these seeds tested only restarts, so add clients or test commands that use the service",
+            Gap::NoTraffic => {
+                "these seeds tested only restarts, so add clients or test commands; in a Compose file, a published port of HTTP is enough if it answers `/` or a page in `x-squall.paths`"
+            }
             Gap::CheckWithoutData => {
                 "let the clients write data and note each acknowledgement in a file, and let the check ask the nodes for it"
             }
