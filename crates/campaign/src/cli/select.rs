@@ -113,6 +113,11 @@ impl Context<'_> {
     /// Returns an error if it cannot be read or is not specified.
     pub(super) fn case(&self, command: &str, which: &WhichCase) -> Result<(StoredCase, &Scenario), Error> {
         let (mut stored, scenario) = match (&which.case, &which.scenario, which.seed) {
+            // Clap drops the demand for `--seed`, which conflicts with a case.
+            (Some(_), ..) if !which.changes.without.is_empty() => {
+                let problem = "expected --seed; a stored case takes --without-item".into();
+                return Err(Error::Argument { option: "--without", problem });
+            }
             (Some(path), ..) => {
                 let stored = corpus::read(&self.resolve(path))?;
                 let scenario = self.scenario(&stored.case.scenario);
