@@ -47,6 +47,8 @@ fn a_promise_that_the_client_lacks_gets_one_line_that_names_the_key() {
         let scenario = format!("nodes.db.command = ['./service']\n[clients]\nurl = 'redis://db'\n{keys}");
         assert_refused(&folder.calmly(&scenario), problem);
     }
+    let scenario = "nodes.db.command = ['./service']\nclients = { url = 'redis://db,db:6380', model = 'replicated' }";
+    assert_refused(&folder.calmly(scenario), "line 4: clients.url: expected one port for each node");
 }
 
 #[test]
@@ -67,4 +69,6 @@ fn a_counter_in_memory_passes_until_a_crash_and_the_failure_replays() {
     let failure = found.shows(1, "FAILED s  s::linearizability ").after("sim: FAILED");
     assert!(failure.contains(" digest "), "{failure}");
     assert_eq!(replayed.shows(1, "").after("sim: FAILED"), failure);
+    let changed = folder.run("squall replay s.toml found/s/*.json --without crash");
+    assert_refused(&changed, "--without: expected --seed; a stored case takes --without-item");
 }

@@ -62,8 +62,6 @@ pub struct Job {
     pub model: Model,
     /// At least one.
     pub servers: Vec<Server>,
-    /// The number of this client, from 1.
-    pub number: u16,
     /// The harness waits this long for an answer.
     pub timeout: Duration,
 }
@@ -105,7 +103,7 @@ impl Program {
 impl Job {
     /// Runs the program. The work ends only with stdin.
     pub fn run(self) -> io::Result<()> {
-        let Job { task, protocol, model, servers, number: _, timeout } = self;
+        let Job { task, protocol, model, servers, timeout } = self;
         let servers = Servers::new(servers);
         let mut client: Box<dyn Client> = match protocol {
             Protocol::Redis(settings) => Box::new(redis::Redis::new(settings, model, servers)),

@@ -27,7 +27,6 @@ pub(super) fn job(description: &Description, task: Task, io: &Io<'_, Vocabulary>
         protocol: protocol.clone(),
         model: *model,
         servers: servers.map(|(id, port)| server(&description.layout, *id, *port)).collect(),
-        number: io.id().number(),
         timeout: workload.timeout,
     })
 }

@@ -112,7 +112,8 @@ impl Report {
         const CLASSES: [&str; 5] = ["28", "3D", "3F", "42", "0A"];
         // PgBouncer has one code for all its errors.
         const OF_POOLER: [&str; 3] = ["authentication failed", "no such database", "no such user"];
-        CLASSES.iter().any(|class| self.code.starts_with(class))
+        // A crash or a failover can take the table that a try has just created. The next try creates it again.
+        (CLASSES.iter().any(|class| self.code.starts_with(class)) && self.code != UNDEFINED_TABLE)
             || (self.code == "08P01" && OF_POOLER.iter().any(|text| self.message.contains(text)))
     }
 }

@@ -118,6 +118,15 @@ fn lost_and_damaged_data_is_garbage() {
 }
 
 #[test]
+fn a_table_that_gets_lost_during_the_preparation_is_no_mistake_in_the_url() {
+    for (code, expected) in [("42P01", "rejected"), ("42501", "denied")] {
+        let db = database("db1", move |sql| sql.starts_with("INSERT").then(|| error("ERROR", code)));
+        let line = client(Model::Register, &[&db]).prepare(patient()).unwrap_err().to_string();
+        assert!(line.starts_with(expected), "{line}");
+    }
+}
+
+#[test]
 fn a_transaction_has_its_level_and_a_list_for_each_read() {
     let db = database("db1", |sql| sql.ends_with("id = $1 <1>").then(|| rows(&["{7,8}"])));
     let mut client = client(Model::ListAppend, &[&db]);

@@ -53,6 +53,12 @@ pub(super) fn resolve(
         }
         servers.extend(nodes.into_iter().map(|id| (id, *port)));
     }
+    // A replica is a node, so the second server of a node would pass unread.
+    let has_two_ports = servers.iter().any(|(id, port)| servers.iter().any(|other| other.0 == *id && other.1 != *port));
+    at.require(
+        workload.model != Model::Replicated || !has_two_ports,
+        "one port for each node, because the model replicated takes each node for one replica",
+    )?;
     let (model, protocol) = match url.scheme {
         Scheme::Redis | Scheme::Sentinel => {
             (model(keys, workload, redis::MODELS)?, redis::resolve(keys, url, workload)?)
