@@ -38,9 +38,9 @@ impl Scripted {
         let (script, notes) = (Arc::new(script), Arc::default());
         let scripted = Scripted { server: Server { name: name.into(), address }, notes: Arc::clone(&notes) };
         thread::spawn(move || {
-            for (index, stream) in listener.incoming().map_while(Result::ok).enumerate() {
+            for stream in listener.incoming().map_while(Result::ok) {
                 stream.set_nodelay(true).unwrap();
-                let mut peer = Peer { index, address, stream: BufReader::new(stream), notes: Arc::clone(&notes) };
+                let mut peer = Peer { address, stream: BufReader::new(stream), notes: Arc::clone(&notes) };
                 let script = Arc::clone(&script);
                 thread::spawn(move || script(&mut peer));
             }
@@ -56,8 +56,6 @@ impl Scripted {
 
 /// One connection. A method returns none once the client has closed it.
 pub(super) struct Peer {
-    /// The number of earlier connections.
-    pub(super) index: usize,
     /// That of the server.
     pub(super) address: SocketAddr,
     stream: BufReader<TcpStream>,
