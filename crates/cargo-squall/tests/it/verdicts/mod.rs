@@ -15,6 +15,10 @@ use effort::effort;
 /// A flaw must show within this number of seeds.
 const SEEDS_MAX: u64 = 200;
 
+/// The columns of the built-in clients, and the flaws whose verdict depends most on a client. The short form leaves out their other cells.
+const BUILT_IN: [&str; 5] = ["Redis", "PostgreSQL", "HTTP", "default traffic", "`replicated`"];
+const OF_CLIENTS: [&str; 4] = ["forgets", "false_rejection", "hangs", "deserted"];
+
 /// How the server starts.
 #[derive(Clone, Copy, Debug)]
 enum Start {
@@ -60,7 +64,7 @@ macro_rules! forms {
 
             #[test]
             fn correct_server_passes_with_each_start() {
-                assert_green($warnings, $prepare());
+                assert_green($column, $warnings, $prepare());
             }
         })*
     };
@@ -82,24 +86,32 @@ forms! {
 fn assert_red(column: &str, run: impl Fn(Trial<'_>) -> Verdict) {
     let mut wrong = Vec::new();
     for (flaw, cell) in cells_of(column) {
-        let Some(expected) = code_in(&cell) else { continue };
+        let expected = Vec::from_iter(cell.split(" or ").filter_map(code_in));
+        if expected.is_empty() || (is_shortened(column) && !OF_CLIENTS.contains(&flaw.as_str())) {
+            continue;
+        }
         let verdict = run(Trial { flaw: &flaw, start: Start::Plain, base: 1, seeds: SEEDS_MAX });
         println!("{flaw}: {verdict:?}");
-        if verdict.failure.as_ref().and_then(|(signature, _)| signature.rsplit("::").next()) != Some(expected) {
-            wrong.push(format!("{flaw}: expected `{expected}`; received {verdict:?}"));
+        let property = verdict.failure.as_ref().and_then(|(signature, _)| signature.rsplit("::").next());
+        if property.is_none_or(|property| !expected.contains(&property)) {
+            wrong.push(format!("{flaw}: expected {cell}; received {verdict:?}"));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-fn assert_green(warnings: &[&str], run: impl Fn(Trial<'_>) -> Verdict) {
+fn assert_green(column: &str, warnings: &[&str], run: impl Fn(Trial<'_>) -> Verdict) {
     let seeds = effort(5, 75);
-    for (base, start) in (1..).zip(Start::ALL) {
+    for (base, start) in (1..).zip(Start::ALL).take(if is_shortened(column) { 1 } else { Start::ALL.len() }) {
         let verdict = run(Trial { flaw: "none", start, base, seeds });
         let is_usual = |kind: &String| kind == "few_seeds" || warnings.contains(&kind.as_str());
         let is_green = verdict.failure.is_none() && verdict.seeds == seeds && verdict.warnings.iter().all(is_usual);
         assert!(is_green, "{start:?}, base {base}: {verdict:?}");
     }
+}
+
+fn is_shortened(column: &str) -> bool {
+    effort(BUILT_IN.contains(&column), false)
 }
 
 /// Returns each flaw with its cell. A cell has a property in backquotes, or else the reason why it does not apply.
