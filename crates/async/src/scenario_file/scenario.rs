@@ -46,7 +46,7 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
         operator.clone(),
     );
     let recovery =
-        LivenessProperty::new(RECOVERY, description.recover_within + time_for_operator(&description), recovered);
+        LivenessProperty::new(RECOVERY, description.recover_within + description.time_for_operator(), recovered);
     let groups = description.nodes.iter().map(group).collect();
     let mut program = cluster_in(layout.clone(), name, groups).plans(plans(&description)).scenario(|mut builder| {
         for (name, values) in &description.knobs {
@@ -155,14 +155,6 @@ fn goals(description: &Description) -> Vec<(&'static str, u64)> {
     // Only half of the seeds try a change, and faults prevent many.
     let of_members = sim::MEMBER_GOALS.into_iter().filter(|_| nodes.iter().any(|nodes| nodes.members.is_some()));
     usual.map(|goal| (goal, GOAL_SEEDS)).chain(of_tests).chain(of_members.map(|goal| (goal, 4 * GOAL_SEEDS))).collect()
-}
-
-/// The time that the operator may need after the heal: for an action, or for the three commands of a replacement.
-pub(super) fn time_for_operator(description: &Description) -> Duration {
-    let changes = description.nodes.iter().filter_map(|nodes| Some(3 * nodes.members.as_ref()?.timeout));
-    // The last test command waits for the recovery, and for the others.
-    let tests = (!description.tests.is_empty()).then_some(description.recover_within);
-    description.actions.iter().map(|action| action.timeout).chain(changes).chain(tests).max().unwrap_or_default()
 }
 
 /// Longer runs write more data, so the check gets more time.

@@ -11,7 +11,7 @@ use super::mounts::{Declarations, Mount};
 use super::network::{Attachment, Networks};
 use super::restart::Restart;
 use super::variables::{PROJECT, Values, Variables};
-use super::{hardening, ports, traffic, words};
+use super::{hardening, ports, words};
 use crate::image::{HealthCheck, Pull};
 use crate::scenario_file::keys::image::signal_of;
 use crate::scenario_file::keys::limits::bytes_of;
@@ -152,7 +152,7 @@ impl Definition {
             has_ports: !ports.is_empty(),
             ports: ports::read(&ports),
             published: ports::read(&published),
-            paths: traffic::paths(paths.value)?,
+            paths: ports::paths(paths.value)?,
             is_read_only: keys.take("read_only").is_on()?,
             memory_bytes: memory(keys.take("mem_limit"), limits.take("memory"))?,
             confinement: hardening::read(&mut keys, limits.take("pids"), variables.inputs)?,

@@ -4,9 +4,14 @@
 
 use std::collections::BTreeSet;
 
+use clients::internal::visitor::is_path;
 use os::message::Port;
 
+use crate::scenario_file::keys::table::Located;
 use crate::scenario_file::keys::tree::Node;
+use crate::scenario_file::mistake::Mistake;
+
+const PATHS_MAX: usize = 16;
 
 /// Reads the entries of `ports` and `expose`, in their short and their long form.
 pub(super) fn read(entries: &[Node]) -> BTreeSet<Port> {
@@ -30,4 +35,17 @@ pub(super) fn parse(text: &str) -> Vec<Port> {
         }
         _ => Vec::new(),
     }
+}
+
+/// Reads the key `paths`, with the pages that the default traffic requests on these ports.
+pub(super) fn paths(node: Node) -> Result<Located<Vec<String>>, Mistake> {
+    let expected = "a path such as /api/items, in ASCII and without spaces or `#`";
+    let path = |node: &Node| {
+        node.text().and_then(|it| if is_path(&it) { Ok(it) } else { Err(node.at.unexpected(it, expected)) })
+    };
+    let mut paths = node.located(|node| node.one_or_more().iter().map(path).collect::<Result<Vec<_>, _>>())?;
+    paths.value.sort();
+    paths.value.dedup();
+    paths.at.require(paths.len() <= PATHS_MAX, format_args!("at most {PATHS_MAX} paths"))?;
+    Ok(paths)
 }

@@ -1,19 +1,16 @@
 //! The ports and paths that get requests by default.
 
-use clients::internal::visitor::is_path;
 use sim::NodeId;
 
 use super::definition::{Condition, Definition};
 use super::project::Project;
 use crate::scenario_file::inputs::Inputs;
-use crate::scenario_file::keys::table::Located;
-use crate::scenario_file::keys::tree::Node;
 use crate::scenario_file::mistake::Mistake;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::traffic::{Site, Traffic};
 
-/// The limit for the paths of a service, and that for its ports. A range can publish thousands.
-const COUNT_MAX: usize = 16;
+/// The limit for the ports of a service. A range can publish thousands.
+const PORTS_MAX: usize = 16;
 
 /// The usual ports of other protocols. Their servers would log a request as an error, and some would hold up the warm-up.
 const NOT_HTTP: [&[u16]; 5] = [
@@ -28,19 +25,6 @@ const NOT_HTTP: [&[u16]; 5] = [
     // The debuggers of Java and Node.js.
     &[5005, 9229],
 ];
-
-/// Reads the key `paths`.
-pub(super) fn paths(node: Node) -> Result<Located<Vec<String>>, Mistake> {
-    let expected = "a path such as /api/items, in ASCII and without spaces or `#`";
-    let path = |node: &Node| {
-        node.text().and_then(|it| if is_path(&it) { Ok(it) } else { Err(node.at.unexpected(it, expected)) })
-    };
-    let mut paths = node.located(|node| node.one_or_more().iter().map(path).collect::<Result<Vec<_>, _>>())?;
-    paths.value.sort();
-    paths.value.dedup();
-    paths.at.require(paths.len() <= COUNT_MAX, format_args!("at most {COUNT_MAX} paths"))?;
-    Ok(paths)
-}
 
 /// Gives a file its traffic, unless it has requests of its own.
 pub(super) fn add(project: &Project, description: &mut Description, inputs: &mut Inputs) -> Result<(), Mistake> {
@@ -88,5 +72,5 @@ fn ports(project: &Project, service: &Definition) -> Vec<u16> {
     let is_reachable = !project.networks.isolate(&service.attachment);
     let may_be_http = |port: &u16| is_reachable && NOT_HTTP.iter().all(|ports| !ports.contains(port));
     let takes_all = !service.paths.is_empty() && !published().any(|port| may_be_http(&port));
-    published().filter(|port| takes_all || may_be_http(port)).take(COUNT_MAX).collect()
+    published().filter(|port| takes_all || may_be_http(port)).take(PORTS_MAX).collect()
 }

@@ -6,7 +6,6 @@
 //! |---|---|
 //! | here | the top level |
 //! | `server`, `clients`, `faults`, `known`, `operator`, `limits` | the other tables |
-//! | `built_in` | the clients behind `clients.url` |
 //! | `machine`, `image` | how words become a command |
 //! | `order` | the start order |
 //! | `table`, `values` | the declaration of a table, and the kinds of value |
@@ -14,7 +13,6 @@
 //! | `tree` | the values of a file, with their positions |
 //! | `shape` | what the manual and the schema say about a table |
 
-mod built_in;
 mod clients;
 pub(super) mod faults;
 pub(super) mod image;

@@ -139,6 +139,14 @@ impl Description {
         self.actions.iter().filter(move |action| action.group == group).map(|action| &action.command)
     }
 
+    /// The time that the operator may need after the heal: for an action, or for the three commands of a replacement.
+    pub(crate) fn time_for_operator(&self) -> Duration {
+        let changes = self.nodes.iter().filter_map(|nodes| Some(3 * nodes.members.as_ref()?.timeout));
+        // The last test command waits for the recovery, and for the others.
+        let tests = (!self.tests.is_empty()).then_some(self.recover_within);
+        self.actions.iter().map(|action| action.timeout).chain(changes).chain(tests).max().unwrap_or_default()
+    }
+
     /// Turns it into a short run with a warm-up and without faults, in which the operator does everything once.
     #[cfg(feature = "cli")]
     pub(crate) fn rehearse(&mut self) {

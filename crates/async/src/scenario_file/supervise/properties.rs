@@ -14,7 +14,6 @@ use crate::checks::linearizability::Linearizable;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::clients::Model;
 use crate::scenario_file::model::nodes::Life;
-use crate::scenario_file::scenario::time_for_operator;
 use crate::scenario_file::workload::survey::Survey;
 use crate::scenario_file::workload::{BANK, Ledger};
 use crate::supervision::reported::{INIT, Reported};
@@ -78,7 +77,7 @@ fn of_model(description: &Description) -> Option<BoxedChecks<Vocabulary>> {
 pub(crate) fn ledger(description: &Description) -> Option<Ledger> {
     let (workload, patience) = (description.workload()?, description.recover_within * 3 / 4);
     if workload.model == Model::Replicated {
-        let checker = Replicas::converge_within(patience + time_for_operator(description));
+        let checker = Replicas::converge_within(patience + description.time_for_operator());
         // A divergence takes two rounds of reads, and these must fit into the last quarter.
         let survey = Survey::new(checker, workload.replicas.clone(), description.recover_within / 16);
         return Some(Ledger::Replicas(survey.into()));

@@ -1,4 +1,6 @@
-//! The table `clients`.
+//! The table `clients`. `built_in` has its key `url`.
+
+mod built_in;
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -9,7 +11,7 @@ use oracle::isolation::Level;
 use oracle::messages::Delivery;
 use sim::{HeavyLoad, NodeId};
 
-use super::built_in::{self, RequestKeys};
+use self::built_in::RequestKeys;
 use super::limits::{LimitKeys, Size};
 use super::machine::{Machine, MachineKeys, Scope};
 use super::table::{Kind, Located, Table, tables, values};

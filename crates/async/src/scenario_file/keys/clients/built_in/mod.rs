@@ -13,11 +13,11 @@ use clients::internal::{self as built_in, Host, Scheme, Url, UrlError};
 use sim::NodeId;
 
 pub(super) use self::http::RequestKeys;
-use super::clients::ClientKeys;
-use super::table::Kind;
-use super::tree::Node;
-use super::values::Words;
+use super::ClientKeys;
 use crate::launch::layout::Layout;
+use crate::scenario_file::keys::table::Kind;
+use crate::scenario_file::keys::tree::Node;
+use crate::scenario_file::keys::values::Words;
 use crate::scenario_file::mistake::{Mistake, Problem};
 use crate::scenario_file::model::clients::{BuiltIn, Model, Workload};
 
