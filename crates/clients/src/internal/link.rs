@@ -1,11 +1,13 @@
 //! A connection with a deadline, and with a limit for its answers.
 
+use std::fmt;
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::TcpStream;
+use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
+use serde::{Deserialize, Serialize};
+
 use super::failure::{Failure, quoted};
-use super::servers::Server;
 
 /// The most bytes that a server may send for one operation.
 pub(super) const ANSWER_BYTES_MAX: usize = 16 << 20;
@@ -14,6 +16,20 @@ pub(super) const ANSWER_BYTES_MAX: usize = 16 << 20;
 const CONNECT_TIME_MAX: Duration = Duration::from_millis(1_200);
 
 const READ_BYTES: usize = 16 << 10;
+
+/// One port of a node.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Server {
+    /// That of the node, such as `db2`.
+    pub name: String,
+    pub address: SocketAddr,
+}
+
+impl fmt::Display for Server {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}", self.name, self.address.port())
+    }
+}
 
 /// The moment at which an operation gives up.
 #[derive(Clone, Copy)]

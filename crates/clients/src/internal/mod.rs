@@ -37,10 +37,10 @@ use serde::{Deserialize, Serialize};
 
 pub use self::failure::Failure;
 use self::link::Deadline;
+pub use self::link::Server;
 pub use self::operation::Model;
 use self::operation::{Operation, Output};
 pub use self::probe::Dialect;
-pub use self::servers::Server;
 use self::servers::Servers;
 pub use self::url::{Host, Scheme, Url, UrlError};
 

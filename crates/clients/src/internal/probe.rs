@@ -3,9 +3,9 @@
 use std::io;
 use std::time::Duration;
 
+use super::Server;
 use super::failure::Failure;
 use super::link::{Deadline, Link};
-use super::servers::Server;
 
 /// A server may wait for the rest of a message of its own protocol.
 const PATIENCE: Duration = Duration::from_secs(4);

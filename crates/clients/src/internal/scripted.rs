@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
 
+use super::Server;
 use super::link::Deadline;
-use super::servers::Server;
 
 /// Returns a deadline that a test reaches only if it fails.
 pub(super) fn patient() -> Deadline {

@@ -1,27 +1,8 @@
 //! The choice of a server.
 
-use std::fmt;
-use std::net::SocketAddr;
-
-use serde::{Deserialize, Serialize};
-
 use super::failure::Failure;
-use super::link::{Deadline, Link};
+use super::link::{Deadline, Link, Server};
 use super::random_below;
-
-/// One port of a node.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Server {
-    /// That of the node, such as `db2`.
-    pub name: String,
-    pub address: SocketAddr,
-}
-
-impl fmt::Display for Server {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}", self.name, self.address.port())
-    }
-}
 
 /// The servers of a URL. Each client begins at a random one, so that some clients are on each side of a partition.
 pub(super) struct Servers {

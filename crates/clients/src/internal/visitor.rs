@@ -7,11 +7,11 @@ use std::io::{self, BufRead};
 use std::time::Duration;
 use std::{fmt, thread};
 
+use super::Server;
 use super::failure::{Failure, quoted};
 use super::http::wire::{Head, Request};
 use super::link::{Deadline, Link};
 use super::print;
-use super::servers::Server;
 
 const REDIRECTS_MAX: usize = 5;
 const PATH_BYTES_MAX: usize = 2_000;

@@ -1,40 +1,11 @@
 //! Finds a result in the body of a response. Each error says what was expected.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::pointer::Pointer;
 use super::settings::{Request, Version};
 use super::transport::Response;
-
-/// A JSON Pointer (RFC 6901).
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Pointer {
-    start: String,
-    /// What follows `/*`, which stands for each item of a list.
-    of_item: Option<String>,
-}
-
-impl Pointer {
-    pub(super) fn parse(text: &str, is_for_list: bool) -> Result<Pointer, &'static str> {
-        let has_escapes = text.split('~').skip(1).all(|rest| rest.starts_with(['0', '1']));
-        if !(text.is_empty() || text.starts_with('/')) || !has_escapes {
-            return Err("a JSON Pointer such as \"/items/0/value\", with `~0` for `~` and `~1` for `/` in a name");
-        }
-        if text.split('/').filter(|part| *part == "*").count() > usize::from(is_for_list) {
-            return Err("`*` only for the list of a set, and only once");
-        }
-        Ok(match format!("{text}/").find("/*/") {
-            Some(at) => Pointer { start: text[..at].to_owned(), of_item: Some(text[at + "/*".len()..].to_owned()) },
-            None => Pointer { start: text.to_owned(), of_item: None },
-        })
-    }
-
-    fn find(&self, body: &[u8]) -> Result<Option<Value>, &'static str> {
-        let mut document: Value = serde_json::from_slice(body).map_err(|_| "JSON")?;
-        Ok(document.pointer_mut(&self.start).map(Value::take))
-    }
-}
 
 impl Request {
     /// The value of a key. A missing field and `null` are none.
@@ -56,7 +27,7 @@ impl Request {
 
     pub(super) fn numbers(&self, body: &[u8]) -> Result<Vec<i64>, &'static str> {
         const EXPECTED: &str = "a list of integers as the `answer`";
-        let whole = Pointer { start: String::new(), of_item: None };
+        let whole = Pointer::default();
         let pointer = self.answer.as_ref().unwrap_or(&whole);
         let items = match pointer.find(body) {
             Ok(None | Some(Value::Null)) => Vec::new(),

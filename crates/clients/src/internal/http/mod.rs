@@ -6,12 +6,13 @@
 //! | `verb` | the placeholders of each kind of operation, and the meaning of a status |
 //! | `trial` | the try of each template before the first operation |
 //! | `operations` | the requests that each operation takes |
-//! | `exchange`, `answer` | one request, and the result in its response |
+//! | `exchange`, `answer`, `pointer` | one request, and the result in its response |
 //! | `transport`, `wire` | connections, redirections and HTTP/1.1 |
 
 mod answer;
 mod exchange;
 mod operations;
+mod pointer;
 mod settings;
 mod template;
 #[cfg(test)]

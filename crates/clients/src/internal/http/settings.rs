@@ -6,7 +6,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::answer::Pointer;
+use super::pointer::Pointer;
 use super::template::{Escape, Template};
 use super::verb::{Meaning, Verb};
 use crate::internal::{Model, Url};

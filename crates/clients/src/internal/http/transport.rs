@@ -3,7 +3,7 @@
 use super::wire::{Head, Request};
 use crate::internal::failure::{Failure, quoted};
 use crate::internal::link::{Deadline, Link};
-use crate::internal::servers::{Server, Servers};
+use crate::internal::{Server, Servers};
 
 /// Two servers can each take the other one for the leader.
 const REDIRECTIONS_MAX: usize = 5;
