@@ -15,7 +15,7 @@ const NO_PREEMPTION: &str = "knobs.'sim.os.preemption_ppm' = 0\n";
 /// The processes resume only at their first step after the warm-up, so a run must go on for a moment.
 const ONLY_BOOT: &str = "duration = '1s'\nshare_boots = true\nfaults = { only = [], styles.storm = 1 }\n";
 /// A seed in which Sentinel loses writes.
-const LOSING_SEED: &str = "0x7c704e402aafe531";
+const LOSING_SEED: &str = "0x55d3c76782f965bd";
 
 pub(crate) fn measure(before: Option<&str>, Effort { events, rounds }: Effort) -> Result<Results, String> {
     let (ours, seeds) = (Squall::current()?, (events / 50_000).max(2));
