@@ -6,9 +6,14 @@ use sim::{
     RESTARTS,
 };
 
+use crate::run::mistake::SUSPECTED_MISTAKE;
+
 /// Whether a report adds up the values of a label.
 pub(super) fn is_summed(label: &str) -> bool {
-    !is_time(label) && ![PROCESS_PREFIX, LEARNED_PREFIX, GAP_PREFIX].iter().any(|prefix| label.starts_with(prefix))
+    !is_time(label)
+        && ![PROCESS_PREFIX, LEARNED_PREFIX, GAP_PREFIX, SUSPECTED_MISTAKE]
+            .iter()
+            .any(|prefix| label.starts_with(prefix))
 }
 
 /// Whether the value of a label is a time of one run. A choice such as `sim.os.timer_slack_ns` is a count with the name of its knob.

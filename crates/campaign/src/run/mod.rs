@@ -22,6 +22,7 @@ use std::sync::Arc;
 use sim::file_system::ShowDisk;
 #[cfg(feature = "cli")]
 use sim::internal::LiveTrace;
+use sim::internal::knobs::WARM_UP_NS;
 use sim::internal::sweep::PointLog;
 use sim::{Case, CaseError, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions};
 
@@ -127,8 +128,13 @@ impl Runs<'_> {
 
     /// Turns the outcome of a call that is not simulated, or of a mistake in the scenario file, into an error.
     fn unless_at_limit(&self, case: &Case, outcome: Outcome) -> Result<Outcome, RunError> {
-        if let Some(line) = outcome.violation().and_then(mistake::mistake_of) {
-            return Err(RunError::Bug(line.to_owned()));
+        let refuse_mistake = |outcome: &Outcome| match outcome.violation().and_then(mistake::mistake_of) {
+            Some(line) => Err(RunError::Bug(line.to_owned())),
+            None => Ok(()),
+        };
+        refuse_mistake(&outcome)?;
+        if outcome.violation().is_some() && outcome.reached.contains_key(mistake::SUSPECTED_MISTAKE) {
+            refuse_mistake(&self.run_variant(&with_warm_up(case), RunOptions::default())?)?;
         }
         let limit_of = |outcome: &Outcome| {
             let limit = outcome.violation().filter(|violation| violation.signature == NOT_SIMULATED)?;
@@ -183,6 +189,14 @@ impl Runs<'_> {
         }
         Ok(outcome)
     }
+}
+
+/// Lets the faults of a cold start wait for the nodes.
+fn with_warm_up(case: &Case) -> Case {
+    const MINUTE_NS: u64 = 60_000_000_000;
+    let mut warm = case.clone();
+    warm.knobs.insert(WARM_UP_NS.to_owned(), MINUTE_NS);
+    warm
 }
 
 fn message(payload: &(dyn std::any::Any + Send)) -> String {

@@ -3,15 +3,12 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use sim::internal::knobs::WARM_UP_NS;
 use sim::internal::labels::STARVATIONS;
 use sim::internal::model::{Action, Item, Plan};
 use sim::{Case, CrashModel, Event, Family, Fault, FaultKind, KILL_CHILD_PPM, Outcome, PlanEvent, Record, SIGTERM_PPM};
 
 use super::ext4::{self, NotOnExt4};
-use super::{Failure, FailureClass, Runs};
-
-const MINUTE_NS: u64 = 60_000_000_000;
+use super::{Failure, FailureClass, Runs, with_warm_up};
 
 /// A class of faults. The most ordinary one comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -147,10 +144,11 @@ fn with_kills(mut case: Case) -> Case {
 /// The shrinker moves any crash towards the start. So the first boot matters only if the failure is gone once the faults wait for
 /// the nodes. Only those of a scenario file tell when they are ready.
 fn needs_cold_start(runs: &Runs<'_>, failure: &Failure) -> bool {
-    let mut warm = failure.stored.case.clone();
-    let is_cold = warm.knobs.insert(WARM_UP_NS.to_owned(), MINUTE_NS).unwrap_or(0) == 0;
+    let case = &failure.stored.case;
     let is_gone = |outcome: Outcome| outcome.counts.contains_key("ready") && outcome.violation().is_none();
-    is_cold && runs.scenario.spec().has_executables() && runs.run(&warm).is_ok_and(is_gone)
+    case.warm_up().is_none()
+        && runs.scenario.spec().has_executables()
+        && runs.run(&with_warm_up(case)).is_ok_and(is_gone)
 }
 
 impl Need {

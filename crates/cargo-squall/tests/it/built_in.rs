@@ -38,6 +38,20 @@ fn a_wrong_url_gets_one_line_that_names_the_key() {
 }
 
 #[test]
+fn a_cold_start_does_not_turn_a_wrong_url_into_a_failure() {
+    let folder = folder();
+    let cold = "duration = '1s'\nrecover_within = '5s'\nfaults = { only = ['crash'], styles.cold = 1 }\nsetup.command = ['true']";
+    for (manner, url, problem) in [
+        ("sound", "redis://:hunter2@db", "answered WRONGPASS"),
+        ("http", "redis://db", "sent \"HTTP/1.1 400 Bad Request"),
+        ("silent", "redis://db", "did not answer in time"),
+    ] {
+        folder.write("s.toml", format!("{cold}\n{}", scenario(manner, &format!("url = '{url}'"))));
+        folder.fuzz(1).shows(64, &format!("line 7: clients.url: db1:6379 {problem}"));
+    }
+}
+
+#[test]
 fn a_promise_that_the_client_lacks_gets_one_line_that_names_the_key() {
     let folder = Folder::with("");
     for (keys, problem) in [

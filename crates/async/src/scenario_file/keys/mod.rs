@@ -180,7 +180,6 @@ impl TopKeys {
         // This leaves room for two timeouts, such as those of a split vote.
         let recovery = RECOVER_WITHIN + 2 * self.longest_timeout.unwrap_or_default() + cluster.start_time;
         let follows_images = !faults.styles.is_classic();
-        let keeps_accounts = !self.setup.is_given && cluster.groups.iter().all(|it| it.machine.image.is_none());
         let description = Description {
             date_s: *self.date,
             duration: self.duration.value.clone(),
@@ -196,7 +195,7 @@ impl TopKeys {
             client_machines: self.client_machines(),
             traffic: None,
             clients: clients
-                .map(|(it, keys)| it.resolve(&self.clients.at, keys, &machine, &cluster.layout, keeps_accounts, scope))
+                .map(|(it, keys)| it.resolve(&self.clients.at, keys, &machine, &cluster.layout, scope))
                 .transpose()?,
             setup: self.setup.as_ref().map(|it| Ok((scope.exec(&machine, &it.command)?, *it.timeout))).transpose()?,
             check: self.check_of_clients().map(|it| scope.exec(&machine, &it.command)).transpose()?,

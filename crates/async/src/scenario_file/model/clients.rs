@@ -40,8 +40,6 @@ pub(crate) struct BuiltIn {
     pub(crate) model: built_in::Model,
     /// Each node that a seed can have, with its port.
     pub(crate) servers: Vec<(NodeId, u16)>,
-    /// Whether the users of the service are safe from the faults of a cold start. Those of a `setup` or an entrypoint are not.
-    pub(crate) keeps_accounts: bool,
 }
 
 #[derive(Clone)]

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use campaign::internal::refuse_mistake;
+use campaign::internal::{SUSPECTED_MISTAKE, refuse_mistake};
 use clients::internal::{Failure, Job, Server, Task};
 use sim::{Io, NodeId, Time};
 
@@ -47,22 +47,21 @@ impl Preparation {
         let Some(failure) = Failure::parse(line) else { return };
         let (key, text) = (&client.key, failure.text());
         of_client(io, |machine| machine.setback = Some(format!("found that {text}")));
-        // The faults of a cold start can make a server hang, or lose the user that a set-up has created.
         let mistake = match failure {
-            Failure::Silent(_) if io.is_warming_up() => format!("{key}: {text}; expected a server for this protocol"),
-            Failure::Unfit(_) if io.is_warming_up() => text.to_owned(),
-            Failure::Foreign(_) if io.is_warming_up() || client.keeps_accounts => {
-                refuse_mistake(&format!("{key}: {text}"))
-            }
+            Failure::Rejected(_) | Failure::Unknown(_) => return,
+            Failure::Foreign(_) if io.is_warming_up() => refuse_mistake(&format!("{key}: {text}")),
             Failure::Foreign(_) | Failure::Garbage(_) => {
+                io.count(SUSPECTED_MISTAKE, matches!(failure, Failure::Foreign(_)).into());
                 return state(PROTOCOL.broken, 0, format_args!("prepared the service, and {text}"), io);
             }
-            Failure::Denied(_) if io.is_warming_up() || client.keeps_accounts => {
-                format!("{key}: {text}")
-            }
-            _ => return,
+            Failure::Silent(_) => format!("{key}: {text}; expected a server for this protocol"),
+            Failure::Denied(_) => format!("{key}: {text}"),
+            Failure::Unfit(_) => text.to_owned(),
         };
-        if io.now() >= *self.first_doubt.get_or_insert(io.now()) + PATIENCE {
+        // The faults of a cold start can make a server hang, or lose the user that a set-up has created.
+        if !io.is_warming_up() {
+            io.count(SUSPECTED_MISTAKE, 1);
+        } else if io.now() >= *self.first_doubt.get_or_insert(io.now()) + PATIENCE {
             refuse_mistake(&mistake);
         }
     }

@@ -110,7 +110,6 @@ impl ClientKeys {
         keys: &MachineKeys,
         machine: &Machine,
         layout: &Layout,
-        keeps_accounts: bool,
         scope: &mut Scope<'_>,
     ) -> Result<Clients, Mistake> {
         let line = match (self.url.is_given, self.command.is_given, self.model.is_given, self.script.is_given) {
@@ -127,7 +126,7 @@ impl ClientKeys {
         let program = match (&*self.url, &mut workload) {
             (Some(url), Some(workload)) => {
                 keys.entrypoint.only_if(false, "a `command` or a `script` beside it")?;
-                ClientProgram::BuiltIn(built_in::resolve(self, url, workload, layout, keeps_accounts)?)
+                ClientProgram::BuiltIn(built_in::resolve(self, url, workload, layout)?)
             }
             _ => ClientProgram::Command(
                 scope.main(machine, keys.entrypoint.as_deref(), line.as_deref(), &line.at)?.into(),

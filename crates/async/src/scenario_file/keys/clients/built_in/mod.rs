@@ -41,7 +41,6 @@ pub(super) fn resolve(
     url: &Url,
     workload: &mut Workload,
     layout: &Layout,
-    keeps_accounts: bool,
 ) -> Result<BuiltIn, Mistake> {
     let at = &keys.url.at;
     let mut servers = Vec::new();
@@ -66,7 +65,7 @@ pub(super) fn resolve(
         Scheme::Postgres => (model(keys, workload, postgres::MODELS)?, postgres::resolve(keys, url, workload)?),
         Scheme::Http => (model(keys, workload, http::MODELS)?, http::resolve(keys, url, workload)?),
     };
-    Ok(BuiltIn { key: at.to_string(), protocol, model, servers, keeps_accounts })
+    Ok(BuiltIn { key: at.to_string(), protocol, model, servers })
 }
 
 /// Returns the nodes of a group, or else the one node with this name that each seed has.
