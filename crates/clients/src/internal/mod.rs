@@ -8,7 +8,7 @@
 //! | here | the program |
 //! | `redis`, `postgres`, `http` | one protocol each, with its rules for errors |
 //! | `probe` | the protocol of an unknown port, for `squall init` |
-//! | `visitor` | the default traffic of a Compose file |
+//! | `poller` | the default traffic of a Compose file |
 //! | `url` | the value of `clients.url` |
 //! | `operation` | the operations of all models, and their results |
 //! | `servers` | the choice of a server |
@@ -20,6 +20,7 @@ mod failure;
 pub mod http;
 mod link;
 mod operation;
+pub mod poller;
 pub mod postgres;
 mod probe;
 pub mod redis;
@@ -27,7 +28,6 @@ pub mod redis;
 mod scripted;
 mod servers;
 mod url;
-pub mod visitor;
 
 use std::io::{self, BufRead, Write};
 use std::thread;
@@ -51,7 +51,7 @@ const RETRY: Duration = Duration::from_millis(250);
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Program {
     Client(Box<Job>),
-    Visitor(Vec<Server>),
+    Poller(Vec<Server>),
 }
 
 /// What one client needs to know.
@@ -95,7 +95,7 @@ impl Program {
     pub fn run(self) -> io::Result<()> {
         match self {
             Program::Client(job) => job.run(),
-            Program::Visitor(servers) => visitor::run(&servers),
+            Program::Poller(servers) => poller::run(&servers),
         }
     }
 }

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use clients::internal::visitor::is_path;
+use clients::internal::poller::is_path;
 use os::message::Port;
 
 use crate::scenario_file::keys::table::Located;

@@ -3,7 +3,7 @@
 use sim::NodeId;
 
 pub(crate) struct Traffic {
-    /// The visitor has the last client's machine. A stored case without that machine has no traffic.
+    /// The poller has the last client's machine. A stored case without that machine has no traffic.
     pub(crate) machine: NodeId,
     /// At least one.
     pub(crate) sites: Vec<Site>,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use clients::internal::Failure;
 use sim::{Io, OperationId, Time};
 
-use super::progress::{self, of_client, with_course, with_survey};
+use super::progress::{self, of_client, with_convergence, with_course};
 use super::properties::PROTOCOL;
 use crate::diagnostics::ending::give_up;
 use crate::host::choices::has_verdict_rules;
@@ -13,7 +13,7 @@ use crate::host::supervisor::Order;
 use crate::record::Recorded;
 use crate::scenario_file::model::clients::Workload;
 use crate::scenario_file::workload::agenda::Next;
-use crate::scenario_file::workload::survey::{Step, Survey};
+use crate::scenario_file::workload::convergence::{Convergence, Step};
 use crate::scenario_file::workload::{Request, Rest, final_write, goal_of, read_replica};
 use crate::supervision::reported::state;
 use crate::supervision::stages::POLL;
@@ -66,7 +66,7 @@ impl Dialogue {
     pub(crate) fn is_over(&self, io: &Io<'_, Vocabulary>) -> bool {
         io.is_healed()
             && self.open.is_none()
-            && survey_step(io).map_or_else(|| self.final_operation(io).is_none(), |step| step == Step::End)
+            && convergence_step(io).map_or_else(|| self.final_operation(io).is_none(), |step| step == Step::End)
     }
 
     /// Returns the next operation after the heal, without taking it. A client reads all data, and then writes until some client has succeeded.
@@ -129,7 +129,7 @@ impl Dialogue {
             _ => with_course(io, |course| self.workload.model.rest(id, &reply, course, io)),
         };
         if purpose == Purpose::ReplicaRead {
-            with_survey(io, |survey| survey.end_read((!reply.is_returned()).then_some(what)));
+            with_convergence(io, |convergence| convergence.end_read((!reply.is_returned()).then_some(what)));
         }
         let is_done = rest == Rest::Nothing;
         progress::with(io, |progress| progress.has_final_write |= purpose == Purpose::FinalWrite && is_done);
@@ -180,8 +180,8 @@ impl Dialogue {
 
     /// Takes the next operation after the heal, or else sets the deadline.
     fn next_final(&mut self, io: &Io<'_, Vocabulary>) -> Option<Open> {
-        if let Some(step) = survey_step(io) {
-            return self.next_of_survey(step, io);
+        if let Some(step) = convergence_step(io) {
+            return self.next_for_convergence(step, io);
         }
         let open = self.final_operation(io).expect("a client without a final operation is over");
         // A write could replace the wrong value that another client is about to read from its own replica.
@@ -193,21 +193,22 @@ impl Dialogue {
         Some(open)
     }
 
-    fn next_of_survey(&mut self, step: Step, io: &Io<'_, Vocabulary>) -> Option<Open> {
+    fn next_for_convergence(&mut self, step: Step, io: &Io<'_, Vocabulary>) -> Option<Open> {
         let (tries, free_ordinal) = of_client(io, |machine| (machine.final_tries, machine.free_ordinal));
         let [id, free] =
             [FIRST_FINAL + tries + 1, free_ordinal].map(|ordinal| OperationId { client: io.id(), ordinal });
         let (request, purpose) = match step {
-            Step::Read(replica) => {
-                (with_survey(io, |survey| read_replica(replica, survey.begin_read(replica)))?, Purpose::ReplicaRead)
-            }
+            Step::Read(replica) => (
+                with_convergence(io, |convergence| read_replica(replica, convergence.begin_read(replica)))?,
+                Purpose::ReplicaRead,
+            ),
             Step::Write => {
                 of_client(io, |machine| machine.has_read = true);
                 let request = with_course(io, |course| final_write::draw(&self.workload, id, free, course, io));
                 (request.expect("`add` cannot be skipped"), Purpose::FinalWrite)
             }
             Step::Pause | Step::Wait | Step::End => {
-                let wait = if step == Step::Pause { with_survey(io, Survey::end_round)? } else { POLL };
+                let wait = if step == Step::Pause { with_convergence(io, Convergence::end_round)? } else { POLL };
                 self.deadline = io.now() + wait;
                 return None;
             }
@@ -241,7 +242,7 @@ impl Dialogue {
 }
 
 /// Returns what this client does next after the heal, if it has the model `replicated`.
-fn survey_step(io: &Io<'_, Vocabulary>) -> Option<Step> {
+fn convergence_step(io: &Io<'_, Vocabulary>) -> Option<Step> {
     let has_written = progress::with(io, |progress| progress.has_final_write);
-    with_survey(io, |survey| survey.step(has_written, io))
+    with_convergence(io, |convergence| convergence.step(has_written, io))
 }

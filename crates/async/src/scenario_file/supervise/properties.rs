@@ -14,7 +14,7 @@ use crate::checks::linearizability::Linearizable;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::clients::Model;
 use crate::scenario_file::model::nodes::Life;
-use crate::scenario_file::workload::survey::Survey;
+use crate::scenario_file::workload::convergence::Convergence;
 use crate::scenario_file::workload::{BANK, Ledger};
 use crate::supervision::reported::{INIT, Reported};
 use crate::vocabulary::Vocabulary;
@@ -67,7 +67,7 @@ fn of_model(description: &Description) -> Option<BoxedChecks<Vocabulary>> {
         }
         Model::Messages | Model::Replicated => match ledger(description).expect("the file demands a delivery") {
             Ledger::Messages { checker, .. } => named("messages", checker),
-            Ledger::Replicas(survey) => named("replicated", survey.checker),
+            Ledger::Replicas(convergence) => named("replicated", convergence.checker),
         },
         Model::Bank => named("bank", Balanced::new(BANK)),
     })
@@ -79,8 +79,8 @@ pub(crate) fn ledger(description: &Description) -> Option<Ledger> {
     if workload.model == Model::Replicated {
         let checker = Replicas::converge_within(patience + description.time_for_operator());
         // A divergence takes two rounds of reads, and these must fit into the last quarter.
-        let survey = Survey::new(checker, workload.replicas.clone(), description.recover_within / 16);
-        return Some(Ledger::Replicas(survey.into()));
+        let convergence = Convergence::new(checker, workload.replicas.clone(), description.recover_within / 16);
+        return Some(Ledger::Replicas(convergence.into()));
     }
     let messages = Messages::new(workload.delivery?).redelivers_within(patience);
     let is_ordered = workload.is_ordered;

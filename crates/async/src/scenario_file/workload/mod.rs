@@ -3,18 +3,18 @@
 //! | module | holds |
 //! |---|---|
 //! | `agenda` | when a client's next operation is due |
+//! | `convergence` | the reads of the model `replicated` |
 //! | `final_write` | the write after the heal |
 //! | `load` | the planned times of operations |
 //! | `messages` | the receivers of the model `messages` |
-//! | `survey` | the reads of the model `replicated` |
 //! | `key_sets` | the keys of transactions over time |
 
 pub(super) mod agenda;
+pub(super) mod convergence;
 pub(super) mod final_write;
 mod key_sets;
 pub(super) mod load;
 mod messages;
-pub(super) mod survey;
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -31,7 +31,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim::{Checker, Io, NodeId, Observed, OperationId, VALUE_BYTES};
 
-use self::survey::Survey;
+use self::convergence::Convergence;
 use crate::record::{Recorded, interned};
 use crate::scenario_file::model::clients::{Clients, Model, VALUE_BYTES_MAX, Workload};
 use crate::vocabulary::Vocabulary;
@@ -85,14 +85,14 @@ impl Course<'_> {
 #[derive(Clone)]
 pub(crate) enum Ledger {
     Messages { checker: broker::Messages, is_ordered: bool },
-    Replicas(Box<Survey>),
+    Replicas(Box<Convergence>),
 }
 
 impl Ledger {
     pub(crate) fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
         match self {
             Ledger::Messages { checker, .. } => _ = checker.observe(observed),
-            Ledger::Replicas(survey) => survey.observe(observed),
+            Ledger::Replicas(convergence) => convergence.observe(observed),
         }
     }
 }

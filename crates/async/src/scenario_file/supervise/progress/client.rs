@@ -25,11 +25,11 @@ pub(crate) struct Machine {
     /// The last thing that went wrong, as a sentence without its subject.
     pub(crate) setback: Option<String>,
     /// Only the machine of the default traffic has it.
-    pub(crate) visits: Option<Visits>,
+    pub(crate) polling: Option<Polling>,
 }
 
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) enum Visits {
+pub(crate) enum Polling {
     /// The warm-up waits for it.
     Learning,
     /// The sentence about the page that has not recovered.
@@ -59,11 +59,11 @@ impl Machine {
     /// Says what the client has failed to do.
     pub(super) fn missing(&self, id: NodeId) -> String {
         let setback = self.setback.as_ref().map_or(String::new(), |setback| format!(" (it last {setback})"));
-        match &self.visits {
-            Some(Visits::Learning) => {
+        match &self.polling {
+            Some(Polling::Learning) => {
                 return format!("{id} had no time to try the published ports; raise `recover_within`");
             }
-            Some(Visits::Missing(sentence)) => return sentence.clone(),
+            Some(Polling::Missing(sentence)) => return sentence.clone(),
             None => {}
         }
         match self.stage {

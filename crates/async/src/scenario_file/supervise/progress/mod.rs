@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use sim::{Io, NodeId, Time, WarmUp};
 
-pub(crate) use self::client::{Machine, Stage, Visits};
+pub(crate) use self::client::{Machine, Polling, Stage};
 pub(crate) use self::node::{Node, NodeStage};
 pub(crate) use self::recovered::Recovered;
 use super::changes::Changes;
@@ -17,7 +17,7 @@ use super::turns::{Phase, Turn, Turns};
 use super::volumes::Filled;
 use crate::scenario_file::model::nodes::Life;
 use crate::scenario_file::workload::agenda::Next;
-use crate::scenario_file::workload::survey::Survey;
+use crate::scenario_file::workload::convergence::Convergence;
 use crate::scenario_file::workload::{Course, Ledger};
 use crate::supervision::stages::POLL;
 use crate::supervision::startup::{NodeStart, Startup};
@@ -87,8 +87,8 @@ pub(crate) fn with_course<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&Cours
     })
 }
 
-/// Lends the survey of the replicas, if the model has one.
-pub(crate) fn with_survey<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Survey) -> T) -> Option<T> {
+/// Lends what the clients know of the replicas, if the model has any.
+pub(crate) fn with_convergence<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Convergence) -> T) -> Option<T> {
     with(io, |progress| if let Some(Ledger::Replicas(it)) = &mut progress.ledger { Some(action(it)) } else { None })
 }
 
@@ -158,9 +158,9 @@ impl Progress {
 
     /// Says why a client of the model `replicated` is still at work.
     fn missing_of_replicas(&self, client: NodeId) -> Option<String> {
-        let Some(Ledger::Replicas(survey)) = &self.ledger else { return None };
+        let Some(Ledger::Replicas(convergence)) = &self.ledger else { return None };
         let reader = self.clients.keys().next().filter(|_| self.clients[&client].stage == Stage::Working)?;
-        self.changes.missing().or_else(|| survey.missing(*reader, self.has_final_write))
+        self.changes.missing().or_else(|| convergence.missing(*reader, self.has_final_write))
     }
 
     /// Returns the test command that a node must start now.
@@ -214,7 +214,9 @@ impl Progress {
                 NodeId::node(1),
                 "all services have exited; a server must stay in the foreground".into(),
             ),
-            _ if let Some((id, machine)) = self.clients.iter().find(|(_, it)| it.visits == Some(Visits::Learning)) => {
+            _ if let Some((id, machine)) =
+                self.clients.iter().find(|(_, it)| it.polling == Some(Polling::Learning)) =>
+            {
                 WarmUp::Starting(*id, machine.missing(*id))
             }
             _ if !self.has_answer && self.clients.values().any(may_get_answer) => WarmUp::Unanswered,

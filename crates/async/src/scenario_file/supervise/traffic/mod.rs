@@ -1,4 +1,4 @@
-//! The supervisor of the visitor, which gives a Compose file its default traffic.
+//! The supervisor of the poller, which gives a Compose file its default traffic.
 //!
 //! The warm-up learns which pages answer steadily. They get requests during the faults, with any result. After the heal the property
 //! `recovery` waits until they are steady again.
@@ -18,15 +18,15 @@ use std::time::Duration;
 
 use campaign::internal::refuse_mistake;
 use clients::internal::Program;
-use clients::internal::visitor::Answer;
+use clients::internal::poller::Answer;
 use os::message::{Exit, Stream};
 use sim::sample::octaves;
 use sim::{Io, Time};
 
-use self::page::{Page, STREAK, Standing, Tally};
+use self::page::{Page, PageState, STREAK, Tally};
 use self::port::Port;
 use super::built_in;
-use super::progress::{self, Stage, Visits, of_client};
+use super::progress::{self, Polling, Stage, of_client};
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::launch::setup::Setup;
@@ -66,18 +66,18 @@ pub(super) fn boot(description: &Arc<Description>, io: &Io<'_, Vocabulary>) -> (
     let server = |site: &Site| built_in::server(&description.layout, site.node, site.port);
     let port = |site| Port::new(server(site).to_string(), site, description.recover_within);
     let mut setup = Setup::new();
-    setup.client = Some(Program::Visitor(sites(description).iter().map(server).collect()));
-    of_client(io, |machine| (machine.stage, machine.visits) = (Stage::Working, Some(Visits::Learning)));
+    setup.client = Some(Program::Poller(sites(description).iter().map(server).collect()));
+    of_client(io, |machine| (machine.stage, machine.polling) = (Stage::Working, Some(Polling::Learning)));
     let ports = sites(description).iter().map(port).collect();
-    let visitor = Visitor { description: Arc::clone(description), ports, phase: Phase::Starting, deadline: None };
-    (setup, Some(Box::new(visitor)))
+    let poller = Poller { description: Arc::clone(description), ports, phase: Phase::Starting, deadline: None };
+    (setup, Some(Box::new(poller)))
 }
 
 fn sites(description: &Description) -> &[Site] {
     description.traffic.as_ref().map_or(&[], |traffic| &traffic.sites)
 }
 
-struct Visitor {
+struct Poller {
     description: Arc<Description>,
     /// One for each site.
     ports: Vec<Port>,
@@ -85,7 +85,7 @@ struct Visitor {
     deadline: Option<Time>,
 }
 
-impl Visitor {
+impl Poller {
     fn pages(&self) -> impl Iterator<Item = (&Site, &Port, &Page)> {
         let ports = sites(&self.description).iter().zip(&self.ports);
         ports.flat_map(|(site, port)| port.pages.iter().map(move |page| (site, port, page)))
@@ -104,25 +104,24 @@ impl Visitor {
 
     /// Whether the file names a page that has not answered well anywhere.
     fn is_owed(&self, site: &Site, page: &Page) -> bool {
-        site.key.is_some()
-            && !self.of_service(site, &page.path).any(|(_, it)| matches!(it.standing, Standing::Judged(_)))
+        site.key.is_some() && !self.of_service(site, &page.path).any(|(_, it)| matches!(it.state, PageState::Judged(_)))
     }
 
-    /// Gives each page for which the rule has a new standing that one.
-    fn rank(&mut self, rule: impl Fn(&Visitor, &Site, &Page) -> Option<Standing>) {
-        let standings = Vec::from_iter(self.pages().map(|(site, _, page)| rule(self, site, page)));
-        for (page, standing) in self.ports.iter_mut().flat_map(|port| &mut port.pages).zip(standings) {
-            page.standing = standing.unwrap_or(page.standing);
+    /// Gives each page for which the rule has a new state that one.
+    fn rank(&mut self, rule: impl Fn(&Poller, &Site, &Page) -> Option<PageState>) {
+        let states = Vec::from_iter(self.pages().map(|(site, _, page)| rule(self, site, page)));
+        for (page, new) in self.ports.iter_mut().flat_map(|port| &mut port.pages).zip(states) {
+            page.state = new.unwrap_or(page.state);
         }
     }
 
     /// Drops the pages that have had their time. A backend may fail until its database is up.
     fn lose_patience(&mut self, elapsed: Duration) {
         let limit = self.description.recover_within;
-        self.rank(|visitor, site, page| {
+        self.rank(|poller, site, page| {
             let is_failing = page.last.is_some() && page.streak.count == 0;
-            let is_over = || elapsed >= limit || (elapsed >= limit / 2 && is_failing && !visitor.is_owed(site, page));
-            (page.standing == Standing::Unknown && is_over()).then_some(Standing::Dropped)
+            let is_over = || elapsed >= limit || (elapsed >= limit / 2 && is_failing && !poller.is_owed(site, page));
+            (page.state == PageState::Unknown && is_over()).then_some(PageState::Dropped)
         });
     }
 
@@ -139,28 +138,28 @@ impl Visitor {
     }
 
     fn end_learning(&mut self, io: &mut Io<'_, Vocabulary>) {
-        self.rank(|visitor, site, page| match page.standing {
-            Standing::Unknown => Some(Standing::Dropped),
-            Standing::Judged(status @ ..400) => {
+        self.rank(|poller, site, page| match page.state {
+            PageState::Unknown => Some(PageState::Dropped),
+            PageState::Judged(status @ ..400) => {
                 let is_peer = |other: &Site| (other.program, other.port) == (site.program, site.port);
                 let declines = |it: &Page| it.path == page.path && it.status() >= Some(400) && !it.takes_load();
-                visitor.pages().any(|(other, _, it)| is_peer(other) && declines(it)).then_some(Standing::OfRole(status))
+                poller.pages().any(|(other, _, it)| is_peer(other) && declines(it)).then_some(PageState::OfRole(status))
             }
             _ => None,
         });
         for (_, port, page) in self.pages() {
-            let verdict = match page.standing {
-                Standing::Judged(status @ ..400) => format!("answers {status}"),
-                Standing::Judged(status) => {
+            let verdict = match page.state {
+                PageState::Judged(status @ ..400) => format!("answers {status}"),
+                PageState::Judged(status) => {
                     format!("answers {status}, which tests little: name a page in `x-squall.paths`")
                 }
-                Standing::OfRole(status) => format!("answers {status}, and is not judged, because its peers differ"),
-                Standing::Unknown | Standing::Dropped => format!("is left out: it {}", last_failure(page)),
+                PageState::OfRole(status) => format!("answers {status}, and is not judged, because its peers differ"),
+                PageState::Unknown | PageState::Dropped => format!("is left out: it {}", last_failure(page)),
             };
             state(LEARNED, 0, format_args!("GET {}{} {verdict}", port.server, page.path), io);
         }
         progress::with(io, |progress| progress.has_answer = true);
-        of_client(io, |machine| machine.visits = Some(Visits::Missing(String::new())));
+        of_client(io, |machine| machine.polling = Some(Polling::Missing(String::new())));
         self.phase = Phase::Faults;
     }
 
@@ -177,7 +176,7 @@ impl Visitor {
             of_client(io, |machine| machine.stage = Stage::Done);
             return state("finished", 0, format_args!("has finished"), io);
         };
-        let Standing::Judged(status) = page.standing else { unreachable!("only judged pages are open") };
+        let PageState::Judged(status) = page.state else { unreachable!("only judged pages are open") };
         let (name, Tally { requests, failures, .. }) = (self.description.layout.host_name(site.node), &page.tally);
         let now = match failures {
             0 => format!("had time for only {} of {STREAK} good answers", page.streak.count),
@@ -188,7 +187,7 @@ impl Visitor {
         let (Site { node, port, .. }, path) = (site, &page.path);
         let text =
             format!("{name} ({node}) answered `GET {path}` on port {port} with {status} before the faults, but {now}");
-        of_client(io, |machine| machine.visits = Some(Visits::Missing(text)));
+        of_client(io, |machine| machine.polling = Some(Polling::Missing(text)));
     }
 
     fn advance(&mut self, io: &mut Io<'_, Vocabulary>) {
@@ -223,7 +222,7 @@ fn last_failure(page: &Page) -> String {
     failure.map_or("had no time for enough answers".into(), Answer::to_string)
 }
 
-impl Supervisor for Visitor {
+impl Supervisor for Poller {
     fn gives_input(&self) -> bool {
         true
     }
@@ -235,7 +234,7 @@ impl Supervisor for Visitor {
 
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         let Some((server, answer)) = Answer::parse(line).filter(|_| stream == Stream::Stdout) else { return };
-        let port = self.ports.iter_mut().find(|port| port.server == server).expect("the visitor has only these");
+        let port = self.ports.iter_mut().find(|port| port.server == server).expect("the poller has only these");
         port.hear(&answer, self.phase, io.now());
         if self.phase == Phase::Faults && !io.is_warming_up() {
             io.count(ANSWERED, answer.status().is_some_and(|status| status < 400).into());

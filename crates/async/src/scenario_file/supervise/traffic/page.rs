@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clients::internal::visitor::Answer;
+use clients::internal::poller::Answer;
 
 /// The good answers in a row that make a page steady. One would not do: a server with several workers may have lost only one of them.
 pub(super) const STREAK: u32 = 10;
@@ -11,7 +11,7 @@ const TOO_MANY_REQUESTS: u16 = 429;
 
 pub(super) struct Page {
     pub(super) path: String,
-    pub(super) standing: Standing,
+    pub(super) state: PageState,
     /// Whether the file names it. An error such as 404 is then no answer.
     is_named: bool,
     pub(super) streak: Streak,
@@ -21,7 +21,7 @@ pub(super) struct Page {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Standing {
+pub(super) enum PageState {
     /// The warm-up waits for it.
     Unknown,
     /// It has steadily answered with this status, and must answer as well after the heal.
@@ -36,7 +36,7 @@ pub(super) enum Standing {
 #[derive(Clone, Copy, Default)]
 pub(super) struct Streak {
     pub(super) count: u32,
-    /// The time that the visitor has waited for them.
+    /// The time that the poller has waited for them.
     waited: Duration,
 }
 
@@ -50,7 +50,7 @@ pub(super) struct Tally {
 impl Page {
     pub(super) fn new(path: &str, is_named: bool) -> Page {
         let (streak, tally) = Default::default();
-        Page { path: path.to_owned(), standing: Standing::Unknown, is_named, streak, last: None, tally }
+        Page { path: path.to_owned(), state: PageState::Unknown, is_named, streak, last: None, tally }
     }
 
     /// Takes an answer, and returns whether it is good.
@@ -59,7 +59,7 @@ impl Page {
         self.tally.requests += 1;
         if is_good {
             // After the heal a success needs a whole streak of successes, so it needs one before the faults too.
-            if self.standing == Standing::Unknown && self.status() >= Some(400) && answer.status() < Some(400) {
+            if self.state == PageState::Unknown && self.status() >= Some(400) && answer.status() < Some(400) {
                 self.streak = Streak::default();
             }
             self.streak = Streak { count: self.streak.count + 1, waited: self.streak.waited + waited };
@@ -82,7 +82,7 @@ impl Page {
 
     /// Whether it gets requests during the faults. Those for a page such as 404 would test little, and hide the warning `no_traffic`.
     pub(super) fn takes_load(&self) -> bool {
-        matches!(self.standing, Standing::Judged(..400) | Standing::OfRole(..400))
+        matches!(self.state, PageState::Judged(..400) | PageState::OfRole(..400))
     }
 
     pub(super) fn status(&self) -> Option<u16> {

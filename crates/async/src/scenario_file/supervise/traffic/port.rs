@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use clients::internal::visitor::{Answer, Visit};
+use clients::internal::poller::{Answer, Poll};
 use sim::Time;
 
 use super::Phase;
-use super::page::{Page, Standing, Streak, Tally};
+use super::page::{Page, PageState, Streak, Tally};
 use crate::scenario_file::model::traffic::Site;
 
 /// The time between two requests for a page, before and after the faults.
@@ -59,9 +59,9 @@ impl Port {
     pub(super) fn wants(&self, page: &Page, phase: Phase) -> bool {
         match phase {
             Phase::Starting | Phase::Done => false,
-            Phase::Learning(_) => page.standing == Standing::Unknown,
+            Phase::Learning(_) => page.state == PageState::Unknown,
             Phase::Faults => page.takes_load(),
-            Phase::Healed => matches!(page.standing, Standing::Judged(_)) && !page.is_steady(self.enough()),
+            Phase::Healed => matches!(page.state, PageState::Judged(_)) && !page.is_steady(self.enough()),
         }
     }
 
@@ -73,7 +73,7 @@ impl Port {
         self.sent_at.is_none()
     }
 
-    /// Returns the line for the visitor, if a request is due.
+    /// Returns the line for the poller, if a request is due.
     pub(super) fn request(&mut self, phase: Phase, now: Time) -> Option<String> {
         if !self.is_idle() || now < self.due {
             return None;
@@ -82,16 +82,16 @@ impl Port {
         self.turn = turns.find(|turn| self.wants(&self.pages[*turn], phase))?;
         self.sent_at = Some(now);
         let path = self.is_probed.then_some(&*self.pages[self.turn].path);
-        Some(format!("{}\n", Visit { server: &self.server, path, timeout: self.timeout }))
+        Some(format!("{}\n", Poll { server: &self.server, path, timeout: self.timeout }))
     }
 
     /// Takes the answer to the open request.
     pub(super) fn hear(&mut self, answer: &Answer, phase: Phase, now: Time) {
-        let waited = now - self.sent_at.take().expect("the visitor answers only requests");
+        let waited = now - self.sent_at.take().expect("the poller answers only requests");
         self.speaks_http |= answer.status().is_some();
         if *answer == Answer::Foreign && !self.speaks_http {
             for page in &mut self.pages {
-                (page.standing, page.last) = (Standing::Dropped, Some(Answer::Foreign));
+                (page.state, page.last) = (PageState::Dropped, Some(Answer::Foreign));
             }
             return;
         }
@@ -104,8 +104,8 @@ impl Port {
         let page = &mut self.pages[self.turn];
         let was_good = page.streak.count > 0;
         let is_good = page.hear(answer.clone(), waited);
-        if let (Standing::Unknown, Some(status), true) = (page.standing, page.status(), page.is_steady(enough)) {
-            page.standing = Standing::Judged(status);
+        if let (PageState::Unknown, Some(status), true) = (page.state, page.status(), page.is_steady(enough)) {
+            page.state = PageState::Judged(status);
         }
         if phase != Phase::Faults && was_good && answer.status() == Some(UNAVAILABLE) {
             self.pause = (2 * self.pause).min(self.recover_within / 24);

@@ -1,7 +1,7 @@
 //! The program behind the default traffic of a Compose file. It sends `GET` as a browser on the host of Docker would.
 //!
-//! It reads one [`Visit`] a line from stdin, and prints one [`Answer`] for each. The harness decides what to ask and when, and has at most
-//! one open visit for each server.
+//! It reads one [`Poll`] a line from stdin, and prints one [`Answer`] for each. The harness decides what to ask and when, and has at most
+//! one open poll for each server.
 
 use std::io::{self, BufRead};
 use std::time::Duration;
@@ -16,7 +16,7 @@ use super::print;
 const REDIRECTS_MAX: usize = 5;
 const PATH_BYTES_MAX: usize = 2_000;
 
-/// The visitor closes the connection of a longer body.
+/// The poller closes the connection of a longer body.
 const BODY_BYTES_MAX: usize = 256 << 10;
 
 /// It has no `Host`, which Redis would log as an attack.
@@ -25,7 +25,7 @@ const PROBE: &[u8] = b"GET / HTTP/1.0\r\n\r\n";
 const NO_HTTP: &str = "does not speak HTTP";
 
 /// One request, with the redirects that it leads to.
-pub struct Visit<'a> {
+pub struct Poll<'a> {
     /// The name and the port of the server, such as `web:80`.
     pub server: &'a str,
     /// None only asks whether the server speaks HTTP.
@@ -55,9 +55,9 @@ pub(super) fn run(servers: &[Server]) -> io::Result<()> {
         for line in io::stdin().lock().lines() {
             let line = line?;
             let answer = move || {
-                let visit = Visit::parse(&line).expect("the harness writes visits");
-                let server = servers.iter().find(|it| it.to_string() == visit.server).expect("it names our servers");
-                print(format!("{server} {}", visit.carry_out(server).line())).expect("the harness reads stdout");
+                let poll = Poll::parse(&line).expect("the harness writes polls");
+                let server = servers.iter().find(|it| it.to_string() == poll.server).expect("it names our servers");
+                print(format!("{server} {}", poll.carry_out(server).line())).expect("the harness reads stdout");
             };
             // A server that hangs must not hold up the others.
             if servers.len() > 1 { _ = scope.spawn(answer) } else { answer() }
@@ -66,12 +66,12 @@ pub(super) fn run(servers: &[Server]) -> io::Result<()> {
     })
 }
 
-impl Visit<'_> {
-    fn parse(line: &str) -> Option<Visit<'_>> {
+impl Poll<'_> {
+    fn parse(line: &str) -> Option<Poll<'_>> {
         let (place, timeout_ms) = line.strip_prefix("GET ")?.strip_suffix("ms")?.split_once(" within ")?;
         let (server, path) = place.split_at(place.find('/').unwrap_or(place.len()));
         let timeout = Duration::from_millis(timeout_ms.parse().ok()?);
-        Some(Visit { server, path: Some(path).filter(|path| !path.is_empty()), timeout })
+        Some(Poll { server, path: Some(path).filter(|path| !path.is_empty()), timeout })
     }
 
     fn carry_out(&self, server: &Server) -> Answer {
@@ -91,14 +91,14 @@ impl Visit<'_> {
     }
 }
 
-impl fmt::Display for Visit<'_> {
+impl fmt::Display for Poll<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "GET {}{} within {}ms", self.server, self.path.unwrap_or_default(), self.timeout.as_millis())
     }
 }
 
 impl Answer {
-    /// Reads a line that the visitor has printed, and also returns its server.
+    /// Reads a line that the poller has printed, and also returns its server.
     pub fn parse(line: &str) -> Option<(&str, Answer)> {
         let (server, text) = line.split_once(' ')?;
         let answer = if let Some(rest) = text.strip_prefix("answered ") {
@@ -223,8 +223,8 @@ mod tests {
             ("/endless", "answered 200", 1),
             ("/other", NO_HTTP, 1),
         ] {
-            let visit = Visit { server: "web", path: Some(path), timeout: Duration::from_secs(600) };
-            let answer = visit.carry_out(&scripted.server);
+            let poll = Poll { server: "web", path: Some(path), timeout: Duration::from_secs(600) };
+            let answer = poll.carry_out(&scripted.server);
             assert_eq!((&*answer.to_string(), scripted.notes().len()), (expected, requests));
             assert_eq!(Answer::parse(&format!("web {}", answer.line())), Some(("web", answer)));
         }

@@ -18,7 +18,7 @@ const PAUSE_MIN: Duration = Duration::from_millis(250);
 
 /// What the clients know of the replicas of their run.
 #[derive(Clone)]
-pub(crate) struct Survey {
+pub(crate) struct Convergence {
     pub(crate) checker: Replicas,
     /// Each replica that a seed can have, with its name.
     replicas: BTreeMap<NodeId, String>,
@@ -49,9 +49,9 @@ pub(crate) enum Step {
     End,
 }
 
-impl Survey {
-    pub(crate) fn new(checker: Replicas, replicas: BTreeMap<NodeId, String>, pause_max: Duration) -> Survey {
-        Survey {
+impl Convergence {
+    pub(crate) fn new(checker: Replicas, replicas: BTreeMap<NodeId, String>, pause_max: Duration) -> Convergence {
+        Convergence {
             checker,
             replicas,
             pause_max: pause_max.max(PAUSE_MIN),
