@@ -6,6 +6,7 @@ pub use crate::report::gaps::Gap;
 pub use crate::run::mistake::{SUSPECTED_MISTAKE, mistake_of, refuse_mistake, refuse_test};
 pub use crate::scenario::builder::{BoxedBuilder, boxed, default_seeds};
 pub use crate::scenario::{refusing_given_seeds, settled_by};
+pub use crate::sorting::{map_of, sort_by_key, try_map_of};
 pub use crate::story::Clues;
 
 /// The parts from which a program builds its command line.

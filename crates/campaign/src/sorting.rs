@@ -1,13 +1,13 @@
 //! Sorts for cold code.
 //!
 //! The compiler copies the whole sort of the standard library for each type and each closure. Here all of them share one copy.
-//! That makes this crate about 5 % smaller, and its optimised build faster.
+//! That makes this crate and `async` about 5 % smaller, and their optimised builds faster.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 /// Sorts by a key. Equal items keep their order.
-pub(crate) fn sort_by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
+pub fn sort_by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
     let swaps = swaps(items.len(), &|one, other| key(&items[one]).cmp(&key(&items[other])));
     for (index, other) in swaps.into_iter().enumerate() {
         items.swap(index, other);
@@ -15,10 +15,20 @@ pub(crate) fn sort_by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
 }
 
 /// Builds a map without the sort inside of `collect`.
-pub(crate) fn map_of<K: Ord, V>(entries: impl Iterator<Item = (K, V)>) -> BTreeMap<K, V> {
+pub fn map_of<K: Ord, V>(entries: impl IntoIterator<Item = (K, V)>) -> BTreeMap<K, V> {
     let mut map = BTreeMap::new();
     map.extend(entries);
     map
+}
+
+/// Builds such a map, or returns the first error.
+pub fn try_map_of<K: Ord, V, E>(entries: impl Iterator<Item = Result<(K, V), E>>) -> Result<BTreeMap<K, V>, E> {
+    let mut map = BTreeMap::new();
+    for entry in entries {
+        let (key, value) = entry?;
+        map.insert(key, value);
+    }
+    Ok(map)
 }
 
 /// Returns for each index, from the first one on, the index to swap it with.

@@ -8,6 +8,7 @@ use std::fs::{self, File, Metadata};
 use std::io::{self, BufRead, BufReader};
 use std::path::{Path, PathBuf};
 
+use campaign::internal::{map_of, sort_by_key, try_map_of};
 use os::image::{Content, Entry, Listing};
 use sha2::{Digest, Sha256};
 
@@ -78,11 +79,11 @@ impl Layer<'_> {
                 entry.file_type().is_ok_and(|kind| kind.is_file() || kind.is_dir() || kind.is_symlink())
             });
             entries.retain(|entry| entry.path() != hidden && SKIPPED.iter().all(|name| entry.file_name() != *name));
-            entries.sort_by_key(fs::DirEntry::file_name);
+            sort_by_key(&mut entries, fs::DirEntry::file_name);
             let copy = |entry: fs::DirEntry| {
                 Ok((entry.file_name().into_encoded_bytes(), self.real(&entry.path(), owner, hidden)?))
             };
-            let listing = entries.into_iter().map(copy).collect::<io::Result<_>>()?;
+            let listing = try_map_of::<_, _, io::Error>(entries.into_iter().map(copy))?;
             self.add_listing(listing)
         } else {
             return Err(io::Error::other("a run cannot use a socket or a device of this machine"));
@@ -94,11 +95,8 @@ impl Layer<'_> {
     pub(crate) fn of_image(&mut self, image: &Image, entry: Entry) -> Entry {
         let content = match entry.content {
             Content::Folder(number) => {
-                let listing = image
-                    .listing(number)
-                    .into_iter()
-                    .map(|(name, entry)| (name, self.of_image(image, entry)))
-                    .collect();
+                let listing =
+                    map_of(image.listing(number).into_iter().map(|(name, entry)| (name, self.of_image(image, entry))));
                 self.add_listing(listing)
             }
             Content::File(number, len) if image.digest != self.base.digest => {
@@ -118,7 +116,7 @@ impl Layer<'_> {
     /// Returns an entry with the same files in folders of its own, so that a mount within one does not show in the other.
     pub(crate) fn copy(&mut self, entry: Entry) -> Entry {
         let Content::Folder(number) = entry.content else { return entry };
-        let listing = self.listing(number).clone().into_iter().map(|(name, entry)| (name, self.copy(entry))).collect();
+        let listing = map_of(self.listing(number).clone().into_iter().map(|(name, entry)| (name, self.copy(entry))));
         Entry { content: self.add_listing(listing), ..entry }
     }
 

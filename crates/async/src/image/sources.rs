@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{fs, io};
 
+use campaign::internal::sort_by_key;
+
 use super::archive::Archive;
 use super::cache;
 use super::manifest::{Listed, Manifest, list};
@@ -61,7 +63,7 @@ fn has_ending(name: &str) -> bool {
 
 /// Returns the one image for this platform. It can have several tags.
 fn only(mut images: Vec<Listed>) -> io::Result<Manifest> {
-    images.sort_by_key(|image| image.manifest.is_err());
+    sort_by_key(&mut images, |image| image.manifest.is_err());
     let mut manifests = images.into_iter().map(|image| image.manifest);
     let first = manifests.next().ok_or_else(|| io::Error::other("it has no image"))??;
     match manifests.flatten().all(|other| other.config == first.config) {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::env;
 use std::path::Path;
 
+use campaign::internal::sort_by_key;
 use os::inputs::{SCENARIO_FOLDER, from_scenario};
 use sim::content_hash;
 
@@ -51,7 +52,7 @@ impl RealTree {
         }
         let mut count: usize = by_folder.values().map(Vec::len).sum();
         let mut by_folder = Vec::from_iter(by_folder);
-        by_folder.sort_by_key(|(_, names)| Reverse(names.len()));
+        sort_by_key(&mut by_folder, |(_, names)| Reverse(names.len()));
         let mut selected = Vec::new();
         for (folder, mut names) in by_folder {
             let before = names.len();

@@ -8,6 +8,7 @@ use std::fmt;
 use std::net::Ipv4Addr;
 use std::ops::RangeInclusive;
 
+use campaign::internal::sort_by_key;
 use os::zone::Zone;
 use sim::NodeId;
 
@@ -85,7 +86,7 @@ impl Layout {
         let all = groups.iter().enumerate();
         let mut members: Vec<(usize, u16)> =
             all.flat_map(|(group, (_, count))| (1..=*count.end()).map(move |number| (group, number))).collect();
-        members.sort_by_key(|(group, number)| number.saturating_sub(*groups[*group].1.start()));
+        sort_by_key(&mut members, |(group, number)| number.saturating_sub(*groups[*group].1.start()));
         Ok(Layout { groups, members, ..Layout::default() })
     }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use campaign::internal::{map_of, try_map_of};
 use os::message::{Confinement, Port};
 
 use super::extension::ServiceKeys;
@@ -216,13 +217,13 @@ fn environment(keys: &mut Keys, variables: &mut Variables<'_>) -> Result<BTreeMa
     }
     // A file can refer to these, even if it sets them too.
     let mut values = Values::new();
-    let known = Values::from_iter(own.clone().into_iter().filter_map(|(name, value)| Some((name, value?))));
+    let known = map_of(own.clone().into_iter().filter_map(|(name, value)| Some((name, value?))));
     let outer = variables.defaults.clone();
-    variables.defaults = known.into_iter().chain(outer.clone()).collect();
+    variables.defaults = map_of(known.into_iter().chain(outer.clone()));
     let read =
         keys.take("env_file").one_or_more().into_iter().try_for_each(|node| env_file(node, &mut values, variables));
     variables.defaults = outer;
-    read.map(|()| values.into_iter().map(|(name, value)| (name, Some(value))).chain(own).collect())
+    read.map(|()| map_of(values.into_iter().map(|(name, value)| (name, Some(value))).chain(own)))
 }
 
 fn env_file(node: Node, values: &mut Values, variables: &mut Variables<'_>) -> Result<(), Mistake> {
@@ -291,7 +292,7 @@ fn dependencies(node: Node, attachment: &Attachment) -> Result<BTreeMap<String, 
         keys.finish("restart")
             .and(Ok((name, Dependency { at, condition: condition.unwrap_or(Condition::Started), is_required })))
     };
-    links.chain(node.pairs(&[])?).map(read).collect()
+    try_map_of(links.chain(node.pairs(&[])?).map(read))
 }
 
 pub(super) fn condition(text: &str) -> Option<Condition> {

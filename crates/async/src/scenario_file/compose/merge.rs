@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use campaign::internal::map_of;
+
 use super::mounts::absolute;
 use crate::scenario_file::keys::tree::{Node, Value};
 use crate::scenario_file::mistake::Mistake;
@@ -83,7 +85,7 @@ fn untagged(Node { at, value }: Node) -> Option<Node> {
         Value::Override(node) => untagged(*node)?.value,
         Value::List(nodes) => Value::List(nodes.into_iter().filter_map(untagged).collect()),
         Value::Map(entries) => {
-            Value::Map(entries.into_iter().filter_map(|(name, node)| Some((name, untagged(node)?))).collect())
+            Value::Map(map_of(entries.into_iter().filter_map(|(name, node)| Some((name, untagged(node)?)))))
         }
         value => value,
     };
@@ -126,7 +128,7 @@ fn identity(node: &Node, path: &[&str]) -> Option<String> {
 
 fn pairs(node: Node, separators: &[char]) -> Result<BTreeMap<String, Node>, Mistake> {
     let node = if let Value::List(_) = node.value { untagged(node).unwrap_or_default() } else { node };
-    node.pairs(separators).map(BTreeMap::from_iter)
+    node.pairs(separators).map(map_of)
 }
 
 /// A dependency in a list waits only for the start, whatever an earlier file says.

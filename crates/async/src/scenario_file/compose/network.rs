@@ -5,6 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Range;
 use std::sync::Arc;
 
+use campaign::internal::map_of;
 use os::zone::Zone;
 use sim::NodeId;
 
@@ -177,7 +178,7 @@ impl Networks {
         };
         let zone = self.zone(None, services, layout);
         let of_clients = Names { local: Vec::new(), zone, listed: Vec::from_iter(visible(None)) };
-        layout.hosts = Some(Hosts { of_nodes: nodes.iter().map(of_node).collect(), of_clients });
+        layout.hosts = Some(Hosts { of_nodes: map_of(nodes.iter().map(of_node)), of_clients });
         Ok(())
     }
 
@@ -192,7 +193,7 @@ impl Networks {
         }
         // A program may still ask for the names that it would have in this folder.
         let zone = of(UNNAMED);
-        Zone { addresses: of(&self.project).addresses.into_iter().chain(zone.addresses).collect(), ..zone }
+        Zone { addresses: map_of(of(&self.project).addresses.into_iter().chain(zone.addresses)), ..zone }
     }
 
     /// Returns the networks of a service with their containers. A client is on all networks.
@@ -243,7 +244,7 @@ impl Networks {
             owners.insert(wanted.find(|address| !owners.contains_key(address)).expect("there are few processes"), id);
         }
         let moved = owners.into_iter().filter(|(address, id)| *address != address_of(*id));
-        Ok(Addresses(Arc::new(moved.map(|(address, id)| (id, address)).collect())))
+        Ok(Addresses(Arc::new(map_of(moved.map(|(address, id)| (id, address))))))
     }
 }
 

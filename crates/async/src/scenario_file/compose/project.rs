@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use campaign::internal::map_of;
+
 use super::definition::{Condition, Definition, refuse_other_files};
 use super::mounts::{Declarations, absolute};
 use super::network::{Networks, host_name};
@@ -54,7 +56,7 @@ impl Project {
         if !(1..=COUNT_MAX.into()).contains(&containers) {
             return Err(at.unexpected(containers, format!("1 to {COUNT_MAX} containers in the active profiles")));
         }
-        let absent = BTreeMap::from_iter(services.extract_if(.., |_, service| service.replicas == 0));
+        let absent = map_of(services.extract_if(.., |_, service| service.replicas == 0));
         let names = BTreeSet::from_iter(services.keys().cloned());
         for service in services.values_mut() {
             service.dependencies.retain(|name, dependency| {
@@ -100,5 +102,5 @@ fn start_order(services: &BTreeMap<String, Definition>) -> Result<Vec<String>, M
     let waits = services.iter().map(|(name, service)| {
         (name.as_str(), service.dependencies.iter().map(|(other, it)| Located::new(&it.at, other.as_str())).collect())
     });
-    order::of(waits.collect())
+    order::of(map_of(waits))
 }

@@ -1,8 +1,9 @@
 //! Turns one service into a group. Its `x-squall` comes first, then its keys of Compose, and then its image.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
+use campaign::internal::map_of;
 use os::message::{Port, Runtime};
 use sim::TestCommand;
 
@@ -165,14 +166,13 @@ impl<'a> Parts<'a> {
         };
 
         let set = service.environment.iter().filter_map(|(name, value)| Some((name.clone(), value.clone()?)));
-        let mut env = BTreeMap::from_iter(set);
+        let mut env = map_of(set);
         antithesis::add_variables(&self.files.image, &mut env);
         Ok(Machine {
             image: Some(Located::new(&service.image.at, self.files.key.clone())),
-            env: env
-                .into_iter()
-                .map(|(name, text)| (name, Located::new(&service.at, Template::literal(&text))))
-                .collect(),
+            env: map_of(
+                env.into_iter().map(|(name, text)| (name, Located::new(&service.at, Template::literal(&text)))),
+            ),
             container: Container { runtime, ..container },
             keys: Keys {
                 user: service.user.as_ref().map(|_| service.user.at.to_string()),

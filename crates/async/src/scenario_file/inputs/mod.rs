@@ -7,6 +7,7 @@ use std::io::Read;
 use std::path::{Component, Path, PathBuf};
 use std::{env, fs, io};
 
+use campaign::internal::map_of;
 use serde::{Deserialize, Serialize};
 use sim::internal::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S, DATE_MAX_S};
 
@@ -117,7 +118,7 @@ impl Inputs {
             1 => (image.digest.clone(), Vec::new()),
             _ => (key.clone(), image.digest.clone().into()),
         };
-        self.copies.clone().into_iter().chain(self.images.iter().map(named)).collect()
+        map_of(self.copies.clone().into_iter().chain(self.images.iter().map(named)))
     }
 
     /// Returns a date at which the certificates of all images are valid, however a clock jumps. None is the default date.
@@ -160,12 +161,8 @@ impl Inputs {
                 names.extend(entries.map(|entry| Path::new(&next).join(entry.file_name()).display().to_string()));
             }
         }
-        Ok(self
-            .copies
-            .iter()
-            .filter(|(path, _)| Path::new(path).starts_with(name))
-            .map(|(path, content)| (path.clone(), content.clone()))
-            .collect())
+        let inside = self.copies.iter().filter(|(path, _)| Path::new(path).starts_with(name));
+        Ok(map_of(inside.map(|(path, content)| (path.clone(), content.clone()))))
     }
 
     fn add(&mut self, name: &str, path: &Path) -> Result<(), Problem> {

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use campaign::internal::map_of;
+
 use super::image;
 use super::limits::{self, LimitKeys, User};
 use super::table::{Kind, Located, Table, tables, values};
@@ -118,7 +120,7 @@ impl Scope<'_> {
             word.check(&self.groups, &self.knobs).map_err(|problem| word.at.refuse(problem))?;
         }
         let texts = |table: &BTreeMap<String, Word>| {
-            table.iter().map(|(name, text)| (name.clone(), text.value.clone())).collect()
+            map_of(table.iter().map(|(name, text)| (name.clone(), text.value.clone())))
         };
         let mut resolved = Command {
             env: texts(env),

@@ -1,5 +1,7 @@
 //! Spellings that the releases accept, although neither the manual nor the schema has them. They stay valid, and new keys get none.
 
+use campaign::internal::map_of;
+
 use super::tree::{Node, Value};
 
 /// A list can stand for these tables. Each has the fewest values of such a list, and the keys in their order.
@@ -26,7 +28,7 @@ pub(super) fn table_of_list(table: &str, node: &Node) -> Option<Node> {
     let (_, fewest, keys) = LISTS.into_iter().find(|(name, ..)| *name == table)?;
     let entries = keys.split(' ').map(String::from).zip(values.iter().cloned());
     let fits = (fewest..=keys.split(' ').count()).contains(&values.len());
-    fits.then(|| Node { at: node.at.clone(), value: Value::Map(entries.collect()) })
+    fits.then(|| Node { at: node.at.clone(), value: Value::Map(map_of(entries)) })
 }
 
 /// For example `model.map = {}`.

@@ -1,5 +1,6 @@
 //! Parses TOML into a tree with positions.
 
+use campaign::internal::try_map_of;
 use toml::de::{DeTable, DeValue};
 
 use crate::scenario_file::keys::tree::{Node, Value};
@@ -51,7 +52,7 @@ impl Lines {
                     let at = at.below(key.get_ref()).on_line(self.at(key.span().start));
                     Ok((key.get_ref().to_string(), self.node(value.get_ref(), at, depth + 1)?))
                 });
-                Value::Map(entries.collect::<Result<_, Mistake>>()?)
+                Value::Map(try_map_of::<_, _, Mistake>(entries)?)
             }
         };
         Ok(Node { at, value })

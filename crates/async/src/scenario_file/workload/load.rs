@@ -5,6 +5,7 @@
 
 use std::iter;
 
+use campaign::internal::map_of;
 use sim::sample::{below, octaves};
 use sim::{Case, HEAVY_INTERVAL_MS, PlanStyle, Seed, Time, content_hash, mix};
 
@@ -48,7 +49,7 @@ pub(crate) fn plan(case: &mut Case) {
             let word = mix(draw(case.seed, "start", ordinal.into()), client.id.number().into());
             (ordinal, Time::from_nanos(slot.at_ns + delay_ns(word, slot.gap_ns)))
         };
-        client.starts_ns = (WARM_UP_OPERATIONS..OPERATIONS_MAX).zip(&slots).map(start).collect();
+        client.starts_ns = map_of((WARM_UP_OPERATIONS..OPERATIONS_MAX).zip(&slots).map(start));
         client.operations = WARM_UP_OPERATIONS + client.starts_ns.len() as u32;
     }
 }

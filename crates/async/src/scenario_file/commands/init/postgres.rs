@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use campaign::internal::map_of;
+
 use super::draft::{Clients, Draft, Replicas};
 
 /// Debian and Red Hat keep the programs of each version outside of `PATH`: in a folder below this one, with this prefix.
@@ -200,7 +202,7 @@ fn settings(draft: &Draft) -> BTreeMap<String, String> {
     let line =
         regex_lite::Regex::new(r"(?m)^[ \t]*([\w.]+)[ \t=]+(?:'([^']*)'|([^\s#]+))").expect("the pattern is valid");
     let of_file = line.captures_iter(&file).filter_map(|it| Some(setting(&it[1], it.get(2).or(it.get(3))?.as_str())));
-    of_file.chain(given).collect()
+    map_of(of_file.chain(given))
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use campaign::internal::map_of;
 use clients::internal::{Scheme, Url};
 use oracle::isolation::Level;
 use oracle::messages::Delivery;
@@ -183,7 +184,7 @@ impl ClientKeys {
             self.replicas.at.require(!self.replicas.is_given && (of_url.is_some() || groups.len() == 1), expected)?;
             replicas = of_url.unwrap_or_else(|| layout.members(0).collect());
         }
-        Ok(replicas.into_iter().map(|id| (id, layout.host_name(id))).collect())
+        Ok(map_of(replicas.into_iter().map(|id| (id, layout.host_name(id)))))
     }
 }
 

@@ -1,5 +1,6 @@
 //! The liveness property of a scenario file. It owns the progress of a run, and keeps it up to date with the events.
 
+use campaign::internal::map_of;
 use sim::{
     Case, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, RunContext, RunState,
     WarmUp,
@@ -56,7 +57,7 @@ impl Liveness<Vocabulary> for Recovered {
             awaits_setup: self.rules.awaits_setup,
             turns: Turns::new(case, &self.operator, self.rules.is_rehearsal),
             ledger: self.ledger.clone(),
-            clients: case.workload.clients.iter().map(|load| (load.id, machine(load))).collect(),
+            clients: map_of(case.workload.clients.iter().map(|load| (load.id, machine(load)))),
             ..Progress::default()
         };
     }
