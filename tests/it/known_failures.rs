@@ -1,5 +1,6 @@
 //! Known failures of third-party code. A campaign counts them, and still fails for every other failure.
 
+use effort::effort;
 use serde_json::{Value, json};
 
 use crate::program::{Desk, Ended};
@@ -30,7 +31,7 @@ fn theirs(desk: &Desk, arguments: &[&str]) -> Ended {
 /// folder. Otherwise the next campaign would stop at its case.
 fn green(desk: &Desk) -> Vec<(String, Ended)> {
     let mut green = Vec::new();
-    for base in (2..=9).map(|base| base.to_string()) {
+    for base in (2..=effort(4, 9)).map(|base| base.to_string()) {
         let before = cases(desk);
         let ended = theirs(desk, &["--seeds", "400", "--out", "elsewhere", "--base", &base]);
         let report = parse(&desk.read("report.json"));

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{env, fs, io, thread};
 
+use effort::effort;
 use sim::{
     Damage, Event, Expansion, Hex, Item, ItemOutcome, NOT_SIMULATED, Observed, Permission, Recoverable, Strike,
     Survival, Target, When,
@@ -98,8 +99,8 @@ fn shop() -> Program<(), EachGroup> {
 #[test]
 fn clients_reach_a_configured_service_through_proxies_under_faults() {
     let scenario = shop().build();
-    let mut crashes = 0;
-    for seed in 0..30 {
+    let (mut crashes, seeds) = (0, effort(8, 30));
+    for seed in 0..seeds {
         let case = scenario.spec().expand(Hex(seed), &Expansion::default());
         let run = run::case(&scenario, &case);
         run.assert_passed();
@@ -107,7 +108,7 @@ fn clients_reach_a_configured_service_through_proxies_under_faults() {
         assert!(answered >= case.workload.clients.len() as u64, "seed {seed}");
         crashes += run.outcome.faults[&FaultKind::Crash].fired;
     }
-    assert!(crashes > 30, "{crashes}");
+    assert!(crashes > seeds, "{crashes}");
 }
 
 #[test]

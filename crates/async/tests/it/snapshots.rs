@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{fs, io, thread};
 
+use effort::effort;
 use sim::{Case, Expansion, Hex};
 use squall_async::{
     AllReturn, Fault, Memo, Place, PlannedFault, Scenario, Setup, Target, Time, When, blocking_program, executable,
@@ -125,7 +126,7 @@ fn gossip(place: Place) -> io::Result<()> {
 #[test]
 fn cases_without_some_of_their_faults_have_their_own_digests_on_several_threads() {
     let scenario = blocking_program("gossip", gossip).nodes(3..=3).survival(AllReturn).build();
-    for seed in 1..=3 {
+    for seed in 1..=effort(1, 3) {
         let (memo, case) = (Memo::default(), scenario.spec().expand(Hex(seed), &Expansion::default()));
         assert!(case.plan.items.len() >= 8, "seed {seed} has too few faults");
         let check = |first: usize| {

@@ -20,7 +20,10 @@ fn each_model_accepts_a_sound_server_and_refuses_a_flawed_one() {
             _ => ("linearizability", ""),
         };
         Folder::with(service(model, "sound") + level).fuzz(effort(2, 8)).shows(0, "2 of 2 properties were evaluated");
-        Folder::with(service(model, "flawed") + level).fuzz(200).shows(1, &format!("FAILED s  s::{property} "));
+        // The short form has one flawed server for each property.
+        if effort(["queue", "list-append", "bank"].contains(&model), true) {
+            Folder::with(service(model, "flawed") + level).fuzz(200).shows(1, &format!("FAILED s  s::{property} "));
+        }
     }
 }
 
@@ -142,7 +145,7 @@ fn clients_that_do_no_work_during_the_faults_miss_a_goal() {
 fn by_default_a_client_may_depend_on_one_node() {
     let scenario =
         service("counter", "sound").replace("{db.addresses}", "10.0.0.1").replace("ready =", "count = 3, ready =");
-    Folder::with(scenario).fuzz(30).shows(0, "no failure in 30");
+    Folder::with(scenario).fuzz(effort(8, 30)).shows(0, "no failure in ");
 }
 
 #[test]

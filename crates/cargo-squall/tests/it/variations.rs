@@ -45,13 +45,6 @@ fn race_that_passes_by_chance_fails_in_a_variation_that_replays() {
 }
 
 #[test]
-fn fixed_race_passes() {
-    let folder = with_stored_race();
-    build(&folder, 0, true);
-    assert_eq!(folder.run(CHECK).shows(0, "as expected").text.matches("other versions").count(), 1);
-}
-
-#[test]
 fn variation_with_another_failure_does_not_count() {
     let folder = with_stored_race();
     folder.run("sed -i 's/sim::panic/s::output/' sim-seeds/s/*.json").shows(0, "");
@@ -70,7 +63,7 @@ fn known_case_excuses_a_variation() {
 }
 
 #[test]
-fn variations_end_with_the_time_and_clean_ones_run_once() {
+fn fixed_race_passes_and_its_variations_run_once_and_end_with_the_time() {
     let folder = with_stored_race();
     build(&folder, 0, true);
     let is_cut_short = || {
@@ -78,7 +71,7 @@ fn variations_end_with_the_time_and_clean_ones_run_once() {
         ended.shows(0, "passed").text.contains("variations have run within --time")
     };
     assert!(is_cut_short());
-    folder.run(CHECK).shows(0, "as expected");
+    assert_eq!(folder.run(CHECK).shows(0, "as expected").text.matches("other versions").count(), 1);
     assert!(!is_cut_short());
     build(&folder, 1, true);
     assert!(is_cut_short());

@@ -5,20 +5,20 @@
 use std::collections::BTreeMap;
 use std::thread;
 
+use effort::effort;
 use raft::Role;
 
 use crate::cluster::{Cluster, Envelope};
 
-const EVENTS_MAX: usize = 10;
-
 #[test]
-fn every_schedule_of_ten_events_is_safe() {
+fn every_short_schedule_is_safe() {
+    let (events_max, states_min) = effort((9, 25_000), (10, 100_000));
     // A search with fewer events comes first, so a failure shows a shortest schedule.
-    for events in 1..=EVENTS_MAX {
+    for events in 1..=events_max {
         let mut search = Search::default();
         search.explore(&Cluster::new(3), Budget { timeouts: 2, proposals: 1, crashes: 1 }, events);
         println!("{events} events: {} states", search.seen.len());
-        assert!(events < EVENTS_MAX || search.seen.len() > 100_000, "{} states", search.seen.len());
+        assert!(events < events_max || search.seen.len() > states_min, "{} states", search.seen.len());
     }
 }
 

@@ -200,8 +200,9 @@ mod tests {
             |i| mixer(i).decide(Domain::Loss, Address::new(0, 0, 0)),
         ];
         for (input, decide) in inputs.into_iter().enumerate() {
+            let outputs = Vec::from_iter((0..COUNT).map(decide));
             for bit in 0..64 {
-                let ones = (0..COUNT).filter(|i| decide(*i) >> bit & 1 == 1).count() as u64;
+                let ones = outputs.iter().filter(|output| *output >> bit & 1 == 1).count() as u64;
                 // A fair coin has a standard deviation of sqrt(2^14) / 2 = 64 in 2^14 throws.
                 assert!(ones.abs_diff(COUNT / 2) < 5 * 64, "input {input}, bit {bit}: {ones} of {COUNT}");
             }

@@ -15,9 +15,9 @@ use effort::effort;
 /// A flaw must show within this number of seeds.
 const SEEDS_MAX: u64 = 200;
 
-/// The columns of the built-in clients, and the flaws whose verdict depends most on a client. The short form leaves out their other cells.
-const BUILT_IN: [&str; 5] = ["Redis", "PostgreSQL", "HTTP", "default traffic", "`replicated`"];
-const OF_CLIENTS: [&str; 4] = ["forgets", "false_rejection", "hangs", "deserted"];
+/// The short form runs these columns whole. Of the others, it runs the flaws whose verdict depends most on the form.
+const WHOLE: [&str; 2] = ["model", "Rust"];
+const SHORT_FLAWS: [&str; 5] = ["forgets", "false_rejection", "hangs", "deaf", "deserted"];
 
 /// How the server starts.
 #[derive(Clone, Copy, Debug)]
@@ -84,20 +84,21 @@ forms! {
 }
 
 fn assert_red(column: &str, run: impl Fn(Trial<'_>) -> Verdict) {
-    let mut wrong = Vec::new();
+    let (mut wrong, mut tried) = (Vec::new(), 0);
     for (flaw, cell) in cells_of(column) {
         let expected = Vec::from_iter(cell.split(" or ").filter_map(code_in));
-        if expected.is_empty() || (is_shortened(column) && !OF_CLIENTS.contains(&flaw.as_str())) {
+        if expected.is_empty() || (is_shortened(column) && !SHORT_FLAWS.contains(&flaw.as_str())) {
             continue;
         }
         let verdict = run(Trial { flaw: &flaw, start: Start::Plain, base: 1, seeds: SEEDS_MAX });
         println!("{flaw}: {verdict:?}");
+        tried += 1;
         let property = verdict.failure.as_ref().and_then(|(signature, _)| signature.rsplit("::").next());
         if property.is_none_or(|property| !expected.contains(&property)) {
             wrong.push(format!("{flaw}: expected {cell}; received {verdict:?}"));
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(tried > 0 && wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 fn assert_green(column: &str, warnings: &[&str], run: impl Fn(Trial<'_>) -> Verdict) {
@@ -111,7 +112,7 @@ fn assert_green(column: &str, warnings: &[&str], run: impl Fn(Trial<'_>) -> Verd
 }
 
 fn is_shortened(column: &str) -> bool {
-    effort(BUILT_IN.contains(&column), false)
+    effort(!WHOLE.contains(&column), false)
 }
 
 /// Returns each flaw with its cell. A cell has a property in backquotes, or else the reason why it does not apply.
