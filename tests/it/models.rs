@@ -5,6 +5,7 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::marker::PhantomData;
 
+use effort::effort;
 use hosting::{Client, Generator, Next, Pending, Workload};
 use oracle::linearizability::{
     Answer, Counter, FinalAnswers, Linearizability, Lock, Map, Model, Modelled, Queue, Register, Set,
@@ -135,7 +136,7 @@ impl<M: Generator> Workload for Requests<M> {
 }
 
 /// Runs 20 seeds with lost messages, and returns the number of violations.
-fn violations<M: Generator>(forgets: u64) -> usize {
+fn violations<M: Generator>(forgets: u64, seeds: u64) -> u64 {
     let knobs = vec![
         Knob::linear("forgets", forgets..=forgets),
         Knob::linear("client_timeout_ms", 20..=200),
@@ -159,14 +160,15 @@ fn violations<M: Generator>(forgets: u64) -> usize {
             end => panic!("seed {seed}: {end:?}"),
         }
     };
-    (0..20).filter(fails).count()
+    (0..seeds).filter(fails).count() as u64
 }
 
 #[test]
 fn each_model_accepts_its_own_server_and_refuses_a_forgetful_one() {
     fn check<M: Generator>() {
-        assert_eq!(violations::<M>(0), 0, "{:?}", M::default());
-        assert!(violations::<M>(1) > 10, "{:?}", M::default());
+        let seeds = effort(8, 20);
+        assert_eq!(violations::<M>(0, seeds), 0, "{:?}", M::default());
+        assert!(violations::<M>(1, seeds) > seeds / 2, "{:?}", M::default());
     }
     check::<Register<u64>>();
     check::<Map>();

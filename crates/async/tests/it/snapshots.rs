@@ -41,7 +41,7 @@ fn resumes(scenario: &Scenario, file: &Path, memo: &Memo, what: &str) -> bool {
     let shared = |at_ms| memo.run(|| run::case(scenario, &paused(scenario, at_ms)));
     let alone = |at_ms| run::case(scenario, &paused(scenario, at_ms));
     fs::write(file, "old").unwrap();
-    for at_ms in [900, 400, 700, 410] {
+    for at_ms in [900, 400, 700, 410].into_iter().take(effort(2, 4)) {
         let run = shared(at_ms);
         run.assert_passed();
         assert!(run.lines.len() > 400, "{what}: {:?}", run.lines);

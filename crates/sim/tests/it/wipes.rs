@@ -8,6 +8,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use effort::effort;
 use sim::{
     Checker, DiskError, End, Event, Expansion, FaultKind, Faults, Flaw, Hex, Io, Judgement, Liveness, LivenessProperty,
     NodeId, Observed, Outcome, Payload, PlanEvent, Process, Property, Protocol, Refusal, Request, Spec, StaticMajority,
@@ -261,24 +262,25 @@ fn members<const DRAWN: bool>() -> System<(Member<DRAWN>, Client, Checked, Stati
 
 const SEEDS: u64 = 1_000;
 
-fn outcomes(system: &System<impl Types>) -> Vec<Outcome> {
-    (0..SEEDS).map(|seed| run(system, &system.spec.expand(Hex(seed), &Expansion::default()))).collect()
+fn outcomes(system: &System<impl Types>, seeds: u64) -> Vec<Outcome> {
+    (0..seeds).map(|seed| run(system, &system.spec.expand(Hex(seed), &Expansion::default()))).collect()
 }
 
 #[test]
 fn new_identity_after_a_wipe_costs_only_one_member() {
-    let outcomes = outcomes(&members::<true>());
+    let seeds = effort(200, SEEDS);
+    let outcomes = outcomes(&members::<true>(), seeds);
     let wiped: u64 = outcomes.iter().map(|outcome| outcome.faults[&FaultKind::Wipe].fired).sum();
     let read: u64 = outcomes.iter().filter_map(|outcome| outcome.counts.get("read")).sum();
     for (seed, outcome) in outcomes.iter().enumerate() {
         assert_eq!(outcome.end, End::Passed, "seed {seed}: {:?}", outcome.violation());
     }
-    assert!(wiped > SEEDS / 4 && read > 10 * SEEDS, "{wiped} wiped, {read} read");
+    assert!(wiped > seeds / 4 && read > 10 * seeds, "{wiped} wiped, {read} read");
 }
 
 #[test]
 fn old_identity_after_a_wipe_loses_written_values() {
-    let outcomes = outcomes(&members::<false>());
+    let outcomes = outcomes(&members::<false>(), SEEDS);
     let shown: Vec<&str> =
         outcomes.iter().filter_map(|outcome| outcome.violation()).map(|it| it.signature.as_str()).collect();
     assert!(shown.iter().all(|signature| *signature == "register::reads"), "{shown:?}");
@@ -289,7 +291,7 @@ fn old_identity_after_a_wipe_loses_written_values() {
 fn old_identity_is_harmless_without_wipes() {
     let system = members::<false>();
     let expansion = Expansion { without: vec![FaultKind::Wipe] };
-    for seed in 0..SEEDS {
+    for seed in 0..effort(200, SEEDS) {
         let outcome = run(&system, &system.spec.expand(Hex(seed), &expansion));
         assert_eq!(outcome.end, End::Passed, "seed {seed}: {:?}", outcome.violation());
     }

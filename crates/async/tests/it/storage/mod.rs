@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
+use effort::effort;
 use sim::{CrashModel, End, Expansion, FaultKind, Hex, Outcome, RunOptions, Violation};
 use squall_async::storage::{self, AsyncKeyValue, Batch, CrashTest, KeyValue, Result};
 use tokio::task::spawn_blocking;
@@ -71,7 +72,7 @@ fn a_missing_sync_violates_durability() {
 
 #[test]
 fn an_engine_without_syncs_can_be_tested_for_the_other_properties() {
-    assert_passes(storage::test::<Log<NO_SYNC>>("no-sync").ignore_property("durability"), 40);
+    assert_passes(storage::test::<Log<NO_SYNC>>("no-sync").ignore_property("durability"), effort(10, 40));
 }
 
 #[test]
