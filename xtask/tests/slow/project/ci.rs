@@ -43,7 +43,7 @@ fn examples_for_ci_are_yaml_with_valid_commands() {
 #[test]
 fn job_installs_the_revision_or_the_path_that_the_project_uses() {
     let mut installs = Vec::new();
-    collect(&examples()[0], "cargo install", &mut installs);
+    examples().iter().for_each(|example| collect(example, "cargo install", &mut installs));
     let desk = Desk::new("projects/install");
     let package = |name: &str| format!("[package]\nname = \"{name}\"\nedition = \"2024\"\n");
     let release = |word: &str| {
