@@ -7,8 +7,8 @@ use std::{fs, io, iter, panic, thread};
 use campaign::internal::default_seeds;
 use effort::effort;
 use squall_async::{
-    AllReturn, Case, Expansion, Fault, FaultKind, Group, Hex, KnownFailure, PlanStyle, PlannedFault, Plans, Program,
-    ProgramContext, Scenario, Setup, Target, Time, When, blocking_program, cluster, executable,
+    AllReturn, Case, Expansion, Fault, FaultKind, Group, HealthCheck, Hex, KnownFailure, PlanStyle, PlannedFault,
+    Plans, Program, ProgramContext, Scenario, Setup, Target, Time, When, blocking_program, cluster, executable,
 };
 
 use crate::{report, run};
@@ -247,7 +247,8 @@ fn known_failure_changes_no_run_and_lets_the_check_pass() {
     let case = with_faults(&plain, &[Fault::Crash]);
     assert_eq!(run::case(&known, &case).outcome.digest, run::case(&plain, &case).outcome.digest);
     assert_eq!(known.spec().expand(Hex(1), &Expansion::default()), plain.spec().expand(Hex(1), &Expansion::default()));
-    locked("accepted").known("lock", stopped().output("bogus").output("lock file")).scenario(run::briefly).check();
+    let accepted = locked("accepted").known("lock", stopped().output("bogus").output("lock file"));
+    accepted.scenario(|builder| run::briefly(builder).allow(HealthCheck::NothingHappened)).check();
 }
 
 #[test]
