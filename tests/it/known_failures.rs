@@ -27,7 +27,7 @@ fn theirs(desk: &Desk, arguments: &[&str]) -> Ended {
     desk.run(env!("CARGO_BIN_EXE_variants"), &[&fuzz, arguments].concat())
 }
 
-/// Runs eight campaigns, and returns those without a new failure, with their bases. A new failure is stored in another
+/// Runs several campaigns, and returns those without a new failure, with their bases. A new failure is stored in another
 /// folder. Otherwise the next campaign would stop at its case.
 fn green(desk: &Desk) -> Vec<(String, Ended)> {
     let mut green = Vec::new();

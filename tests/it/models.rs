@@ -135,7 +135,7 @@ impl<M: Generator> Workload for Requests<M> {
     }
 }
 
-/// Runs 20 seeds with lost messages, and returns the number of violations.
+/// Runs some seeds with lost messages, and returns the number of violations.
 fn violations<M: Generator>(forgets: u64, seeds: u64) -> u64 {
     let knobs = vec![
         Knob::linear("forgets", forgets..=forgets),

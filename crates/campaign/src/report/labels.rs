@@ -1,12 +1,10 @@
 //! The kinds of reserved label that a report treats differently.
 
-use sim::internal::labels::{GAP_PREFIX, is_reserved};
+use sim::internal::labels::{GAP_PREFIX, SUSPECTED_MISTAKE, is_reserved};
 use sim::{
     ABSENT_PREFIX, CHOICE_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LEARNED_PREFIX, LIMIT_PREFIX, PROCESS_PREFIX,
     RESTARTS,
 };
-
-use crate::run::mistake::SUSPECTED_MISTAKE;
 
 /// Whether a report adds up the values of a label.
 pub(super) fn is_summed(label: &str) -> bool {

@@ -4,9 +4,6 @@
 
 use sim::{NOT_SIMULATED, Violation};
 
-/// Counts what looks like a mistake in a cold start. Its faults can have the same effect, so a failing run is repeated with a warm-up.
-pub const SUSPECTED_MISTAKE: &str = "suspected_mistake";
-
 /// Begins the line about a mistake.
 const MISTAKE: &str = "a mistake in the scenario file: ";
 const MISTAKE_IN_TEST: &str = "a mistake in the test: ";

@@ -23,8 +23,9 @@ use sim::file_system::ShowDisk;
 #[cfg(feature = "cli")]
 use sim::internal::LiveTrace;
 use sim::internal::knobs::WARM_UP_NS;
+use sim::internal::labels::SUSPECTED_MISTAKE;
 use sim::internal::sweep::PointLog;
-use sim::{Case, CaseError, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions};
+use sim::{Case, CaseError, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions, Time};
 
 pub use self::failure::{Failure, FailureClass};
 pub use self::inputs::RealInputs;
@@ -128,13 +129,8 @@ impl Runs<'_> {
 
     /// Turns the outcome of a call that is not simulated, or of a mistake in the scenario file, into an error.
     fn unless_at_limit(&self, case: &Case, outcome: Outcome) -> Result<Outcome, RunError> {
-        let refuse_mistake = |outcome: &Outcome| match outcome.violation().and_then(mistake::mistake_of) {
-            Some(line) => Err(RunError::Bug(line.to_owned())),
-            None => Ok(()),
-        };
-        refuse_mistake(&outcome)?;
-        if outcome.violation().is_some() && outcome.reached.contains_key(mistake::SUSPECTED_MISTAKE) {
-            refuse_mistake(&self.run_variant(&with_warm_up(case), RunOptions::default())?)?;
+        if let Some(line) = mistake_in(&outcome).or_else(|| self.mistake_without_faults(case, &outcome)) {
+            return Err(RunError::Bug(line));
         }
         let limit_of = |outcome: &Outcome| {
             let limit = outcome.violation().filter(|violation| violation.signature == NOT_SIMULATED)?;
@@ -145,6 +141,16 @@ impl Runs<'_> {
         let case = &case.clone().with_learned(&outcome);
         let again = self.run_variant(case, RunOptions { backtrace: Some(&mut None), ..RunOptions::default() })?;
         Err(RunError::Bug(format!("{LIMIT}\n  {}", limit_of(&again).unwrap_or(limit))))
+    }
+
+    /// In a cold start, a crash that loses a user looks like a wrong password. Only a warm-up tells them apart.
+    fn mistake_without_faults(&self, case: &Case, outcome: &Outcome) -> Option<String> {
+        let is_suspected = outcome.reached.contains_key(SUSPECTED_MISTAKE) && !outcome.counts.contains_key("set_up");
+        outcome.violation().filter(|violation| is_suspected && violation.signature != HALTED)?;
+        let mut warm = with_warm_up(case);
+        warm.plan.items.clear();
+        warm.plan.heal.at_ns = Time::from_nanos(1);
+        mistake_in(&self.run_variant(&warm, RunOptions { until_heal: true, ..RunOptions::default() }).ok()?)
     }
 
     /// Runs a variant of a failing case. A call that is not simulated is only another violation here, so a search goes on.
@@ -189,6 +195,10 @@ impl Runs<'_> {
         }
         Ok(outcome)
     }
+}
+
+fn mistake_in(outcome: &Outcome) -> Option<String> {
+    outcome.violation().and_then(mistake::mistake_of).map(String::from)
 }
 
 /// Lets the faults of a cold start wait for the nodes.

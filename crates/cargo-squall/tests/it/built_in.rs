@@ -1,8 +1,11 @@
 //! Built-in clients, with a tiny server for the protocol of Redis.
 
-use crate::folder::{Ended, Folder};
+use std::path::Path;
+
+use crate::folder::{Ended, Folder, SQUALL};
 
 const CLIENT: &str = "url = 'redis://:secret@db'\nmodel = 'counter'";
+const COLD: &str = "duration = '1s'\nrecover_within = '8s'\nfaults = { only = ['crash'], styles.cold = 1 }";
 
 fn folder() -> Folder {
     let folder = Folder::with("");
@@ -40,15 +43,44 @@ fn a_wrong_url_gets_one_line_that_names_the_key() {
 #[test]
 fn a_cold_start_does_not_turn_a_wrong_url_into_a_failure() {
     let folder = folder();
-    let cold = "duration = '1s'\nrecover_within = '5s'\nfaults = { only = ['crash'], styles.cold = 1 }\nsetup.command = ['true']";
     for (manner, url, problem) in [
         ("sound", "redis://:hunter2@db", "answered WRONGPASS"),
         ("http", "redis://db", "sent \"HTTP/1.1 400 Bad Request"),
         ("silent", "redis://db", "did not answer in time"),
     ] {
-        folder.write("s.toml", format!("{cold}\n{}", scenario(manner, &format!("url = '{url}'"))));
+        folder.write(
+            "s.toml",
+            format!("{COLD}\nsetup.command = ['true']\n{}", scenario(manner, &format!("url = '{url}'"))),
+        );
         folder.fuzz(1).shows(64, &format!("line 7: clients.url: db1:6379 {problem}"));
     }
+}
+
+#[test]
+fn a_cold_start_does_not_turn_a_wrong_template_into_a_failure() {
+    let counter = Path::new(SQUALL).with_file_name("examples").join("counter");
+    let folder = Folder::with(format!(
+        "{COLD}
+        nodes.db = {{ command = [{counter:?}, 'serve-http', 'none'], ready.port = 7000 }}
+        [clients]
+        url = 'http://db:7000'
+        model = 'counter'
+        requests.read = {{ path = '/', answer = '/missing' }}
+        requests.add-and-read.path = '/{{amount}}'"
+    ));
+    folder.fuzz(1).shows(64, "clients.requests.read");
+}
+
+#[test]
+fn a_server_that_a_cold_start_silences_fails_and_its_case_demands_no_such_answer() {
+    let folder = folder();
+    let script = "test -e old && exec ./tiny_redis silent; : > old; exec ./tiny_redis sound";
+    let node = format!("nodes.db = {{ command = ['sh', '-c', '{script}'], ready.port = 6379 }}");
+    let keys = "copy = ['tiny_redis']\nsetup.command = ['sleep', '2']";
+    folder.write("s.toml", format!("{COLD}\n{keys}\n{node}\n[clients]\ncount = 1\n{CLIENT}"));
+    folder.fuzz(20).shows(2, "s::recovery").shows(2, "did not answer in time");
+    // A stored label that a fixed server no longer reaches would make the case stale.
+    assert!(!folder.run("cat found/s/*.json").shows(0, "s::recovery").text.contains("suspected_mistake"));
 }
 
 #[test]

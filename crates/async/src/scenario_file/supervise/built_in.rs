@@ -3,8 +3,9 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use campaign::internal::{SUSPECTED_MISTAKE, refuse_mistake};
+use campaign::internal::refuse_mistake;
 use clients::internal::{Failure, Job, Server, Task};
+use sim::internal::labels::SUSPECTED_MISTAKE;
 use sim::{Io, NodeId, Time};
 
 use super::progress::of_client;
