@@ -1,7 +1,7 @@
 //! Sorts for cold code.
 //!
 //! The compiler copies the whole sort of the standard library for each type and each closure. Here all of them share one copy.
-//! That makes this crate and `async` about 5 % smaller, and their optimised builds faster.
+//! That makes this crate about 5 % smaller, and its optimised build faster. `async` uses them too.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;

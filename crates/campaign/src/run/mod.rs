@@ -143,7 +143,9 @@ impl Runs<'_> {
         Err(RunError::Bug(format!("{LIMIT}\n  {}", limit_of(&again).unwrap_or(limit))))
     }
 
-    /// In a cold start, a crash that loses a user looks like a wrong password. Only a warm-up tells them apart.
+    /// Repeats a suspicious cold start without faults, and returns the mistake that this shows.
+    ///
+    /// The first run cannot decide: a crash that loses a database user looks like a wrong password.
     fn mistake_without_faults(&self, case: &Case, outcome: &Outcome) -> Option<String> {
         let is_suspected = outcome.reached.contains_key(SUSPECTED_MISTAKE) && !outcome.counts.contains_key("set_up");
         outcome.violation().filter(|violation| is_suspected && violation.signature != HALTED)?;

@@ -145,7 +145,8 @@ fn clients_that_do_no_work_during_the_faults_miss_a_goal() {
 fn by_default_a_client_may_depend_on_one_node() {
     let scenario =
         service("counter", "sound").replace("{db.addresses}", "10.0.0.1").replace("ready =", "count = 3, ready =");
-    Folder::with(scenario).fuzz(effort(8, 30)).shows(0, "no failure in ");
+    let seeds = effort(8, 30);
+    Folder::with(scenario).fuzz(seeds).shows(0, &format!("no failure in {seeds}"));
 }
 
 #[test]

@@ -15,8 +15,10 @@ use effort::effort;
 /// A flaw must show within this number of seeds.
 const SEEDS_MAX: u64 = 200;
 
-/// The short form runs these columns whole. Of the others, it runs the flaws whose verdict depends most on the form.
+/// The short form of the tests runs each cell of these columns.
 const WHOLE: [&str; 2] = ["model", "Rust"];
+
+/// In the other columns, it runs only these flaws. Their verdicts depend most on the client.
 const SHORT_FLAWS: [&str; 5] = ["forgets", "false_rejection", "hangs", "deaf", "deserted"];
 
 /// How the server starts.

@@ -107,7 +107,7 @@ impl Poller {
         site.key.is_some() && !self.of_service(site, &page.path).any(|(_, it)| matches!(it.state, PageState::Judged(_)))
     }
 
-    /// Gives each page for which the rule has a new state that one.
+    /// Applies the rule to each page. A page keeps its state if the rule returns `None`.
     fn rank(&mut self, rule: impl Fn(&Poller, &Site, &Page) -> Option<PageState>) {
         let states = Vec::from_iter(self.pages().map(|(site, _, page)| rule(self, site, page)));
         for (page, new) in self.ports.iter_mut().flat_map(|port| &mut port.pages).zip(states) {
