@@ -15,7 +15,7 @@ use super::model::template::SCRIPT_INTERVAL_MS;
 use super::model::{Action, Description};
 use super::supervise::group::Servers;
 use super::supervise::progress::Recovered;
-use super::supervise::{client, gaps, operator, properties, traffic};
+use super::supervise::{built_in, client, gaps, operator, properties, traffic};
 use super::workload::{self, load};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS};
 use crate::builder::group::{Group, cluster_in};
@@ -134,11 +134,12 @@ fn plans(description: &Description) -> Plans {
     // Without clients and faults, the boot is the whole test.
     let shares_boots = description.shares_boots.unwrap_or(clients.is_some() || !faults.are_off);
     let plans = if shares_boots { plans.with_boot_seeds(&[INTERVAL_MS, KEY_SET_INTERVALS]) } else { plans };
+    // A cold start must be ready by the end of its recovery, so a warm-up gets the same time.
+    let time_to_start = *description.duration.end() + description.recover_within;
     plans
         .with_faults_at_lines(faults.at_lines)
         .with_faults_at_answers(faults.at_answers)
-        // A cold start must be ready by the end of its recovery, so a warm-up gets the same time.
-        .with_warm_up(*description.duration.end() + description.recover_within + traffic::time_to_learn(description))
+        .with_warm_up(time_to_start + traffic::time_to_learn(description) + built_in::time_to_judge(description))
         .with_open_end(description.is_open_ended)
         .with_heavy_load(clients.as_ref().map(|clients| clients.heavy))
         .with_client_pauses(clients.as_ref().is_some_and(|clients| clients.are_paused))

@@ -203,7 +203,7 @@ fn mistake_in(outcome: &Outcome) -> Option<String> {
     outcome.violation().and_then(mistake::mistake_of).map(String::from)
 }
 
-/// Lets the faults of a cold start wait for the nodes.
+/// Lets the faults of a cold start wait for the nodes. The engine waits longer than this minute if the scenario allows that.
 fn with_warm_up(case: &Case) -> Case {
     const MINUTE_NS: u64 = 60_000_000_000;
     let mut warm = case.clone();

@@ -57,6 +57,29 @@ fn a_cold_start_does_not_turn_a_wrong_url_into_a_failure() {
 }
 
 #[test]
+fn a_server_that_starts_just_in_time_is_not_blamed_for_a_wrong_url() {
+    let folder = folder();
+    for (style, manner, start_s, problem) in [
+        ("long", "sound", 0, "answered WRONGPASS"),
+        ("long", "silent", 70, "did not answer in time"),
+        ("cold", "sound", 70, "answered WRONGPASS"),
+    ] {
+        let scenario = format!(
+            "duration = '1s'
+            recover_within = '{}s'
+            faults = {{ only = ['crash'], styles.{style} = 1 }}
+            copy = ['tiny_redis']
+            nodes.db.command = ['sh', '-c', 'sleep {start_s}; exec ./tiny_redis {manner}']
+            nodes.db.ready.port = 6379
+            clients.url = 'redis://:hunter2@db'",
+            start_s + 5
+        );
+        folder.write("s.toml", scenario);
+        folder.fuzz(1).shows(64, &format!("line 7: clients.url: db1:6379 {problem}"));
+    }
+}
+
+#[test]
 fn a_cold_start_does_not_turn_a_wrong_template_into_a_failure() {
     let counter = Path::new(SQUALL).with_file_name("examples").join("counter");
     let folder = Folder::with(format!(

@@ -19,6 +19,13 @@ use crate::vocabulary::Vocabulary;
 /// The time for which a server may deny a client or stay silent, before the URL counts as wrong. An application may create its user late.
 const PATIENCE: Duration = Duration::from_secs(15);
 
+/// Returns the time that the warm-up may need to tell a wrong URL. Without it, a server that starts late would be blamed for the password.
+pub(crate) fn time_to_judge(description: &Description) -> Duration {
+    let workload = description.built_in().and(description.workload());
+    // One try raises the first doubt, and another may have just begun when the patience ends.
+    workload.map_or(Duration::ZERO, |workload| PATIENCE + 2 * (workload.timeout + Duration::from_secs(1)))
+}
+
 /// Returns what the process of a client runs, if the scenario has a built-in one.
 pub(super) fn job(description: &Description, task: Task, io: &Io<'_, Vocabulary>) -> Option<Job> {
     let (BuiltIn { protocol, model, servers, .. }, workload) = (description.built_in()?, description.workload()?);

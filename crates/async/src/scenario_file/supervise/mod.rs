@@ -23,7 +23,7 @@
 //! | `changes` | the nodes that leave or have left |
 //! | `view` | the values of placeholders that depend on the run |
 
-mod built_in;
+pub(super) mod built_in;
 mod changes;
 pub(super) mod client;
 mod dialogue;
