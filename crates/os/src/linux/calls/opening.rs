@@ -104,13 +104,22 @@ fn open_object(kernel: &mut Kernel, path: &Path, flags: c_int, mode: u32) -> Res
         _ if has(O_CREAT | O_EXCL) => return Err(EEXIST),
         found => return existing(kernel, &spot, found, flags),
     };
-    Ok(announced(kernel, kind, flags))
+    open_kind(kernel, kind, flags)
 }
 
-fn announced(kernel: &mut Kernel, kind: Kind, flags: c_int) -> Id {
+fn open_kind(kernel: &mut Kernel, kind: Kind, flags: c_int) -> Result<Id, Error> {
     let object = kernel.machine.open(kind, flags & !OPENING);
+    finish(kernel, object, flags)
+}
+
+/// Linux refuses `O_DIRECT` only when the object is open. So inotify reports a close without an open, and a pipe's reader sees a hang-up.
+fn finish(kernel: &mut Kernel, object: Id, flags: c_int) -> Result<Id, Error> {
+    if flags & libc::O_DIRECT != 0 && files::regular(kernel, object).is_none() {
+        kernel.machine.release(object);
+        return Err(EINVAL);
+    }
     kernel.machine.notify(object, when(flags & O_PATH == 0, libc::IN_OPEN));
-    object
+    Ok(object)
 }
 
 fn existing(kernel: &mut Kernel, spot: &Spot, found: Found, flags: c_int) -> Result<Id, Error> {
@@ -136,11 +145,14 @@ fn existing(kernel: &mut Kernel, spot: &Spot, found: Found, flags: c_int) -> Res
             Kind::Output(sink) => Kind::Output(sink),
             // It must not count as a reader.
             Kind::Pipe(..) if has(O_PATH) => return Err(kernel.machine.base.lack("pipe_O_PATH", EINVAL)),
-            Kind::Pipe(pipe, _) => return Ok(kernel.machine.open_end(pipe, flags & !OPENING, None)),
+            Kind::Pipe(pipe, _) => {
+                let end = kernel.machine.open_end(pipe, flags & !OPENING, None);
+                return finish(kernel, end, flags);
+            }
             _ => return Err(ENXIO),
         },
     };
-    Ok(announced(kernel, kind, flags))
+    open_kind(kernel, kind, flags)
 }
 
 fn open_own(kernel: &mut Kernel, spot: &Spot, file: FileId, flags: c_int) -> Result<Id, Error> {
@@ -148,12 +160,12 @@ fn open_own(kernel: &mut Kernel, spot: &Spot, file: FileId, flags: c_int) -> Res
     if flags & O_PATH == 0 {
         prepare(kernel, file, flags)?;
         if kernel.machine.files.inode(file).kind() == libc::S_IFIFO {
-            let end = kernel.machine.open_named_pipe(file, flags & !OPENING, opening);
-            return end.inspect(|end| kernel.machine.notify(*end, libc::IN_OPEN));
+            let end = kernel.machine.open_named_pipe(file, flags & !OPENING, opening)?;
+            return finish(kernel, end, flags);
         }
     }
     let open = kernel.machine.files.open(file, opening)?;
-    let object = announced(kernel, Kind::File(open), flags);
+    let object = open_kind(kernel, Kind::File(open), flags)?;
     kernel.machine.notify(object, when(flags & O_TRUNC != 0, libc::IN_MODIFY));
     Ok(object)
 }
@@ -168,9 +180,6 @@ fn prepare(kernel: &mut Kernel, file: FileId, flags: c_int) -> Result<(), Error>
     match inode.kind() {
         libc::S_IFLNK => Err(ELOOP),
         libc::S_IFSOCK => inode.permit(&kernel.process.credentials, needed).and(Err(ENXIO)),
-        libc::S_IFDIR if flags & libc::O_DIRECT != 0 => {
-            inode.permit(&kernel.process.credentials, needed).and(Err(EINVAL))
-        }
         _ => inode.permit(&kernel.process.credentials, needed),
     }?;
     if flags & libc::O_NOATIME != 0 && !kernel.process.credentials.owns(inode.owner()) {

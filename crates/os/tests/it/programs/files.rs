@@ -4,7 +4,7 @@ use std::ffi::c_int;
 use std::fs::{self, File, FileTimes, Permissions};
 use std::io::{self, Write};
 use std::os::fd::AsRawFd;
-use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt, symlink};
+use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt, PermissionsExt, symlink};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 use std::{env, mem, process, ptr, thread};
 
@@ -180,6 +180,17 @@ fn only_a_sync_makes_bytes_durable() {
     };
     let second = || println!("{:?}", ["/range", "/direct", "/dsync"].map(|path| fs::read_to_string(path).unwrap()));
     assert_eq!(across("weak_syncs", Fault::Crash, first, second).to_end(), [r#"["", "", "kept"]"#]);
+}
+
+#[test]
+fn devices_pipes_and_files_of_proc_refuse_direct_io() {
+    on_both("not_direct", || {
+        let (reader, _writer) = io::pipe().unwrap();
+        for path in ["/dev/null", "/proc/self/stat", &format!("/proc/self/fd/{}", reader.as_raw_fd())] {
+            let opened = File::options().read(true).custom_flags(libc::O_DIRECT).open(path);
+            assert_eq!(opened.unwrap_err().raw_os_error(), Some(libc::EINVAL), "{path}");
+        }
+    });
 }
 
 fn print_tree() {

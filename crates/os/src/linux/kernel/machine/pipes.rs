@@ -26,7 +26,7 @@ impl Machine {
             libc::O_WRONLY if flags & libc::O_NONBLOCK != 0 && !known.is_some_and(|(_, it)| it.has_readers()) => {
                 return Err(ENXIO);
             }
-            mode if mode == libc::O_ACCMODE || flags & libc::O_DIRECT != 0 => return Err(EINVAL),
+            libc::O_ACCMODE => return Err(EINVAL),
             _ => {}
         }
         let (known, open) = (known.map(|(id, _)| *id), self.files.open(file, opening)?);

@@ -31,6 +31,7 @@ use std::time::Duration;
 use self::interpreter::Interpreter;
 use self::volume::Volume;
 use super::call::Line;
+use super::difference::Comparison;
 use super::grammar::FILES;
 use super::real;
 use super::search::{BATCH, Folder, assert_reached, search};
@@ -42,6 +43,32 @@ fn files_act_as_on_linux() {
     let (volume, folder) = (Volume::of(simulated.folder()), simulated.folder());
     println!("the folder is on {volume:?}");
     search(&FILES, &|batch| run_real(batch, volume, folder), &|batch| simulated.run(batch, &format!("{volume:?}")));
+}
+
+/// Random sequences seldom reach this.
+#[test]
+fn an_open_that_refuses_direct_io_closes_its_file_as_on_linux() {
+    let simulated = Simulated::new("files-direct", in_node);
+    let (volume, folder) = (Volume::of(simulated.folder()), simulated.folder());
+    let sequences = ["d O_RDONLY", "p O_RDONLY", "p O_WRONLY", "p O_RDWR", "f O_RDWR|O_CREAT"].map(|file| {
+        let calls = [
+            "mkdir file:d 0o755",
+            "mknod file:p S_IFIFO|0o644 0",
+            "a = open file:p O_RDONLY|O_NONBLOCK 0",
+            "h = inotify_init1 IN_NONBLOCK",
+            "inotify_add_watch h file:. IN_ALL_EVENTS",
+            &format!("b = open file:{file}|O_NONBLOCK|O_DIRECT 0o644"),
+            "read h changes:4096",
+            "poll polls:a=POLLIN 0",
+        ];
+        calls.join("\n")
+    });
+    let real = |batch: &[String]| run_real(batch, volume, folder);
+    let comparisons = Comparison::all(&sequences, &real, &|batch| simulated.run(batch, &format!("{volume:?}")));
+    assert_eq!(comparisons.len(), sequences.len());
+    for comparison in comparisons {
+        assert_eq!(comparison.kind(), None, "{comparison}");
+    }
 }
 
 /// Otherwise the comparison with the simulation would fail now and then.
