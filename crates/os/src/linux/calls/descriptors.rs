@@ -4,7 +4,7 @@ use std::ffi::c_int;
 
 use libc::{O_CLOEXEC, O_NONBLOCK};
 
-use super::files::regular;
+use super::files::{allows_direct, regular};
 use super::memory::{Argument, Pointer};
 use super::waiting::object;
 use super::{interfaces, locks, notices};
@@ -139,7 +139,7 @@ pub fn fcntl(descriptor: c_int, command: c_int, argument: Argument) -> Result<c_
             libc::F_SETFD | libc::F_GETFL => kernel.adopted_object(descriptor),
             _ => object(kernel, descriptor),
         }?;
-        let file = regular(kernel, id);
+        let (file, can_be_direct) = (regular(kernel, id), allows_direct(kernel, id));
         let entry = kernel.process.descriptor(descriptor)?;
         let object = kernel.machine.object_mut(id);
         match command {
@@ -149,7 +149,7 @@ pub fn fcntl(descriptor: c_int, command: c_int, argument: Argument) -> Result<c_
             libc::F_SETFL => {
                 object.flags = match (argument.int() & libc::O_DIRECT, &object.kind) {
                     (libc::O_DIRECT, Kind::Pipe(..)) => return Err(Limit::PacketPipe.into()),
-                    (libc::O_DIRECT, _) if file.is_none() => return Err(EINVAL),
+                    (libc::O_DIRECT, _) if !can_be_direct => return Err(EINVAL),
                     _ => object.flags & !CHANGEABLE | argument.int() & CHANGEABLE,
                 };
                 // Unlike `FIOASYNC`, this command ignores the flag where it has no meaning.

@@ -13,9 +13,9 @@ use crate::linux::kernel::base::{Buffer, Id};
 use crate::linux::kernel::credentials::WRITE;
 use crate::linux::kernel::device::Device;
 use crate::linux::kernel::error::{EINVAL, EISDIR, ENODEV, EOPNOTSUPP, ESPIPE, Error};
-use crate::linux::kernel::files::Need;
 use crate::linux::kernel::files::data::Write;
 use crate::linux::kernel::files::openings::Opening;
+use crate::linux::kernel::files::{Content, Need};
 use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::process::threads::{Awaited, Breaks, Wait};
 use crate::linux::kernel::vfs::Path;
@@ -27,6 +27,14 @@ pub const SECTOR_LEN: usize = 512;
 /// The file of an object, if it is a regular one of the node.
 pub fn regular(kernel: &Kernel, object: Id) -> Option<FileId> {
     kernel.machine.file(object).filter(|file| kernel.machine.files.inode(*file).attributes.is_regular())
+}
+
+/// Whether an object can have `O_DIRECT`. We generate `/etc/hosts`, but Linux has it on a disk.
+pub fn allows_direct(kernel: &Kernel, object: Id) -> bool {
+    match kernel.machine.object(object).open_file().map(|open| &open.content) {
+        Some(Content::Pseudo(path, Some(_))) => path.starts_with("/etc/"),
+        _ => regular(kernel, object).is_some(),
+    }
 }
 
 /// Fails for a transfer that `O_DIRECT` does not allow. A read at the end of a file transfers nothing.

@@ -53,10 +53,10 @@ pub fn open(path: Result<Path, Error>, flags: c_int, mode: u32) -> Result<c_int,
     let (object, waits) = with(|kernel| {
         kernel.free_descriptor(0)?;
         let object = open_object(kernel, &path, flags, mode)?;
-        Ok::<_, Error>((object, flags & libc::O_NONBLOCK == 0 && is_lonely(kernel, object)))
+        Ok::<_, Error>((object, kernel.machine.object(object).is_opening))
     })?;
     if waits {
-        await_partner(object)?;
+        await_partner(object, flags)?;
     }
     with(|kernel| kernel.describe(object, flags, 0))
 }
@@ -66,14 +66,16 @@ fn is_lonely(kernel: &mut Kernel, end: Id) -> bool {
 }
 
 /// Waits until the other side of a named pipe is open. Meanwhile the reference belongs to the thread, so that a kill closes the end.
-fn await_partner(end: Id) -> Result<(), Error> {
+fn await_partner(end: Id, flags: c_int) -> Result<Id, Error> {
     with(|kernel| kernel.process.threads.own().held.push(end));
     let result = Patience::new(end, true).retry(|kernel| if is_lonely(kernel, end) { Err(EAGAIN) } else { Ok(()) });
     with(|kernel| {
         // The partner may have come together with the signal, and relies on this end.
         let result = if is_lonely(kernel, end) { result } else { Ok(()) }.inspect(|()| kernel.machine.hold(end));
         kernel.release(end);
-        result
+        result?;
+        kernel.machine.object_mut(end).is_opening = false;
+        finish(kernel, end, flags)
     })
 }
 
@@ -112,9 +114,18 @@ fn open_kind(kernel: &mut Kernel, kind: Kind, flags: c_int) -> Result<Id, Error>
     finish(kernel, object, flags)
 }
 
+/// Leaves an end that needs a partner to [`await_partner`]. If it failed at once, the partner would wait for ever.
+fn finish_or_defer(kernel: &mut Kernel, end: Id, flags: c_int) -> Result<Id, Error> {
+    if flags & libc::O_NONBLOCK == 0 && is_lonely(kernel, end) {
+        kernel.machine.object_mut(end).is_opening = true;
+        return Ok(end);
+    }
+    finish(kernel, end, flags)
+}
+
 /// Linux refuses `O_DIRECT` only when the object is open. So inotify reports a close without an open, and a pipe's reader sees a hang-up.
 fn finish(kernel: &mut Kernel, object: Id, flags: c_int) -> Result<Id, Error> {
-    if flags & libc::O_DIRECT != 0 && files::regular(kernel, object).is_none() {
+    if flags & libc::O_DIRECT != 0 && !files::allows_direct(kernel, object) {
         kernel.machine.release(object);
         return Err(EINVAL);
     }
@@ -147,7 +158,7 @@ fn existing(kernel: &mut Kernel, spot: &Spot, found: Found, flags: c_int) -> Res
             Kind::Pipe(..) if has(O_PATH) => return Err(kernel.machine.base.lack("pipe_O_PATH", EINVAL)),
             Kind::Pipe(pipe, _) => {
                 let end = kernel.machine.open_end(pipe, flags & !OPENING, None);
-                return finish(kernel, end, flags);
+                return finish_or_defer(kernel, end, flags);
             }
             _ => return Err(ENXIO),
         },
@@ -161,7 +172,7 @@ fn open_own(kernel: &mut Kernel, spot: &Spot, file: FileId, flags: c_int) -> Res
         prepare(kernel, file, flags)?;
         if kernel.machine.files.inode(file).kind() == libc::S_IFIFO {
             let end = kernel.machine.open_named_pipe(file, flags & !OPENING, opening)?;
-            return finish(kernel, end, flags);
+            return finish_or_defer(kernel, end, flags);
         }
     }
     let open = kernel.machine.files.open(file, opening)?;

@@ -193,6 +193,16 @@ fn devices_pipes_and_files_of_proc_refuse_direct_io() {
     });
 }
 
+/// The real file can be on a file system without direct I/O, so only the simulation runs this.
+#[test]
+fn generated_files_of_etc_allow_direct_io() {
+    let main = || {
+        let file = File::options().read(true).custom_flags(libc::O_DIRECT).open("/etc/passwd").unwrap();
+        assert_eq!(checked(unsafe { libc::fcntl(file.as_raw_fd(), libc::F_SETFL, libc::O_DIRECT) }), Ok(0));
+    };
+    Run::new("etc_direct", main).to_end();
+}
+
 fn print_tree() {
     for path in ["/new", "/new/file", "/hard", "/soft"] {
         let it = fs::symlink_metadata(path).unwrap();

@@ -120,6 +120,24 @@ static void another_process_wakes_each_queue(void) {
     FAILS(read(blocking, bytes, sizeof bytes), EINTR);
 }
 
+static void a_named_pipe_is_open_only_when_it_has_a_partner(void) {
+    WORKS(mkfifo("pipe", 0600));
+    WORKS(watch("pipe", IN_OPEN | IN_CLOSE));
+    IN_CHILD(keep_interrupting(0); FAILS(open("pipe", O_RDONLY | O_DIRECT), EINTR));
+    pid_t child = CHILD(open("pipe", O_WRONLY));
+    settle();
+    KILL(child);
+    SAME_TEXT(events(), "");
+
+    WORKS(watch("pipe", IN_OPEN | IN_CLOSE_WRITE));
+    for (int writer_waits = 0; writer_waits < 2; writer_waits++) {
+        child = CHILD(if (writer_waits) settle(); FAILS(open("pipe", O_RDONLY | O_DIRECT), EINVAL));
+        if (!writer_waits) settle();
+        CAUSES(close(open("pipe", O_WRONLY)), "1:open 1:written");
+        EXITS(child, 0);
+    }
+}
+
 static void a_read_returns_whole_events(void) {
     char bytes[99];
     int size = 0;
@@ -156,6 +174,7 @@ int main(int count, char **arguments) {
     RUN(a_file_has_one_watch_whose_mask_can_change);
     RUN(a_watch_ends_with_its_file);
     RUN(another_process_wakes_each_queue);
+    RUN(a_named_pipe_is_open_only_when_it_has_a_partner);
     RUN(a_read_returns_whole_events);
     RUN(bad_requests_fail);
     return finish(count, arguments);

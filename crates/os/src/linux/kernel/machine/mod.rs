@@ -79,6 +79,8 @@ pub struct Object {
     pub kind: Kind,
     /// The access mode and the status flags of `F_GETFL`.
     pub flags: c_int,
+    /// Whether its `open` still waits for the other end of a named pipe. If a signal ends the wait, inotify reports no close.
+    pub is_opening: bool,
     /// The number of its descriptors, and of the calls that use it.
     references: u32,
     /// The epoll instances that watch it, each with the key of the interest.
@@ -203,7 +205,7 @@ impl Machine {
 
     fn add(&mut self, id: Id, kind: Kind, flags: c_int) {
         self.timers.extend(matches!(kind, Kind::Timer(..)).then_some(id));
-        self.objects.insert(id, Object { kind, flags, references: 1, watchers: Vec::new() });
+        self.objects.insert(id, Object { kind, flags, is_opening: false, references: 1, watchers: Vec::new() });
     }
 
     pub fn object(&self, id: Id) -> &Object {
@@ -262,7 +264,7 @@ impl Machine {
         let object = self.objects.remove(&id).expect("an object is closed once");
         if let Some(open) = object.open_file() {
             let event = if object.check_writable().is_ok() { libc::IN_CLOSE_WRITE } else { libc::IN_CLOSE_NOWRITE };
-            self.files.notify_open(open, when(!object.is_path(), event), &mut self.base);
+            self.files.notify_open(open, when(!object.is_path() && !object.is_opening, event), &mut self.base);
             self.files.close(id, open, &mut self.base);
         }
         match object.kind {
