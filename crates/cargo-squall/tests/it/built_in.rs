@@ -63,6 +63,7 @@ fn a_server_that_starts_just_in_time_is_not_blamed_for_a_wrong_url() {
         ("long", "sound", 0, "answered WRONGPASS"),
         ("long", "silent", 70, "did not answer in time"),
         ("cold", "sound", 70, "answered WRONGPASS"),
+        ("cold", "silent", 70, "did not answer in time"),
     ] {
         let scenario = format!(
             "duration = '1s'
@@ -72,7 +73,7 @@ fn a_server_that_starts_just_in_time_is_not_blamed_for_a_wrong_url() {
             nodes.db.command = ['sh', '-c', 'sleep {start_s}; exec ./tiny_redis {manner}']
             nodes.db.ready.port = 6379
             clients.url = 'redis://:hunter2@db'",
-            start_s + 5
+            start_s + 2
         );
         folder.write("s.toml", scenario);
         folder.fuzz(1).shows(64, &format!("line 7: clients.url: db1:6379 {problem}"));

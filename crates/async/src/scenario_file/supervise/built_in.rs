@@ -50,7 +50,14 @@ pub(super) struct Preparation {
 }
 
 impl Preparation {
-    /// Takes the failure of one try.
+    /// Lets a cold start doubt the URL before any answer: with a silent server, the run can end before the first try does.
+    pub(super) fn begin(io: &mut Io<'_, Vocabulary>) {
+        if !io.is_warming_up() {
+            io.count(SUSPECTED_MISTAKE, 1);
+        }
+    }
+
+    /// Takes the failure of one try. With `--unbounded`, the warm-up may have ended since [`begin`](Self::begin).
     pub(super) fn hear(&mut self, client: &BuiltIn, line: &str, io: &mut Io<'_, Vocabulary>) {
         let Some(failure) = Failure::parse(line) else { return };
         let (key, text) = (&client.key, failure.text());

@@ -109,8 +109,10 @@ impl Client {
     fn enter(&mut self, stage: Stage, io: &mut Io<'_, Vocabulary>) {
         self.stage = stage;
         of_client(io, |machine| (machine.stage, machine.setback) = (stage, None));
-        if stage == Stage::Done {
-            state("finished", 0, format_args!("has finished"), io);
+        match stage {
+            Stage::Preparing => Preparation::begin(io),
+            Stage::Done => state("finished", 0, format_args!("has finished"), io),
+            _ => {}
         }
     }
 

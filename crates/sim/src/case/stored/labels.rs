@@ -60,7 +60,7 @@ pub const SWITCHES: &str = "sim.os.switches";
 /// The [counted](crate::Io::count) label of a starvation that is long enough to be a fault.
 pub const STARVATIONS: &str = "sim.starvations";
 
-/// The [counted](crate::Io::count) label of an answer in a cold start that suggests a mistake in the scenario file. A fault can cause it too.
+/// The [counted](crate::Io::count) label of a client that prepares a service during faults. If it never succeeds, the scenario file may have a mistake.
 pub const SUSPECTED_MISTAKE: &str = "sim.suspected_mistake";
 
 /// The texts by which a story knows the segments of TCP.
