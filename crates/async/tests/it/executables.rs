@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{self, Command};
-use std::{fs, thread};
+use std::{env, fs, thread};
 
 use sim::{End, Expansion, Faults, Hex};
 use squall_async::{AllReturn, Fault, Group, PlannedFault, Program, Setup, Target, Time, When, cluster, executable};
@@ -20,6 +20,10 @@ pub fn scratch(name: &str) -> PathBuf {
 /// Compiles a guest. A node may be running the last build, so the new one replaces it by a rename.
 pub fn guest(name: &str, flags: &[&str]) -> PathBuf {
     let (path, new) = (scratch(name), scratch(&format!("{name}.{}", process::id())));
+    // The copy for the nodes repeats the test, which has compiled the guest by then.
+    if env::var_os("SQUALL_PROGRAM").is_some() {
+        return path;
+    }
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("it/guests/{name}.c"));
     let mut cc = Command::new("cc");
     let status = cc.args(["-O1", "-Wall", "-Wextra"]).args(flags).arg(source).arg("-o").arg(&new).status();

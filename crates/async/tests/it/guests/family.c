@@ -20,7 +20,6 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
-#include <x86intrin.h>
 
 #define SHOW(call) (errno = 0, show(#call, (long)(call)))
 #define CHILD(...) ({ pid_t pid = fork(); if (!pid) { __VA_ARGS__; _exit(0); } pid; })
@@ -53,7 +52,7 @@ static void memory(void) {
     static volatile int own = 1;
     sem_t *shared = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     sem_init(shared, 1, 0);
-    pid_t child = CHILD(own = 2; usleep(1000); sem_post(shared); _exit(status_of(CHILD(_exit(own + (__rdtsc() > 0)))) >> 8));
+    pid_t child = CHILD(own = 2; usleep(1000); sem_post(shared); _exit(status_of(CHILD(_exit(own + (__builtin_ia32_rdtsc() > 0)))) >> 8));
     SHOW(sem_wait(shared));
     SHOW(status_of(child) + own);
     if (!(child = vfork())) own = 5, _exit(0);

@@ -16,7 +16,6 @@
 #include <time.h>
 #include <ucontext.h>
 #include <unistd.h>
-#include <x86intrin.h>
 
 static void handle(int signal, void (*handler)(int, siginfo_t *, void *), int flags) {
     sigaction(signal, &(struct sigaction){.sa_sigaction = handler, .sa_flags = SA_SIGINFO | flags}, NULL);
@@ -151,7 +150,7 @@ static void chance(void) {
     void *low = mmap(NULL, 1, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS | MAP_32BIT, -1, 0);
     if ((unsigned long)low >> 31) abort();
     printf("%p %p %p %p %p %p\n", low, (void *)&local, malloc(1), malloc(1 << 20), (void *)chance, (void *)printf);
-    printf("%ld %lx %lx %llx %s\n", now.tv_nsec, random, *(long *)getauxval(AT_RANDOM), __rdtsc(), order);
+    printf("%ld %lx %lx %llx %s\n", now.tv_nsec, random, *(long *)getauxval(AT_RANDOM), __builtin_ia32_rdtsc(), order);
 }
 
 // Reads with a trap and without one take turns, and a loop on the clock ends.

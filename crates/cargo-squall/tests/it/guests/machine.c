@@ -6,7 +6,6 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include <x86intrin.h>
 
 #ifndef MULTIPLIER
 #define MULTIPLIER 6364136223846793005
@@ -67,7 +66,7 @@ static void spin_in_child(void) {
 
 static void read_counter_in_child(void) {
     if (!fork()) {
-        while (!*flag) __rdtsc();
+        while (!*flag) __builtin_ia32_rdtsc();
         _exit(0);
     }
     raise_flag(NULL);
