@@ -155,7 +155,8 @@ static void races(void) {
         for (int turn = 0; turn < round % 5; turn++) sched_yield();
         kill(-group, SIGKILL), drain(), status_of(group);
     }
-    pid_t child = CHILD(if (!vfork()) pause());
+    // Both sides set the group. A grandchild that is born outside of it would survive, and keep the test's output open.
+    pid_t child = CHILD(setpgid(0, 0); if (!vfork()) pause());
     setpgid(child, 0), usleep(20000);
     SHOW(kill(child, SIGKILL));
     SHOW(status_of(child));
