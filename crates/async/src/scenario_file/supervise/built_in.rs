@@ -50,7 +50,7 @@ pub(super) struct Preparation {
 }
 
 impl Preparation {
-    /// Lets a cold start doubt the URL before any answer: with a silent server, the run can end before the first try does.
+    /// Marks a cold start, so that a failure is repeated without faults. With a silent server, the run can end before the first try times out.
     pub(super) fn begin(io: &mut Io<'_, Vocabulary>) {
         if !io.is_warming_up() {
             io.count(SUSPECTED_MISTAKE, 1);

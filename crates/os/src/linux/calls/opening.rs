@@ -114,7 +114,7 @@ fn open_kind(kernel: &mut Kernel, kind: Kind, flags: c_int) -> Result<Id, Error>
     finish(kernel, object, flags)
 }
 
-/// Leaves an end that needs a partner to [`await_partner`]. If it failed at once, the partner would wait for ever.
+/// If the open of a pipe must wait, [`await_partner`] finishes it. A reader that failed before the wait would leave the writer blocked.
 fn finish_or_defer(kernel: &mut Kernel, end: Id, flags: c_int) -> Result<Id, Error> {
     if flags & libc::O_NONBLOCK == 0 && is_lonely(kernel, end) {
         kernel.machine.object_mut(end).is_opening = true;
