@@ -45,9 +45,6 @@ impl fmt::Display for Promise {
     }
 }
 
-/// New types that users build and match. Each only wraps one value, as `std::num::Wrapping` does, so it will never grow.
-const NEWTYPES: [&str; 1] = ["sim::Plain"];
-
 /// Returns a line for each broken promise, and for each new promise that the project does not want to give.
 pub fn refusals(
     released: &BTreeSet<Promise>,
@@ -56,7 +53,7 @@ pub fn refusals(
 ) -> Vec<String> {
     let mut refusals: Vec<String> = released.iter().filter_map(|promise| breach(promise, current)).collect();
     for promise in current {
-        let must_grow = |name: &&str| !released_types.contains(name) && !NEWTYPES.contains(name);
+        let must_grow = |name: &&str| !released_types.contains(name);
         if let Some(name) = promise.subject(&["match", "build"]).filter(must_grow) {
             refusals.push(format!("new, and needs #[non_exhaustive]: {name}"));
         }
