@@ -25,7 +25,7 @@ enum Outside {
 
 use Outside::{Anything, Only};
 
-const RULES: [Rule; 24] = [
+const RULES: [Rule; 25] = [
     // A core needs no dependency, so it can run anywhere. `serde` is optional.
     Rule { name: "raft", inside: &[], outside: Only(&["serde"]) },
     Rule { name: "paxos", inside: &[], outside: Only(&["serde"]) },
@@ -44,6 +44,12 @@ const RULES: [Rule; 24] = [
         name: "node",
         inside: &["async", "campaign", "oracle", "scenarios", "sim", "store", "wal"],
         outside: Anything,
+    },
+    // The example uses only published crates, as a user's project would.
+    Rule {
+        name: "example-kv",
+        inside: &["raft", "ring", "squall", "wal"],
+        outside: Only(&["crc32c", "postcard", "serde"]),
     },
     // The engine knows no system under test, and has no dependency that could make two runs differ.
     Rule { name: "sim", inside: &[], outside: Only(&["crc32c", "rand_chacha", "serde"]) },

@@ -72,6 +72,12 @@
 //! # Ok::<(), raft::Error>(())
 //! ```
 //!
+//! # A whole service
+//!
+//! A real host also needs a disk and a network. [`squall-wal`](https://docs.rs/squall-wal) is a write-ahead log for the
+//! records. [`examples/kv`](../../../examples/kv/README.md) in the repository joins both crates in a small key-value
+//! store, which runs over UDP and in the simulator.
+//!
 //! # Duties of the host
 //!
 //! - **Write in order.** Each step requests at most one write ([`Persist`]). Its records must become durable in order,

@@ -28,7 +28,7 @@ fn scenario_files_of_the_examples_fit_their_schema() {
     let files: Vec<_> = folders
         .flat_map(entries)
         .filter(|file| file.extension() == Some("toml".as_ref()) && !file.ends_with(".ruff.toml"))
-        .filter(|file| !file.ends_with("bugs/bugs.toml"))
+        .filter(|file| !file.ends_with("bugs/bugs.toml") && !file.ends_with("Cargo.toml"))
         .collect();
     assert!(files.len() > 20, "{files:?}");
     let schema = Schema::named("scenario");

@@ -1,0 +1,6 @@
+//! The same core in the simulator and over real sockets.
+
+mod client;
+mod server;
+mod simulated;
+mod sockets;
