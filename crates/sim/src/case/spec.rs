@@ -231,6 +231,8 @@ pub struct Faults {
     pub(crate) operator: Operator,
     /// Only hosted programs have them.
     pub(crate) plans: Option<Plans>,
+    /// Whether a script injects faults while the run goes on. No case contains them.
+    pub(crate) is_scripted: bool,
 }
 
 impl Faults {
@@ -255,6 +257,7 @@ impl Faults {
             spared: Vec::new(),
             operator: Operator::default(),
             plans: None,
+            is_scripted: false,
         }
     }
 
