@@ -8,8 +8,11 @@ pub use crate::engine::probe::Probe;
 pub use crate::engine::process::journal::{Found, Journal, Tail};
 pub use crate::engine::process::{delay_restart, end_disk_excuse, set_grace, set_unserved};
 pub use crate::engine::relay::LiveTrace;
+pub use crate::engine::state_log::{Describer, NodeState, SMALL_CLUSTER_MAX, StateLog};
+pub use crate::explain::shrink::premise::{Premise, with_random_arrangement};
+pub use crate::explain::story::debug_text::abridged_state;
 pub use crate::explain::story::starvation::{STARVATION_MIN, STARVES_FOR, Starvations};
-pub use crate::explain::story::with_inputs;
+pub use crate::explain::story::{hear_state, with_inputs};
 pub use crate::judge::boxed::{BoxedChecks, BoxedSurvival};
 
 /// The decoded form of a plan. Code that reads or edits items uses it, because a stored item can be in disguise.

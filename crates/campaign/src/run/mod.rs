@@ -22,6 +22,7 @@ use std::sync::Arc;
 use sim::file_system::ShowDisk;
 #[cfg(feature = "cli")]
 use sim::internal::LiveTrace;
+use sim::internal::StateLog;
 use sim::internal::knobs::WARM_UP_NS;
 use sim::internal::labels::SUSPECTED_MISTAKE;
 use sim::internal::sweep::PointLog;
@@ -91,6 +92,16 @@ impl Runs<'_> {
     pub(crate) fn run_logging_points(&self, case: &Case, log: &Arc<PointLog>) -> Result<Outcome, RunError> {
         let add = |context: &mut RunContext| context.insert(Arc::clone(log));
         self.unless_at_limit(case, self.run_watched(case, RunOptions::default(), None, &add)?)
+    }
+
+    /// Runs a case with a trace, and the states of its nodes go to a log.
+    pub(crate) fn run_logging_states(
+        &self,
+        case: &Case,
+        options: RunOptions<'_>,
+        log: &Arc<StateLog>,
+    ) -> Result<Outcome, RunError> {
+        self.unless_at_limit(case, self.run_watched(case, options, None, &|context| context.insert(Arc::clone(log)))?)
     }
 
     /// Runs a case, and also returns its trace.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use sim::internal::Premise;
 use sim::internal::labels::STARVATIONS;
 use sim::internal::model::{Action, Item, Plan};
 use sim::{Case, CrashModel, Event, Family, Fault, FaultKind, KILL_CHILD_PPM, Outcome, PlanEvent, Record, SIGTERM_PPM};
@@ -13,6 +14,7 @@ use super::{Failure, FailureClass, Runs, with_warm_up};
 /// A class of faults. The most ordinary one comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Need {
+    Script,
     Action,
     Members,
     Sigterm,
@@ -62,9 +64,12 @@ impl Needs {
         };
         let outcome = runs.run_traced(&failure.stored.case, &mut observe).ok()?;
         let mut needs = Needs::without_restarts(failure, &outcome);
+        let premise = Premise::of(runs.scenario.spec(), &failure.stored.case);
+        needs.all.extend(premise.is_scripted().then_some(Need::Script));
+        let must_crash = failure.struck.iter().any(|item| premise.has_item(item.id) && ext4::is_crash(item.action()));
         // A kill closes connections and so shifts the timing. The failure may then come after the heal, which the shrinker has moved close.
         let with_kills = with_kills(failure.stored.case.clone()).into();
-        let is_kill_enough = || runs.today(&with_kills).is_some_and(|found| found.repeats(failure));
+        let is_kill_enough = || !must_crash && runs.today(&with_kills).is_some_and(|found| found.repeats(failure));
         if let Some(restart) = restart(failure, &outcome, tried, &is_kill_enough, &|| ext4::needs_loss(runs, failure)) {
             needs.all.insert(restart);
             needs.all.extend((died_unready && needs_cold_start(runs, failure)).then_some(Need::FirstBoot));
@@ -169,6 +174,7 @@ impl Need {
 
     fn words(self) -> &'static str {
         match self {
+            Need::Script => "its script",
             Need::Action => "an action",
             Need::Members => "a change of members",
             Need::Sigterm => "a stop by SIGTERM",

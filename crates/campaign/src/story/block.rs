@@ -28,6 +28,8 @@ pub(crate) struct Block<'a> {
     pub(crate) failure: &'a Failure,
     /// The last lines of the process that has failed.
     pub(crate) output: &'a [String],
+    /// The states of the nodes.
+    pub(crate) states: Vec<String>,
     /// The lines about absent calls and reached limits.
     pub(crate) obstacles: Vec<String>,
     /// Further possible causes, each with its title.
@@ -62,6 +64,9 @@ impl fmt::Display for Block<'_> {
         writeln!(f, "{}", self.failure)?;
         if !self.output.is_empty() {
             writeln!(f, "  output: {}", self.output.join("\n").replace('\n', "\n          "))?;
+        }
+        if !self.states.is_empty() {
+            writeln!(f, "  states: {}", self.states.join("\n          "))?;
         }
         self.obstacles.iter().try_for_each(|line| writeln!(f, "  {line}"))?;
         self.clues.iter().try_for_each(|(title, text)| writeln!(f, "  {title:7} {text}"))?;

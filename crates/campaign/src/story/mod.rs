@@ -9,11 +9,14 @@ mod obstacles;
 mod output;
 mod restarts;
 mod settings;
+mod states;
 mod threads;
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::Arc;
 
+use sim::internal::{Describer, StateLog, hear_state};
 use sim::{Class, Event, Item, NodeNames, PlanEvent, Record, RunOptions, Story, StoryTeller, Target, Time};
 
 use self::block::Block;
@@ -21,6 +24,7 @@ pub(crate) use self::block::TRY_CHECK;
 pub use self::clues::Clues;
 use self::output::LastLines;
 pub(crate) use self::restarts::Restarts;
+use self::states::States;
 use self::threads::Threads;
 use crate::environment::wants_backtraces;
 use crate::logs::{Kinds, plain};
@@ -120,10 +124,17 @@ impl FailureReport {
         let mut seen = Seen::default();
         let outcome = rerun.map(|rerun| &rerun.outcome);
         let (story, output) = rerun.and_then(|rerun| story(runs, failure, rerun, &mut strikes, &mut seen)).unzip();
-        let Seen { clues, restarts, threads, names, printed, backtrace } = seen;
+        let Seen { clues, restarts, threads, names, printed, states, backtrace } = seen;
         let explanation = outcome.and_then(|it| it.violation()).map_or("", |violation| &violation.explanation);
         let is_hosted = sim::internal::is_hosted(runs.scenario.spec());
         let clues = if is_hosted { clues.lines(&failure.stored.case, explanation) } else { Vec::new() };
+        let violation = outcome.and_then(|it| it.violation()).filter(|_| !is_hosted);
+        let mut states = violation.map(|it| states.lines(&failure.stored.case.nodes, it)).unwrap_or_default();
+        let is_abridged = story.as_ref().is_some_and(|story| story.left_out > 0);
+        if states.is_empty() && is_abridged && !is_hosted && runs.scenario.constant::<Describer>().is_none() {
+            states
+                .push("add `.show_states()` to the scenario to see them, and the inputs that changed them".to_owned());
+        }
         let mut obstacles = outcome.map(|outcome| obstacles::lines(&failure.stored.case, outcome)).unwrap_or_default();
         obstacles.extend(outcome.iter().flat_map(|it| caveats::lines(runs.scenario.spec(), &failure.stored, it)));
         let output = &output.unwrap_or_default();
@@ -134,6 +145,7 @@ impl FailureReport {
         let block = Block {
             failure,
             output,
+            states,
             obstacles,
             clues,
             found,
@@ -185,6 +197,7 @@ struct Seen {
     threads: Threads,
     names: NodeNames,
     printed: Kinds,
+    states: States,
     backtrace: Option<String>,
 }
 
@@ -194,7 +207,7 @@ fn story(
     failure: &Failure,
     rerun: &Rerun,
     strikes: &mut Strikes<'_>,
-    Seen { clues, restarts, threads, names, printed, backtrace }: &mut Seen,
+    Seen { clues, restarts, threads, names, printed, states, backtrace }: &mut Seen,
 ) -> Option<(Story, Vec<String>)> {
     let outcome = &rerun.outcome;
     let violation = outcome.violation().filter(|violation| violation.signature == failure.signature)?;
@@ -206,7 +219,13 @@ fn story(
     let mut output = LastLines::before(violation);
     threads.count(outcome);
     strikes.origin = outcome.plan_origin();
+    let log = Arc::new(StateLog::new(outcome.events));
     let mut observe = |record: &Record| {
+        for state in log.take(record.event) {
+            hear_state(&mut teller, &state);
+            states.add(&state);
+        }
+        states.observe(record);
         clues.observe(record);
         threads.observe(record);
         strikes.observe(record);
@@ -225,7 +244,7 @@ fn story(
         // Only this run keeps a backtrace, because a campaign can have thousands of panics.
         let backtrace = Some(backtrace).filter(|_| violation.class == Class::Panic && wants_backtraces());
         let options = RunOptions { trace: Some(&mut observe), backtrace, ..RunOptions::default() };
-        runs.run_with(&failure.stored.case, options).ok()?;
+        runs.run_logging_states(&failure.stored.case, options, &log).ok()?;
     }
     let mut story = teller.tell();
     story.lines.iter_mut().for_each(|line| line.text = plain(&line.text));

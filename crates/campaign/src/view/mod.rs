@@ -11,10 +11,12 @@ mod disks;
 mod recording;
 
 use std::path::Path;
+use std::sync::Arc;
 use std::{fs, io};
 
 use serde::Serialize;
-use sim::{Outcome, Part, Seed, Story, StoryLine, Time, Violation};
+use sim::internal::StateLog;
+use sim::{Outcome, Part, Record, RunOptions, Seed, Story, StoryLine, Time, Violation};
 
 use self::recording::Recording;
 use crate::logs::plain;
@@ -49,10 +51,13 @@ pub(crate) fn page(
     let cause = failure.and_then(|failure| FailureReport::of(runs, &failure, None, replay).story);
     let is_unusual = |line: &str| cause.as_ref().is_some_and(|cause| cause.unusual.contains(line));
     let (mut recording, mut times) = (Recording::new(case, outcome.events), Vec::new());
-    runs.run_traced(case, &mut |record| {
+    let log = Arc::new(StateLog::new(outcome.events));
+    let mut observe = |record: &Record| {
         recording.add(record, is_unusual);
+        log.take(record.event).iter().for_each(|state| recording.add_state(state));
         times.push(record.time);
-    })?;
+    };
+    runs.run_logging_states(case, RunOptions { trace: Some(&mut observe), ..RunOptions::default() }, &log)?;
     let mut view = View::new(stored, replay, recording.finish());
     if let Some(violation) = outcome.violation() {
         view = view.with_failure(violation, cause.as_ref().map(|cause| &cause.events));

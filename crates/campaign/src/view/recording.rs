@@ -7,6 +7,7 @@ use std::mem;
 
 use serde::Serialize;
 use sim::internal::model::Item;
+use sim::internal::{NodeState, abridged_state};
 use sim::{
     Case, ClockEvent, Death, DiskEvent, Epoch, Event, FaultKind, FaultKinds, FileNames, Hex, NodeId, NodeNames,
     OperationId, PlanEvent, ProcessEvent, Record, Status,
@@ -17,6 +18,11 @@ use crate::logs::plain;
 
 /// The most events of a page. It shows the end of a longer run, where the violation is.
 pub(crate) const EVENTS_MAX: u64 = 200_000;
+
+/// The number of characters that the states of a page share, and the bounds for the share of one.
+const STATES_WIDTH: u64 = 4_000_000;
+const STATE_WIDTH_MIN: u64 = 80;
+const STATE_WIDTH_MAX: u64 = 2_000;
 
 /// The recorded run.
 #[derive(Serialize)]
@@ -117,6 +123,9 @@ struct Open {
     hosts: NodeNames,
     /// The properties of processes before the first row, by lane and name.
     state: BTreeMap<(i32, String), String>,
+    /// The last printed state of each lane, and the number of characters of each.
+    described: BTreeMap<i32, String>,
+    state_width: usize,
 }
 
 /// The reason for which a span ends.
@@ -143,6 +152,7 @@ impl Recording {
     pub(crate) fn new(case: &Case, events: u64) -> Recording {
         let clients = case.workload.clients.iter().map(|client| client.id);
         let ids: Vec<NodeId> = case.nodes.iter().copied().chain(clients).collect();
+        let state_width = (STATES_WIDTH / events.max(1)).clamp(STATE_WIDTH_MIN, STATE_WIDTH_MAX) as usize;
         Recording {
             lanes: ids.iter().map(ToString::to_string).collect(),
             labels: Vec::new(),
@@ -155,7 +165,7 @@ impl Recording {
             spans: Vec::new(),
             changes: Vec::new(),
             texts: Vec::new(),
-            open: Open { lanes: ids, ..Open::default() },
+            open: Open { lanes: ids, state_width, ..Open::default() },
         }
     }
 
@@ -179,6 +189,15 @@ impl Recording {
             state.iter().for_each(|((lane, name), value)| self.change(0, *lane, name, value));
         }
         self.follow(row, lane, record);
+    }
+
+    /// Adds the state of a node in the event of the last record. A status in the same event replaces it.
+    pub(super) fn add_state(&mut self, state: &NodeState) {
+        let (lane, text) = (self.lane(state.node), abridged_state(&state.text, self.open.state_width));
+        if self.open.described.get(&lane) != Some(&text) {
+            self.change(self.rows.event.len().saturating_sub(1) as u32, lane, "status", &text);
+            self.open.described.insert(lane, text);
+        }
     }
 
     /// Ends the recording. Some messages are still in flight, and some operations have no reply.

@@ -123,7 +123,7 @@ where
         .knob_octaves("client_timeout_ms", 50..=2_000)
         .knob_octaves("think_ms", 0..=1_000)
         .knob(LASTING_STALLS, 0..=1)
-        .faults(faults())
+        .faults(sim::internal::with_random_arrangement(faults()))
         .arrange(stall_for_good)
 }
 

@@ -86,12 +86,12 @@ pub fn scenario() -> Builder<Node, Client, impl Checks<Sharded>, Losses> {
         .knob_octaves("think_ms", 5..=200)
         .knob("restart_reads", 0..=1)
         .knob_octaves("patience_ms", 200..=20_000)
-        .faults(
+        .faults(sim::internal::with_random_arrangement(
             Faults::swarm()
                 .with(FaultKind::IoError)
                 .with(FaultKind::NoSpace)
                 .classed(FaultKind::BitRot, FaultClass::Detected),
-        )
+        ))
         .survival(Losses::default())
         .arrange(plan_losses)
         .triggers(&["placed", "elected", "loaded", "dropped", "reconfigured", "split", "released", "executed"])

@@ -24,7 +24,7 @@ pub(crate) mod parts;
 pub(crate) mod point;
 pub(crate) mod spec;
 pub(crate) mod stored;
-mod stream;
+pub(crate) mod stream;
 pub(crate) mod style;
 mod swarm;
 pub(crate) mod template;

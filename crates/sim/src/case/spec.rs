@@ -223,6 +223,8 @@ pub enum FaultClass {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Faults {
     classes: [FaultClass; FaultKind::ALL.len()],
+    /// Whether the items of `arrange` are random faults like any other, so that the shrinker may change them.
+    pub(crate) has_random_arrangement: bool,
     pub(super) has_bursts: bool,
     pub(super) has_lone_restarts: bool,
     pub(super) has_sequential_nodes: bool,
@@ -250,6 +252,7 @@ impl Faults {
     pub fn none() -> Faults {
         Faults {
             classes: [FaultClass::Excluded; FaultKind::ALL.len()],
+            has_random_arrangement: false,
             has_bursts: false,
             has_lone_restarts: true,
             has_sequential_nodes: false,

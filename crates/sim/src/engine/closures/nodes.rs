@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::{Denial, listed, minimal};
+use crate::engine::state_log::SMALL_CLUSTER_MAX;
 use crate::judge::check::{Extent, Flaw, Witness};
 use crate::judge::property::{Evaluated, Finding, Recovery};
 
@@ -58,7 +59,8 @@ impl NodeProperty {
     fn finding(&self, nodes: &[Running<'_>], denial: &Denial) -> Finding {
         let fails = |nodes: &[Running<'_>]| denial.recurs(|| (self.holds)(nodes));
         let mut evidence = minimal(nodes.to_vec(), fails);
-        if evidence.is_empty() {
+        // A liveness property may rely on seeing all nodes: each part of a ring is broken, however healthy its nodes are.
+        if evidence.is_empty() || (self.within.is_some() && nodes.len() <= SMALL_CLUSTER_MAX) {
             evidence = nodes.to_vec();
         }
         let names = listed(&evidence.iter().map(|node| node.last_step.node.to_string()).collect::<Vec<_>>());

@@ -27,12 +27,14 @@
 //! | | | `signal` | graceful stops, and the signal after a pause |
 //! | | | `child` | stops that kill only a child, and the restart after them |
 //! | | | `versions` | upgrades and rollbacks |
+//! | | | `description` | the states of the nodes as text |
 //! | | | `halt` | a run that stops at a moment, for a look into it |
 //! | | | `inspection` | the closures over the states of the nodes |
 //! | | | `verdict` | failures found by the engine itself |
 
 mod aim;
 mod child;
+mod description;
 mod disk;
 mod fault;
 mod halt;

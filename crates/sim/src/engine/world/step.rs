@@ -103,6 +103,7 @@ impl<S: Types> World<S> {
         let is_tracing = self.state.observer.is_tracing();
         if is_tracing {
             self.state.emit_notes(slot);
+            self.body().describe(slot);
         }
         let host = &mut self.state.hosts[slot];
         host.state.last_step = self.state.observer.step.number;

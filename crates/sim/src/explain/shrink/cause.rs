@@ -8,6 +8,9 @@
 //! | without faults | passes | pass without its faults too |
 //! | without faults and operations | fails | end with a waiting operation if the original does, or else keep all operations |
 
+use std::collections::BTreeSet;
+
+use super::premise::Premise;
 use crate::case::parts::{Disks, Network, ThreadSchedule, Workload};
 use crate::case::stored::Case;
 use crate::case::stored::knobs::{INSTRUMENTED, THREAD_SCHEDULE, is_choice};
@@ -23,6 +26,9 @@ pub(super) struct Cause {
     /// Whether a candidate must pass [without its faults](without_faults).
     pub(super) needs_faults: bool,
     work: Work,
+    pub(super) premise: Premise,
+    /// The items of the premise that must strike.
+    strikes: BTreeSet<u32>,
 }
 
 /// The operations that a candidate must have.
@@ -36,9 +42,9 @@ enum Work {
 }
 
 impl Cause {
-    pub(super) fn new(signature: &str, identity: &str) -> Cause {
+    pub(super) fn new(signature: &str, identity: &str, premise: Premise) -> Cause {
         let (signature, identity) = (signature.to_owned(), without_numbers(identity));
-        Cause { signature, identity, needs_faults: false, work: Work::Any }
+        Cause { signature, identity, needs_faults: false, work: Work::Any, premise, strikes: BTreeSet::new() }
     }
 
     /// Whether a run fails with the same signature and identity.
@@ -52,8 +58,17 @@ impl Cause {
         self.work = if is_waiting(outcome) { Work::Waiting } else { Work::All(case.workload.clone()) };
     }
 
-    /// Whether a failing run had the demanded work.
-    pub(super) fn has_work(&self, case: &Case, outcome: &Outcome) -> bool {
+    /// Demands from each candidate the strikes of the premise that this run has.
+    pub(super) fn demand_strikes(&mut self, case: &Case, outcome: &Outcome) {
+        self.strikes = self.premise.struck(case, outcome);
+    }
+
+    /// Whether a failing run had the demanded work and strikes.
+    pub(super) fn is_kept_by(&self, case: &Case, outcome: &Outcome) -> bool {
+        self.has_work(case, outcome) && self.strikes.is_subset(&self.premise.struck(case, outcome))
+    }
+
+    fn has_work(&self, case: &Case, outcome: &Outcome) -> bool {
         match &self.work {
             Work::Any => true,
             Work::Waiting => is_waiting(outcome),
@@ -67,11 +82,11 @@ pub(super) fn lacks_progress(outcome: &Outcome) -> bool {
     outcome.violation().is_some_and(|shown| matches!(shown.class, Class::Liveness | Class::Limit))
 }
 
-/// Returns the case without planned and random faults, and without choices and starvation.
-pub(super) fn without_faults(case: &Case) -> Case {
+/// Returns the case without planned and random faults, and without choices and starvation. The premise stays.
+pub(super) fn without_faults(case: &Case, premise: &Premise) -> Case {
     let network = Network::calm(case.network.latency_min_ns..=case.network.latency_max_ns);
     let mut calm = Case { network, disks: Disks::default(), ..case.clone() };
-    calm.plan.items.clear();
+    calm.plan.items.retain(|item| premise.has_item(item.id));
     calm.knobs
         .iter_mut()
         .filter(|(name, _)| is_choice(name) && *name != INSTRUMENTED)
@@ -83,8 +98,8 @@ pub(super) fn without_faults(case: &Case) -> Case {
 }
 
 /// Returns the case without faults and operations.
-pub(super) fn without_work(case: &Case) -> Case {
-    let mut idle = without_faults(case);
+pub(super) fn without_work(case: &Case, premise: &Premise) -> Case {
+    let mut idle = without_faults(case, premise);
     idle.workload.clients.iter_mut().for_each(|load| load.operations = 0);
     idle
 }

@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use super::number::{is_simpler, is_step, rounded_up};
 use super::size::Size;
+use super::splice::Splice;
 use crate::case::model::{Action, Case, Cue, Item, Moment, Onset, Trigger, VersionStep};
 use crate::case::parts::{ALL_SWITCHES, ClientLoad, Fate, Fault, FaultKind, ItemOutcome, Network, Point, Target};
 use crate::case::stored;
@@ -36,6 +37,8 @@ pub(super) enum Edit {
     Earlier(u64),
     /// Removes all other items, and the time before and after these.
     Excerpt(Vec<u32>),
+    /// Cuts a period out of the run.
+    Splice(Splice),
     /// Removes a fault kind from the plan and the network.
     DropKind(FaultKind),
     /// Removes one client from the case and the plan, if at least `least` clients remain.
@@ -119,11 +122,11 @@ impl Best {
         Best { case: Case::decode(&stored), stored, outcome }
     }
 
-    /// Returns the case with these edits, or nothing if they have no effect.
-    pub(super) fn edited<'a>(&self, edits: impl Iterator<Item = &'a Edit>) -> Option<Case> {
+    /// Returns the case with these edits.
+    pub(super) fn edited<'a>(&self, edits: impl Iterator<Item = &'a Edit>) -> Case {
         let mut case = self.case.clone();
         edits.for_each(|edit| edit.apply(&mut case, self));
-        (case != self.case).then_some(case)
+        case
     }
 
     /// Returns an edited case with the same start for each operation behind a newly omitted one. Otherwise all later
@@ -218,6 +221,7 @@ impl Edit {
                 advance(case, by_ns);
             }
             Edit::Excerpt(kept) => excerpt(case, kept, best),
+            Edit::Splice(splice) => apply_splice(case, *splice, best),
             // A rounder time is not worth a longer run of a server.
             Edit::Cut(nanos) | Edit::Heal(nanos)
                 if case.settings.warm_up.is_some() && *nanos > case.plan.heal.at_ns.as_nanos() => {}
@@ -356,6 +360,22 @@ fn excerpt(case: &mut Case, kept: &[u32], best: &Best) {
     }
 }
 
+fn apply_splice(case: &mut Case, splice: Splice, best: &Best) {
+    let Some(cut) = best.outcome.as_ref().and_then(|outcome| splice.draw(case, outcome)) else { return };
+    Edit::DropIdle.apply(case, best);
+    case.plan.items.iter_mut().for_each(|item| count_from_strike(item, best.struck(item.id)));
+    for load in &mut case.workload.clients {
+        for ordinal in 0..load.operations {
+            if best.start(load.id, ordinal).is_some_and(|start| cut.contains(start)) {
+                omit(load, ordinal);
+            }
+        }
+        best.keep_starts(load);
+    }
+    Edit::DropNodes { ids: cut.nodes.clone(), least: 1 }.apply(case, best);
+    cut.apply(case);
+}
+
 fn begin_later(case: &mut Case, best: &Best) {
     let Some(behind) = case.knobs.get_mut(VERSIONS_BEHIND).filter(|behind| **behind > 0) else { return };
     *behind -= 1;
@@ -402,7 +422,7 @@ fn drop_kind(case: &mut Case, kind: FaultKind) {
 }
 
 /// Removes a process from the plan. Drops items that concern only this process, and keeps the others without it.
-fn drop_process(items: &mut Vec<Item>, id: NodeId) {
+pub(super) fn drop_process(items: &mut Vec<Item>, id: NodeId) {
     let without = |ids: &mut Vec<NodeId>| {
         ids.retain(|known| *known != id);
         !ids.is_empty()

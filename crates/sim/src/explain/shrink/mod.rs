@@ -10,21 +10,27 @@
 //! | here | the shrinker, which searches several times for difficult failures |
 //! | `search` | one search |
 //! | `cause` | the controls that keep a failure from turning into a trivial one |
+//! | `premise` | the parts of a case that its scenario prescribes |
+//! | `miniature` | small random copies of a case |
 //! | `walk` | the position of the search in its passes |
 //! | `round` | the order of the passes, and their effort |
 //! | `pass` | the edits of each pass |
 //! | `sweep` | the order of a pass's edits: large groups first, then each alone |
 //! | `edit` | one change to a case, as data |
+//! | `splice` | the removal of a period from a run |
 //! | `number` | the order of numbers by simplicity |
 //! | `size` | the size of a case |
 
 mod cause;
 mod edit;
+mod miniature;
 mod number;
 mod pass;
+pub(crate) mod premise;
 mod round;
 mod search;
 mod size;
+mod splice;
 mod sweep;
 mod walk;
 
@@ -33,13 +39,15 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use self::cause::Cause;
+use self::cause::{Cause, lacks_progress};
 use self::edit::{salted, switches};
+use self::miniature::Miniatures;
+use self::premise::Premise;
 use self::search::{CaseHash, Search};
 use self::size::READABLE_FAULTS;
 pub use self::size::Size;
 use crate::case::fit::CaseError;
-use crate::case::spec::Spec;
+use crate::case::spec::{Spec, is_hosted};
 use crate::case::stored::Case;
 use crate::engine::outcome::Outcome;
 use crate::engine::run::RunOptions;
@@ -58,7 +66,10 @@ use crate::engine::run::RunOptions;
 /// Some failing runs need a coincidence that no smaller case repeats. If the first search gets stuck, others begin with the
 /// original case under other salts, which often fails in a simpler way. The smallest result wins.
 pub struct Shrinker {
+    spec: Spec,
     case: Case,
+    /// Whether miniatures and splices suit the case. They need thousands of cheap runs, and change the whole plan.
+    may_condense: bool,
     /// Whether the case has more nodes than its scenario needs.
     has_spare_nodes: bool,
     stage: Stage,
@@ -69,13 +80,18 @@ pub struct Shrinker {
     current: usize,
     /// The number of searches so far.
     begun: u32,
+    /// The number of those that began with the original case.
+    restarts: u32,
+    /// The events of the miniatures that did not fail. They have a budget of their own.
+    sampled_events: u64,
     /// The number of runs and events in searches whose first case did not fail.
     vain: (u64, u64),
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Stage {
     Sketching,
+    /// Each further search begins with a miniature.
+    Sampling(Box<Miniatures>),
     Searching,
     Finished,
 }
@@ -124,6 +140,12 @@ const READABLE_OPERATIONS: u32 = 10;
 /// The same for switches between threads.
 const READABLE_SWITCHES: u64 = 2;
 
+/// The same for events, of which a report selects some.
+const READABLE_EVENTS: u64 = 300;
+
+/// A call to a cluster is as hard to follow as this many faults.
+const FAULTS_PER_CALL: u32 = 3;
+
 impl Candidate {
     /// Returns the options for the run.
     pub fn options(&self) -> RunOptions<'static> {
@@ -135,15 +157,22 @@ impl Shrinker {
     /// Creates a search for smaller cases than `case`, which fails with this signature and identity. The search ends
     /// when no smaller case is found, or when its runs have fired `events_max` events.
     pub fn new(spec: &Spec, case: &Case, signature: &str, identity: &str, events_max: u64) -> Shrinker {
-        let first = Search::new(spec, case.clone(), Cause::new(signature, identity), events_max.min(PAUSE_EVENTS));
+        let premise = Premise::of(spec, case);
+        let is_free = premise.is_empty();
+        let first =
+            Search::new(spec, case.clone(), Cause::new(signature, identity, premise), events_max.min(PAUSE_EVENTS));
         Shrinker {
             case: case.clone(),
-            has_spare_nodes: case.nodes.len() > usize::from(*spec.nodes.start()).max(1),
+            spec: spec.clone(),
+            may_condense: is_free && !is_hosted(spec) && case.nodes.len() > 1,
+            has_spare_nodes: is_free && case.nodes.len() > usize::from(*spec.nodes.start()).max(1),
             stage: Stage::Sketching,
             events_max,
             searches: vec![first],
             current: 0,
             begun: 1,
+            restarts: 1,
+            sampled_events: 0,
             vain: (0, 0),
         }
     }
@@ -172,7 +201,7 @@ impl Shrinker {
 
     /// Whether the search has ended.
     pub fn is_finished(&self) -> bool {
-        self.stage == Stage::Finished
+        matches!(self.stage, Stage::Finished)
     }
 
     /// Returns the smallest failing case so far and its outcome, or nothing before the original case has failed.
@@ -200,9 +229,22 @@ impl Shrinker {
             self.stage = Stage::Finished;
             return;
         };
-        if mem::replace(&mut self.stage, Stage::Searching) == Stage::Sketching {
+        if matches!(self.stage, Stage::Sketching) {
+            self.plan_condensing();
+        }
+        if let Stage::Sampling(miniatures) = &mut self.stage {
+            self.sampled_events = self.vain.1;
+            let is_done = (smallest > 0 && shrunk.to.faults <= READABLE_FAULTS) || self.searches.len() > SEARCHES_MAX;
+            if !is_done && let Some(case) = miniatures.next(self.sampled_events) {
+                return self.begin(case, left);
+            } else if smallest > 0 {
+                self.stage = Stage::Searching;
+            }
+        }
+        if !matches!(mem::replace(&mut self.stage, Stage::Searching), Stage::Searching) {
+            self.current = 0;
             match self.has_spare_nodes {
-                true => self.begin(self.case.clone(), left),
+                true => self.restart(0, left),
                 false => _ = self.searches[0].resume(left.min(PAUSE_EVENTS)),
             }
             return;
@@ -211,14 +253,32 @@ impl Shrinker {
         let has_few_operations = shrunk.to.operations <= READABLE_OPERATIONS || shrunk.from.nodes == 1;
         let has_few_switches = self.searches[smallest].best().is_none_or(|(_, run)| switches(run) <= READABLE_SWITCHES);
         let is_readable = shrunk.to.faults <= READABLE_FAULTS && has_few_operations && has_few_switches;
-        let may_restart = self.begun <= RESTARTS_MAX && self.vain.1 < PAUSE_EVENTS / 2;
+        let may_restart = self.restarts <= RESTARTS_MAX && self.vain.1 - self.sampled_events < PAUSE_EVENTS / 2;
         if !is_readable && self.searches.len() < SEARCHES_MAX + usize::from(self.has_spare_nodes) && may_restart {
-            self.begin(salted(self.case.clone(), self.begun), left);
+            self.restart(self.restarts, left);
         } else if self.searches[smallest].resume(left) {
             self.current = smallest;
         } else {
             self.stage = Stage::Finished;
         }
+    }
+
+    /// Turns on splices if the sketch has left a long run, and miniatures if it has left many calls.
+    fn plan_condensing(&mut self) {
+        let sketch = self.searches[0].best().filter(|(_, outcome)| self.may_condense && !lacks_progress(outcome));
+        let Some((_, outcome)) = sketch else { return };
+        if outcome.starts.len() > miniature::OPERATIONS as usize {
+            self.stage = Stage::Sampling(Box::new(Miniatures::of(&self.spec, &self.case)));
+        }
+        if outcome.events > READABLE_EVENTS {
+            self.searches[0].allow_splices();
+        }
+    }
+
+    /// Begins another search with the original case, under these salts.
+    fn restart(&mut self, salts: u32, events_left: u64) {
+        self.begin(salted(self.case.clone(), salts), events_left);
+        self.restarts += 1;
     }
 
     /// Begins another search with this case.
@@ -230,9 +290,11 @@ impl Shrinker {
 
     /// Returns the position of the search with the smallest result.
     fn smallest(&self) -> usize {
+        // Where miniatures were needed, a call takes many more lines of the report than a fault.
+        let weight = if self.sampled_events > 0 { FAULTS_PER_CALL } else { 1 };
         let size = |search: &Search| {
             let Size { faults, nodes, operations, virtual_ns } = search.shrunk()?.to;
-            Some((faults + operations, nodes, switches(search.best()?.1), virtual_ns))
+            Some((faults + weight * operations, nodes, switches(search.best()?.1), virtual_ns))
         };
         let sizes = self.searches.iter().enumerate().filter_map(|(index, search)| Some((size(search)?, index)));
         sizes.min().map_or(0, |(_, index)| index)

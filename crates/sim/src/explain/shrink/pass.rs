@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use super::edit::{Best, Edit, ItemNumber, NetworkNumber};
 use super::number::{rounded_up, simpler};
 use super::size::READABLE_FAULTS;
+use super::splice::Splice;
 use super::sweep::Sweep;
 use crate::case::fit::Knobs;
 use crate::case::model::{Action, Case, Cue, Item, Moment, Onset, Trigger};
@@ -34,6 +35,8 @@ pub(super) enum Pass {
     Probes,
     /// Keeps only one long fault, and cuts away the time before and after.
     Excerpt,
+    /// Cuts random periods out of a long run. This comes early: all later runs get cheaper, and with many faults left, more of them fail.
+    Splices,
     /// Keeps only the items of one kind.
     OneKind,
     /// Keeps only the items that struck last.
@@ -94,6 +97,10 @@ const RETRIED_ITEMS_MAX: usize = 16;
 /// The number of moments at which one fault is tried alone.
 const MOMENTS: u64 = 48;
 
+/// The maximum number of events in the splices of one round, and that of these splices.
+const SPLICED_EVENTS: u64 = 1_000_000;
+const SPLICES_MAX: u64 = 500;
+
 impl Pass {
     /// Returns the edits of this pass.
     pub(super) fn edits(self, best: &Best, spec: &Spec) -> Vec<Edit> {
@@ -108,6 +115,7 @@ impl Pass {
             Pass::Switches => switches(),
             Pass::Probes => vec![Edit::DropChoice(INSTRUMENTED.to_owned())],
             Pass::Excerpt => excerpts(best),
+            Pass::Splices => splices(best, spec),
             Pass::OneKind => one_kind(best),
             Pass::Latest => latest(best),
             Pass::Alone => alone(best),
@@ -220,6 +228,12 @@ fn excerpts(best: &Best) -> Vec<Edit> {
     let rounds = outages.chunk_by(|(_, one), (_, other)| one.start == other.start).rev();
     let rounds = rounds.take(if best.fails_before_heal() == Some(true) { 2 } else { usize::MAX });
     rounds.map(|round| Edit::Excerpt(round.iter().map(|(id, _)| *id).collect())).collect()
+}
+
+/// Returns as many splices as [`SPLICED_EVENTS`] pay for.
+fn splices(best: &Best, spec: &Spec) -> Vec<Edit> {
+    let count = best.outcome.as_ref().map_or(0, |outcome| SPLICED_EVENTS / outcome.events.max(1));
+    (0..count.min(SPLICES_MAX)).map(|number| Edit::Splice(Splice::new(number, spec))).collect()
 }
 
 /// Keeps only one kind of items, if there are many: the fewest first.

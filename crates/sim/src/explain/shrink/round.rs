@@ -46,6 +46,7 @@ impl Round {
             Round::LongSketch => &[Excerpt, Idle, Items, Calm, Earlier, Idle, Choices, Clients, First, NoSwitches],
             Round::Thorough => &[
                 Idle,
+                Splices,
                 Choices,
                 Versions,
                 NoSwitches,

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::cause::{Cause, lacks_progress, without_faults, without_work};
 use super::edit::Best;
 use super::pass::{STATED_LATENCIES_MAX, stated_latencies};
+use super::premise::Premise;
 use super::round::Round;
 use super::size::Size;
 use super::walk::{Next, Walk};
@@ -118,14 +119,21 @@ impl Search {
     pub(super) fn again(&self, number: u32, case: Case, events_max: u64) -> Search {
         let until_heal = self.best.fails_before_heal().unwrap_or(false);
         let search = Search::new(&self.spec, case, self.cause.clone(), events_max);
-        Search { number, until_heal, walk: Walk::start(Round::Thorough), ..search }
+        Search { number, until_heal, walk: self.walk.restarted(), ..search }
+    }
+
+    /// Lets this search, and those that [follow](Self::again) it, cut periods out of the run.
+    pub(super) fn allow_splices(&mut self) {
+        self.walk.splices = true;
     }
 
     /// Returns the next case to run. `None` means to wait for a report, or the end of the [search](Self::is_finished).
     pub(super) fn next_candidate(&mut self) -> Option<Candidate> {
         loop {
             let case = match &self.state {
-                State::Asking(question) if self.pending.is_empty() => question.case(&self.best.stored),
+                State::Asking(question) if self.pending.is_empty() => {
+                    question.case(&self.best.stored, &self.cause.premise)
+                }
                 State::Searching => self.next_edited()?,
                 _ => return None,
             };
@@ -216,7 +224,7 @@ impl Search {
     /// Returns the next case of the passes.
     fn next_edited(&mut self) -> Option<Case> {
         loop {
-            self.state = match self.walk.next(&self.best, &self.spec) {
+            self.state = match self.walk.next(&self.best, &self.spec, &self.cause.premise) {
                 Next::Try(case) => return Some(*case),
                 // Pending candidates may still change the best case.
                 _ if !self.pending.is_empty() => return None,
@@ -283,7 +291,8 @@ impl Search {
     /// Takes the run of a question, if it failed.
     fn answer(&mut self, question: Question, failed: Option<(Case, Outcome)>) {
         match (question, failed) {
-            (Question::Original, Some((case, outcome))) if self.cause.has_work(&case, &outcome) => {
+            (Question::Original, Some((case, outcome))) if self.cause.is_kept_by(&case, &outcome) => {
+                self.cause.demand_strikes(&case, &outcome);
                 if lacks_progress(&outcome) {
                     self.state = State::Asking(Question::OriginalWithoutFaults);
                 }
@@ -311,7 +320,7 @@ impl Search {
 
     /// Handles a candidate of the passes that failed.
     fn consider(&mut self, case: Case, outcome: Outcome) {
-        if !self.walk.accepts(&self.best, &outcome) || !self.cause.has_work(&case, &outcome) {
+        if !self.walk.accepts(&self.best, &outcome) || !self.cause.is_kept_by(&case, &outcome) {
             return self.walk.passed();
         }
         let candidate = Best::new(case, Some(outcome));
@@ -344,12 +353,12 @@ impl Search {
 }
 
 impl Question {
-    fn case(&self, best: &Case) -> Case {
+    fn case(&self, best: &Case, premise: &Premise) -> Case {
         match self {
             Question::Original => best.clone(),
-            Question::OriginalWithoutFaults => without_faults(best),
-            Question::OriginalWithoutWork => without_work(best),
-            Question::WithoutFaults(candidate) => without_faults(&candidate.stored),
+            Question::OriginalWithoutFaults => without_faults(best, premise),
+            Question::OriginalWithoutWork => without_work(best, premise),
+            Question::WithoutFaults(candidate) => without_faults(&candidate.stored, premise),
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use super::edit::{Best, Edit, salted, switches};
 use super::pass::Pass;
+use super::premise::Premise;
 use super::round::Round;
 use super::size::Size;
 use super::sweep::Sweep;
@@ -27,6 +28,8 @@ pub(super) struct Walk {
     /// Whether any candidate failed in this round.
     found: bool,
     latencies: Latencies,
+    /// Whether [`Pass::Splices`] is on.
+    pub(super) splices: bool,
 }
 
 /// Whether latencies may become plan items.
@@ -57,11 +60,27 @@ const SKETCH_MAX: u32 = 64;
 impl Walk {
     pub(super) fn start(round: Round) -> Walk {
         let (sketch_left, latencies) = (SKETCH_MAX, Latencies::MayBeStated);
-        Walk { round, from: None, pass: 0, sweep: None, tries: 0, retries_max: 0, sketch_left, found: false, latencies }
+        Walk {
+            round,
+            from: None,
+            pass: 0,
+            sweep: None,
+            tries: 0,
+            retries_max: 0,
+            sketch_left,
+            found: false,
+            latencies,
+            splices: false,
+        }
+    }
+
+    /// Returns the first position of a further search.
+    pub(super) fn restarted(&self) -> Walk {
+        Walk { splices: self.splices, ..Walk::start(Round::Thorough) }
     }
 
     /// Returns the next case to try. Skips edits without an effect.
-    pub(super) fn next(&mut self, best: &Best, spec: &Spec) -> Next {
+    pub(super) fn next(&mut self, best: &Best, spec: &Spec, premise: &Premise) -> Next {
         loop {
             self.from = self.from.or_else(|| best.size());
             let pass = match self.pass() {
@@ -73,7 +92,8 @@ impl Walk {
                     continue;
                 }
             };
-            let is_disabled = pass == Pass::Latencies && self.latencies == Latencies::StayDrawn;
+            let is_disabled = (pass == Pass::Latencies && self.latencies == Latencies::StayDrawn)
+                || (pass == Pass::Splices && !self.splices);
             let (sweep, edits) = self.sweep.get_or_insert_with(|| {
                 let edits = if is_disabled { Vec::new() } else { pass.edits(best, spec) };
                 self.retries_max = self.round.retries_max(pass, best);
@@ -86,7 +106,8 @@ impl Walk {
                 self.next_pass();
                 continue;
             };
-            let Some(case) = best.edited(group.iter().map(|index| &edits[*index])) else {
+            let edited = best.edited(group.iter().map(|index| &edits[*index]));
+            let Some(case) = premise.restored(edited, &best.case).filter(|case| *case != best.case) else {
                 self.skip();
                 continue;
             };
@@ -145,6 +166,7 @@ impl Walk {
         match self.pass() {
             Some(Pass::Fates) => !is_all_stated || before.digest == outcome.digest,
             Some(Pass::NoSwitches | Pass::OtherSwitches | Pass::Switches) => switches(outcome) < switches(before),
+            Some(Pass::Splices) => outcome.events < before.events,
             // Under its first salts, the case can have more switches again.
             Some(Pass::Salts) => switches(outcome) <= switches(before),
             _ => true,
@@ -172,6 +194,6 @@ impl Walk {
     fn next_round(&mut self, best: &Best) {
         let has_shrunk = best.size().zip(self.from).is_some_and(|(to, from)| to.is_far_below(&from));
         let round = if has_shrunk { Round::Thorough } else { Round::Plain };
-        *self = Walk { latencies: self.latencies, ..Walk::start(round) };
+        *self = Walk { latencies: self.latencies, splices: self.splices, ..Walk::start(round) };
     }
 }

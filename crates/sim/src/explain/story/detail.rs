@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::calls::Calls;
+use super::changes::Changes;
 use super::disk::fate;
 use super::events::{Events, Source};
 use super::messages::{Kind, Message};
@@ -20,6 +21,9 @@ const WHOLE_LINES_MAX: usize = 60;
 
 /// The number of lines that the inputs add to the story of a longer run.
 const ADDED_LINES_MAX: usize = 26;
+
+/// The number of lines that the changes of states add to either kind of story.
+const CHANGE_LINES_MAX: usize = 36;
 
 /// The number of steps that are shown even if they are routine, or those of executables.
 const NEAREST_STEPS: usize = 6;
@@ -38,12 +42,19 @@ pub(super) struct Detail<'a> {
     labels: &'a [String],
     steps: Steps<'a>,
     calls: Calls,
+    changes: &'a Changes,
 }
 
 impl<'a> Detail<'a> {
-    pub(super) fn new(events: &'a Events, violation: &'a Violation, system: System, labels: &'a [String]) -> Self {
+    pub(super) fn new(
+        events: &'a Events,
+        violation: &'a Violation,
+        system: System,
+        labels: &'a [String],
+        changes: &'a Changes,
+    ) -> Self {
         let (steps, calls) = (Steps::new(events, violation, system), Calls::of(events, violation));
-        Detail { events, violation, system, labels, steps, calls }
+        Detail { events, violation, system, labels, steps, calls, changes }
     }
 
     /// Adds all steps to a story, if the run is short.
@@ -51,10 +62,10 @@ impl<'a> Detail<'a> {
         // Few steps have more records than lines.
         let is_short = self.steps.all().count() <= 8 * WHOLE_LINES_MAX;
         let whole = is_short.then(|| self.add(story, &mut self.steps.all(), &self.calls.remarks));
-        whole.filter(|whole| whole.height() <= WHOLE_LINES_MAX)
+        whole.filter(|whole| whole.height() <= WHOLE_LINES_MAX + self.room_for_changes())
     }
 
-    /// Adds the attempts of calls and the steps before the evidence, as far as they fit.
+    /// Adds the attempts of calls, the steps before the evidence and the most telling changes, as far as they fit.
     pub(super) fn recent(&self, story: &Story) -> Story {
         let (recent, mut remarks) = (self.steps.recent(self.violation), self.calls.remarks.clone());
         for step in recent.iter().filter(|step| step.repeats > 0) {
@@ -68,10 +79,31 @@ impl<'a> Detail<'a> {
         let mut groups: Vec<&[u64]> = self.calls.starts.iter().map(Vec::as_slice).collect();
         groups.extend(self.calls.ends.iter().map(Vec::as_slice));
         groups.extend(nearest.iter().map(|step| step.records));
+        let with = |groups: &[&[u64]]| self.add(story, &mut groups.iter().copied().flatten().copied(), &remarks);
+        let fit = |groups: &mut Vec<&[u64]>, room: usize| {
+            let counts: Vec<usize> = (1..=groups.len()).collect();
+            groups.truncate(counts.partition_point(|count| with(&groups[..*count]).height() <= story.height() + room));
+        };
+        if !self.changes.is_empty() {
+            fit(&mut groups, ADDED_LINES_MAX);
+            let changes = self.changes.ranked(self.violation).into_iter();
+            groups.extend(changes.filter_map(|(event, node)| self.steps.input(node, event)).take(CHANGE_LINES_MAX));
+        }
         groups.extend(further.iter().filter(|step| is_wanted(step)).map(|step| step.records));
-        let with = |count: usize| self.add(story, &mut groups[..count].iter().copied().flatten().copied(), &remarks);
-        let counts: Vec<usize> = (1..=groups.len()).collect();
-        with(counts.partition_point(|count| with(*count).height() <= story.height() + ADDED_LINES_MAX))
+        fit(&mut groups, ADDED_LINES_MAX + self.room_for_changes());
+        with(&groups)
+    }
+
+    fn room_for_changes(&self) -> usize {
+        if self.changes.is_empty() { 0 } else { CHANGE_LINES_MAX }
+    }
+
+    /// Returns the line with the changes of a step, if this line is its input.
+    fn change_after(&self, line: &StoryLine) -> Option<StoryLine> {
+        let node = self.events.get(line.record)?.node?;
+        self.steps.input(node, line.event).filter(|input| input[0] == line.record)?;
+        let text = phrase_text(Some(node), &self.changes.describe(line.event, node)?);
+        Some(StoryLine { part: Part::Context, text: with_labels(&text, self.labels), ..*line })
     }
 
     fn add(&self, story: &Story, records: &mut dyn Iterator<Item = u64>, remarks: &BTreeMap<u64, String>) -> Story {
@@ -90,11 +122,15 @@ impl<'a> Detail<'a> {
         lines.dedup_by(|next, line| self.join(line, next));
         let mut shown: Vec<StoryLine> = Vec::new();
         for (index, line) in lines.iter().enumerate() {
-            let remark = remarks.get(&line.record).filter(|_| index == 0 || lines[index - 1].record != line.record);
+            let is_first = index == 0 || lines[index - 1].record != line.record;
+            let remark = remarks.get(&line.record).filter(|_| is_first);
+            let change = self.change_after(line).filter(|_| is_first);
+            let is_needed = line.part == Part::Evidence || remark.is_some() || change.is_some();
             let has_effect = lines.get(index + 1).is_some_and(|next| next.event == line.event);
-            if line.part == Part::Evidence || remark.is_some() || !self.is_implied(line, has_effect, &shown) {
+            if is_needed || !self.is_implied(line, has_effect, &shown) {
                 let remark = remark.map(|remark| format!("  ({remark})")).unwrap_or_default();
                 shown.push(StoryLine { text: format!("{}{remark}", line.text), ..line.clone() });
+                shown.extend(change);
             }
         }
         Story { lines: shown, left_out: 0 }
@@ -193,7 +229,7 @@ impl<'a> Detail<'a> {
             && is_action(record)
             && is_action(later)
             && line.part == Part::Context
-            && (next.part == Part::Context || is_input);
+            && (next.part == Part::Context || (is_input && self.change_after(line).is_none()));
         let Some(text) = joined(&line.text, &next.text).filter(|_| may_join) else { return false };
         let kept = if next.part == Part::Evidence { next } else { &*line };
         *line = StoryLine { text, ..kept.clone() };

@@ -22,7 +22,9 @@
 //! | `messages` | the kinds of message |
 //! | `steps` | the steps of each process, and the recent ones |
 //! | `calls` | the connections and retries of calls |
-//! | `detail` | the lines of these steps and calls |
+//! | `debug_text` | the parts of a printed state, and the differences between two |
+//! | `changes` | the steps that have changed a state, ranked |
+//! | `detail` | the lines of these steps, calls and changes |
 //! | `noise` | the lines that explain nothing about executables |
 //! | `names` | the host names of the nodes |
 //! | `phrase` | the text of a line |
@@ -30,6 +32,8 @@
 //! [traced]: crate::RunOptions::trace
 
 mod calls;
+mod changes;
+pub(crate) mod debug_text;
 mod detail;
 mod disk;
 mod events;
@@ -49,10 +53,12 @@ use std::cmp::Ordering;
 use std::fmt;
 
 use crate::case::spec::{Spec, is_hosted};
+use crate::engine::state_log::NodeState;
 use crate::event::Record;
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::Time;
 
+use changes::Changes;
 use detail::Detail;
 use events::Events;
 use faults::{Cuts, Faults};
@@ -121,6 +127,7 @@ pub struct StoryTeller {
     system: System,
     /// Whether the story shows the inputs of the processes.
     has_inputs: bool,
+    changes: Changes,
 }
 
 /// What the processes of a run are.
@@ -147,6 +154,7 @@ impl StoryTeller {
             names: NodeNames::default(),
             system: System::StateMachines,
             has_inputs: false,
+            changes: Changes::default(),
         }
     }
 
@@ -168,6 +176,7 @@ impl StoryTeller {
     pub fn hear(&mut self, record: &Record) {
         self.gathered.add(record);
         self.starvations.observe(record);
+        self.changes.observe(record);
         if let Some(switch) = starvation::switch(record).filter(|_| self.switches.len() <= SWITCHES_MAX) {
             self.switches.push(Draft::of(self.heard, record, Rank::Disruption, 0, phrase_text(record.node, switch)));
         }
@@ -188,6 +197,13 @@ impl StoryTeller {
             switches.retain(|switch| switch.line.record != ordinal);
             switches.push(Draft::of(ordinal, record, Rank::Fault, 0, text));
         }
+        if !self.changes.is_empty()
+            && self.violation.class == Class::Safety
+            && self.violation.witnesses.iter().all(|it| it.subject == 0)
+        {
+            // Facts with the default subject have nothing in common, and the changes need their room.
+            drafts.retain(|draft| draft.rank != Rank::Subject);
+        }
         drafts.extend(switches);
         if self.system == System::Executables {
             noise::remove(&mut drafts, &events);
@@ -203,7 +219,7 @@ impl StoryTeller {
         if !self.has_inputs {
             return story;
         }
-        let detail = Detail::new(&events, &self.violation, self.system, &labels);
+        let detail = Detail::new(&events, &self.violation, self.system, &labels, &self.changes);
         let has_all = self.cuts.is_some() && events.all().count() as u64 == self.heard;
         has_all.then(|| detail.whole(&Story::of(drafts, usize::MAX))).flatten().unwrap_or_else(|| {
             let story = detail.recent(&story);
@@ -220,6 +236,11 @@ pub fn with_inputs(teller: StoryTeller, spec: &Spec) -> StoryTeller {
         false => System::StateMachines,
     };
     StoryTeller { system, has_inputs: true, ..teller }
+}
+
+/// Tells a story [with inputs](with_inputs) the state of a node, so that it can show what each input has changed.
+pub fn hear_state(teller: &mut StoryTeller, state: &NodeState) {
+    teller.changes.add(state);
 }
 
 /// A candidate line.

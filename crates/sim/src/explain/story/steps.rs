@@ -75,6 +75,11 @@ impl<'a> Steps<'a> {
         self.records.values().flatten().copied()
     }
 
+    /// Returns the first record of a step, which is its input.
+    pub(super) fn input(&self, node: NodeId, event: u64) -> Option<&[u64]> {
+        self.records.get(&(node, event))?.get(..1)
+    }
+
     /// Returns the steps before the evidence, the nearest first. A step that repeats, such as a heartbeat, comes once.
     pub(super) fn recent(&self, violation: &Violation) -> Vec<Recent<'_>> {
         let mut open = BTreeSet::new();

@@ -1,0 +1,90 @@
+//! The parts of a case that its scenario prescribes.
+//!
+//! A property may rely on them: "n3 has no quorum" holds only while n3 is cut off. Without this partition the case would fail even
+//! after the fix of its bug.
+
+use std::collections::BTreeSet;
+
+use crate::case::model;
+use crate::case::parts::ItemOutcome;
+use crate::case::spec::{Expansion, Faults, Spec, is_hosted};
+use crate::case::stored::{Case, Item, Plan};
+use crate::engine::outcome::Outcome;
+use crate::vocabulary::{map_of, nanos};
+
+/// What all variants of a failing case must keep.
+#[derive(Clone)]
+pub struct Premise {
+    /// The ids of the items that `arrange` has added.
+    items: BTreeSet<u32>,
+    is_scripted: bool,
+    latency_max_ns: u64,
+}
+
+/// Declares that `arrange` draws random faults, on which no property relies. They shrink like the other faults of a seed.
+pub fn with_random_arrangement(mut faults: Faults) -> Faults {
+    faults.has_random_arrangement = true;
+    faults
+}
+
+impl Premise {
+    /// Finds the premise of a case. The harness arranges the plans of hosted programs itself, so they have none.
+    pub fn of(spec: &Spec, case: &Case) -> Premise {
+        let mut items = BTreeSet::new();
+        if spec.arrange.is_some() && !is_hosted(spec) && !spec.faults.has_random_arrangement {
+            // The id alone does not tell, because `--with`, branches and the shrinker take the next free one.
+            let fresh = spec.expand(case.seed, &Expansion::default()).plan.items;
+            let is_arranged = |item: &&Item| {
+                item.id >= Plan::ARRANGED_IDS && fresh.iter().any(|it| it.id == item.id && it.action() == item.action())
+            };
+            items.extend(case.plan.items.iter().filter(is_arranged).map(|item| item.id));
+        }
+        let latency_max_ns = nanos(*spec.latency.end()).max(case.network.latency_max_ns);
+        Premise { items, is_scripted: spec.faults.is_scripted, latency_max_ns }
+    }
+
+    /// Whether the scenario prescribes the item with this id.
+    pub fn has_item(&self, id: u32) -> bool {
+        self.items.contains(&id)
+    }
+
+    /// Whether a script injects faults that the case does not contain.
+    pub fn is_scripted(&self) -> bool {
+        self.is_scripted
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.items.is_empty() && !self.is_scripted
+    }
+
+    /// Undoes what an edit has done to the premise. Returns nothing if the edit has removed a process that must stay.
+    pub(super) fn restored(&self, mut case: model::Case, before: &model::Case) -> Option<model::Case> {
+        if self.is_empty() {
+            return Some(case);
+        }
+        let own = || before.plan.items.iter().filter(|item| self.has_item(item.id));
+        let needs_client = case.workload.clients.len() < before.workload.clients.len()
+            && (self.is_scripted || own().any(|item| !case.plan.items.contains(item)));
+        // Even a node that no item names counts: without it, a minority can become a majority.
+        if case.nodes != before.nodes || needs_client || case.network.latency_max_ns > self.latency_max_ns {
+            return None;
+        }
+        if self.is_scripted {
+            case.workload = before.workload.clone();
+        }
+        case.plan.heal = before.plan.heal.clone();
+        case.plan.items.retain(|item| !self.has_item(item.id));
+        case.plan.items.extend(own().cloned());
+        // Items with the same time strike in the order of the plan.
+        let positions = map_of(before.plan.items.iter().map(|item| item.id).zip(0..));
+        case.plan.items.sort_by_key(|item| positions.get(&item.id).copied().unwrap_or(usize::MAX));
+        Some(case)
+    }
+
+    /// Returns its items that have struck in a run. An edit can take away the trigger of one, or the survival budget for it.
+    pub(super) fn struck(&self, case: &Case, outcome: &Outcome) -> BTreeSet<u32> {
+        let items = case.plan.items.iter().zip(&outcome.items);
+        let struck = items.filter(|(item, outcome)| self.has_item(item.id) && matches!(outcome, ItemOutcome::Fired(_)));
+        struck.map(|(item, _)| item.id).collect()
+    }
+}

@@ -1,0 +1,114 @@
+//! The steps that have changed the state of a node, and the order in which they matter.
+//!
+//! A state can go wrong long before a property notices. Most changes since then are routine, such as a log that grows. So a change
+//! counts more if its kind is rare, if it is the last of its kind, and if it has a value that the violation names.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::debug_text::{Difference, Kind, differences};
+use crate::engine::state_log::NodeState;
+use crate::event::{Event, Record};
+use crate::judge::check::Violation;
+use crate::vocabulary::NodeId;
+
+/// The number of last steps whose changes are kept.
+const STEPS_MAX: usize = 1 << 14;
+
+/// The number of fields that a line shows.
+const FIELDS_MAX: usize = 5;
+
+/// A change counts so many times less at a node without evidence, and without a value of the violation.
+const BYSTANDER_FACTOR: usize = 2;
+const UNNAMED_FACTOR: usize = 4;
+
+/// A value identifies something if each node has it in at most so many changes, on average.
+const MENTIONS_MAX: usize = 4;
+
+/// The changes along a run.
+#[derive(Default)]
+pub(super) struct Changes {
+    /// They outlast a crash, so a boot shows what the node has forgotten.
+    states: BTreeMap<NodeId, String>,
+    /// The changed fields, by event and node.
+    steps: BTreeMap<(u64, NodeId), Vec<Difference>>,
+    /// The number of changes of each kind, at all nodes.
+    counts: BTreeMap<Kind, usize>,
+}
+
+impl Changes {
+    pub(super) fn add(&mut self, NodeState { node, event, text }: &NodeState) {
+        let Some(old) = self.states.insert(*node, text.clone()) else { return };
+        for field in differences(&old, text) {
+            *self.counts.entry(field.kind.clone()).or_default() += 1;
+            self.steps.entry((*event, *node)).or_default().push(field);
+        }
+        if self.steps.len() > STEPS_MAX {
+            self.steps.pop_first();
+        }
+    }
+
+    /// A node with a status has a state only at its boots, and the difference between these is not that of one step.
+    pub(super) fn observe(&mut self, record: &Record) {
+        if let (Event::Status(_), Some(node)) = (&record.what, record.node) {
+            self.states.remove(&node);
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.steps.is_empty()
+    }
+
+    /// Describes what a step has changed, the rarest change first.
+    pub(super) fn describe(&self, event: u64, node: NodeId) -> Option<String> {
+        let mut fields: Vec<&Difference> = self.steps.get(&(event, node))?.iter().collect();
+        fields.sort_by_key(|field| self.count(field));
+        let text = |Difference { path, text, .. }: &Difference| match path.is_empty() {
+            true => text.clone(),
+            false => format!("{path}: {text}"),
+        };
+        let mut texts: Vec<String> = fields.iter().copied().take(FIELDS_MAX).map(text).collect();
+        texts.extend((fields.len() > FIELDS_MAX).then(|| format!("{} more", fields.len() - FIELDS_MAX)));
+        Some(format!("changes {}", texts.join("; ")))
+    }
+
+    /// Returns the steps by their event and node, the most telling first.
+    pub(super) fn ranked(&self, violation: &Violation) -> Vec<(u64, NodeId)> {
+        let named = self.named_values(violation);
+        let (mut ages, mut ranked) = (BTreeMap::new(), BTreeSet::new());
+        for (&(event, node), fields) in self.steps.iter().rev() {
+            let cost = |index: usize| {
+                let field = &fields[index];
+                let is_named = values(&field.text).any(|value| named.contains(value));
+                let age = ages.entry((node, &field.kind, is_named)).or_insert(0);
+                *age += 1;
+                *age * self.count(field) * if is_named { 1 } else { UNNAMED_FACTOR }
+            };
+            let cost = (0..fields.len()).map(cost).min().unwrap_or_default();
+            let has_evidence = violation.node == Some(node) || violation.witnesses.iter().any(|it| it.node == node);
+            ranked.insert((cost * if has_evidence { 1 } else { BYSTANDER_FACTOR }, Reverse(event), node));
+        }
+        ranked.into_iter().map(|(_, Reverse(event), node)| (event, node)).collect()
+    }
+
+    /// Returns the values in the first line of the explanation that few changes have.
+    fn named_values<'a>(&self, violation: &'a Violation) -> BTreeSet<&'a str> {
+        let mut mentions = BTreeMap::new();
+        mentions.extend(violation.explanation.lines().take(1).flat_map(values).map(|value| (value, 0)));
+        for value in self.steps.values().flatten().flat_map(|field| values(&field.text)) {
+            mentions.get_mut(value).into_iter().for_each(|count| *count += 1);
+        }
+        mentions.retain(|_, count| *count <= MENTIONS_MAX * self.states.len());
+        mentions.into_keys().collect()
+    }
+
+    fn count(&self, field: &Difference) -> usize {
+        self.counts[&field.kind]
+    }
+}
+
+/// Returns the numbers and the quoted words of a text.
+fn values(text: &str) -> impl Iterator<Item = &str> {
+    let words = text.split(|it: char| !it.is_alphanumeric() && !matches!(it, '.' | '"'));
+    words.filter(|word| word.starts_with(|it: char| it.is_ascii_digit() || it == '"'))
+}
