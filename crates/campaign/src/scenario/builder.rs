@@ -10,7 +10,7 @@ use oracle::bank::{Balanced, Bank, Banking};
 use oracle::isolation::{Isolation, Level, Transactional};
 use sim::internal::has_crash_models;
 use sim::internal::knobs::DELAYED_APPENDS;
-use sim::internal::{BoxedChecks, BoxedSurvival, EachFact, NodeProperty};
+use sim::internal::{BoxedChecks, BoxedSurvival, Describer, EachFact, NodeProperty};
 use sim::{
     CRASH_MODEL, Case, Checker, Checks, CrashModel, Evaluated, FaultKind, Faults, Idle, Knob, Limits, Liveness,
     LivenessProperty, MessageOf, Payload, Plans, Process, Property, Protocol, RunContext, Spec, Statement,
@@ -33,6 +33,7 @@ where
     keep_going: bool,
     budget: TestBudget,
     closures: Vec<NodeProperty>,
+    describer: Option<Describer>,
     room: Room,
 }
 
@@ -63,6 +64,7 @@ pub fn scenario<N: Process>(name: &str) -> Builder<N, Idle<N::Protocol>, ()> {
         keep_going: false,
         budget: TestBudget { seeds: DEFAULT_SEEDS, time: None },
         closures: Vec::new(),
+        describer: None,
         room,
     }
 }
@@ -294,7 +296,7 @@ where
         N: Debug,
     {
         self.closures.push(NodeProperty::new(name, None, holds));
-        self
+        self.show_states()
     }
 
     /// Adds a [liveness property](Self::liveness) over the states of the nodes. The closure must hold at some moment within `bound` of
@@ -312,7 +314,17 @@ where
         N: Debug,
     {
         self.closures.push(NodeProperty::new(name, Some(bound), holds));
-        self
+        self.show_states()
+    }
+
+    /// Shows the `Debug` text of the nodes in reports and in the page of a run, with the inputs that have changed it. Each method that
+    /// needs `Debug` for the nodes does this too. A [status](Process::status) takes precedence. Traces and digests stay the same.
+    #[must_use]
+    pub fn show_states(self) -> Self
+    where
+        N: Debug,
+    {
+        Builder { describer: Some(Describer::of::<N>()), ..self }
     }
 
     /// Adds a safety property over the facts so far. The closure gets each new fact, and all earlier ones of all processes, the oldest
@@ -405,11 +417,12 @@ where
     pub fn build(self) -> Scenario {
         let builder =
             if has_crash_models(&self.system.spec) { self.default_knob(DELAYED_APPENDS, 1..=1) } else { self };
-        let Builder { mut system, about, expected, keep_going, budget, closures, room } = builder;
+        let Builder { mut system, about, expected, keep_going, budget, closures, describer, room } = builder;
         room.apply(&mut system.spec);
         system.spec.faults = system.spec.faults.with_sequential_nodes(N::IS_SEQUENTIAL);
         let signatures = signatures(system.spec.suite(), &system.properties(), &closures);
         let mut context = RunContext::default();
+        describer.into_iter().for_each(|describer| context.insert(Arc::new(describer)));
         if !closures.is_empty() {
             context.insert(Arc::new(closures));
         }
@@ -452,10 +465,27 @@ where
         L: Checks<N::Protocol>,
         W: Survival<N::Protocol>,
     {
-        let Builder { system: System { spec, checks, survival }, about, expected, keep_going, budget, closures, room } =
-            self;
+        let Builder {
+            system: System { spec, checks, survival },
+            about,
+            expected,
+            keep_going,
+            budget,
+            closures,
+            describer,
+            room,
+        } = self;
         let (checks, survival) = change(checks, survival);
-        Builder { system: System { spec, checks, survival }, about, expected, keep_going, budget, closures, room }
+        Builder {
+            system: System { spec, checks, survival },
+            about,
+            expected,
+            keep_going,
+            budget,
+            closures,
+            describer,
+            room,
+        }
     }
 }
 
