@@ -6,6 +6,7 @@
 //! | `architecture` | rules for dependencies and sources |
 //! | `bad_input` | unusable input: one line on stderr, an exit code, and no effect |
 //! | `cached_facts` | a fact about bytes that only the page cache has |
+//! | `causes` | what the shrinker keeps of a protocol's failure, and the states in its report |
 //! | `choices` | choices of the operating system in reports and failures |
 //! | `commands` | exit codes, failure blocks and files of the commands |
 //! | `coverage` | coverage goals and health checks |
@@ -47,6 +48,7 @@ mod actors;
 mod architecture;
 mod bad_input;
 mod cached_facts;
+mod causes;
 mod choices;
 mod commands;
 mod coverage;
