@@ -6,6 +6,7 @@
 //! | `architecture` | rules for dependencies and sources |
 //! | `bad_input` | unusable input: one line on stderr, an exit code, and no effect |
 //! | `cached_facts` | a fact about bytes that only the page cache has |
+//! | `callers` | actors as clients with operations |
 //! | `causes` | what the shrinker keeps of a protocol's failure, and the states in its report |
 //! | `choices` | choices of the operating system in reports and failures |
 //! | `commands` | exit codes, failure blocks and files of the commands |
@@ -23,6 +24,7 @@
 //! | `journal` | a boot finds exactly the durable records of a log |
 //! | `keep_going` | a scenario that goes on after a failure |
 //! | `known_failures` | known failures of third-party code |
+//! | `leases` | the clocks of clients, and a bounded drift |
 //! | `lifecycle` | stored cases: shrinking, comparison, migration and removal |
 //! | `logs` | the log of hosted code in a trace |
 //! | `lost_results` | kills, floods of failures, endless seeds, and exact commands |
@@ -35,11 +37,13 @@
 //! | `released` | the cases and the report of the releases |
 //! | `reports` | a program's text in JUnit XML, Markdown, HTML and printed commands |
 //! | `ring` | the scenario `ring` |
+//! | `scripts` | scripted tests, faults at time 0, and closures over time |
 //! | `shards` | shards and their merge |
 //! | `silence` | the estimates for further seeds |
 //! | `story` | stories of failures |
 //! | `survival` | campaigns with a wrong survival budget |
 //! | `transactions` | the isolation of a database with snapshots, under each level and workload |
+//! | `warnings` | the parts of a test without effect |
 //! | `sources` | a helper for tests that read the repository's code |
 //!
 //! Slow tests are in `xtask/tests/slow`, because they compile other projects.
@@ -48,6 +52,7 @@ mod actors;
 mod architecture;
 mod bad_input;
 mod cached_facts;
+mod callers;
 mod causes;
 mod choices;
 mod commands;
@@ -65,6 +70,7 @@ mod inspection;
 mod journal;
 mod keep_going;
 mod known_failures;
+mod leases;
 mod lifecycle;
 mod logs;
 mod lost_results;
@@ -77,6 +83,7 @@ mod raft;
 mod released;
 mod reports;
 mod ring;
+mod scripts;
 mod shards;
 mod silence;
 mod sources;
@@ -84,6 +91,7 @@ mod story;
 mod summary;
 mod survival;
 mod transactions;
+mod warnings;
 
 use tests::program;
 

@@ -44,6 +44,7 @@
 //! | module | content |
 //! |---|---|
 //! | [`bank`] | transfers between accounts: the total stays the same |
+//! | `calls` | [`Calls`]: the operations of actors that are clients, for the checkers of histories |
 //! | [`consensus`] | replicated logs with terms and leaders: Raft and similar protocols |
 //! | [`isolation`] | transactions: read committed, snapshot isolation, serializable and strict serializable |
 //! | [`linearizability`] | the answers that clients see, for any system |
@@ -59,6 +60,7 @@
 
 pub mod bank;
 mod by_node;
+mod calls;
 pub mod consensus;
 mod draw;
 pub mod isolation;
@@ -73,4 +75,5 @@ mod story;
 mod unread;
 pub mod versions;
 
+pub use calls::Calls;
 pub use draw::Draw;

@@ -74,7 +74,7 @@
 //!
 //! # A whole service
 //!
-//! A real host also needs a disk and a network. [`squall-wal`](https://docs.rs/squall-wal) is a write-ahead log for the
+//! A real host also needs a disk and a network. [`squall-wal`](../wal/index.html) is a write-ahead log for the
 //! records. [`examples/kv`](../../../examples/kv/README.md) in the repository joins both crates in a small key-value
 //! store, which runs over UDP and in the simulator.
 //!

@@ -3,6 +3,7 @@
 pub use crate::case::spec::{has_crash_models, is_hosted, is_instrumented};
 pub use crate::case::stored::{knobs, labels};
 pub use crate::case::style::after_warm_up;
+pub use crate::case::swarm::arranged::order_before_boot;
 pub use crate::engine::closures::{EachFact, NodeProperty};
 pub use crate::engine::probe::Probe;
 pub use crate::engine::process::journal::{Found, Journal, Tail};
@@ -18,6 +19,19 @@ pub use crate::judge::boxed::{BoxedChecks, BoxedSurvival};
 /// The decoded form of a plan. Code that reads or edits items uses it, because a stored item can be in disguise.
 pub mod model {
     pub use crate::case::model::{Action, Cue, Item, Moment, Onset, Plan, Trigger};
+}
+
+/// The parts of a protocol test that its builder puts together.
+pub mod protocol {
+    pub use crate::case::protocol::ProtocolSpec;
+    pub use crate::case::spec::{protocol_spec, set_protocol_spec};
+    pub use crate::case::swarm::arranged::removed_kinds;
+    pub use crate::engine::process::caller::{Calling, FinalCallCount};
+    pub use crate::engine::process::config::Configs;
+    pub use crate::engine::process::kinds::{Either, FirstNumbers};
+    pub use crate::engine::script::ScriptFn;
+    pub use crate::engine::world::warnings::Explicit;
+    pub use crate::judge::calls::{CallChecks, FinalCalls};
 }
 
 /// The files that several processes share.

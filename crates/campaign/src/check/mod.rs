@@ -164,6 +164,7 @@ impl Check<'_> {
             return Err(Error::NeedsTwin { scenario: self.scenario.name().to_owned(), program: None }.into());
         }
         let findings = self.pipeline.run(&[self.scenario], Seeds::All);
+        self.print_ignored(&findings);
         self.passed(&findings)?;
         let ScenarioResult { report, failures, warnings, .. } = &findings.scenarios[0];
         let cases = match findings.stored.len() {
@@ -297,6 +298,16 @@ impl Check<'_> {
         let Err(error) = &handled.case else { return Red(block.clone()) };
         let (directory, case) = (self.pipeline.directory.display(), handled.case_text(&self.pipeline.finder));
         Red(format!("sim: cannot write a case to {directory}: {error}\n{case}{block}"))
+    }
+
+    /// Warns of the parts of the test without effect. They can explain a failure as well as a pass.
+    fn print_ignored(&self, findings: &Findings<'_>) {
+        let warnings = findings.scenarios.iter().flat_map(|result| &result.warnings);
+        for warning in warnings.filter(|warning| matches!(warning, Warning::Ignored(_))) {
+            let line = format!("sim: warning: {}: {}\n", self.scenario.name(), warning.seen());
+            // Test runners hide the output of `eprintln!` if the test passes.
+            let _ = io::Write::write_all(&mut io::stderr(), line.as_bytes());
+        }
     }
 
     /// Serves `SIM_TRACE`.

@@ -1,10 +1,8 @@
 //! Changes to the plan of a case, in the words in which it is printed: `at 1.2s crash n2 for 50ms`.
 
 use clap::Args;
-use serde::Deserialize;
-use serde::de::value::{Error, StrDeserializer};
-use sim::internal::model::{self, Action, Onset};
-use sim::{Case, Fault, FaultKind, Item, NodeId, Target, Time};
+use sim::internal::{model, order_before_boot};
+use sim::{Case, FaultKind, Item};
 
 use crate::environment::shell_quoted;
 
@@ -56,6 +54,7 @@ impl Changes {
         for Added { item, .. } in &self.with {
             let last = case.plan.items.iter().map(|item| item.id).max().unwrap_or(0);
             case.plan.add(item.clone()).ok_or_else(|| format!("--with: no id is left after that of item {last}"))?;
+            order_before_boot(item, &mut case.knobs);
         }
         Ok(())
     }
@@ -80,69 +79,10 @@ fn added(text: &str) -> Result<Added, String> {
 
 /// Parses an item with a time.
 fn item(text: &str) -> Result<Item, String> {
-    parse(text).ok_or_else(|| {
+    model::Item::parse(text).map(model::Item::encode).ok_or_else(|| {
         "expected an item as in the printed plan, such as `at 1.2s crash n2 for 50ms` or `at 3s cut off n1+n2 for 1s`"
             .to_owned()
     })
-}
-
-fn parse(text: &str) -> Option<Item> {
-    let (time, rest) = text.trim().strip_prefix("at ")?.split_once(' ')?;
-    let time = Time::from_nanos(nanos(time)?);
-    let (words, lasts_ns) = match rest.rsplit_once(" for ") {
-        Some((words, "an instant")) => (words, Some(1)),
-        Some((words, duration)) => (words, Some(nanos(duration)?)),
-        None => (rest, None),
-    };
-    let of_verb = |(action, verb)| Some((action, words.strip_prefix(verb)?.strip_prefix(' ')?));
-    let of_kinds = FaultKind::ALL.into_iter().filter_map(|kind| fault(kind, words));
-    Action::verbs().filter_map(of_verb).chain(of_kinds).find_map(|(action, object)| {
-        let (command, object) = match action {
-            Action::Run | Action::Hold => {
-                object.rsplit_once(" on ").map(|(command, object)| (Some(command), object))?
-            }
-            _ => (None, object),
-        };
-        let role = object.strip_prefix("the ").filter(|role| !role.contains(' '));
-        let target = if role.is_some() { Target::Subject } else { target(object)? };
-        let (command, role) = (command.map(str::to_owned), role.map(str::to_owned));
-        Some(model::Item { command, role, ..model::Item::new(action, Onset::at(time), target, lasts_ns) }.encode())
-    })
-}
-
-/// Returns the fault and its target if these words describe a fault of this kind. Faults with a size are missing here.
-fn fault(kind: FaultKind, words: &str) -> Option<(Action, &str)> {
-    let action = Action::Inject(Fault::deserialize(StrDeserializer::<Error>::new(kind.name())).ok()?);
-    // The words stand around the target. So a printed example shows them.
-    let example = NodeId::node(NodeId::NUMBER_MAX);
-    let printed = model::Item::new(action, Onset::at(Time::ZERO), Target::Node(example), None).to_string();
-    let (before, after) = printed.split_once(&example.to_string())?;
-    let (_, before) = before.strip_prefix("at ")?.split_once(' ')?;
-    Some((action, words.strip_prefix(before)?.strip_suffix(after)?))
-}
-
-fn target(text: &str) -> Option<Target> {
-    let list = |text: &str| text.split('+').map(|id| id.parse().ok()).collect::<Option<Vec<NodeId>>>();
-    if let Some((one, other)) = text.split_once(" from ") {
-        return Some(Target::Between { one: list(one)?, other: list(other)? });
-    }
-    if let Some((from, to)) = text.split_once("->") {
-        return Some(Target::Link { from: from.parse().ok()?, to: to.parse().ok()? });
-    }
-    if let Some(others) = text.strip_prefix("all but ") {
-        return Some(Target::AllBut(list(others)?));
-    }
-    let ids = list(text)?;
-    Some(if let [id] = ids[..] { Target::Node(id) } else { Target::Nodes(ids) })
-}
-
-/// Parses a time such as `1.25s`, `40ms` or `300us`.
-fn nanos(text: &str) -> Option<u64> {
-    let units = [("us", 1_000), ("ms", 1_000_000), ("s", 1_000_000_000)];
-    let (number, unit) = units.into_iter().find_map(|(name, unit)| Some((text.strip_suffix(name)?, unit)))?;
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
-    let scale = 10u64.checked_pow(fraction.len() as u32)?;
-    whole.parse::<u64>().ok()?.checked_mul(unit)?.checked_add(fraction.parse::<u64>().ok()?.checked_mul(unit)? / scale)
 }
 
 #[cfg(test)]
@@ -167,6 +107,12 @@ mod tests {
             "at 2.000s reset the session c1->n2",
             "at 0.000s clog n1->n2 for 10us",
             "at 2.000s let the syncs of n1 lie for 2.000s",
+            "at 2.000s slow n1 by 5ms a call for 2.000s",
+            "at 2.000s stop the clock of c1",
+            "at 2.000s run the clock of n1 +500 ppm wrong for 20ms",
+            "at 2.000s run the clock of n1+n2 -500 ppm wrong",
+            "at 2.000s set the wall clock of n1 by -30.000s",
+            "at 2.000s set the wall clock of n1 by +7ms",
             "at 2.000s flip a bit on the disk of n1",
         ] {
             assert_eq!(item(text).map(|item| item.to_string()), Ok(text.to_owned()));

@@ -163,7 +163,7 @@ impl Pipeline<'_> {
             let warnings = if matches!(seeds, Seeds::Shard) {
                 Vec::new()
             } else {
-                self.repeat_seeds(scenario, &report).into_iter().chain(Warning::all(&report)).collect()
+                self.repeat_seeds(scenario, &report).into_iter().chain(Warning::all(scenario, &report)).collect()
             };
             self.add_problems(scenario, &report, &mut findings);
             let (failures, fixed, unchecked) = (Vec::new(), Vec::new(), Vec::new());

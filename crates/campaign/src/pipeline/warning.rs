@@ -6,7 +6,7 @@ use sim::{Hex, UNREAD};
 
 use crate::report::gaps::Gap;
 use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Symptom};
-use crate::scenario::HealthCheck;
+use crate::scenario::{HealthCheck, Scenario};
 
 /// A sign that a campaign tested less than it seems to.
 #[derive(Clone)]
@@ -19,6 +19,8 @@ pub(crate) enum Warning {
     Health(Symptom),
     /// A way in which the seeds tested nothing, with a sentence about it.
     Gap(Gap, String),
+    /// A part of the test without effect. The sentence has its own advice.
+    Ignored(String),
     /// No progress was possible in more `runs` than the scenario expects, so they did not test liveness.
     Unrecoverable { runs: u64, seeds: u64 },
     /// In most of the seeds, an acknowledged write was not read again, or not after the last restart of a node.
@@ -34,7 +36,7 @@ pub(crate) enum Warning {
 }
 
 impl Warning {
-    pub(super) fn all(report: &Report) -> Vec<Warning> {
+    pub(super) fn all(scenario: &Scenario, report: &Report) -> Vec<Warning> {
         let seeds = report.seeds;
         let mut all: Vec<Warning> =
             report.misses().map(|goal| Warning::Goal(goal.clone(), report.describe(goal))).collect();
@@ -43,6 +45,9 @@ impl Warning {
         all.extend(report.symptoms().map(Warning::Health));
         // Clients that reach no node leave most gaps.
         all.extend(report.gaps().filter(|_| !report.lacks_contact()).map(|(gap, seen)| Warning::Gap(gap, seen)));
+        let ignored = &report.health_data.ignored;
+        let never_used = ignored.never_used(&scenario.spec().triggers).filter(|_| seeds >= HEALTH_SEEDS);
+        all.extend(scenario.ignored_settings().chain(ignored.certain()).chain(never_used).map(Warning::Ignored));
         all.extend(report.unexpectedly_unrecoverable().map(|stuck| Warning::Unrecoverable { runs: stuck.runs, seeds }));
         all.extend(report.unrepeated.map(Warning::Unrepeated));
         // A run that failed had no time for its final reads.
@@ -83,6 +88,7 @@ impl Warning {
             Warning::NoContact => "no_contact",
             Warning::Health(symptom) => symptom.check.name(),
             Warning::Gap(gap, _) => gap.name(),
+            Warning::Ignored(_) => "ignored",
             Warning::Unrecoverable { .. } => "unrecoverable",
             Warning::UnreadWrites { .. } => "unread_writes",
             Warning::Unrepeated(_) => "unrepeated_failure",
@@ -97,6 +103,7 @@ impl Warning {
         match self {
             Warning::Goal(_, seen)
             | Warning::Gap(_, seen)
+            | Warning::Ignored(seen)
             | Warning::Nondeterministic(seen)
             | Warning::Health(Symptom { seen, .. }) => seen.clone(),
             Warning::NoContact => "no connection or datagram of a client got through to a node".to_owned(),
@@ -121,9 +128,10 @@ impl Warning {
             }
             Warning::Health(symptom) => symptom.advice(),
             Warning::Gap(gap, _) => gap.advice(),
+            Warning::Ignored(_) => "a part of the test has no effect",
             Warning::Unrecoverable { .. } => "no progress was possible in these seeds, so they tested only safety",
             Warning::UnreadWrites { .. } => {
-                "let clients read all data after the heal: see `final_call` or `Io::is_healed`"
+                "let clients read all data after the heal: see `final_calls` for actors, `final_call` for programs, or `Io::is_healed`"
             }
             Warning::Unrepeated(_) => "look for a static or a thread-local in a checker, and run `cargo squall twin`",
             Warning::Nondeterministic(_) => "a failure may not replay; `twin` compares more seeds",
@@ -138,6 +146,7 @@ impl fmt::Display for Warning {
         match self {
             Warning::Goal(_, sentence) => f.write_str(sentence),
             Warning::Health(symptom) => symptom.fmt(f),
+            Warning::Ignored(sentence) => write!(f, "{}: {sentence}", self.kind()),
             Warning::NoContact
             | Warning::Gap(..)
             | Warning::UnreadWrites { .. }

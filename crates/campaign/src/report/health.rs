@@ -6,10 +6,12 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+use sim::internal::protocol::protocol_spec;
 use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultKind, Outcome};
 
 use crate::quantity::Quantity;
 use crate::report::gaps::{Gap, Gaps};
+use crate::report::ignored::Ignored;
 use crate::report::{FaultTotal, Report, Unrecoverable};
 use crate::scenario::{HealthCheck, Scenario};
 
@@ -37,6 +39,8 @@ pub struct Symptom {
 #[derive(Clone, Debug)]
 pub(crate) struct HealthData {
     pub(super) signs: Signs,
+    pub(crate) ignored: Ignored,
+    is_scripted: bool,
     /// The possible fault kinds.
     kinds: Vec<FaultKind>,
     gap_of_faults: Option<Gap>,
@@ -49,9 +53,12 @@ impl HealthData {
     pub(crate) fn new(scenario: &Scenario, expansion: &Expansion, allowed: &[HealthCheck]) -> HealthData {
         let spec = scenario.spec();
         let kinds = spec.fault_kinds(expansion);
+        let is_scripted = protocol_spec(spec).is_scripted;
         HealthData {
             signs: Signs::default(),
-            gap_of_faults: Gap::of_faults(spec, &kinds, !expansion.without.is_empty()),
+            ignored: Ignored::default(),
+            is_scripted,
+            gap_of_faults: Gap::of_faults(spec, &kinds, !expansion.without.is_empty() || is_scripted),
             kinds,
             clients_max: *spec.clients.end(),
             processes_max: spec.nodes.end().saturating_add(*spec.clients.end()),
@@ -148,6 +155,8 @@ impl Report {
         let HealthData { signs, kinds, clients_max, processes_max, .. } = &self.health_data;
         let Signs { short, messages, overlapping, all_runs, with_timeouts, .. } = signs;
         match check {
+            // A script can be short, and asserts by itself what must happen.
+            HealthCheck::NothingHappened if self.health_data.is_scripted => None,
             HealthCheck::NothingHappened if short * 2 > seeds => {
                 Some(format!("{short} of {seeds} runs ended within {EVENTS_MIN} events"))
             }

@@ -7,6 +7,7 @@ mod coverage;
 pub(crate) mod gaps;
 mod health;
 mod histogram;
+mod ignored;
 pub(crate) mod labels;
 pub(crate) mod median_seed;
 mod part;
@@ -319,6 +320,7 @@ impl Report {
         self.figures.take(&outcome);
         self.coverage.take(&outcome, self.seeds);
         self.health_data.signs.merge(Signs::of(&outcome));
+        self.health_data.ignored.take(&outcome);
         if is_fresh {
             self.behaviours.add(index, &outcome);
         }

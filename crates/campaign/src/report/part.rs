@@ -9,6 +9,7 @@ use sim::{Digest, FaultKind, Hex};
 
 use super::coverage::Reached;
 use super::health::Signs;
+use super::ignored::Ignored;
 use super::median_seed::SeedFigures;
 use super::swept::Swept;
 use super::{Behaviours, Count, FaultTotal, HarnessError, Recoveries, Report, Undecided, Unrecoverable};
@@ -38,6 +39,9 @@ pub struct ShardReport {
     error: Option<HarnessError>,
     reached: Reached,
     signs: Signs,
+    /// The shards of earlier versions lack it.
+    #[serde(default)]
+    ignored: Ignored,
     behaviours: Behaviours,
     /// The shards of earlier versions lack it.
     #[serde(default)]
@@ -100,6 +104,7 @@ impl Report {
             error: self.error.clone(),
             reached: self.coverage.reached(),
             signs: self.health_data.signs,
+            ignored: self.health_data.ignored.clone(),
             behaviours: self.behaviours.clone(),
             figures: self.figures.clone(),
             swept: self.swept.clone(),
@@ -120,6 +125,7 @@ impl Report {
         part.faults.iter().for_each(|(kind, total)| self.faults.entry(*kind).or_default().add(*total));
         self.coverage.merge(&part.reached, self.seeds);
         self.health_data.signs.merge(part.signs);
+        self.health_data.ignored.merge(&part.ignored);
         self.behaviours.merge(&part.behaviours);
         self.figures.merge(&part.figures);
         part.swept.iter().for_each(|swept| self.swept.get_or_insert_default().merge(swept));

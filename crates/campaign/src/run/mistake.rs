@@ -2,11 +2,11 @@
 //!
 //! It ends a campaign as a limit of the harness does, and has another message and exit code.
 
+use sim::internal::labels::MISTAKE_IN_TEST;
 use sim::{NOT_SIMULATED, Violation};
 
 /// Begins the line about a mistake.
 const MISTAKE: &str = "a mistake in the scenario file: ";
-const MISTAKE_IN_TEST: &str = "a mistake in the test: ";
 
 /// Ends the run. The line names the key.
 pub fn refuse_mistake(line: &str) -> ! {

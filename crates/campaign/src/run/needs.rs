@@ -65,7 +65,11 @@ impl Needs {
         let outcome = runs.run_traced(&failure.stored.case, &mut observe).ok()?;
         let mut needs = Needs::without_restarts(failure, &outcome);
         let premise = Premise::of(runs.scenario.spec(), &failure.stored.case);
-        needs.all.extend(premise.is_scripted().then_some(Need::Script));
+        if premise.is_scripted() {
+            // No run without one of its faults can tell which of them matter.
+            needs.all = [Need::Script].into();
+            return Some(needs).filter(|_| failure.struck.is_empty());
+        }
         let must_crash = failure.struck.iter().any(|item| premise.has_item(item.id) && ext4::is_crash(item.action()));
         // A kill closes connections and so shifts the timing. The failure may then come after the heal, which the shrinker has moved close.
         let with_kills = with_kills(failure.stored.case.clone()).into();

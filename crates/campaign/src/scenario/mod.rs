@@ -16,6 +16,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sim::file_system::ShowDisk;
+use sim::internal::is_hosted;
+use sim::internal::protocol::removed_kinds;
 use sim::{ASSERTION_PREFIX, Case, CaseError, Outcome, RunContext, RunOptions, Spec};
 
 pub use self::builder::{Builder, scenario};
@@ -32,6 +34,7 @@ pub struct Scenario {
     pub(crate) budget: TestBudget,
     spec: Spec,
     signatures: Vec<String>,
+    ignored_settings: Vec<String>,
     context: RunContext,
     run: Box<Run>,
     pub(crate) measure: Option<Measure>,
@@ -69,6 +72,15 @@ impl Scenario {
     /// Returns the signatures of all properties, such as `raft::log_matching`.
     pub fn signatures(&self) -> &[String] {
         &self.signatures
+    }
+
+    /// Returns a sentence for each setting that no run can use.
+    pub(crate) fn ignored_settings(&self) -> impl Iterator<Item = String> {
+        // The `arrange` of a hosted program is ours, and relies on the removal.
+        let removed = if is_hosted(&self.spec) { BTreeSet::new() } else { removed_kinds(&self.spec) };
+        self.ignored_settings.iter().cloned().chain(removed.into_iter().map(|kind| {
+            format!("each `{kind}` of `arrange` is removed, because seeds cannot have this fault kind; allow it in `faults`, or write a `script`")
+        }))
     }
 
     /// Adds a constant to the [context](sim::Io::context) of each run.

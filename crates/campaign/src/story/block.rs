@@ -91,7 +91,16 @@ impl fmt::Display for Block<'_> {
         if self.strikes.origin > Time::ZERO && !(struck.is_empty() && self.starvations.is_empty()) {
             writeln!(f, "  warm-up: until {}; the times of the plan count from there", self.strikes.origin)?;
         }
-        writeln!(f, "  plan:   {}", self.plan(struck, case.plan.items.len(), shown))?;
+        let scripted = &self.strikes.scripted;
+        if !scripted.is_empty() {
+            let (earlier, last) = scripted.split_at(scripted.len().saturating_sub(ITEMS_SHOWN));
+            let earlier =
+                if earlier.is_empty() { String::new() } else { format!("{} earlier faults · ", earlier.len()) };
+            writeln!(f, "  script: {earlier}{}", last.join(" · "))?;
+        }
+        if scripted.is_empty() || !case.plan.items.is_empty() {
+            writeln!(f, "  plan:   {}", self.plan(struck, case.plan.items.len(), shown))?;
+        }
         if let Some(model) = &self.model {
             writeln!(f, "  crash:  {model}")?;
         }

@@ -1,8 +1,10 @@
 //! Reasons why a failure may be a mistake of the test, and no bug of the system.
 
+use sim::internal::is_hosted;
 use sim::internal::labels::FALSE_FACT_PREFIX;
 use sim::internal::model::{Action, Plan};
-use sim::{Case, FaultClass, FaultKind, Outcome, Spec};
+use sim::internal::protocol::protocol_spec;
+use sim::{Case, Fault, FaultClass, FaultKind, Outcome, Spec};
 
 use crate::run::StoredCase;
 
@@ -10,7 +12,7 @@ use crate::run::StoredCase;
 pub(super) fn lines(spec: &Spec, stored: &StoredCase, outcome: &Outcome) -> Vec<String> {
     // Whoever adds a fault to a seed by `--with` knows of it.
     let excluded = stored.found.as_ref().and_then(|_| excluded_faults(spec, &stored.case, outcome));
-    let lines = excluded.into_iter().chain(false_facts(outcome));
+    let lines = excluded.into_iter().chain(drift(spec, stored)).chain(false_facts(outcome));
     lines.map(|line| format!("note:   {line}")).collect()
 }
 
@@ -32,6 +34,26 @@ fn excluded_faults(spec: &Spec, case: &Case, outcome: &Outcome) -> Option<String
     Some(format!(
         "the scenario excludes `{names}`, but this case has it; delete the case if the system need not survive that"
     ))
+}
+
+/// No lease survives a clock that stops. A stored case keeps its drift, whatever bound its scenario has today.
+fn drift(spec: &Spec, stored: &StoredCase) -> Option<String> {
+    let fired = Plan::decode(&stored.case.plan).items.into_iter().filter(|item| stored.fired.contains(&item.id));
+    let errors = fired.filter_map(|item| match item.fault()? {
+        Fault::ClockRate { error_ppm } => Some(error_ppm.unsigned_abs()),
+        _ => None,
+    });
+    let (error_ppm, is_needed) = (errors.max()?, stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal));
+    match protocol_spec(spec).drift_max_ppm {
+        Some(bound) if error_ppm > bound => Some(format!(
+            "the scenario bounds the drift at {bound} ppm, but this case has {error_ppm}; delete the case if the system need not survive that"
+        )),
+        None if is_needed && !is_hosted(spec) => Some(
+            "if the system assumes a bounded clock drift, as a lease does, state the bound with `clock_drift_max_ppm`"
+                .to_owned(),
+        ),
+        _ => None,
+    }
 }
 
 fn false_facts(outcome: &Outcome) -> Option<String> {

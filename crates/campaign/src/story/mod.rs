@@ -259,6 +259,9 @@ pub(crate) struct Strikes<'a> {
     events: BTreeMap<u32, u64>,
     /// The messages named by plan items. The plan names them by their tags, which are meaningless to readers.
     messages: BTreeMap<&'a Target, Option<Sent>>,
+    /// The faults of a script, which are in no plan.
+    scripted: Vec<String>,
+    planned: &'a [Item],
 }
 
 /// A message named by a plan item.
@@ -275,6 +278,8 @@ impl<'a> Strikes<'a> {
             origin: Time::ZERO,
             events: BTreeMap::new(),
             messages: of_messages.map(|item| (&item.target, None)).collect(),
+            scripted: Vec::new(),
+            planned: items,
         }
     }
 
@@ -282,6 +287,9 @@ impl<'a> Strikes<'a> {
         match (&record.what, record.node) {
             (Event::Plan(PlanEvent::Struck { item, withheld: None, .. }), _) => {
                 self.events.insert(item.id, record.event);
+                if self.planned.iter().all(|planned| planned.id != item.id) {
+                    self.scripted.push(item.to_string());
+                }
             }
             (Event::Sent { to, tag, occurrence, message, .. }, Some(from)) => {
                 let address = Target::Message { from, to: *to, tag: *tag, occurrence: *occurrence };

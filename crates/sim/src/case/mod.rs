@@ -8,7 +8,7 @@
 //! | `variant` | the case of an earlier run with one more fault, at a point |
 //! | `swarm` | the expansion of a seed |
 //! | `fit` | whether a case fits its scenario |
-//! | `spec`, `style`, `boot_seed` | what a scenario says about its seeds |
+//! | `spec`, `protocol`, `style`, `boot_seed` | what a scenario says about its seeds |
 //! | `operator`, `template`, `upgrades` | what it says about commands, members and versions |
 //! | `stored` | the stored form, its conversion from and to the model, and all reserved ids, labels and knobs |
 //! | `point` | the moments at which a sweep strikes |
@@ -22,11 +22,12 @@ pub(crate) mod model;
 pub(crate) mod operator;
 pub(crate) mod parts;
 pub(crate) mod point;
+pub(crate) mod protocol;
 pub(crate) mod spec;
 pub(crate) mod stored;
 pub(crate) mod stream;
 pub(crate) mod style;
-mod swarm;
+pub(crate) mod swarm;
 pub(crate) mod template;
 pub(crate) mod upgrades;
 pub(crate) mod variant;

@@ -7,6 +7,7 @@ use std::time::Duration;
 use crate::case::model;
 use crate::case::operator::Operator;
 use crate::case::parts::{FaultKind, Harm};
+use crate::case::protocol::ProtocolSpec;
 use crate::case::stored::knobs::{CRASH_MODEL, FINISH_NS, INSTRUMENTED, THREAD_SCHEDULE, is_fingerprint};
 use crate::case::stored::{Case, PROCESSES_MAX, too_long, too_many, too_many_nanos};
 use crate::case::style::Plans;
@@ -52,7 +53,7 @@ pub struct Spec {
     ///
     /// The result must depend on the case alone. Take random values from [`mix`](crate::mix), with the case's seed and
     /// a constant. New items have ids from [`Plan::ARRANGED_IDS`](crate::Plan::ARRANGED_IDS) on. Items of an excluded
-    /// or disabled kind are removed again.
+    /// or disabled kind are removed again, and a campaign warns of the excluded ones.
     pub arrange: Option<fn(&mut Case)>,
 }
 
@@ -170,6 +171,16 @@ pub fn has_crash_models(spec: &Spec) -> bool {
     spec.knob(CRASH_MODEL).is_some()
 }
 
+/// Returns the further settings of a protocol test.
+pub fn protocol_spec(spec: &Spec) -> &ProtocolSpec {
+    &spec.faults.protocol
+}
+
+/// Sets these settings. They are a part of the faults, so set those first.
+pub fn set_protocol_spec(spec: &mut Spec, protocol: ProtocolSpec) {
+    spec.faults.protocol = protocol;
+}
+
 /// A setting of the system. Each seed has its own value.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Knob {
@@ -231,10 +242,9 @@ pub struct Faults {
     pub(crate) versions: Vec<Versions>,
     pub(crate) spared: Vec<NodeId>,
     pub(crate) operator: Operator,
+    pub(crate) protocol: ProtocolSpec,
     /// Only hosted programs have them.
     pub(crate) plans: Option<Plans>,
-    /// Whether a script injects faults while the run goes on. No case contains them.
-    pub(crate) is_scripted: bool,
 }
 
 impl Faults {
@@ -258,9 +268,9 @@ impl Faults {
             has_sequential_nodes: false,
             versions: Vec::new(),
             spared: Vec::new(),
+            protocol: ProtocolSpec::default(),
             operator: Operator::default(),
             plans: None,
-            is_scripted: false,
         }
     }
 

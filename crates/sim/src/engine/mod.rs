@@ -19,6 +19,7 @@ pub(crate) mod process;
 pub(crate) mod queue;
 pub(crate) mod relay;
 pub(crate) mod run;
+pub(crate) mod script;
 pub(crate) mod state_log;
 pub(crate) mod system;
 pub(crate) mod tally;

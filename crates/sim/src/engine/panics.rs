@@ -6,6 +6,8 @@ use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
 use std::sync::Once;
 
+use crate::case::stored::labels::MISTAKE_IN_TEST;
+
 /// A panic of hosted code.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Panicked {
@@ -47,14 +49,28 @@ thread_local! {
 /// Calls hosted code, and returns its panic as a value.
 #[inline]
 pub(crate) fn catch<T>(call: impl FnOnce() -> T) -> Result<T, Box<Panicked>> {
+    catch_payload(call).map_err(|payload| Box::new(panicked(payload.as_ref())))
+}
+
+/// Calls hosted code, and returns the payload of its panic.
+#[inline(always)]
+pub(crate) fn catch_payload<T>(call: impl FnOnce() -> T) -> Result<T, Box<dyn Any + Send>> {
     CALLING.set(true);
     let result = panic::catch_unwind(AssertUnwindSafe(call));
     CALLING.set(false);
-    result.map_err(|payload| Box::new(panicked(payload.as_ref())))
+    result
+}
+
+/// Calls the engine from a script, which is hosted code.
+pub(crate) fn as_engine<T>(call: impl FnOnce() -> T) -> T {
+    CALLING.set(false);
+    let result = call();
+    CALLING.set(true);
+    result
 }
 
 #[cold]
-fn panicked(payload: &(dyn Any + Send)) -> Panicked {
+pub(crate) fn panicked(payload: &(dyn Any + Send)) -> Panicked {
     if let Some(Verdict { signature, identity, message }) = payload.downcast_ref() {
         return Panicked {
             file: String::new(),
@@ -123,6 +139,11 @@ pub fn not_simulated(explanation: &str, backtrace: &str) -> ! {
     panic::resume_unwind(Box::new(Verdict { signature: NOT_SIMULATED, identity: format!(": {message}"), message }))
 }
 
+/// Ends the run from within a process, because its scenario has a mistake.
+pub(crate) fn refuse_test(line: &str) -> ! {
+    not_simulated(&format!("{MISTAKE_IN_TEST}{line}"), "")
+}
+
 /// Fails the run, because no thread of this process can ever run again. `threads` tells what each one waits for, and `identity`
 /// separates this deadlock from others.
 pub fn fail_by_deadlock(threads: &str, identity: String) -> ! {
@@ -177,7 +198,9 @@ fn frames_of_hosted_code(backtrace: &str) -> String {
     let panic_end = frames.iter().position(|frame| frame.contains("__rust_end_short_backtrace"));
     let is_panicking = |frame: &String| frame.contains("rust_begin_unwind") || frame.contains("core::panicking::");
     // The name of an inlined function can lack its module, and a name without debug information lacks its file.
-    let is_engine = |frame: &String| frame.contains("sim::engine::world") || frame.contains("src/engine/world/step.rs");
+    let is_engine = |frame: &String| {
+        ["sim::engine::world", "src/engine/world/step.rs", "ScriptFn"].iter().any(|part| frame.contains(part))
+    };
     let hosted = frames.into_iter().skip(panic_end.map_or(0, |end| end + 1)).skip_while(is_panicking);
     hosted.take_while(|frame| !is_engine(frame)).collect::<Vec<String>>().join("\n")
 }

@@ -16,6 +16,7 @@ use crate::engine::panics;
 use crate::engine::probe::Probe;
 use crate::engine::process::file_system::ShowDisk;
 use crate::engine::relay::{LiveTrace, Relay};
+use crate::engine::script::ScriptFn;
 use crate::engine::system::{System, Types};
 use crate::engine::world::{FoundDisks, Phase, Shell, State, Stuck, World};
 use crate::event::Record;
@@ -38,7 +39,7 @@ pub struct RunOptions<'a> {
     pub fates: bool,
     /// Whether the outcome contains the features of the run. A run with a trace has none.
     pub features: bool,
-    /// Whether the run ends at the heal, without a demand for progress.
+    /// Whether the run ends at the heal, without a demand for progress. The run of a script turns this off.
     pub until_heal: bool,
     /// Receives the backtrace of a panic in hosted code.
     pub backtrace: Option<&'a mut Option<String>>,
@@ -110,6 +111,11 @@ impl<T: Types> System<T> {
         prepare(world.state_mut(), options);
         world.state_mut().found_disks = disks.is_some().then(Vec::new);
         let probe = context.get::<Probe>();
+        if let Some(script) = context.get_ref::<ScriptFn>() {
+            script.run(&mut world, &mut |state| after_step(state, options, probe.as_deref()));
+            // The shrinker sets this by the heal of the case, which a script does not use.
+            options.until_heal = false;
+        }
         drive(&mut world, options, probe.as_deref(), None);
         // While the clients finish, the system is busy again, and a property such as "at rest" no longer holds.
         let recoveries = recoveries(&world);
@@ -194,15 +200,20 @@ fn drive<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>, probe: Op
             Some(pending) => world.fire(pending),
             None => return <dyn Shell>::demand_now(world),
         }
-        if let Some(pulse) = options.pulse {
-            pulse.store(world.events(), Ordering::Relaxed);
-        }
-        if let Some(trace) = &mut options.trace {
-            pass_records(world.state_mut(), trace);
-        }
-        if let Some(probe) = probe.filter(|probe| probe.is_asked()) {
-            world.state_mut().answer_probe(probe);
-        }
+        after_step(world.state_mut(), options, probe);
+    }
+}
+
+#[inline(always)]
+fn after_step(state: &mut State, options: &mut RunOptions<'_>, probe: Option<&Probe>) {
+    if let Some(pulse) = options.pulse {
+        pulse.store(state.observer.step.number, Ordering::Relaxed);
+    }
+    if let Some(trace) = &mut options.trace {
+        pass_records(state, trace);
+    }
+    if let Some(probe) = probe.filter(|probe| probe.is_asked()) {
+        state.answer_probe(probe);
     }
 }
 
@@ -281,6 +292,7 @@ fn finish(world: &mut (dyn Shell + 'static), mut recoveries: Vec<Recovery>, opti
     }
     world.reached(&mut reached);
     world.add_measures(&mut reached);
+    world.add_warnings(&mut reached);
     reached.retain(|label, _| !label.starts_with(ASSERTION_PREFIX) || !observer.ignores(label));
     if let End::Failed(violation) = &mut end {
         blame_fixed_limit(violation, reached.keys().copied());

@@ -25,6 +25,10 @@ impl RunContext {
         Arc::clone(self.values.get(&TypeId::of::<T>())?).downcast().ok()
     }
 
+    pub(crate) fn get_ref<T: Any>(&self) -> Option<&T> {
+        self.values.get(&TypeId::of::<T>())?.downcast_ref()
+    }
+
     /// Adds the state of a check, in place of any other of its type.
     pub fn share<T: Any + Send>(&mut self, state: &RunState<T>) {
         self.insert(Arc::clone(&state.0));

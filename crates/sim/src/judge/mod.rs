@@ -1,6 +1,7 @@
 //! The properties of a run, its context, and its survival budget.
 
 pub(crate) mod boxed;
+pub(crate) mod calls;
 pub(crate) mod check;
 pub(crate) mod context;
 pub(crate) mod property;

@@ -40,10 +40,9 @@ pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult<'
         report.median_seed().iter().try_for_each(|median| writeln!(out, "{}: {median}", report.scenario))?;
         report.swept.iter().try_for_each(|swept| writeln!(out, "{}: {}", report.scenario, swept.line()))?;
         // No table shows these warnings.
-        for warning in warnings
-            .iter()
-            .filter(|it| matches!(it, Warning::NoContact | Warning::Gap(..) | Warning::Nondeterministic(_)))
-        {
+        for warning in warnings.iter().filter(|it| {
+            matches!(it, Warning::NoContact | Warning::Gap(..) | Warning::Ignored(_) | Warning::Nondeterministic(_))
+        }) {
             writeln!(out, "{}: {warning}", report.scenario)?;
         }
     }

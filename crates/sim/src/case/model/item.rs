@@ -4,8 +4,8 @@ use std::slice;
 
 use super::action::Action;
 use super::onset::{Cue, Onset, Trigger};
-use crate::case::parts::{Fault, FaultKind, Point, Target, TargetShape};
-use crate::vocabulary::{Hex, NodeId};
+use crate::case::parts::{Family, Fault, FaultKind, Point, Target, TargetShape};
+use crate::vocabulary::{Hex, NodeId, Time};
 
 /// A decoded [`Item`](crate::Item).
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -71,6 +71,22 @@ impl Item {
     /// Whether its effect lasts until something ends it.
     pub(crate) fn lasts(&self) -> bool {
         self.fault().is_some_and(Fault::lasts)
+    }
+
+    /// Whether its fault acts on a process, and not on its links, clock or disk.
+    pub(crate) fn strikes_process(&self) -> bool {
+        self.kind().is_some_and(|kind| kind.family() == Family::Process)
+    }
+
+    /// Whether it is a valid fault that needs no role and no hosted program.
+    pub(crate) fn is_plain_fault(&self) -> bool {
+        matches!(self.action, Action::Inject(_)) && self.role.is_none() && self.refusal().is_none()
+    }
+
+    /// Whether it is due at time 0, and sets a condition in which the first boots run. Other faults need a process, a session or data.
+    pub(crate) fn precedes_boot(&self) -> bool {
+        let is_condition = self.lasts() && !self.strikes_process() || self.kind() == Some(FaultKind::WallJump);
+        self.onset == Onset::at(Time::ZERO) && self.role.is_none() && is_condition
     }
 
     /// The key of the point for which it waits.

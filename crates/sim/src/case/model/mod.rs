@@ -57,6 +57,8 @@ pub(crate) struct Settings {
     pub(crate) date_s: Option<u64>,
     /// Whether the stalls of disks outside of the core outlast the heal.
     pub(crate) has_lasting_stalls: bool,
+    /// Whether the faults at time 0 [precede the boots](Item::precedes_boot).
+    pub(crate) has_faults_before_boot: bool,
     /// Whether the engine's part of [`VERDICT_RULES`](crate::case::stored::knobs::VERDICT_RULES) applies.
     pub(crate) has_verdict_rules: bool,
     /// The time from SIGTERM to the kill.

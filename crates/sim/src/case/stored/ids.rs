@@ -9,7 +9,9 @@ use crate::case::parts::FaultKind;
 
 /// The faults that a seed draws one by one.
 pub(in crate::case) const SINGLE: RangeInclusive<u32> = 1..=3_200;
-// The ids up to 10,000 are free for further kinds.
+// The ids up to 9,800 are free for further kinds.
+/// The faults of the clocks of clients.
+pub(in crate::case) const CLIENT_CLOCKS: RangeInclusive<u32> = 9_801..=10_000;
 /// Series of faults, such as a crash loop.
 pub(in crate::case) const SERIES: RangeInclusive<u32> = 10_001..=10_400;
 /// Series that wait for disk requests.
@@ -35,6 +37,8 @@ pub(super) const UPGRADES: RangeInclusive<u32> = 12_001..=16_000;
 pub(super) const ROLLBACKS: RangeInclusive<u32> = 16_001..=20_000;
 /// All ids from here on belong to users.
 pub(super) const FIRST_ARRANGED: u32 = 20_001;
+/// A script numbers its faults from here on. They are in no case.
+pub(crate) const FIRST_SCRIPTED: u32 = 90_001;
 
 /// The number of ids for one kind of short faults, for one series, or for one round of long faults.
 pub(in crate::case) const BLOCK: u32 = 100;

@@ -83,6 +83,8 @@ knobs! {
     /// The wall clock at the start of the run, in seconds since 1970. No jump then puts a clock more than an hour behind. At 0 the run
     /// begins on 14 November 2023.
     DATE_S = "sim.date_s" { scope: Scope::Free, max: Some(DATE_MAX_S), is_of_boot: true }
+    /// At 1, the faults of links, clocks and disks at time 0 precede the first boots. A case gets it with such an item of `arrange` or `--with`.
+    FAULTS_BEFORE_BOOT = "sim.faults_before_boot" { scope: Scope::Free, max: Some(1) }
     /// At 1, the heal ends the stalls of disks only in its core. The system must then replace a leader that is alive and cannot write.
     LASTING_STALLS = "sim.lasting_stalls" { is_shrunk: true }
     /// The time from `SIGTERM` to the kill. At 0 it is 2 s.

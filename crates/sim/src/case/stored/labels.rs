@@ -51,6 +51,18 @@ pub const MALFORMED_PREFIX: &str = "sim.on.malformed.";
 /// Begins the label of a node whose crash has lost the data of a fact. Its id follows. It is of one process, like [`PROCESS_PREFIX`].
 pub const FALSE_FACT_PREFIX: &str = "sim.on.false_fact.";
 
+/// Begins a label with the text of a warning about the test. Reports do not count it, like [`PROCESS_PREFIX`].
+pub const WARNING_PREFIX: &str = "sim.on.warning.";
+
+/// The same for a warning that is due only if its value is 0 in all runs.
+pub const IF_UNUSED_PREFIX: &str = "sim.on.if_unused.";
+
+/// Begins the line about a mistake in a test, which ends a run without a verdict.
+pub const MISTAKE_IN_TEST: &str = "a mistake in the test: ";
+
+/// The property that a script runs to its end.
+pub const SCRIPT: &str = "script";
+
 /// Begins the name of an assertion of a program. It is a property or a coverage goal that only a run declares.
 pub const ASSERTION_PREFIX: &str = "assert.";
 

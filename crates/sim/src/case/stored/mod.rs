@@ -12,7 +12,7 @@
 //! | `size` | the largest case |
 
 mod action;
-pub(super) mod ids;
+pub(crate) mod ids;
 pub mod knobs;
 pub mod labels;
 mod onset;

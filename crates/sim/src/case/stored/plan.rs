@@ -124,7 +124,7 @@ impl Item {
         matches!(self.when, When::On { nth: 0, .. }).then(|| format!("item {}: nth is 0: expected at least 1", self.id))
     }
 
-    fn processes(&self) -> Box<dyn Iterator<Item = NodeId> + '_> {
+    pub(crate) fn processes(&self) -> Box<dyn Iterator<Item = NodeId> + '_> {
         let trigger = match &self.when {
             When::On { node, .. } => *node,
             When::At { .. } => None,

@@ -8,6 +8,8 @@
 //! | here | the processes, the knobs, the faults by chance, and the style of the plan |
 //! | `short`, `bursts` | many short faults, and their rhythm |
 //! | `long`, `timeline` | a few long faults, and their times |
+//! | `clocks` | the clock faults of clients, and a bounded drift |
+//! | `arranged` | nothing: it has the rules for the items of `arrange` |
 //! | `heavy` | much load while one node is away |
 //! | `operator` | commands, and changes of members |
 //! | `template` | test commands |
@@ -18,7 +20,9 @@
 //! | `targets` | the struck nodes, and the shapes of partitions |
 
 mod aimed;
+pub(crate) mod arranged;
 mod bursts;
+mod clocks;
 mod heavy;
 mod interference;
 mod long;
@@ -92,6 +96,7 @@ impl Spec {
                 _ if ids::RESETS.contains(&item.id) => true,
                 action => action.kind().is_none_or(|kind| kinds.contains(&kind)),
             });
+            case.plan.items.iter().for_each(|item| arranged::order_before_boot(item, &mut case.knobs));
         }
         if !upgrades_first {
             self.add_upgrades(&mut case, seed, expansion);
@@ -123,7 +128,7 @@ fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion) -> Case {
     let cluster_seed = boot_seed(spec, seed).unwrap_or(seed);
     let nodes = members(cluster_seed, "nodes", &spec.nodes, NodeId::node);
     let counts = heavy::load(spec, style(spec, seed)).map_or(spec.clients.clone(), |load| load.clients..=load.clients);
-    let clients = members(cluster_seed, "clients", &counts, NodeId::client);
+    let clients = clients(spec, cluster_seed, &counts);
     let changes = operator::changes(spec, seed, style(spec, seed), &nodes);
     let in_service = operator::in_service(spec, &nodes, &changes);
     let targets = spec.faults.targets(&in_service);
@@ -167,6 +172,17 @@ fn members(seed: Seed, entity: &str, count: &RangeInclusive<u16>, name: fn(u16) 
     let range = u64::from(*count.start())..=u64::from(*count.end());
     let count = Stream::new(seed, "topology", entity).between(&range) as u16;
     (1..=count).map(name).collect()
+}
+
+fn clients(spec: &Spec, seed: Seed, count: &RangeInclusive<u16>) -> Vec<NodeId> {
+    if spec.faults.protocol.client_kinds.len() < 2 {
+        return members(seed, "clients", count, NodeId::client);
+    }
+    let of_kind = |(count, numbers): (_, RangeInclusive<u16>)| {
+        let drawn = members(seed, &format!("clients from {}", numbers.start()), count, NodeId::client);
+        numbers.take(drawn.len()).map(NodeId::client)
+    };
+    spec.faults.protocol.kinds().flat_map(of_kind).collect()
 }
 
 struct Draw<'a> {
@@ -358,6 +374,9 @@ impl<'a> Draw<'a> {
             limit_restarts(&mut plan.items, most, &mut self.stream("swarm", "restarts"));
         }
         plan.items.extend(self.interference(nodes, plan.heal.at_ns));
+        let position = plan.items.partition_point(|item| item.id < *ids::CLIENT_CLOCKS.start());
+        plan.items.splice(position..position, self.client_clock_faults(clients, plan.heal.at_ns.as_nanos()));
+        self.bound_drift(&mut plan.items);
         plan
     }
 

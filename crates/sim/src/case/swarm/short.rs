@@ -93,7 +93,7 @@ impl Draw<'_> {
     }
 
     /// Draws the timed faults of one kind, if this seed has it.
-    fn timed(&self, kind: FaultKind, nodes: &[NodeId], clients: &[NodeId], safety_ns: u64) -> Vec<Item> {
+    pub(super) fn timed(&self, kind: FaultKind, nodes: &[NodeId], clients: &[NodeId], safety_ns: u64) -> Vec<Item> {
         let stream = self.stream_if_on(kind).filter(|_| self.spec.can_strike(kind, nodes.len(), self.expansion));
         let Some(mut family) = stream else { return Vec::new() };
         let gap_ns = family.octaves(&(200 * MILLISECOND..=safety_ns.max(200 * MILLISECOND)));

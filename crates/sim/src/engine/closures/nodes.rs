@@ -12,6 +12,7 @@ use super::{Denial, listed, minimal};
 use crate::engine::state_log::SMALL_CLUSTER_MAX;
 use crate::judge::check::{Extent, Flaw, Witness};
 use crate::judge::property::{Evaluated, Finding, Recovery};
+use crate::vocabulary::Time;
 
 /// The number of characters of a state that a failure shows at most.
 const STATE_SHOWN: usize = 400;
@@ -23,6 +24,8 @@ pub struct NodeProperty {
     pub name: &'static str,
     /// The bound of a liveness property.
     within: Option<Duration>,
+    /// Whether a liveness property must hold from its bound on, for as long again.
+    stays: bool,
     holds: Arc<Holds>,
     describe: fn(&dyn Any) -> String,
 }
@@ -47,7 +50,19 @@ impl NodeProperty {
             state.downcast_ref().expect("the builder ties the closure to the type of the nodes")
         }
         let holds = move |nodes: &[Running<'_>]| holds(&nodes.iter().map(|node| typed(node.state)).collect::<Vec<_>>());
-        NodeProperty { name, within, holds: Arc::new(holds), describe: |state| format!("{:?}", typed::<N>(state)) }
+        NodeProperty {
+            name,
+            within,
+            stays: false,
+            holds: Arc::new(holds),
+            describe: |state| format!("{:?}", typed::<N>(state)),
+        }
+    }
+
+    /// Demands that a liveness property holds from its bound on, for as long again.
+    #[must_use]
+    pub fn staying(self) -> NodeProperty {
+        NodeProperty { stays: true, ..self }
     }
 
     fn denial(&self, nodes: &[Running<'_>]) -> Option<Denial> {
@@ -56,7 +71,7 @@ impl NodeProperty {
 
     /// Names the nodes without which the closure would hold. If it fails without any, it misses something in all of them.
     #[cold]
-    fn finding(&self, nodes: &[Running<'_>], denial: &Denial) -> Finding {
+    fn finding(&self, nodes: &[Running<'_>], denial: &Denial, ceased_at: Option<Duration>) -> Finding {
         let fails = |nodes: &[Running<'_>]| denial.recurs(|| (self.holds)(nodes));
         let mut evidence = minimal(nodes.to_vec(), fails);
         // A liveness property may rely on seeing all nodes: each part of a ring is broken, however healthy its nodes are.
@@ -66,6 +81,11 @@ impl NodeProperty {
         let names = listed(&evidence.iter().map(|node| node.last_step.node.to_string()).collect::<Vec<_>>());
         let mut explanation = match self.within {
             None => format!("the property does not hold for {names}"),
+            Some(bound) if let Some(ceased) = ceased_at.map(Time::from_duration) => {
+                format!(
+                    "the property must stay true from {bound:?} after the heal on, but ceased to hold for {names} {ceased} after the heal"
+                )
+            }
             Some(bound) => format!("the property did not hold for {names} within {bound:?} of the heal"),
         };
         explanation += &denial.detail();
@@ -94,8 +114,12 @@ struct Results {
     evaluated: u64,
     /// An ignored property goes on after its violation, and each search for evidence is expensive.
     has_failed: bool,
-    /// The time after the heal at which a liveness property has first held.
+    /// The time after the heal at which a liveness property has begun to hold.
     met_at: Option<Duration>,
+    /// The last time after the heal at which it has ceased to hold.
+    ceased_at: Option<Duration>,
+    /// Whether its verdict can no longer change.
+    is_decided: bool,
 }
 
 impl Inspection {
@@ -109,19 +133,34 @@ impl Inspection {
             results.evaluated += 1;
             if let Some(denial) = property.denial(nodes) {
                 results.has_failed = true;
-                found.push(property.finding(nodes, &denial));
+                found.push(property.finding(nodes, &denial, None));
             }
         }
     }
 
     /// Judges the liveness properties. They cannot hold while a healed node is down, because an empty cluster agrees on everything.
-    pub(crate) fn follow(&mut self, healed: Option<&[Running<'_>]>, since_heal: Duration) {
-        for (property, results) in
-            self.each_mut().filter(|(it, results)| it.within.is_some() && results.met_at.is_none())
-        {
+    ///
+    /// Returns whether one has ceased to hold after its bound.
+    pub(crate) fn follow(&mut self, healed: Option<&[Running<'_>]>, since_heal: Duration) -> bool {
+        let mut has_ceased = false;
+        for (property, results) in self.each_mut().filter(|(_, results)| !results.is_decided) {
+            let Some(bound) = property.within else { continue };
             results.evaluated = 1;
-            results.met_at = healed.is_some_and(|nodes| property.denial(nodes).is_none()).then_some(since_heal);
+            if healed.is_some_and(|nodes| property.denial(nodes).is_none()) {
+                results.met_at.get_or_insert(since_heal);
+                results.is_decided = !property.stays || since_heal >= bound.saturating_mul(2);
+            } else if results.met_at.take().is_some() {
+                results.ceased_at = Some(since_heal);
+                results.is_decided = since_heal >= bound;
+                has_ceased |= results.is_decided;
+            }
         }
+        has_ceased
+    }
+
+    /// Whether a property holds, and must still show that it stays so.
+    pub(crate) fn is_watching(&self) -> bool {
+        self.results.iter().any(|results| results.met_at.is_some() && !results.is_decided)
     }
 
     pub(crate) fn demands_progress(&self) -> bool {
@@ -129,26 +168,31 @@ impl Inspection {
     }
 
     pub(crate) fn met(&self) -> bool {
-        self.demands().all(|(_, _, met_at)| met_at.is_some())
+        self.demands().all(|(_, _, results)| results.met_at.is_some() && results.is_decided)
     }
 
     pub(crate) fn bounds(&self, bounds: &mut Vec<Duration>) {
         bounds.extend(self.demands().map(|(_, bound, _)| bound));
+        bounds.extend(
+            self.demands().filter(|(property, ..)| property.stays).map(|(_, bound, _)| bound.saturating_mul(2)),
+        );
     }
 
     pub(crate) fn overdue(&self, healed: Option<&[Running<'_>]>, since_heal: Duration, found: &mut Vec<Finding>) {
-        let unmet = self.demands().filter(|(_, bound, met_at)| since_heal >= *bound && met_at.is_none());
-        found.extend(unmet.map(|(property, bound, _)| {
-            healed.and_then(|nodes| Some(property.finding(nodes, &property.denial(nodes)?))).unwrap_or_else(|| {
-                let explanation = format!("the healed nodes did not all run within {bound:?} of the heal");
-                Finding { property: property.name, flaw: Flaw { explanation, witnesses: Vec::new() } }
-            })
+        let unmet = self.demands().filter(|(_, bound, results)| since_heal >= *bound && results.met_at.is_none());
+        found.extend(unmet.map(|(property, bound, results)| {
+            healed
+                .and_then(|nodes| Some(property.finding(nodes, &property.denial(nodes)?, results.ceased_at)))
+                .unwrap_or_else(|| {
+                    let explanation = format!("the healed nodes did not all run within {bound:?} of the heal");
+                    Finding { property: property.name, flaw: Flaw { explanation, witnesses: Vec::new() } }
+                })
         }));
     }
 
     pub(crate) fn recoveries(&self, recoveries: &mut Vec<Recovery>) {
-        recoveries.extend(self.demands().filter_map(|(property, bound, met_at)| {
-            Some(Recovery { property: property.name, took: met_at?.min(bound), bound })
+        recoveries.extend(self.demands().filter_map(|(property, bound, results)| {
+            Some(Recovery { property: property.name, took: results.met_at?.min(bound), bound })
         }));
     }
 
@@ -161,9 +205,9 @@ impl Inspection {
         }));
     }
 
-    /// Returns the liveness properties, each with its bound and the time at which it has held.
-    fn demands(&self) -> impl Iterator<Item = (&NodeProperty, Duration, Option<Duration>)> {
-        self.each().filter_map(|(property, results)| Some((property, property.within?, results.met_at)))
+    /// Returns the liveness properties, each with its bound and its results.
+    fn demands(&self) -> impl Iterator<Item = (&NodeProperty, Duration, &Results)> {
+        self.each().filter_map(|(property, results)| Some((property, property.within?, results)))
     }
 
     fn each(&self) -> impl Iterator<Item = (&NodeProperty, &Results)> {

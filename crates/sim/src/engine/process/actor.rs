@@ -1,5 +1,6 @@
 //! The short form of a process.
 
+use std::any::Any;
 use std::fmt::{self, Debug};
 use std::mem;
 use std::time::Duration;
@@ -7,11 +8,12 @@ use std::time::Duration;
 use super::host::ActorState;
 use super::journal::Journal;
 use super::{Io, Process};
-use crate::vocabulary::{DiskError, Fact, NodeId, Plain, PlainProtocol, Refusal, Request, Time};
+use crate::vocabulary::{DiskError, Fact, NodeId, Plain, PlainProtocol, Refusal, Request, Time, mix};
 
 /// A simple process: it has messages of any type, one timer, and a durable log.
 ///
-/// Each actor is a [`Process`]. Implement that trait instead for files, streams, signals, or clients with operations.
+/// Each actor is a [`Process`]. Implement that trait instead for files, streams or signals. A client with operations is a
+/// [`Caller`](crate::Caller).
 ///
 /// The value lives from a boot to the next crash. It must be deterministic: no clock, no random numbers of its own, and no iteration
 /// over a `HashMap`.
@@ -59,12 +61,33 @@ pub trait Actor: Sized + 'static {
 
 /// The interface of an [`Actor`] to the engine. All actions take effect in order, after the current call has returned.
 pub struct ActorIo<'a, A: Actor> {
-    io: Io<'a, ProtocolOf<A>>,
+    pub(super) io: Io<'a, ProtocolOf<A>>,
     /// The records that a boot has found.
     found: &'a [Vec<u8>],
 }
 
-type ProtocolOf<A> = PlainProtocol<<A as Actor>::Message, <A as Actor>::Fact>;
+pub(super) type ProtocolOf<A> = PlainProtocol<<A as Actor>::Message, <A as Actor>::Fact>;
+
+impl<'a, A: Actor> ActorIo<'a, A> {
+    pub(super) fn new(io: &'a mut Io<'_, ProtocolOf<A>>) -> ActorIo<'a, A> {
+        ActorIo { io: io.reborrow(), found: &[] }
+    }
+
+    /// Returns the value of this type that the test has passed to the method `config` of its scenario.
+    ///
+    /// # Panics
+    /// If there is none. That is a mistake in the test, and stores no case.
+    pub fn config<T: Any>(&self) -> &'a T {
+        self.io.config()
+    }
+}
+
+/// The ready workloads take an [`Io`].
+impl<'a, A: Actor> AsRef<Io<'a, PlainProtocol<A::Message, A::Fact>>> for ActorIo<'a, A> {
+    fn as_ref(&self) -> &Io<'a, PlainProtocol<A::Message, A::Fact>> {
+        &self.io
+    }
+}
 
 impl<A: Actor> ActorIo<'_, A> {
     /// This actor's own id.
@@ -117,7 +140,7 @@ impl<A: Actor> ActorIo<'_, A> {
 
     /// Calls [`Actor::on_timer`] once, after this time on the actor's own clock. It replaces an earlier timer.
     pub fn set_timer(&mut self, after: Duration) {
-        self.io.host.actor.timer = Some(self.now() + after);
+        self.io.host.actor.timer = Some(self.io.now + after);
     }
 
     /// Removes the timer.
@@ -157,6 +180,7 @@ impl<A: Actor> ActorIo<'_, A> {
 
     /// The monotonic clock: 0 at each boot.
     pub fn now(&self) -> Time {
+        self.io.host.has_read_clock.set();
         self.io.now()
     }
 
@@ -165,9 +189,11 @@ impl<A: Actor> ActorIo<'_, A> {
         self.io.wall()
     }
 
-    /// Returns 64 random bits. The label says what they decide, as in [`Io::draw`].
+    /// Returns 64 random bits. The label says what they decide, as in [`Io::draw`]. Those of a [`Caller`](crate::Caller) do not depend on
+    /// its earlier calls.
     pub fn draw(&mut self, label: &'static str) -> u64 {
-        self.io.draw(label)
+        let bits = self.io.draw(label);
+        self.io.host.actor.draws_for.map_or(bits, |call| mix(bits, self.io.operation_draw(call, label)))
     }
 
     /// The value of one of the scenario's knobs.
@@ -193,6 +219,12 @@ impl<A: Actor> ActorIo<'_, A> {
         self.io.is_healed()
     }
 
+    /// Tells whether this client has finished its work. With `false`, the run [waits](crate::Knob::finish_within) for it after the heal,
+    /// for example for a final read. The engine decides this for a [`Caller`](crate::Caller).
+    pub fn set_finished(&mut self, is_finished: bool) {
+        self.io.set_finished(is_finished);
+    }
+
     /// Counts one more visit to this place in the code.
     pub fn reached(&mut self, label: &'static str) {
         self.io.reached(label);
@@ -210,20 +242,20 @@ impl<A: Actor> Process for A {
 
     fn boot(io: &mut Io<'_, Self::Protocol>) -> Result<A, Refusal> {
         let (journal, found) = Journal::open(|record| Some(record.to_vec()), io)?;
-        io.host.actor = ActorState { journal, ..ActorState::default() };
+        io.host.actor = ActorState { journal, is_never_awaited: true, ..ActorState::default() };
         // A client has no operations that the run could wait for.
         io.set_finished(true);
         Ok(<A as Actor>::boot(&mut ActorIo { io: io.reborrow(), found: &found.records }))
     }
 
     fn on_message(&mut self, from: NodeId, Plain(message): Plain<A::Message>, io: &mut Io<'_, Self::Protocol>) {
-        Actor::on_message(self, from, message, &mut ActorIo { io: io.reborrow(), found: &[] });
+        Actor::on_message(self, from, message, &mut ActorIo::new(io));
     }
 
     fn on_deadline(&mut self, io: &mut Io<'_, Self::Protocol>) {
         // A due timer can wait in the inbox behind the message that replaces it.
         if io.host.actor.timer.take_if(|timer| *timer <= io.now).is_some() {
-            self.on_timer(&mut ActorIo { io: io.reborrow(), found: &[] });
+            self.on_timer(&mut ActorIo::new(io));
         }
     }
 

@@ -6,6 +6,7 @@ use crate::case::model::Moment;
 use crate::case::point::Passage;
 use crate::engine::disk::{Edit, File, Stamp};
 use crate::event::NameChange;
+use crate::judge::calls::AnyValue;
 use crate::vocabulary::{DiskError, NodeId, OperationId, Protocol, Request};
 
 /// An action of a process.
@@ -50,6 +51,9 @@ pub(crate) enum Rare {
         edit: Edit,
     },
     Files(FileEffect),
+    /// A caller begins a call, or ends it.
+    Invoke(OperationId, AnyValue),
+    Respond(OperationId, AnyValue),
     Note(String),
     Stop(String),
     /// The template of a printed line.

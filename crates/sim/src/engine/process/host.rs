@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::flag::Flag;
 use super::journal::Journal;
 use crate::case::operator::{Membership, Task};
 use crate::case::parts::ClientLoad;
@@ -11,7 +12,7 @@ use crate::engine::disk::{Disk, File};
 use crate::engine::point_log::PointLog;
 use crate::engine::tickets::Ticket;
 use crate::judge::context::RunContext;
-use crate::vocabulary::{Mixer, NodeId, Request, Seed, Time};
+use crate::vocabulary::{Mixer, NodeId, OperationId, Request, Seed, Time};
 
 /// The state of a process that survives its restarts.
 #[derive(Clone)]
@@ -66,6 +67,8 @@ pub(crate) struct HostState {
     pub(crate) unnamed: Vec<File>,
     /// The sums of [`Io::count`](crate::Io::count), over all incarnations.
     pub(crate) counts: BTreeMap<&'static str, u64>,
+    /// Whether the process has read the wall clock, or any clock if it is an actor. Other processes need the time for each deadline.
+    pub(crate) has_read_clock: Flag,
     /// The timer and the log of an [`Actor`](crate::Actor).
     pub(crate) actor: ActorState,
 }
@@ -81,6 +84,13 @@ pub(crate) struct ActorState {
     pub(crate) barrier: Option<Request>,
     /// Whether that sync has begun. The actor takes no input then.
     pub(crate) is_blocked: bool,
+    /// Whether the actor has never asked the run to wait for it.
+    pub(crate) is_never_awaited: bool,
+    pub(crate) is_caller: bool,
+    /// The call without a reply.
+    pub(crate) open_call: Option<OperationId>,
+    /// The open or the next call, which keys the random numbers.
+    pub(super) draws_for: Option<OperationId>,
 }
 
 /// A fault that the kernel of a hosted program carries out.
@@ -109,6 +119,8 @@ pub(crate) struct Load {
     end: u32,
     omitted: Vec<u32>,
     earliest: BTreeMap<u32, Time>,
+    /// Whether the final calls have replaced the operations of the case.
+    pub(super) is_final: bool,
     /// The number of operations without a reply.
     pub(super) open: u32,
     /// What the client says about the end of its work.
@@ -131,11 +143,25 @@ impl Load {
         let ordinal = self.peek()?;
         self.next = ordinal + 1;
         self.open += 1;
-        self.started.iter_mut().for_each(|started| started.push((ordinal, now)));
+        // The shrinker cannot move or remove a final call.
+        self.started.iter_mut().filter(|_| !self.is_final).for_each(|started| started.push((ordinal, now)));
         Some(ordinal)
     }
 
-    fn peek(&self) -> Option<u32> {
+    /// Replaces the remaining operations by the final calls. Their ordinals begin at a round number, so that they stay the same when the
+    /// shrinker removes operations.
+    pub(super) fn begin_final(&mut self, count: u32) {
+        self.next = self.end.max(1).checked_next_multiple_of(1_000).unwrap_or(self.end);
+        (self.end, self.is_final) = (self.next.saturating_add(count), true);
+        self.omitted.clear();
+        self.earliest.clear();
+    }
+
+    pub(crate) fn has_begun(&self) -> bool {
+        self.next > 0
+    }
+
+    pub(super) fn peek(&self) -> Option<u32> {
         (self.next..self.end).find(|ordinal| self.omitted.binary_search(ordinal).is_err())
     }
 

@@ -38,6 +38,7 @@ impl<P: Protocol> Io<'_, P> {
     /// The wall clock, since 1970. It can jump forwards and backwards.
     pub fn wall(&self) -> Time {
         let (clock, now) = self.clock;
+        self.host.has_read_clock.set();
         clock.wall(now)
     }
 
@@ -215,6 +216,7 @@ impl<P: Protocol> Io<'_, P> {
     /// Without this call, a client has finished once each of its operations has a reply.
     pub fn set_finished(&mut self, is_finished: bool) {
         self.host.load.is_finished = Some(is_finished);
+        self.host.actor.is_never_awaited &= is_finished;
     }
 
     /// Tells whether this process has started others that still run. A stop can then [end only one of them](crate::KILL_CHILD_PPM).

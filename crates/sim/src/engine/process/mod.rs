@@ -1,13 +1,17 @@
 //! Hosted processes, and their interface to the engine.
 
 mod actor;
+pub(crate) mod caller;
+pub(crate) mod config;
 mod effects;
 pub mod file_system;
 mod files;
+mod flag;
 mod host;
 mod io;
 pub(crate) mod journal;
 mod journal_io;
+pub(crate) mod kinds;
 mod operator;
 pub(crate) mod points;
 pub(crate) mod sharing;
@@ -16,6 +20,7 @@ use std::marker::PhantomData;
 
 pub use self::actor::{Actor, ActorIo};
 pub(crate) use self::effects::{Bytes, Effect, Effects, FileEffect, Rare};
+pub(crate) use self::flag::Flag;
 pub use self::host::Interference;
 pub(crate) use self::host::{ActorState, Cluster, HostState, Load};
 pub use self::io::{Io, delay_restart, end_disk_excuse, set_grace, set_unserved};
@@ -29,9 +34,7 @@ use crate::vocabulary::{DiskError, Link, NodeId, Protocol, Refusal, Request, Sta
 /// All methods are inputs except [`next_deadline`](Self::next_deadline). The engine calls this one after every input.
 ///
 /// [`Actor`] is a shorter form for simple protocols.
-#[diagnostic::on_unimplemented(
-    note = "implement `Actor` for `{Self}`, or `Process` if it needs files or operations of clients"
-)]
+#[diagnostic::on_unimplemented(note = "implement `Actor` for `{Self}`, or `Process` if it needs files or streams")]
 pub trait Process: Sized + 'static {
     /// The types of the system's messages, facts and operations.
     type Protocol: Protocol;

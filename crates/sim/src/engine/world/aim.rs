@@ -32,6 +32,8 @@ pub(super) fn request_of<P: Protocol>(effect: &Effect<P>) -> Option<(Request, Op
             | Rare::Changed(_)
             | Rare::Quiet(_)
             | Rare::Published(_)
+            | Rare::Invoke(..)
+            | Rare::Respond(..)
             | Rare::Wake(..) => None,
         },
         _ => None,

@@ -7,6 +7,7 @@ use super::{Phase, Shell, Slot};
 use crate::engine::closures::Running;
 use crate::judge::check::Witness;
 use crate::judge::property::Finding;
+use crate::vocabulary::Time;
 
 impl dyn Shell {
     /// Judges the states after a call to this process.
@@ -17,6 +18,10 @@ impl dyn Shell {
             return;
         }
         self.hosts[slot].called_at = now;
+        // The nodes boot one after the other, and a sum over the first ones means nothing.
+        if now == Time::ZERO && !self.have_booted() {
+            return;
+        }
         let (mut inspection, mut found) = (self.inspection.take(), Vec::new());
         inspection.iter_mut().for_each(|inspection| inspection.check(&self.running(), &mut found));
         self.inspection = inspection;
@@ -29,10 +34,19 @@ impl dyn Shell {
     pub(super) fn inspect_progress(&mut self) {
         let Phase::Liveness(healed_at) = self.phase else { return };
         if let Some(mut inspection) = self.inspection.take() {
-            inspection.follow(self.healed().as_deref(), self.now() - healed_at);
+            let since_heal = self.now() - healed_at;
+            let has_ceased = inspection.follow(self.healed().as_deref(), since_heal);
             self.inspection = Some(inspection);
+            if has_ceased {
+                self.fail_if_overdue(since_heal);
+            }
         }
         self.look_for_progress();
+    }
+
+    /// Whether a closure holds, and must still show that it stays so.
+    pub(super) fn is_watching(&self) -> bool {
+        self.inspection.as_ref().is_some_and(|inspection| inspection.is_watching())
     }
 
     /// Adds the closures whose bound has passed.
@@ -40,7 +54,7 @@ impl dyn Shell {
         self.inspection.iter().for_each(|inspection| inspection.overdue(self.healed().as_deref(), since_heal, found));
     }
 
-    fn running(&self) -> Vec<Running<'_>> {
+    pub(crate) fn running(&self) -> Vec<Running<'_>> {
         let running = |slot: Slot| -> Option<Running<'_>> {
             let host = &self.hosts[slot];
             let state: &dyn Any = self.node(slot).filter(|_| !host.state.is_machine)?;

@@ -91,6 +91,8 @@ impl dyn Shell {
         match rare {
             Rare::Names { request, change, back, edit } => self.change_names(slot, request, change, back, edit),
             Rare::Files(effect) => self.carry_out_on_files(slot, effect),
+            Rare::Invoke(id, operation) => self.emit_call(slot, &Event::Invoked { id, operation: &operation }),
+            Rare::Respond(id, reply) => self.emit_call(slot, &Event::Responded { id, reply: &reply }),
             Rare::Note(line) => self.emit(slot, Event::Note { text: line }),
             Rare::Stop(reason) => self.stop_itself(slot, &reason),
             // The world has counted it.

@@ -15,7 +15,10 @@ impl<S: Types> World<S> {
     #[inline(never)]
     pub(super) fn send(&mut self, from: Slot, to: NodeId, index: u32) {
         // A shrunk case may lack the peer. A missing peer never answers.
-        let Some(slot) = self.state.slot(to) else { return self.flights.discard(index) };
+        let Some(slot) = self.state.slot(to) else {
+            self.state.note_unknown_receiver(to);
+            return self.flights.discard(index);
+        };
         let message = &self.flights.get(index).message;
         let (sent, passage) =
             self.state.network.send(&self.state.cluster.mixer, self.state.now(), (from, slot), message);

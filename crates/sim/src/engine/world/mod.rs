@@ -30,9 +30,13 @@
 //! | | | `description` | the states of the nodes as text |
 //! | | | `halt` | a run that stops at a moment, for a look into it |
 //! | | | `inspection` | the closures over the states of the nodes |
+//! | | | `calls` | the calls of callers, and their checks |
+//! | | | `scripted` | the actions of a script |
+//! | | | `warnings` | the parts of a test that a run has ignored |
 //! | | | `verdict` | failures found by the engine itself |
 
 mod aim;
+mod calls;
 mod child;
 mod description;
 mod disk;
@@ -48,6 +52,7 @@ mod message;
 mod operator;
 mod points;
 mod quiet;
+mod scripted;
 mod shell;
 mod signal;
 mod start;
@@ -56,6 +61,7 @@ mod step;
 mod strike;
 mod verdict;
 mod versions;
+pub(crate) mod warnings;
 
 use std::collections::VecDeque;
 use std::mem::ManuallyDrop;
@@ -80,6 +86,7 @@ use crate::engine::queue::Queue;
 use crate::engine::system::{System, Types};
 use crate::engine::tickets::{Ticket, Tickets};
 use crate::event::{Event, LiveEvent, Record};
+use crate::judge::calls::CallChecks;
 use crate::judge::check::{Observed, Violation};
 use crate::judge::context::RunContext;
 use crate::judge::property::Checks;
@@ -117,6 +124,7 @@ pub(crate) struct State {
     pub(crate) observer: Observer,
     /// The closures over the states of the nodes, if the scenario has any.
     inspection: Option<Box<Inspection>>,
+    call_checks: CallChecks,
     queue: Queue<Queued>,
     network: Network,
     hosts: Vec<Host>,
@@ -130,6 +138,10 @@ pub(crate) struct State {
     limits: Limits,
     faults: Faults,
     items: Vec<ItemState>,
+    /// The number of items in the case. Those of a script follow them.
+    planned_count: usize,
+    /// The first receiver of a message that the run does not have.
+    unknown_receiver: Option<NodeId>,
     /// The items that wait for a fact, by its label. It is empty after the heal.
     armed: ByName<String, Armed>,
     aims: Aims,
@@ -351,6 +363,7 @@ impl<S: Types> World<S> {
         let mut state = State::new(&system.spec, decoded, case.backoff_allowance(), context, has_streams);
         let (mut checks, mut survival) = (system.checks.clone(), system.survival.clone());
         checks.begin(&case);
+        state.call_checks.iter_mut().for_each(|checks| checks.begin(&case));
         checks.share_state(&mut Arc::make_mut(&mut state.cluster).context);
         survival.begin(&case);
         let resident = |_| Resident { process: Hosted::Gone, held: Effects::new(), waiting: Tickets::new() };
@@ -403,7 +416,7 @@ impl<S: Types> World<S> {
     }
 
     /// Fires an event.
-    #[inline]
+    #[inline(always)]
     pub fn fire(&mut self, pending: Pending) {
         let step = &mut self.state.observer.step;
         if pending.time > step.time {

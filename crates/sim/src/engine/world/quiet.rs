@@ -36,7 +36,7 @@ impl dyn Shell {
         Arc::make_mut(&mut self.cluster).quiet_until = Some(end);
         self.schedule(end, Due::QuietEnds);
         for index in 0..self.items.len() {
-            if self.case.plan.items[index].lasts() && !self.items[index].struck.is_empty() {
+            if self.is_in_force(index) {
                 self.item_ends(index);
             }
         }

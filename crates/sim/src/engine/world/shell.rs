@@ -60,7 +60,7 @@ pub(crate) trait Shell {
     /// Shows an event to survival and checkers.
     fn judge(&mut self, slot: Slot, event: PlainEvent<'_>);
 
-    // Those of `Checks`, together with the inspection.
+    // Those of `Checks`, together with the inspection and the checks of the callers.
     fn readiness(&self) -> WarmUp;
     fn met(&self) -> bool;
     fn bounds(&self, bounds: &mut Vec<Duration>);
@@ -206,12 +206,8 @@ impl<S: Types> Shell for World<S> {
     }
 
     fn judge(&mut self, slot: Slot, event: PlainEvent<'_>) {
-        let event = match event {
-            Event::Process(event) => Event::Process(event),
-            Event::Plan(event) => Event::Plan(event),
-            _ => unreachable!("no other event of the engine concerns checkers"),
-        };
-        World::judge(self, slot, &event);
+        self.state.judge_calls(slot, &retyped(event.clone()));
+        World::judge(self, slot, &retyped(event));
     }
 
     fn readiness(&self) -> WarmUp {
@@ -219,31 +215,38 @@ impl<S: Types> Shell for World<S> {
     }
 
     fn met(&self) -> bool {
-        self.checks.met() && self.state.inspection.as_ref().is_none_or(|inspection| inspection.met())
+        self.checks.met()
+            && self.state.inspection.as_ref().is_none_or(|inspection| inspection.met())
+            && self.state.call_checks.iter().all(Checks::met)
     }
 
     fn bounds(&self, bounds: &mut Vec<Duration>) {
         self.checks.bounds(bounds);
+        self.state.call_checks.iter().for_each(|checks| checks.bounds(bounds));
         self.state.inspection.iter().for_each(|inspection| inspection.bounds(bounds));
     }
 
     fn find_overdue(&self, since_heal: Duration, found: &mut Vec<Finding>) {
         self.checks.overdue(since_heal, found);
+        self.state.call_checks.iter().for_each(|checks| checks.overdue(since_heal, found));
         <dyn Shell>::find_overdue_closures(self, since_heal, found);
     }
 
     fn recoveries(&self, recoveries: &mut Vec<Recovery>) {
         self.checks.recoveries(recoveries);
+        self.state.call_checks.iter().for_each(|checks| checks.recoveries(recoveries));
         self.state.inspection.iter().for_each(|inspection| inspection.recoveries(recoveries));
     }
 
     fn properties(&self, properties: &mut Vec<Evaluated>) {
         self.checks.properties(properties);
+        self.state.call_checks.iter().for_each(|checks| checks.properties(properties));
         self.state.inspection.iter().for_each(|inspection| inspection.properties(properties));
     }
 
     fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
         self.checks.reached(goals);
+        self.state.call_checks.iter().for_each(|checks| checks.reached(goals));
     }
 
     fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission {
@@ -256,5 +259,14 @@ impl<S: Types> Shell for World<S> {
 
     fn recoverable(&self, damage: &Damage) -> Recoverable {
         self.survival.recoverable(damage)
+    }
+}
+
+/// Returns an event of the engine as one of any protocol.
+fn retyped<M, F, O, R>(event: PlainEvent<'_>) -> Event<M, F, O, R> {
+    match event {
+        Event::Process(event) => Event::Process(event),
+        Event::Plan(event) => Event::Plan(event),
+        _ => unreachable!("no other event of the engine concerns checkers"),
     }
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::aim::Counting;
 use super::points::Awaiting;
-use super::{Due, Shell, State};
+use super::{Due, Host, Shell, State};
 use crate::case::boot_seed;
 use crate::case::model::{Action, Aim, Cue, Item, Trigger};
 use crate::case::operator::Membership;
@@ -27,6 +27,10 @@ const UNANSWERED_POLLS_MAX: u32 = 300;
 impl State {
     /// Schedules the boots, the first sessions, and the plan or the warm-up.
     pub(super) fn schedule_start(&mut self) {
+        let has_early_faults = self.case.settings.has_faults_before_boot && self.case.settings.warm_up.is_none();
+        if has_early_faults {
+            self.schedule_items(Item::precedes_boot);
+        }
         for slot in 0..self.hosts.len() {
             if self.membership(slot) != Membership::Spare {
                 self.schedule(Time::ZERO, Due::Boot(slot as u16));
@@ -41,7 +45,7 @@ impl State {
             }
         }
         if self.case.settings.warm_up.is_none() {
-            return self.start_plan(|_| true);
+            return self.start_plan(if has_early_faults { |item| !item.precedes_boot() } else { |_| true });
         }
         if let Some(seed) = self.case.settings.boot_seed {
             self.follow_boot_seed(seed);
@@ -50,6 +54,15 @@ impl State {
         self.disk_chances.calm();
         self.schedule_items(|item| !waits_for_warm_up(item));
         self.schedule_after(POLL_NS, Due::WarmUp(0));
+    }
+
+    /// Whether each node has booted once, except for the spare ones.
+    pub(super) fn have_booted(&self) -> bool {
+        !self.hosts[..self.cluster.nodes.len()].iter().any(|host| self.awaits_first_boot(host))
+    }
+
+    pub(super) fn awaits_first_boot(&self, host: &Host) -> bool {
+        host.state.incarnation == 0 && self.cluster.membership(host.state.id) == Membership::Member
     }
 
     /// Keeps the seed and the settings of the case out of the warm-up.
@@ -62,10 +75,13 @@ impl State {
 
     /// Makes this moment the origin, and schedules these items and the heal.
     fn start_plan(&mut self, is_included: fn(&Item) -> bool) {
-        let (origin, cluster) = (self.now(), Arc::make_mut(&mut self.cluster));
-        (cluster.origin, cluster.heal_at) = (Some(origin), origin + self.case.plan.heal.at_ns.as_duration());
+        let origin = self.now();
+        Arc::make_mut(&mut self.cluster).origin = Some(origin);
         self.schedule_items(is_included);
-        self.schedule(self.cluster.heal_at, Due::Heal);
+        if !self.faults.protocol.is_scripted {
+            Arc::make_mut(&mut self.cluster).heal_at = origin + self.case.plan.heal.at_ns.as_duration();
+            self.schedule(self.cluster.heal_at, Due::Heal);
+        }
     }
 
     fn schedule_items(&mut self, is_included: fn(&Item) -> bool) {

@@ -25,7 +25,8 @@ use crate::engine::notes;
 use crate::engine::observer::Observer;
 use crate::engine::outcome::Fates;
 use crate::engine::point_log::PointLog;
-use crate::engine::process::{ActorState, Cluster, HostState, Load};
+use crate::engine::process::config::Configs;
+use crate::engine::process::{ActorState, Cluster, Flag, HostState, Load};
 use crate::engine::queue::Queue;
 use crate::event::Event;
 use crate::judge::context::RunContext;
@@ -33,15 +34,23 @@ use crate::judge::survival::{Damage, NodeDamage, Service};
 use crate::vocabulary::{Chance, Mixer, NodeId, OperationId, Status, Time, map_of, nanos};
 
 impl State {
-    pub(super) fn new(spec: &Spec, case: Case, backoff: Duration, context: RunContext, has_streams: bool) -> State {
+    pub(super) fn new(spec: &Spec, case: Case, backoff: Duration, mut context: RunContext, has_streams: bool) -> State {
         let settings = case.settings;
         let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
         let ids: Vec<NodeId> = case.nodes.iter().chain(&clients).copied().collect();
         let ignored = &spec.ignored_properties | &case.ignored_properties;
         let point_log = context.get::<PointLog>().inspect(|log| log.clear());
+        if let Some(configs) = context.get_ref::<Configs>().cloned() {
+            context.insert(Arc::new(configs));
+        }
         let mut state = State {
             observer: Observer::new(spec.suite(), ignored),
-            inspection: context.get().map(|properties| Box::new(Inspection::new(properties))),
+            // A script needs the last step of each node too.
+            inspection: context
+                .get()
+                .or_else(|| spec.faults.protocol.is_scripted.then(Arc::default))
+                .map(|properties| Box::new(Inspection::new(properties))),
+            call_checks: context.get_ref().cloned().unwrap_or_default(),
             queue: Queue::new(),
             hosts: ids.iter().map(|id| Host::new(*id, &case)).collect(),
             deadlines: vec![Time::MAX; ids.len()],
@@ -82,6 +91,8 @@ impl State {
             limits: spec.limits.scaled_for(&case),
             faults: spec.faults.clone(),
             items: case.plan.items.iter().map(|_| ItemState::default()).collect(),
+            planned_count: case.plan.items.len(),
+            unknown_receiver: None,
             armed: ByName::default(),
             aims: Aims::default(),
             lines: Lines::default(),
@@ -114,7 +125,7 @@ impl State {
     }
 
     pub(crate) fn item_outcomes(&self) -> impl Iterator<Item = ItemOutcome> + '_ {
-        self.items.iter().map(|item| item.outcome)
+        self.items[..self.planned_count].iter().map(|item| item.outcome)
     }
 
     /// The sums of [`Io::count`](crate::Io::count), for each process.
@@ -145,13 +156,20 @@ impl State {
 
     #[inline]
     pub(crate) fn earliest(&mut self) -> Option<Pending> {
+        self.earliest_until(Time::MAX)
+    }
+
+    #[inline(always)]
+    pub(super) fn earliest_until(&mut self, limit: Time) -> Option<Pending> {
         let (deadline, slot) = match self.earliest_deadline {
             Some(known) => known,
             None => self.find_earliest_deadline(),
         };
-        match self.queue.peek(deadline) {
+        match self.queue.peek(deadline.min(limit)) {
             Some(time) => Some(Pending { time, which: Which::Queued }),
-            None if deadline < Time::MAX => Some(Pending { time: deadline, which: Which::Deadline(slot) }),
+            None if deadline < Time::MAX && deadline <= limit => {
+                Some(Pending { time: deadline, which: Which::Deadline(slot) })
+            }
             None => None,
         }
     }
@@ -250,7 +268,7 @@ impl State {
 
     /// For each plan item the process of its trigger fact, in the order of the plan.
     pub(crate) fn item_subjects(&self) -> impl Iterator<Item = Option<NodeId>> + '_ {
-        self.items.iter().map(|item| item.subject.map(|slot| self.id(slot)))
+        self.items[..self.planned_count].iter().map(|item| item.subject.map(|slot| self.id(slot)))
     }
 
     #[inline]
@@ -332,8 +350,12 @@ impl State {
     pub(super) fn damage(&self) -> Damage {
         let node = |host: &Host| NodeDamage {
             id: host.state.id,
-            // A process may end at any moment after SIGTERM, or after the kill of its child.
-            service: if host.termination.is_some() || host.has_lost_child { Service::Down } else { host.service },
+            service: match host.service {
+                // A process may end at any moment after SIGTERM, or after the kill of its child.
+                _ if host.termination.is_some() || host.has_lost_child => Service::Down,
+                _ if self.awaits_first_boot(host) => Service::Up,
+                service => service,
+            },
             lost_unsynced: host.suffered.contains(FaultKind::UnsyncedLoss),
             is_failing: matches!(host.state.disk.condition(), Condition::Failing | Condition::Full),
             is_damaged: host.suffered.iter().any(|kind| kind.harm() == Harm::Damage),
@@ -427,6 +449,7 @@ impl Host {
                 installed: Vec::new(),
                 unnamed: Vec::new(),
                 counts: BTreeMap::new(),
+                has_read_clock: Flag::default(),
                 actor: ActorState::default(),
             },
             called_at: Time::ZERO,

@@ -156,6 +156,11 @@ impl State {
         }
     }
 
+    /// Whether an item has struck, and has not ended yet.
+    pub(super) fn is_in_force(&self, index: usize) -> bool {
+        self.case.plan.items[index].lasts() && !self.items[index].struck.is_empty()
+    }
+
     pub(super) fn targets(&self, index: usize, subject: Option<Slot>) -> Vec<Slot> {
         let (item, nodes) = (&self.case.plan.items[index], 0..self.cluster.nodes.len());
         let resets = item.fault() == Some(Fault::SessionReset) && self.has_connections();
@@ -219,8 +224,8 @@ impl dyn Shell {
         let outcome = match self.permission(kind, &slots) {
             // This is not a decision of the survival budget, so it does not count as withheld.
             _ if slots.is_empty() => ItemOutcome::Withheld(objection.unwrap_or("there was nothing to strike")),
-            Permission::Withhold(reason) => ItemOutcome::Withheld(reason),
-            Permission::Fire => ItemOutcome::Fired(self.now()),
+            Permission::Withhold(reason) if !self.is_of_script(index) => ItemOutcome::Withheld(reason),
+            Permission::Withhold(_) | Permission::Fire => ItemOutcome::Fired(self.now()),
         };
         self.items[index].outcome = outcome;
         self.emit_strike(item, &slots, outcome);
@@ -262,6 +267,7 @@ impl dyn Shell {
         let address = Address::new(0, 0, 0);
         let draw = self.cluster.mixer.decide(Domain::Heal, address);
         let core = match &self.case.plan.heal.core {
+            _ if self.faults.protocol.is_scripted => self.cluster.nodes.clone(),
             // After an edit or a fix, the members can differ from those that a stored core was chosen from.
             _ if !self.faults.operator.pools.is_empty() => {
                 self.with_changing_groups(self.heal_core(&self.damage(), draw))
@@ -292,6 +298,7 @@ impl dyn Shell {
             }
         }
         self.pause_suspended_machines();
+        self.wake_callers();
         (0..self.cluster.nodes.len()).for_each(|slot| self.try_removal(slot));
         self.phase = Phase::Liveness(self.now());
         self.schedule_demands();
@@ -344,6 +351,9 @@ impl dyn Shell {
     /// Checks the liveness properties when a bound has passed.
     pub(super) fn demand(&mut self) {
         self.emit(0, Event::Plan(PlanEvent::Demanded));
+        if self.is_watching() {
+            self.inspect_progress();
+        }
         let Some(since_heal) = self.since_heal() else { return };
         self.fail_if_overdue(since_heal);
     }
@@ -355,11 +365,11 @@ impl dyn Shell {
         }
     }
 
-    fn fail_if_overdue(&mut self, since_heal: Duration) {
+    pub(super) fn fail_if_overdue(&mut self, since_heal: Duration) {
         let (ignored, mut overdue) = self.overdue(since_heal);
         if let Some(finding) = overdue.pop() {
             self.fail_by_progress(finding);
-        } else if !ignored.is_empty() && self.overdue(Duration::MAX).1.is_empty() {
+        } else if !ignored.is_empty() && self.overdue(Duration::MAX).1.is_empty() && !self.is_watching() {
             // Only ignored progress is missing, and the run would wait for it for ever.
             self.phase = Phase::Over;
         }

@@ -40,7 +40,7 @@ impl Premise {
             items.extend(case.plan.items.iter().filter(is_arranged).map(|item| item.id));
         }
         let latency_max_ns = nanos(*spec.latency.end()).max(case.network.latency_max_ns);
-        Premise { items, is_scripted: spec.faults.is_scripted, latency_max_ns }
+        Premise { items, is_scripted: spec.faults.protocol.is_scripted, latency_max_ns }
     }
 
     /// Whether the scenario prescribes the item with this id.

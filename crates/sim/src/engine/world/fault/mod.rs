@@ -6,6 +6,7 @@ mod clock;
 mod disk;
 mod link;
 mod process;
+mod words;
 
 use std::fmt;
 

@@ -1,5 +1,8 @@
 //! The scenario builder.
 
+mod clients;
+mod protocol;
+
 use std::any::TypeId;
 use std::fmt::Debug;
 use std::ops::RangeInclusive;
@@ -10,13 +13,14 @@ use oracle::bank::{Balanced, Bank, Banking};
 use oracle::isolation::{Isolation, Level, Transactional};
 use sim::internal::has_crash_models;
 use sim::internal::knobs::DELAYED_APPENDS;
-use sim::internal::{BoxedChecks, BoxedSurvival, Describer, EachFact, NodeProperty};
+use sim::internal::{BoxedChecks, BoxedSurvival, EachFact, NodeProperty};
 use sim::{
     CRASH_MODEL, Case, Checker, Checks, CrashModel, Evaluated, FaultKind, Faults, Idle, Knob, Limits, Liveness,
     LivenessProperty, MessageOf, Payload, Plans, Process, Property, Protocol, RunContext, Spec, Statement,
     StaticMajority, Survival, System, Types, VERSIONS_BEHIND, Versions,
 };
 
+use self::protocol::{Method, ProtocolTest};
 use super::expectations::{CoverageGoal, Exemption, Expectations, HealthCheck};
 use super::{Run, Scenario, TestBudget, named};
 use crate::environment::DEFAULT_SEEDS;
@@ -33,8 +37,8 @@ where
     keep_going: bool,
     budget: TestBudget,
     closures: Vec<NodeProperty>,
-    describer: Option<Describer>,
     room: Room,
+    test: ProtocolTest,
 }
 
 type FactOf<N> = <<N as Process>::Protocol as Protocol>::Fact;
@@ -64,8 +68,8 @@ pub fn scenario<N: Process>(name: &str) -> Builder<N, Idle<N::Protocol>, ()> {
         keep_going: false,
         budget: TestBudget { seeds: DEFAULT_SEEDS, time: None },
         closures: Vec::new(),
-        describer: None,
         room,
+        test: ProtocolTest::default(),
     }
 }
 
@@ -111,23 +115,17 @@ where
         self.specified(|spec| spec.nodes = count)
     }
 
-    /// Sets the type and number of clients.
-    #[must_use]
-    pub fn clients<D: Process<Protocol = N::Protocol>>(self, count: RangeInclusive<u16>) -> Builder<N, D, K, V> {
-        self.specified(|spec| spec.clients = count).with(|checks, survival| (checks, survival))
-    }
-
     /// Sets the number of operations per client, 1 to 1000 by default. With a wide range, some clients are busy to
     /// the end, and others leave the system idle.
     #[must_use]
     pub fn operations(self, count: RangeInclusive<u32>) -> Self {
-        self.specified(|spec| spec.operations = count)
+        self.specified(|spec| spec.operations = count).called(Method::Operations)
     }
 
     /// Sets the virtual duration of the safety phase, during which faults strike.
     #[must_use]
     pub fn safety(self, time: RangeInclusive<Duration>) -> Self {
-        self.specified(|spec| spec.safety = time)
+        self.specified(|spec| spec.safety = time).called(Method::Safety)
     }
 
     /// Sets the virtual time after the heal in which clients may finish their work, 10 s by default. The run ends earlier if they
@@ -135,14 +133,16 @@ where
     /// But the client of a hosted program violates `recovery` if it then asks in vain for another minute, although all nodes are healed.
     #[must_use]
     pub fn finish_within(self, bound: Duration) -> Self {
-        Builder { room: Room { finish_within: bound, ..self.room }, ..self }
+        let builder = Builder { room: Room { finish_within: bound, ..self.room }, ..self };
+        if bound.is_zero() { builder } else { builder.called(Method::FinishWithin) }
     }
 
     /// Sets whether the planned faults of most seeds come in bursts, with calm times in between. Clients that give up on an operation
     /// need these, or they spend their operations on outages. Hosted programs have bursts by default.
     #[must_use]
     pub fn bursts(self, has_bursts: bool) -> Self {
-        Builder { room: Room { has_bursts, ..self.room }, ..self }
+        let builder = Builder { room: Room { has_bursts, ..self.room }, ..self };
+        if has_bursts { builder.called(Method::Bursts) } else { builder }
     }
 
     /// Sets the styles of the plans. It must follow [`faults`](Self::faults).
@@ -204,19 +204,20 @@ where
     /// [`without`](Self::without).
     #[must_use]
     pub fn faults(self, faults: Faults) -> Self {
-        self.specified(|spec| spec.faults = faults)
+        self.specified(|spec| spec.faults = faults).called(Method::Faults)
     }
 
     /// Excludes one fault kind, so no seed uses it.
     #[must_use]
     pub fn without(self, kind: FaultKind) -> Self {
-        self.specified(|spec| spec.faults = spec.faults.clone().without(kind))
+        self.specified(|spec| spec.faults = spec.faults.clone().without(kind)).called(Method::Without(kind))
     }
 
     /// Excludes each fault that ends a process: `crash`, `power_loss`, `stop` and `wipe`. This suits a system without durable state.
     #[must_use]
     pub fn without_restarts(self) -> Self {
         self.specified(|spec| spec.faults = spec.faults.clone().without_restarts())
+            .called(Method::Without(FaultKind::Crash))
     }
 
     /// Adds facts that can trigger faults, as in "crash the node that is `elected`".
@@ -225,10 +226,11 @@ where
         self.specified(|spec| spec.triggers.extend(labels))
     }
 
-    /// Sets a function that edits the case of each seed; see [`Spec::arrange`](sim::Spec::arrange).
+    /// Sets a function that edits the case of each seed; see [`Spec::arrange`](sim::Spec::arrange). To test one fixed story,
+    /// write a [`script`](Self::script).
     #[must_use]
     pub fn arrange(self, arrange: fn(&mut Case)) -> Self {
-        self.specified(|spec| spec.arrange = Some(arrange))
+        self.specified(|spec| spec.arrange = Some(arrange)).called(Method::Arrange)
     }
 
     /// Sets the limits that end a run without progress.
@@ -286,7 +288,7 @@ where
     }
 
     /// Adds a safety property over the states of the nodes. The closure gets the nodes that are up, in the order of their ids, after
-    /// each call to one of them. It returns whether the property holds, and may also `assert!`.
+    /// each call to one of them, once all have booted. It returns whether the property holds, and may also `assert!`.
     ///
     /// To find the evidence of a failure, the engine calls it again with fewer nodes. A crash erases a state, so a promise that must
     /// outlast crashes needs [`each_fact`](Self::each_fact).
@@ -317,14 +319,20 @@ where
         self.show_states()
     }
 
-    /// Shows the `Debug` text of the nodes in reports and in the page of a run, with the inputs that have changed it. Each method that
-    /// needs `Debug` for the nodes does this too. A [status](Process::status) takes precedence. Traces and digests stay the same.
+    /// Like [`eventually`](Self::eventually), and it stays so: the closure must hold at `bound` after the heal, and after each call
+    /// for as long again. Before that it may come and go.
     #[must_use]
-    pub fn show_states(self) -> Self
+    pub fn eventually_always(
+        mut self,
+        name: &'static str,
+        bound: Duration,
+        holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static,
+    ) -> Self
     where
         N: Debug,
     {
-        Builder { describer: Some(Describer::of::<N>()), ..self }
+        self.closures.push(NodeProperty::new(name, Some(bound), holds).staying());
+        self.show_states()
     }
 
     /// Adds a safety property over the facts so far. The closure gets each new fact, and all earlier ones of all processes, the oldest
@@ -417,12 +425,14 @@ where
     pub fn build(self) -> Scenario {
         let builder =
             if has_crash_models(&self.system.spec) { self.default_knob(DELAYED_APPENDS, 1..=1) } else { self };
-        let Builder { mut system, about, expected, keep_going, budget, closures, describer, room } = builder;
+        let Builder { mut system, about, expected, keep_going, budget, closures, room, test } = builder;
+        test.apply_script_defaults(&mut system.spec);
         room.apply(&mut system.spec);
         system.spec.faults = system.spec.faults.with_sequential_nodes(N::IS_SEQUENTIAL);
-        let signatures = signatures(system.spec.suite(), &system.properties(), &closures);
         let mut context = RunContext::default();
-        describer.into_iter().for_each(|describer| context.insert(Arc::new(describer)));
+        let ignored_settings = test.ignored(&system.spec);
+        let further = test.install(&mut system.spec, &mut context);
+        let signatures = signatures(system.spec.suite(), &system.properties(), &closures, further);
         if !closures.is_empty() {
             context.insert(Arc::new(closures));
         }
@@ -441,6 +451,7 @@ where
             budget,
             spec,
             signatures,
+            ignored_settings,
             context,
             run,
             measure: None,
@@ -472,26 +483,22 @@ where
             keep_going,
             budget,
             closures,
-            describer,
             room,
+            test,
         } = self;
         let (checks, survival) = change(checks, survival);
-        Builder {
-            system: System { spec, checks, survival },
-            about,
-            expected,
-            keep_going,
-            budget,
-            closures,
-            describer,
-            room,
-        }
+        Builder { system: System { spec, checks, survival }, about, expected, keep_going, budget, closures, room, test }
     }
 }
 
-fn signatures(suite: &str, checked: &[Evaluated], closures: &[NodeProperty]) -> Vec<String> {
+fn signatures(
+    suite: &str,
+    checked: &[Evaluated],
+    closures: &[NodeProperty],
+    further: Vec<&'static str>,
+) -> Vec<String> {
     let names = checked.iter().map(|checked| checked.property).chain(closures.iter().map(|closure| closure.name));
-    names.map(|name| format!("{suite}::{name}")).collect()
+    names.chain(further).map(|name| format!("{suite}::{name}")).collect()
 }
 
 impl Room {

@@ -1,0 +1,107 @@
+//! Actors that are clients with operations.
+
+use std::time::Duration;
+
+use super::actor::ProtocolOf;
+use super::{Actor, ActorIo, Effect, Io, MessageOf, Process, Rare};
+use crate::judge::calls::AnyValue;
+use crate::vocabulary::{DiskError, NodeId, OperationId, Protocol, Refusal, Request, Time, sample};
+
+/// An [`Actor`] that is a client with operations. The engine records its history, and the shrinker removes single calls.
+///
+/// A caller has one call at a time. Messages get lost, so it must retransmit them, or give up the call after a timeout.
+pub trait Caller: Actor {
+    /// The types of the operations and replies, such as `oracle::Calls<Register<u64>>`. The messages and facts of this protocol are
+    /// unused.
+    type Calls: Protocol<Operation: Sync, Reply: Sync>;
+
+    /// Begins a call, and returns its operation. [`ActorIo::respond`] ends the call.
+    ///
+    /// Choose the operation by `id` and [`ActorIo::draw`]. It then stays the same when the shrinker removes other calls.
+    fn on_call(&mut self, id: OperationId, io: &mut ActorIo<'_, Self>) -> <Self::Calls as Protocol>::Operation;
+
+    /// Returns the time until the next call. By default each caller has a random pace, with pauses of up to 100 ms.
+    fn pause(&mut self, io: &mut ActorIo<'_, Self>) -> Duration {
+        let pace = io.io.operation_draw(OperationId { client: io.id(), ordinal: 0 }, "longest pause");
+        Duration::from_micros(sample::below(io.draw("pause of a caller"), sample::octaves(pace, &(1_000..=100_000))))
+    }
+}
+
+impl<A: Caller> ActorIo<'_, A> {
+    /// Ends a call with this reply. Only the first reply to a call counts, because the network duplicates and delays messages.
+    pub fn respond(&mut self, id: OperationId, reply: <A::Calls as Protocol>::Reply) {
+        if self.io.host.actor.open_call.take_if(|open| *open == id).is_some() {
+            self.io.effects.list.push(Effect::Rare(Box::new(Rare::Respond(id, AnyValue::new::<A::Calls>(reply)))));
+        }
+    }
+}
+
+/// The number of calls of each caller after the heal, as a constant of the context.
+pub struct FinalCallCount(pub u32);
+
+/// The process of a [`Caller`].
+pub struct Calling<A> {
+    actor: A,
+    /// The actor's own timer. Between two inputs, the engine has the earlier one of this and `next_call`.
+    timer: Option<Time>,
+    next_call: Option<Time>,
+}
+
+impl<A: Caller> Process for Calling<A> {
+    type Protocol = ProtocolOf<A>;
+
+    fn boot(io: &mut Io<'_, Self::Protocol>) -> Result<Self, Refusal> {
+        let mut calling = Calling { actor: <A as Process>::boot(io)?, timer: io.host.actor.timer, next_call: None };
+        io.host.actor.is_caller = true;
+        calling.handle(io, |_, _| {});
+        Ok(calling)
+    }
+
+    fn on_message(&mut self, from: NodeId, message: MessageOf<Self>, io: &mut Io<'_, Self::Protocol>) {
+        self.handle(io, |calling, io| Process::on_message(&mut calling.actor, from, message, io));
+    }
+
+    fn on_deadline(&mut self, io: &mut Io<'_, Self::Protocol>) {
+        self.handle(io, |calling, io| {
+            calling.actor.on_deadline(io);
+            if calling.next_call.take_if(|due| *due <= io.now).is_some() {
+                calling.begin_call(io);
+            }
+        });
+    }
+
+    fn on_disk(&mut self, request: Request, result: Result<(), DiskError>, io: &mut Io<'_, Self::Protocol>) {
+        self.handle(io, |calling, io| calling.actor.on_disk(request, result, io));
+    }
+}
+
+impl<A: Caller> Calling<A> {
+    /// Handles an input, and plans the next call if none is open.
+    fn handle(&mut self, io: &mut Io<'_, ProtocolOf<A>>, input: impl FnOnce(&mut Self, &mut Io<'_, ProtocolOf<A>>)) {
+        if io.is_healed() && !io.host.load.is_final {
+            io.host.load.begin_final(io.context().get::<FinalCallCount>().map_or(0, |count| count.0));
+            self.next_call = None;
+        }
+        io.host.actor.timer = self.timer;
+        input(self, io);
+        let is_idle = io.host.actor.open_call.is_none();
+        if let Some(ordinal) = io.host.load.peek().filter(|_| is_idle && self.next_call.is_none()) {
+            io.host.draws.clear();
+            io.host.actor.draws_for = Some(OperationId { client: io.id(), ordinal });
+            let pause = self.actor.pause(&mut ActorIo::new(io));
+            self.next_call = Some(io.next_start().max(io.now + pause));
+        }
+        io.set_finished(is_idle && self.next_call.is_none() && io.is_healed());
+        self.timer = io.host.actor.timer;
+        io.host.actor.timer = self.timer.into_iter().chain(self.next_call).min();
+    }
+
+    fn begin_call(&mut self, io: &mut Io<'_, ProtocolOf<A>>) {
+        let id = io.next_operation().expect("a call is planned only if one is left");
+        io.host.actor.open_call = Some(id);
+        // The invocation precedes the messages of the call, and a reply from a cache.
+        let position = io.effects.list.len();
+        let operation = AnyValue::new::<A::Calls>(self.actor.on_call(id, &mut ActorIo::new(io)));
+        io.effects.list.insert(position, Effect::Rare(Box::new(Rare::Invoke(id, operation))));
+    }
+}

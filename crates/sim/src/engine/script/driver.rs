@@ -1,0 +1,144 @@
+//! The boundary between a script and the engine.
+//!
+//! A script is an ordinary function that calls the engine. So only unwinding can end it early, and the payload tells why.
+
+use std::any::Any;
+use std::cell::RefCell;
+use std::panic::{self, AssertUnwindSafe, Location};
+
+use crate::case::stored::labels::{MISTAKE_IN_TEST, SCRIPT};
+use crate::engine::panics::{self, NOT_SIMULATED, Panicked};
+use crate::engine::system::Types;
+use crate::engine::world::{Pending, Shell, State, World};
+use crate::judge::check::{Class, Flaw, Violation};
+use crate::judge::property::Finding;
+use crate::vocabulary::{NodeId, Time};
+
+/// Drives a world for a script.
+pub(super) struct Driver<'a> {
+    world: &'a mut (dyn Scripted + 'static),
+    after_step: &'a mut dyn FnMut(&mut State),
+    /// The nodes that the script has asked for by id since the last step. They are the evidence of its failure.
+    pub(super) named: &'a RefCell<Vec<NodeId>>,
+}
+
+/// The operations of a script that need the types of its system.
+pub(crate) trait Scripted: Shell {
+    fn fire(&mut self, pending: Pending);
+    fn send(&mut self, from: NodeId, to: NodeId, message: Box<dyn Any>) -> Result<(), String>;
+}
+
+impl<S: Types> Scripted for World<S> {
+    fn fire(&mut self, pending: Pending) {
+        World::fire(self, pending);
+    }
+
+    fn send(&mut self, from: NodeId, to: NodeId, message: Box<dyn Any>) -> Result<(), String> {
+        self.send_as(from, to, *message.downcast().expect("the builder ties the types"))
+    }
+}
+
+/// The reason for the early end of a script.
+enum Exit {
+    /// The run has a violation of another property.
+    Violated,
+    Failed {
+        class: Class,
+        place: String,
+        message: String,
+    },
+    Mistake(String),
+    /// The engine or a checker has panicked. That says nothing about the tested system.
+    Bug(Box<dyn Any + Send>),
+}
+
+/// Ends the script with a violation.
+pub(super) fn fail(class: Class, at: &Location<'_>, message: String) -> ! {
+    exit(Exit::Failed { class, place: format!("{}:{}", at.file(), at.line()), message })
+}
+
+/// Ends the script because of a mistake in it.
+pub(super) fn refuse(at: &Location<'_>, reason: &str) -> ! {
+    exit(Exit::Mistake(format!("{}:{}: {}", at.file(), at.line(), reason.replace(char::is_control, " "))))
+}
+
+fn exit(reason: Exit) -> ! {
+    panic::resume_unwind(Box::new(reason))
+}
+
+impl Driver<'_> {
+    /// Runs a script, and turns its early end into the verdict of the run.
+    pub(super) fn run(
+        script: &dyn Fn(Driver<'_>),
+        world: &mut (dyn Scripted + 'static),
+        after_step: &mut dyn FnMut(&mut State),
+    ) {
+        let named = &RefCell::default();
+        let Err(payload) = panics::catch_payload(|| script(Driver { world, after_step, named })) else { return };
+        let exit = payload.downcast().map(|exit| *exit).unwrap_or_else(|payload| {
+            let Panicked { file, line, message, .. } = panics::panicked(payload.as_ref());
+            Exit::Failed { class: Class::Safety, place: format!("{file}:{line}"), message }
+        });
+        let named = named.take();
+        let last_steps = <dyn Shell>::running(world).into_iter().map(|node| node.last_step);
+        let evidence = last_steps.filter(|step| named.is_empty() || named.contains(&step.node)).collect();
+        let observer = &mut world.state_mut().observer;
+        let violation = match exit {
+            Exit::Violated => return,
+            Exit::Bug(payload) => panic::resume_unwind(payload),
+            Exit::Mistake(line) => {
+                observer.violation(Class::Panic, NOT_SIMULATED, format!("{SCRIPT} {MISTAKE_IN_TEST}{line}"))
+            }
+            Exit::Failed { .. } if observer.ignores(SCRIPT) => {
+                <dyn Shell>::heal_now(world);
+                return after_step(world.state_mut());
+            }
+            Exit::Failed { class, place, message } => {
+                // Missing progress has no event that proves it.
+                let witnesses = if class == Class::Liveness { Vec::new() } else { evidence };
+                let flaw = Flaw { explanation: format!("the script failed at {place}: {message}"), witnesses };
+                // A smaller case must fail at the same line.
+                Violation { identity: place, ..observer.violation_of(class, Finding { property: SCRIPT, flaw }) }
+            }
+        };
+        observer.fail(violation);
+    }
+
+    pub(super) fn world(&self) -> &(dyn Shell + 'static) {
+        self.world
+    }
+
+    /// Fires all events of time 0.
+    pub(super) fn booted(mut self) -> Self {
+        while self.step(Time::ZERO) {}
+        self
+    }
+
+    /// Fires the next event until `limit`, and returns whether there was one.
+    pub(super) fn step(&mut self, limit: Time) -> bool {
+        self.enter(|world| world.state_mut().next_until(limit).map(|pending| world.fire(pending)).is_some())
+    }
+
+    pub(super) fn send(&mut self, from: NodeId, to: NodeId, message: Box<dyn Any>) -> Result<(), String> {
+        self.enter(|world| world.send(from, to, message))
+    }
+
+    pub(super) fn act<T>(&mut self, action: impl FnOnce(&mut (dyn Shell + 'static)) -> T) -> T {
+        self.enter(|world| action(world))
+    }
+
+    /// Calls the engine, and ends the script if that ends the run.
+    fn enter<T>(&mut self, action: impl FnOnce(&mut (dyn Scripted + 'static)) -> T) -> T {
+        self.named.borrow_mut().clear();
+        let step = AssertUnwindSafe(|| {
+            let result = action(self.world);
+            (self.after_step)(self.world.state_mut());
+            result
+        });
+        match panics::as_engine(|| panic::catch_unwind(step)) {
+            Err(payload) => exit(Exit::Bug(payload)),
+            Ok(_) if self.world().observer.violation.is_some() => exit(Exit::Violated),
+            Ok(result) => result,
+        }
+    }
+}

@@ -1,0 +1,162 @@
+//! A test that drives its run from top to bottom.
+
+mod driver;
+
+use std::cell::{Cell, OnceCell};
+use std::marker::PhantomData;
+use std::panic::Location;
+use std::time::Duration;
+
+use self::driver::{Driver, Scripted};
+use super::process::{MessageOf, Process};
+use super::world::State;
+use crate::judge::check::Class;
+use crate::vocabulary::{NodeId, Time};
+
+/// The run of one seed, in the hands of a script. `N` is the type of the nodes.
+///
+/// If a property is violated while time passes, the method does not return, and the script ends there.
+pub struct Script<'a, N> {
+    /// The nodes boot at the first use of the run. So `inject` can precede the boot, and `node` can still be the first line.
+    before_boot: Cell<Option<Driver<'a>>>,
+    after_boot: OnceCell<Driver<'a>>,
+    ids: Vec<NodeId>,
+    nodes: PhantomData<fn() -> N>,
+}
+
+impl<'a, N: Process> Script<'a, N> {
+    /// The time of the run.
+    pub fn now(&self) -> Time {
+        self.after_boot.get().map_or(Time::ZERO, |driver| driver.world().now())
+    }
+
+    /// The ids of all nodes, in order.
+    pub fn node_ids(&self) -> Vec<NodeId> {
+        self.ids.clone()
+    }
+
+    /// The states of the nodes that are up, in the order of their ids.
+    pub fn nodes(&self) -> Vec<&N> {
+        self.running().map(|(_, node)| node).collect()
+    }
+
+    /// The state of a node.
+    ///
+    /// # Panics
+    /// If the node is down, or the run has no such node.
+    #[track_caller]
+    pub fn node(&self, id: NodeId) -> &N {
+        if !self.ids.contains(&id) {
+            driver::refuse(Location::caller(), &format!("this seed has no node {id}"));
+        }
+        self.boot().named.borrow_mut().push(id);
+        let Some((_, node)) = self.running().find(|(running, _)| *running == id) else { panic!("{id} is down") };
+        node
+    }
+
+    /// Lets this virtual time pass.
+    pub fn run(&mut self, time: Duration) {
+        let end = self.now() + time;
+        while self.booted().step(end) {}
+    }
+
+    /// Runs until the closure holds for the [nodes that are up](Self::nodes). The run fails if `bound` passes first.
+    #[track_caller]
+    pub fn run_until(&mut self, bound: Duration, mut holds: impl FnMut(&[&N]) -> bool) {
+        // An empty cluster agrees on everything.
+        self.wait(bound, |script| Some(script.nodes()).filter(|nodes| !nodes.is_empty() && holds(nodes)).map(drop));
+    }
+
+    /// Runs until the closure holds for a node, and returns the lowest such id. The run fails if `bound` passes first.
+    #[track_caller]
+    pub fn wait_for_node(&mut self, bound: Duration, mut holds: impl FnMut(&N) -> bool) -> NodeId {
+        self.wait(bound, |script| script.running().find(|(_, node)| holds(node)).map(|(id, _)| id))
+    }
+
+    /// Sends a message over the network, as if `from` had sent it. No partition cuts a node off from itself.
+    #[track_caller]
+    pub fn send(&mut self, from: NodeId, to: NodeId, message: impl Into<MessageOf<N>>) {
+        if let Err(reason) = self.booted().send(from, to, Box::new(message.into())) {
+            driver::refuse(Location::caller(), &reason);
+        }
+    }
+
+    /// Injects a fault, in the words of a printed plan: `cut off n1`, `part n1 from n2+n3` or `at 3s crash n2 for 50ms`.
+    ///
+    /// Without a time the fault begins now. Without a duration it lasts until [`repair`](Self::repair) or the heal. The survival budget
+    /// and the fault kinds of the scenario do not limit it.
+    ///
+    /// # Panics
+    /// If the words are wrong, if the seed lacks their target, or after the heal. That is a mistake in the test, and stores no case.
+    #[track_caller]
+    pub fn inject(&mut self, fault: impl AsRef<str>) {
+        let (words, driver) = (fault.as_ref(), self.before_boot.get_mut().as_mut().or(self.after_boot.get_mut()));
+        if let Err(reason) = driver.expect(ONE_DRIVER).act(|world| world.inject(words)) {
+            driver::refuse(Location::caller(), &format!("cannot inject `{words}`: {reason}"));
+        }
+    }
+
+    /// Ends all faults in force: links work again, and nodes restart or resume. Further faults may follow.
+    pub fn repair(&mut self) {
+        self.booted().act(|world| world.repair());
+    }
+
+    /// Ends the faults for good, on all nodes. The bounds of liveness properties count from here. A script that returns without this
+    /// call heals at its end.
+    pub fn heal(&mut self) {
+        self.booted().act(|world| world.heal_now());
+    }
+
+    #[track_caller]
+    fn wait<T>(&mut self, bound: Duration, mut find: impl FnMut(&Self) -> Option<T>) -> T {
+        let end = self.now() + bound;
+        loop {
+            if let Some(found) = find(self) {
+                return found;
+            }
+            if !self.booted().step(end) {
+                driver::fail(
+                    Class::Liveness,
+                    Location::caller(),
+                    format!("the condition did not hold within {bound:?}"),
+                );
+            }
+        }
+    }
+
+    fn running(&self) -> impl Iterator<Item = (NodeId, &N)> {
+        let running = self.boot().world().running().into_iter();
+        running.map(|node| (node.last_step.node, node.state.downcast_ref().expect("the builder ties the types")))
+    }
+
+    fn boot(&self) -> &Driver<'a> {
+        self.after_boot.get_or_init(|| self.before_boot.take().expect(ONE_DRIVER).booted())
+    }
+
+    fn booted(&mut self) -> &mut Driver<'a> {
+        self.boot();
+        self.after_boot.get_mut().expect(ONE_DRIVER)
+    }
+}
+
+const ONE_DRIVER: &str = "one of the two cells has the driver";
+
+/// The script of a scenario, as a constant of the context.
+pub struct ScriptFn(Box<dyn Fn(Driver<'_>) + Send + Sync>);
+
+impl ScriptFn {
+    /// Hides the type of the nodes.
+    pub fn new<N: Process>(steps: impl Fn(&mut Script<'_, N>) + Send + Sync + 'static) -> ScriptFn {
+        ScriptFn(Box::new(move |driver| {
+            let (ids, before_boot) = (driver.world().node_ids().to_vec(), Cell::new(Some(driver)));
+            let mut script = Script { before_boot, after_boot: OnceCell::new(), ids, nodes: PhantomData };
+            steps(&mut script);
+            script.heal();
+        }))
+    }
+
+    /// Runs the script to its end, or to the first violation. `after_step` serves the trace and the watchdog.
+    pub(crate) fn run(&self, world: &mut (dyn Scripted + 'static), after_step: &mut dyn FnMut(&mut State)) {
+        Driver::run(&self.0, world, after_step);
+    }
+}

@@ -1,0 +1,104 @@
+//! The parts of a test that a run has ignored.
+//!
+//! A run reports them as labels that contain the text of their warning. These are no events, so digests do not depend on them.
+
+use std::collections::BTreeMap;
+
+use super::{Phase, State};
+use crate::case::parts::{FaultKind, ItemOutcome};
+use crate::case::spec::FaultClass;
+use crate::case::stored::Plan;
+use crate::case::stored::labels::{IF_UNUSED_PREFIX, WARNING_PREFIX};
+use crate::engine::process::config::Configs;
+use crate::judge::steady::CountedLabels;
+use crate::vocabulary::{NodeId, interned};
+
+/// The settings that a test has made explicitly. Only a run with this constant in its context reports warnings.
+#[derive(Clone, Copy, Default)]
+pub struct Explicit {
+    /// The number of operations.
+    pub operations: bool,
+    /// The time for clients after the heal.
+    pub finish_within: bool,
+    /// Whether the clocks of clients can be wrong.
+    pub client_clocks: bool,
+}
+
+struct Warnings<'a>(&'a mut BTreeMap<&'static str, u64>);
+
+impl Warnings<'_> {
+    fn warn(&mut self, text: &str) {
+        self.0.insert(interned(&format!("{WARNING_PREFIX}{text}")), 1);
+    }
+
+    /// The campaign warns if none of its runs has a use.
+    fn if_unused(&mut self, is_used: bool, text: &str) {
+        *self.0.entry(interned(&format!("{IF_UNUSED_PREFIX}{text}"))).or_default() |= u64::from(is_used);
+    }
+}
+
+impl State {
+    #[cold]
+    pub(super) fn note_unknown_receiver(&mut self, id: NodeId) {
+        self.unknown_receiver.get_or_insert(id);
+    }
+
+    pub(crate) fn add_warnings(&self, labels: &mut BTreeMap<&'static str, u64>) {
+        let (context, warnings) = (&self.cluster.context, &mut Warnings(labels));
+        let Some(explicit) = context.get_ref::<Explicit>() else { return };
+        if let Some(id) = self.unknown_receiver {
+            warnings.warn(&format!(
+                "a message went to {id}, which its seed does not have; take ids from `io.nodes()` or `io.clients()`"
+            ));
+        }
+        for (name, was_read) in context.get_ref::<Configs>().into_iter().flat_map(Configs::reads) {
+            warnings.if_unused(was_read, &format!("`config` has no effect: no process read its `{name}`"));
+        }
+        for label in context.get_ref::<CountedLabels>().into_iter().flat_map(|labels| &labels.0) {
+            let has_occurred = self.observer.tally.facts.entries().iter().any(|(seen, _)| seen == label);
+            warnings.if_unused(has_occurred, &format!("`Steady` counts `{label}`, but no fact had this label"));
+        }
+        self.warn_of_items(warnings);
+        self.warn_of_clients(*explicit, warnings);
+    }
+
+    fn warn_of_items(&self, warnings: &mut Warnings<'_>) {
+        for (index, (item, state)) in self.case.plan.items.iter().zip(&self.items).enumerate() {
+            let Some(kind) = item.kind().filter(|_| item.id >= Plan::ARRANGED_IDS) else { continue };
+            match state.outcome {
+                outcome if !self.is_of_script(index) => warnings.if_unused(
+                    matches!(outcome, ItemOutcome::Fired(_)),
+                    &format!("no `{kind}` of `arrange` was injected: the survival budget withheld it, or its moment did not come before the heal"),
+                ),
+                ItemOutcome::Withheld(_) => {
+                    warnings.warn(&format!("a `{kind}` of the script had no effect: its target was down, or already had such a fault"));
+                }
+                ItemOutcome::Never if self.phase != Phase::Safety => {
+                    warnings.warn(&format!("a `{kind}` of the script had no effect: the heal came before its time"));
+                }
+                ItemOutcome::Never | ItemOutcome::Fired(_) => {}
+            }
+        }
+    }
+
+    fn warn_of_clients(&self, explicit: Explicit, warnings: &mut Warnings<'_>) {
+        let clients = || self.hosts[self.cluster.nodes.len()..].iter().map(|host| &host.state);
+        if explicit.operations && !self.cluster.clients.is_empty() {
+            let text = "`operations` has no effect: no client began one; an actor needs `add_callers` for that";
+            warnings.if_unused(clients().any(|client| client.load.has_begun()), text);
+        }
+        if explicit.finish_within && !self.cluster.clients.is_empty() {
+            let text = "`finish_within` has no effect: the run does not wait for an actor; for a final read, call `io.set_finished(false)`, or use `add_callers` and `final_calls`";
+            warnings.if_unused(clients().any(|client| !client.actor.is_never_awaited), text);
+        }
+        let has_clock_faults = [FaultKind::ClockRate, FaultKind::WallJump].map(|kind| self.faults.class(kind))
+            != [FaultClass::Excluded; 2];
+        if has_clock_faults && !explicit.client_clocks && clients().any(|client| client.has_read_clock.is_set()) {
+            warnings.warn("clients read a clock that no fault strikes; add `.client_clock_faults(true)`, or `false` if their clocks may be trusted");
+        }
+        let has_waited = self.observer.violation.is_none() && self.finish_by().is_some();
+        if has_waited && clients().any(|client| client.actor.open_call.is_some()) {
+            warnings.warn("a call never ended, so its caller made no further ones; let it retransmit or give up, or demand an end with `final_calls`");
+        }
+    }
+}
