@@ -17,6 +17,8 @@ enum Flaw {
     NoWriteBack,
     NoSync,
     NoRetransmission,
+    /// The replicas ignore requests for this time after each boot, and the clients give up.
+    Deaf(Duration),
 }
 
 /// A version and a value. Values are unique, so they break ties.
@@ -43,6 +45,7 @@ impl Actor for Replica {
 
     fn on_message(&mut self, from: NodeId, message: Message, io: &mut ActorIo<'_, Self>) {
         match message {
+            _ if matches!(io.config(), Flaw::Deaf(time) if io.now().as_duration() < *time) => {}
             Message::Get(id) => io.send(from, Message::Got(id, self.0)),
             Message::Set(id, new) => {
                 if new > self.0 {
@@ -90,8 +93,10 @@ impl<const WRITES: bool> Actor for Client<WRITES> {
     }
 
     fn on_timer(&mut self, io: &mut ActorIo<'_, Self>) {
-        if let Some(request) = self.request.filter(|_| *io.config::<Flaw>() != Flaw::NoRetransmission) {
-            self.ask(request, io);
+        match (self.request, io.config()) {
+            (None, _) | (_, Flaw::NoRetransmission) => {}
+            (Some(Message::Get(id)), Flaw::Deaf(_)) => io.respond(id, Answer::Unknown),
+            (Some(request), _) => self.ask(request, io),
         }
     }
 
@@ -211,4 +216,13 @@ fn call_that_never_ends_violates_final_calls() {
     let error = register(Flaw::NoRetransmission).final_calls(1, BOUND).build().try_check(0..50).unwrap_err();
     let report = error.to_string();
     assert!(report.contains("register::final_calls") && report.contains("got no reply to `"), "{report}");
+}
+
+#[test]
+fn final_call_without_an_answer_is_repeated_until_the_bound() {
+    let deaf =
+        |time| register(Flaw::Deaf(time)).faults(Faults::none()).final_calls(1, BOUND).build().run_seed(1).outcome;
+    let [late, never] = [BOUND / 2, 2 * BOUND].map(deaf);
+    assert!(late.violation().is_none() && late.time.as_duration() > BOUND / 2, "{late:?}");
+    assert!(never.violation().is_some_and(|it| it.explanation.starts_with("c1 got 0 of 1 answers")), "{never:?}");
 }

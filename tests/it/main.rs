@@ -6,6 +6,7 @@
 //! | `architecture` | rules for dependencies and sources |
 //! | `bad_input` | unusable input: one line on stderr, an exit code, and no effect |
 //! | `cached_facts` | a fact about bytes that only the page cache has |
+//! | `call_checkers` | each ready-made checker judges callers |
 //! | `callers` | actors as clients with operations |
 //! | `causes` | what the shrinker keeps of a protocol's failure, and the states in its report |
 //! | `choices` | choices of the operating system in reports and failures |
@@ -52,6 +53,7 @@ mod actors;
 mod architecture;
 mod bad_input;
 mod cached_facts;
+mod call_checkers;
 mod callers;
 mod causes;
 mod choices;

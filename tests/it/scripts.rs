@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use campaign::{Builder, Failure, FailureClass, Scenario, scenario};
 use sim::{
-    Actor, ActorIo, Case, End, Fault, FaultKind, Faults, Idle, Item, NoFact, NodeId, PlainProtocol, Plan, RunOptions,
-    Script, Target, Time, When,
+    Actor, ActorIo, Case, End, Fault, FaultKind, Faults, Idle, Item, NoFact, NodeId, Plain, PlainProtocol, Plan,
+    RunOptions, Script, Target, Time, When,
 };
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -99,7 +99,7 @@ fn shrunk_case_of_a_script_replays_and_passes_after_the_fix() {
     let (failure, report) = failure(&broken);
     assert_eq!((failure.signature.as_str(), failure.time.as_duration()), ("gossip::script", 5 * SECOND), "{report}");
     for part in
-        ["the script failed at ", "scripts.rs:", "left: 3", "script: at 0.000s cut off n3\n", "n1 is Node { largest: 3"]
+        ["the script failed at ", "scripts.rs:", "left: 3", "script: at 0.000s cut off n3\n", "Node { largest: 3"]
     {
         assert!(report.contains(part), "{part}\n{report}");
     }
@@ -111,7 +111,7 @@ fn shrunk_case_of_a_script_replays_and_passes_after_the_fix() {
 #[test]
 fn crash_of_a_script_ignores_the_budget_and_loses_unsynced_writes() {
     let script = |sim: &mut Script<'_, Node>| {
-        sim.send(N1, N1, 9);
+        sim.send(N1, N1, Plain(9));
         sim.run(SECOND);
         sim.inject("crash n1+n2+n3");
         assert!(sim.nodes().is_empty());
@@ -140,7 +140,7 @@ fn faults_of_a_script_have_times_durations_and_further_rounds() {
         for number in [7, 8] {
             sim.repair();
             sim.inject("cut off n3");
-            sim.send(N3, N3, number);
+            sim.send(N3, N3, Plain(number));
             assert_eq!(sim.wait_for_node(SECOND, |node| node.largest == number), N3);
             sim.run(SECOND);
             assert!(sim.node(N1).largest < number);
@@ -178,6 +178,7 @@ fn mistake_in_a_test_is_one_line_and_no_failure() {
         ("cut off the leader", "the ids of a target"),
         ("upgrade n1", "a fault of state machines"),
         ("reset the session n1->n2", "streams"),
+        ("set the wall clock of n1 by 1s for 500µs", "no duration"),
         ("at 1ms crash n1", "that time has passed"),
         ("crash n1", "call `repair`"),
     ] {
@@ -189,7 +190,14 @@ fn mistake_in_a_test_is_one_line_and_no_failure() {
         refuses(gossip(Flaw::None).script(script).build(), reason);
     }
     refuses(gossip(Flaw::None).script(|sim| _ = sim.node(NodeId::node(4))).build(), "no node n4");
-    refuses(gossip(Flaw::None).script(|sim| sim.send(NodeId::client(1), N1, 1)).build(), "no c1");
+    refuses(gossip(Flaw::None).script(|sim| sim.send(NodeId::client(1), N1, Plain(1))).build(), "no c1");
+    refuses(gossip(Flaw::None).script(|sim| sim.inject("cut off n1+n2+n3")).build(), "on the other side");
+    let twice = gossip(Flaw::None).script(|sim| {
+        sim.inject("crash n1");
+        sim.run(SECOND);
+        sim.inject("wipe n1+n2");
+    });
+    refuses(twice.build(), "`at 0.000s crash n1` is still in force");
     refuses(scenario::<Node>("bare").build(), "Flaw`, and the scenario has no such `config`");
 }
 
@@ -197,7 +205,7 @@ fn mistake_in_a_test_is_one_line_and_no_failure() {
 fn trace_of_a_script_is_stable_text() {
     let scenario = gossip(Flaw::None).nodes(2..=2).script(|sim| {
         sim.inject("silence n2");
-        sim.send(N1, N1, 0);
+        sim.send(N1, N1, Plain(0));
         sim.run(PERIOD);
     });
     insta::assert_snapshot!(scenario.build().run_seed(7).trace());
@@ -245,4 +253,37 @@ fn eventually_always_allows_changes_before_its_bound() {
     let settles = gossip(Flaw::None).script(|_| {}).eventually_always("settles", SECOND, |nodes| nodes[0].ticks != 2);
     let outcome = settles.build().run_seed(1).outcome;
     assert_eq!((outcome.end, outcome.time.as_duration()), (End::Passed, 2 * SECOND));
+}
+
+#[test]
+fn eventually_always_watches_for_as_long_as_the_run_lasts() {
+    let long = gossip(Flaw::None).script(|sim| {
+        sim.heal();
+        sim.run(10 * SECOND);
+    });
+    let (failure, report) = failure(&long.eventually_always("young", SECOND, |nodes| nodes[0].ticks < 20).build());
+    assert_eq!(failure.signature, "gossip::young", "{report}");
+}
+
+#[test]
+fn survival_budget_does_not_excuse_missing_progress_after_a_script() {
+    let wiped = gossip(Flaw::None).script(|sim| sim.inject("wipe n1+n2")).eventually("never", SECOND, |_| false);
+    assert_eq!(failure(&wiped.build()).0.signature, "gossip::never");
+}
+
+#[test]
+fn shrinker_stays_at_the_failed_assertion() {
+    // The shrinker likes a crash that keeps all writes, which would fail in the second assertion.
+    let scenario = gossip(Flaw::NeverSyncs).script(|sim| {
+        sim.run(SECOND);
+        sim.inject("crash n1");
+        sim.repair();
+        assert!(sim.node(N1).largest == 3, "lost");
+        assert!(sim.node(N1).largest != 3, "kept");
+    });
+    let scenario = scenario.build();
+    let loses =
+        |seed: &u64| scenario.run_seed(*seed).outcome.violation().is_some_and(|it| it.explanation.ends_with("lost"));
+    let error = scenario.try_check((0..20).filter(loses)).unwrap_err();
+    assert!(error.failure().is_some_and(|failure| failure.explanation.ends_with("lost")), "{error}");
 }

@@ -2,7 +2,7 @@
 
 use std::marker::PhantomData;
 
-use sim::{NoFact, Plain, Protocol};
+use sim::{CallReply, NoFact, Plain, Protocol};
 
 use crate::bank::{self, Bank, Banking};
 use crate::isolation::{Isolation, Reads, Transaction, Transactional};
@@ -21,6 +21,12 @@ use crate::replicated::{self, Replicas, Replicating};
 /// | [`Messages`] | [`messages::Operation`] | [`Messages`] |
 /// | [`Replicas`] | [`replicated::Operation`] | [`Replicas`] |
 pub struct Calls<T>(PhantomData<fn() -> T>);
+
+impl<O: Sync> CallReply for Answer<O> {
+    fn is_answer(&self) -> bool {
+        matches!(self, Answer::Returned(_))
+    }
+}
 
 macro_rules! types {
     ($operation:ty => $reply:ty) => {

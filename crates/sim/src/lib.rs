@@ -151,7 +151,7 @@ pub use engine::features::Feature;
 pub use engine::notes::{note, takes_notes};
 pub use engine::outcome::{Activity, End, Fates, FaultCount, Outcome};
 pub use engine::panics::{DEADLOCK, NOT_SIMULATED, fail_by_deadlock, keeps_backtrace, not_simulated, panic_from};
-pub use engine::process::caller::Caller;
+pub use engine::process::caller::{CallReply, Caller};
 pub use engine::process::{Actor, ActorIo, Idle, Io, MessageOf, Process, Signal, Stop};
 pub use engine::run::RunOptions;
 pub use engine::script::Script;

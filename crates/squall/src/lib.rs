@@ -10,7 +10,7 @@
 //! | build a scenario and check it | [`scenario`], [`Builder`], [`Scenario`], [`Limits`], [`HealthCheck`] |
 //! | write a simple protocol | [`Actor`], [`ActorIo`], [`Builder::always`], [`Builder::eventually`], [`Builder::eventually_always`], [`Builder::each_fact`], [`Statement`] |
 //! | script a test | [`Builder::script`], [`Script`] |
-//! | judge the clients of actors | [`Caller`], [`Builder::add_callers`], [`Builder::call_checker`], [`Builder::final_calls`], [`oracle::Calls`] |
+//! | judge the clients of actors | [`Caller`], [`CallReply`], [`Builder::add_callers`], [`Builder::call_checker`], [`Builder::final_calls`], [`oracle::Calls`] |
 //! | define the messages and facts | [`Protocol`], [`Payload`], [`Channel`], [`Fact`], [`NoFact`], [`Plain`], [`PlainProtocol`] |
 //! | write a process | [`Process`], [`Io`], [`NodeId`], [`OperationId`], [`Time`], [`Timers`], [`Status`], [`Refusal`], [`note`] |
 //! | handle the end of a process | [`Signal`], [`Stop`], [`SIGTERM_PPM`], [`SIGCONT_PPM`], [`GRACE_NS`] |
@@ -91,13 +91,13 @@ pub use hosting;
 pub use oracle;
 #[doc(inline)]
 pub use sim::{
-    Actor, ActorIo, AllReturn, CRASH_MODEL, Caller, Case, Channel, Checker, Checks, CrashModel, Damage, DiskError,
-    DurableMajority, End, Event, Expansion, Fact, Fault, FaultClass, FaultKind, Faults, File, Flaw, GRACE_NS, Hex, Io,
-    Judgement, Limits, LiveEvent, Liveness, MajorityReturns, NoFact, NodeId, ON_RECOVERY, ON_RENAME, ON_RESIZE,
-    ON_SYNC, ON_WRITE, Observed, OperationId, Outcome, Payload, Permission, Plain, PlainProtocol, PlanEvent, Process,
-    Protocol, Record, Recoverable, Refusal, Request, RunOptions, SIGCONT_PPM, SIGTERM_PPM, Script, Signal, Statement,
-    StaticMajority, Status, Steady, Stop, Strike, Survival, Time, Timers, Witness, content_hash, hash_printed, note,
-    sample,
+    Actor, ActorIo, AllReturn, CRASH_MODEL, CallReply, Caller, Case, Channel, Checker, Checks, CrashModel, Damage,
+    DiskError, DurableMajority, End, Event, Expansion, Fact, Fault, FaultClass, FaultKind, Faults, File, Flaw,
+    GRACE_NS, Hex, Io, Judgement, Limits, LiveEvent, Liveness, MajorityReturns, NoFact, NodeId, ON_RECOVERY, ON_RENAME,
+    ON_RESIZE, ON_SYNC, ON_WRITE, Observed, OperationId, Outcome, Payload, Permission, Plain, PlainProtocol, PlanEvent,
+    Process, Protocol, Record, Recoverable, Refusal, Request, RunOptions, SIGCONT_PPM, SIGTERM_PPM, Script, Signal,
+    Statement, StaticMajority, Status, Steady, Stop, Strike, Survival, Time, Timers, Witness, content_hash,
+    hash_printed, note, sample,
 };
 
 // The first names of these types also mean something else, in this crate or in one that it works with.

@@ -3,6 +3,9 @@
 use std::time::Duration;
 
 use campaign::{Builder, HealthCheck, scenario};
+use oracle::Calls;
+use oracle::linearizability::Counter;
+use oracle::linearizability::model::counter::Operation;
 use sim::{
     Actor, ActorIo, Caller, Case, Fact, Fault, FaultKind, Faults, Idle, Item, NodeId, OperationId, PlainProtocol, Plan,
     Steady, Target, Time, When,
@@ -44,9 +47,11 @@ impl Actor for Ticker {
 }
 
 impl Caller for Ticker {
-    type Calls = PlainProtocol<()>;
+    type Calls = Calls<Counter>;
 
-    fn on_call(&mut self, _: OperationId, _: &mut ActorIo<'_, Self>) {}
+    fn on_call(&mut self, _: OperationId, _: &mut ActorIo<'_, Self>) -> Operation {
+        Operation::Read
+    }
 }
 
 fn ticking(name: &str) -> Builder<Ticker, Idle<PlainProtocol<(), Ticked>>, ()> {

@@ -131,7 +131,7 @@ impl Warning {
             Warning::Ignored(_) => "a part of the test has no effect",
             Warning::Unrecoverable { .. } => "no progress was possible in these seeds, so they tested only safety",
             Warning::UnreadWrites { .. } => {
-                "let clients read all data after the heal: see `final_calls` for actors, `final_call` for programs, or `Io::is_healed`"
+                "let clients read all data after the heal: see `final_call` or `Io::is_healed`, or give callers enough `final_calls`"
             }
             Warning::Unrepeated(_) => "look for a static or a thread-local in a checker, and run `cargo squall twin`",
             Warning::Nondeterministic(_) => "a failure may not replay; `twin` compares more seeds",

@@ -14,7 +14,6 @@ use super::{Failure, FailureClass, Runs, with_warm_up};
 /// A class of faults. The most ordinary one comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Need {
-    Script,
     Action,
     Members,
     Sigterm,
@@ -45,9 +44,10 @@ pub(crate) struct Needs {
 }
 
 impl Needs {
-    /// Takes up to five runs. A failure that does not repeat has no answer.
+    /// Takes up to five runs. A failure that does not repeat has no answer. Nor has that of a script, whose faults no run can omit.
     pub(crate) fn of(runs: &Runs<'_>, failure: &Failure, tried: Option<&NotOnExt4>) -> Option<Needs> {
-        if failure.class == FailureClass::Divergence {
+        let premise = Premise::of(runs.scenario.spec(), &failure.stored.case);
+        if failure.class == FailureClass::Divergence || premise.is_scripted() {
             return None;
         }
         let _phase = failure.phase(runs, "explaining");
@@ -64,12 +64,6 @@ impl Needs {
         };
         let outcome = runs.run_traced(&failure.stored.case, &mut observe).ok()?;
         let mut needs = Needs::without_restarts(failure, &outcome);
-        let premise = Premise::of(runs.scenario.spec(), &failure.stored.case);
-        if premise.is_scripted() {
-            // No run without one of its faults can tell which of them matter.
-            needs.all = [Need::Script].into();
-            return Some(needs).filter(|_| failure.struck.is_empty());
-        }
         let must_crash = failure.struck.iter().any(|item| premise.has_item(item.id) && ext4::is_crash(item.action()));
         // A kill closes connections and so shifts the timing. The failure may then come after the heal, which the shrinker has moved close.
         let with_kills = with_kills(failure.stored.case.clone()).into();
@@ -178,7 +172,6 @@ impl Need {
 
     fn words(self) -> &'static str {
         match self {
-            Need::Script => "its script",
             Need::Action => "an action",
             Need::Members => "a change of members",
             Need::Sigterm => "a stop by SIGTERM",

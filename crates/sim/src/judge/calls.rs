@@ -35,6 +35,7 @@ pub struct AnyValue {
     /// Two protocols can share a type of reply.
     protocol: TypeId,
     hash: u64,
+    is_answer: bool,
     /// A `World` must stay `UnwindSafe`, and nothing changes the value.
     value: Arc<AssertUnwindSafe<Box<dyn Value>>>,
 }
@@ -44,9 +45,9 @@ trait Value: Any + Debug + Send + Sync {}
 impl<T: Any + Debug + Send + Sync> Value for T {}
 
 impl AnyValue {
-    pub(crate) fn new<P: Protocol>(value: impl Any + Debug + Hash + Send + Sync) -> AnyValue {
+    pub(crate) fn new<P: Protocol>(value: impl Any + Debug + Hash + Send + Sync, is_answer: bool) -> AnyValue {
         let hash = content_hash(&value);
-        AnyValue { protocol: TypeId::of::<P>(), hash, value: Arc::new(AssertUnwindSafe(Box::new(value))) }
+        AnyValue { protocol: TypeId::of::<P>(), hash, is_answer, value: Arc::new(AssertUnwindSafe(Box::new(value))) }
     }
 
     fn get<P: Protocol, T: Any>(&self) -> Option<&T> {
@@ -137,7 +138,7 @@ impl<P: Protocol, C: Checker<P>> Checker<AnyCalls> for Typed<P, C> {
     }
 }
 
-/// After the heal, each caller ends its open call and its final ones.
+/// After the heal, each caller ends its open call, and gets answers to some new ones.
 #[derive(Clone)]
 pub struct FinalCalls {
     count: u32,
@@ -150,17 +151,19 @@ pub struct FinalCalls {
 #[derive(Clone, Default)]
 struct Progress {
     open: Option<(AnyValue, Time)>,
-    begun_since_heal: u32,
+    /// Whether its last call began after the heal.
+    is_final: bool,
+    final_answers: u32,
 }
 
 impl FinalCalls {
-    /// Demands `count` calls of the clients with these numbers.
+    /// Demands `count` answers for the clients with these numbers.
     pub fn new(count: u32, numbers: Vec<RangeInclusive<u16>>) -> FinalCalls {
         FinalCalls { count, numbers, is_healed: false, callers: BTreeMap::new() }
     }
 
     fn unfinished(&self) -> impl Iterator<Item = (&NodeId, &Progress)> {
-        self.callers.iter().filter(|(_, caller)| caller.open.is_some() || caller.begun_since_heal < self.count)
+        self.callers.iter().filter(|(_, caller)| caller.open.is_some() || caller.final_answers < self.count)
     }
 }
 
@@ -176,9 +179,13 @@ impl Liveness<AnyCalls> for FinalCalls {
             (Event::Plan(PlanEvent::Healed { .. }), _) => self.is_healed = true,
             (Event::Invoked { operation, .. }, Some(caller)) => {
                 caller.open = Some(((*operation).clone(), observed.time));
-                caller.begun_since_heal += u32::from(self.is_healed);
+                caller.is_final = self.is_healed;
             }
-            (Event::Responded { .. } | Event::Process(ProcessEvent::Died(_)), Some(caller)) => caller.open = None,
+            (Event::Responded { reply, .. }, Some(caller)) => {
+                caller.open = None;
+                caller.final_answers += u32::from(caller.is_final && reply.is_answer);
+            }
+            (Event::Process(ProcessEvent::Died(_)), Some(caller)) => caller.open = None,
             _ => {}
         }
     }
@@ -189,8 +196,8 @@ impl Liveness<AnyCalls> for FinalCalls {
 
     fn missing(&self) -> String {
         let describe = |(id, caller): (&NodeId, &Progress)| match &caller.open {
-            Some((operation, since)) => format!("{id} got no reply to `{operation:?}` of {since}"),
-            None => format!("{id} made only {} of {} final calls", caller.begun_since_heal, self.count),
+            Some((operation, since)) if !caller.is_final => format!("{id} got no reply to `{operation:?}` of {since}"),
+            _ => format!("{id} got {} of {} answers to its final calls", caller.final_answers, self.count),
         };
         self.unfinished().map(describe).collect::<Vec<_>>().join(", ")
     }

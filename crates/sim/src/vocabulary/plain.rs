@@ -20,12 +20,6 @@ use super::{Fact, NoFact, Payload, Protocol, hash_printed};
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Plain<T>(pub T);
 
-impl<T> From<T> for Plain<T> {
-    fn from(value: T) -> Plain<T> {
-        Plain(value)
-    }
-}
-
 impl<T: Debug> Debug for Plain<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)

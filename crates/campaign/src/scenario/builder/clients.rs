@@ -76,8 +76,8 @@ where
         self
     }
 
-    /// Lets each [caller](Self::add_callers) make `count` calls after the heal, such as a final read. All calls must end within `bound`
-    /// of the heal: this is the [liveness property](Self::liveness) `final_calls`.
+    /// Lets each [caller](Self::add_callers) make calls after the heal, such as final reads, until it has `count` answers. It must get
+    /// them within `bound` of the heal: this is the [liveness property](Self::liveness) `final_calls`.
     #[must_use]
     pub fn final_calls(mut self, count: u32, bound: Duration) -> Self {
         self.test.clients.final_calls = Some((count, bound));

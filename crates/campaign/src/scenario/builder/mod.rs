@@ -320,7 +320,7 @@ where
     }
 
     /// Like [`eventually`](Self::eventually), and it stays so: the closure must hold at `bound` after the heal, and after each call
-    /// for as long again. Before that it may come and go.
+    /// from then on. Before that it may come and go. The run lasts for at least twice `bound` after the heal.
     #[must_use]
     pub fn eventually_always(
         mut self,

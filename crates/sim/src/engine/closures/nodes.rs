@@ -24,7 +24,7 @@ pub struct NodeProperty {
     pub name: &'static str,
     /// The bound of a liveness property.
     within: Option<Duration>,
-    /// Whether a liveness property must hold from its bound on, for as long again.
+    /// Whether a liveness property must hold from its bound to the end of the run, which lasts at least as long again.
     stays: bool,
     holds: Arc<Holds>,
     describe: fn(&dyn Any) -> String,
@@ -59,7 +59,7 @@ impl NodeProperty {
         }
     }
 
-    /// Demands that a liveness property holds from its bound on, for as long again.
+    /// Demands that a liveness property holds from its bound on.
     #[must_use]
     pub fn staying(self) -> NodeProperty {
         NodeProperty { stays: true, ..self }
@@ -118,7 +118,7 @@ struct Results {
     met_at: Option<Duration>,
     /// The last time after the heal at which it has ceased to hold.
     ceased_at: Option<Duration>,
-    /// Whether its verdict can no longer change.
+    /// Whether the run need not go on for its sake.
     is_decided: bool,
 }
 
@@ -143,7 +143,10 @@ impl Inspection {
     /// Returns whether one has ceased to hold after its bound.
     pub(crate) fn follow(&mut self, healed: Option<&[Running<'_>]>, since_heal: Duration) -> bool {
         let mut has_ceased = false;
-        for (property, results) in self.each_mut().filter(|(_, results)| !results.is_decided) {
+        let is_open = |property: &NodeProperty, results: &Results| {
+            !results.is_decided || property.stays && results.met_at.is_some()
+        };
+        for (property, results) in self.each_mut().filter(|(property, results)| is_open(property, results)) {
             let Some(bound) = property.within else { continue };
             results.evaluated = 1;
             if healed.is_some_and(|nodes| property.denial(nodes).is_none()) {
@@ -161,6 +164,10 @@ impl Inspection {
     /// Whether a property holds, and must still show that it stays so.
     pub(crate) fn is_watching(&self) -> bool {
         self.results.iter().any(|results| results.met_at.is_some() && !results.is_decided)
+    }
+
+    pub(crate) fn demands_stability(&self) -> bool {
+        self.properties.iter().any(|property| property.stays)
     }
 
     pub(crate) fn demands_progress(&self) -> bool {

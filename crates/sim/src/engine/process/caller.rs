@@ -13,30 +13,45 @@ use crate::vocabulary::{DiskError, NodeId, OperationId, Protocol, Refusal, Reque
 pub trait Caller: Actor {
     /// The types of the operations and replies, such as `oracle::Calls<Register<u64>>`. The messages and facts of this protocol are
     /// unused.
-    type Calls: Protocol<Operation: Sync, Reply: Sync>;
+    type Calls: Protocol<Operation: Sync, Reply: CallReply>;
 
     /// Begins a call, and returns its operation. [`ActorIo::respond`] ends the call.
     ///
     /// Choose the operation by `id` and [`ActorIo::draw`]. It then stays the same when the shrinker removes other calls.
     fn on_call(&mut self, id: OperationId, io: &mut ActorIo<'_, Self>) -> <Self::Calls as Protocol>::Operation;
 
-    /// Returns the time until the next call. By default each caller has a random pace, with pauses of up to 100 ms.
+    /// Returns the time until the next call. By default each caller has a random pace, with pauses of up to 100 ms. After the
+    /// heal it pauses for 1 ms.
     fn pause(&mut self, io: &mut ActorIo<'_, Self>) -> Duration {
+        if io.is_healed() {
+            return Duration::from_millis(1);
+        }
         let pace = io.io.operation_draw(OperationId { client: io.id(), ordinal: 0 }, "longest pause");
         Duration::from_micros(sample::below(io.draw("pause of a caller"), sample::octaves(pace, &(1_000..=100_000))))
     }
+}
+
+/// The reply to a call, such as an `Answer` of the crate `oracle`.
+pub trait CallReply: Sync {
+    /// Whether the system has served the call. A timeout or a rejection is no answer.
+    fn is_answer(&self) -> bool;
 }
 
 impl<A: Caller> ActorIo<'_, A> {
     /// Ends a call with this reply. Only the first reply to a call counts, because the network duplicates and delays messages.
     pub fn respond(&mut self, id: OperationId, reply: <A::Calls as Protocol>::Reply) {
         if self.io.host.actor.open_call.take_if(|open| *open == id).is_some() {
-            self.io.effects.list.push(Effect::Rare(Box::new(Rare::Respond(id, AnyValue::new::<A::Calls>(reply)))));
+            let is_answer = reply.is_answer();
+            if !is_answer {
+                self.io.host.load.repeat_if_final(id.ordinal);
+            }
+            let reply = AnyValue::new::<A::Calls>(reply, is_answer);
+            self.io.effects.list.push(Effect::Rare(Box::new(Rare::Respond(id, reply))));
         }
     }
 }
 
-/// The number of calls of each caller after the heal, as a constant of the context.
+/// The number of answers that each caller seeks after the heal, as a constant of the context.
 pub struct FinalCallCount(pub u32);
 
 /// The process of a [`Caller`].
@@ -78,8 +93,8 @@ impl<A: Caller> Process for Calling<A> {
 impl<A: Caller> Calling<A> {
     /// Handles an input, and plans the next call if none is open.
     fn handle(&mut self, io: &mut Io<'_, ProtocolOf<A>>, input: impl FnOnce(&mut Self, &mut Io<'_, ProtocolOf<A>>)) {
-        if io.is_healed() && !io.host.load.is_final {
-            io.host.load.begin_final(io.context().get::<FinalCallCount>().map_or(0, |count| count.0));
+        if io.is_healed() && io.host.load.final_from.is_none() {
+            io.host.load.begin_final(io.id(), io.context().get::<FinalCallCount>().map_or(0, |count| count.0));
             self.next_call = None;
         }
         io.host.actor.timer = self.timer;
@@ -101,7 +116,7 @@ impl<A: Caller> Calling<A> {
         io.host.actor.open_call = Some(id);
         // The invocation precedes the messages of the call, and a reply from a cache.
         let position = io.effects.list.len();
-        let operation = AnyValue::new::<A::Calls>(self.actor.on_call(id, &mut ActorIo::new(io)));
+        let operation = AnyValue::new::<A::Calls>(self.actor.on_call(id, &mut ActorIo::new(io)), false);
         io.effects.list.insert(position, Effect::Rare(Box::new(Rare::Invoke(id, operation))));
     }
 }

@@ -119,8 +119,8 @@ pub(crate) struct Load {
     end: u32,
     omitted: Vec<u32>,
     earliest: BTreeMap<u32, Time>,
-    /// Whether the final calls have replaced the operations of the case.
-    pub(super) is_final: bool,
+    /// The first ordinal of the final calls, once they have replaced the operations of the case.
+    pub(super) final_from: Option<u32>,
     /// The number of operations without a reply.
     pub(super) open: u32,
     /// What the client says about the end of its work.
@@ -144,17 +144,22 @@ impl Load {
         self.next = ordinal + 1;
         self.open += 1;
         // The shrinker cannot move or remove a final call.
-        self.started.iter_mut().filter(|_| !self.is_final).for_each(|started| started.push((ordinal, now)));
+        self.started.iter_mut().filter(|_| self.final_from.is_none()).for_each(|started| started.push((ordinal, now)));
         Some(ordinal)
     }
 
-    /// Replaces the remaining operations by the final calls. Their ordinals begin at a round number, so that they stay the same when the
-    /// shrinker removes operations.
-    pub(super) fn begin_final(&mut self, count: u32) {
-        self.next = self.end.max(1).checked_next_multiple_of(1_000).unwrap_or(self.end);
-        (self.end, self.is_final) = (self.next.saturating_add(count), true);
+    /// Replaces the remaining operations by the final calls. Workloads choose the key of a final read by its ordinal. So the ordinals
+    /// differ between clients, and count from a round number, which seldom changes when the shrinker removes operations.
+    pub(super) fn begin_final(&mut self, client: NodeId, count: u32) {
+        self.next = self.end.clamp(1, u32::MAX / 2).next_multiple_of(1_000) + u32::from(client.number());
+        (self.end, self.final_from) = (self.next.saturating_add(count), Some(self.next));
         self.omitted.clear();
         self.earliest.clear();
+    }
+
+    /// Adds a further call for a final one without an answer.
+    pub(super) fn repeat_if_final(&mut self, ordinal: u32) {
+        self.end = self.end.saturating_add(self.final_from.is_some_and(|first| ordinal >= first).into());
     }
 
     pub(crate) fn has_begun(&self) -> bool {

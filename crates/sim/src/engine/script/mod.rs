@@ -73,10 +73,11 @@ impl<'a, N: Process> Script<'a, N> {
         self.wait(bound, |script| script.running().find(|(_, node)| holds(node)).map(|(id, _)| id))
     }
 
-    /// Sends a message over the network, as if `from` had sent it. No partition cuts a node off from itself.
+    /// Sends a message over the network, as if `from` had sent it, even if `from` is down. No partition cuts a node off from itself.
+    /// The message of an actor needs the wrapper [`Plain`](crate::Plain).
     #[track_caller]
-    pub fn send(&mut self, from: NodeId, to: NodeId, message: impl Into<MessageOf<N>>) {
-        if let Err(reason) = self.booted().send(from, to, Box::new(message.into())) {
+    pub fn send(&mut self, from: NodeId, to: NodeId, message: MessageOf<N>) {
+        if let Err(reason) = self.booted().send(from, to, Box::new(message)) {
             driver::refuse(Location::caller(), &reason);
         }
     }
@@ -101,7 +102,8 @@ impl<'a, N: Process> Script<'a, N> {
         self.booted().act(|world| world.repair());
     }
 
-    /// Ends the faults for good, on all nodes. The bounds of liveness properties count from here. A script that returns without this
+    /// Ends the faults for good, on all nodes. Callers then make only their final calls.
+    /// The bounds of liveness properties count from here. A script that returns without this
     /// call heals at its end.
     pub fn heal(&mut self) {
         self.booted().act(|world| world.heal_now());

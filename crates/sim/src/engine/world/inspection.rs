@@ -32,13 +32,21 @@ impl dyn Shell {
 
     /// Judges the states of the healed nodes, and ends the run if they have made all progress.
     pub(super) fn inspect_progress(&mut self) {
-        let Phase::Liveness(healed_at) = self.phase else { return };
+        let healed_at = match self.phase {
+            Phase::Liveness(healed_at) => healed_at,
+            // Clients or a script can keep the run going.
+            Phase::Over if self.inspection.as_ref().is_some_and(|it| it.demands_stability()) => self.cluster.heal_at,
+            Phase::Safety | Phase::Healing | Phase::Over => return,
+        };
         if let Some(mut inspection) = self.inspection.take() {
             let since_heal = self.now() - healed_at;
             let has_ceased = inspection.follow(self.healed().as_deref(), since_heal);
             self.inspection = Some(inspection);
             if has_ceased {
-                self.fail_if_overdue(since_heal);
+                let mut found = Vec::new();
+                self.find_overdue_closures(since_heal, &mut found);
+                found.retain(|finding| !self.observer.ignores(finding.property));
+                found.pop().into_iter().for_each(|finding| self.fail_by_progress(finding));
             }
         }
         self.look_for_progress();

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use super::strike::ItemState;
-use super::{Due, MessageOf, Pending, Phase, Shell, State, World};
+use super::{Due, MessageOf, Pending, Phase, Shell, Slot, State, World};
 use crate::case::model::Item;
-use crate::case::parts::Fault;
+use crate::case::parts::{Fault, FaultKind};
 use crate::case::stored::ids;
 use crate::engine::system::Types;
 use crate::event::Event;
@@ -51,24 +51,13 @@ impl dyn Shell {
     pub(crate) fn inject(&mut self, words: &str) -> Result<(), String> {
         let mut item = Item::parse_from(words, self.now())
             .ok_or("expected a fault such as `cut off n1`, `part n1 from n2+n3` or `crash n2 for 50ms`")?;
-        self.refuse_unknown(item.clone().encode().processes())?;
-        if !item.is_plain_fault() {
-            return Err("expected a fault of state machines, and the ids of a target that fits it".into());
-        }
-        if item.fault() == Some(Fault::SessionReset) && !self.network.has_sessions() {
-            return Err("only a protocol with streams has sessions".into());
-        }
-        if item.onset.time < self.now() {
-            return Err(format!("that time has passed: the run is at {}", self.now()));
-        }
-        if self.phase != Phase::Safety {
-            return Err("no fault can follow `heal`; call `repair` to end the faults for a while".into());
-        }
+        self.refuse_impossible(&item)?;
         let (index, time) = (self.items.len(), item.onset.time);
         let is_due = time == self.now() && (self.have_booted() || item.precedes_boot());
         item.id = ids::FIRST_SCRIPTED + (index - self.planned_count) as u32;
         Arc::make_mut(&mut self.case).plan.items.push(item);
         self.items.push(ItemState::default());
+        self.refuse_futile(index, is_due)?;
         if is_due {
             self.begin_step();
             self.item_due(index);
@@ -76,6 +65,44 @@ impl dyn Shell {
             self.schedule(time, Due::Item(index as u32));
         }
         Ok(())
+    }
+
+    fn refuse_impossible(&self, item: &Item) -> Result<(), String> {
+        self.refuse_unknown(item.clone().encode().processes())?;
+        if !item.is_plain_fault() {
+            return Err("expected a fault of state machines, and the ids of a target that fits it".into());
+        }
+        if item.fault() == Some(Fault::SessionReset) && !self.network.has_sessions() {
+            return Err("only a protocol with streams has sessions".into());
+        }
+        if item.lasts_ns.is_some() && !item.lasts() {
+            return Err("this fault has no duration".into());
+        }
+        if item.onset.time < self.now() {
+            return Err(format!("that time has passed: the run is at {}", self.now()));
+        }
+        if self.phase != Phase::Safety {
+            return Err("no fault can follow `heal`; call `repair` to end the faults for a while".into());
+        }
+        Ok(())
+    }
+
+    /// Refuses an item that would leave one of its targets as it is.
+    fn refuse_futile(&self, index: usize, is_due: bool) -> Result<(), String> {
+        let (items, targets) = (&self.case.plan.items, self.targets(index, None));
+        let kind = items[index].kind().expect("a script injects only faults");
+        let isolates = matches!(kind, FaultKind::Partition | FaultKind::OneWayPartition);
+        if isolates && (0..self.hosts.len()).all(|slot| targets.contains(&slot)) {
+            return Err("the targets stay connected to each other, and no process is on the other side".into());
+        }
+        let is_blocked = |slot: &Slot| is_due && targets.contains(slot) && !self.can_strike(kind, *slot);
+        let blocks = |earlier: &usize| {
+            self.is_in_force(*earlier)
+                && items[*earlier].kind().map(FaultKind::family) == Some(kind.family())
+                && self.items[*earlier].struck.iter().any(|(slot, _)| is_blocked(slot))
+        };
+        let earlier = (self.planned_count..index).find(blocks);
+        earlier.map_or(Ok(()), |earlier| Err(format!("`{}` is still in force on its target", items[earlier])))
     }
 
     /// Ends each fault in force. Nodes restart last, so that no other fault strikes their boots.

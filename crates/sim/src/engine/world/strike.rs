@@ -365,7 +365,7 @@ impl dyn Shell {
         }
     }
 
-    pub(super) fn fail_if_overdue(&mut self, since_heal: Duration) {
+    fn fail_if_overdue(&mut self, since_heal: Duration) {
         let (ignored, mut overdue) = self.overdue(since_heal);
         if let Some(finding) = overdue.pop() {
             self.fail_by_progress(finding);

@@ -14,6 +14,7 @@ use super::premise::Premise;
 use crate::case::parts::{Disks, Network, ThreadSchedule, Workload};
 use crate::case::stored::Case;
 use crate::case::stored::knobs::{INSTRUMENTED, THREAD_SCHEDULE, is_choice};
+use crate::case::stored::labels::SCRIPT;
 use crate::engine::outcome::Outcome;
 use crate::judge::check::Class;
 
@@ -21,7 +22,7 @@ use crate::judge::check::Class;
 #[derive(Clone)]
 pub(super) struct Cause {
     signature: String,
-    /// The identity of the violation, without its numbers.
+    /// The [comparable] identity of the violation.
     identity: String,
     /// Whether a candidate must pass [without its faults](without_faults).
     pub(super) needs_faults: bool,
@@ -43,14 +44,14 @@ enum Work {
 
 impl Cause {
     pub(super) fn new(signature: &str, identity: &str, premise: Premise) -> Cause {
-        let (signature, identity) = (signature.to_owned(), without_numbers(identity));
+        let (signature, identity) = (signature.to_owned(), comparable(signature, identity));
         Cause { signature, identity, needs_faults: false, work: Work::Any, premise, strikes: BTreeSet::new() }
     }
 
     /// Whether a run fails with the same signature and identity.
     pub(super) fn is_shown_by(&self, outcome: &Outcome) -> bool {
         let shown = outcome.violation().filter(|shown| shown.signature == self.signature);
-        shown.is_some_and(|shown| without_numbers(&shown.identity) == self.identity)
+        shown.is_some_and(|shown| comparable(&shown.signature, &shown.identity) == self.identity)
     }
 
     /// Demands the work of the original run from each candidate, because the property also fails without any.
@@ -106,6 +107,11 @@ pub(super) fn without_work(case: &Case, premise: &Premise) -> Case {
 
 fn is_waiting(outcome: &Outcome) -> bool {
     outcome.counts.get("invoked") > outcome.counts.get("responded")
+}
+
+/// The identity of a script's failure is its line, and another line is another assertion.
+fn comparable(signature: &str, identity: &str) -> String {
+    if signature.rsplit("::").next() == Some(SCRIPT) { identity.to_owned() } else { without_numbers(identity) }
 }
 
 /// Replaces each number in the identity by `#`. A panic at index 12 of 9 counts as the same as one at index 1 of 0.

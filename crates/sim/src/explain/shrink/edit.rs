@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::mem;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 use super::number::{is_simpler, is_step, rounded_up};
 use super::size::Size;
@@ -41,8 +41,8 @@ pub(super) enum Edit {
     Splice(Splice),
     /// Removes a fault kind from the plan and the network.
     DropKind(FaultKind),
-    /// Removes one client from the case and the plan, if at least `least` clients remain.
-    DropClient { id: NodeId, least: usize },
+    /// Removes one client from the case and the plan, if at least `least` clients with the numbers of its `kind` remain.
+    DropClient { id: NodeId, kind: RangeInclusive<u16>, least: usize },
     /// Removes nodes from the case and the plan, if at least `least` nodes remain.
     DropNodes { ids: Vec<NodeId>, least: usize },
     /// Removes the operations that did not start.
@@ -229,7 +229,10 @@ impl Edit {
                 case.plan.heal.at_ns = Time::from_nanos(*nanos);
             }
             Edit::DropKind(kind) => drop_kind(case, *kind),
-            Edit::DropClient { id, least } if case.workload.clients.len() > *least => {
+            Edit::DropClient { id, kind, least }
+                if case.workload.clients.iter().filter(|client| kind.contains(&client.id.number())).count()
+                    > *least =>
+            {
                 case.workload.clients.retain(|client| client.id != *id);
                 drop_process(&mut case.plan.items, *id);
             }

@@ -106,6 +106,10 @@ impl Pass {
     pub(super) fn edits(self, best: &Best, spec: &Spec) -> Vec<Edit> {
         let case = &best.case;
         match self {
+            // A script keeps its operations, and has many.
+            Pass::Operations | Pass::Recent | Pass::Excerpt | Pass::Splices if spec.faults.protocol.is_scripted => {
+                Vec::new()
+            }
             Pass::Idle => idle(best),
             Pass::Calm => vec![calm(case)],
             Pass::Choices => choices(best),
@@ -307,10 +311,14 @@ fn kinds(best: &Best) -> Vec<Edit> {
     FaultKind::ALL.into_iter().filter(is_there).map(Edit::DropKind).collect()
 }
 
-/// Removes the last clients first, down to the minimum of the scenario.
+/// Removes the last clients first, down to the minimum of each kind.
 fn clients(case: &Case, spec: &Spec) -> Vec<Edit> {
-    let least = usize::from(*spec.clients.start());
-    case.workload.clients.iter().rev().map(|client| Edit::DropClient { id: client.id, least }).collect()
+    let drop = |id: NodeId| {
+        let own = spec.faults.protocol.kinds().find(|(_, numbers)| numbers.contains(&id.number()));
+        let (count, kind) = own.unwrap_or((&spec.clients, 1..=u16::MAX));
+        Edit::DropClient { id, kind, least: usize::from(*count.start()) }
+    };
+    case.workload.clients.iter().rev().map(|client| drop(client.id)).collect()
 }
 
 /// Removes the last nodes first, down to the minimum of the scenario: all at once, then in pairs, then one by one.

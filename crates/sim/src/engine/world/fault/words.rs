@@ -89,7 +89,7 @@ fn target(text: &str) -> Option<Target> {
 
 /// Parses a time such as `1.25s`, `40ms` or `300us`.
 fn nanos(text: &str) -> Option<u64> {
-    let units = [("us", 1_000), ("ms", 1_000_000), ("s", 1_000_000_000)];
+    let units = [("us", 1_000), ("µs", 1_000), ("ms", 1_000_000), ("s", 1_000_000_000)];
     let (number, unit) = units.into_iter().find_map(|(name, unit)| Some((text.strip_suffix(name)?, unit)))?;
     let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
     let scale = 10u64.checked_pow(fraction.len() as u32)?;
