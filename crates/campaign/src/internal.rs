@@ -4,7 +4,7 @@ pub use crate::environment::date::{parse as parse_date, resolve as resolve_date}
 pub use crate::environment::halt_if_abandoned;
 pub use crate::report::gaps::Gap;
 pub use crate::run::mistake::{mistake_of, refuse_mistake, refuse_test};
-pub use crate::scenario::builder::{BoxedBuilder, boxed, default_seeds};
+pub use crate::scenario::builder::{BoxedBuilder, boxed, default_arrange, default_seeds};
 pub use crate::scenario::{refusing_given_seeds, settled_by};
 pub use crate::sorting::{map_of, sort_by_key, try_map_of};
 pub use crate::story::Clues;

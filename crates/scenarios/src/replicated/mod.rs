@@ -100,7 +100,7 @@ where
     N: Process,
     C: Process<Protocol = N::Protocol>,
 {
-    campaign::scenario::<N>(name)
+    campaign::internal::default_arrange(campaign::scenario::<N>(name), stall_for_good)
         .nodes(1..=7)
         .survival(DurableMajority)
         .clients::<C>(1..=4)
@@ -124,7 +124,6 @@ where
         .knob_octaves("think_ms", 0..=1_000)
         .knob(LASTING_STALLS, 0..=1)
         .faults(sim::internal::with_random_arrangement(faults()))
-        .arrange(stall_for_good)
 }
 
 /// Stalls one disk shortly before the heal. If it is that of a leader outside of the healed core, progress needs another leader.

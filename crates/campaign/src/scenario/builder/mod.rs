@@ -96,6 +96,15 @@ where
     Builder { budget: TestBudget { seeds: default_seeds, ..builder.budget }, ..builder }
 }
 
+/// Sets an `arrange` that a later call replaces without a warning.
+pub fn default_arrange<N, C, K, V>(mut builder: Builder<N, C, K, V>, arrange: fn(&mut Case)) -> Builder<N, C, K, V>
+where
+    (N, C, K, V): Types,
+{
+    builder.system.spec.arrange = Some(arrange);
+    builder
+}
+
 impl<N, C, K, V> Builder<N, C, K, V>
 where
     N: Process,
