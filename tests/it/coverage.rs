@@ -114,7 +114,8 @@ fn check_fails_or_warns_after_a_failed_health_check() {
         let (vacuous, green) =
             (format!("sim: VACUOUS {scenario}, 100 seeds of base "), format!("{scenario}: 100 seeds, "));
         if is_vacuous {
-            assert!(ended.exit != Some(0) && ended.stderr.starts_with(&vacuous), "{ended:?}");
+            let verdict = ended.stderr.lines().find(|line| !line.starts_with("sim: warning: "));
+            assert!(ended.exit != Some(0) && verdict.is_some_and(|line| line.starts_with(&vacuous)), "{ended:?}");
             assert!(ended.stderr.contains(&format!(": {check}: ")), "{ended:?}");
         } else {
             assert!(ended.exit == Some(0) && ended.stdout.starts_with(&green), "{ended:?}");
