@@ -108,6 +108,11 @@ impl ContentHasher {
 impl Hasher for ContentHasher {
     #[inline]
     fn write(&mut self, bytes: &[u8]) {
+        // `Debug` prints a value in many short pieces. In the profile of a test, the iterators below cost more than the hash.
+        if let len @ 1..8 = bytes.len() {
+            self.word(short_word(bytes));
+            return self.word(len as u64);
+        }
         let mut pairs = bytes.chunks_exact(16);
         for pair in &mut pairs {
             self.words(le_word(&pair[..8]), le_word(&pair[8..]));
@@ -228,8 +233,18 @@ pub fn hash_printed(value: &impl fmt::Debug, state: &mut impl Hasher) {
 fn le_word(bytes: &[u8]) -> u64 {
     match <[u8; 8]>::try_from(bytes) {
         Ok(all) => u64::from_le_bytes(all),
-        Err(_) => bytes.iter().rev().fold(0, |word, byte| word << 8 | u64::from(*byte)),
+        Err(_) => short_word(bytes),
     }
+}
+
+/// Does the same byte by byte. A pattern needs no call at any level of optimisation.
+#[inline(always)]
+fn short_word(mut bytes: &[u8]) -> u64 {
+    let mut word = 0;
+    while let [rest @ .., last] = bytes {
+        (word, bytes) = (word << 8 | u64::from(*last), rest);
+    }
+    word
 }
 
 #[cfg(test)]
