@@ -34,6 +34,11 @@ pub mod protocol {
     pub use crate::judge::calls::{CallChecks, FinalCalls};
 }
 
+/// The dense variants of the seeds of state machines.
+pub mod dense {
+    pub use crate::case::swarm::dense::{Cues, has_variants, is_dense, variant};
+}
+
 /// The files that several processes share.
 pub mod sharing {
     pub use crate::engine::process::sharing::{SharedFile, SharedFiles, publish, wake};

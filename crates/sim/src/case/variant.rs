@@ -12,6 +12,7 @@ use super::stored::{Case, ids};
 use super::stream::Stream;
 use super::style::Plans;
 use super::swarm::restarts::restarts;
+use crate::case::swarm::dense::is_dense;
 use crate::vocabulary::{Seed, Time, nanos};
 
 const MILLISECOND: u64 = 1_000_000;
@@ -134,9 +135,9 @@ impl Sweeps {
     }
 }
 
-/// Whether a case has a fault that the sweep has added, so that its seed does not expand to it.
+/// Whether a case is a dense variant or has a fault that the sweep has added, so that its seed does not expand to it.
 pub fn is_variant(case: &Case) -> bool {
-    case.plan.items.iter().any(|item| ids::SWEPT.contains(&item.id))
+    is_dense(case) || case.plan.items.iter().any(|item| ids::SWEPT.contains(&item.id))
 }
 
 /// Returns the points at which the sweep has added faults to a case.

@@ -103,6 +103,8 @@ knobs! {
     HEAVY_INTERVAL_MS = "sim.heavy_interval_ms" { scope: Scope::Free }
     /// In a heavy seed, the size of the values.
     VALUE_BYTES = "sim.value_bytes" { scope: Scope::Free, is_shrunk: true }
+    /// At 1, the case comes from the dense variant of its seed. It does not change a run.
+    DENSE = "sim.dense" { scope: Scope::Free, max: Some(1) }
     /// The policy for switches between threads: 1 is a random walk, 2 and 3 are PCT with that depth, and 4 is starvation. At 0, a
     /// thread gives way at one of eight system calls, and no switch is recorded.
     THREAD_SCHEDULE = "sim.schedule" { max: Some(ThreadSchedule::Starvation.to_knob()) }

@@ -11,6 +11,7 @@
 //! | `clocks` | the clock faults of clients, and a bounded drift |
 //! | `arranged` | nothing: it has the rules for the items of `arrange` |
 //! | `heavy` | much load while one node is away |
+//! | `dense` | the variants of a state machine's seeds, with faults that follow each other without a rest |
 //! | `operator` | commands, and changes of members |
 //! | `template` | test commands |
 //! | `aimed` | faults that wait for a disk request |
@@ -23,6 +24,7 @@ mod aimed;
 pub(crate) mod arranged;
 mod bursts;
 mod clocks;
+pub(crate) mod dense;
 mod heavy;
 mod interference;
 mod long;
@@ -39,6 +41,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use self::aimed::Setting;
+use self::dense::Cues;
 use self::restarts::limit_restarts;
 use self::timeline::Timeline;
 use crate::case::boot_seed;
@@ -81,7 +84,12 @@ const SECOND: u64 = 1_000_000_000;
 impl Spec {
     /// Expands a seed to a case.
     pub fn expand(&self, seed: Seed, expansion: &Expansion) -> Case {
-        let mut case = drawn(self, seed, expansion);
+        self.expand_with(seed, expansion, None)
+    }
+
+    /// With cues, the case is the dense variant of the seed.
+    fn expand_with(&self, seed: Seed, expansion: &Expansion, dense: Option<&Cues>) -> Case {
+        let mut case = drawn(self, seed, expansion, dense);
         // After a warm-up, `arrange` plans the load around all stops. In other cases it may change the nodes and the heal.
         let upgrades_first = case.warm_up().is_some();
         if upgrades_first {
@@ -124,15 +132,16 @@ impl Spec {
     }
 }
 
-fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion) -> Case {
+fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion, dense: Option<&Cues>) -> Case {
     let cluster_seed = boot_seed(spec, seed).unwrap_or(seed);
-    let nodes = members(cluster_seed, "nodes", &spec.nodes, NodeId::node);
+    let sizes = if dense.is_some() { dense::cluster_sizes(spec, seed) } else { spec.nodes.clone() };
+    let nodes = members(cluster_seed, "nodes", &sizes, NodeId::node);
     let counts = heavy::load(spec, style(spec, seed)).map_or(spec.clients.clone(), |load| load.clients..=load.clients);
     let clients = clients(spec, cluster_seed, &counts);
     let changes = operator::changes(spec, seed, style(spec, seed), &nodes);
     let in_service = operator::in_service(spec, &nodes, &changes);
     let targets = spec.faults.targets(&in_service);
-    let draw = Draw::new(spec, seed, expansion, targets.len());
+    let draw = Draw { dense, ..Draw::new(spec, seed, expansion, targets.len()) };
     let safety_ns = draw.stream("phase", "safety").between(&nanos_range(&spec.safety));
     Case {
         scenario: spec.name.clone(),
@@ -193,6 +202,8 @@ struct Draw<'a> {
     is_local: bool,
     plans: Plans,
     style: Option<PlanStyle>,
+    /// Only a dense variant has them.
+    dense: Option<&'a Cues>,
 }
 
 impl<'a> Draw<'a> {
@@ -207,7 +218,8 @@ impl<'a> Draw<'a> {
         let has_long = || long::is_possible(spec, node_count);
         let style = style(spec, seed)
             .map(|style| if style == PlanStyle::Long && !has_long() { PlanStyle::Storm } else { style });
-        Draw { spec, seed, expansion, is_local, plans: spec.faults.plans.unwrap_or(Plans::classic()), style }
+        let plans = spec.faults.plans.unwrap_or(Plans::classic());
+        Draw { spec, seed, expansion, is_local, plans, style, dense: None }
     }
 
     fn stream(&self, domain: &str, entity: &str) -> Stream {
@@ -297,9 +309,11 @@ impl<'a> Draw<'a> {
         let ppm = |kind: FaultKind, range: RangeInclusive<u64>| {
             // Of these kinds, only a delay affects streams.
             let fits = self.spec.channels.contains(&Channel::Datagram) || kind == FaultKind::Delay;
-            self.stream_if_on(kind).filter(|_| fits).map_or(0, |mut stream| stream.octaves(&range) as u32)
+            self.stream_if_on(kind)
+                .filter(|_| fits)
+                .map_or(0, |mut stream| stream.octaves(&self.severity(range)) as u32)
         };
-        let size = |kind: FaultKind, range: RangeInclusive<u64>| self.stream("size", kind.name()).octaves(&range);
+        let size = |kind: FaultKind, range| self.stream("size", kind.name()).octaves(&self.severity(range));
         let (bandwidth_bytes_per_s, queue_max_bytes) = self.bandwidth().unwrap_or_default();
         Network {
             loss_ppm: ppm(FaultKind::Loss, 1_000..=200_000),
@@ -388,6 +402,8 @@ impl<'a> Draw<'a> {
                 (self.plans.longest_timeout.map(nanos), (!self.plans.is_open_ended).then_some(safety_ns));
             let timeline = Timeline::drawn(&mut self.stream("long", "timeline"), timeout_ns, duration_ns);
             (self.long_faults(nodes, clients, &timeline), timeline.heal_ns)
+        } else if let Some(cues) = self.dense {
+            (self.dense_faults(cues, nodes, clients, safety_ns), safety_ns)
         } else {
             (self.short_faults(nodes, clients, safety_ns), safety_ns)
         };
