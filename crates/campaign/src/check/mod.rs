@@ -38,6 +38,9 @@ impl Scenario {
     /// Runs the stored cases, then 200 fresh seeds, on the calling thread. While a label of [`goals`](Builder::goals) is missing, it
     /// runs up to 1000. [`time`](Builder::time) sets a budget of time instead. A failure is shrunk on all cores, and stored.
     ///
+    /// If the seeds of a state machine pass, their dense variants follow, with at most as many events. In these, the faults of the
+    /// scenario follow each other without a rest.
+    ///
     /// Inside `proptest!`, use [`try_check`](Self::try_check): the case that one input stores would not fit the next one.
     ///
     /// The `SIM_*` variables change this; the [crate's documentation](crate) lists them. A scenario with an [expected
@@ -193,6 +196,7 @@ impl Check<'_> {
         }
         report.median_seed().iter().for_each(|median| _ = write!(line, "\n{}: {median}", report.scenario));
         report.swept.iter().for_each(|swept| _ = write!(line, "\n{}: {}", report.scenario, swept.line()));
+        report.dense.line().iter().for_each(|dense| _ = write!(line, "\n{}: {dense}", report.scenario));
         report.system_lines().iter().for_each(|system| _ = write!(line, "\n  {system}"));
         for warning in warnings.iter().filter(|warning| {
             matches!(

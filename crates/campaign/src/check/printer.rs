@@ -5,6 +5,7 @@ use std::path::Path;
 use std::thread;
 
 use sim::Case;
+use sim::internal::sweep::is_variant;
 
 use crate::environment::cargo::Build;
 use crate::environment::{Place, date, replay_command, shell_quoted};
@@ -79,6 +80,10 @@ impl Printer for Test<'_> {
     }
 
     fn replay_seed(&self, case: &Case) -> String {
+        // No seed expands to a variant. The test has printed its case.
+        if is_variant(case) {
+            return self.replay("SIM_CASE=case.json") + "  # first save the case above as case.json";
+        }
         let date = date::assignment(case).map_or(String::new(), |date| format!(" {date}"));
         self.replay(&format!("SIM_SEED={}{date}", case.seed))
     }

@@ -24,7 +24,7 @@ pub(crate) enum Sweeping {
     Off,
     /// The campaign has a number of seeds or events, which a sweep would double. So its scenario must ask for one.
     IfAsked,
-    /// The campaign has only a time limit, so scenario files and Compose files get a sweep.
+    /// The campaign has only a time limit, so scenario files and Compose files get a sweep, and state machines dense variants.
     ByDefault,
     On,
 }
@@ -99,6 +99,9 @@ impl Pipeline<'_> {
             on_abandoned: &on_abandoned,
             ..Control::new(self.watchdog, self.stop)
         };
+        // A command with a number of seeds or events runs exactly these.
+        let adds_dense = self.is_test() || matches!(self.sweeping, Sweeping::ByDefault);
+        let run = if adds_dense { Campaign::run_with_dense } else { Campaign::run_with };
         match (self.rules, campaign.seeds) {
             (Rules::Test { seeks_goals: true, .. }, Some(planned)) if self.awaited(scenario).is_none() => {
                 // More seeds would not help a campaign that has tested nothing, or that has failed.
@@ -110,9 +113,9 @@ impl Pipeline<'_> {
                             || report.symptoms().any(|it| it.is_vacuous()))
                 };
                 let longer = Campaign { seeds: Some(CoverageGoal::NEEDS_SEEDS), ..campaign };
-                longer.run_with(scenario, Control { is_enough: &is_enough, ..control })
+                run(&longer, scenario, Control { is_enough: &is_enough, ..control })
             }
-            _ => campaign.run_with(scenario, control),
+            _ => run(&campaign, scenario, control),
         }
     }
 

@@ -4,6 +4,7 @@
 mod behaviours;
 pub(crate) mod choices;
 mod coverage;
+mod dense;
 pub(crate) mod gaps;
 mod health;
 mod histogram;
@@ -24,6 +25,7 @@ use sim::{Digest, End, Expansion, FaultKind, Hex, Outcome, Seed, UNANSWERED, mix
 pub use self::behaviours::Behaviours;
 use self::coverage::Coverage;
 pub use self::coverage::{GoalState, GoalTotal, Sought};
+use self::dense::Dense;
 pub use self::health::{HEALTH_SEEDS, Symptom};
 use self::health::{HealthData, Signs};
 use self::histogram::Histogram;
@@ -87,6 +89,7 @@ pub struct Report {
     pub(crate) first_passed: Vec<Sample>,
     /// Only a campaign with a sweep has it.
     pub(crate) swept: Option<Swept>,
+    pub(crate) dense: Dense,
     figures: SeedFigures,
     pub(crate) coverage: Coverage,
     pub(crate) health_data: HealthData,
@@ -209,6 +212,7 @@ impl Report {
             missing_seeds: 0,
             first_passed: Vec::new(),
             swept: None,
+            dense: Dense::default(),
             figures: SeedFigures::default(),
             coverage: Coverage::new(scenario.spec(), &scenario.expected, expansion),
             health_data: HealthData::new(scenario, expansion, allowed),
@@ -232,7 +236,7 @@ impl Report {
 
     /// Returns the number of seeds and variants.
     pub(crate) fn runs(&self) -> u64 {
-        self.seeds + self.swept.as_ref().map_or(0, |swept| swept.variants)
+        self.seeds + self.dense.variants + self.swept.as_ref().map_or(0, |swept| swept.variants)
     }
 
     /// Returns that number with its noun, such as `40 seeds`.
@@ -243,7 +247,7 @@ impl Report {
     /// Returns the number of seeds with a failure, without the variants.
     pub(crate) fn failed_seeds(&self) -> u64 {
         let failed: u64 = self.failures.iter().map(|failed| failed.hits).sum();
-        failed.saturating_sub(self.swept.as_ref().map_or(0, |swept| swept.failed))
+        failed.saturating_sub(self.dense.failed + self.swept.as_ref().map_or(0, |swept| swept.failed))
     }
 
     /// Returns the number of seeds that took too long.
@@ -317,6 +321,7 @@ impl Report {
         for recovery in &outcome.recoveries {
             Recoveries::take(&mut self.recoveries, recovery, seed, index);
         }
+        self.dense.take_seed(&outcome);
         self.figures.take(&outcome);
         self.coverage.take(&outcome, self.seeds);
         self.health_data.signs.merge(Signs::of(&outcome));

@@ -17,8 +17,11 @@ impl Report {
         self.behaviours.seeds().saturating_sub(self.failed_seeds() + undecided)
     }
 
-    /// Returns the same for the seeds and the variants of a sweep together, and 0 without a sweep.
+    /// Returns the same for the seeds and their variants together, and 0 without variants.
     pub(crate) fn clean_swept_runs(&self) -> u64 {
+        if self.dense.variants > 0 {
+            return self.clean_seeds() + self.dense.clean();
+        }
         let swept = self.swept.as_ref().filter(|_| self.clean_seeds() > 0);
         swept.map_or(0, |swept| self.clean_seeds() + swept.variants.saturating_sub(swept.failed + swept.undecided))
     }

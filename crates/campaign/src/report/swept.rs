@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
+use sim::internal::dense::is_dense;
 use sim::internal::sweep::{PointClass, struck_points};
 use sim::{End, Hex, Outcome};
 
@@ -39,9 +40,10 @@ pub(crate) struct ClassTotal {
 }
 
 impl Failed {
-    /// Returns the origin of its seed, with the points of the sweep if it is a variant.
+    /// Returns the origin of its seed, and names the variant if it is one.
     pub(crate) fn origin(&self, of_seed: String) -> String {
         match struck_points(&self.failure.stored.case).join(", and then at ") {
+            _ if is_dense(&self.failure.stored.case) => format!("by the dense variant of {of_seed}"),
             points if points.is_empty() => of_seed,
             points => format!("by the sweep of {of_seed}, at {points}"),
         }

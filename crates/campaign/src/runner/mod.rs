@@ -5,8 +5,9 @@
 //! exception: a seed that exceeds it is abandoned, and enters no total.
 //!
 //! A guided campaign runs in generations. The cases of a generation follow from the archive as it was at its beginning.
-//! A [sweep](crate::sweep) puts variants between the seeds, which count in the same way.
+//! A [sweep](crate::sweep) puts variants between the seeds, which count in the same way. The `dense` variants follow the last seed.
 
+mod dense;
 mod queue;
 
 use std::collections::BTreeSet;
@@ -16,6 +17,7 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 use std::{fmt, iter, thread};
 
+use sim::internal::dense::{Cues, variant as dense_variant};
 use sim::internal::sweep::{PointLog, is_variant};
 use sim::{Case, Digest, Evaluated, Expansion, RunOptions, Seed, Time};
 
@@ -73,6 +75,10 @@ pub(crate) struct Control<'a> {
     pub(crate) stop: &'a AtomicBool,
     /// Ends the campaign with the first seed after which it holds.
     pub(crate) is_enough: &'a (dyn Fn(&Report) -> bool + Sync),
+    /// Whether no further seed starts at this time of the campaign. Those in flight still count.
+    pub(crate) ends_early: &'a (dyn Fn(&Report, Duration) -> bool + Sync),
+    /// With cues, the dense variant of each seed runs in its place.
+    pub(crate) dense: Option<&'a Cues>,
     /// Whether variants strike the points of the seeds.
     pub(crate) sweeps: bool,
     /// A campaign with one job also uses the idle ones.
@@ -92,6 +98,8 @@ impl<'a> Control<'a> {
             watchdog,
             stop,
             is_enough: &|_| false,
+            ends_early: &|_, _| false,
+            dense: None,
             sweeps: false,
             cores: None,
             seed_time: &|_| Duration::MAX,
@@ -410,6 +418,7 @@ impl<'b> Worker<'_, 'b> {
         let seed = || self.campaign.seed(scenario, index);
         let with_place = |reason: String| match &variant {
             Some(variant) => format!("{reason}, {}", variant.describe()),
+            None if self.control.dense.is_some() => format!("{reason}, in its dense variant"),
             None => reason,
         };
         let run = match run {
@@ -444,6 +453,11 @@ impl<'b> Worker<'_, 'b> {
             let short = run(variant)?;
             return if variant.lengthen(&short.outcome) { run(variant) } else { Ok(short) };
         }
+        if let Some(cues) = self.control.dense {
+            let case =
+                dense_variant(runs.scenario.spec(), campaign.seed(runs.scenario, index), &campaign.expansion, cues);
+            return campaign.run_case(runs, campaign.with_options(case), index, None);
+        }
         let log = || self.sweeps.then(|| PointLog::new(campaign.seed(runs.scenario, index), Time::ZERO));
         let run = || campaign.run_seed(runs, archive, index, &[], log());
         if self.sweeps || runs.scenario.spec().has_boot_seeds() { boots.memo(index).run(run) } else { run() }
@@ -460,7 +474,8 @@ impl<'b> Worker<'_, 'b> {
             // A scenario without any seed would pass.
             let out_of_time =
                 queue.started > 0 && self.campaign.time.is_some_and(|time| self.started.elapsed() >= time);
-            if out_of_time || self.control.stop.load(Ordering::Relaxed) {
+            let ends_early = (self.control.ends_early)(&queue.report, self.started.elapsed());
+            if out_of_time || ends_early || self.control.stop.load(Ordering::Relaxed) {
                 queue.close();
                 return None;
             }
