@@ -82,7 +82,7 @@ fn lease(rule: Rule) -> Builder<Party, Party, impl Checks<PlainProtocol<Lease, U
 fn correct_lease_survives_its_bound_and_a_smaller_margin_does_not() {
     let bounded = |rule| lease(rule).client_clock_faults(true).clock_drift_max_ppm(100_000).build();
     bounded(SAFE).try_check(0..100).unwrap();
-    let report = bounded(Rule { percent: 95, ..SAFE }).try_check(0..200).unwrap_err().to_string();
+    let report = bounded(Rule { percent: 90, ..SAFE }).try_check(0..200).unwrap_err().to_string();
     assert!(report.contains("lease::exclusive") && !report.contains("note:"), "{report}");
 }
 

@@ -9,7 +9,9 @@ use crate::case::parts::FaultKind;
 
 /// The faults that a seed draws one by one.
 pub(in crate::case) const SINGLE: RangeInclusive<u32> = 1..=3_200;
-// The ids up to 9,800 are free for further kinds.
+// The ids up to 5,800 are free for further kinds.
+/// The drifts that last for a whole run, one for each process.
+pub(in crate::case) const STEADY_DRIFTS: RangeInclusive<u32> = 5_801..=9_800;
 /// The faults of the clocks of clients.
 pub(in crate::case) const CLIENT_CLOCKS: RangeInclusive<u32> = 9_801..=10_000;
 /// Series of faults, such as a crash loop.

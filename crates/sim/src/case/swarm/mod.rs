@@ -388,9 +388,7 @@ impl<'a> Draw<'a> {
             limit_restarts(&mut plan.items, most, &mut self.stream("swarm", "restarts"));
         }
         plan.items.extend(self.interference(nodes, plan.heal.at_ns));
-        let position = plan.items.partition_point(|item| item.id < *ids::CLIENT_CLOCKS.start());
-        plan.items.splice(position..position, self.client_clock_faults(clients, plan.heal.at_ns.as_nanos()));
-        self.bound_drift(&mut plan.items);
+        self.add_clock_faults(&mut plan, nodes, clients);
         plan
     }
 
