@@ -109,3 +109,13 @@ fn clock_faults_of_clients_leave_the_other_faults_of_a_seed_alone() {
         assert_eq!(case, plain.spec().expand(seed, &Expansion::default()));
     }
 }
+
+#[test]
+fn shrinker_rounds_no_drift_beyond_the_bound() {
+    let bounded =
+        |percent| lease(Rule { percent, ..SAFE }).client_clock_faults(true).clock_drift_max_ppm(155_000).build();
+    let error = bounded(77).try_check(0..200).unwrap_err();
+    let failure = error.failure().expect("a violation");
+    let is_within = |item: &sim::Item| matches!(item.fault, sim::Fault::ClockRate { error_ppm: -155_000..=155_000 });
+    assert!(!failure.struck.is_empty() && failure.struck.iter().all(is_within), "{error}");
+}

@@ -418,7 +418,9 @@ impl<'b> Worker<'_, 'b> {
         let seed = || self.campaign.seed(scenario, index);
         let with_place = |reason: String| match &variant {
             Some(variant) => format!("{reason}, {}", variant.describe()),
-            None if self.control.dense.is_some() => format!("{reason}, in its dense variant"),
+            None if self.control.dense.is_some() => {
+                format!("{reason}, in its dense variant; the base {} repeats the campaign", self.campaign.base)
+            }
             None => reason,
         };
         let run = match run {

@@ -139,6 +139,11 @@ impl Spec {
         allowed(kind) && can_strike
     }
 
+    /// Whether a user edits each case, so that properties may rely on these edits.
+    pub(crate) fn has_own_arrangement(&self) -> bool {
+        self.arrange.is_some() && !is_hosted(self) && !self.faults.has_random_arrangement
+    }
+
     /// Whether some messages are streams, so that there are sessions.
     pub(crate) fn has_streams(&self) -> bool {
         self.channels.contains(&Channel::Stream)

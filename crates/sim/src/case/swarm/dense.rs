@@ -74,7 +74,8 @@ impl Draw<'_> {
         let kept = self.stream("dense", "kept").one_of(&FaultKind::PLANNED);
         let mut items = self.short_faults(nodes, clients, safety_ns);
         items.retain(|item| item.kind() == kept);
-        let cue = self.cue(cues);
+        // An `arrange` that spares a node or a period knows only the targets and times that seeds have.
+        let cue = self.cue(cues).filter(|_| !self.spec.has_own_arrangement());
         for series in CUT_SERIES {
             items.extend(self.cuts(series, cue.as_ref(), nodes, clients, safety_ns));
         }

@@ -164,7 +164,7 @@ impl Shrinker {
         Shrinker {
             case: case.clone(),
             spec: spec.clone(),
-            may_condense: is_free && !is_hosted(spec) && case.nodes.len() > 1,
+            may_condense: is_free && !spec.has_own_arrangement() && !is_hosted(spec) && case.nodes.len() > 1,
             has_spare_nodes: is_free && case.nodes.len() > usize::from(*spec.nodes.start()).max(1),
             stage: Stage::Sketching,
             events_max,

@@ -136,7 +136,7 @@ impl Pass {
             Pass::Operations => operations(best),
             Pass::Fates => vec![Edit::StateFates],
             Pass::Triggers => triggers(case),
-            Pass::Numbers => numbers(case),
+            Pass::Numbers => numbers(case, spec),
             Pass::Knobs => knobs(case, spec),
             Pass::Latency => latency(&case.network),
             Pass::Latencies => latencies(case),
@@ -380,7 +380,7 @@ fn triggers(case: &Case) -> Vec<Edit> {
     alone.chain(case.plan.items.iter().flat_map(edits)).collect()
 }
 
-fn numbers(case: &Case) -> Vec<Edit> {
+fn numbers(case: &Case, spec: &Spec) -> Vec<Edit> {
     let mut edits: Vec<Edit> = simpler(case.plan.heal.at_ns.as_nanos()).into_iter().map(Edit::Heal).collect();
     for what in NetworkNumber::ALL {
         // Removing the limit is an edit of its own.
@@ -390,7 +390,12 @@ fn numbers(case: &Case) -> Vec<Edit> {
     edits.extend(starts(case));
     for item in &case.plan.items {
         for what in ItemNumber::ALL {
-            let values = what.get(item).map(simpler).unwrap_or_default();
+            let mut values = what.get(item).map(simpler).unwrap_or_default();
+            // A rounder drift can be a larger one, which the system need not survive.
+            let is_drift = matches!(what, ItemNumber::Size) && item.kind() == Some(FaultKind::ClockRate);
+            if let Some(max_ppm) = spec.faults.protocol.drift_max_ppm.filter(|_| is_drift) {
+                values.retain(|value| *value <= max_ppm.into());
+            }
             edits.extend(values.into_iter().map(|value| Edit::Number { item: item.id, what, value }));
         }
     }

@@ -7,8 +7,9 @@ use std::collections::BTreeSet;
 
 use crate::case::model;
 use crate::case::parts::ItemOutcome;
-use crate::case::spec::{Expansion, Faults, Spec, is_hosted};
+use crate::case::spec::{Expansion, Faults, Spec};
 use crate::case::stored::{Case, Item, Plan};
+use crate::case::swarm::dense::{self, Cues};
 use crate::engine::outcome::Outcome;
 use crate::vocabulary::{map_of, nanos};
 
@@ -31,9 +32,12 @@ impl Premise {
     /// Finds the premise of a case. The harness arranges the plans of hosted programs itself, so they have none.
     pub fn of(spec: &Spec, case: &Case) -> Premise {
         let mut items = BTreeSet::new();
-        if spec.arrange.is_some() && !is_hosted(spec) && !spec.faults.has_random_arrangement {
+        if spec.has_own_arrangement() {
             // The id alone does not tell, because `--with`, branches and the shrinker take the next free one.
-            let fresh = spec.expand(case.seed, &Expansion::default()).plan.items;
+            let fresh = match dense::is_dense(case) {
+                true => dense::variant(spec, case.seed, &Expansion::default(), &Cues::default()).plan.items,
+                false => spec.expand(case.seed, &Expansion::default()).plan.items,
+            };
             let is_arranged = |item: &&Item| {
                 item.id >= Plan::ARRANGED_IDS && fresh.iter().any(|it| it.id == item.id && it.action() == item.action())
             };

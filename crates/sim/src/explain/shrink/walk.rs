@@ -92,7 +92,9 @@ impl Walk {
                     continue;
                 }
             };
-            let is_disabled = (pass == Pass::Latencies && self.latencies == Latencies::StayDrawn)
+            // A stated latency can shrink to 0, below the range on which a script may rely.
+            let is_disabled = (pass == Pass::Latencies
+                && (self.latencies == Latencies::StayDrawn || !premise.is_empty()))
                 || (pass == Pass::Splices && !self.splices);
             let (sweep, edits) = self.sweep.get_or_insert_with(|| {
                 let edits = if is_disabled { Vec::new() } else { pass.edits(best, spec) };
