@@ -31,7 +31,7 @@ pub mod protocol {
     pub use crate::engine::process::kinds::{Either, FirstNumbers};
     pub use crate::engine::script::ScriptFn;
     pub use crate::engine::world::warnings::Explicit;
-    pub use crate::judge::calls::{CallChecks, FinalCalls};
+    pub use crate::judge::calls::{AnyCalls, AnyValue, CallChecks, FinalCalls};
 }
 
 /// The dense variants of the seeds of state machines.

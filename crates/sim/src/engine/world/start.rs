@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::aim::Counting;
 use super::points::Awaiting;
-use super::{Due, Host, Shell, State};
+use super::{Due, Shell, State};
 use crate::case::boot_seed;
 use crate::case::model::{Action, Aim, Cue, Item, Trigger};
 use crate::case::operator::Membership;
@@ -58,11 +58,8 @@ impl State {
 
     /// Whether each node has booted once, except for the spare ones.
     pub(super) fn have_booted(&self) -> bool {
-        !self.hosts[..self.cluster.nodes.len()].iter().any(|host| self.awaits_first_boot(host))
-    }
-
-    pub(super) fn awaits_first_boot(&self, host: &Host) -> bool {
-        host.state.incarnation == 0 && self.cluster.membership(host.state.id) == Membership::Member
+        (0..self.cluster.nodes.len())
+            .all(|slot| self.hosts[slot].state.incarnation > 0 || self.membership(slot) == Membership::Spare)
     }
 
     /// Keeps the seed and the settings of the case out of the warm-up.

@@ -348,12 +348,14 @@ impl State {
     }
 
     pub(super) fn damage(&self) -> Damage {
+        // The budget must not withhold a fault that precedes the boots because all nodes look dead.
+        let precedes_boots = self.hosts.iter().all(|host| host.state.incarnation == 0);
         let node = |host: &Host| NodeDamage {
             id: host.state.id,
             service: match host.service {
                 // A process may end at any moment after SIGTERM, or after the kill of its child.
                 _ if host.termination.is_some() || host.has_lost_child => Service::Down,
-                _ if self.awaits_first_boot(host) => Service::Up,
+                _ if precedes_boots => Service::Up,
                 service => service,
             },
             lost_unsynced: host.suffered.contains(FaultKind::UnsyncedLoss),
