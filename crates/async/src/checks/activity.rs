@@ -7,7 +7,7 @@ use sim::{Io, NodeId};
 
 use crate::vocabulary::Vocabulary;
 
-/// The traffic and the writes of one run. `supervise::gaps` reads them.
+/// The traffic and the writes of one run. `runtime::gaps` reads them.
 #[derive(Clone, Default)]
 pub(crate) struct Activity {
     /// The clients with data from a node since their last boot, and the nodes with data from a client.

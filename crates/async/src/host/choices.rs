@@ -6,8 +6,8 @@ use campaign::Builder;
 use os::choice::Choice;
 use os::message::Behaviour;
 use sim::internal::knobs::{
-    DELAYED_APPENDS, DISK_ERROR_PPM, DISK_RECOVERY_PPM, FAILED_PAGES_PPM, LISTING_PPM, PREEMPTION_PPM, SHORT_WRITE_PPM,
-    SPLIT_PPM, SPURIOUS_WAKE_PPM, TIMER_SLACK_NS, VERDICT_RULES, WAKE_ORDER_PPM,
+    DELAYED_APPENDS, DISK_ERROR_PPM, DISK_RECOVERY_PPM, FAILED_PAGES_PPM, LISTING_PPM, PREEMPTION_PPM, RECOVERY_RULES,
+    SHORT_WRITE_PPM, SPLIT_PPM, SPURIOUS_WAKE_PPM, TIMER_SLACK_NS, VERDICT_RULES, WAKE_ORDER_PPM,
 };
 use sim::{
     CHOICE_PREFIX, CRASH_MODEL, Checks, CrashModel, FULL_VDSO, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL,
@@ -27,7 +27,7 @@ pub(crate) const SCHEDULES: RangeInclusive<u64> =
     ThreadSchedule::RandomWalk.to_knob()..=ThreadSchedule::Starvation.to_knob();
 
 /// The knobs that are off in [classic](Plans::classic) seeds. Each new one belongs here.
-const NOT_CLASSIC: [&str; 8] = [
+const NOT_CLASSIC: [&str; 9] = [
     DELAYED_APPENDS,
     FULL_VDSO,
     WRITEBACK,
@@ -36,6 +36,7 @@ const NOT_CLASSIC: [&str; 8] = [
     PREEMPTION_PPM,
     PROCESSOR_LEVEL,
     VERDICT_RULES,
+    RECOVERY_RULES,
 ];
 
 /// Returns the name of the knob, and the largest value of a fresh seed.
@@ -91,6 +92,7 @@ where
         (PROCESSOR_LEVEL, DEFAULT_LEVEL..=DEFAULT_LEVEL),
         (FULL_VDSO, 1..=1),
         (VERDICT_RULES, 1..=1),
+        (RECOVERY_RULES, 1..=1),
     ]);
     let builder =
         ranges.filter(|(name, _)| applies(name)).fold(builder, |builder, (name, all)| builder.default_knob(name, all));
@@ -101,6 +103,11 @@ where
 /// Whether the case has [`VERDICT_RULES`]. A stored case without it must run as it always has.
 pub(crate) fn has_verdict_rules<P: Protocol>(io: &Io<'_, P>) -> bool {
     io.find_knob(VERDICT_RULES) == Some(1)
+}
+
+/// Whether the case has [`RECOVERY_RULES`]. They build on the verdict rules, so a scenario that turns those off has neither.
+pub(crate) fn has_recovery_rules<P: Protocol>(io: &Io<'_, P>) -> bool {
+    has_verdict_rules(io) && io.find_knob(RECOVERY_RULES) == Some(1)
 }
 
 /// Draws the behaviour of a process from now on. A scenario that no `Program` has built may lack its knobs.

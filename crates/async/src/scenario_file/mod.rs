@@ -17,7 +17,7 @@
 //! | here | the file, and its errors |
 //! | `commands` | `squall init` and `squall run` |
 //! | `scenario` | the groups, knobs, goals, plans and properties of the model |
-//! | `supervise` | the supervisors of nodes and clients, and the state of a run |
+//! | `runtime` | the supervisors of nodes and clients, and the state of a run |
 //! | `workload` | the operations of clients with a model |
 //! | `toml`, `compose` | the two readers |
 //! | `keys` | the keys that both readers share |
@@ -35,8 +35,8 @@ mod keys;
 mod manual;
 mod mistake;
 mod model;
+mod runtime;
 mod scenario;
-mod supervise;
 mod toml;
 mod workload;
 

@@ -18,9 +18,9 @@ use crate::host::listener::{OutputEvent, OutputListener};
 use crate::launch::layout::Layout;
 use crate::scenario_file::ScenarioFile;
 use crate::scenario_file::model::Action;
-use crate::scenario_file::supervise::operator::{CANCELLED, FIRST_JOB};
-use crate::scenario_file::supervise::properties::CHECK_PASSED;
-use crate::scenario_file::supervise::traffic::LEARNED;
+use crate::scenario_file::runtime::operator::{CANCELLED, FIRST_JOB};
+use crate::scenario_file::runtime::properties::CHECK_PASSED;
+use crate::scenario_file::runtime::traffic::LEARNED;
 use crate::supervision::startup::READY;
 
 /// A JVM has dozens of threads.

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use sim::{CHOICE_PREFIX, Case, Expansion, FaultKind, Outcome, Record, RunOptions, Seed};
 
 use super::ScenarioFile;
-use super::supervise::operator;
+use super::runtime::operator;
 use crate::host::listener::OutputListener;
 
 impl ScenarioFile {

@@ -121,6 +121,8 @@ knobs! {
     DNS = "sim.dns" { max: Some(1), is_of_boot: true }
     /// The rules by which hosted programs get ready, recover and are excused. At 0 they are those of commit 51900de0.
     VERDICT_RULES = "sim.verdict_rules" { max: Some(1), is_of_boot: true }
+    /// At 1, each healed node and each page must work again as it did without faults. At 0 the rules are those of commit b6068290.
+    RECOVERY_RULES = "sim.recovery_rules" { max: Some(1), is_of_boot: true }
 
     /// The chance that a stop of a running process begins with `SIGTERM`.
     SIGTERM_PPM = "sim.os.sigterm_ppm" {}

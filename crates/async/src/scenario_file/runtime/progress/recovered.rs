@@ -9,8 +9,8 @@ use sim::{
 use super::{Ledger, Machine, Node, NodeStage, Progress, Stage, TURN_ENDED};
 use crate::host::shared::Volumes;
 use crate::scenario_file::model::TurnRules;
-use crate::scenario_file::supervise::properties::{CHECK, CHECK_PASSED};
-use crate::scenario_file::supervise::turns::Turns;
+use crate::scenario_file::runtime::properties::{CHECK, CHECK_PASSED};
+use crate::scenario_file::runtime::turns::Turns;
 use crate::supervision::startup::Startup;
 use crate::vocabulary::Vocabulary;
 

@@ -6,7 +6,7 @@ use sim::Io;
 use crate::diagnostics::ending::after_line;
 use crate::diagnostics::streams::Streams;
 use crate::scenario_file::model::Description;
-use crate::scenario_file::supervise::output::judge_job;
+use crate::scenario_file::runtime::output::judge_job;
 use crate::vocabulary::Vocabulary;
 
 pub(super) struct Transcript {

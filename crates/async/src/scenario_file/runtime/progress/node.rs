@@ -6,7 +6,7 @@ use std::time::Duration;
 use os::message::Port;
 
 use crate::scenario_file::model::nodes::Life;
-use crate::scenario_file::supervise::restarts::Restarts;
+use crate::scenario_file::runtime::restarts::Restarts;
 
 /// What outlasts the programs of a node.
 #[derive(Clone, Default)]
