@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::supervision::known::KnownFailure;
 use crate::supervision::pattern::Pattern;
+use crate::supervision::policy::{NodePolicy, Readiness};
 use crate::supervision::sign::Sign;
 use crate::supervision::startup::RECOVER_WITHIN;
 
@@ -24,6 +25,17 @@ impl Start {
     pub(super) fn set_init(&mut self, words: Vec<OsString>) {
         assert!(!words.is_empty(), "init: expected an executable and its arguments, received no word");
         self.init = words;
+    }
+
+    pub(super) fn policy(&self, recover_within: Duration) -> NodePolicy {
+        NodePolicy {
+            ready: self.ready.clone().map(Readiness::Sign),
+            ports: None,
+            restart_codes: self.restart_codes.clone(),
+            restart_limits: None,
+            has_probation: false,
+            recover_within,
+        }
     }
 
     pub(super) fn set_ready_line(&mut self, text: &str) {

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,8 +15,7 @@ use os::message::{Exit, Stream};
 use sim::internal::labels::RECOVERY;
 use sim::internal::{BoxedChecks, after_warm_up};
 use sim::{
-    Case, Io, Liveness, LivenessProperty, NodeId, OPERATOR_FACT, Observed, Plans, Property, RunContext, RunState, Time,
-    WarmUp,
+    Case, Io, Liveness, LivenessProperty, NodeId, Observed, Plans, Property, RunContext, RunState, Time, WarmUp,
 };
 
 use super::start::{Settings, Start};
@@ -29,17 +27,21 @@ use crate::launch::fingerprints::Copies;
 use crate::launch::layout::Layout;
 use crate::launch::setup::Setup;
 use crate::place::ProgramContext;
+use crate::supervision::health::{Event, Reaction};
 use crate::supervision::known::{self, KnownFailure};
-use crate::supervision::reported::{INIT, state};
-use crate::supervision::sign::{Sign, Verdict};
+use crate::supervision::policy::{NodePolicy, Rules};
+use crate::supervision::reported::INIT;
+use crate::supervision::server::Server;
 use crate::supervision::stages::Member;
-use crate::supervision::startup::{NodeStart, Startup, next_trial, state_ready};
+use crate::supervision::startup::{NodeStart, Startup, state_ready};
 use crate::vocabulary::Vocabulary;
 
 /// The settings of a finished program.
 pub(super) struct Starts {
     layout: Layout,
     groups: Vec<Start>,
+    /// One for each group.
+    policies: Vec<Arc<NodePolicy>>,
     known: Arc<[KnownFailure]>,
     recover_within: Duration,
     shares_boots: bool,
@@ -53,9 +55,10 @@ impl Starts {
             ready: own.ready.or_else(|| of_other_nodes.ready.clone()),
             ..own
         };
-        let groups = of_groups.into_iter().map(complete).collect();
+        let groups = Vec::from_iter(of_groups.into_iter().map(complete));
+        let policies = groups.iter().map(|start| Arc::new(start.policy(recover_within))).collect();
         let known = known.into_iter().map(|(name, failure)| KnownFailure { name, ..failure }).collect();
-        Arc::new(Starts { layout: layout.clone(), groups, known, recover_within, shares_boots })
+        Arc::new(Starts { layout: layout.clone(), groups, policies, known, recover_within, shares_boots })
     }
 
     /// Whether the test has told how its nodes get ready. Otherwise its runs have no further events.
@@ -75,7 +78,7 @@ impl Starts {
 
     pub(super) fn add_checks(&self, mut builder: BoxedBuilder<Hosted, Hosted>) -> BoxedBuilder<Hosted, Hosted> {
         let has_init = self.executables().next().is_some();
-        let recovered = Recovered { groups: self.groups.len(), run: RunState::default() };
+        let recovered = NodesRecover { groups: self.groups.len(), run: RunState::default() };
         let all = [
             has_init.then(|| BoxedChecks::new(Property::new(INIT.name, INIT))),
             (!self.known.is_empty()).then(|| BoxedChecks::new(known::listener(&self.known))),
@@ -126,16 +129,6 @@ struct Run {
     has_warm_up: bool,
     /// The boots in which a machine has waited, or has run `init`.
     preparations: BTreeMap<NodeId, u32>,
-    /// The nodes that have exited with a declared code, and have not stayed up since. One in a crash loop is ready after each start.
-    relapses: BTreeMap<NodeId, Relapse>,
-}
-
-#[derive(Clone)]
-struct Relapse {
-    /// The time for which the next start must last.
-    trial: Duration,
-    /// A sentence without its subject.
-    ending: String,
 }
 
 fn with_run<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Run) -> T) -> T {
@@ -172,8 +165,13 @@ impl Machine {
             (setups.of(place, io.context()).running(init), Some(self.initialise(io)))
         } else {
             take_calls(place, io);
-            (setups.of(place, io.context()), self.group.map(|group| Server::watch(self.starts, group, io)))
+            (setups.of(place, io.context()), self.group.map(|group| self.watch(group, io)))
         }
+    }
+
+    fn watch(&self, group: usize, io: &Io<'_, Vocabulary>) -> Box<dyn Supervisor> {
+        let server = || Server::boot(Arc::clone(&self.starts.policies[group]), Rules::OfPrograms, io);
+        Box::new(Watch { group, server: self.starts.has_warm_up().then(server) })
     }
 }
 
@@ -201,34 +199,27 @@ impl Member for Machine {
 }
 
 /// The supervisor of a node's own program.
-struct Server {
-    starts: Arc<Starts>,
+struct Watch {
     group: usize,
-    /// Whether the run waits for its sign.
-    is_awaited: bool,
-    /// The time at which it has recovered from a relapse, until it has.
-    stable_at: Option<Time>,
+    /// A program that has only known failures has none, because its runs must have no further events.
+    server: Option<Server<Machine>>,
 }
 
-impl Server {
-    fn watch(starts: Arc<Starts>, group: usize, io: &Io<'_, Vocabulary>) -> Box<dyn Supervisor> {
-        let stable_at = with_run(io, |run| run.relapses.get(&io.id()).map(|relapse| io.now() + relapse.trial));
-        let server = Server { is_awaited: starts.has_warm_up(), starts, group, stable_at };
-        Machine::start(io, |node| node.begin(server.sign().map(Sign::missing)));
-        Box::new(server)
-    }
-
-    fn sign(&self) -> Option<&Sign> {
-        self.starts.groups[self.group].ready.as_ref().filter(|_| self.is_awaited)
-    }
-
-    fn become_ready(&mut self, io: &mut Io<'_, Vocabulary>) {
-        self.is_awaited = false;
-        state_ready(self.group, io);
+impl Watch {
+    fn drive(
+        &mut self,
+        io: &mut Io<'_, Vocabulary>,
+        step: impl FnOnce(&mut Server<Machine>, &mut Io<'_, Vocabulary>) -> Reaction,
+    ) -> Reaction {
+        let reaction = self.server.as_mut().map(|server| step(server, io)).unwrap_or_default();
+        if reaction.became_ready {
+            state_ready(self.group, io);
+        }
+        reaction
     }
 }
 
-impl Supervisor for Server {
+impl Supervisor for Watch {
     fn runs_main(&self) -> bool {
         true
     }
@@ -239,59 +230,36 @@ impl Supervisor for Server {
 
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         known::hear(line, io);
-        if self.sign().is_some_and(|sign| sign.is_line(line)) {
-            self.become_ready(io);
-        }
+        self.on_event(Event::Line(line), io);
     }
 
-    fn on_port(&mut self, address: SocketAddr, io: &mut Io<'_, Vocabulary>) {
-        match self.sign().and_then(|sign| sign.judge_port(address)) {
-            Some(Verdict::Passed) => self.become_ready(io),
-            Some(Verdict::Failed(setback)) => {
-                let missing = self.sign().map(|sign| format!("{} (it last {setback})", sign.missing()));
-                Machine::start(io, |node| node.missing = missing);
-            }
-            None => {}
-        }
+    fn on_event(&mut self, event: Event<'_>, io: &mut Io<'_, Vocabulary>) {
+        self.drive(io, |server, io| server.on(event, io));
     }
 
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
-        if !self.starts.groups[self.group].restart_codes.contains(&exit.code) {
-            return Ending::of(exit);
-        }
-        with_run(io, |run| {
-            let earlier = run.relapses.remove(&io.id()).map_or(Duration::ZERO, |relapse| relapse.trial);
-            let trial = next_trial(earlier, io.now().as_duration(), self.starts.recover_within);
-            run.relapses.extend(trial.map(|trial| (io.id(), Relapse { trial, ending: exit.reason.clone() })));
-        });
-        Ending::Planned
+        let event = Event::Exit { code: exit.code, ending: &exit.reason };
+        if self.drive(io, |server, io| server.on(event, io)).restarts { Ending::Planned } else { Ending::of(exit) }
     }
 
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
-        if self.is_awaited && self.sign().is_none() {
-            self.become_ready(io);
-        }
-        if self.stable_at.take_if(|stable_at| *stable_at <= io.now()).is_some() {
-            with_run(io, |run| run.relapses.remove(&io.id()));
-            // The engine evaluates a liveness property only at an event, so this fact lets the run end.
-            state(OPERATOR_FACT, 0, format_args!("has recovered"), io);
-        }
+        self.drive(io, Server::act);
         None
     }
 
     fn deadline(&self) -> Option<Time> {
-        self.stable_at
+        self.server.as_ref()?.deadline()
     }
 }
 
-/// Lets the faults wait for all nodes, and demands that the healed ones get ready again.
+/// Lets the faults wait for all nodes, and demands that the healed ones recover. A client in Rust has its own part of `recovery`.
 #[derive(Clone)]
-struct Recovered {
+struct NodesRecover {
     groups: usize,
     run: RunState<Run>,
 }
 
-impl Liveness<Vocabulary> for Recovered {
+impl Liveness<Vocabulary> for NodesRecover {
     fn begin(&mut self, case: &Case) {
         let startup = Startup::new(case, self.groups, &[]);
         *self.run.lock() = Run { startup, has_warm_up: case.warm_up().is_some(), ..Run::default() };
@@ -311,16 +279,14 @@ impl Liveness<Vocabulary> for Recovered {
     }
 
     fn met(&self) -> bool {
-        let Run { startup, relapses, .. } = &*self.run.lock();
-        let is_stable = |id| !relapses.contains_key(id);
-        startup.core.as_ref().is_some_and(|core| startup.unready(core.iter()).is_none() && core.iter().all(is_stable))
+        let startup = &self.run.lock().startup;
+        startup.core.as_ref().is_some_and(|core| startup.unrecovered(core.iter()).is_none())
+            && startup.spinning().is_none()
     }
 
     fn missing(&self) -> String {
-        let Run { startup, relapses, .. } = &*self.run.lock();
-        let healed = || startup.core.iter().flatten();
-        let looping =
-            healed().find_map(|id| Some(format!("{id} did not stay up (it last {})", relapses.get(id)?.ending)));
-        looping.or_else(|| startup.unready(healed()).map(|id| startup.missing(id))).unwrap_or_default()
+        let startup = &self.run.lock().startup;
+        let node = startup.unrecovered(startup.core.iter().flatten());
+        node.map(|id| startup.missing(id)).or_else(|| startup.spinning()).unwrap_or_default()
     }
 }

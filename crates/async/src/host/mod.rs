@@ -73,6 +73,7 @@ use crate::diagnostics::output::Printed;
 use crate::diagnostics::sanitizer::{Report, Scanner};
 use crate::launch::keys::Keys;
 use crate::record::{ProgramFact, Told, interned};
+use crate::supervision::health::Event;
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::addresses::Addresses;
 use crate::vocabulary::packet::Packet;
@@ -171,7 +172,7 @@ impl Process for Hosted {
         self.exit_policy.on_signal(signal, io.now());
         if matches!(signal, Signal::Terminate | Signal::KillChild) {
             self.assertions.on_kill();
-            self.supervision.iter_mut().for_each(|it| it.supervisor.on_signal());
+            self.tell(Event::Signal, io);
         }
         let input = match signal {
             Signal::Terminate => Input::Terminate(self.exit_policy.stop_signal()),
@@ -339,6 +340,12 @@ impl Hosted {
         }
     }
 
+    fn tell(&mut self, event: Event<'_>, io: &mut Io<'_, Vocabulary>) {
+        if let Some(supervision) = &mut self.supervision {
+            supervision.supervisor.on_event(event, io);
+        }
+    }
+
     fn supervise(&mut self, io: &mut Io<'_, Vocabulary>) {
         if io.is_suspended() {
             return;
@@ -368,7 +375,7 @@ impl Hosted {
 
     fn exit(&mut self, exit: Exit, io: &mut Io<'_, Vocabulary>) {
         if self.exit_policy.has_disk_excuse() {
-            self.supervision.iter_mut().for_each(|it| it.supervisor.on_disk_excuse());
+            self.tell(Event::DiskExcuse, io);
         }
         let ending = self.supervision.take().map_or(Ending::of(&exit), |supervision| supervision.end(&exit, io));
         self.printed.last_read.take_if(|_| ending == Ending::Planned);
@@ -426,8 +433,8 @@ impl Hosted {
             }
             output.into_iter().for_each(|output| self.carry_out(output, io));
         }
-        if let (Some(ports), Some(supervision)) = (pause.ports, &mut self.supervision) {
-            supervision.supervisor.on_open_ports(ports, io);
+        if let Some(open) = pause.ports {
+            self.tell(Event::OpenPorts(open), io);
         }
         self.fail_by_due_report(io);
         self.printed.end_call();
@@ -509,7 +516,7 @@ impl Hosted {
             Output::Listening { address, .. } => {
                 activity::on_port(io);
                 first_start::on_port(io);
-                self.supervision.iter_mut().for_each(|it| it.supervisor.on_port(address, io))
+                self.tell(Event::Port(address), io);
             }
             Output::Call(_) => {}
             Output::Asserted(text) => {

@@ -3,14 +3,14 @@
 //! A linked program records its own facts and operations. An executable cannot, so a *supervisor* does that for it, from the lines that it
 //! prints.
 
-use std::net::SocketAddr;
 use std::time::Duration;
 
-use os::message::{Exit, Job, JobId, JobOutput, Port, Stream};
+use os::message::{Exit, Job, JobId, JobOutput, Stream};
 use sim::{Io, Task, Time};
 
 use super::exit::Ending;
 use crate::diagnostics::streams::Streams;
+use crate::supervision::health::Event;
 use crate::vocabulary::Vocabulary;
 
 /// Watches a program from its boot to its end.
@@ -43,11 +43,8 @@ pub(crate) trait Supervisor: Send + Sync {
     /// Can read the disk, and add files, before the program starts.
     fn on_mount(&self, _: &mut Io<'_, Vocabulary>) {}
 
-    /// Learns that a fault asks the program to stop, or kills one of its processes.
-    fn on_signal(&mut self) {}
-
-    /// Comes before an exit that a disk error may have caused.
-    fn on_disk_excuse(&mut self) {}
+    /// Takes what only the health of a server depends on.
+    fn on_event(&mut self, _: Event<'_>, _: &mut Io<'_, Vocabulary>) {}
 
     /// Learns that a process has reported `setup_complete`.
     fn on_setup(&mut self, _: &Io<'_, Vocabulary>) {}
@@ -60,15 +57,6 @@ pub(crate) trait Supervisor: Send + Sync {
 
     /// Learns that a node has sent data to the program, or that the program has sent a datagram, which may need no answer.
     fn on_data(&mut self, _: &Io<'_, Vocabulary>) {}
-
-    /// Learns that a thread has begun to spin in this place, or that none spins any more.
-    fn on_spin(&mut self, _: Option<String>, _: &Io<'_, Vocabulary>) {}
-
-    /// Learns that the program has opened a port.
-    fn on_port(&mut self, _: SocketAddr, _: &mut Io<'_, Vocabulary>) {}
-
-    /// Learns the ports that are open at the end of a step, if they have changed.
-    fn on_open_ports(&mut self, _: Vec<Port>, _: &mut Io<'_, Vocabulary>) {}
 
     fn on_job(&mut self, _: JobId, _: &JobOutput, _: &mut Io<'_, Vocabulary>) {}
 
@@ -112,9 +100,9 @@ impl Supervision {
         self.begun.split(stream, text, |line| self.supervisor.on_line(stream, line, io));
     }
 
-    pub(crate) fn on_spin(&mut self, place: Option<String>, io: &Io<'_, Vocabulary>) {
+    pub(crate) fn on_spin(&mut self, place: Option<String>, io: &mut Io<'_, Vocabulary>) {
         if std::mem::replace(&mut self.spins, place.is_some()) != place.is_some() {
-            self.supervisor.on_spin(place, io);
+            self.supervisor.on_event(Event::Spin(place), io);
         }
     }
 

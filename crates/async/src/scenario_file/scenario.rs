@@ -83,7 +83,7 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
             .checks(recovery.extended_by(time_for_check(&description)))
     });
 
-    let servers = |group| Servers { description: Arc::clone(&description), group };
+    let servers = |group| Servers::new(&description, group);
     let groups = Vec::from_iter((0..description.nodes.len()).map(servers));
     let commands = groups.iter().flat_map(Servers::commands).chain(client::commands(&description));
     let (executables, known) = (commands.filter_map(Command::executable).collect(), Arc::clone(&description.known));

@@ -1,9 +1,15 @@
-//! The start of nodes, and known failures. A [`Program`](crate::Program) and a scenario file both build on it.
+//! The start and the recovery of nodes, and known failures. A [`Program`](crate::Program) and a scenario file both build on it.
 //!
-//! Each project compiles this module, so it has nothing that only a file can ask for.
+//! Each project compiles this module, so probes, templates and regular expressions stay with the files.
 //!
 //! | module | holds |
 //! |---|---|
+//! | `policy` | what a test expects of a server |
+//! | `health` | the rules for readiness, restarts and recovery, as a state machine without I/O |
+//! | `ports` | the ports that a server has opened, and must open again |
+//! | `restarts` | the count and the delay of a service's restarts |
+//! | `server` | the driver of that state machine |
+//! | `recovery` | the nodes' part of the property `recovery` |
 //! | `stages` | the boots of a node before its server: the wait for other groups, and `init` |
 //! | `startup` | how far the nodes have come |
 //! | `sign` | the line or the port that shows that a node is ready |
@@ -11,9 +17,15 @@
 //! | `known` | the failures that a scenario accepts |
 //! | `pattern` | what a line must contain |
 
+pub(crate) mod health;
 pub(crate) mod known;
 pub(crate) mod pattern;
+pub(crate) mod policy;
+mod ports;
+mod recovery;
 pub(crate) mod reported;
+pub(crate) mod restarts;
+pub(crate) mod server;
 pub(crate) mod sign;
 pub(crate) mod stages;
 pub(crate) mod startup;

@@ -20,12 +20,17 @@ pub(crate) const POLL: Duration = Duration::from_millis(50);
 
 pub(crate) const NOT_ADMITTED: &str = "did not finish its `members.init`";
 
-/// What the stages need to know of a machine's group.
+/// What the stages and the server need to know of a machine's group.
 pub(crate) trait Member: Send + Sync + Sized + 'static {
     /// Reads or changes the start of this machine. The action must not call this again.
     fn start<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut NodeStart) -> T) -> T;
 
     fn must_wait(&self, io: &Io<'_, Vocabulary>) -> bool;
+
+    /// Whether a test command or an action runs on this machine.
+    fn has_command(_: &Io<'_, Vocabulary>) -> bool {
+        false
+    }
 
     /// Takes a line of `init`.
     fn judge(&self, line: &str, io: &mut Io<'_, Vocabulary>);

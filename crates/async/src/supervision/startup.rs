@@ -6,6 +6,7 @@ use std::time::Duration;
 use sim::internal::labels::RECOVERY;
 use sim::{Case, Event, Fact, Io, NodeId, Observed, PlanEvent, ProcessEvent, WarmUp};
 
+use super::health::History;
 use super::reported::state;
 use crate::vocabulary::Vocabulary;
 
@@ -14,16 +15,6 @@ pub(crate) const READY: &str = "ready";
 
 /// The default time for the warm-up, and for the recovery after the heal.
 pub(crate) const RECOVER_WITHIN: Duration = Duration::from_secs(60);
-
-/// A service without a health check is ready after this time. One in a crash loop never is.
-pub(crate) const UPTIME: Duration = Duration::from_secs(1);
-
-/// Returns the time for which a server must stay up, after it has ended by itself: twice as long as its longest such try.
-///
-/// A try that has lasted half of `recover_within` does not count as a crash loop, because the run has no time for one twice as long.
-pub(crate) fn next_trial(trial: Duration, lasted: Duration, recover_within: Duration) -> Option<Duration> {
-    (lasted < recover_within / 2).then(|| trial.max(2 * lasted).max(UPTIME).min(recover_within / 2))
-}
 
 #[derive(Clone, Default)]
 pub(crate) struct Startup {
@@ -37,7 +28,7 @@ pub(crate) struct Startup {
     pub(crate) core: Option<Vec<NodeId>>,
     /// Whether the run demands no recovery.
     is_optional: bool,
-    nodes: BTreeMap<NodeId, NodeStart>,
+    pub(super) nodes: BTreeMap<NodeId, NodeStart>,
 }
 
 /// What outlasts the boots of a node.
@@ -49,12 +40,19 @@ pub(crate) struct NodeStart {
     pub(crate) is_initialised: bool,
     /// Why it is not ready, as a sentence without its subject.
     pub(crate) missing: Option<String>,
+    pub(super) history: History,
 }
 
 impl NodeStart {
     /// Notes a boot of `init` or of the server.
     pub(crate) fn begin(&mut self, missing: Option<String>) {
         (self.has_begun, self.missing) = (true, missing);
+    }
+
+    /// Notes that the server has done its work, and stays down. Its ports and its earlier exits no longer matter.
+    #[cfg(feature = "toml")]
+    pub(crate) fn complete(&mut self) {
+        self.history.unstable = None;
     }
 }
 
@@ -82,6 +80,7 @@ impl Startup {
             }
             Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. }) => {
                 self.ready.remove(&observed.node);
+                self.nodes.entry(observed.node).and_modify(|node| node.history.spins_in = None);
             }
             Event::Plan(PlanEvent::Healed { core }) => self.core = Some(core.clone()),
             _ => {}
@@ -110,11 +109,6 @@ impl Startup {
     /// Returns the one of these nodes that the recovery waits for.
     pub(crate) fn unready<'a>(&self, healed: impl Iterator<Item = &'a NodeId>) -> Option<NodeId> {
         self.slowest(healed.filter(|id| !self.ready.contains(id)))
-    }
-
-    /// Says why a node is not ready.
-    pub(crate) fn missing(&self, id: NodeId) -> String {
-        format!("{id} {}", self.nodes.get(&id).and_then(|node| node.missing.as_deref()).unwrap_or("did not boot"))
     }
 
     /// If the run demands no recovery, the faults begin even if a node, such as a standby, never gets ready.

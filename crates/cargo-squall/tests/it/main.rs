@@ -44,6 +44,7 @@ mod scenarios;
 mod schema;
 mod search_path;
 mod starts;
+mod supervisor;
 mod sweep;
 mod templates;
 mod traffic;

@@ -2,7 +2,7 @@
 
 use crate::scenario_file::keys::tree::Node;
 use crate::scenario_file::mistake::Mistake;
-use crate::scenario_file::model::nodes::RestartLimits;
+use crate::supervision::restarts::RestartLimits;
 
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(super) struct Restart {

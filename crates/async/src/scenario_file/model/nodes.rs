@@ -12,6 +12,8 @@ use sim::Rollback;
 use super::command::Command;
 use super::patterns::Roles;
 use super::readiness::Ready;
+use crate::supervision::policy::NodePolicy;
+use crate::supervision::restarts::RestartLimits;
 
 pub(crate) struct Nodes {
     pub(crate) name: String,
@@ -71,15 +73,6 @@ pub(crate) struct Service {
     pub(crate) volumes: Vec<Volume>,
 }
 
-/// How often and how soon a service restarts after exits of its own.
-#[derive(Clone, Copy, PartialEq, Debug)]
-pub(crate) struct RestartLimits {
-    pub(crate) count: Option<u32>,
-    pub(crate) delay: Duration,
-    /// The count begins anew after a try of this length.
-    pub(crate) window: Option<Duration>,
-}
-
 /// What it means if the program exits with 0, without a fault.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Life {
@@ -105,6 +98,17 @@ pub(crate) struct Volume {
 }
 
 impl Nodes {
+    pub(crate) fn policy(&self, recover_within: Duration) -> NodePolicy {
+        NodePolicy {
+            ready: self.ready.as_ref().map(Ready::readiness),
+            ports: self.ports().cloned(),
+            restart_codes: self.restart_codes.clone(),
+            restart_limits: self.service.as_ref().and_then(|service| service.restart_limits),
+            has_probation: self.service.is_some(),
+            recover_within,
+        }
+    }
+
     pub(crate) fn ports(&self) -> Option<&BTreeSet<Port>> {
         self.service.as_ref()?.ports.as_ref()
     }

@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use super::command::Command;
+use crate::supervision::policy::Readiness;
 use crate::supervision::sign::Sign;
 
 /// The times of a probe.
@@ -42,13 +43,12 @@ impl Ready {
         if let Ready::Command(command, pace) = self { Some((command, pace)) } else { None }
     }
 
-    /// Says that the sign is missing, as a sentence without its subject.
-    pub(crate) fn missing(&self) -> String {
+    pub(super) fn readiness(&self) -> Readiness {
         match self {
-            Ready::Sign(sign) => sign.missing(),
-            Ready::Command(_, pace) => format!("did not pass its `{}`", pace.key),
-            Ready::Uptime => "did not stay up".into(),
-            Ready::Completion => "did not complete".into(),
+            Ready::Sign(sign) => Readiness::Sign(sign.clone()),
+            Ready::Command(_, pace) => Readiness::Probe(pace.key),
+            Ready::Uptime => Readiness::Uptime,
+            Ready::Completion => Readiness::Completion,
         }
     }
 }

@@ -5,15 +5,22 @@ use std::sync::Arc;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::command::Command;
 use crate::scenario_file::model::nodes::Nodes;
+use crate::supervision::policy::NodePolicy;
 
 /// One group of a description. Its supervisors share it.
 #[derive(Clone)]
 pub(crate) struct Servers {
     pub(crate) description: Arc<Description>,
     pub(crate) group: usize,
+    pub(super) policy: Arc<NodePolicy>,
 }
 
 impl Servers {
+    pub(crate) fn new(description: &Arc<Description>, group: usize) -> Servers {
+        let policy = Arc::new(description.nodes[group].policy(description.recover_within));
+        Servers { description: Arc::clone(description), group, policy }
+    }
+
     pub(super) fn nodes(&self) -> &Nodes {
         &self.description.nodes[self.group]
     }

@@ -8,10 +8,7 @@
 //! | `traffic` | the default requests of a Compose file |
 //! | `group` | the part of the model that the nodes of a group share |
 //! | `node` | the stages of a node |
-//! | `server` | the watch over a node's server |
-//! | `ports` | the ports that a server has opened, and must open again |
-//! | `stability` | whether a server has recovered for good |
-//! | `restarts` | the count and the delay of a service's restarts |
+//! | `server` | what a file adds to the watch over a server: probes, commands and completion |
 //! | `probe` | the command that tells whether a node is ready |
 //! | `operator` | actions, joins, removals, test commands, and the check inside a node |
 //! | `properties` | the checkers of a scenario |
@@ -32,13 +29,10 @@ pub(super) mod group;
 mod node;
 pub(super) mod operator;
 mod output;
-mod ports;
 mod probe;
 pub(super) mod progress;
 pub(super) mod properties;
-mod restarts;
 mod server;
-mod stability;
 pub(super) mod traffic;
 mod turns;
 pub(super) mod view;

@@ -63,6 +63,10 @@ impl Member for Servers {
         progress::of_start(io, action)
     }
 
+    fn has_command(io: &Io<'_, Vocabulary>) -> bool {
+        progress::with(io, |it| it.turns.involves(io.id()) || it.operating.contains(&io.id()))
+    }
+
     fn judge(&self, line: &str, io: &mut Io<'_, Vocabulary>) {
         output::judge(self.nodes(), line, io);
     }

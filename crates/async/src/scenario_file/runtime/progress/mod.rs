@@ -32,8 +32,6 @@ const NO_SETUP: &str =
 #[derive(Clone, Default)]
 pub(crate) struct Progress {
     pub(crate) startup: Startup,
-    /// The nodes with a thread in a spin loop, and its place. The run goes on until the loop has ended, or proves endless.
-    pub(crate) spinning: BTreeMap<NodeId, String>,
     /// The machines on which a command of the operator runs.
     pub(crate) operating: BTreeSet<NodeId>,
     pub(crate) changes: Changes,
@@ -199,7 +197,7 @@ impl Progress {
     fn readiness(&self) -> WarmUp {
         let may_get_answer = |machine: &Machine| machine.stage <= Stage::Working && !machine.has_given_up;
         match (self.startup.awaited(), self.clients.first_key_value()) {
-            (Some(node), _) => WarmUp::Starting(node, self.never_ready(node)),
+            (Some(node), _) => WarmUp::Starting(node, self.startup.missing(node)),
             (_, Some((id, machine))) if !self.is_set_up => WarmUp::Starting(*id, machine.missing(*id)),
             _ if self.awaits_setup => WarmUp::Starting(NodeId::node(1), NO_SETUP.into()),
             _ if let Some((node, missing)) = self.turns.first().map(Turn::missing) => {
@@ -225,7 +223,7 @@ impl Progress {
     }
 
     /// The nodes that must recover.
-    fn healed(&self) -> impl Iterator<Item = &NodeId> {
+    fn healed(&self) -> impl Iterator<Item = &NodeId> + Clone {
         self.startup.core.iter().flatten().filter(|id| !self.changes.is_leaving(**id) && !self.changes.has_left(**id))
     }
 
@@ -237,19 +235,8 @@ impl Progress {
         self.startup.unready(self.healed())
     }
 
-    /// Returns a healed node that has not recovered for good.
-    fn unstable(&self) -> Option<NodeId> {
-        let is_unstable = |node: &Node| node.unstable.is_some() && !node.has_completed();
-        self.healed().copied().find(|id| self.nodes.get(id).is_some_and(is_unstable))
-    }
-
     /// Whether all clients have read their data after the heal.
     pub(crate) fn has_final_reads(&self) -> bool {
         self.clients.values().all(|it| it.has_read || it.stage > Stage::Working)
-    }
-
-    fn never_ready(&self, id: NodeId) -> String {
-        let shortfall = self.nodes.get(&id).and_then(Node::shortfall);
-        shortfall.map_or_else(|| self.startup.missing(id), |shortfall| format!("{id} {shortfall}"))
     }
 }

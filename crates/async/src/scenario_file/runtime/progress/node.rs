@@ -1,12 +1,6 @@
 //! How far a node has come.
 
-use std::collections::BTreeSet;
-use std::time::Duration;
-
-use os::message::Port;
-
 use crate::scenario_file::model::nodes::Life;
-use crate::scenario_file::runtime::restarts::Restarts;
 
 /// What outlasts the programs of a node.
 #[derive(Clone, Default)]
@@ -14,20 +8,6 @@ pub(crate) struct Node {
     pub(crate) stage: NodeStage,
     /// Whether it has come by a change of members.
     pub(crate) is_newcomer: bool,
-    /// The exit after which a service restarts, as a sentence without its subject.
-    pub(crate) last_exit: Option<String>,
-    pub(crate) restarts: Restarts,
-    /// The uptime that shows that such a service is in no crash loop.
-    pub(crate) probation: Duration,
-    pub(crate) has_been_ready: bool,
-    /// The ports on which it has served.
-    pub(crate) ports: BTreeSet<Port>,
-    /// The time that it must stay up after a relapse.
-    pub(crate) trial: Duration,
-    /// The end of its last try, as a sentence without its subject, until it has passed its trial.
-    pub(crate) relapse: Option<String>,
-    /// Why it has not recovered for good, as such a sentence.
-    pub(crate) unstable: Option<String>,
     /// Whether the check runs inside it, and whether that has ended.
     pub(crate) has_check: bool,
     pub(super) is_checked: bool,
@@ -50,11 +30,6 @@ pub(crate) enum NodeStage {
 }
 
 impl Node {
-    /// Says why it has not recovered for good. At each moment of a crash loop something else is missing.
-    pub(super) fn shortfall(&self) -> Option<&str> {
-        self.unstable.as_deref().or(self.relapse.as_deref())
-    }
-
     pub(crate) fn has_started(&self) -> bool {
         matches!(self.stage, NodeStage::Started { .. } | NodeStage::Completed(_))
     }

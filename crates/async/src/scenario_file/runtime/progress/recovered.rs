@@ -87,7 +87,6 @@ impl Liveness<Vocabulary> for Recovered {
                 progress.nodes.get_mut(&observed.node).into_iter().for_each(|node| node.is_checked = true);
             }
             Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. }) => {
-                progress.spinning.remove(&observed.node);
                 progress.operating.remove(&observed.node);
                 progress.turns.lose(observed.node);
             }
@@ -105,24 +104,22 @@ impl Liveness<Vocabulary> for Recovered {
     fn met(&self) -> bool {
         let progress = self.progress.lock();
         progress.has_recovered()
-            && progress.unstable().is_none()
-            && progress.spinning.is_empty()
+            && progress.startup.unrecovered(progress.healed()).is_none()
+            && progress.startup.spinning().is_none()
             && progress.turns.open().next().is_none()
     }
 
     fn missing(&self) -> String {
         let progress = self.progress.lock();
-        if let Some(node) = progress.unready().or_else(|| progress.unstable()) {
-            return progress.never_ready(node);
+        if let Some(node) = progress.startup.unrecovered(progress.healed()) {
+            return progress.startup.missing(node);
         }
         // Those that wait or rest depend on the others.
         let is_busy = |stage| [Stage::SettingUp, Stage::Preparing, Stage::Working, Stage::Checking].contains(&stage);
         let busy = progress.clients.iter().filter(|(_, it)| is_busy(it.stage));
         let busy = busy.min_by_key(|(_, it)| it.stage == Stage::Working && it.has_read);
-        let spin =
-            progress.spinning.first_key_value().map(|(id, place)| format!("{id} did not leave its loop in {place}"));
         busy.map(|(id, machine)| progress.missing_of_replicas(*id).unwrap_or_else(|| machine.missing(*id)))
-            .or(spin)
+            .or_else(|| progress.startup.spinning())
             .or_else(|| progress.missing_of_operator())
             .or_else(|| Some(format!("the check on {} did not end", progress.unchecked().next()?)))
             .or_else(|| Some(progress.turns.open().next()?.missing().1))

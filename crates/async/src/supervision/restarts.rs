@@ -2,10 +2,7 @@
 
 use std::time::Duration;
 
-use sim::Io;
-
-use crate::scenario_file::model::nodes::RestartLimits;
-use crate::vocabulary::Vocabulary;
+use super::health::Moment;
 
 /// Docker doubles its wait from this to the next, so ten restarts last well over a minute.
 const BACKOFF_MIN: Duration = Duration::from_millis(100);
@@ -13,9 +10,18 @@ const BACKOFF_MAX: Duration = Duration::from_secs(60);
 /// After a try of this length, Docker's wait is short again.
 const STABLE: Duration = Duration::from_secs(10);
 
+/// How often and how soon a service restarts after exits of its own.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(crate) struct RestartLimits {
+    pub(crate) count: Option<u32>,
+    pub(crate) delay: Duration,
+    /// The count begins anew after a try of this length.
+    pub(crate) window: Option<Duration>,
+}
+
 /// Those since the heal or the last start by a fault, which both stand for `docker start`.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Restarts {
+pub(super) struct Restarts {
     count: u32,
     backoff: Duration,
     is_healed: bool,
@@ -23,8 +29,8 @@ pub(crate) struct Restarts {
 
 impl Restarts {
     /// Adds the restart after an exit with this code. Returns none if the limits allow no more.
-    pub(super) fn next(self, limits: RestartLimits, code: u8, io: &Io<'_, Vocabulary>) -> Option<Restarts> {
-        let (uptime, is_healed) = (io.now().as_duration(), io.is_healed());
+    pub(super) fn next(self, limits: RestartLimits, code: u8, at: Moment) -> Option<Restarts> {
+        let (uptime, is_healed) = (at.now.as_duration(), at.is_healed);
         // A wait that has grown during the faults could outlast `recover_within`.
         let last = if self.is_healed == is_healed { self } else { Restarts::default() };
         let count = if limits.window.is_some_and(|window| uptime >= window) { 0 } else { last.count };

@@ -1,0 +1,295 @@
+//! The rules by which a server gets ready, restarts and recovers, as a state machine without I/O.
+//!
+//! A server in a crash loop is ready for a moment after each start. So readiness alone is no recovery. A *try* lasts while the server
+//! runs and listens. If one ends without a fault, the next one must last twice as long as the longest such try.
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use os::message::Port;
+use sim::Time;
+
+use super::policy::{NodePolicy, Readiness, Rules};
+use super::ports::Ports;
+use super::restarts::Restarts;
+use super::sign::{Sign, Verdict};
+use super::startup::NodeStart;
+
+/// A service without a health check is ready after this time. One in a crash loop never is.
+pub(super) const UPTIME: Duration = Duration::from_secs(1);
+
+/// Something that a server has done, or that was done to it.
+pub(crate) enum Event<'a> {
+    Line(&'a str),
+    /// The server has opened a port.
+    Port(SocketAddr),
+    /// These ports are open now.
+    OpenPorts(Vec<Port>),
+    /// A probe has ended.
+    #[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only files have probes"))]
+    Probe(Verdict),
+    /// A thread has begun to spin in this place, or none spins any more.
+    Spin(Option<String>),
+    /// A fault asks the server to stop, or kills one of its processes.
+    Signal,
+    /// A disk error may be the cause of the exit that follows.
+    DiskExcuse,
+    /// `ending` is a sentence without its subject.
+    Exit {
+        code: u8,
+        ending: &'a str,
+    },
+    /// The [deadline](Health::deadline) has come.
+    Deadline,
+}
+
+/// The circumstances of an event.
+#[derive(Clone, Copy)]
+pub(super) struct Moment {
+    /// The clock of the server, which starts at its boot.
+    pub(super) now: Time,
+    pub(super) run_time: Time,
+    pub(super) is_healed: bool,
+    /// Whether a command of the operator runs beside the server.
+    pub(super) has_command: bool,
+}
+
+/// What follows from an event.
+#[derive(Default, Debug, PartialEq)]
+pub(crate) struct Reaction {
+    /// Sentences without their subject.
+    pub(super) facts: Vec<String>,
+    pub(crate) became_ready: bool,
+    /// The probe has passed too early, and must run again at this time.
+    pub(crate) probe_at: Option<Time>,
+    /// Whether the server starts again after this exit.
+    pub(crate) restarts: bool,
+    /// The wait for that restart, unless it is the usual one.
+    pub(super) restart_delay: Option<Duration>,
+}
+
+/// What outlasts the boots of a server. Each text is a sentence without its subject.
+#[derive(Clone, Default)]
+pub(crate) struct History {
+    has_been_ready: bool,
+    /// The ports on which the server has served.
+    ports: BTreeSet<Port>,
+    /// Only an exit of its own hands these two on to the next boot.
+    last_exit: Option<String>,
+    restarts: Restarts,
+    /// A server that has failed is not ready before this uptime.
+    probation: Duration,
+    /// The time that a try must last to end a crash loop.
+    minimum_uptime: Duration,
+    /// The end of the last try, until a later one has lasted long enough.
+    crash_loop: Option<String>,
+    /// Why the server has not recovered for good.
+    pub(super) unstable: Option<String>,
+    /// The place of a spin loop. The run goes on until the loop has ended, or proves endless.
+    pub(super) spins_in: Option<String>,
+}
+
+impl History {
+    /// Says why the server has not recovered for good. At each moment of a crash loop something else is missing.
+    pub(super) fn shortfall(&self) -> Option<&str> {
+        self.unstable.as_deref().or(self.crash_loop.as_deref())
+    }
+}
+
+/// The state of one boot.
+pub(super) struct Health {
+    policy: Arc<NodePolicy>,
+    rules: Rules,
+    pub(super) is_ready: bool,
+    /// Whether a fault may be the cause of an exit or a closed port.
+    pub(super) is_signalled: bool,
+    has_disk_excuse: bool,
+    restarts: Restarts,
+    probation: Duration,
+    ports: Ports,
+    /// The time from which its ports let a service be ready.
+    ready_from: Option<Time>,
+    /// The start of the present try.
+    try_since: Option<Time>,
+    /// The time at which this try has lasted long enough, until it has.
+    stable_at: Option<Time>,
+}
+
+impl Health {
+    pub(super) fn boot(policy: Arc<NodePolicy>, rules: Rules, node: &mut NodeStart, at: Moment) -> Health {
+        let last_exit = node.history.last_exit.take();
+        node.begin(policy.missing(last_exit.as_deref()));
+        let mut health = Health {
+            policy,
+            rules,
+            is_ready: false,
+            is_signalled: false,
+            has_disk_excuse: false,
+            restarts: std::mem::take(&mut node.history.restarts),
+            probation: node.history.probation,
+            ports: Ports::default(),
+            ready_from: Some(Time::ZERO),
+            try_since: None,
+            stable_at: None,
+        };
+        if rules != Rules::ReadyOnly {
+            health.follow_ports(&mut node.history, at);
+        }
+        health
+    }
+
+    pub(super) fn on(&mut self, event: Event<'_>, node: &mut NodeStart, at: Moment) -> Reaction {
+        let mut reaction = Reaction::default();
+        match event {
+            Event::Line(line) => reaction.became_ready = self.is_sign(line),
+            Event::Port(address) => {
+                if let Some(verdict) = self.sign().and_then(|sign| sign.judge_port(address)) {
+                    self.take_verdict(verdict, node, &mut reaction);
+                }
+            }
+            Event::Probe(Verdict::Passed) if at.now.as_duration() < self.probation => {
+                reaction.probe_at = Some(Time::from_duration(self.probation));
+            }
+            Event::Probe(verdict) => self.take_verdict(verdict, node, &mut reaction),
+            Event::OpenPorts(_) | Event::Spin(_) | Event::Signal if self.rules == Rules::OfPrograms => {}
+            Event::OpenPorts(_) if self.rules == Rules::ReadyOnly => {}
+            Event::OpenPorts(open) => self.on_open_ports(open, &mut node.history, at, &mut reaction),
+            Event::Spin(place) => node.history.spins_in = place,
+            Event::Signal => self.is_signalled = true,
+            Event::DiskExcuse => self.has_disk_excuse = true,
+            Event::Exit { code, ending } => self.on_exit(code, ending, node, at, &mut reaction),
+            Event::Deadline => self.on_deadline(&mut node.history, at, &mut reaction),
+        }
+        if reaction.became_ready {
+            self.become_ready(&mut node.history, &mut reaction);
+        }
+        reaction
+    }
+
+    pub(super) fn deadline(&self) -> Option<Time> {
+        self.ready_at().into_iter().chain(self.stable_at).min()
+    }
+
+    /// Returns the line or the port that the server has yet to show.
+    fn sign(&self) -> Option<&Sign> {
+        if let (Some(Readiness::Sign(sign)), false) = (&self.policy.ready, self.is_ready) { Some(sign) } else { None }
+    }
+
+    fn is_sign(&self, line: &str) -> bool {
+        self.sign().is_some_and(|sign| sign.is_line(line))
+    }
+
+    /// Returns the time at which a server without a sign or a probe gets ready.
+    fn ready_at(&self) -> Option<Time> {
+        match self.policy.ready {
+            _ if self.is_ready => None,
+            None => Some(Time::ZERO),
+            Some(Readiness::Uptime) => Some(Time::from_duration(self.probation.max(UPTIME)).max(self.ready_from?)),
+            Some(_) => None,
+        }
+    }
+
+    fn take_verdict(&self, verdict: Verdict, node: &mut NodeStart, reaction: &mut Reaction) {
+        match verdict {
+            Verdict::Passed => reaction.became_ready = true,
+            Verdict::Failed(setback) => node.missing = self.policy.missing(Some(&setback)),
+        }
+    }
+
+    fn become_ready(&mut self, history: &mut History, reaction: &mut Reaction) {
+        (self.is_ready, history.probation) = (true, Duration::ZERO);
+        let is_first_time = !std::mem::replace(&mut history.has_been_ready, true);
+        if is_first_time
+            && self.rules != Rules::ReadyOnly
+            && self.policy.is_ready_by_uptime()
+            && let Some(unused) = Ports::unused(&self.policy, &history.ports)
+        {
+            reaction.facts.push(format!("has not opened {unused}, so the run goes on without it"));
+        }
+    }
+
+    fn on_deadline(&mut self, history: &mut History, at: Moment, reaction: &mut Reaction) {
+        if self.stable_at.take_if(|time| *time <= at.now).is_some() {
+            history.crash_loop = None;
+            // The engine evaluates a liveness property only at an event, so this fact lets the run end.
+            if history.unstable.take().is_some() && (at.is_healed || self.rules == Rules::OfPrograms) {
+                reaction.facts.push("has recovered".into());
+            }
+        }
+        reaction.became_ready = self.ready_at().is_some_and(|time| time <= at.now);
+    }
+
+    fn on_open_ports(&mut self, open: Vec<Port>, history: &mut History, at: Moment, reaction: &mut Reaction) {
+        let open = Ports::of_server(open, at.has_command, &self.policy, &history.ports);
+        self.ports.update(open, self.is_signalled, &self.policy, &mut history.ports, at.now);
+        if let Some(closed) = self.ports.closed(&self.policy, &history.ports).filter(|_| self.try_since.is_some()) {
+            reaction.facts.push(format!("no longer listens on {closed}"));
+            if !self.is_signalled {
+                self.end_try(&format!("closed {closed}"), history, at);
+            }
+        }
+        self.follow_ports(history, at);
+    }
+
+    /// Begins or ends a try, as the ports demand.
+    fn follow_ports(&mut self, history: &mut History, at: Moment) {
+        let closed = self.ports.closed(&self.policy, &history.ports);
+        self.ready_from = match history.has_been_ready {
+            _ if closed.is_some() && self.policy.ports.is_some() => None,
+            true => Some(Time::ZERO),
+            false => Some(self.ports.awaited_until(&self.policy, at)),
+        };
+        if let Some(closed) = closed {
+            (self.try_since, self.stable_at) = (None, None);
+            history.unstable = Some(format!("did not listen on {closed} again"));
+        } else if self.try_since.is_none() {
+            history.unstable = history.crash_loop.clone().or(history.unstable.take());
+            let uptime = if history.crash_loop.is_some() { history.minimum_uptime } else { Duration::ZERO };
+            (self.try_since, self.stable_at) = (Some(at.now), Some(at.now + uptime));
+        }
+    }
+
+    fn on_exit(&mut self, code: u8, ending: &str, node: &mut NodeStart, at: Moment, reaction: &mut Reaction) {
+        if !self.policy.restart_codes.contains(&code) {
+            return;
+        }
+        let history = &mut node.history;
+        if let Some(limits) = self.policy.restart_limits.filter(|_| !self.is_signalled && !self.has_disk_excuse) {
+            let Some(restarts) = self.restarts.next(limits, code, at) else {
+                return reaction.facts.push("has used up the restarts that its policy allows".into());
+            };
+            (history.restarts, reaction.restart_delay) = (restarts, Some(restarts.delay(limits)));
+        }
+        reaction.restarts = true;
+        // With `restart: always`, a job that sleeps and exits is the usual way to repeat it.
+        let is_periodic_job = code == 0 && self.policy.is_ready_by_uptime() && history.ports.is_empty();
+        if !self.is_signalled && !is_periodic_job {
+            self.end_try(ending, history, at);
+        }
+        if self.policy.has_probation {
+            // A program can try for some seconds before it gives up.
+            if code != 0 && !self.is_signalled {
+                history.probation = (2 * at.now.as_duration()).min(self.policy.recover_within / 2);
+            }
+            history.last_exit = Some(ending.to_owned());
+            node.missing = self.policy.missing(Some(ending));
+        }
+    }
+
+    /// Takes an end of the present try that no fault has caused.
+    fn end_try(&mut self, ending: &str, history: &mut History, at: Moment) {
+        let Some(since) = self.try_since.take() else { return };
+        if self.rules == Rules::OfPrograms {
+            history.unstable = None;
+            history.minimum_uptime = history.crash_loop.as_ref().map_or(Duration::ZERO, |_| history.minimum_uptime);
+        }
+        // After a longer try, the run would have no time for one twice as long.
+        let (lasted, longest) = (at.now - since, self.policy.recover_within / 2);
+        history.crash_loop = (lasted < longest).then(|| format!("did not stay up (it last {ending})"));
+        if history.crash_loop.is_some() {
+            history.minimum_uptime = history.minimum_uptime.max(2 * lasted).max(UPTIME).min(longest);
+        }
+    }
+}

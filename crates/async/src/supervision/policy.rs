@@ -1,0 +1,67 @@
+//! What a test expects of the servers of one group, in the same terms for each form of test.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use os::message::Port;
+
+use super::restarts::RestartLimits;
+use super::sign::Sign;
+
+pub(crate) struct NodePolicy {
+    /// None if the server is ready at its boot.
+    pub(crate) ready: Option<Readiness>,
+    /// The ports that a service declares. None if only the port of `ready` tells anything about the server.
+    pub(crate) ports: Option<BTreeSet<Port>>,
+    pub(crate) restart_codes: Vec<u8>,
+    pub(crate) restart_limits: Option<RestartLimits>,
+    /// Whether the server must stay up for a while after a failure, before it counts as ready. Docker restarts a service after most
+    /// exit codes, so the services that depend on it would otherwise start during its crash loop.
+    pub(crate) has_probation: bool,
+    pub(crate) recover_within: Duration,
+}
+
+/// The sign that a server is ready.
+#[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only files have probes and services"))]
+pub(crate) enum Readiness {
+    Sign(Sign),
+    /// The command of this key succeeds.
+    Probe(&'static str),
+    /// The server has opened its ports, and has run for a second.
+    Uptime,
+    Completion,
+}
+
+/// A stored case keeps the rules of its release. A new rule belongs to [`Rules::Current`] alone.
+#[derive(Clone, Copy, PartialEq, Eq)]
+#[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only files had the older rules"))]
+pub(crate) enum Rules {
+    /// Those of files in commit 51900de0: a server has recovered once it is ready.
+    ReadyOnly,
+    /// Those of files in commit b6068290: the server must also listen, and stay up.
+    OfFiles,
+    /// Those of a `Program` in commit b6068290: only its exits count, whatever has caused them.
+    OfPrograms,
+}
+
+impl NodePolicy {
+    pub(super) fn declares(&self, port: &Port) -> bool {
+        matches!(self.ready, Some(Readiness::Sign(Sign::Port(number))) if number == port.number)
+            || self.ports.as_ref().is_some_and(|ports| ports.contains(port))
+    }
+
+    pub(super) fn is_ready_by_uptime(&self) -> bool {
+        matches!(self.ready, Some(Readiness::Uptime))
+    }
+
+    /// Says that the sign of readiness is missing, as a sentence without its subject. `setback` is the last thing that went wrong.
+    pub(super) fn missing(&self, setback: Option<&str>) -> Option<String> {
+        let missing = match self.ready.as_ref()? {
+            Readiness::Sign(sign) => sign.missing(),
+            Readiness::Probe(key) => format!("did not pass its `{key}`"),
+            Readiness::Uptime => "did not stay up".into(),
+            Readiness::Completion => "did not complete".into(),
+        };
+        Some(missing + &setback.map_or(String::new(), |setback| format!(" (it last {setback})")))
+    }
+}

@@ -1,0 +1,63 @@
+//! The one driver of [`Health`]: it passes on the events of a server, and carries out the reactions.
+
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+use sim::{Io, OPERATOR_FACT, Time};
+
+use super::health::{Event, Health, Moment, Reaction};
+use super::policy::{NodePolicy, Rules};
+use super::reported::state;
+use super::stages::Member;
+use crate::vocabulary::Vocabulary;
+
+/// The watch over one boot of a server. `M` knows where its form of test keeps the state of a run.
+pub(crate) struct Server<M> {
+    health: Health,
+    member: PhantomData<M>,
+}
+
+impl<M: Member> Server<M> {
+    pub(crate) fn boot(policy: Arc<NodePolicy>, rules: Rules, io: &Io<'_, Vocabulary>) -> Server<M> {
+        let at = Self::moment(io);
+        Server { health: M::start(io, |node| Health::boot(policy, rules, node, at)), member: PhantomData }
+    }
+
+    fn moment(io: &Io<'_, Vocabulary>) -> Moment {
+        Moment { now: io.now(), run_time: io.run_time(), is_healed: io.is_healed(), has_command: M::has_command(io) }
+    }
+
+    /// The caller states that the node is ready, because a new member must join its group first.
+    #[must_use]
+    pub(crate) fn on(&mut self, event: Event<'_>, io: &mut Io<'_, Vocabulary>) -> Reaction {
+        let at = Self::moment(io);
+        let reaction = M::start(io, |node| self.health.on(event, node, at));
+        reaction.facts.iter().for_each(|fact| state(OPERATOR_FACT, 0, format_args!("{fact}"), io));
+        reaction.restart_delay.into_iter().for_each(|delay| sim::internal::delay_restart(io, delay));
+        reaction
+    }
+
+    #[must_use]
+    pub(crate) fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Reaction {
+        if self.deadline().is_some_and(|time| time <= io.now()) {
+            self.on(Event::Deadline, io)
+        } else {
+            Reaction::default()
+        }
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Time> {
+        self.health.deadline()
+    }
+
+    #[cfg(feature = "toml")]
+    pub(crate) fn is_ready(&self) -> bool {
+        self.health.is_ready
+    }
+
+    /// Whether a fault has asked the server to stop, or has killed one of its processes.
+    #[cfg(feature = "toml")]
+    pub(crate) fn is_signalled(&self) -> bool {
+        self.health.is_signalled
+    }
+}
