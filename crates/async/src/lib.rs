@@ -73,7 +73,7 @@
 //! | `scenario_file` | scenarios of executables from a TOML file, with the feature `toml` |
 //! | [`storage`] | the crash test for key-value engines |
 //! | `builder` | programs, groups and versions, and the scenario that they make |
-//! | `supervision` | `init`, readiness and known failures, for programs and scenario files |
+//! | `supervision` | `init`, readiness, recovery and known failures, for programs and scenario files |
 //! | `host` | the engine's side of a program |
 //! | `image` | finds and unpacks container images |
 //! | `launch` | the real process of a boot, and its inputs |
@@ -85,6 +85,7 @@
 //! | `operation` | the type of the answer to each operation |
 //! | `record` | facts and operations that a program records |
 //! | `diagnostics` | a program's output, errors and backtraces |
+//! | `postgres` | what `Group::postgres` and `squall init` know of a stock PostgreSQL |
 //! | `user_cache` | the folder for unpacked images and analysed executables |
 
 // A digest includes the type name of each recorded value. So moving `place`, `record` or `storage::step` would change digests.
@@ -100,6 +101,7 @@ mod inspector;
 mod launch;
 mod operation;
 mod place;
+mod postgres;
 mod record;
 #[cfg(feature = "toml")]
 pub mod scenario_file;

@@ -316,7 +316,7 @@ pub struct Pause {
     pub accesses: Vec<Access>,
     /// Whether it has more than one process.
     pub has_children: bool,
-    /// The ports on which other machines can reach an executable, if they have changed since the last pause.
+    /// The ports on which other machines can reach the program, if they have changed since the last pause.
     pub ports: Option<Vec<Port>>,
     /// The place of a loop in which a thread spins.
     pub spins_in: Option<String>,
@@ -401,6 +401,8 @@ pub enum Output {
         /// The number of the signal.
         signal: i32,
     },
+    /// A process other than the first has started a program, or has ended. Those of jobs are left out.
+    Child(Child),
     /// A program cannot start, because its set-up has a mistake. The node ends, unless it is that of a job.
     CannotStart {
         /// What is wrong.
@@ -434,6 +436,34 @@ pub enum Output {
     Exhausted(Quota),
     /// The state of the machine that its next process inherits, such as connections that are still closing.
     Remains(Vec<u8>),
+}
+
+/// An event of a child process.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Child {
+    /// It has called `execve` for the first time.
+    Started {
+        /// Its id.
+        id: u32,
+        /// The beginning of its command line.
+        words: Vec<String>,
+    },
+    /// It has exited after that.
+    Exited {
+        /// Its id.
+        id: u32,
+        /// Its exit code.
+        code: u8,
+    },
+    /// A signal has ended it.
+    Killed {
+        /// Its id.
+        id: u32,
+        /// The name of its thread.
+        name: String,
+        /// The number of the signal.
+        signal: i32,
+    },
 }
 
 /// The start of a message to another host, as the program has written it. Segments can begin anywhere.

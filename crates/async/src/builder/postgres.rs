@@ -1,21 +1,21 @@
 //! A group with the installed PostgreSQL.
 
-use std::path::{Path, PathBuf};
-use std::{env, fs};
+use std::env;
+use std::path::PathBuf;
 
 use sim::{AllReturn, FaultKind};
 
 use super::group::{Group, Preset};
 use crate::launch::nurseries;
 use crate::launch::setup::Setup;
+use crate::postgres::{INITDB_OPTIONS, LOCK_FILE_OUTPUTS, LOCK_FILE_REASON, newest_with};
 use crate::supervision::known::KnownFailure;
 
 const FOLDER: &str = "/postgres";
 const DATA: &str = "/postgres/data";
 const ACCESS: &str = "/postgres/hba.conf";
 
-/// The packages of Debian and those for RPM keep each version outside of `PATH`, in a folder with this parent and prefix.
-const PACKAGES: [(&str, &str); 2] = [("/usr/lib/postgresql", ""), ("/usr", "pgsql-")];
+const PROGRAMS: [&str; 2] = ["initdb", "postgres"];
 
 impl Group {
     /// Creates a group of one node with the installed PostgreSQL, version 11 or later. The user `postgres` needs no password, so the
@@ -47,21 +47,18 @@ impl Group {
             programs.is_some() || may_lack_it,
             "group {name:?}: found no `initdb` and `postgres`: install PostgreSQL, or add their folder to PATH"
         );
-        let [initdb, postgres] = ["initdb", "postgres"].map(|name| programs.clone().unwrap_or_default().join(name));
+        let [initdb, postgres] = PROGRAMS.map(|name| programs.clone().unwrap_or_default().join(name));
 
-        // Small segments and buffers keep boots and snapshots cheap. The harness makes the files of `init` durable.
-        let options = "--username postgres --auth trust --no-locale --encoding UTF8 --no-sync --wal-segsize 1";
-        let init = [initdb].into_iter().chain(options.split(' ').chain([DATA]).map(PathBuf::from));
+        let init = [initdb].into_iter().chain(INITDB_OPTIONS.split(' ').chain([DATA]).map(PathBuf::from));
+        // Small buffers keep boots and snapshots cheap.
         let mut base = Setup::new()
             .args(["-D", DATA, "-h", "*", "-k", "", "-c", "shared_buffers=4MB", "-c", &format!("hba_file={ACCESS}")])
             .dir(FOLDER)
             .file(ACCESS, "host all all all trust");
         base.executable = Some(postgres.clone());
 
-        let reason = "A crash during the start can leave a damaged lock file, which an operator must remove.";
-        let lock_file = KnownFailure::new("stopped", reason)
-            .output("lock file \"postmaster.pid\" is empty")
-            .output("bogus data in lock file");
+        let lock_file =
+            LOCK_FILE_OUTPUTS.into_iter().fold(KnownFailure::new("stopped", LOCK_FILE_REASON), KnownFailure::output);
 
         let mut group = Group::executable(name, 1..=1, postgres);
         group.preset =
@@ -74,15 +71,7 @@ impl Group {
 /// Returns the folder with the programs.
 #[expect(clippy::disallowed_methods, reason = "each case records the fingerprints of the programs")]
 fn installed() -> Option<PathBuf> {
-    let mut versions: Vec<(u32, PathBuf)> = Vec::new();
-    for (parent, prefix) in PACKAGES {
-        for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
-            let version = entry.file_name().to_str().and_then(|name| name.strip_prefix(prefix)?.parse().ok());
-            versions.extend(version.map(|version| (version, entry.path().join("bin"))));
-        }
-    }
     let is_complete =
-        |folder: &Path| folder.is_absolute() && ["initdb", "postgres"].iter().all(|name| folder.join(name).is_file());
-    let newest = versions.into_iter().filter(|(_, folder)| is_complete(folder)).max().map(|(_, folder)| folder);
-    env::split_paths(&env::var_os("PATH").unwrap_or_default()).find(|folder| is_complete(folder)).or(newest)
+        |folder: &PathBuf| folder.is_absolute() && PROGRAMS.iter().all(|name| folder.join(name).is_file());
+    env::split_paths(&env::var_os("PATH").unwrap_or_default()).find(is_complete).or_else(|| newest_with(&PROGRAMS))
 }

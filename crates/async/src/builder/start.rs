@@ -31,6 +31,7 @@ impl Start {
         NodePolicy {
             ready: self.ready.clone().map(Readiness::Sign),
             ports: None,
+            has_ports: false,
             restart_codes: self.restart_codes.clone(),
             restart_limits: None,
             has_probation: false,

@@ -170,7 +170,8 @@ impl Machine {
     }
 
     fn watch(&self, group: usize, io: &Io<'_, Vocabulary>) -> Box<dyn Supervisor> {
-        let server = || Server::boot(Arc::clone(&self.starts.policies[group]), Rules::OfPrograms, io);
+        let rules = Rules::current_or(Rules::OfPrograms, io);
+        let server = || Server::boot(Arc::clone(&self.starts.policies[group]), rules, io);
         Box::new(Watch { group, server: self.starts.has_warm_up().then(server) })
     }
 }

@@ -83,6 +83,9 @@ use crate::vocabulary::wire::{self, Receivers};
 const STEP_WORK: u64 = 10;
 const BOOT_WORK: u64 = 5_000;
 
+/// The exit code of a shell or a container whose program is missing.
+const NOT_FOUND: u8 = 127;
+
 /// A hosted program, on a node or as a client. It runs in an operating system process of its own, from a boot to the next crash.
 ///
 /// If only the program ends, that process goes on as its machine: it closes the sockets, and refuses new connections.
@@ -543,6 +546,15 @@ impl Hosted {
             Output::Exited(exit) => self.exit(exit, io),
             Output::ChildKilled { id, name, signal } => {
                 self.printed.note(format!("{CHILD_NOTE}{id} {name:?} was killed by {}", signal_text(signal)), io);
+            }
+            Output::Child(child) => self.tell(Event::Child(child), io),
+            // What has started before is no mistake in the scenario: the program has lost its own file.
+            Output::CannotStart { subject, reason, .. }
+                if self.supervision.as_ref().is_some_and(|it| it.supervisor.has_started_before(&subject, io)) =>
+            {
+                if !matches!(subject, Subject::Job(_)) {
+                    self.exit(Exit { reason, code: NOT_FOUND }, io);
+                }
             }
             Output::CannotStart { subject: Subject::Job(_), .. }
                 if self.is_visited || !choices::has_verdict_rules(io) => {}

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use os::message::{Exit, Job, JobId, JobOutput, Stream};
+use os::message::{Exit, Job, JobId, JobOutput, Stream, Subject};
 use sim::{Io, Task, Time};
 
 use super::exit::Ending;
@@ -38,6 +38,11 @@ pub(crate) trait Supervisor: Send + Sync {
     /// The time from a stop signal to the kill, unless it is that of the case.
     fn grace(&self) -> Option<Duration> {
         None
+    }
+
+    /// Whether this has started in an earlier boot on the same disk.
+    fn has_started_before(&self, _: &Subject, _: &Io<'_, Vocabulary>) -> bool {
+        false
     }
 
     /// Can read the disk, and add files, before the program starts.

@@ -7,6 +7,7 @@
 //! | `policy` | what a test expects of a server |
 //! | `health` | the rules for readiness, restarts and recovery, as a state machine without I/O |
 //! | `ports` | the ports that a server has opened, and must open again |
+//! | `children` | the crash loop of a worker inside a wrapper script |
 //! | `restarts` | the count and the delay of a service's restarts |
 //! | `server` | the driver of that state machine |
 //! | `recovery` | the nodes' part of the property `recovery` |
@@ -17,6 +18,7 @@
 //! | `known` | the failures that a scenario accepts |
 //! | `pattern` | what a line must contain |
 
+mod children;
 pub(crate) mod health;
 pub(crate) mod known;
 pub(crate) mod pattern;

@@ -4,15 +4,20 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use os::message::Port;
+use sim::Io;
 
 use super::restarts::RestartLimits;
 use super::sign::Sign;
+use crate::host::choices::has_recovery_rules;
+use crate::vocabulary::Vocabulary;
 
 pub(crate) struct NodePolicy {
     /// None if the server is ready at its boot.
     pub(crate) ready: Option<Readiness>,
     /// The ports that a service declares. None if only the port of `ready` tells anything about the server.
     pub(crate) ports: Option<BTreeSet<Port>>,
+    /// Whether the service has ports for others, by its file or by the command of its image. Then it is no periodic job.
+    pub(crate) has_ports: bool,
     pub(crate) restart_codes: Vec<u8>,
     pub(crate) restart_limits: Option<RestartLimits>,
     /// Whether the server must stay up for a while after a failure, before it counts as ready. Docker restarts a service after most
@@ -42,6 +47,15 @@ pub(crate) enum Rules {
     OfFiles,
     /// Those of a `Program` in commit b6068290: only its exits count, whatever has caused them.
     OfPrograms,
+    /// What has worked without faults must work again after the heal.
+    Current,
+}
+
+impl Rules {
+    /// Returns the current rules, or these older ones for a case without their knob.
+    pub(crate) fn current_or(older: Rules, io: &Io<'_, Vocabulary>) -> Rules {
+        if has_recovery_rules(io) { Rules::Current } else { older }
+    }
 }
 
 impl NodePolicy {

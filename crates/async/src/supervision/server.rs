@@ -24,7 +24,13 @@ impl<M: Member> Server<M> {
     }
 
     fn moment(io: &Io<'_, Vocabulary>) -> Moment {
-        Moment { now: io.now(), run_time: io.run_time(), is_healed: io.is_healed(), has_command: M::has_command(io) }
+        Moment {
+            now: io.now(),
+            run_time: io.run_time(),
+            is_warming_up: io.is_warming_up(),
+            is_healed: io.is_healed(),
+            has_command: M::has_command(io),
+        }
     }
 
     /// The caller states that the node is ready, because a new member must join its group first.

@@ -79,10 +79,16 @@ impl Startup {
                 self.ready.insert(observed.node);
             }
             Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. }) => {
-                self.ready.remove(&observed.node);
-                self.nodes.entry(observed.node).and_modify(|node| node.history.spins_in = None);
+                let history = self.nodes.get_mut(&observed.node).map(|node| &mut node.history);
+                if !history.is_some_and(|history| history.end_boot(observed.time)) {
+                    self.ready.remove(&observed.node);
+                }
             }
-            Event::Plan(PlanEvent::Healed { core }) => self.core = Some(core.clone()),
+            Event::Plan(PlanEvent::Healed { core }) => {
+                let lacks_peer = self.nodes.keys().any(|id| !id.is_client() && !core.contains(id));
+                self.nodes.values_mut().for_each(|node| node.history.lacks_peer = lacks_peer);
+                self.core = Some(core.clone());
+            }
             _ => {}
         }
     }

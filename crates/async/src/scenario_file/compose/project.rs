@@ -79,6 +79,12 @@ impl Project {
     pub(super) fn awaits(&self, name: &str, condition: Condition) -> bool {
         self.services.values().any(|service| service.awaits(name, condition))
     }
+
+    /// Whether any service would not start after a failure of this one. With `required: false`, Compose only warns.
+    pub(super) fn requires_completion(&self, name: &str) -> bool {
+        let mut dependencies = self.services.values().filter_map(|service| service.dependencies.get(name));
+        dependencies.any(|dependency| dependency.is_required && dependency.condition == Condition::Completed)
+    }
 }
 
 /// The other values of the file can refer to it. Also returns whether the user has chosen it.

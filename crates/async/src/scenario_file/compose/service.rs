@@ -81,6 +81,8 @@ impl<'a> Parts<'a> {
                 grace: service.grace,
                 restart_limits: service.restart.limits,
                 ports: self.ports(life),
+                has_ports: self.has_ports(),
+                may_fail: life == Life::OneShot && !self.project.requires_completion(self.name),
                 volumes: self.files.volumes(),
             }),
             ..own
@@ -123,11 +125,15 @@ impl<'a> Parts<'a> {
         Some(literal(words, &service.image.at))
     }
 
-    fn life(&self, has_sign: bool) -> Life {
+    fn has_ports(&self) -> bool {
         let service = self.definition();
         // A migration often has the image of its database, with another command.
         let runs_image = service.command.is_none() && service.entrypoint.is_none();
-        let has_ports = service.has_ports || (runs_image && self.files.image.defaults.exposed_ports.is_some());
+        service.has_ports || (runs_image && self.files.image.defaults.exposed_ports.is_some())
+    }
+
+    fn life(&self, has_sign: bool) -> Life {
+        let (service, has_ports) = (self.definition(), self.has_ports());
         match self.is_awaited(Condition::Completed) {
             true => Life::OneShot,
             false if service.completes => Life::MustComplete,

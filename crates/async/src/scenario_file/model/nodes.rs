@@ -70,6 +70,10 @@ pub(crate) struct Service {
     pub(crate) restart_limits: Option<RestartLimits>,
     /// The ports that it declares. None if ports tell nothing about it: it has its own sign of readiness, or must complete.
     pub(crate) ports: Option<BTreeSet<Port>>,
+    /// Whether it has ports by its file, or by the command of its image.
+    pub(crate) has_ports: bool,
+    /// Whether the services that wait for its completion also start after its failure.
+    pub(crate) may_fail: bool,
     pub(crate) volumes: Vec<Volume>,
 }
 
@@ -102,6 +106,7 @@ impl Nodes {
         NodePolicy {
             ready: self.ready.as_ref().map(Ready::readiness),
             ports: self.ports().cloned(),
+            has_ports: self.service.as_ref().is_some_and(|service| service.has_ports),
             restart_codes: self.restart_codes.clone(),
             restart_limits: self.service.as_ref().and_then(|service| service.restart_limits),
             has_probation: self.service.is_some(),

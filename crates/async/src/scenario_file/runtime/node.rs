@@ -29,6 +29,7 @@ impl Servers {
         let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, place));
         let is_initialised = Servers::is_initialised(io);
         let newcomer = of_node(io, |node| {
+            node.started_versions.retain(|_| !io.has_new_disk());
             node.is_newcomer |= io.membership(io.id()) == Membership::Joining;
             nodes.members.as_ref().filter(|_| node.is_newcomer)
         });
@@ -52,7 +53,7 @@ impl Servers {
             let versions = newcomer.map_or(&nodes.programs, |newcomer| &newcomer.programs);
             (
                 versions[place.version_position()].launch(setup, place, io),
-                Some(server::watch(self, probe, tasks, check, io)),
+                Some(server::watch(self, place.version_position(), probe, tasks, check, io)),
             )
         }
     }

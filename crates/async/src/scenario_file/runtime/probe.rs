@@ -27,6 +27,10 @@ impl Probe {
         Probe { job, pace, is_running: false, begun: Streams::default(), last_line: None, deadline }
     }
 
+    pub(crate) fn runs(&self, program: &str) -> bool {
+        self.job.words.first().is_some_and(|word| word == program)
+    }
+
     pub(crate) fn act(&mut self, now: Time) -> Option<Order> {
         if now < self.deadline {
             return None;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use os::message::{Exit, JobId, JobOutput, Stream};
+use os::message::{Exit, JobId, JobOutput, Stream, Subject};
 use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
 use super::group::Servers;
@@ -31,25 +31,27 @@ const TEMPLATE_CHARACTERS_MAX: usize = 100;
 /// Returns the supervisor for one boot of a node.
 pub(super) fn watch(
     servers: Servers,
+    version: usize,
     probe: Option<Probe>,
     tasks: Tasks,
     check: Option<NodeCheck>,
     io: &Io<'_, Vocabulary>,
 ) -> Box<dyn Supervisor> {
     let nodes = servers.nodes();
-    let is_first_boot = of_node(io, |node| {
+    let (is_first_boot, is_new_program) = of_node(io, |node| {
         let is_first_boot = !node.has_started();
         let is_checked_again = nodes.service.is_some() && probe.is_some();
         node.stage = NodeStage::Started { life: nodes.life(), is_checked_again };
-        is_first_boot
+        (is_first_boot, node.started_versions.insert(version))
     });
-    let rules = if has_verdict_rules(io) { Rules::OfFiles } else { Rules::ReadyOnly };
+    let rules = Rules::current_or(if has_verdict_rules(io) { Rules::OfFiles } else { Rules::ReadyOnly }, io);
     Box::new(Watch {
         server: Server::boot(Arc::clone(&servers.policy), rules, io),
         tests: TestCommands::new(&servers.description),
         servers,
         rules,
         is_first_boot,
+        is_new_program,
         probe,
         tasks,
         check,
@@ -63,6 +65,8 @@ struct Watch {
     servers: Servers,
     rules: Rules,
     is_first_boot: bool,
+    /// Whether this version of the server starts for the first time on its disk.
+    is_new_program: bool,
     /// The probe ends once the node is ready.
     probe: Option<Probe>,
     tasks: Tasks,
@@ -93,6 +97,17 @@ impl Watch {
         }
     }
 
+    fn complete(&self, io: &Io<'_, Vocabulary>) {
+        let life = self.nodes().life();
+        if self.server.is_signalled() {
+            // After a fault it starts again.
+            of_node(io, |node| node.stage = NodeStage::Started { life, is_checked_again: false });
+        } else {
+            of_node(io, |node| node.stage = NodeStage::Completed(life));
+            of_start(io, NodeStart::complete);
+        }
+    }
+
     fn enter_service(&self, io: &mut Io<'_, Vocabulary>) {
         if io.membership(io.id()) == Membership::Joining {
             state(OPERATOR_FACT, 0, format_args!("has joined its group"), io);
@@ -105,6 +120,14 @@ impl Watch {
 impl Supervisor for Watch {
     fn gives_input(&self) -> bool {
         self.nodes().service.as_ref().is_some_and(|service| service.has_input)
+    }
+
+    fn has_started_before(&self, subject: &Subject, io: &Io<'_, Vocabulary>) -> bool {
+        let has_passed = |program| {
+            self.probe.as_ref().is_some_and(|probe| probe.runs(program))
+                && with(io, |progress| !progress.startup.is_starting(io.id()))
+        };
+        !self.is_new_program && if let Subject::Job(program) = subject { has_passed(program) } else { true }
     }
 
     fn on_mount(&self, io: &mut Io<'_, Vocabulary>) {
@@ -174,16 +197,16 @@ impl Supervisor for Watch {
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
         let ending = format!("{}{}", exit.reason, after_line(self.last_line.take()));
         if exit.code == 0 && self.nodes().life() != Life::Server {
-            let life = self.nodes().life();
-            if self.server.is_signalled() {
-                // After a fault it starts again.
-                of_node(io, |node| node.stage = NodeStage::Started { life, is_checked_again: false });
-            } else {
-                of_node(io, |node| node.stage = NodeStage::Completed(life));
-                of_start(io, NodeStart::complete);
-            }
+            self.complete(io);
+            return Ending::Planned;
+        }
+        let reaction = self.server.on(Event::Exit { code: exit.code, ending: &ending }, io);
+        self.react(&reaction, io);
+        if reaction.restarts {
             Ending::Planned
-        } else if self.server.on(Event::Exit { code: exit.code, ending: &ending }, io).restarts {
+        } else if self.nodes().service.as_ref().is_some_and(|service| service.may_fail) {
+            state(OPERATOR_FACT, 0, format_args!("{ending}, but no service requires its success"), io);
+            self.complete(io);
             Ending::Planned
         } else if self.nodes().life() == Life::OneShot {
             state(INIT.broken, 0, format_args!("had to complete, but {ending}"), io);

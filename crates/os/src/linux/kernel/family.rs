@@ -16,7 +16,7 @@ use super::process::threads::{Awaited, Thread, ThreadId, thread_name};
 use super::process::timers::TimerId;
 use super::process::{Command, Process, ProcessId};
 use crate::disk::FileId;
-use crate::message::{Output, Quota};
+use crate::message::{Child, Output, Quota};
 
 /// The exit signal of an orphan that `docker run --init` would reap. It leaves no zombie.
 const TO_INIT: c_int = -1;
@@ -28,6 +28,10 @@ pub const PROCESSES_MAX: usize = 128;
 const ZOMBIES_MAX: usize = 4_096;
 /// The same for the threads of a process.
 const THREADS_MAX: usize = 4_096;
+
+/// The engine tells the commands of children apart by so many words, and by so many bytes of each.
+const TOLD_WORDS_MAX: usize = 16;
+const TOLD_BYTES_MAX: usize = 128;
 
 #[derive(Clone, Copy)]
 pub enum Death {
@@ -147,6 +151,11 @@ impl Kernel {
     pub fn exec(&mut self, command: Command, name: &[u8]) {
         let thread = Thread { inherited_name: thread_name(name.iter().copied()), ..self.process.threads.own().child() };
         self.end_threads();
+        if self.process.ties.id != PROCESS_ID && self.process.job.is_none() && !self.process.has_executed {
+            let text = |word: &Vec<u8>| String::from_utf8_lossy(&word[..word.len().min(TOLD_BYTES_MAX)]).into_owned();
+            let words = command.arguments.iter().take(TOLD_WORDS_MAX).map(text).collect();
+            self.output(Output::Child(Child::Started { id: self.process.ties.id, words }));
+        }
         let process = &mut self.process;
         process.threads.add(process.ties.id, thread);
         process.threads.make_runnable(process.ties.id);
@@ -165,16 +174,26 @@ impl Kernel {
         self.close_descriptors(true);
     }
 
-    /// Tells the engine if a signal is about to end the running child. Its parent may never say so.
+    /// Tells the engine that the running child is about to end. Its parent may never say so.
     pub fn tell_of(&mut self, death: Death) {
-        let Death::Killed(signal) = death else { return };
+        let (id, is_of_server) = (self.process.ties.id, self.process.job.is_none());
+        let signal = match death {
+            Death::Exited(code) if is_of_server && self.process.has_executed => {
+                return self.output(Output::Child(Child::Exited { id, code }));
+            }
+            Death::Exited(_) => return,
+            Death::Killed(signal) => signal,
+        };
+        let name = self.process.threads.alive.values().next().map(Thread::comm).unwrap_or_default();
+        let name = String::from_utf8_lossy(&name).trim_end_matches('\0').to_owned();
         let is_routine = matches!(signal, libc::SIGHUP | libc::SIGINT | libc::SIGPIPE | libc::SIGTERM);
         // The engine kills jobs itself, and hears of the end of their first process.
-        let is_known = self.process.job.is_some() && (signal == libc::SIGKILL || self.process.ties.parent == 0);
+        let is_known = !is_of_server && (signal == libc::SIGKILL || self.process.ties.parent == 0);
         if !is_routine && !is_known {
-            let name = self.process.threads.alive.values().next().map(Thread::comm).unwrap_or_default();
-            let name = String::from_utf8_lossy(&name).trim_end_matches('\0').to_owned();
-            self.output(Output::ChildKilled { id: self.process.ties.id, name, signal });
+            self.output(Output::ChildKilled { id, name: name.clone(), signal });
+        }
+        if is_of_server {
+            self.output(Output::Child(Child::Killed { id, name, signal }));
         }
     }
 

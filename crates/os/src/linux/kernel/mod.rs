@@ -499,7 +499,6 @@ impl Kernel {
     }
 
     fn changed_ports(&mut self) -> Option<Vec<Port>> {
-        self.jobs.as_ref()?;
         let open = || {
             let tcp = self.machine.tcp.served_ports().map(|number| Port { number, is_tcp: true });
             tcp.chain(self.machine.udp.served_ports().map(|number| Port { number, is_tcp: false }))

@@ -32,7 +32,7 @@ pub(super) struct Draft {
     pub(super) ready_port: Option<u16>,
     pub(super) replicas: Option<Replicas>,
     pub(super) clients: String,
-    pub(super) known: &'static str,
+    pub(super) known: String,
     pub(super) warnings: Vec<String>,
 }
 
@@ -135,7 +135,7 @@ impl Draft {
         let copies = if copies.is_empty() { copies } else { format!("copy = [{copies}]\n") };
         let first = self.nodes(&self.group, self.count, &self.init, &[]);
         let second = self.replicas.as_ref().map(|it| self.nodes(&it.group, it.count, &it.init, &it.added));
-        let parts = [&copies, &self.settings, &first, &second.unwrap_or_default(), &self.clients, self.known];
+        let parts = [copies.as_str(), &self.settings, &first, &second.unwrap_or_default(), &self.clients, &self.known];
         Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join("\n")
     }
 

@@ -1,15 +1,12 @@
 //! The scenario for PostgreSQL and its relatives.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use campaign::internal::map_of;
 
 use super::draft::{Clients, Draft, Replicas};
-
-/// Debian and Red Hat keep the programs of each version outside of `PATH`: in a folder below this one, with this prefix.
-const INSTALLATIONS: [(&str, &str); 2] = [("/usr/lib/postgresql", ""), ("/usr", "pgsql-")];
+use crate::postgres::{INITDB_OPTIONS, LOCK_FILE_OUTPUTS, LOCK_FILE_REASON, newest_with};
 
 /// The short options with a value, and the setting of those that matter here.
 const WITH_VALUE: &str = "BcCdDfhkNprStW-";
@@ -30,12 +27,13 @@ recover_within = "150s"
 const ACCESS: &str = r#"files."hba.conf" = "local all all trust\nhost all all all trust\nhost replication all all trust\n"
 "#;
 
-const KNOWN: &str = r#"# This happens with all syncs too, and loses no data. Any other failure fails the campaign.
-[known.lock_file]
-reason = "A crash during the start can leave a damaged lock file, which an operator must remove."
-property = "stopped"
-output = 'lock file "postmaster.pid" is empty|bogus data in lock file "postmaster.pid"'
-"#;
+fn known() -> String {
+    format!(
+        "# This happens with all syncs too, and loses no data. Any other failure fails the campaign.\n\
+         [known.lock_file]\nreason = \"{LOCK_FILE_REASON}\"\nproperty = \"stopped\"\noutput = '{}'\n",
+        LOCK_FILE_OUTPUTS.join("|")
+    )
+}
 
 /// A server whose data folder `initdb` creates.
 pub(super) struct Server {
@@ -86,19 +84,7 @@ impl Server {
         if setting("shared_buffers").is_none() {
             draft.add(&["-c", "shared_buffers=4MB"], "A small cache makes each boot cheaper.");
         }
-        // The files of `init` are durable without a sync.
-        let init = [
-            &*initdb,
-            "--username",
-            "postgres",
-            "--auth",
-            "trust",
-            "--no-locale",
-            "--no-sync",
-            "--wal-segsize",
-            "1",
-            &data,
-        ];
+        let init = [&*initdb].into_iter().chain(INITDB_OPTIONS.split(' ')).chain([&*data]);
         draft.init = format!("init = [{}]\n", draft.quoted(init));
         draft.keys += ACCESS;
         draft.folders.insert(data.clone());
@@ -139,7 +125,7 @@ pub(super) fn finish(draft: &mut Draft, server: Option<&Server>, port: u16, node
         draft.replicas = (nodes > 1).then(|| server.standbys(draft, port, nodes - 1));
         draft.settings += if nodes > 1 { FAULTS_OF_CLUSTER } else { FAULTS };
         draft.keys += "fail_on = \"PANIC: \"\n";
-        (draft.ready_line, draft.known) = (Some("database system is ready to accept"), KNOWN);
+        (draft.ready_line, draft.known) = (Some("database system is ready to accept"), known());
     }
     let (model, tests) = match (server, &draft.replicas) {
         (_, Some(_)) => ("model = \"replicated\"\n", "each acknowledged write is on each node after the faults"),
@@ -173,14 +159,7 @@ fn tool(draft: &Draft, name: &str) -> Option<String> {
 }
 
 fn newest_installed(name: &str) -> Option<String> {
-    let versions = INSTALLATIONS.into_iter().flat_map(|(folder, prefix)| {
-        fs::read_dir(folder).into_iter().flatten().flatten().filter_map(move |entry| {
-            let version: u32 = entry.file_name().to_str()?.strip_prefix(prefix)?.parse().ok()?;
-            Some((version, entry.path().join("bin").join(name)))
-        })
-    });
-    let (_, path): (_, PathBuf) = versions.filter(|(_, path)| path.is_file()).max()?;
-    path.into_os_string().into_string().ok()
+    newest_with(&[name])?.join(name).into_os_string().into_string().ok()
 }
 
 /// Returns the settings of the command line, over those of the file that it names.

@@ -1,5 +1,7 @@
 //! How far a node has come.
 
+use std::collections::BTreeSet;
+
 use crate::scenario_file::model::nodes::Life;
 
 /// What outlasts the programs of a node.
@@ -8,6 +10,8 @@ pub(crate) struct Node {
     pub(crate) stage: NodeStage,
     /// Whether it has come by a change of members.
     pub(crate) is_newcomer: bool,
+    /// The positions of the versions whose server has started on its present disk.
+    pub(crate) started_versions: BTreeSet<usize>,
     /// Whether the check runs inside it, and whether that has ended.
     pub(crate) has_check: bool,
     pub(super) is_checked: bool,

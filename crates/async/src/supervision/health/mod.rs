@@ -8,9 +8,10 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use os::message::Port;
+use os::message::{Child, Port};
 use sim::Time;
 
+use super::children::Children;
 use super::policy::{NodePolicy, Readiness, Rules};
 use super::ports::Ports;
 use super::restarts::Restarts;
@@ -20,6 +21,9 @@ use super::startup::NodeStart;
 /// A service without a health check is ready after this time. One in a crash loop never is.
 pub(super) const UPTIME: Duration = Duration::from_secs(1);
 
+/// A wrapper script may sleep before it starts its worker again. This share of `recover_within`, 10 s by default, must pass without a crash.
+const RESPAWN_SHARE: u32 = 6;
+
 /// Something that a server has done, or that was done to it.
 pub(crate) enum Event<'a> {
     Line(&'a str),
@@ -27,6 +31,7 @@ pub(crate) enum Event<'a> {
     Port(SocketAddr),
     /// These ports are open now.
     OpenPorts(Vec<Port>),
+    Child(Child),
     /// A probe has ended.
     #[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only files have probes"))]
     Probe(Verdict),
@@ -51,6 +56,7 @@ pub(super) struct Moment {
     /// The clock of the server, which starts at its boot.
     pub(super) now: Time,
     pub(super) run_time: Time,
+    pub(super) is_warming_up: bool,
     pub(super) is_healed: bool,
     /// Whether a command of the operator runs beside the server.
     pub(super) has_command: bool,
@@ -89,9 +95,21 @@ pub(crate) struct History {
     pub(super) unstable: Option<String>,
     /// The place of a spin loop. The run goes on until the loop has ended, or proves endless.
     pub(super) spins_in: Option<String>,
+    children: Children,
+    /// Whether the heal has left another node down.
+    pub(super) lacks_peer: bool,
+    /// Whether a periodic job has done its work, and waits for its next run.
+    is_between_runs: bool,
 }
 
 impl History {
+    /// Takes the end of a boot, for any reason. Returns whether the node still counts as ready: a periodic job is down between its runs.
+    pub(super) fn end_boot(&mut self, run_time: Time) -> bool {
+        self.spins_in = None;
+        self.children.end_all(run_time);
+        self.is_between_runs
+    }
+
     /// Says why the server has not recovered for good. At each moment of a crash loop something else is missing.
     pub(super) fn shortfall(&self) -> Option<&str> {
         self.unstable.as_deref().or(self.crash_loop.as_deref())
@@ -119,6 +137,7 @@ pub(super) struct Health {
 
 impl Health {
     pub(super) fn boot(policy: Arc<NodePolicy>, rules: Rules, node: &mut NodeStart, at: Moment) -> Health {
+        node.history.is_between_runs = false;
         let last_exit = node.history.last_exit.take();
         node.begin(policy.missing(last_exit.as_deref()));
         let mut health = Health {
@@ -156,6 +175,8 @@ impl Health {
             Event::OpenPorts(_) | Event::Spin(_) | Event::Signal if self.rules == Rules::OfPrograms => {}
             Event::OpenPorts(_) if self.rules == Rules::ReadyOnly => {}
             Event::OpenPorts(open) => self.on_open_ports(open, &mut node.history, at, &mut reaction),
+            Event::Child(child) if self.rules == Rules::Current => self.on_child(child, &mut node.history, at),
+            Event::Child(_) => {}
             Event::Spin(place) => node.history.spins_in = place,
             Event::Signal => self.is_signalled = true,
             Event::DiskExcuse => self.has_disk_excuse = true,
@@ -263,10 +284,16 @@ impl Health {
             (history.restarts, reaction.restart_delay) = (restarts, Some(restarts.delay(limits)));
         }
         reaction.restarts = true;
-        // With `restart: always`, a job that sleeps and exits is the usual way to repeat it.
-        let is_periodic_job = code == 0 && self.policy.is_ready_by_uptime() && history.ports.is_empty();
-        if !self.is_signalled && !is_periodic_job {
-            self.end_try(ending, history, at);
+        match self.is_periodic_job(history) && code == 0 {
+            _ if self.is_signalled => {}
+            false => self.end_try(ending, history, at),
+            true if self.rules == Rules::Current => {
+                // A job that exits at once is in a crash loop, unless its restart policy has the pause.
+                let has_pause = self.policy.restart_limits.is_some_and(|limits| limits.delay >= UPTIME);
+                reaction.became_ready = has_pause && !self.is_ready;
+                history.is_between_runs = has_pause || self.is_ready;
+            }
+            true => {}
         }
         if self.policy.has_probation {
             // A program can try for some seconds before it gives up.
@@ -275,6 +302,21 @@ impl Health {
             }
             history.last_exit = Some(ending.to_owned());
             node.missing = self.policy.missing(Some(ending));
+        }
+    }
+
+    /// With `restart: always`, a job that sleeps and exits with 0 is the usual way to repeat it.
+    fn is_periodic_job(&self, history: &History) -> bool {
+        let has_ports = !history.ports.is_empty() || (self.policy.has_ports && self.rules == Rules::Current);
+        self.policy.is_ready_by_uptime() && !has_ports
+    }
+
+    fn on_child(&mut self, child: Child, history: &mut History, at: Moment) {
+        let ending = history.children.on(child, !history.lacks_peer, at);
+        if let Some(ending) = ending.filter(|_| !self.is_signalled && self.try_since.is_some()) {
+            self.end_try(&ending, history, at);
+            history.minimum_uptime = history.minimum_uptime.max(self.policy.recover_within / RESPAWN_SHARE);
+            self.follow_ports(history, at);
         }
     }
 
@@ -293,3 +335,6 @@ impl Health {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;
