@@ -31,6 +31,24 @@ fn process_that_stops_time_makes_no_progress() {
     assert_eq!((found.time, found.explanation.as_str()), (ms(3), "50 events at one moment of virtual time"));
 }
 
+/// Writes behind the first GiB of a file.
+struct Hoarder;
+
+impl Actor for Hoarder {
+    fn boot(io: &mut Io<'_, Numbers>) -> Result<Hoarder, Refusal> {
+        let file = io.open("log");
+        io.write(file, 1 << 30, b"x");
+        Ok(Hoarder)
+    }
+}
+
+#[test]
+fn huge_file_is_a_limit_of_the_harness_and_no_panic() {
+    let found = violation::<Hoarder>(Limits::default());
+    assert_eq!(found.signature, sim::NOT_SIMULATED);
+    assert!(found.explanation.contains("1073741825 bytes: expected at most 1 GiB"), "{}", found.explanation);
+}
+
 /// Has a deadline every microsecond.
 struct Restless(u64);
 

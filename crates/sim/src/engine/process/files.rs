@@ -3,6 +3,7 @@
 use super::effects::{Bytes, Effect, Rare};
 use super::io::Io;
 use crate::engine::disk::{DIRECTORY, File};
+use crate::engine::panics::not_simulated;
 use crate::event::NameChange;
 use crate::vocabulary::{Protocol, Request};
 
@@ -71,12 +72,14 @@ impl<P: Protocol> Io<'_, P> {
     /// Creates or replaces a file, as if it had been there before the machine started. Its name and its bytes are durable at once,
     /// whatever the condition of the disk, and this boot reads them correctly. From then on it is a file like any other.
     ///
+    /// The run ends at a [limit](not_simulated) if the file would exceed 1 GiB.
+    ///
     /// # Panics
-    /// Outside of [`Process::boot`](crate::Process::boot), if this boot has already changed the file or its name, or if the file would exceed 1 GiB.
+    /// Outside of [`Process::boot`](crate::Process::boot), or if this boot has already changed the file or its name.
     #[track_caller]
     pub fn install(&mut self, name: &str, bytes: &[u8]) {
         assert!(self.booting, "a process can install a file only at boot");
-        assert_fits(bytes.len() as u64);
+        check_fits(bytes.len() as u64);
         let file = self.host.disk.file(name);
         // These effects are carried out after the call, so they would change the installed file.
         let changes_it = |effect: &Effect<P>| match effect {
@@ -108,11 +111,10 @@ impl<P: Protocol> Io<'_, P> {
     /// Writes bytes to the page cache. They are durable once a later [`sync`](Self::sync) of the file has completed.
     /// Before that, a crash can keep or lose them. [`Process::on_disk`](crate::Process::on_disk) reports only a failed write.
     ///
-    /// # Panics
-    /// If the file would exceed 1 GiB.
+    /// The run ends at a [limit](not_simulated) if the file would exceed 1 GiB.
     #[track_caller]
     pub fn write(&mut self, file: File, at: u64, bytes: &[u8]) -> Request {
-        assert_fits(at.saturating_add(bytes.len() as u64));
+        check_fits(at.saturating_add(bytes.len() as u64));
         let request = self.host.disk.next_request(self.host.incarnation, file);
         let bytes = Bytes::appended(&mut self.effects.bytes, bytes);
         self.effects.list.push(Effect::Write { request, at, bytes });
@@ -121,11 +123,10 @@ impl<P: Protocol> Io<'_, P> {
 
     /// Sets the length of a file. The change becomes durable like a [`write`](Self::write).
     ///
-    /// # Panics
-    /// If the file would exceed 1 GiB.
+    /// The run ends at a [limit](not_simulated) if the file would exceed 1 GiB.
     #[track_caller]
     pub fn truncate(&mut self, file: File, len: u64) -> Request {
-        assert_fits(len);
+        check_fits(len);
         let request = self.host.disk.next_request(self.host.incarnation, file);
         self.effects.list.push(Effect::Truncate { request, len });
         request
@@ -167,8 +168,10 @@ impl<P: Protocol> Io<'_, P> {
     }
 }
 
-/// Simulated disks are kept in memory, so the size of a file is limited.
-#[track_caller]
-fn assert_fits(len: u64) {
-    assert!(len <= 1 << 30, "a file of {len} bytes: expected at most 1 GiB");
+/// Simulated disks are kept in memory, so the size of a file is limited. A real disk would take more, so this is no bug of the process.
+fn check_fits(len: u64) {
+    if len > 1 << 30 {
+        let limit = format!("needs a file of {len} bytes: expected at most 1 GiB");
+        not_simulated(&format!("{limit}.\nway out: configure smaller files in this test"), "");
+    }
 }
