@@ -156,8 +156,10 @@ static void races(void) {
         kill(-group, SIGKILL), drain(), status_of(group);
     }
     // Both sides set the group. A grandchild that is born outside of it would survive, and keep the test's output open.
-    pid_t child = CHILD(setpgid(0, 0); if (!vfork()) pause());
-    setpgid(child, 0), usleep(20000);
+    open_pipe();
+    pid_t child = CHILD(setpgid(0, 0); if (!vfork() && write(ends[1], "!", 1) == 1) pause());
+    setpgid(child, 0);
+    SHOW(read(ends[0], &(char){0}, 1));
     SHOW(kill(child, SIGKILL));
     SHOW(status_of(child));
     SHOW(kill(-child, SIGKILL));
