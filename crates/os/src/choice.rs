@@ -5,7 +5,8 @@
 pub enum Choice {
     /// The chance that TCP sends bytes to another host in several segments.
     Split,
-    /// The chance that a socket under memory pressure accepts only a part of a write that must not wait.
+    /// The chance that a socket under memory pressure accepts only a part of a write that must not wait. Its queue still
+    /// takes the first 2,816 bytes.
     ShortWrite,
     /// The chance that a futex wait ends for a wake-up that was meant for an earlier user of the word.
     SpuriousWake,
@@ -13,7 +14,7 @@ pub enum Choice {
     WakeOrder,
     /// The longest time by which a timeout ends late, in nanoseconds.
     TimerSlack,
-    /// The chance that the names in a folder come in a random order.
+    /// The chance that the names in a folder come in a random order, which each listing of one boot repeats.
     Listing,
     /// The chance that a call fails or is short while the disk is failing or full. Otherwise only syncs fail.
     DiskError,

@@ -16,6 +16,9 @@ use crate::schedule::{Schedule, Switch, Waiter};
 use crate::shared::{Report, Source};
 use crate::zone::Zone;
 
+/// The memory that each node shows.
+pub const MEMORY_BYTES: u64 = 16 << 30;
+
 /// The start of a node.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Boot<'a> {
@@ -49,6 +52,9 @@ pub struct Boot<'a> {
     pub traces_calls: bool,
     /// Whether its vDSO also serves `gettimeofday`, `time` and the rarer clocks. Older cases trap there.
     pub has_full_vdso: bool,
+    /// Whether small writes stay whole, a folder keeps its order, a tmpfs has a size, and a thread that only polls sleeps.
+    /// Older cases depend on the opposite.
+    pub has_recovery_rules: bool,
     /// The user of the first process, as `USER[:GROUP]` with names or numbers. None is the default one.
     pub user: Option<String>,
     /// What a container runtime adds.
@@ -113,8 +119,10 @@ pub struct MountPoint {
     pub path: String,
     /// Whether changes fail with `EROFS`.
     pub is_read_only: bool,
-    /// Whether each boot finds it empty.
+    /// Whether it is in memory. Each boot then finds it empty, unless it is shared.
     pub is_tmpfs: bool,
+    /// The option `size` of a tmpfs.
+    pub size: Option<u64>,
     /// What it shows, if other nodes can change that.
     pub source: Option<Source>,
 }
@@ -209,6 +217,8 @@ pub enum Input {
     },
     /// The changes and events of other nodes on its shared volumes.
     Shared(Vec<Report>),
+    /// Replaces [`Zone::absent`].
+    Absent(Vec<Ipv4Addr>),
     /// Text for stdin. What does not fit into the pipe is lost.
     Text(String),
     /// The process receives its stop signal, mostly `SIGTERM`.

@@ -5,6 +5,8 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use serde::{Deserialize, Serialize};
 
+use crate::packet::v6_of;
+
 /// The address of that server, as in Docker.
 pub const SERVER: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(127, 0, 0, 11)), 53);
 
@@ -17,4 +19,13 @@ pub struct Zone {
     pub names: BTreeMap<IpAddr, String>,
     /// The text of `/etc/resolv.conf`.
     pub resolver_file: String,
+    /// The containers that do not run. Docker has no record of them.
+    pub absent: Vec<Ipv4Addr>,
+}
+
+impl Zone {
+    /// Whether the container with this address runs.
+    pub fn is_present(&self, address: IpAddr) -> bool {
+        !self.absent.iter().any(|absent| address == *absent || address == v6_of(*absent))
+    }
 }

@@ -13,6 +13,7 @@
 //! | `transport` | the messages to and from its process |
 //! | `disk` | the files of a program on the disk of the engine |
 //! | `shared` | the volumes that running services share |
+//! | `containers` | which containers run, for DNS |
 //! | `breakpoints` | the breakpoints of an executable, and the spin loops that a case learns |
 //! | `real_files` | what executables read and write of the real files |
 //! | `search_path` | the hints for a script that misses the `PATH` of its user |
@@ -27,6 +28,7 @@ pub(crate) mod blueprint;
 mod breakpoints;
 pub(crate) mod choices;
 mod contacts;
+pub(crate) mod containers;
 pub(crate) mod disk;
 mod disk_errors;
 pub(crate) mod exit;
@@ -57,6 +59,7 @@ use sim::{Io, NodeId, OperationId, Process, Refusal, Request, Signal, Stop, THRE
 
 use self::blueprint::{Prepared, prepare};
 use self::contacts::Contacts;
+use self::containers::Presence;
 use self::disk::Disk;
 use self::exit::{Ending, ExitPolicy};
 use self::listener::{OutputEvent, OutputListener};
@@ -94,6 +97,8 @@ pub struct Hosted {
     disk: Disk,
     /// Only a service with shared mounts has one.
     share: Option<Share>,
+    /// Only a service of a Compose file has one, until its program ends.
+    presence: Option<Presence>,
     printed: Printed,
     /// Only an executable has one.
     scanner: Option<Scanner>,
@@ -206,6 +211,7 @@ impl Process for Hosted {
         self.fail_by_any_report(io);
         self.supervision = None;
         self.share.iter().for_each(Share::leave);
+        self.presence = None;
         self.printed.finish(io);
         // After a cut, TCP could repeat an answer whose write never reached the disk.
         self.run(Some(Input::Kill { resets: stop.is_cut_short }), io);
@@ -247,7 +253,7 @@ impl Hosted {
         let Prepared {
             process,
             hosts,
-            zone,
+            mut zone,
             addresses,
             boot_arguments,
             mut container,
@@ -267,6 +273,7 @@ impl Hosted {
         // A machine that only waits must not create the mount points of its service.
         container.runtime.mounts.iter_mut().filter(|_| !is_executable).for_each(|point| point.source = None);
         let (share, shared) = Share::join(&container.runtime.mounts, &hosts[0].0, io).unzip();
+        let presence = zone.as_mut().and_then(|zone| Presence::enter(addresses.of(io.id()), is_executable, zone, io));
         let mut hosted = Hosted {
             own: io.id(),
             addresses,
@@ -275,6 +282,7 @@ impl Hosted {
             keys,
             disk: Disk::default(),
             share,
+            presence,
             printed: Printed::default(),
             scanner: is_executable.then(Scanner::default),
             search_path: (is_executable && container.image.is_none() && is_watched).then(SearchPath::default),
@@ -306,6 +314,7 @@ impl Hosted {
             has_input: hosted.supervision.as_ref().is_some_and(|it| it.supervisor.gives_input()),
             traces_calls: hosted.listener.as_ref().is_some_and(|listener| listener.traces_calls),
             has_full_vdso: io.find_knob(sim::FULL_VDSO) == Some(1),
+            has_recovery_rules: choices::has_recovery_rules(io),
             quotas: container.quotas(),
             user: container.user,
             runtime: container.runtime,
@@ -324,7 +333,8 @@ impl Hosted {
     }
 
     fn run(&mut self, input: Option<Input>, io: &mut Io<'_, Vocabulary>) {
-        let answer = self.transport.step(self.share.as_ref().and_then(Share::news), input, io);
+        let news = [self.share.as_ref().and_then(Share::news), self.presence.as_mut().and_then(|it| it.news(io))];
+        let answer = self.transport.step(news.into_iter().flatten(), input, io);
         self.on_answer(answer, io);
         self.supervise(io);
     }
@@ -509,6 +519,7 @@ impl Hosted {
             Output::Listening { address, .. } => {
                 activity::on_port(io);
                 first_start::on_port(io);
+                self.presence.iter_mut().for_each(Presence::on_port);
                 self.supervision.iter_mut().for_each(|it| it.supervisor.on_port(address, io))
             }
             Output::Call(_) => {}

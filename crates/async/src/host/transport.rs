@@ -74,10 +74,10 @@ impl Transport {
         pause_begins_or_ends || self.wakes_at.is_some_and(|time| time <= io.now())
     }
 
-    /// `news` has what other nodes have done to its shared volumes since its last step.
+    /// `news` has what other nodes have done to its shared volumes and its zone since its last step.
     pub(super) fn step(
         &mut self,
-        news: Option<Input>,
+        news: impl Iterator<Item = Input>,
         input: Option<Input>,
         io: &mut Io<'_, Vocabulary>,
     ) -> Result<Pause, Ended> {

@@ -1,5 +1,6 @@
 //! Each choice of the simulated Linux finds a program with the matching bug, and lets the corrected program pass.
 
+use std::fs;
 use std::io::{self, Read, Write};
 use std::net::{TcpStream, UdpSocket};
 use std::sync::{Condvar, Mutex, mpsc};
@@ -7,11 +8,12 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{SigSet, Signal};
-use sim::{AllReturn, FaultKind, Faults};
+use sim::{AllReturn, End, FaultKind, Faults};
 use squall_async::{HealthCheck, Place, blocking_program};
 
 use crate::pair::{accept, drain, sleep};
 use crate::report;
+use crate::run::calmly;
 
 /// Checks a program with and without its bug. The shrunk case needs one choice, and the report names it.
 fn finds(knob: &str, words: &str, nodes: u16, fault: Option<FaultKind>, main: fn(Place, bool) -> io::Result<()>) {
@@ -51,12 +53,54 @@ fn split_finds_one_read_for_a_whole_message() {
 fn short_write_finds_an_ignored_count() {
     finds("short_write_ppm", "a socket accepts only a part of a write", 2, None, |place, has_bug| {
         if place.host().name == "n1" {
-            return drain(accept()?).map(|len| assert_eq!(len, 400));
+            return drain(accept()?).map(|len| assert_eq!(len, 16_000));
+        }
+        let (mut stream, bytes) = (TcpStream::connect(place.nodes()[0].at(80))?, [0; 4_000]);
+        stream.set_nonblocking(true)?;
+        (0..4).try_for_each(|_| if has_bug { stream.write(&bytes).map(drop) } else { stream.write_all(&bytes) })
+    });
+}
+
+/// Returns the outcome of a program for which a choice always strikes.
+fn always(knob: &'static str, has_recovery_rules: bool, main: fn(Place) -> io::Result<()>) -> End {
+    let main = move |place| main(place).map(|()| std::iter::repeat_with(thread::park).for_each(drop));
+    let rules = u64::from(has_recovery_rules);
+    let program = blocking_program(&format!("always_{rules}"), main).nodes(2..=2);
+    let program = program.scenario(|it| it.knob(knob, 1_000_000..=1_000_000).knob("sim.recovery_rules", rules..=rules));
+    calmly(program).outcome.end
+}
+
+#[test]
+fn small_write_to_an_empty_queue_is_short_only_in_an_older_case() {
+    let main = |place: Place| {
+        if place.host().name == "n1" {
+            return drain(accept()?).map(drop);
         }
         let mut stream = TcpStream::connect(place.nodes()[0].at(80))?;
         stream.set_nonblocking(true)?;
-        (0..4).try_for_each(|_| if has_bug { stream.write(&[0; 100]).map(drop) } else { stream.write_all(&[0; 100]) })
-    });
+        for (len, accepted) in [(2, 2), (300, 300), (2_816, 2_816), (2_817, 2_816)] {
+            assert_eq!(stream.write(&vec![0; len])?, accepted);
+            sleep(100);
+        }
+        Ok(())
+    };
+    assert_eq!(always("sim.os.short_write_ppm", true, main), End::Passed);
+    assert_ne!(always("sim.os.short_write_ppm", false, main), End::Passed);
+}
+
+#[test]
+fn folder_keeps_its_random_order() {
+    let main = |_| {
+        let list = || fs::read_dir("/folder")?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<Vec<_>>>();
+        fs::create_dir("/folder")?;
+        ('a'..='l').try_for_each(|name| fs::write(format!("/folder/{name}"), ""))?;
+        let mut first = list()?;
+        assert!(!first.is_sorted());
+        fs::remove_file("/folder/c")?;
+        first.retain(|name| name != "c");
+        list().map(|second| assert_eq!(first, second))
+    };
+    assert_eq!(always("sim.os.listing_ppm", true, main), End::Passed);
 }
 
 #[test]

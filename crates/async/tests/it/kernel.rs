@@ -164,6 +164,11 @@ fn capabilities_follow_the_user_and_the_program() {
 }
 
 #[test]
+fn pipes_of_one_user_share_an_allowance() {
+    conforms_as_root("pipe_pages");
+}
+
+#[test]
 fn permissions_guard_files_and_folders() {
     conforms_as_root("permissions");
 }

@@ -74,6 +74,48 @@ x-squall: {{ duration: 1s }}"#,
 }
 
 #[test]
+fn container_has_no_name_before_its_start_and_after_its_end() {
+    let lines = ["gone = unknown", "10.0.0.2 = unknown", "late = unknown", "running = 10.0.0.4"];
+    let folder = with_lookup(&format!(
+        r#"
+services:
+  a: {{ LOOKUP, command: "{}", depends_on: {{ gone: {{ condition: service_completed_successfully }} }} }}
+  gone: {{ image: db, command: [":"] }}
+  late: {{ image: db, depends_on: [a] }}
+  running: {{ image: db }}
+x-squall: {{ duration: 1s, faults: {{ only: [] }} }}"#,
+        questions(&lines)
+    ));
+    assert_prints(&squall(&folder, "run"), "a", &lines);
+    squall(&folder, "replay --seed 1 --save case.json && sed -i /sim.recovery_rules/d case.json").shows(0, "");
+    squall(&folder, "replay case.json --trace text").shows(0, "gone = 10.0.0.2");
+}
+
+/// `watcher` prints each change of the answer. `proxy` resolves once and then listens, as nginx does.
+fn with_faults(fault: &str) -> Ended {
+    let folder = project(&format!(
+        r#"
+services:
+  proxy: {{ image: db, entrypoint: /upstream, command: web once, volumes: &v ["./upstream:/upstream:ro"] }}
+  watcher: {{ image: db, entrypoint: /upstream, command: web, volumes: *v, x-squall: {{ faults: false }} }}
+  web: {{ image: db, scale: 2 }}
+x-squall: {{ duration: 8s, faults: {{ only: [{fault}], styles: {{ storm: 1 }} }} }}"#
+    ));
+    folder.compile("upstream", &[]);
+    squall(&folder, "fuzz --base 1 --jobs 1 --seeds 6 --no-shrink").shows(0, "passed");
+    squall(&folder, "replay --seed 1 --trace text")
+}
+
+#[test]
+fn faults_take_replicas_out_of_the_answer_and_fail_no_start() {
+    for fault in ["stop", "crash"] {
+        let ended = with_faults(fault);
+        let mut counts = ended.shows(0, "").text.lines().filter_map(|line| Some(line.split_once("| addresses: ")?.1));
+        assert!(counts.any(|count| count != "2") && counts.next_back() == Some("2"), "{}", ended.text);
+    }
+}
+
+#[test]
 fn case_replays_in_a_folder_with_another_name() {
     let lines = ["10.0.0.2 = project-b-1.project_default", "project-b-1.project_default = 10.0.0.2"];
     let file = |lines: &[&str]| {

@@ -13,7 +13,7 @@ fn busy(script: &str) -> Folder {
 #[test]
 fn abandoned_seed_names_its_busy_node_and_leaves_no_process() {
     // The first loop never ends its step, and the second one runs in a child.
-    for script in ["while :; do :; done", "while [ ! -e /flag ]; do :; done & wait"] {
+    for script in ["while :; do :; done", "while :; do echo > /dev/null; done & wait"] {
         let folder = busy(script);
         // A slow machine may still be booting at the first limit.
         let fuzz = |seconds| folder.run(&format!("squall fuzz s.toml --base 1 --seeds 1 --seed-time {seconds}s"));
@@ -27,7 +27,7 @@ fn abandoned_seed_names_its_busy_node_and_leaves_no_process() {
 
 #[test]
 fn trace_and_logs_are_written_before_the_end_of_the_run() {
-    let folder = busy("while [ ! -e /flag ]; do :; done");
+    let folder = busy("while :; do echo > /dev/null; done");
     let ended = folder.run(
         "mkfifo trace; \"$0\" replay s.toml --seed 1 --trace text --logs logs > trace &
         grep -m 1 '| begun' trace; kill -KILL $!; cat logs/db1.log",

@@ -8,7 +8,7 @@ use os::message::{Confinement, Port};
 
 use super::extension::ServiceKeys;
 use super::mapping::Keys;
-use super::mounts::{Declarations, Mount};
+use super::mounts::{Declarations, Mount, Mounts};
 use super::network::{Attachment, Networks};
 use super::restart::Restart;
 use super::variables::{PROJECT, Values, Variables};
@@ -24,7 +24,7 @@ use crate::scenario_file::model::COUNT_MAX;
 /// These keys are about the real machine, its share for a container, or the tools of Docker.
 const MEANINGLESS: &str = "attach blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period \
     cpu_rt_runtime cpu_shares cpus cpuset develop device_cgroup_rules isolation label_file logging mem_reservation \
-    mem_swappiness memswap_limit oom_kill_disable oom_score_adj pull_refresh_after shm_size storage_opt";
+    mem_swappiness memswap_limit oom_kill_disable oom_score_adj pull_refresh_after storage_opt";
 /// These values ask for what each service has anyway.
 const USUAL: [(&str, &str); 4] =
     [("ipc", "private"), ("ipc", "shareable"), ("runtime", "runc"), ("userns_mode", "host")];
@@ -61,6 +61,7 @@ pub(super) struct Definition {
     pub(super) health: Located<Option<HealthCheck>>,
     pub(super) dependencies: BTreeMap<String, Dependency>,
     pub(super) mounts: Vec<Mount>,
+    pub(super) shared_memory_size: Option<u64>,
     pub(super) attachment: Attachment,
     /// The names of its labels and annotations that have a value.
     pub(super) labels: Vec<String>,
@@ -132,6 +133,7 @@ impl Definition {
         };
         let published = keys.take("ports").one_or_more();
         let ports = [published.clone(), keys.take("expose").one_or_more()].concat();
+        let Mounts { own: mounts, shared_memory_size } = declarations.mounts_of(&mut keys, variables)?;
         let definition = Definition {
             image,
             has_build,
@@ -160,7 +162,8 @@ impl Definition {
             restart: Restart::read(&keys.take("restart"), deploy.take("restart_policy"))?,
             health: health(keys.take("healthcheck"))?,
             dependencies: dependencies(keys.take("depends_on"), &attachment)?,
-            mounts: declarations.mounts_of(&mut keys, variables)?,
+            mounts,
+            shared_memory_size,
             attachment,
             labels: labels
                 .into_iter()

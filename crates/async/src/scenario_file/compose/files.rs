@@ -11,7 +11,7 @@ use os::message::MountPoint;
 
 use super::antithesis;
 use super::definition::Definition;
-use super::mounts::{MOUNTS_MAX, Mount, Source};
+use super::mounts::{MOUNTS_MAX, Mount, SHARED_MEMORY, Source};
 use super::project::Project;
 use super::sharing::Sharing;
 use crate::image::{Image, Layer};
@@ -28,6 +28,7 @@ pub(super) struct FileSystem {
     mounts: Vec<Mount>,
     /// The place of each shared mount in its volume, by its target.
     shared: BTreeMap<String, os::shared::Source>,
+    shared_memory_size: Option<u64>,
 }
 
 /// The default of Linux.
@@ -72,7 +73,13 @@ pub(super) fn of(project: &Project, inputs: &mut Inputs) -> Result<Vec<FileSyste
         }
         let place = |mount: &Mount| Some((mount.target.clone(), contents.sharing.place(&mount.source)?));
         let shared = mounts.iter().filter_map(place).collect();
-        Ok(FileSystem { image: inputs.images[&key].clone(), key, mounts, shared })
+        Ok(FileSystem {
+            image: inputs.images[&key].clone(),
+            key,
+            mounts,
+            shared,
+            shared_memory_size: service.shared_memory_size,
+        })
     };
     project.services.iter().map(assemble).collect()
 }
@@ -206,7 +213,7 @@ impl Contents<'_> {
                     None => layer.folder(0o755, ROOT),
                 }
             }
-            Source::Tmpfs { permissions, owner, volume } => {
+            Source::Tmpfs { permissions, owner, volume, .. } => {
                 let covered = folder_at(target, base).filter(|_| volume.is_none()).map(|folder| folder.permissions);
                 layer.folder(permissions.or(covered).unwrap_or(TMPFS_PERMISSIONS), *owner)
             }
@@ -221,15 +228,18 @@ impl FileSystem {
             path: path.to_owned(),
             is_read_only,
             is_tmpfs,
+            size: None,
             source: self.shared.get(path).cloned(),
         };
         // Compose copies a text into the container. Only a mount can put it above a shared one.
         let own =
             self.mounts.iter().filter(|it| !matches!(*it.source, Source::Text { .. }) || self.is_shared(&it.target));
-        let own =
-            own.map(|mount| point(&mount.target, mount.is_read_only, matches!(*mount.source, Source::Tmpfs { .. })));
-        let usual =
-            [point("/", is_read_only, false), point("/dev/shm", false, true), point(antithesis::OUTPUT, false, false)];
+        let own = own.map(|mount| match *mount.source {
+            Source::Tmpfs { size, .. } => MountPoint { size, ..point(&mount.target, mount.is_read_only, true) },
+            _ => point(&mount.target, mount.is_read_only, false),
+        });
+        let shared_memory = MountPoint { size: self.shared_memory_size, ..point(SHARED_MEMORY, false, true) };
+        let usual = [point("/", is_read_only, false), shared_memory, point(antithesis::OUTPUT, false, false)];
         usual.into_iter().chain(own).collect()
     }
 

@@ -3,17 +3,30 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use os::message::MEMORY_BYTES;
+
 use super::mapping::Keys;
 use super::variables::Variables;
+use crate::scenario_file::keys::limits::bytes_of;
 use crate::scenario_file::keys::table::Located;
 use crate::scenario_file::keys::tree::{Node, Value};
 use crate::scenario_file::mistake::{Mistake, Position, Problem};
 
 /// The kernel tells mounts apart by one byte.
 pub(super) const MOUNTS_MAX: usize = 250;
+pub(super) const SHARED_MEMORY: &str = "/dev/shm";
+/// Docker's default for `shm_size`.
+const SHARED_MEMORY_BYTES: u64 = 64 << 20;
 /// The simulated Linux makes these up.
 const GENERATED: [&str; 7] =
     ["/dev", "/proc", "/sys", "/etc/hostname", "/etc/hosts", "/etc/nsswitch.conf", "/etc/resolv.conf"];
+
+/// Those of one service.
+pub(super) struct Mounts {
+    pub(super) own: Vec<Mount>,
+    /// That of `/dev/shm`, which each container has.
+    pub(super) shared_memory_size: Option<u64>,
+}
 
 #[derive(Clone)]
 pub(super) struct Mount {
@@ -41,6 +54,7 @@ pub(super) enum Source {
     Tmpfs {
         permissions: Option<u32>,
         owner: [u32; 2],
+        size: Option<u64>,
         volume: Option<String>,
     },
     Text {
@@ -63,8 +77,9 @@ impl Declarations {
         Ok(Declarations { volumes: volumes?, configs: configs?, secrets: secrets? })
     }
 
-    pub(super) fn mounts_of(&self, service: &mut Keys, variables: &mut Variables<'_>) -> Result<Vec<Mount>, Mistake> {
+    pub(super) fn mounts_of(&self, service: &mut Keys, variables: &mut Variables<'_>) -> Result<Mounts, Mistake> {
         let mut mounts = BTreeMap::new();
+        let mut shared_memory_size = docker_size(&service.take("shm_size")).or(Some(SHARED_MEMORY_BYTES));
         for key in ["volumes", "tmpfs", "configs", "secrets"] {
             for node in service.take(key).one_or_more() {
                 let mount = match key {
@@ -75,7 +90,8 @@ impl Declarations {
                     _ => file(node, &self.secrets, "/run/secrets", variables)?,
                 };
                 let target = absolute("/", &mount.target);
-                if target == "/dev/shm" && matches!(*mount.source, Source::Tmpfs { .. }) {
+                if let (SHARED_MEMORY, Source::Tmpfs { size, .. }) = (&*target, &*mount.source) {
+                    shared_memory_size = *size;
                     continue;
                 } else if !mount.target.starts_with('/') {
                     return Err(mount.at.unexpected(&mount.target, "an absolute target"));
@@ -85,7 +101,7 @@ impl Declarations {
                 mounts.insert(target.clone(), Mount { target, ..mount });
             }
         }
-        Ok(mounts.into_values().collect())
+        Ok(Mounts { own: mounts.into_values().collect(), shared_memory_size })
     }
 
     fn short_volume(&self, node: &Node, variables: &mut Variables<'_>) -> Result<Mount, Mistake> {
@@ -129,7 +145,7 @@ impl Declarations {
             }
             "tmpfs" => {
                 let permissions = permissions(&options.take("mode"))?;
-                Source::Tmpfs { permissions, owner: [0; 2], volume: None }
+                Source::Tmpfs { permissions, owner: [0; 2], size: docker_size(&options.take("size")), volume: None }
             }
             other => {
                 let (expected, received) = ("bind, volume or tmpfs", other.to_owned());
@@ -211,13 +227,28 @@ fn tmpfs(node: &Node) -> Result<Mount, Mistake> {
     Ok(Mount::short(&node.at, tmpfs_with(options, None), target, is_read_only))
 }
 
-/// Reads options such as `mode=750,uid=7`.
+/// Reads options such as `mode=750,uid=7,size=1m`.
 fn tmpfs_with(options: &str, volume: Option<String>) -> Source {
     let number =
         |key, radix| options.split(',').find_map(|option| u32::from_str_radix(option.strip_prefix(key)?, radix).ok());
     let (permissions, owner) =
         (number("mode=", 8).map(|mode| mode & 0o7777), ["uid=", "gid="].map(|key| number(key, 10).unwrap_or(0)));
-    Source::Tmpfs { permissions, owner, volume }
+    let size = options.rsplit(',').find_map(|option| option.strip_prefix("size=")).and_then(linux_size);
+    Source::Tmpfs { permissions, owner, size, volume }
+}
+
+/// Reads the size of a tmpfs, such as `64m` or `10%`. 0 is no limit.
+fn linux_size(text: &str) -> Option<u64> {
+    let size = match text.strip_suffix('%') {
+        Some(percent) => percent.parse::<u64>().ok()?.checked_mul(MEMORY_BYTES)? / 100,
+        None => bytes_of(&text.to_lowercase())?,
+    };
+    Some(size).filter(|size| *size > 0)
+}
+
+/// For Docker, `1gb` is `1g`.
+fn docker_size(node: &Node) -> Option<u64> {
+    linux_size(node.text().ok()?.trim_end_matches(['b', 'B']))
 }
 
 /// Reads a config or a secret. As in Docker, its mode and owner do not apply to a real file.

@@ -71,14 +71,20 @@ pub fn open(loader: &dyn Loader, count: u32, out: Pointer) -> Result<(), Error> 
 }
 
 /// Carries out `io_destroy`, which waits for the disk.
-pub fn close(loader: &dyn Loader, address: usize) -> Result<(), Error> {
+pub fn close(loader: &dyn Loader, ring: Pointer) -> Result<(), Error> {
     begin_call(libc::SYS_io_destroy, Prelude::All);
-    let context = with(|kernel| kernel.find_context(address))?;
-    unmap(loader, address, with(|kernel| kernel.close_context(context)));
+    let context = find(ring)?;
+    unmap(loader, ring.number(), with(|kernel| kernel.close_context(context)));
     while with(|kernel| kernel.aio.has_requests(context)) {
         wait(Wait { on: Awaited::Completion(context), until: None, breaks: Breaks::Never });
     }
     Ok(())
+}
+
+/// Linux finds a context by the first word of its ring. So no call can use one whose ring is unmapped, not even `io_destroy`.
+fn find(ring: Pointer) -> Result<Id, Error> {
+    let number = ring.read().or(Err(EINVAL))?;
+    with(|kernel| kernel.find_context(ring.number(), number))
 }
 
 fn unmap(loader: &dyn Loader, start: usize, len: usize) {
@@ -86,8 +92,8 @@ fn unmap(loader: &dyn Loader, start: usize, len: usize) {
 }
 
 /// Carries out `io_submit`. It reports an error only for the first request.
-pub fn submit(address: usize, count: usize, list: Pointer) -> Result<usize, Error> {
-    let context = isize::try_from(count).or(Err(EINVAL)).and_then(|_| with(|kernel| kernel.find_context(address)))?;
+pub fn submit(ring: Pointer, count: usize, list: Pointer) -> Result<usize, Error> {
+    let context = isize::try_from(count).or(Err(EINVAL)).and_then(|_| find(ring))?;
     for index in 0..count {
         match list.at(index * size_of::<usize>()).follow().and_then(|control| submit_one(context, control)) {
             Ok(()) => {}
@@ -246,16 +252,17 @@ fn is_direct(kernel: &Kernel, object: Id) -> bool {
 }
 
 /// Carries out `io_cancel`. The completion goes to the ring, so a success is `EINPROGRESS`.
-pub fn cancel(address: usize, control: Pointer) -> Result<(), Error> {
+pub fn cancel(ring: Pointer, control: Pointer) -> Result<(), Error> {
     if control.at(KEY).read::<u32>()? != 0 {
         return Err(EINVAL);
     }
-    with(|kernel| kernel.cancel(kernel.find_context(address)?, control.number())).and(Err(EINPROGRESS))
+    let context = find(ring)?;
+    with(|kernel| kernel.cancel(context, control.number())).and(Err(EINPROGRESS))
 }
 
 /// Carries out `io_getevents`, or `io_pgetevents` with the address of its mask and length.
 pub fn take(
-    address: usize,
+    ring: Pointer,
     counts: [Argument; 2],
     out: Pointer,
     timeout: Pointer,
@@ -269,7 +276,7 @@ pub fn take(
     let breaks = if mask.is_some() { Breaks::ForHandlers } else { Breaks::ForStops };
     let (signals, len) = waiting::follow_mask(mask)?;
     masked(signals, len, || {
-        let (context, [least, most]) = (with(|kernel| kernel.find_context(address))?, counts.map(Argument::number));
+        let (context, [least, most]) = (find(ring)?, counts.map(Argument::number));
         if least > most || isize::try_from(most).is_err() {
             return Err(EINVAL);
         }

@@ -19,6 +19,9 @@ use crate::linux::node::{spin, wait, with};
 const WAIT_FLAGS: c_int =
     libc::WNOHANG | libc::WUNTRACED | libc::WCONTINUED | libc::__WALL | libc::__WCLONE | libc::__WNOTHREAD;
 
+/// It stays among the flags of the descriptor.
+pub const PIDFD_THREAD: c_int = libc::O_EXCL;
+
 /// The processes that an argument of `kill` or `wait4` names.
 #[derive(Clone, Copy)]
 pub enum Selection {
@@ -159,15 +162,16 @@ fn wait_for(selection: Selection, flags: c_int) -> Result<Option<(Signal, c_int)
 
 /// Carries out `pidfd_open`.
 pub fn open(id: c_int, flags: c_int) -> Result<c_int, Error> {
-    check_flags(flags, libc::O_NONBLOCK).and(if id > 0 { Ok(()) } else { Err(EINVAL) })?;
+    check_flags(flags, libc::O_NONBLOCK | PIDFD_THREAD).and(if id > 0 { Ok(()) } else { Err(EINVAL) })?;
     with(|kernel| {
-        let process = Some(kernel.relative(id)?).filter(|process| process.ties.id == id as u32).ok_or(EINVAL)?;
+        let process = Some(kernel.relative(id)?).filter(|it| it.ties.id == id as u32 || flags & PIDFD_THREAD != 0);
+        let process = process.ok_or(EINVAL)?;
         let kind = Kind::Process(id as u32, when(!process.is_alive(), READABLE));
         kernel.open(kind, libc::O_RDWR | libc::O_CLOEXEC | flags)
     })
 }
 
-/// The process of a `pidfd`, or of an open folder in `/proc`. No id is used twice.
+/// The process or thread of a `pidfd`, or of an open folder in `/proc`. No id is used twice.
 pub fn process_behind(kernel: &mut Kernel, descriptor: c_int) -> Result<ProcessId, Error> {
     match object(kernel, descriptor).map(|object| &kernel.machine.object(object).kind)? {
         Kind::Process(id, _) => Ok(*id),

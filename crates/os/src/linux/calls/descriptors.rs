@@ -110,7 +110,7 @@ pub fn open_pipe(out: Pointer, flags: c_int) -> Result<(), Error> {
         return Err(Limit::PacketPipe.into());
     }
     with(|kernel| {
-        let ends = kernel.machine.open_pipe(flags & O_NONBLOCK);
+        let ends = kernel.machine.open_pipe(flags & O_NONBLOCK, &kernel.process.credentials);
         describe_pair(kernel, ends, flags, out)
     })
 }
@@ -162,8 +162,8 @@ pub fn fcntl(descriptor: c_int, command: c_int, argument: Argument) -> Result<c_
             }
             libc::F_GETPIPE_SZ => return Ok(kernel.machine.pipe(id).ok_or(EBADF)?.0.capacity() as c_int),
             libc::F_SETPIPE_SZ => {
-                let (pipe, base) = kernel.machine.pipe(id).ok_or(EBADF)?;
-                return pipe.resize(argument.int() as u32, base).map(|len| len as c_int);
+                let len = kernel.machine.resize_pipe(id, argument.int() as u32, &kernel.process.credentials)?;
+                return Ok(len as c_int);
             }
             libc::F_SETLEASE | libc::F_GETLEASE | libc::F_NOTIFY => return Err(Limit::Lease.into()),
             _ => return notices::control(kernel, id, command, argument),

@@ -7,8 +7,9 @@ use super::memory::{self, Argument, raw};
 use super::row::{Loader, Support};
 use super::table::find;
 use super::tracing::{describe, name, traced};
-use super::{opening, signals};
+use super::{opening, polling, signals};
 use crate::linux::host::real;
+use crate::linux::kernel::Kernel;
 use crate::linux::kernel::error::{EFAULT, EFBIG, EINTR, ENOSYS, Error};
 use crate::linux::kernel::identity::UPTIME_NS;
 use crate::linux::kernel::unsupported::{Answer, LIMITS, Limit};
@@ -98,7 +99,11 @@ impl Call {
     ) -> Result<usize, Error> {
         begin_call(self.number, prelude);
         loop {
-            match (self.attempt(&handler), handle_signals()) {
+            let result = self.attempt(&handler);
+            if prelude == Prelude::All && with(Kernel::may_poll) {
+                polling::examine(self.number, self.arguments, result);
+            }
+            match (result, handle_signals()) {
                 (Err(Error::Restart), true) | (Err(Error::Resume), _) => {
                     if platform().has_due_handlers() {
                         return Err(Error::Restart);

@@ -11,7 +11,7 @@ use super::status;
 use super::waiting::object;
 use crate::choice::Choice;
 use crate::linux::kernel::Kernel;
-use crate::linux::kernel::base::{Buffer, Id};
+use crate::linux::kernel::base::{Buffer, Id, digest};
 use crate::linux::kernel::credentials::{Capability, SEARCH, WRITE};
 use crate::linux::kernel::error::{
     EADDRINUSE, EBADF, EBUSY, ECONNREFUSED, EEXIST, EINVAL, EISDIR, ENOENT, ENOTDIR, ENOTEMPTY, EPERM, ERANGE, EXDEV,
@@ -204,11 +204,20 @@ fn names(kernel: &mut Kernel, folder: &Folder) -> Vec<String> {
         kernel.machine.files.note_access(folder, &kernel.machine.base);
     }
     let mut names: Vec<String> = [".".into(), "..".into()].into_iter().chain(names).collect();
-    if matches!(folder, Folder::Pseudo(_)) {
+    let (files, base) = (&kernel.machine.files, &mut kernel.machine.base);
+    match *folder {
         // Processes, threads and descriptors come last, by their numbers.
-        names.sort_by_key(|name| name.parse::<u32>().ok());
-    } else if let Some(random) = kernel.machine.base.choices.strikes(Choice::Listing) {
-        (1..names.len()).for_each(|index| names.swap(index, random.below(index + 1)));
+        Folder::Pseudo(_) => names.sort_by_key(|name| name.parse::<u32>().ok()),
+        Folder::Own(folder) if base.has_recovery_rules => {
+            if let Some(key) = base.choices.strikes_subject(Choice::Listing, files.inode(folder).attributes.inode) {
+                names.sort_by_cached_key(|name| digest(key, name.as_bytes()));
+            }
+        }
+        Folder::Own(_) => {
+            if let Some(random) = base.choices.strikes(Choice::Listing) {
+                (1..names.len()).for_each(|index| names.swap(index, random.below(index + 1)));
+            }
+        }
     }
     names
 }

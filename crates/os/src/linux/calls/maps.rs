@@ -6,7 +6,7 @@ use std::ops::Range;
 use libc::{MAP_FIXED, MAP_FIXED_NOREPLACE, MREMAP_FIXED, MREMAP_MAYMOVE, PROT_WRITE};
 
 use super::files::{regular, sync_object};
-use super::memory::{Argument, raw};
+use super::memory::{Argument, Pointer, raw};
 use super::waiting::object;
 use crate::disk::Scope;
 use crate::linux::kernel::Kernel;
@@ -274,4 +274,27 @@ pub fn sync(start: usize, len: usize, flags: c_int) -> Result<(), Error> {
         result?;
     }
     checked.map(drop)
+}
+
+/// Carries out `mincore`. The real residence of a page depends on the host, so each accessible one counts as resident, as in `pagemap`.
+pub fn residence(start: usize, len: usize, out: Pointer) -> Result<(), Error> {
+    if !start.is_multiple_of(PAGE_LEN) {
+        return Err(EINVAL);
+    }
+    let end = start.checked_add(len).and_then(|end| end.checked_next_multiple_of(PAGE_LEN)).ok_or(ENOMEM)?;
+    let parts = Vec::from_iter(active().regions().within(start..end).map(|(own, region)| (own, region.access)));
+    let mut next = start;
+    // Linux describes the pages before a gap.
+    for (own, access) in parts {
+        if own.start != next {
+            break;
+        }
+        let answers = [u8::from(access != libc::PROT_NONE); PAGE_LEN];
+        for first in own.clone().step_by(answers.len() * PAGE_LEN) {
+            let count = answers.len().min((own.end - first) / PAGE_LEN);
+            out.at((first - start) / PAGE_LEN).write_bytes(&answers[..count])?;
+        }
+        next = own.end;
+    }
+    if next == end { Ok(()) } else { Err(ENOMEM) }
 }

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `functions` | the functions of libc that this crate replaces |
 //! | `dispatch` | the way of a call |
+//! | `polling` | which calls only poll |
 //! | `tracing` | calls as text |
 //! | `manual` | the lists for the manual |
 //! | `table`, `row` | each call with its support |
@@ -28,6 +29,7 @@ mod memory;
 mod messages;
 mod notices;
 mod opening;
+mod polling;
 mod polls;
 mod processes;
 mod programs;

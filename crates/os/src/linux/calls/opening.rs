@@ -171,7 +171,7 @@ fn open_own(kernel: &mut Kernel, spot: &Spot, file: FileId, flags: c_int) -> Res
     if flags & O_PATH == 0 {
         prepare(kernel, file, flags)?;
         if kernel.machine.files.inode(file).kind() == libc::S_IFIFO {
-            let end = kernel.machine.open_named_pipe(file, flags & !OPENING, opening)?;
+            let end = kernel.machine.open_named_pipe(file, flags & !OPENING, opening, &kernel.process.credentials)?;
             return finish_or_defer(kernel, end, flags);
         }
     }

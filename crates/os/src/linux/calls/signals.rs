@@ -2,7 +2,7 @@
 
 use std::ffi::c_int;
 
-use super::children::{Selection, process_behind};
+use super::children::{PIDFD_THREAD, Selection, process_behind};
 use super::descriptors::check_flags;
 use super::memory::Pointer;
 use super::waiting::{self, masked, object, read_mask, set_mask};
@@ -90,13 +90,26 @@ pub fn queue(process: c_int, number: c_int, info: [u32; 12]) -> Result<(), Error
 
 /// Carries out `pidfd_send_signal`.
 pub fn kill_open(descriptor: c_int, number: c_int, info: Pointer, flags: c_int) -> Result<(), Error> {
-    check_flags(flags, 0)?;
+    // The values of `PIDFD_SIGNAL_…`.
+    const THREAD: c_int = 1;
+    const THREAD_GROUP: c_int = 2;
+    const PROCESS_GROUP: c_int = 4;
+    if ![0, THREAD, THREAD_GROUP, PROCESS_GROUP].contains(&flags) {
+        return Err(EINVAL);
+    }
     with(|kernel| {
-        let (receiver, info) = (process_behind(kernel, descriptor)?, info.read_optional::<[u32; 12]>()?);
+        let (id, info) = (process_behind(kernel, descriptor)?, info.read_optional::<[u32; 12]>()?);
         if info.is_some_and(|info| info[0] != number as u32) {
             return Err(EINVAL);
         }
-        kernel.send_signal(receiver, compose(kernel, number, receiver, None, info)?)
+        let is_of_thread = kernel.object(descriptor).map(|it| kernel.machine.object(it).flags & PIDFD_THREAD != 0)?;
+        let thread = (flags == THREAD || (flags == 0 && is_of_thread)).then_some(id);
+        let signal = compose(kernel, number, id, thread, info)?;
+        let receivers = match flags {
+            PROCESS_GROUP => kernel.relatives().filter(|it| it.ties.group == id).map(|it| it.ties.id).collect(),
+            _ => vec![kernel.relative(id as c_int)?.ties.id],
+        };
+        send_to_all(kernel, receivers, signal)
     })
 }
 
@@ -110,11 +123,14 @@ pub fn kill(process: c_int, signal: c_int) -> Result<(), Error> {
             kernel.relatives().map(|it| it.ties).filter(|it| selection.contains(*it, caller) && !is_spared(it.id));
         let meant: Vec<ProcessId> = meant.map(|ties| ties.id).collect();
         let signal = kernel.process.signal(signal, BY_KILL);
-        // One receiver is enough, but a refusal must not get lost.
-        let merge =
-            |one, other| if let (Err(Error::Refused(_)), _) | (_, Err(EPERM)) = (one, other) { one } else { other };
-        meant.into_iter().map(|receiver| kernel.send_signal(receiver, signal)).reduce(merge).unwrap_or(Err(ESRCH))
+        send_to_all(kernel, meant, signal)
     })
+}
+
+fn send_to_all(kernel: &mut Kernel, receivers: Vec<ProcessId>, signal: Signal) -> Result<(), Error> {
+    // One receiver is enough, but a refusal must not get lost.
+    let merge = |one, other| if let (Err(Error::Refused(_)), _) | (_, Err(EPERM)) = (one, other) { one } else { other };
+    receivers.into_iter().map(|receiver| kernel.send_signal(receiver, signal)).reduce(merge).unwrap_or(Err(ESRCH))
 }
 
 /// Carries out `tgkill`, `tkill` without a process, or `rt_tgsigqueueinfo` with details.

@@ -12,19 +12,15 @@ use crate::linux::kernel::Kernel;
 use crate::linux::kernel::device::Device;
 use crate::linux::kernel::error::{EBADF, EINVAL, ENOENT, Error};
 use crate::linux::kernel::files::DISK_PAGES;
+use crate::linux::kernel::files::devices::{DISK, VOLUMES};
 use crate::linux::kernel::files::encoding::path_bytes;
 use crate::linux::kernel::files::pages::PAGE_LEN;
 use crate::linux::kernel::machine::Kind;
 use crate::linux::kernel::vfs::{Entry, Found, Path, process_of};
 use crate::linux::node::with;
 
-/// The numbers of the disk, of the volumes, and of the file system of all objects without a file.
-const DISK: u64 = libc::makedev(254, 0);
-const VOLUMES: u64 = libc::makedev(254, 16);
+/// The number of the file system of all objects without a file.
 const NO_DISK: u64 = libc::makedev(0, 8);
-
-/// MariaDB never syncs a log that has the number of `/dev/shm`.
-const SHARED_MEMORY: u64 = libc::makedev(0, 22);
 
 const FLAGS: c_int = AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH | libc::AT_NO_AUTOMOUNT | libc::AT_STATX_SYNC_TYPE;
 
@@ -68,12 +64,7 @@ pub fn of(kernel: &Kernel, found: &Found) -> Result<stat64, Error> {
             let (files, nanoseconds) = (&kernel.machine.files, |(seconds, fraction)| (seconds, i64::from(fraction)));
             let (inode, attributes) = (files.inode(file), &files.inode(file).attributes);
             let mut status = plain(attributes.inode, attributes.mode);
-            let device = match file {
-                _ if files.is_shared_memory(file) => SHARED_MEMORY,
-                _ if files.is_apart(file) => VOLUMES,
-                _ => DISK,
-            };
-            (status.st_dev, status.st_nlink) = (device, files.links(file).into());
+            (status.st_dev, status.st_nlink) = (files.device(file), files.links(file).into());
             (status.st_size, status.st_blocks) = (inode.len() as i64, (inode.room() * PAGE_LEN / 512) as i64);
             (status.st_atime, status.st_atime_nsec) = nanoseconds(attributes.accessed);
             (status.st_mtime, status.st_mtime_nsec) = nanoseconds(attributes.modified);
@@ -158,11 +149,15 @@ pub fn describe_system_of(descriptor: c_int, out: Pointer) -> Result<(), Error> 
 /// Describes a file system that is the same on each machine.
 fn describe_system(found: &Found, file: &stat64, out: Pointer) -> Result<(), Error> {
     let own = if let Found::Own(own) = found { *own } else { ROOT };
-    let (mut system, free) =
-        (libc::statfs64::zero(), with(|kernel| kernel.machine.files.free_pages(own, &mut kernel.machine.base)));
-    let kind = if file.st_dev == SHARED_MEMORY { libc::TMPFS_MAGIC } else { libc::EXT4_SUPER_MAGIC };
+    let [all, free] = with(|kernel| {
+        let files = &mut kernel.machine.files;
+        files.room_of_tmpfs(own).unwrap_or_else(|| [DISK_PAGES, files.free_pages(own, &mut kernel.machine.base)])
+    });
+    let is_on_disk = [DISK, VOLUMES, NO_DISK].contains(&file.st_dev);
+    let (mut system, kind) =
+        (libc::statfs64::zero(), if is_on_disk { libc::EXT4_SUPER_MAGIC } else { libc::TMPFS_MAGIC });
     (system.f_type, system.f_bsize, system.f_frsize, system.f_namelen) = (kind, 4_096, 4_096, 255);
-    (system.f_blocks, system.f_bfree, system.f_bavail) = (DISK_PAGES, free, free);
+    (system.f_blocks, system.f_bfree, system.f_bavail) = (all, free, free);
     (system.f_files, system.f_ffree) = (DISK_PAGES / 4, DISK_PAGES / 8);
     out.write(system)
 }

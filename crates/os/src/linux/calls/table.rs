@@ -303,11 +303,13 @@ pub static AREAS: &[Area] = table! {
     SYS_madvise: "xli" => Immediate(maps::Call::new(all).change(SYS_madvise)?) | Loaded(loader.change_map(SYS_madvise, raw(all))?),
     SYS_mremap: "xllxx" => Immediate(maps::Call::new(all).change(SYS_mremap)?) | Loaded(loader.change_map(SYS_mremap, raw(all))?),
     SYS_msync: "xlx" => Simulated(maps::sync(a.number(), b.number(), c.int())?),
+    // The model does not list the memory of a linked program.
+    SYS_mincore: "xlx" => Absent(ENOSYS) | Simulated(maps::residence(a.number(), b.number(), c)?),
     SYS_brk: "x" => Passed | Loaded(loader.move_break(a.number())),
     SYS_mlock | SYS_mlock2: "xlx" => Simulated(resources::lock_memory(b.number())?),
     SYS_mlockall: "x" => Simulated(resources::lock_memory(usize::MAX)?),
     SYS_munlock | SYS_munlockall: "xxx" => Simulated(()),
-    SYS_get_mempolicy | SYS_mbind | SYS_memfd_secret | SYS_mincore | SYS_pkey_alloc | SYS_set_mempolicy
+    SYS_get_mempolicy | SYS_mbind | SYS_memfd_secret | SYS_pkey_alloc | SYS_set_mempolicy
     | SYS_userfaultfd: "xxxxxx" => Absent(ENOSYS),
     SYS_memfd_create: "sx" => Simulated(opening::open_memory(a, b.int())?),
     SYS_migrate_pages | SYS_move_pages | SYS_mseal | SYS_pkey_free | SYS_pkey_mprotect
@@ -335,11 +337,11 @@ pub static AREAS: &[Area] = table! {
     "asynchronous I/O"
     // The ring of a context is a shared map, which a snapshot of a linked program would not copy.
     SYS_io_setup: "ix" => Absent(ENOSYS) | Loaded(aio::open(loader, a.int() as u32, b)?),
-    SYS_io_destroy: "x" => Absent(ENOSYS) | Loaded(aio::close(loader, a.number())?),
-    SYS_io_submit: "xlx" => Absent(ENOSYS) | Simulated(aio::submit(a.number(), b.number(), c)?),
-    SYS_io_cancel: "xxx" => Absent(ENOSYS) | Simulated(aio::cancel(a.number(), b)?),
-    SYS_io_getevents: "xllxx" => Absent(ENOSYS) | Simulated(aio::take(a.number(), [b, c], d, e, None)?),
-    SYS_io_pgetevents: "xllxxx" => Absent(ENOSYS) | Simulated(aio::take(a.number(), [b, c], d, e, Some(f))?),
+    SYS_io_destroy: "x" => Absent(ENOSYS) | Loaded(aio::close(loader, a)?),
+    SYS_io_submit: "xlx" => Absent(ENOSYS) | Simulated(aio::submit(a, b.number(), c)?),
+    SYS_io_cancel: "xxx" => Absent(ENOSYS) | Simulated(aio::cancel(a, b)?),
+    SYS_io_getevents: "xllxx" => Absent(ENOSYS) | Simulated(aio::take(a, [b, c], d, e, None)?),
+    SYS_io_pgetevents: "xllxxx" => Absent(ENOSYS) | Simulated(aio::take(a, [b, c], d, e, Some(f))?),
     SYS_io_uring_setup: "xxxxxx" => Absent(ENOSYS),
     SYS_io_uring_enter | SYS_io_uring_register: "xxxxxx" => Refused(AVOID) | Absent(ENOSYS),
 

@@ -36,6 +36,8 @@ struct Context {
     owner: ProcessId,
     /// That of the ring. The program names the context by it.
     address: usize,
+    /// Its place in the table of its process. The ring begins with it.
+    number: u32,
     ring: Rc<dyn Mirror>,
     reserved: u32,
     tail: u32,
@@ -161,17 +163,24 @@ impl Kernel {
     /// Adds a context to the running process. The program sees `ring`, which has [its length](ring_len), at `address`.
     pub fn open_context(&mut self, address: usize, ring: Rc<dyn Mirror>, reserved: u32) {
         let owner = self.process.ties.id;
-        let context = Context { id: self.machine.base.new_id(), owner, address, ring, reserved, tail: 0 };
-        let number = self.aio.contexts.iter().filter(|other| other.owner == owner).count() as u32;
+        let is_free = |number: &u32| self.aio.contexts.iter().all(|it| (it.owner, it.number) != (owner, *number));
+        let number = (0..=RESERVED_MAX).find(is_free).expect("each context reserves a request");
+        let context = Context { id: self.machine.base.new_id(), owner, address, number, ring, reserved, tail: 0 };
         let header = [number, context.slots(), 0, 0, MAGIC, 1, 0, EVENT_LEN as u32];
         context.ring.write_at(0, header.map(u32::to_ne_bytes).as_flattened());
         self.aio.contexts.push(context);
     }
 
-    /// Returns the context that the running process has at an address. A child inherits none.
-    pub fn find_context(&self, address: usize) -> Result<Id, Error> {
-        let is_meant = |context: &&Context| context.address == address && context.owner == self.process.ties.id;
+    /// Returns the context that the running process has at an address, with the number that the memory there shows. A child inherits none.
+    pub fn find_context(&self, address: usize, number: u32) -> Result<Id, Error> {
+        let is_meant = |it: &&Context| (it.owner, it.address, it.number) == (self.process.ties.id, address, number);
         Ok(self.aio.contexts.iter().find(is_meant).ok_or(EINVAL)?.id)
+    }
+
+    /// Lets a context follow its ring, if `mremap` has moved one.
+    pub fn move_context(&mut self, from: usize, to: usize) {
+        let moved = self.aio.contexts.iter_mut().filter(|it| (it.owner, it.address) == (self.process.ties.id, from));
+        moved.for_each(|context| context.address = to);
     }
 
     /// Ends a context and its polls. Its syncs go on. Returns the length of its ring.

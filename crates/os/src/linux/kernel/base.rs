@@ -125,9 +125,15 @@ impl Random {
     }
 }
 
+/// A keyed hash that is the same in each run.
+pub fn digest(key: u64, bytes: &[u8]) -> u64 {
+    bytes.iter().fold(key, |hash, byte| Random(hash ^ u64::from(*byte)).draw())
+}
+
 /// The choices of the case. Each has its own random numbers, so the shrinker can turn one off and keep the others as they were.
 pub struct Choices {
     values: [u64; Choice::ALL.len()],
+    seed: u64,
     randoms: [Random; Choice::ALL.len()],
     pub struck: Option<[u32; Choice::ALL.len()]>,
 }
@@ -135,7 +141,7 @@ pub struct Choices {
 impl Choices {
     pub fn new(values: [u64; Choice::ALL.len()], seed: u64) -> Choices {
         let mut seeds = Random(!seed);
-        Choices { values, randoms: Choice::ALL.map(|_| Random(seeds.draw())), struck: None }
+        Choices { values, seed, randoms: Choice::ALL.map(|_| Random(seeds.draw())), struck: None }
     }
 
     /// Decides by the chance of a choice. If it strikes, returns random numbers for the details.
@@ -144,6 +150,14 @@ impl Choices {
         let strikes = value > 0 && self.randoms[choice as usize].draw() % 1_000_000 < value;
         self.count(choice, strikes);
         strikes.then_some(&mut self.randoms[choice as usize])
+    }
+
+    /// Decides as [`strikes`](Self::strikes) does, but always alike for one subject. Returns a key for the details.
+    pub fn strikes_subject(&mut self, choice: Choice, subject: u64) -> Option<u64> {
+        let mut random = Random(digest(self.seed, &[choice as u64, subject].map(u64::to_le_bytes).concat()));
+        let strikes = random.draw() % 1_000_000 < self.values[choice as usize];
+        self.count(choice, strikes);
+        strikes.then(|| random.draw())
     }
 
     fn count(&mut self, choice: Choice, strikes: bool) {
@@ -168,6 +182,8 @@ impl Choices {
 pub struct Base {
     pub time: Time,
     pub choices: Choices,
+    /// [`Boot::has_recovery_rules`].
+    pub has_recovery_rules: bool,
     /// The random numbers of the program. The kernel draws from others, so that its work does not change these.
     pub entropy: Random,
     /// The actions since the last pause.
@@ -188,6 +204,7 @@ impl Base {
         Base {
             time: boot.time,
             choices: Choices::new(boot.choices, boot.seed),
+            has_recovery_rules: boot.has_recovery_rules,
             entropy: Random(boot.seed),
             outputs: Vec::new(),
             written_len: 0,

@@ -16,7 +16,7 @@ impl Kernel {
         if process.credentials.user.real == 0 {
             (sets.permitted, sets.effective) = (sets.bounding, sets.bounding);
         }
-        process.settings.extend(has_no_new_privileges.then_some((libc::PR_SET_NO_NEW_PRIVS, 1)));
+        process.threads.own().has_no_new_privileges = has_no_new_privileges;
         limits.iter().for_each(|(resource, limit)| process.limits[*resource as usize] = *limit);
     }
 

@@ -101,6 +101,20 @@ impl Kernel {
         self.last_thread
     }
 
+    /// Ends the running thread, which is not the last one of its process.
+    pub fn end_thread(&mut self) {
+        self.announce_end_of_thread(self.process.threads.running());
+        self.process.threads.end();
+        self.process.signals.interrupt_receivers(&mut self.process.threads);
+    }
+
+    /// Only the first thread leaves a zombie, which stands for the whole process.
+    fn announce_end_of_thread(&mut self, thread: ThreadId) {
+        if thread != self.process.ties.id {
+            self.machine.announce_end(thread, READABLE | CLOSED);
+        }
+    }
+
     /// Returns the id of the next process, if there is room for it.
     pub fn next_process(&mut self) -> Result<ProcessId, Error> {
         self.check_tasks()?;
@@ -145,7 +159,8 @@ impl Kernel {
 
     /// Prepares the running process for another program. Its only thread then has the id of the process.
     pub fn exec(&mut self, command: Command, name: &[u8]) {
-        let thread = Thread { inherited_name: thread_name(name.iter().copied()), ..self.process.threads.own().child() };
+        let (own, inherited_name) = (self.process.threads.own(), thread_name(name.iter().copied()));
+        let thread = Thread { inherited_name, parent_death_signal: own.parent_death_signal, ..own.child() };
         self.end_threads();
         let process = &mut self.process;
         process.threads.add(process.ties.id, thread);
@@ -156,7 +171,7 @@ impl Kernel {
         (process.has_executed, process.exit_signal) = (true, libc::SIGCHLD);
         process.settings.remove(&libc::PR_SET_DUMPABLE);
         let (files, file) = (&mut self.machine.files, command.file.expect("an executable has a file"));
-        let (inode, may_gain) = (files.inode(file), !process.settings.contains_key(&libc::PR_SET_NO_NEW_PRIVS));
+        let (inode, may_gain) = (files.inode(file), !process.threads.own().has_no_new_privileges);
         process.change_credentials(|own| own.exec(inode.attributes.mode, inode.owner(), may_gain));
         files.hold(file);
         if let Some(before) = process.command.replace(command).and_then(|before| before.file) {
@@ -193,8 +208,8 @@ impl Kernel {
         let mut farewells = Vec::new();
         for orphan in self.others.iter_mut().filter(|other| other.ties.parent == ties.id) {
             (orphan.ties.parent, orphan.exit_signal) = (reaper, exit_signal);
-            let wanted = orphan.settings.get(&libc::PR_SET_PDEATHSIG).filter(|signal| (1..=64).contains(*signal));
-            farewells.extend(wanted.map(|signal| (orphan.ties.id, self.process.signal(*signal, BY_KILL))));
+            let wanted = orphan.threads.alive.values().map(|it| it.parent_death_signal).filter(|signal| *signal != 0);
+            farewells.extend(wanted.map(|signal| (orphan.ties.id, self.process.signal(signal, BY_KILL))));
         }
         farewells.into_iter().for_each(|(orphan, signal)| self.signal(orphan, signal));
         let unburied: Vec<Zombie> =
@@ -254,6 +269,7 @@ impl Kernel {
     /// Ends all threads of the running process, in the middle of their calls. A parent that has lent it its memory goes on.
     fn end_threads(&mut self) {
         let threads = std::mem::take(&mut self.process.threads);
+        threads.alive.keys().for_each(|thread| self.announce_end_of_thread(*thread));
         threads.alive.into_values().flat_map(|thread| thread.held).for_each(|object| self.machine.release(object));
         let id = self.process.ties.id;
         self.semaphores.forget_waiters(id);

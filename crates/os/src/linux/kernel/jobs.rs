@@ -51,7 +51,8 @@ impl Kernel {
         for (number, (kind, flags)) in (0..).zip(standard) {
             process.replace(number, Some(Descriptor { object: self.machine.open(kind, flags), closes_on_exec: false }));
         }
-        process.threads.add(id, Thread::default());
+        let has_no_new_privileges = self.confinement.has_no_new_privileges;
+        process.threads.add(id, Thread { has_no_new_privileges, ..Thread::default() });
         process.threads.make_runnable(id);
         self.others.push(process);
     }

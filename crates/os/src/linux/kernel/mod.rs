@@ -10,7 +10,7 @@
 //! | `suspension` | a kernel whose processes are paused |
 //! | `background` | the start of background work, and its hold |
 //! | `scheduler`, `waits` | the choice of the next thread; deadlocks |
-//! | `spins` | the threads that wait in a loop without calls |
+//! | `spins`, `polling` | the threads that wait in a loop: without calls; of calls |
 //! | `robust` | the mutexes that a thread holds at its end |
 //! | `jobs` | the processes that enter a node from outside |
 //! | `confinement` | the privileges and limits that a container runtime sets |
@@ -56,6 +56,7 @@ pub mod mm;
 pub mod net;
 pub mod options;
 pub mod pipe;
+mod polling;
 pub mod process;
 pub mod processor;
 pub mod robust;
@@ -256,7 +257,7 @@ impl Kernel {
         kernel.next_thread();
         kernel.process.threads.own().name[..4].copy_from_slice(b"main");
         let stdin = if boot.has_input {
-            let [reader, writer] = kernel.machine.open_pipe(0);
+            let [reader, writer] = kernel.machine.open_pipe(0, &kernel.process.credentials);
             kernel.input = Some(writer);
             reader
         } else {
@@ -384,6 +385,8 @@ impl Kernel {
 
     /// Counts a poll without a result, or a yield.
     pub fn spin(&mut self) -> Spin {
+        let own = &mut self.process.threads.own().polling;
+        (own.spins, own.has_spun) = (own.spins.saturating_add(1), true);
         self.polls = self.polls.saturating_add(1);
         if self.polls <= PATIENCE {
             return Spin::Continues;
@@ -391,8 +394,7 @@ impl Kernel {
         self.end_starvation();
         let any_waits = |is_meant: fn(&Wait) -> bool| self.processes().any(|it| it.threads.any_waits(is_meant));
         let awaits_disk = self.aio.awaits_disk() || any_waits(|wait| matches!(wait.on, Awaited::Sync(_)));
-        let awaits_time = || any_waits(|wait| wait.until.is_some() && wait.on != Awaited::Input);
-        if awaits_disk || self.may_hang || (self.polls >= POLLS_MAX && awaits_time()) {
+        if awaits_disk || self.may_hang || (self.polls >= POLLS_MAX && self.awaits_time()) {
             let until = Some(self.machine.base.after(REST_NS));
             return Spin::Rests(Wait { on: Awaited::Input, until, breaks: Breaks::ForHandlers });
         }
@@ -400,10 +402,18 @@ impl Kernel {
         if self.polls < POLLS_MAX { Spin::Continues } else { Spin::Hangs }
     }
 
+    /// Whether a thread waits for a time, and so may yet end the loop of another one.
+    fn awaits_time(&self) -> bool {
+        self.processes().any(|it| it.threads.any_waits(|wait| wait.until.is_some() && wait.on != Awaited::Input))
+    }
+
     /// Lets the running thread wait once it switches. Returns the end of a wait that is over before it begins.
     pub fn wait(&mut self, mut wait: Wait) -> Option<Ending> {
         if wait.breaks > Breaks::Never && self.process.signals.due(&self.process.threads) != 0 {
             return Some(Ending::Interrupted);
+        }
+        if wait.on != Awaited::Input {
+            self.note_wait(&wait);
         }
         if let Some(until) = &mut wait.until {
             if self.machine.base.until(*until) == 0 {
@@ -567,6 +577,11 @@ impl Kernel {
                 self.complete_sync(ticket);
             }
             Input::Shared(reports) => self.machine.files.follow(&reports, &mut self.machine.base),
+            Input::Absent(absent) => {
+                if let Some(resolver) = &mut self.machine.resolver {
+                    resolver.zone.absent = absent;
+                }
+            }
             Input::Text(text) => {
                 if let Some((pipe, base)) = self.input.and_then(|writer| self.machine.pipe(writer)) {
                     pipe.offer(text.as_bytes().chunks(pipe::PAGE_LEN), base);

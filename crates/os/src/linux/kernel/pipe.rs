@@ -13,11 +13,17 @@ pub const PAGE_LEN: usize = 4_096;
 /// `pipe-max-size`.
 const LEN_MAX: usize = 1 << 20;
 
+/// The pages of a new pipe, and those of one whose user is beyond the allowance.
+pub const USUAL_PAGES: usize = 16;
+pub const FEWEST_PAGES: usize = 2;
+
 pub struct Pipe {
     readers: Side,
     writers: Side,
     pages: VecDeque<Page>,
-    pages_max: usize,
+    pub pages_max: usize,
+    /// The real user of its creator, who pays for those pages.
+    pub user: u32,
     /// The file of a named pipe.
     pub file: Option<FileId>,
 }
@@ -63,8 +69,8 @@ impl Side {
 }
 
 impl Pipe {
-    pub fn new(file: Option<FileId>) -> Pipe {
-        Pipe { readers: Side::default(), writers: Side::default(), pages: VecDeque::new(), pages_max: 16, file }
+    pub fn new(file: Option<FileId>, user: u32, pages_max: usize) -> Pipe {
+        Pipe { readers: Side::default(), writers: Side::default(), pages: VecDeque::new(), pages_max, user, file }
     }
 
     /// Adds an end with the access mode of these flags.
@@ -120,11 +126,11 @@ impl Pipe {
         self.pages_max * PAGE_LEN
     }
 
-    /// Returns the new capacity.
-    pub fn resize(&mut self, len: u32, base: &mut Base) -> Result<usize, Error> {
+    /// Returns the new capacity. It can grow by the `allowance` of pages, or without any limit if there is none.
+    pub fn resize(&mut self, len: u32, allowance: Option<usize>, base: &mut Base) -> Result<usize, Error> {
         let len = len.checked_next_power_of_two().ok_or(EINVAL)? as usize;
         let pages = len.div_ceil(PAGE_LEN);
-        if len > LEN_MAX {
+        if pages > self.pages_max && allowance.is_some_and(|left| len > LEN_MAX || pages - self.pages_max > left) {
             return Err(EPERM);
         }
         if pages < self.pages.len() {

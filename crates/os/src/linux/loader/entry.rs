@@ -185,7 +185,7 @@ extern "C" fn after_jump() -> ! {
 fn suspend(info: [u64; 16], fs: usize, save_registers: impl FnOnce(&mut Guest)) -> ! {
     let save = |guest: &mut Guest| {
         save_registers(guest);
-        guest.fs = fs;
+        (guest.fs, guest.gs) = (fs, coroutines::read_gs());
         guest.registers[REG_EFL] &= !(RESUMES | stepping::SINGLE_STEP);
         guest.vectors.repair();
         if info[0] as c_int == libc::SIGSYS {

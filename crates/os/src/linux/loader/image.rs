@@ -9,9 +9,10 @@ use crate::linux::kernel::error::{ELIBBAD, ENOEXEC, Error};
 use crate::linux::kernel::files::encoding::path_bytes;
 use crate::linux::kernel::mm::Backing;
 use crate::linux::kernel::process::Command;
+use crate::linux::kernel::processor;
 use crate::linux::kernel::vfs::Path;
 use crate::linux::node::with;
-use crate::linux::platform::coroutines::Guest;
+use crate::linux::platform::coroutines::{FSGSBASE, Guest};
 use crate::linux::platform::mappings::active;
 
 /// The most that the first stack has at the start. With a higher limit, it grows.
@@ -104,6 +105,10 @@ fn first_stack(name: &str, command: &Command, facts: &[(u64, usize)], access: i3
         (libc::AT_SYSINFO_EHDR, space::VDSO),
         (libc::AT_PAGESZ, PAGE_LEN),
         (libc::AT_CLKTCK, 100),
+        (libc::AT_FLAGS, 0),
+        // It is EDX of leaf 1, which all levels share.
+        (libc::AT_HWCAP, processor::cpuid(1, 1, 0)[3] as usize),
+        (libc::AT_HWCAP2, FSGSBASE as usize),
         (libc::AT_MINSIGSTKSZ, SIGNAL_STACK_MIN),
         (libc::AT_SECURE, own.is_set_id().into()),
     ];

@@ -7,6 +7,7 @@ use libc::{SHM_RDONLY, SHM_RND};
 use super::space::{self, END, PAGE_LEN, pointer};
 use crate::linux::kernel::credentials::{READ, WRITE};
 use crate::linux::kernel::error::{EINVAL, Error};
+use crate::linux::kernel::files::devices::MEMORY;
 use crate::linux::kernel::mm::{ADDRESSES, Backing, Region, View};
 use crate::linux::node::{Prelude, begin_call, lack, with};
 use crate::linux::platform::mappings::active;
@@ -65,7 +66,7 @@ fn attach(id: c_int, wanted: usize, flags: c_int) -> Result<usize, Error> {
         ((libc::MAP_SHARED | libc::MAP_FIXED_NOREPLACE) as usize, segment.memory.descriptor() as usize);
     // SAFETY: the addresses belong to the guest, and the call replaces no map.
     unsafe { stubs::call(libc::SYS_mmap, [start, len, access, sharing, memory, 0]) }.or(Err(EINVAL))?;
-    let backing = Backing::File { path: "/SYSV (deleted)".into(), inode: id as u64, origin: start };
+    let backing = Backing::File { path: "/SYSV (deleted)".into(), device: MEMORY, inode: id as u64, origin: start };
     let view = Some(View { mirror: segment.memory.clone(), origin: start });
     active()
         .regions()

@@ -153,7 +153,7 @@ pub fn map(arguments @ [.., flags, descriptor, at]: [usize; 6]) -> Result<usize,
         let (files, open) =
             (&kernel.machine.files, kernel.machine.object(kernel.process.object(descriptor as c_int)?).open_file()?);
         let (path, inode) = (files.path_of(open.id()?, open).into(), files.inode(open.id()?).attributes.inode);
-        Some(Backing::File { path, inode, origin: at.wrapping_neg() })
+        Some(Backing::File { path, device: files.device(open.id()?), inode, origin: at.wrapping_neg() })
     };
     map_as(
         arguments,
@@ -343,6 +343,7 @@ fn remap(old: Range<usize>, len: usize, mut flags: c_int, mut target: usize) -> 
     }
     if flags & MREMAP_DONTUNMAP == 0 {
         active().regions().remove(&old);
+        with(|kernel| kernel.move_context(old.start, start));
     }
     active().regions().insert(pages(start, len, ENOMEM)?, moved(region, start.wrapping_sub(old.start)));
     Ok(start)

@@ -7,7 +7,7 @@ use super::space::pointer;
 use crate::linux::kernel::error::{EINVAL, EPERM, Error};
 use crate::linux::kernel::futexes::ALL_BITS;
 use crate::linux::node::{self, next_thread, with};
-use crate::linux::platform::coroutines::{self, Entry, GET_FS, Guest, SET_FS};
+use crate::linux::platform::coroutines::{self, Entry, GET_FS, GET_GS, Guest, SET_FS, SET_GS};
 use crate::linux::platform::mappings::is_of_guest;
 use crate::linux::platform::robust;
 
@@ -67,8 +67,7 @@ pub fn end(code: i32) -> ! {
         if is_cleared {
             kernel.wake_futex(word, true, ALL_BITS, 1);
         }
-        kernel.process.threads.end();
-        kernel.process.signals.interrupt_receivers(&mut kernel.process.threads);
+        kernel.end_thread();
     });
     coroutines::end(next_thread())
 }
@@ -82,12 +81,17 @@ pub fn clear_at_end(word: usize) -> usize {
 /// Carries out `arch_prctl`.
 pub fn control(operation: usize, address: usize) -> Result<usize, Error> {
     coroutines::own(|guest| match operation {
-        SET_FS if !is_of_guest(address, 1) => Err(EPERM),
+        SET_FS | SET_GS if !is_of_guest(address, 1) => Err(EPERM),
         SET_FS => {
             guest.fs = address;
             Ok(0)
         }
+        SET_GS => {
+            guest.gs = address;
+            Ok(0)
+        }
         GET_FS => pointer(address).write(guest.fs).and(Ok(0)),
+        GET_GS => pointer(address).write(guest.gs).and(Ok(0)),
         _ => Err(EINVAL),
     })
 }

@@ -58,8 +58,7 @@ unsafe extern "C" fn end_of_round(round: *mut c_void) {
     signal_stack::close();
     with(|kernel| {
         robust::abandon(kernel, kernel.process.threads.running(), turns::robust_list());
-        kernel.process.threads.end();
-        kernel.process.signals.interrupt_receivers(&mut kernel.process.threads);
+        kernel.end_thread();
     });
     turns::leave_to(next_thread());
 }

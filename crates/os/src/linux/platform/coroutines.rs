@@ -24,9 +24,11 @@ const GUARD_LEN: usize = 4_096;
 pub const FEATURES: u64 = 0xe7;
 pub const VECTORS_LEN: usize = 2_752;
 
-/// The operations of `arch_prctl` for the register FS.
+/// The operations of `arch_prctl` for the registers FS and GS.
+pub const SET_GS: usize = 0x1001;
 pub const SET_FS: usize = 0x1002;
 pub const GET_FS: usize = 0x1003;
+pub const GET_GS: usize = 0x1004;
 
 /// Positions in the area of `xsave`.
 const CONTROL: usize = 24;
@@ -88,6 +90,7 @@ pub struct Guest {
     pub registers: Registers,
     pub vectors: Vectors,
     pub fs: usize,
+    pub gs: usize,
     /// The start and the length of the stack for signals.
     pub signal_stack: Option<(usize, usize)>,
     /// The address of a word that becomes 0 at the end of the thread, or 0.
@@ -245,14 +248,17 @@ pub unsafe fn jump_to(guest: *mut Guest) -> ! {
     RESUMED.store(guest, Ordering::Relaxed);
     // SAFETY: the caller vouches for the guest.
     unsafe {
+        asm!("wrgsbase {}", in(reg) (*guest).gs, options(nostack, preserves_flags));
         continue_with((*guest).fs);
         squall_resume(&raw const (*guest).registers, &raw const (*guest).vectors)
     }
 }
 
+/// The bit of `AT_HWCAP2` for the instructions that read and write FS and GS.
+pub const FSGSBASE: u64 = 2;
+
 /// Whether a program may use the instructions for FS. Linux allows it since 5.9.
 pub fn has_fs_instructions() -> bool {
-    const FSGSBASE: u64 = 2;
     // SAFETY: the call has no requirements.
     unsafe { libc::getauxval(libc::AT_HWCAP2) & FSGSBASE != 0 }
 }
@@ -269,6 +275,15 @@ pub unsafe fn set_fs(fs: usize) {
         // SAFETY: the caller vouches for the address.
         unsafe { real::call(libc::SYS_arch_prctl, [SET_FS, fs, 0, 0, 0, 0]) };
     }
+}
+
+/// This program does not use GS, so it still has the value of the guest that has run last.
+#[inline(always)]
+pub fn read_gs() -> usize {
+    let gs;
+    // SAFETY: the loader has checked that the kernel allows this instruction.
+    unsafe { asm!("rdgsbase {}", out(reg) gs, options(nostack, preserves_flags)) };
+    gs
 }
 
 #[inline(always)]
@@ -301,7 +316,15 @@ impl Guest {
     pub fn new(instruction: usize, stack: usize) -> Guest {
         let mut registers = Registers::default();
         (registers[libc::REG_RIP], registers[libc::REG_RSP], registers[libc::REG_EFL]) = (instruction, stack, 0x202);
-        Guest { registers, vectors: Vectors::initial(), fs: 0, signal_stack: None, cleared_at_end: 0, due: Vec::new() }
+        Guest {
+            registers,
+            vectors: Vectors::initial(),
+            fs: 0,
+            gs: 0,
+            signal_stack: None,
+            cleared_at_end: 0,
+            due: Vec::new(),
+        }
     }
 }
 

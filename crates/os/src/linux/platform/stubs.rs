@@ -210,8 +210,8 @@ pub fn run(guest: &mut Guest) -> [u64; 16] {
         (*mailbox.letter.get()).guest.write(guest.clone());
         mailbox.ask(Order::Run);
         let letter = &*mailbox.letter.get();
-        let Guest { registers, vectors, fs, .. } = letter.guest.assume_init_ref();
-        (guest.registers, guest.vectors.0, guest.fs) = (*registers, vectors.0, *fs);
+        let Guest { registers, vectors, fs, gs, .. } = letter.guest.assume_init_ref();
+        (guest.registers, guest.vectors.0, guest.fs, guest.gs) = (*registers, vectors.0, *fs, *gs);
         letter.info
     }
 }

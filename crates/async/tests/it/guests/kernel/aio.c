@@ -45,6 +45,22 @@ static void a_context_needs_a_size_and_belongs_to_its_process(void) {
     FAILS(msync((void *)context, PAGE, MS_ASYNC), ENOMEM);
 }
 
+static void a_context_follows_its_ring_and_is_lost_without_it(void) {
+    struct ring *ring = set_up(1);
+    size_t size = ring->header_size + ring->slots * sizeof *events;
+    struct iocb *request = REQUEST(PWRITE, new_file(0), BYTES("text", 4));
+    void *moved = anonymous(size, PROT_NONE, MAP_PRIVATE);
+    EQUALS(mremap(ring, size, size, MREMAP_MAYMOVE | MREMAP_FIXED, moved), moved);
+    FAILS(submit(request), EINVAL);
+    context = (aio_context_t)moved;
+    RESULTS_IN(request, 4);
+    WORKS(munmap(moved, size));
+    FAILS(submit(request), EINVAL);
+    FAILS(take(0, 1, AT_ONCE), EINVAL);
+    FAILS(syscall(SYS_io_cancel, context, request, events), EINVAL);
+    FAILS(syscall(SYS_io_destroy, context), EINVAL);
+}
+
 static void transfers_have_their_own_positions(void) {
     int fd = new_file(0);
     char text[9] = "";
@@ -199,6 +215,7 @@ static void a_signal_or_the_end_of_its_context_ends_a_wait(void) {
 int main(int count, char **arguments) {
     begin();
     RUN(a_context_needs_a_size_and_belongs_to_its_process);
+    RUN(a_context_follows_its_ring_and_is_lost_without_it);
     RUN(transfers_have_their_own_positions);
     RUN(a_wrong_request_ends_its_submission);
     RUN(syncs_outlive_their_descriptors_and_count_in_an_eventfd);

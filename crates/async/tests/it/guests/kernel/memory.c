@@ -1,10 +1,11 @@
 // Files in memory, huge reservations, and the list of maps.
 #include "check.h"
+#include <sys/sysmacros.h>
 
 #define TIB (1L << 40)
 #define RESERVED (MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE)
 
-struct region { char *start, *end, access[5], name[PATH_MAX]; unsigned long offset, inode; };
+struct region { char *start, *end, access[5], name[PATH_MAX]; unsigned long offset, inode; unsigned major, minor; };
 
 static struct region region;
 
@@ -15,8 +16,8 @@ static struct region *find(const void *address) {
     region = (struct region){0};
     for (char line[PATH_MAX], *last = NULL; fgets(line, sizeof line, maps);) {
         struct region next = {0};
-        AT_LEAST(sscanf(line, "%p-%p %4s %lx %*x:%*x %lu %[^\n]", (void **)&next.start, (void **)&next.end,
-                        next.access, &next.offset, &next.inode, next.name), 5);
+        AT_LEAST(sscanf(line, "%p-%p %4s %lx %x:%x %lu %[^\n]", (void **)&next.start, (void **)&next.end,
+                        next.access, &next.offset, &next.major, &next.minor, &next.inode, next.name), 7);
         HOLDS(last <= next.start && next.start < next.end);
         last = next.end;
         if (next.start <= (char *)address && (char *)address < next.end) region = next;
@@ -172,6 +173,36 @@ static void regions_have_names(void) {
     SAME_TEXT(find(sbrk(2 * PAGE) + PAGE)->name, "[heap]");
 }
 
+static dev_t device_at(const void *address) {
+    find(address);
+    return makedev(region.major, region.minor);
+}
+
+// On an overlay or on Btrfs, a map can show another device than `stat`. So the files are in memory.
+static void regions_show_the_devices_of_their_files(void) {
+    int unnamed = memory_file(0), shared = open("/dev/shm", O_TMPFILE | O_RDWR, 0600);
+    EQUALS(device_at(map(unnamed, PROT_READ, MAP_SHARED)), FSTAT(unnamed).st_dev);
+    EQUALS(device_at(anonymous(PAGE, PROT_READ, MAP_SHARED)), FSTAT(unnamed).st_dev);
+    EQUALS(device_at(anonymous(PAGE, PROT_READ, MAP_PRIVATE)), 0);
+    if (shared >= 0) EQUALS(device_at(map(shared, PROT_READ, MAP_SHARED)), FSTAT(shared).st_dev);
+}
+
+static void touched_pages_are_resident(void) {
+    unsigned char pages[4] = {0, 0, 1, 7};
+    char *start = anonymous(4 * PAGE, READ_WRITE, MAP_PRIVATE);
+    EQUALS(mmap(start + PAGE, PAGE, READ_WRITE, MAP_SHARED | MAP_FIXED, memory_file(0), 0), start + PAGE);
+    WORKS(mprotect(start + 2 * PAGE, PAGE, PROT_NONE));
+    WORKS(munmap(start + 3 * PAGE, PAGE));
+    start[0] = start[PAGE] = 1;
+    WORKS(mincore(start, 2 * PAGE + 1, pages));
+    HOLDS(!memcmp(pages, "\1\1\0\7", 4));
+    WORKS(mincore(start, 0, pages));
+    FAILS(mincore(start + 1, PAGE, pages), EINVAL);
+    FAILS(mincore(start, 4 * PAGE, pages), ENOMEM);
+    FAILS(mincore(start, -1, pages), ENOMEM);
+    FAILS(mincore(start, PAGE, NULL), EFAULT);
+}
+
 static void the_main_thread_finds_its_stack(void) {
     pthread_attr_t attributes;
     void *bottom;
@@ -201,6 +232,8 @@ int main(int count, char **arguments) {
     RUN(unmapped_addresses_are_used_again);
     RUN(regions_split_and_merge);
     RUN(regions_have_names);
+    RUN(regions_show_the_devices_of_their_files);
+    RUN(touched_pages_are_resident);
     RUN(the_main_thread_finds_its_stack);
     RUN(a_hint_at_an_exact_hole_never_fails);
     return finish(count, arguments);

@@ -34,6 +34,92 @@ static void a_descriptor_follows_a_process_to_its_end(void) {
     EXITS(killer, 0);
 }
 
+static struct ends to_main, to_thread;
+static pid_t thread_id;
+
+static void *take_a_signal_and_end(void *unused) {
+    thread_id = gettid();
+    notify(to_main);
+    await(to_thread);
+    EQUALS(TAKE(SIGUSR1).si_pid, getpid());
+    return unused;
+}
+
+// `PIDFD_THREAD` is `O_EXCL`. Linux has it since 6.9, and a simulated node says 6.12.
+static void a_descriptor_follows_a_thread_to_its_end(void) {
+    int major, minor;
+    EQUALS(sscanf(contents("/proc/sys/kernel/osrelease"), "%d.%d", &major, &minor), 2);
+    if (major * 100 + minor < 609) return;
+    to_main = new_pipe(0), to_thread = new_pipe(0);
+    block(SIGUSR1), block(SIGUSR2);
+    pthread_t thread = start_thread(take_a_signal_and_end, NULL);
+    await(to_main);
+    EQUALS(open_process(thread_id, 0), -1);
+    int fd = WORKS(open_process(thread_id, O_EXCL));
+    HOLDS(fcntl(fd, F_GETFL) & O_EXCL);
+    EQUALS(polled(fd, 0), 0);
+    WORKS(send_signal(fd, SIGUSR1));
+    HOLDS(!is_pending(SIGUSR1));
+    WORKS(syscall(SYS_pidfd_send_signal, fd, SIGUSR2, NULL, 2 /* the whole process */));
+    HOLDS(is_pending(SIGUSR2));
+    FAILS(syscall(SYS_pidfd_send_signal, fd, SIGUSR2, NULL, 3), EINVAL);
+    FAILS(syscall(SYS_pidfd_send_signal, fd, SIGUSR2, NULL, 4 /* its group */), ESRCH);
+    notify(to_thread);
+    HOLDS(polled(fd, -1) & POLLIN);
+    pthread_join(thread, NULL);
+}
+
+static int parent_death_signal(void) {
+    int signal = -1;
+    WORKS(prctl(PR_GET_PDEATHSIG, &signal));
+    return signal;
+}
+
+static void *change_settings(void *unused) {
+    EQUALS(prctl(PR_GET_TIMERSLACK), 7000);
+    EQUALS(parent_death_signal(), 0);
+    WORKS(prctl(PR_SET_TIMERSLACK, 9000L));
+    WORKS(prctl(PR_SET_PDEATHSIG, (long)SIGUSR2));
+    WORKS(prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L));
+    SAME_TEXT(field("/proc/thread-self/status", "NoNewPrivs"), "1");
+    IN_CHILD(EQUALS(prctl(PR_GET_NO_NEW_PRIVS, 0L, 0L, 0L, 0L), 1));
+    return unused;
+}
+
+static void each_thread_has_its_own_settings(void) {
+    int before = prctl(PR_GET_NO_NEW_PRIVS, 0L, 0L, 0L, 0L);
+    WORKS(prctl(PR_SET_TIMERSLACK, 7000L));
+    WORKS(prctl(PR_SET_PDEATHSIG, (long)SIGUSR1));
+    FAILS(prctl(PR_SET_PDEATHSIG, 65L), EINVAL);
+    pthread_join(start_thread(change_settings, NULL), NULL);
+    EQUALS(prctl(PR_GET_NO_NEW_PRIVS, 0L, 0L, 0L, 0L), before);
+    EQUALS(prctl(PR_GET_TIMERSLACK), 7000);
+    EQUALS(parent_death_signal(), SIGUSR1);
+}
+
+static long gs(void) {
+    long base;
+    __asm__ volatile("rdgsbase %0" : "=r"(base));
+    return base;
+}
+
+static void *change_gs(void *unused) {
+    EQUALS(gs(), PAGE);
+    WORKS(syscall(SYS_arch_prctl, 0x1001 /* ARCH_SET_GS */, 2 * PAGE));
+    EQUALS(gs(), 2 * PAGE);
+    return unused;
+}
+
+// A simulation needs these instructions from its host too.
+static void the_auxiliary_vector_offers_the_instructions_for_gs(void) {
+    HOLDS(!getauxval(AT_FLAGS) && !errno);
+    if (!HOLDS(getauxval(AT_HWCAP2) & 2)) return;
+    __asm__ volatile("wrgsbase %0" : : "r"(PAGE));
+    pthread_join(start_thread(change_gs, NULL), NULL);
+    EQUALS(gs(), PAGE);
+    IN_CHILD(EQUALS(gs(), PAGE));
+}
+
 static void clone_returns_a_descriptor(void) {
     int fd = -1;
     siginfo_t info;
@@ -175,6 +261,9 @@ int main(int count, char **arguments) {
     if (has_role(arguments, "titled")) return as_titled(arguments);
     begin();
     RUN(a_descriptor_follows_a_process_to_its_end);
+    RUN(a_descriptor_follows_a_thread_to_its_end);
+    RUN(each_thread_has_its_own_settings);
+    RUN(the_auxiliary_vector_offers_the_instructions_for_gs);
     RUN(clone_returns_a_descriptor);
     RUN(each_thread_has_a_name);
     RUN(the_name_is_that_of_the_link_or_script);

@@ -122,7 +122,8 @@ impl Files {
         }
         self.note_write(file, writer.credentials, base);
         alignment.and(self.inode(file).check_seals(self.inode(file).len().max(start + from.left() as u64), true))?;
-        let end = self.admit(file, start..LEN_MAX.min(writer.len_max).min(start + from.left() as u64), base)?;
+        let end = self.fit(file, start..LEN_MAX.min(writer.len_max).min(start + from.left() as u64))?;
+        let end = self.admit(file, start..end, base)?;
         let bytes = from.take((end - start) as usize)?;
         self.inode(file).mirror.iter().for_each(|mirror| mirror.write_at(start, &bytes));
         self.put(file, start, bytes, base);
@@ -186,7 +187,7 @@ impl Files {
         let place = start + changed.start as u64..start + changed.end as u64;
         // A store cannot return an error.
         let is_starved = self.trouble == Some(DiskError::NoSpace) && self.first_new(file, &place).is_some();
-        self.inode_mut(file).is_starved |= is_starved && !self.is_shared(file);
+        self.inode_mut(file).is_starved |= is_starved && self.is_on_disk(file);
         self.note_modification(file, base);
         self.put(file, place.start, bytes[changed].to_vec(), base);
     }
@@ -291,6 +292,7 @@ impl Files {
                     .for_each(|pages| subtract(reserved, &pages));
             }
             false if bytes.end - bytes.start > super::DISK_PAGES / 2 * PAGE_LEN => return Err(ENOSPC),
+            false if self.fit(file, bytes.clone())? < bytes.end => return Err(ENOSPC),
             false => {
                 self.attempt(file, Need::Room, base)?;
                 unite(&mut self.inode_mut(file).attributes.reserved, pages_of(&bytes));

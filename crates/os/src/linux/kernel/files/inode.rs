@@ -17,8 +17,9 @@ use crate::shared::VolumeId;
 pub struct Mounted {
     pub number: u8,
     pub is_read_only: bool,
-    /// Whether it is on the second device, as each mount but the root is.
+    /// Whether it is on another device than the root, as each further mount is.
     pub is_apart: bool,
+    pub is_tmpfs: bool,
     /// The shared volume of which it is a replica.
     pub volume: Option<VolumeId>,
 }

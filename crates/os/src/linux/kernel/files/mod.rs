@@ -7,6 +7,7 @@
 //! | here | the table of inodes, their attributes, and the errors of the disk |
 //! | `names` | lookups, listings, and changes of folders |
 //! | `mounts` | the mount points of a container |
+//! | `devices` | the device of a file, and the room of a tmpfs |
 //! | `replicas` | the volumes that other nodes can change |
 //! | `image` | an image in place of the real machine |
 //! | `overlay`, `real_view` | the files of the real machine; their paths, and which ones the node uses |
@@ -18,6 +19,7 @@
 //! | `inode`, `pages`, `host` | one file; its bytes; the real machine |
 
 pub mod data;
+pub mod devices;
 pub mod encoding;
 pub mod host;
 mod image;
@@ -38,6 +40,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use self::inode::Inode;
 use self::locks::Locks;
+pub use self::mounts::Point;
 use self::openings::Opening;
 pub use self::overlay::SYSTEM_IDS;
 use self::pages::Pages;
@@ -129,8 +132,8 @@ pub struct Files {
     pub replicas: Replicas,
     /// The shared mounts, and the mounts within them: each name with the file that covers it.
     junctions: Vec<(Entry, FileId)>,
-    /// The paths at which the second device begins, each with whether it is read-only.
-    pub points: Vec<(String, bool)>,
+    /// The paths at which another device begins.
+    pub points: Vec<Point>,
     /// The `folders` of a scenario. They are on the second device, but are not mounts.
     data_folders: Vec<FileId>,
     /// The user with which the node has started.

@@ -6,27 +6,41 @@
 use std::path::Path;
 
 use super::Files;
+use super::devices::Tmpfs;
 use super::inode::Mounted;
+use super::pages::PAGE_LEN;
 use crate::disk::{Attributes, FileId, Owner, ROOT};
 use crate::linux::kernel::base::Base;
 use crate::linux::kernel::credentials::Credentials;
 use crate::message::{MountPoint, Output, Runtime};
 use crate::shared::{Act, Report};
 
+/// An entry of the mount table.
+pub struct Point {
+    pub path: String,
+    pub is_read_only: bool,
+    /// Otherwise it is on the second device.
+    pub tmpfs: Option<Tmpfs>,
+}
+
 impl Files {
     /// Marks the files that the node knows so far. Each later one inherits the mark of its folder.
     pub fn attach(&mut self, Runtime { mounts: points, working_folder, .. }: &Runtime, base: &mut Base) {
         let mut tops = Vec::new();
-        for (number, point @ MountPoint { path, is_read_only, is_tmpfs, source }) in (1..=u8::MAX).zip(points) {
-            let mount = Mounted { number, is_read_only: *is_read_only, is_apart: path != "/", volume: None };
+        for (number, point @ MountPoint { path, is_read_only, is_tmpfs, size, source }) in (1..=u8::MAX).zip(points) {
+            let (is_read_only, is_tmpfs) = (*is_read_only, *is_tmpfs);
+            let mount = Mounted { number, is_read_only, is_apart: path != "/", is_tmpfs, volume: None };
+            let pages_max = size.filter(|_| base.has_recovery_rules).map(|size| size.div_ceil(PAGE_LEN));
+            let entry =
+                Point { path: path.clone(), is_read_only, tmpfs: is_tmpfs.then_some(Tmpfs { number, pages_max }) };
             if let Some(source) = source {
-                self.points.push((path.clone(), *is_read_only));
+                self.points.push(entry);
                 tops.push((point, self.add_replica(source, Mounted { volume: Some(source.volume), ..mount })));
                 continue;
             }
             // An earlier boot may have renamed a folder above it.
             let Some(top) = self.find_file(path) else { continue };
-            self.points.extend(mount.is_apart.then(|| (path.clone(), *is_read_only)));
+            self.points.extend(mount.is_apart.then_some(entry));
             if points.iter().any(|outer| outer.source.is_some() && Path::new(path).starts_with(&outer.path)) {
                 tops.push((point, top));
             }
@@ -36,7 +50,7 @@ impl Files {
                 inode.mount = mount;
                 files.extend(inode.entries.values());
             }
-            if *is_tmpfs {
+            if is_tmpfs {
                 self.empty_around(top, points, base);
             }
         }
@@ -64,13 +78,13 @@ impl Files {
         for path in paths {
             if let Some(folder) = self.find_folder(path).filter(|it| *it != ROOT && !self.is_apart(*it)) {
                 self.data_folders.push(folder);
-                self.points.push((path.clone(), false));
+                self.points.push(Point { path: path.clone(), is_read_only: false, tmpfs: None });
             }
         }
     }
 
     /// Whether a file is on the second device. As on a Docker host, that has all volumes.
-    pub fn is_apart(&self, file: FileId) -> bool {
+    pub(super) fn is_apart(&self, file: FileId) -> bool {
         self.inode(file).mount.is_apart || self.data_folders.iter().any(|folder| self.is_within(file, *folder))
     }
 

@@ -68,7 +68,7 @@ impl Files {
 
     /// Whether the faults of the node's disk can strike a file.
     pub(super) fn is_on_disk(&self, file: FileId) -> bool {
-        self.inode(file).is_stored && !self.is_shared(file)
+        self.inode(file).is_stored && !self.inode(file).mount.is_tmpfs && !self.is_shared(file)
     }
 
     /// Passes a change of a file on: to the disk, or to the other replicas.

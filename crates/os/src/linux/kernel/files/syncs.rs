@@ -6,9 +6,10 @@ use crate::linux::kernel::base::Base;
 use crate::linux::kernel::error::Error;
 
 impl Files {
-    /// Starts to make a file durable. Returns the ticket of the sync, or none if no crash can change the file: it is real, or shared.
+    /// Starts to make a file durable. Returns the ticket of the sync, or none if no crash can change the file: it is real, shared, or on a tmpfs.
     pub fn start_sync(&mut self, file: FileId, scope: Scope, base: &mut Base) -> Result<Option<u64>, Error> {
-        if (!self.inode(file).is_stored && !self.inode(file).is_folder()) || self.is_shared(file) {
+        let inode = self.inode(file);
+        if (!inode.is_stored && !inode.is_folder()) || inode.mount.is_tmpfs || self.is_shared(file) {
             return Ok(None);
         }
         self.store(file, base)?;

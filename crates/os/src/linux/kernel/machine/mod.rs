@@ -100,7 +100,7 @@ pub enum Kind {
     Epoll(Epoll),
     /// An instance of inotify. Its state has the same number among the watches of the files.
     Watcher,
-    /// A `pidfd` for this process, with its events.
+    /// A `pidfd` for this process or thread, with its events.
     Process(u32, u32),
     File(OpenFile),
     Device(Device),
@@ -345,7 +345,7 @@ impl Machine {
         readers.for_each(|(id, _)| self.base.wake(*id, u32::MAX));
     }
 
-    /// Tells each `pidfd` of a process of its end, or that its parent has waited for it.
+    /// Tells each `pidfd` of a process or thread of its end, or that its parent has waited for it.
     pub fn announce_end(&mut self, process: u32, new: u32) {
         for (id, object) in &mut self.objects {
             if let Kind::Process(known, events) = &mut object.kind

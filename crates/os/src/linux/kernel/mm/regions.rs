@@ -15,6 +15,7 @@ pub enum Backing {
     Vdso,
     File {
         path: Rc<str>,
+        device: u64,
         inode: u64,
         /// The address that the first byte of the file would have. So the parts of a split region stay equal.
         origin: usize,

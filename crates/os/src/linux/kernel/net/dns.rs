@@ -106,16 +106,18 @@ impl Question<'_> {
     /// Returns the data of each record, or the code of an error.
     fn look_up(&self, zone: &Zone) -> Result<Vec<Vec<u8>>, u16> {
         if self.kind == PTR {
-            let name = reversed(&self.name).and_then(|address| zone.names.get(&address)).ok_or(NXDOMAIN)?;
+            let address = reversed(&self.name).filter(|address| zone.is_present(*address));
+            let name = address.and_then(|address| zone.names.get(&address)).ok_or(NXDOMAIN)?;
             return Ok(vec![encoded(name).ok_or(SERVFAIL)?]);
         }
         let addresses = zone.addresses.get(&self.name).filter(|_| matches!(self.kind, A | AAAA | MX));
+        let present = Vec::from_iter(addresses.into_iter().flatten().filter(|address| zone.is_present(**address)));
         let octets = |address: &IpAddr| match (address, self.kind) {
             (IpAddr::V4(address), A) => Some(address.octets().into()),
             (IpAddr::V6(address), AAAA) => Some(address.octets().into()),
             _ => None,
         };
-        Ok(addresses.ok_or(NXDOMAIN)?.iter().filter_map(octets).collect())
+        if present.is_empty() { Err(NXDOMAIN) } else { Ok(present.into_iter().filter_map(octets).collect()) }
     }
 }
 

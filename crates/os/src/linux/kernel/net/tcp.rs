@@ -15,6 +15,10 @@ use crate::linux::kernel::options::{CORK, LOW_WATER, Options, RECEIVE_BUFFER, SE
 use crate::linux::kernel::socket::{Incoming, Outgoing, Shut};
 use crate::packet::{Content, Segment};
 
+/// The bytes that a send queue takes under any memory pressure: `tcp_wmem[0]`, less the overhead of one `sk_buff`. Linux guarantees them in
+/// `tcp_wmem_schedule`, and PgBouncer relies on that for its login.
+const GUARANTEED_LEN: usize = 4_096 - 1_280;
+
 /// The longest time for which `TCP_CORK` and `MSG_MORE` hold back bytes.
 const CORK_NS: u64 = 200 * MILLISECOND_NS;
 
@@ -155,6 +159,7 @@ impl Tcp {
 
     /// Accepts bytes for sending, and returns their number.
     pub fn send(&mut self, message: &mut Outgoing<'_>, base: &mut Base) -> Result<usize, Error> {
+        let len_min = if base.has_recovery_rules { GUARANTEED_LEN.saturating_sub(self.queued()).max(1) } else { 1 };
         let (room, is_corked) = (self.room(), self.options().is_on(CORK) || message.flags & libc::MSG_MORE != 0);
         self.endpoint.socket.take_error()?;
         let transport = match (self.state, &mut self.transport) {
@@ -166,12 +171,12 @@ impl Tcp {
         if len == 0 && message.bytes.left() > 0 {
             return Err(EAGAIN);
         }
-        if len > 1
+        if len > len_min
             && !transport.is_local()
             && message.flags & libc::MSG_DONTWAIT != 0
             && let Some(random) = base.choices.strikes(Choice::ShortWrite)
         {
-            len = 1 + random.below(len - 1);
+            len = len_min + random.below(len - len_min);
             // An edge-triggered writer waits after a short write.
             base.wake(self.id, WRITABLE);
         }

@@ -87,14 +87,13 @@ pub struct Process {
     /// The folder of `chroot`.
     pub root: FileId,
     pub umask: u32,
-    pub personality: c_int,
     /// `oom_score_adj`. It can be read back.
     pub oom_adjustment: i32,
     /// The signal that its parent gets at its end, or 0.
     pub exit_signal: c_int,
     /// Whether it has called `execve` since its fork.
     pub has_executed: bool,
-    /// What `prctl` has set, by its operation.
+    /// What `prctl` has set for all threads, by its operation.
     pub settings: BTreeMap<c_int, c_int>,
     /// The monotonic time of its start, and its processor time.
     pub started_ns: u64,
@@ -128,7 +127,6 @@ impl Process {
             folder: Folder::Own(ROOT),
             umask: 0o022,
             root: ROOT,
-            personality: 0,
             oom_adjustment: 0,
             exit_signal: libc::SIGCHLD,
             settings: BTreeMap::new(),
@@ -171,7 +169,7 @@ impl Process {
             children_ns: 0,
             ..self.shell()
         };
-        child.settings.retain(|name, _| ![libc::PR_SET_PDEATHSIG, libc::PR_SET_CHILD_SUBREAPER].contains(name));
+        child.settings.remove(&libc::PR_SET_CHILD_SUBREAPER);
         child.threads.add(id, self.threads.own().child());
         child.threads.make_runnable(id);
         child
@@ -218,7 +216,8 @@ impl Process {
     pub fn change_credentials<T>(&mut self, change: impl FnOnce(&mut Credentials) -> T) -> T {
         let (old, result) = (Rc::new(self.credentials.clone()), change(&mut self.credentials));
         if (old.effective(), old.for_files()) != (self.credentials.effective(), self.credentials.for_files()) {
-            self.settings.extend([(libc::PR_SET_PDEATHSIG, 0), (libc::PR_SET_DUMPABLE, 0)]);
+            self.settings.insert(libc::PR_SET_DUMPABLE, 0);
+            self.threads.own().parent_death_signal = 0;
         }
         self.threads.alive.values_mut().for_each(|thread| _ = thread.credentials.get_or_insert(Rc::clone(&old)));
         self.threads.own().credentials = (self.threads.alive.len() > 1).then(|| Rc::new(self.credentials.clone()));

@@ -66,6 +66,12 @@ pub struct Thread {
     pub policy: i32,
     /// The address of its list of robust mutexes, or 0.
     pub robust_list: usize,
+    /// The settings of `prctl` and `personality` that concern one thread.
+    pub has_no_new_privileges: bool,
+    pub timer_slack_ns: i32,
+    pub parent_death_signal: i32,
+    pub personality: i32,
+    pub polling: Polling,
 }
 
 #[derive(Clone, Copy)]
@@ -168,6 +174,27 @@ pub struct Spinning {
     pub lonely_slices: u32,
 }
 
+/// The calls of a thread since it last waited or achieved something.
+#[derive(Default)]
+pub struct Polling {
+    pub calls: u32,
+    /// The hashes of the different questions among them.
+    pub questions: Vec<u64>,
+    /// The calls that have repeated one, since the last new one.
+    pub repeats: u64,
+    /// The polls that [count towards a failure](crate::linux::kernel::Kernel::spin), in the whole life of the thread.
+    pub spins: u32,
+    /// Whether there is one among those calls.
+    pub has_spun: bool,
+}
+
+impl Polling {
+    pub fn end(&mut self) {
+        (self.calls, self.repeats, self.has_spun) = (0, 0, false);
+        self.questions.clear();
+    }
+}
+
 /// Returns as much of a text as the name of a thread holds.
 pub fn thread_name(text: impl Iterator<Item = u8>) -> [u8; 16] {
     let mut name = [0; 16];
@@ -188,6 +215,9 @@ impl Thread {
             inherited_name: self.comm(),
             credentials: self.credentials.clone(),
             nice: self.nice,
+            has_no_new_privileges: self.has_no_new_privileges,
+            timer_slack_ns: self.timer_slack_ns,
+            personality: self.personality,
             policy: self.policy & !libc::SCHED_RESET_ON_FORK,
             ..Thread::default()
         }

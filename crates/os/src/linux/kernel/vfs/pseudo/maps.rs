@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::Entry;
+use crate::linux::kernel::files::devices::MEMORY;
 use crate::linux::kernel::files::encoding::path_bytes;
 use crate::linux::kernel::identity::RESIDENT_BYTES;
 use crate::linux::kernel::mm::{Backing, Region, Space};
@@ -14,15 +15,16 @@ fn line((Range { start, end }, region): (Range<usize>, &Region)) -> String {
     let letters = [(libc::PROT_READ, 'r'), (libc::PROT_WRITE, 'w'), (libc::PROT_EXEC, 'x')];
     let access = String::from_iter(letters.map(|(flag, letter)| if region.access & flag != 0 { letter } else { '-' }));
     let (name, at, device, inode) = match &region.backing {
-        Backing::File { path, inode, origin } => (&**path, start.wrapping_sub(*origin), "fe", *inode),
-        Backing::Anonymous if region.is_shared => ("/dev/zero (deleted)", 0, "00", 0),
-        Backing::Anonymous => ("", 0, "00", 0),
-        Backing::Heap => ("[heap]", 0, "00", 0),
-        Backing::Stack => ("[stack]", 0, "00", 0),
-        Backing::Vdso => ("[vdso]", 0, "00", 0),
+        Backing::File { path, device, inode, origin } => (&**path, start.wrapping_sub(*origin), *device, *inode),
+        Backing::Anonymous if region.is_shared => ("/dev/zero (deleted)", 0, MEMORY, 0),
+        Backing::Anonymous => ("", 0, 0, 0),
+        Backing::Heap => ("[heap]", 0, 0, 0),
+        Backing::Stack => ("[stack]", 0, 0, 0),
+        Backing::Vdso => ("[vdso]", 0, 0, 0),
     };
     let (sharing, width) = (if region.is_shared { 's' } else { 'p' }, if name.is_empty() { 0 } else { NAME_AT });
-    let fields = format!("{start:08x}-{end:08x} {access}{sharing} {at:08x} {device}:00 {inode} ");
+    let (major, minor) = (libc::major(device), libc::minor(device));
+    let fields = format!("{start:08x}-{end:08x} {access}{sharing} {at:08x} {major:02x}:{minor:02x} {inode} ");
     format!("{fields:width$}{}\n", name.replace('\n', "\\012"))
 }
 

@@ -193,7 +193,7 @@ pub fn status(task @ &Task { process, thread, .. }: &Task<'_>) -> String {
         ("CapEff", set(capabilities.effective)),
         ("CapBnd", set(capabilities.bounding)),
         ("CapAmb", set(capabilities.ambient)),
-        ("NoNewPrivs", u8::from(process.settings.contains_key(&libc::PR_SET_NO_NEW_PRIVS)).to_string()),
+        ("NoNewPrivs", u8::from(task.own().is_some_and(|own| own.has_no_new_privileges)).to_string()),
         ("Seccomp", "0".into()),
         ("Cpus_allowed", "1".into()),
         ("Cpus_allowed_list", "0".into()),
