@@ -11,6 +11,7 @@
 //! | `archive` | the files of a `docker save` archive or an OCI layout |
 //! | `streams` | decompression and digests |
 //! | `cache` | entries that appear whole or not at all |
+//! | `seal` | whether an entry is damaged |
 
 mod archive;
 mod cache;
@@ -18,6 +19,7 @@ mod layers;
 mod manifest;
 mod mounts;
 mod name;
+mod seal;
 mod sources;
 mod streams;
 
@@ -33,7 +35,9 @@ use self::layers::Tree;
 use self::manifest::Configuration;
 pub(crate) use self::manifest::{Defaults, HealthCheck};
 pub(crate) use self::mounts::Layer;
+use self::seal::Condition;
 pub(crate) use self::sources::Pull;
+use crate::launch::nurseries;
 
 /// The file of an unpacked image that has its [`Summary`].
 const SUMMARY: &str = "summary.json";
@@ -55,7 +59,7 @@ pub(crate) struct Image {
 
 #[derive(Serialize, Deserialize)]
 struct Summary {
-    /// A cleaner of caches can remove single files.
+    /// Earlier versions share the cache, and count the files in place of a look at the seal.
     files: usize,
     passwd: String,
 }
@@ -67,7 +71,7 @@ impl Image {
         let (digest, Configuration { created, config, rootfs, .. }) = manifest.configuration(&archive)?;
         let folder = cache::entry(
             &folder_name(&digest),
-            |folder| summary(folder).is_ok(),
+            |_| false,
             |folder| {
                 eprintln!("sim: unpacking the image {name:?}");
                 let mut tree = Tree::create(folder)?;
@@ -152,7 +156,7 @@ impl Image {
             let file = file?;
             fs::copy(file.path(), copy.join(file.file_name()))?;
         }
-        Ok(())
+        seal::write(&copy)
     }
 
     /// Uses the result of [`copy_to`](Self::copy_to).
@@ -160,6 +164,10 @@ impl Image {
         self.folders.iter_mut().try_for_each(|folder| {
             let copy = bin.join(Path::new(folder).file_name().unwrap_or_default());
             *folder = copy.display().to_string();
+            // The process that has started a copy of this program has just checked the files.
+            if nurseries::program_of_copy().is_none() && seal::condition(&copy) == Condition::Damaged {
+                return Err(io::Error::other(format!("the files in {copy:?} have changed: make the bundle again")));
+            }
             summary(&copy).map(drop)
         })
     }
@@ -174,6 +182,6 @@ fn summary(folder: &Path) -> io::Result<Summary> {
     if fs::read_dir(folder)?.count() > summary.files {
         Ok(summary)
     } else {
-        Err(io::Error::other("some of its files are missing"))
+        Err(io::Error::other(format!("some of its files are missing in {folder:?}")))
     }
 }

@@ -5,15 +5,14 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, Metadata};
-use std::io::{self, BufRead, BufReader};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use campaign::internal::{map_of, sort_by_key, try_map_of};
 use os::image::{Content, Entry, Listing};
-use sha2::{Digest, Sha256};
 
-use super::streams::{digest_of, finish};
-use super::{Image, SUMMARY, Summary, cache, folder_name, summary};
+use super::streams::{digest_of, digest_of_file};
+use super::{Image, SUMMARY, Summary, cache, folder_name};
 
 /// The limits for the bind mounts of one container. Each start reads them all.
 const BOUND_BYTES_MAX: u64 = 2 << 30;
@@ -147,8 +146,7 @@ impl Layer<'_> {
         let digests = Vec::from_iter(self.files.values().map(|(digest, _)| digest));
         let digest =
             digest_of(&postcard::to_allocvec(&(&self.base.digest, &self.listings, digests)).expect("it is plain data"));
-        let folder =
-            cache::entry(&folder_name(&digest), |folder| summary(folder).is_ok(), |folder| self.write(folder))?;
+        let folder = cache::entry(&folder_name(&digest), |_| false, |folder| self.write(folder))?;
         let folders = [folder.display().to_string()].into_iter().chain(self.base.folders.clone()).collect();
         Ok(Image { digest, folders, ..self.base.clone() })
     }
@@ -164,6 +162,10 @@ impl Layer<'_> {
         }
         for (number, (digest, data)) in &self.files {
             let (path, pooled) = (folder.join(number.to_string()), pool.join(folder_name(digest)));
+            // A damaged layer shares its files with the pool.
+            if digest_of_file(&pooled).is_ok_and(|received| received != *digest) {
+                fs::remove_file(&pooled)?;
+            }
             match data {
                 Data::Text(text) => fs::write(path, text)?,
                 Data::Real(_) if fs::hard_link(&pooled, &path).is_ok() => {}
@@ -193,15 +195,6 @@ impl Layer<'_> {
         self.files.insert(self.last_number, (digest, data));
         Content::File(self.last_number, len)
     }
-}
-
-fn digest_of_file(path: &Path) -> io::Result<String> {
-    let (mut file, mut hasher) = (BufReader::with_capacity(1 << 16, File::open(path)?), Sha256::new());
-    while let len @ 1.. = file.fill_buf()?.len() {
-        hasher.update(file.buffer());
-        file.consume(len);
-    }
-    Ok(finish(hasher))
 }
 
 /// Two checkouts must agree, although one has the umask 002 and the other 022.

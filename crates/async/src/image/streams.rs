@@ -1,7 +1,9 @@
 //! Decompression and digests.
 
 use std::fmt::Write;
+use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
+use std::path::Path;
 
 use flate2::bufread::MultiGzDecoder;
 use ruzstd::decoding::errors::{FrameDecoderError, ReadFrameHeaderError};
@@ -34,6 +36,15 @@ pub(super) fn decompressed(stream: impl Read + 'static) -> io::Result<Box<dyn Re
 
 pub(super) fn digest_of(bytes: &[u8]) -> String {
     finish(Sha256::new_with_prefix(bytes))
+}
+
+pub(super) fn digest_of_file(path: &Path) -> io::Result<String> {
+    let (mut file, mut hasher) = (BufReader::with_capacity(1 << 16, File::open(path)?), Sha256::new());
+    while let len @ 1.. = file.fill_buf()?.len() {
+        hasher.update(file.buffer());
+        file.consume(len);
+    }
+    Ok(finish(hasher))
 }
 
 pub(super) fn finish(hasher: Sha256) -> String {

@@ -266,6 +266,33 @@ fn image_is_unpacked_once_whatever_interrupts_or_races() {
 }
 
 #[test]
+fn damaged_cache_is_repaired_and_a_copied_one_is_used() {
+    let layer = archive(0, [("motto", Regular, "sound motto\n")]);
+    let folder = with_image(image(shell("read text < /motto; read more < /mounted; echo $text $more"), &[&layer]));
+    folder.write("mounted", "sound mount\n");
+    folder
+        .write("c.yaml", "x-squall: { duration: 1s }\nservices: { a: { image: db, volumes: ['./mounted:/mounted'] } }");
+    folder.run("mkdir images; gzip < db.tar > images/db.tar.gz").shows(0, "");
+    let repairs = |damage: &str| {
+        let of_text = |text| format!("$(grep -rlx 'sound {text}' .cache/squall/images-1/*/)");
+        let files = format!("motto={}; mount=\"{}\"", of_text("motto"), of_text("mount"));
+        let ended = folder.run(&format!("{files}; {damage}; {SQUALL} run c.yaml"));
+        ended.shows(0, "| sound motto sound mount\n").text.matches("sim: repairing ").count()
+    };
+    for (damage, expected) in [
+        (":", 0),
+        ("cp -r .cache copy; rm -r .cache; mv copy .cache", 0),
+        (": > $motto", 1),
+        ("mv $motto ${motto}0000", 1),
+        ("touch -r $motto time; echo wrong motto > $motto; touch -r time $motto", 1),
+        ("for file in $mount; do echo wrong mount > $file; done", 1),
+        ("truncate --size 1000 .cache/squall/images-1/*.tar", 1),
+    ] {
+        assert_eq!(repairs(damage), expected, "{damage}");
+    }
+}
+
+#[test]
 fn case_records_the_digest_and_a_bundle_carries_the_image() {
     let folder = with_image(image(shell("stat /bin/sh > /log"), &[]));
     folder.write("s.toml", "faults.max_restarts = 2\nnodes.db.image = 'db.tar'");
