@@ -39,7 +39,8 @@ fn each_defect_fails_exactly_its_health_check() {
         let exit = if check == "all_operations_failed" { 4 } else { 0 };
         assert_eq!(fuzz(&desk, scenario, 100, "").exit, Some(exit), "{scenario} without --deny-miss");
         let few = fuzz(&desk, scenario, too_few(check), "--deny-miss");
-        assert_eq!((few.exit, few.stdout.contains("health: ")), (Some(0), false), "{scenario}: too few seeds");
+        // Only seeds without any answer have certainly tested nothing.
+        assert_eq!((few.exit, few.stdout.contains("health: ")), (Some(exit), false), "{scenario}: too few seeds");
         let allowed = fuzz(&desk, scenario, 100, &format!("--deny-miss --allow {check}"));
         assert_eq!((allowed.exit, allowed.stdout.contains("health: ")), (Some(0), false), "{scenario}: {allowed:?}");
     }
@@ -149,6 +150,14 @@ fn ten_seeds_without_an_answer_fail() {
     let desk = Desk::new("unanswered");
     assert_eq!(fuzz(&desk, "unanswered", 10, "").exit, Some(4));
     assert!(check_of(&desk, "unanswered", 10).stderr.starts_with("sim: VACUOUS unanswered, 10 seeds "));
+}
+
+#[test]
+fn test_with_one_seed_without_an_answer_passes_with_a_visible_warning() {
+    let ended = check_of(&Desk::new("one_unanswered"), "unanswered", 1);
+    let last_line = "\nunanswered: passed, but tested nothing (all_operations_failed)\n";
+    assert!(ended.exit == Some(0) && ended.stdout.ends_with(last_line), "{ended:?}");
+    assert!(ended.stderr.contains("sim: warning: unanswered: tested nothing: all_operations_failed: "), "{ended:?}");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 pub use crate::environment::date::{parse as parse_date, resolve as resolve_date};
 pub use crate::environment::halt_if_abandoned;
+pub use crate::inert::inert;
 pub use crate::report::gaps::Gap;
 pub use crate::run::mistake::{mistake_of, refuse_mistake, refuse_test};
 pub use crate::scenario::builder::{BoxedBuilder, boxed, default_arrange, default_seeds};

@@ -108,8 +108,13 @@
 //! | `scenario` | a system under test with its expectations |
 //! | `code_coverage` | the lines and functions that a campaign has run |
 //! | `environment` | variables, files, wall time |
+//! | `inert` | text that the runner of a CI job does not take for a command |
 //! | `quantity` | readable numbers and times |
 //! | `sorting` | one sort for all cold code |
+
+// It comes first, so that its macros apply to all other modules.
+#[macro_use]
+mod inert;
 
 mod check;
 #[cfg(feature = "cli")]

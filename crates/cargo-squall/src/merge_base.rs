@@ -38,7 +38,7 @@ pub fn compare(report: &mut Results, session: &Session, commit: &str, options: &
         }
         Err(line) => eprintln!("squall: the merge base: {line}"),
     }
-    differences(report).iter().for_each(|line| eprintln!("squall: {line}"));
+    differences(report).iter().for_each(|line| eprintln!("squall: {}", campaign::plain(line)));
 }
 
 fn judge_cases(report: &mut Results, base: &Session, root: &Path) {

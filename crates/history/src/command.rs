@@ -105,5 +105,5 @@ fn show(page: &str, file: &Path, arguments: &Arguments) -> Result<(), String> {
 fn print(mut stream: impl Write, line: &str) {
     let escaped =
         |letter: char| if letter.is_control() { letter.escape_default().collect() } else { letter.to_string() };
-    drop(writeln!(stream, "{}", line.chars().map(escaped).collect::<String>()));
+    drop(writeln!(stream, "{}", campaign::internal::inert(&line.chars().map(escaped).collect::<String>())));
 }

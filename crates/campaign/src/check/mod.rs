@@ -20,6 +20,7 @@ use crate::environment::progress::Audience;
 use crate::environment::settings::{ShrinkVariables, export_folder, wants_trace};
 use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog, has_seed_count};
 use crate::export::{Export, ExportError};
+use crate::inert::inert;
 use crate::pipeline::groups::Group;
 use crate::pipeline::previous::Previous;
 use crate::pipeline::{
@@ -169,7 +170,7 @@ impl Check<'_> {
         let findings = self.pipeline.run(&[self.scenario], Seeds::All);
         self.print_ignored(&findings);
         self.passed(&findings)?;
-        let ScenarioResult { report, failures, warnings, .. } = &findings.scenarios[0];
+        let result @ ScenarioResult { report, failures, warnings, .. } = &findings.scenarios[0];
         let cases = match findings.stored.len() {
             0 => String::new(),
             1 => ", 1 stored case".to_owned(),
@@ -202,6 +203,7 @@ impl Check<'_> {
             matches!(
                 warning,
                 Warning::Health(_)
+                    | Warning::Unanswered(_)
                     | Warning::Gap(..)
                     | Warning::UnreadWrites { .. }
                     | Warning::MostlyKnown { .. }
@@ -213,6 +215,13 @@ impl Check<'_> {
         }
         for goal in report.coverage.goals().filter(|goal| goal.is_open_label()) {
             let _ = write!(line, "\n  health: {}", report.describe(goal));
+        }
+        if let Some(untested) = result.untested() {
+            let _ = write!(line, "\n{}: passed, but {untested}", report.scenario);
+            warnings
+                .iter()
+                .filter(|it| Warning::means_untested(it.kind()))
+                .for_each(|it| self.warn(&format!("tested nothing: {it}")));
         }
         Ok(line)
     }
@@ -267,7 +276,7 @@ impl Check<'_> {
         if let Some(folder) = &self.export {
             let lines = Export::to(folder.clone())?.write(&runs, &stored.case)?;
             // Test runners hide the output of `eprintln!` if the test passes.
-            let _ = io::Write::write_all(&mut io::stderr(), (lines.join("\n") + "\n").as_bytes());
+            let _ = io::Write::write_all(&mut io::stderr(), inert(&(lines.join("\n") + "\n")).as_bytes());
         }
         if let Some(path) = &self.settings.view {
             let path = self.pipeline.place.root.join(path);
@@ -308,10 +317,14 @@ impl Check<'_> {
     fn print_ignored(&self, findings: &Findings<'_>) {
         let warnings = findings.scenarios.iter().flat_map(|result| &result.warnings);
         for warning in warnings.filter(|warning| matches!(warning, Warning::Ignored(_))) {
-            let line = format!("sim: warning: {}: {}\n", self.scenario.name(), warning.seen());
-            // Test runners hide the output of `eprintln!` if the test passes.
-            let _ = io::Write::write_all(&mut io::stderr(), line.as_bytes());
+            self.warn(&warning.seen());
         }
+    }
+
+    fn warn(&self, text: &str) {
+        let line = inert(&format!("sim: warning: {}: {text}\n", self.scenario.name()));
+        // Test runners hide the output of `eprintln!` if the test passes.
+        let _ = io::Write::write_all(&mut io::stderr(), line.as_bytes());
     }
 
     /// Serves `SIM_TRACE`.

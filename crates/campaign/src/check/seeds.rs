@@ -6,6 +6,7 @@ use std::sync::atomic::AtomicBool;
 use sim::{Case, End, Expansion, FileNames, Hex, Outcome, Record};
 
 use crate::environment::{STEP_LIMIT, Watchdog};
+use crate::inert::inert;
 use crate::logs::plain;
 use crate::pipeline::lines::add_needs;
 use crate::pipeline::{Error, catches_panics};
@@ -96,7 +97,7 @@ fn try_seed(runs: &Runs<'_>, seed: u64) -> Result<(), CheckError> {
     let needs = Needs::of(runs, &failure, tried.as_ref());
     let mut report = FailureReport::after_shrinking(runs, &failure, tried, None, &format!("{TRY_CHECK}([{seed}])"));
     add_needs(&mut report.block, needs.as_ref());
-    Err(CheckError { report: report.to_string(), failure: Some(Box::new(failure)) })
+    Err(CheckError { report: inert(&report.to_string()), failure: Some(Box::new(failure)) })
 }
 
 impl SeedRun {
@@ -119,7 +120,7 @@ impl CheckError {
     }
 
     fn without_failure(reason: impl fmt::Display) -> CheckError {
-        CheckError { report: format!("sim: {reason}"), failure: None }
+        CheckError { report: inert(&format!("sim: {reason}")), failure: None }
     }
 }
 

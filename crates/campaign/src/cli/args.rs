@@ -200,7 +200,7 @@ pub(super) struct Definition {
     pub(super) unbounded: bool,
     #[command(flatten, next_help_heading = CHECKS)]
     pub(super) ignored: Ignored,
-    /// Exit with 4 after a missed goal, outdated exemption or failed health check
+    /// Exit with 4 if nothing was tested, or after a missed goal, outdated exemption or failed health check
     #[arg(long, help_heading = CHECKS)]
     pub(super) deny_miss: bool,
     /// Accept these failed health checks, such as no_fault_fired

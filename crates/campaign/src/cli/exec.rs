@@ -1,7 +1,7 @@
 //! The command `exec` of the program `squall` runs a command inside of a node, at one moment of a case.
 
 use std::process::ExitCode;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Parser;
@@ -51,9 +51,11 @@ impl Exec {
         let find_at = |time| find(&self.node, &runs, &stored.case, time);
         let node = find_at(Time::ZERO).or_else(|unknown| find_at(self.at).or(Err(unknown)))?;
 
-        let visit = Arc::new(Visit { words: self.words, code: OnceLock::new() });
+        let visit = Arc::new(Visit::new(self.words));
         let halt = Halt::new(self.at, Some((node, TIME_MAX)));
-        let outcome = runs.run_halted(&stored.case, (halt, Some(Arc::clone(&visit))), RunOptions::default(), None)?;
+        let outcome = runs.run_halted(&stored.case, (halt, Some(Arc::clone(&visit))), RunOptions::default(), None);
+        visit.flush();
+        let outcome = outcome?;
         runs.warn_of_inputs(&stored, &outcome);
         match (visit.code.get(), outcome.violation().filter(|end| end.node.is_none())) {
             (Some(code), _) => Ok((*code).into()),

@@ -20,7 +20,7 @@ pub enum Exit {
     /// Two runs of one seed differ.
     Divergence = 3,
     /// No operation had an answer, or no client reached a node. With `--deny-miss` also a missed goal, an outdated exemption,
-    /// or another failed health check.
+    /// another failed health check, or seeds that tested nothing.
     Missed = 4,
     /// It is unknown whether progress was possible.
     Undecided = 5,

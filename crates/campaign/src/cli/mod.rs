@@ -16,7 +16,7 @@
 macro_rules! print_line {
     ($($text:tt)*) => {{
         use std::io::Write as _;
-        drop(writeln!(std::io::stdout(), $($text)*));
+        drop(writeln!(std::io::stdout(), "{}", $crate::inert::inert(&format!($($text)*))));
     }};
 }
 

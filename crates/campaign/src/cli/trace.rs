@@ -11,6 +11,7 @@ use sim::{Case, FileNames, Outcome, Record, Seed};
 use super::args::TraceForm;
 use super::columns::Columns;
 use crate::environment::threads::spawn_in;
+use crate::inert::inert_json;
 use crate::logs::{LogFiles, plain};
 use crate::run::{RunError, Runs};
 
@@ -104,7 +105,7 @@ impl<'a> Trace<'a> {
         let out = &mut *self.out.lock();
         _ = match (self.form, &mut self.columns) {
             (TraceForm::Jsonl, _) => {
-                writeln!(out, "{}", serde_json::to_string(record).expect("a record is plain data"))
+                writeln!(out, "{}", inert_json(&serde_json::to_string(record).expect("a record is plain data")))
             }
             (_, Some(columns)) => columns.add(record, out),
             _ => writeln!(out, "{}", plain(&self.names.line(record))),

@@ -87,7 +87,7 @@ fn parse(text: &str) -> Result<StoredCase, (Option<usize>, String)> {
 
 /// Formats a case as the text of its file.
 pub fn render(stored: &StoredCase) -> String {
-    let mut text = serde_json::to_string_pretty(stored).expect("a case is plain data");
+    let mut text = crate::inert::inert_json(&serde_json::to_string_pretty(stored).expect("a case is plain data"));
     text.push('\n');
     text
 }

@@ -11,6 +11,7 @@ use std::time::Duration;
 use sim::Seed;
 
 use super::wall::Stopwatch;
+use crate::inert::inert;
 use crate::quantity::Span;
 
 /// The longest time between two lines in a log. Some CI servers end a job after ten silent minutes.
@@ -192,7 +193,7 @@ impl State {
         if !matches!(self.audience, Audience::Nobody) {
             self.clear();
             // A closed pipe does not end the campaign.
-            let _ = io::stderr().write_all(format!("sim: {line}\n").as_bytes());
+            let _ = io::stderr().write_all(inert(&format!("sim: {line}\n")).as_bytes());
         }
     }
 

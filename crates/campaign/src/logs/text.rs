@@ -1,6 +1,8 @@
 //! The output of a program as plain text. It must not move the cursor of a terminal, or hide the lines around it.
 
-/// Removes colours and the `\r` at the end of a line, and spells out other control characters, as in `\u{1b}`.
+use crate::inert::inert;
+
+/// Removes colours and the `\r` at the end of a line, and spells out other control characters, as in `\u{1b}`. The result is [inert].
 #[doc(hidden)]
 pub fn plain(mut text: &str) -> String {
     let mut plain = String::with_capacity(text.len());
@@ -13,7 +15,7 @@ pub fn plain(mut text: &str) -> String {
             _ => plain.extend(control.escape_default()),
         }
     }
-    plain + text
+    inert(&(plain + text))
 }
 
 fn is_control(character: char) -> bool {

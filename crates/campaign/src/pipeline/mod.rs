@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | 1 | `stored` | runs the stored cases |
 //! | 2 | `seeds`, `provisional`, `shards` | runs the fresh seeds and stores each failure at once, or merges the shards that ran them |
-//! | 3 | `warning`, `repeats` | judges whether the seeds tested enough, and runs a few of them twice |
+//! | 3 | `warning`, `luck`, `repeats` | judges whether the seeds tested enough, and runs a few of them twice |
 //! | 4 | `failures`, `effort`, `history`, `previous`, `likeness`, `lines`, `leftovers` | compares each failure with the last campaign, then shrinks and stores it |
 //!
 //! The pipeline prints only its progress. A test and the command line each bring a [`Printer`], and put the findings into words, in the order of `groups`.
@@ -20,6 +20,7 @@ pub(crate) mod history;
 mod leftovers;
 mod likeness;
 pub(crate) mod lines;
+mod luck;
 pub(crate) mod previous;
 mod problem;
 mod provisional;
@@ -46,7 +47,7 @@ use self::provisional::Provisional;
 pub(crate) use self::seeds::Sweeping;
 use self::shards::Shards;
 pub(crate) use self::stored::StoredResult;
-pub(crate) use self::warning::Warning;
+pub(crate) use self::warning::{Warning, untested};
 use crate::environment::cores::Cores;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Place, Watchdog};
@@ -163,7 +164,7 @@ impl Pipeline<'_> {
             let warnings = if matches!(seeds, Seeds::Shard) {
                 Vec::new()
             } else {
-                self.repeat_seeds(scenario, &report).into_iter().chain(Warning::all(scenario, &report)).collect()
+                self.repeat_seeds(scenario, &report).into_iter().chain(self.warnings(scenario, &report)).collect()
             };
             self.add_problems(scenario, &report, &mut findings);
             let (failures, fixed, unchecked) = (Vec::new(), Vec::new(), Vec::new());
@@ -184,8 +185,8 @@ impl Pipeline<'_> {
             );
         }
         self.clear_provisional(&provisional, &findings);
-        let untested: Vec<Problem> = findings.scenarios.iter().flat_map(|result| self.denied(result)).collect();
-        untested.into_iter().for_each(|problem| self.add(problem, &mut findings));
+        let denied: Vec<Problem> = findings.scenarios.iter().flat_map(|result| self.denied(result)).collect();
+        denied.into_iter().for_each(|problem| self.add(problem, &mut findings));
         findings
     }
 
@@ -254,6 +255,13 @@ fn share(time: Option<Duration>, spent: Duration, left: usize) -> Option<Duratio
 
 fn failures_of(stored: &[StoredResult]) -> Vec<&HandledFailure> {
     stored.iter().filter_map(|stored| stored.failure.as_ref()).collect()
+}
+
+impl ScenarioResult<'_> {
+    /// Returns words such as `tested nothing (no_traffic)`, if they are true. Seeds that have found a failure have tested something.
+    pub(crate) fn untested(&self) -> Option<String> {
+        untested(self.warnings.iter().map(Warning::kind)).filter(|_| !self.failures.iter().any(HandledFailure::counts))
+    }
 }
 
 impl Findings<'_> {

@@ -82,10 +82,13 @@ impl Pipeline<'_> {
                 let missed = || warnings.iter().find(|it| matches!(it, Warning::Goal(goal, _) if is_due(goal)));
                 vacuous.or_else(missed).into_iter().collect()
             }
-            Rules::Command { deny_miss: true } => warnings
-                .iter()
-                .filter(|it| matches!(it, Warning::Goal(..) | Warning::NoContact | Warning::Health(_)))
-                .collect(),
+            Rules::Command { deny_miss: true } => {
+                let is_denied = |warning: &&Warning| match warning {
+                    Warning::Goal(..) | Warning::NoContact | Warning::Health(_) => true,
+                    _ => Warning::means_untested(warning.kind()) && !failures.iter().any(HandledFailure::counts),
+                };
+                warnings.iter().filter(is_denied).collect()
+            }
             // A failure explains the missing answers better.
             Rules::Command { deny_miss: false } if failures.iter().any(HandledFailure::counts) => Vec::new(),
             Rules::Command { deny_miss: false } => warnings.iter().filter(|it| it.is_unserved()).collect(),

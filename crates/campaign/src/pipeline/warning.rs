@@ -4,7 +4,7 @@ use std::fmt;
 
 use sim::{Hex, UNREAD};
 
-use crate::report::gaps::Gap;
+use crate::report::gaps::{Gap, SEEDS_MIN};
 use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Symptom};
 use crate::scenario::{HealthCheck, Scenario};
 
@@ -17,6 +17,8 @@ pub(crate) enum Warning {
     NoContact,
     /// A failed health check.
     Health(Symptom),
+    /// No operation had an answer, in fewer seeds than the health check needs.
+    Unanswered(Symptom),
     /// A way in which the seeds tested nothing, with a sentence about it.
     Gap(Gap, String),
     /// A part of the test without effect. The sentence has its own advice.
@@ -44,7 +46,10 @@ impl Warning {
         all.extend(report.lacks_contact().then_some(Warning::NoContact));
         all.extend(report.symptoms().map(Warning::Health));
         // Clients that reach no node leave most gaps.
-        all.extend(report.gaps().filter(|_| !report.lacks_contact()).map(|(gap, seen)| Warning::Gap(gap, seen)));
+        if !report.lacks_contact() {
+            all.extend(report.unanswered_so_far().map(Warning::Unanswered));
+            all.extend(report.gaps().map(|(gap, seen)| Warning::Gap(gap, seen)));
+        }
         let ignored = &report.health_data.ignored;
         let never_used = ignored.never_used(&scenario.spec().triggers).filter(|_| seeds >= HEALTH_SEEDS);
         all.extend(scenario.ignored_settings().chain(ignored.certain()).chain(never_used).map(Warning::Ignored));
@@ -66,7 +71,24 @@ impl Warning {
         all
     }
 
-    /// Whether the seeds tested nothing.
+    /// Whether the seeds tested nothing if they have a warning of this kind. A report has only the name of the kind.
+    pub(crate) fn means_untested(kind: &str) -> bool {
+        let is_vacuous = |check: &HealthCheck| Symptom { check: *check, seen: String::new() }.is_vacuous();
+        let checks = HealthCheck::ALL.into_iter().filter(is_vacuous).map(HealthCheck::name);
+        checks.chain(Gap::TOTAL.map(Gap::name)).chain([Warning::NoContact.kind()]).any(|name| name == kind)
+    }
+
+    /// Whether so few seeds of this report show it that they may have been unlucky.
+    pub(super) fn may_be_chance(&self, report: &Report) -> bool {
+        let seeds = match self {
+            Warning::NoContact | Warning::Unanswered(_) => Some(report.seeds),
+            Warning::Gap(gap, _) => report.seeds_with(*gap),
+            _ => None,
+        };
+        report.has_passed() && seeds.is_some_and(|seeds| seeds < SEEDS_MIN)
+    }
+
+    /// Whether `check()` fails, because the seeds tested nothing.
     pub(super) fn is_vacuous(&self) -> bool {
         match self {
             Warning::NoContact => true,
@@ -86,7 +108,7 @@ impl Warning {
             Warning::Goal(goal, _) if goal.state == GoalState::Missed => "missed_goal",
             Warning::Goal(..) => "outdated_exemption",
             Warning::NoContact => "no_contact",
-            Warning::Health(symptom) => symptom.check.name(),
+            Warning::Health(symptom) | Warning::Unanswered(symptom) => symptom.check.name(),
             Warning::Gap(gap, _) => gap.name(),
             Warning::Ignored(_) => "ignored",
             Warning::Unrecoverable { .. } => "unrecoverable",
@@ -105,6 +127,7 @@ impl Warning {
             | Warning::Gap(_, seen)
             | Warning::Ignored(seen)
             | Warning::Nondeterministic(seen)
+            | Warning::Unanswered(Symptom { seen, .. })
             | Warning::Health(Symptom { seen, .. }) => seen.clone(),
             Warning::NoContact => "no connection or datagram of a client got through to a node".to_owned(),
             Warning::MostlyKnown { runs, seeds } | Warning::Unrecoverable { runs, seeds } => {
@@ -126,7 +149,7 @@ impl Warning {
             Warning::NoContact => {
                 "check the address and the port, and that the server does not listen on loopback only"
             }
-            Warning::Health(symptom) => symptom.advice(),
+            Warning::Health(symptom) | Warning::Unanswered(symptom) => symptom.advice(),
             Warning::Gap(gap, _) => gap.advice(),
             Warning::Ignored(_) => "a part of the test has no effect",
             Warning::Unrecoverable { .. } => "no progress was possible in these seeds, so they tested only safety",
@@ -141,11 +164,17 @@ impl Warning {
     }
 }
 
+/// Returns words such as `tested nothing (no_traffic)`, if one of these kinds of warning means that.
+pub(crate) fn untested<'a>(kinds: impl IntoIterator<Item = &'a str>) -> Option<String> {
+    let kinds: Vec<&str> = kinds.into_iter().filter(|kind| Warning::means_untested(kind)).collect();
+    (!kinds.is_empty()).then(|| format!("tested nothing ({})", kinds.join(", ")))
+}
+
 impl fmt::Display for Warning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Warning::Goal(_, sentence) => f.write_str(sentence),
-            Warning::Health(symptom) => symptom.fmt(f),
+            Warning::Health(symptom) | Warning::Unanswered(symptom) => symptom.fmt(f),
             Warning::Ignored(sentence) => write!(f, "{}: {sentence}", self.kind()),
             Warning::NoContact
             | Warning::Gap(..)

@@ -1,13 +1,13 @@
 //! Gaps: the ways in which a campaign with faults and properties can still test nothing.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use sim::internal::labels::GAP_PREFIX;
 use sim::{FaultClass, FaultKind, Outcome, Spec, interned};
 
 use crate::scenario::HealthCheck;
 
 /// Chance can leave a few seeds of a good scenario without work.
-const SEEDS_MIN: u64 = 5;
+pub(crate) const SEEDS_MIN: u64 = 5;
 
 /// A way to test nothing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -21,6 +21,8 @@ pub enum Gap {
     CheckWithoutData,
     /// Each answer was that of an empty service.
     NoDataRead,
+    /// The scripts made the nodes write, and the command `check` did not.
+    CheckWithoutWrite,
     /// Crashes kept all writes.
     NoUnsyncedLoss,
     /// The only kinds of fault need a crash.
@@ -29,7 +31,12 @@ pub enum Gap {
 
 impl Gap {
     /// The gaps that each run judges for itself.
-    const OF_RUNS: [Gap; 4] = [Gap::ShortScript, Gap::NoTraffic, Gap::CheckWithoutData, Gap::NoDataRead];
+    const OF_RUNS: [Gap; 5] =
+        [Gap::ShortScript, Gap::NoTraffic, Gap::CheckWithoutData, Gap::NoDataRead, Gap::CheckWithoutWrite];
+
+    /// The gaps that leave nothing to test. The others hide one kind of bug.
+    pub(crate) const TOTAL: [Gap; 5] =
+        [Gap::ShortScript, Gap::NoTraffic, Gap::CheckWithoutData, Gap::NoDataRead, Gap::NoCrash];
 
     /// Returns the label and the value by which a run tells whether it has this gap. A run that cannot tell has no such label.
     pub fn count(self, is_open: bool) -> (&'static str, u64) {
@@ -42,6 +49,7 @@ impl Gap {
             Gap::NoTraffic => "no_traffic",
             Gap::CheckWithoutData => "check_without_data",
             Gap::NoDataRead => "no_data_read",
+            Gap::CheckWithoutWrite => "check_without_write",
             Gap::NoUnsyncedLoss => "no_unsynced_loss",
             Gap::NoCrash => "no_crash",
         }
@@ -51,7 +59,7 @@ impl Gap {
     pub(super) fn relative(self) -> HealthCheck {
         match self {
             Gap::ShortScript | Gap::NoTraffic => HealthCheck::NothingHappened,
-            Gap::CheckWithoutData | Gap::NoDataRead => HealthCheck::PropertyNeverEvaluated,
+            Gap::CheckWithoutData | Gap::NoDataRead | Gap::CheckWithoutWrite => HealthCheck::PropertyNeverEvaluated,
             Gap::NoUnsyncedLoss | Gap::NoCrash => HealthCheck::NoFaultFired,
         }
     }
@@ -62,12 +70,18 @@ impl Gap {
             Gap::NoTraffic => "no machine sent data to another one during the faults",
             Gap::CheckWithoutData => "the check had no data to judge",
             Gap::NoDataRead => "no operation returned data that a client had written",
+            Gap::CheckWithoutWrite => "the script wrote data during the faults, but the check wrote none after them",
             Gap::NoUnsyncedLoss => "no crash could lose data, so a missing sync would pass",
             Gap::NoCrash => "no fault could strike, because only a crash loses unsynced data",
         }
     }
 
+    /// No user could guess the name of the [relative](Self::relative), so the advice has it.
     pub(crate) fn advice(self) -> &'static str {
+        interned(&format!("{}; if this is intended, allow `{}`", self.remedy(), self.relative()))
+    }
+
+    fn remedy(self) -> &'static str {
         match self {
             Gap::ShortScript => "let it repeat its requests until the heal kills it",
             Gap::NoTraffic => {
@@ -77,8 +91,20 @@ impl Gap {
                 "let the clients write data and note each acknowledgement in a file, and let the check ask the nodes for it"
             }
             Gap::NoDataRead => "view one seed: the writes may all fail, or the clients may never read what they write",
+            Gap::CheckWithoutWrite => {
+                "a server that refuses each write after a restart would pass, so let the check write a value too"
+            }
             Gap::NoUnsyncedLoss => "add the kind of fault `unsynced_loss`",
             Gap::NoCrash => "add the kind of fault `crash`",
+        }
+    }
+
+    /// Whether enough of the runs that have `judged` this gap have it.
+    fn is_usual(self, open: u64, judged: u64) -> bool {
+        match self {
+            // Faults can refuse all writes of a script. A check that writes leaves this gap in no run.
+            Gap::CheckWithoutWrite => open * 4 > judged,
+            _ => open * 4 > judged * 3,
         }
     }
 
@@ -97,9 +123,17 @@ impl Gap {
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Gaps {
     /// For each of [`Gap::OF_RUNS`], the runs that have judged it, and those of them that have it.
+    #[serde(deserialize_with = "padded")]
     judged: [u64; Gap::OF_RUNS.len()],
+    #[serde(deserialize_with = "padded")]
     open: [u64; Gap::OF_RUNS.len()],
     uses_disks: bool,
+}
+
+/// The shards of earlier versions know fewer gaps.
+fn padded<'de, D: Deserializer<'de>>(deserializer: D) -> Result<[u64; Gap::OF_RUNS.len()], D::Error> {
+    let counts = Vec::<u64>::deserialize(deserializer)?;
+    Ok(std::array::from_fn(|position| counts.get(position).copied().unwrap_or(0)))
 }
 
 impl Gaps {
@@ -120,10 +154,17 @@ impl Gaps {
         self.uses_disks |= uses_disks;
     }
 
-    /// Returns the gaps of more than three quarters of the runs and that of the faults, each with its finding.
-    pub(super) fn findings(self, of_faults: Option<Gap>) -> impl Iterator<Item = (Gap, String)> {
+    /// Returns the number of runs with a gap, if runs judge it.
+    pub(super) fn runs_with(self, gap: Gap) -> Option<u64> {
+        Gap::OF_RUNS.iter().position(|other| *other == gap).map(|position| self.open[position])
+    }
+
+    /// Returns the usual gaps of the runs and that of the faults, each with its finding. Fewer than [`SEEDS_MIN`] runs
+    /// count only if the campaign `has_passed`, because a failure cuts its run short.
+    pub(super) fn findings(self, of_faults: Option<Gap>, has_passed: bool) -> impl Iterator<Item = (Gap, String)> {
         let runs = Gap::OF_RUNS.into_iter().zip(self.open.into_iter().zip(self.judged));
-        let usual = runs.filter(|(_, (open, judged))| *open >= SEEDS_MIN && open * 4 > judged * 3);
+        let usual =
+            runs.filter(move |&(gap, (open, judged))| gap.is_usual(open, judged) && (open >= SEEDS_MIN || has_passed));
         // A program without files has nothing to lose.
         let of_faults = of_faults.filter(|gap| self.uses_disks || *gap == Gap::NoCrash);
         usual

@@ -145,7 +145,24 @@ impl Report {
     /// Returns the gaps that nobody has accepted, each with its finding.
     pub(crate) fn gaps(&self) -> impl Iterator<Item = (Gap, String)> {
         let HealthData { signs, gap_of_faults, allowed, .. } = &self.health_data;
-        signs.gaps.findings(*gap_of_faults).filter(|(gap, _)| !allowed.contains(&gap.relative()))
+        signs.gaps.findings(*gap_of_faults, self.has_passed()).filter(|(gap, _)| !allowed.contains(&gap.relative()))
+    }
+
+    /// Returns the number of seeds with a gap, unless the settings alone show it.
+    pub(crate) fn seeds_with(&self, gap: Gap) -> Option<u64> {
+        self.health_data.signs.gaps.runs_with(gap)
+    }
+
+    /// Returns the finding of [`HealthCheck::AllOperationsFailed`] if the seeds are too few for this check.
+    pub(crate) fn unanswered_so_far(&self) -> Option<Symptom> {
+        let check = HealthCheck::AllOperationsFailed;
+        let is_judged = (1..UNANSWERED_SEEDS).contains(&self.seeds) && !self.health_data.allowed.contains(&check);
+        self.seen(check).filter(|_| is_judged && self.has_passed()).map(|seen| Symptom { check, seen })
+    }
+
+    /// Whether each seed has run to its end without a failure.
+    pub(crate) fn has_passed(&self) -> bool {
+        self.failures.is_empty() && self.error.is_none() && self.without_verdict().is_none() && self.missing_seeds == 0
     }
 
     /// Returns the finding of a check, or `None` if it passes.

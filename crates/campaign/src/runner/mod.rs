@@ -323,7 +323,13 @@ impl Campaign {
     }
 
     /// Runs a case that comes from the seed at an index. With a log, the run has a survey for the sweep.
-    fn run_case(&self, runs: Runs<'_>, case: Case, index: u64, log: Option<PointLog>) -> Result<Run, RunError> {
+    pub(crate) fn run_case(
+        &self,
+        runs: Runs<'_>,
+        case: Case,
+        index: u64,
+        log: Option<PointLog>,
+    ) -> Result<Run, RunError> {
         let log = log.map(Arc::new);
         let outcome = match &log {
             Some(log) => runs.run_logging_points(&case, log)?,

@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use serde_json::Value;
+
 use crate::compose::{project, squall};
 use crate::folder::{Ended, Folder, SQUALL, service};
 
@@ -44,7 +46,7 @@ fn check_needs_the_notes_of_a_client_or_the_data_of_a_node() {
         (asks.clone(), &["no_traffic", "check_without_data"][..]),
         (format!("{keeps_no_notes}{is_idle}"), &["check_without_data"]),
         (format!("{keeps_no_notes}{asks}"), &[]),
-        (format!("{ADDS}{is_idle}"), &[]),
+        (format!("{ADDS}{is_idle}"), &["check_without_write"]),
     ] {
         assert_eq!(kinds(&fuzz(&format!("{COUNTER}{keys}"))), expected, "{keys}");
     }
@@ -96,5 +98,77 @@ fn crashes_that_can_lose_nothing_get_a_warning() {
             ),
             expected
         );
+    }
+}
+
+#[test]
+fn one_seed_that_tests_nothing_says_so_in_each_report_and_fails_on_request() {
+    const UNTESTED: &str = "tested nothing (no_traffic)";
+    let (folder, one) = (Folder::with(COUNTER), "squall fuzz s.toml --base 1 --seeds 1");
+    let last_line = |options: &str, code| {
+        let ended = folder.run(&format!("{one} {options}"));
+        ended.shows(code, "").text.lines().last().unwrap().to_owned()
+    };
+    assert!(last_line("--junit a.xml --markdown a.md", 0).starts_with(&format!("passed, but s {UNTESTED}; base ")));
+    folder
+        .run("cat a.xml")
+        .shows(0, &format!("<skipped message=\"{UNTESTED}\"/>"))
+        .shows(0, "warning: no_traffic: in 1 of 1");
+    folder.run("cat a.md").shows(0, &format!("| passed, but {UNTESTED} |")).shows(0, "- `s`: no_traffic: in 1 of 1");
+    assert_eq!(last_line("--deny-miss --verbose", 4), format!("s: {UNTESTED}"));
+    assert!(last_line("--deny-miss --allow nothing_happened", 0).starts_with("passed; "));
+    assert!(last_line("--deny-miss --shard 1/1 --json 1.json", 0).starts_with("passed; "));
+    folder.run("squall merge s.toml 1.json").shows(4, &format!("failed with exit code 4; s {UNTESTED}; "));
+}
+
+#[test]
+fn unlucky_seed_does_not_blame_a_sound_test() {
+    let service = Path::new(SQUALL).with_file_name("examples/service");
+    let script = "sleep 0.2; [ $(od -An -N1 -tu1 /dev/urandom) -lt 100 ] && exec sleep 99; exec \"$0\" add $1";
+    let folder = Folder::with(format!(
+        "{COUNTER}clients = {{ count = 1, script = ['sh', '-c', '{script}', {service:?}, '{{db.addresses}}'] }}"
+    ));
+    let is_unlucky = |base: &u32| {
+        folder
+            .run(&format!("squall fuzz s.toml --base {base} --seeds 1 --deny-miss --shard 1/1 --json 1.json"))
+            .shows(0, "");
+        let shard: Value = serde_json::from_str(&folder.run("cat 1.json").text).unwrap();
+        shard["scenarios"][0]["counts"][squall_async::CLIENT_ATTEMPTS].is_null()
+    };
+    (1..=20).find(is_unlucky).expect("the client sleeps in more than a third of the seeds");
+    let merged = folder.run("squall merge s.toml 1.json --junit a.xml");
+    assert!(kinds(merged.shows(0, "\npassed; ")).is_empty() && !folder.run("cat a.xml").text.contains("warning"));
+}
+
+#[test]
+fn few_seeds_without_an_answer_say_so() {
+    let fuzz = |client: &str| {
+        let file = service("counter", "sound").replace(r#""forward", "{db.addresses}""#, client);
+        Folder::with(format!("faults.only = []\nrecover_within = '1s'\n{file}"))
+            .run("squall fuzz s.toml --base 1 --seeds 2 --deny-miss --ignore-property recovery")
+    };
+    fuzz(r#""answer", "rejected""#).shows(4, "s tested nothing (all_operations_failed); ");
+    fuzz(r#""forward", "{db.addresses}""#).shows(0, "\npassed; ");
+}
+
+#[test]
+fn check_must_write_if_the_script_does() {
+    let folder = Folder::with("");
+    folder.compile("notebook", &[]);
+    for (server, place, request, warns) in [
+        ("syncs", "", "read", true),
+        ("syncs", "", "add", false),
+        ("writes", "", "read", true),
+        ("saves", "", "read", false),
+        ("syncs", "check.on = 'db'", "read", true),
+        ("syncs", "check.on = 'db'", "add", false),
+    ] {
+        let server_of_counter = "'./service', 'serve', 'counter', 'sound'";
+        let nodes = COUNTER.replace(server_of_counter, &format!("'./notebook', '{server}'"));
+        let check = format!("check.command = ['./service', 'ask', '{{db.addresses}}', '{request}']\n{place}");
+        folder.write("s.toml", format!("faults.only = ['stop']\n{nodes}{ADDS}{check}"));
+        let ended = folder.run("squall fuzz s.toml --base 1 --seeds 1 --deny-miss");
+        let expected = if warns { &["check_without_write"][..] } else { &[] };
+        assert_eq!(kinds(&ended), expected, "{server} {place} {request}");
     }
 }

@@ -127,3 +127,42 @@ fn record_may_span_lines_quote_another_one_or_be_cut_by_a_kill() {
         run(keys, &script).shows(0, "all properties hold");
     }
 }
+
+/// Whether the runner of GitHub Actions would obey a line of this text.
+fn has_workflow_command(text: &str) -> bool {
+    text.split(['\n', '\r']).any(|line| line.trim_start().starts_with("::error") || line.contains("##[error]"))
+}
+
+#[test]
+fn workflow_command_of_a_program_stays_text() {
+    let lines = r"printf '::error::one\n \t::error file=a::two\nx\r::error::three\nx ##[error]four\n'";
+    let folder = with_tool("", &format!("{lines}; sleep 0.1; echo 'PANIC ##[error]four'; sleep 99"));
+    folder.write("s.toml", IDLE.replace("'sleep', '99'", "'./tool'"));
+    for command in [
+        "run s.toml",
+        "fuzz s.toml --base 1 --seeds 4 --no-shrink --junit a.xml --markdown a.md --json a.json 2>&1; cat a.*",
+        "replay s.toml sim-seeds/s/*.json --trace text",
+        "replay s.toml sim-seeds/s/*.json --trace columns",
+        "replay s.toml sim-seeds/s/*.json --trace jsonl",
+        "corpus check s.toml",
+    ] {
+        let text = folder.run(&format!("squall {command}")).text;
+        assert!(text.contains("error]four") && !has_workflow_command(&text), "{command}: {text}");
+    }
+}
+
+#[test]
+fn exec_gives_no_command_to_a_runner_and_each_byte_to_a_file() {
+    let folder = with_tool(
+        "faults.only = []",
+        r"printf ' :'; sleep 0.1; printf ':error::one\r::1 a::b\n#'; sleep 0.1; printf '#[error]two'",
+    );
+    let exec = |variable: &str, end: &str| {
+        folder
+            .run(&format!("{variable} \"$0\" exec s.toml --seed 1 --at 0.5s --node db1 -- sh -c \"$(cat tool)\" {end}"))
+            .text
+    };
+    let exact = " ::error::one\r::1 a::b\n##[error]two";
+    assert_eq!(exec("GITHUB_ACTIONS=true", ""), " \\::error::one\r::1 a::b\n##\\[error]two");
+    assert_eq!([exec("GITHUB_ACTIONS=true", "> file; cat file"), exec("", "")], [exact; 2]);
+}

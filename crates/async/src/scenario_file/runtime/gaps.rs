@@ -4,11 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use campaign::internal::Gap;
-use sim::internal::model::Item;
 use sim::{Case, Checks, Event, Fact, Finding, NodeId, Observed, PlanEvent, ProcessEvent, RunContext, RunState, Time};
 
 use super::properties::CHECK_PASSED;
-use crate::checks::activity::Activity;
+use crate::checks::activity::{Activity, Effect};
 use crate::scenario_file::model::Description;
 use crate::scenario_file::workload::SCRIPT_STARTED;
 use crate::vocabulary::Vocabulary;
@@ -17,6 +16,7 @@ use crate::vocabulary::Vocabulary;
 pub(crate) struct Gaps {
     /// Whether commands run inside the nodes. Their requests need no network.
     has_jobs: bool,
+    /// Whether the scenario has faults. A seed that draws none must still tell, because it may be the only one.
     has_faults: bool,
     has_clients: bool,
     /// The time with faults.
@@ -31,12 +31,15 @@ pub(crate) struct Gaps {
     is_check_answered: Option<bool>,
     /// Whether a check has passed inside a node.
     is_node_checked: bool,
+    /// The strongest effect of a check on the disks of the nodes, once one has passed.
+    effect_of_checks: Option<Effect>,
     activity: RunState<Activity>,
 }
 
 pub(crate) fn of(description: &Description) -> Gaps {
     Gaps {
         has_jobs: !description.tests.is_empty() || !description.actions.is_empty(),
+        has_faults: !description.faults.are_off,
         has_clients: description.clients.is_some(),
         ..Gaps::default()
     }
@@ -64,11 +67,25 @@ impl Gaps {
         }
         Some((!self.is_check_answered? || are_nodes_empty) && !activity.has_notes)
     }
+
+    /// Only a write shows that the service takes writes again. The clients of a model make one by themselves.
+    fn lacks_final_write(&self, activity: &Activity) -> Option<bool> {
+        self.first_start.and(self.effect_of_checks).map(|effect| effect < activity.requests.usual_effect())
+    }
+
+    fn on_passed_check(&mut self, id: NodeId) {
+        let activity = self.activity.lock();
+        self.effect_of_checks = self.effect_of_checks.max(Some(activity.requests.effect_of(id)));
+        if id.is_client() {
+            *self.is_check_answered.get_or_insert(false) |= activity.in_contact.contains(&id);
+        } else {
+            self.is_node_checked = true;
+        }
+    }
 }
 
 impl Checks<Vocabulary> for Gaps {
     fn begin(&mut self, case: &Case) {
-        self.has_faults = case.plan.items.iter().any(|item| Item::decode(item).kind().is_some());
         self.duration = case.plan.heal.at_ns.as_duration();
     }
 
@@ -81,13 +98,17 @@ impl Checks<Vocabulary> for Gaps {
         match observed.what {
             Event::Fact(fact) if fact.label() == SCRIPT_STARTED => {
                 self.scripts.insert(node);
-                self.first_start.get_or_insert(time);
+                if self.first_start.is_none() {
+                    self.first_start = Some(time);
+                    self.activity.lock().requests.start_counting();
+                }
             }
-            Event::Fact(fact) if fact.label() == CHECK_PASSED && !node.is_client() => self.is_node_checked = true,
-            Event::Fact(fact) if fact.label() == CHECK_PASSED => {
-                *self.is_check_answered.get_or_insert(false) |= self.activity.lock().in_contact.contains(&node);
+            Event::Fact(fact) if fact.label() == CHECK_PASSED => self.on_passed_check(node),
+            Event::Process(ProcessEvent::Booted { .. }) => {
+                let mut activity = self.activity.lock();
+                activity.in_contact.remove(&node);
+                activity.requests.on_boot(node);
             }
-            Event::Process(ProcessEvent::Booted { .. }) => _ = self.activity.lock().in_contact.remove(&node),
             Event::Process(ProcessEvent::Died(_)) if self.healed_at.is_none() && self.scripts.contains(&node) => {
                 self.scripts.remove(&node);
                 self.last_end = time;
@@ -100,11 +121,13 @@ impl Checks<Vocabulary> for Gaps {
     fn reached(&self, labels: &mut BTreeMap<&'static str, u64>) {
         let Some(healed_at) = self.healed_at.filter(|_| self.has_faults) else { return };
         let (activity, is_script_short) = (self.activity.lock(), self.is_script_short(healed_at));
+        let lacks_data = self.lacks_data(&activity);
         let gaps = [
             (Gap::ShortScript, is_script_short),
             // A short script explains the silence better.
             (Gap::NoTraffic, (is_script_short != Some(true)).then(|| self.lacks_traffic(&activity))),
-            (Gap::CheckWithoutData, self.lacks_data(&activity)),
+            (Gap::CheckWithoutData, lacks_data),
+            (Gap::CheckWithoutWrite, self.lacks_final_write(&activity).filter(|_| lacks_data != Some(true))),
         ];
         labels.extend(gaps.into_iter().filter_map(|(gap, is_open)| Some(gap.count(is_open?))));
     }

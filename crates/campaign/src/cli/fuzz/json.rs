@@ -13,6 +13,7 @@ use super::Fuzzed;
 use super::terminal::message;
 use crate::code_coverage::CodeCoverage;
 use crate::environment::{date, file};
+use crate::inert::inert_json;
 use crate::pipeline::history::{Fixed, History};
 use crate::pipeline::{Error, Findings, HandledFailure, Problem, ScenarioResult, Standing, StoredResult};
 use crate::report::median_seed::MedianSeed;
@@ -259,7 +260,7 @@ impl Fuzzed<'_> {
     pub(super) fn write_files(&self, exit: Exit) -> Result<(), Error> {
         let Handling { json, junit, markdown, .. } = self.handling;
         if let Some(path) = json {
-            let text = self.json(exit, self.coverage.as_ref())? + "\n";
+            let text = inert_json(&self.json(exit, self.coverage.as_ref())?) + "\n";
             file::write(path, &text).map_err(|error| Error::io(path, error).of("--json"))?;
         }
         if junit.is_some() || markdown.is_some() {

@@ -42,12 +42,21 @@ pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult<'
         report.dense.line().iter().try_for_each(|dense| writeln!(out, "{}: {dense}", report.scenario))?;
         // No table shows these warnings.
         for warning in warnings.iter().filter(|it| {
-            matches!(it, Warning::NoContact | Warning::Gap(..) | Warning::Ignored(_) | Warning::Nondeterministic(_))
+            matches!(
+                it,
+                Warning::NoContact
+                    | Warning::Unanswered(_)
+                    | Warning::Gap(..)
+                    | Warning::Ignored(_)
+                    | Warning::Nondeterministic(_)
+            )
         }) {
             writeln!(out, "{}: {warning}", report.scenario)?;
         }
     }
-    results.iter().try_for_each(|result| details(out, base, result))
+    results.iter().try_for_each(|result| details(out, base, result))?;
+    let mut untested = results.iter().filter_map(|result| Some((&result.report.scenario, result.untested()?)));
+    untested.try_for_each(|(name, untested)| writeln!(out, "{name}: {untested}"))
 }
 
 /// Prints the tables of one scenario.

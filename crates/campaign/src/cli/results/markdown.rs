@@ -1,4 +1,4 @@
-//! The results as Markdown: a table, the failures with the new ones first, and the worth of the silence.
+//! The results as Markdown: a table, the failures with the new ones first, the warnings, and the worth of the silence.
 
 use std::fmt::Write;
 
@@ -51,6 +51,9 @@ impl Results {
         }
         let fixed = self.stored_cases.iter().filter(|stored| stored.fixed);
         parts.extend(fixed.map(|stored| format!("\nFixed: {}\n", code(&stored.case))));
+        let warnings: Vec<String> = simulations.iter().flat_map(warnings).collect();
+        parts.extend((!warnings.is_empty()).then(|| "\n**Warnings**\n\n".to_owned()));
+        parts.extend(warnings);
         let silence: Vec<String> = simulations.iter().flat_map(silence).collect();
         parts.extend((!silence.is_empty()).then(|| "\n**Further seeds**\n\n".to_owned()));
         parts.extend(silence);
@@ -67,14 +70,22 @@ impl Results {
     }
 }
 
-fn result(Simulation { failures, problems, fixed, .. }: &Simulation<'_>) -> String {
+fn result(Simulation { failures, problems, fixed, untested, .. }: &Simulation<'_>) -> String {
     let new = failures.iter().filter(|failure| failure.is_new()).count();
     let mut parts: Vec<String> = Vec::new();
     parts.extend((!failures.is_empty()).then(|| format!("{} failed, {new} new", failures.len())));
     parts.extend(problems.iter().map(|it| format!("{}{}", it.message, if it.counts() { "" } else { " (not new)" })));
-    parts.extend(parts.is_empty().then(|| "passed".to_owned()));
+    match untested {
+        Some(untested) if parts.is_empty() => parts.push(format!("passed, but {untested}")),
+        Some(untested) => parts.push(untested.clone()),
+        None => parts.extend(parts.is_empty().then(|| "passed".to_owned())),
+    }
     parts.extend((!fixed.is_empty()).then(|| format!("{} fixed", fixed.len())));
     plain(&parts.join("; "))
+}
+
+fn warnings(simulation: &Simulation<'_>) -> Vec<String> {
+    simulation.warnings.iter().map(|line| format!("- {}: {}\n", code(simulation.name), plain(line))).collect()
 }
 
 fn silence(simulation: &Simulation<'_>) -> Vec<String> {

@@ -13,6 +13,8 @@ use serde_json::{Map, Value};
 
 use super::Exit;
 use crate::environment::file;
+use crate::inert::{inert, inert_json};
+use crate::pipeline::{Warning, untested};
 use crate::report::median_seed::MedianSeed;
 
 /// The JSON file of `fuzz`. Unlisted fields stay as they are.
@@ -152,6 +154,10 @@ struct Simulation<'a> {
     problems: Vec<&'a Problem>,
     fixed: &'a [Fixed],
     silence: &'a [String],
+    /// One line for each warning.
+    warnings: Vec<String>,
+    /// Words such as `tested nothing (no_traffic)`.
+    untested: Option<String>,
 }
 
 impl Results {
@@ -229,14 +235,18 @@ impl Results {
     /// # Errors
     /// Returns one line with the file.
     pub fn write(&self, json: Option<&Path>, junit: Option<&Path>, markdown: Option<&Path>) -> Result<(), String> {
-        write(json, || serde_json::to_string_pretty(self).expect("a report is plain data") + "\n")?;
-        write(junit, || self.junit())?;
-        write(markdown, || self.markdown())
+        write(json, || inert_json(&serde_json::to_string_pretty(self).expect("a report is plain data")) + "\n")?;
+        // A job may print these files.
+        write(junit, || inert(&self.junit()))?;
+        write(markdown, || inert(&self.markdown()))
     }
 
     fn simulations(&self) -> Vec<Simulation<'_>> {
         let mut simulations: Vec<Simulation<'_>> = Vec::new();
-        for Scenario { name, seeds, wall_ns, failures, fixed, silence, .. } in &self.scenarios {
+        for scenario @ Scenario { name, seeds, wall_ns, failures, fixed, silence, .. } in &self.scenarios {
+            // The lines about further seeds say more than the warning about their number.
+            let warnings = scenario.warnings().filter(|[kind, ..]| *kind != Warning::FewSeeds.kind());
+            let untested = scenario.untested();
             let (seeds, wall_ms, failures) = (*seeds, wall_ns / 1_000_000, failures.iter().collect());
             simulations.push(Simulation {
                 name,
@@ -245,7 +255,10 @@ impl Results {
                 failures,
                 problems: Vec::new(),
                 fixed,
-                silence: &silence.lines,
+                // Seeds that tested nothing give no bound on the rate of failures.
+                silence: if untested.is_some() { &[] } else { &silence.lines },
+                warnings: warnings.map(|[kind, seen, advice]| format!("{kind}: {seen}; {advice}")).collect(),
+                untested,
             });
         }
         for stored in &self.stored_cases {
@@ -261,6 +274,19 @@ impl Results {
             simulation(&mut simulations, &problem.scenario).problems.push(problem);
         }
         simulations
+    }
+}
+
+impl Scenario {
+    /// Returns the kind, the finding and the advice of each warning.
+    fn warnings(&self) -> impl Iterator<Item = [&str; 3]> {
+        let all = self.rest.get("warnings").and_then(Value::as_array).into_iter().flatten();
+        all.map(|warning| ["kind", "seen", "advice"].map(|field| warning[field].as_str().unwrap_or_default()))
+    }
+
+    /// Seeds that have found a failure have tested something.
+    fn untested(&self) -> Option<String> {
+        untested(self.warnings().map(|[kind, ..]| kind)).filter(|_| !self.failures.iter().any(Failure::counts))
     }
 }
 

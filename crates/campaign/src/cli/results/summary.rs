@@ -8,6 +8,7 @@ use serde_json::{Map, Value};
 
 use super::super::Exit;
 use super::{Failure, Results, Scenario};
+use crate::inert::inert;
 use crate::quantity::{Quantity, Span};
 use crate::report::choices::{ABSENT_CALLS, CHOICES, REACHED_LIMITS, list_choices};
 
@@ -67,7 +68,7 @@ impl Results {
         let mut groups = self.groups();
         fold(&mut groups, LINES_MAX.saturating_sub(text.lines().count() + known + 1));
         groups.iter().for_each(|group| group.write(&mut text, self.scenarios.len()));
-        text + &self.verdict(known)
+        inert(&(text + &self.verdict(known)))
     }
 
     fn groups<'a>(&'a self) -> Vec<Group<'a>> {
@@ -91,9 +92,8 @@ impl Results {
                 }
             }
         }
-        for Scenario { name, fixed, rest, .. } in &self.scenarios {
-            for warning in rest.get("warnings").and_then(Value::as_array).into_iter().flatten() {
-                let [kind, seen, advice] = ["kind", "seen", "advice"].map(|field| string(warning.get(field)));
+        for scenario @ Scenario { name, fixed, .. } in &self.scenarios {
+            for [kind, seen, advice] in scenario.warnings() {
                 add(format!("warning: {kind}"), advice, (name.as_str(), seen.into()));
             }
             fixed.iter().for_each(|fixed| add("fixed: failure".to_owned(), "", (name, fixed.evidence.as_str().into())));
@@ -110,6 +110,11 @@ impl Results {
         };
         if known > 0 {
             let _ = write!(text, ", with {known} known {}", if known == 1 { "failure" } else { "failures" });
+        }
+        let untested = self.scenarios.iter().filter_map(|it| Some(format!("{} {}", it.name, it.untested()?)));
+        let untested: Vec<String> = untested.collect();
+        if !untested.is_empty() {
+            let _ = write!(text, "{} {}", if self.exit() == Exit::Clean { ", but" } else { ";" }, untested.join(", "));
         }
         // A test that dies leaves no base.
         if let Some(base) = self.heading.get("base").and_then(Value::as_str) {

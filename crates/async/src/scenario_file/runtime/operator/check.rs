@@ -5,6 +5,7 @@ use sim::{Io, Time};
 
 use super::tasks::FIRST_JOB;
 use super::transcript::Transcript;
+use crate::checks::activity;
 use crate::host::supervisor::Order;
 use crate::place::ProgramContext;
 use crate::scenario_file::runtime::group::Servers;
@@ -48,6 +49,7 @@ impl NodeCheck {
             return None;
         }
         self.transcript = Some(Transcript::new("check"));
+        activity::on_check(io);
         let words = self.servers.check()?.words(&view::of_operator(&self.place, io), io);
         Some(Order::StartJob(Job { id: JOB, words }))
     }
