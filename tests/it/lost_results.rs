@@ -6,8 +6,9 @@ use crate::program::{Block, Desk, Ended};
 
 const FUZZ: &str = "alike fuzz --base 1";
 
-/// A healthy seed takes a few milliseconds.
-const SEED_TIME: &str = "--seed-time 3s";
+/// A healthy seed has fewer events, so it never ages, however slow the machine is.
+const CLOCK: &str = "SQUALL_TEST_CLOCK_FROM_EVENT=30";
+const SEED_TIME: &str = "--seed-time 300ms";
 
 fn lines<'a>(text: &'a str, start: &str) -> Vec<&'a str> {
     text.lines().filter_map(|line| line.trim_start().strip_prefix(start)).collect()
@@ -77,7 +78,7 @@ fn without_shrinking_a_report_takes_at_most_two_runs_and_an_alike_failure_none()
 #[test]
 fn endless_seed_is_named_and_undecided_and_enters_no_total() {
     let desk = Desk::new("lost_results/endless");
-    let fuzz = format!("SOUND=1 ENDLESS=4 {FUZZ} --seeds 6 {SEED_TIME}");
+    let fuzz = format!("{CLOCK} SOUND=1 ENDLESS=4 {FUZZ} --seeds 6 {SEED_TIME}");
     let ended = desk.paste(&format!("{fuzz} --jobs 6 --json all.json"));
     let named = lines(&ended.stderr, "sim: alike  seed ");
     assert!(ended.exit == Some(5) && (1..6).contains(&named.len()), "{ended:?}");
@@ -96,7 +97,8 @@ fn endless_seed_is_named_and_undecided_and_enters_no_total() {
 #[test]
 fn endless_seed_hides_no_failure() {
     let desk = Desk::new("lost_results/beside");
-    let ended = desk.paste(&format!("ENDLESS=4 {FUZZ} --seeds 6 --jobs 6 {SEED_TIME} --keep-going --no-shrink"));
+    let ended =
+        desk.paste(&format!("{CLOCK} ENDLESS=4 {FUZZ} --seeds 6 --jobs 6 {SEED_TIME} --keep-going --no-shrink"));
     assert!(ended.exit == Some(1) && ended.stderr.contains("sim: UNDECIDED alike  seed "), "{ended:?}");
     assert_eq!(desk.cases().len() + lines(&ended.stderr, "sim: alike  seed ").len(), 6);
 }

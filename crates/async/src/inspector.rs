@@ -1,6 +1,7 @@
 //! Answers the questions of nodes about their machine code. Without the feature `breakpoints`, it knows no file.
 
 use std::fs::File;
+use std::time::Duration;
 
 use os::code::{Breakpoints, Inspector, Location, SiteList, Sites};
 
@@ -23,6 +24,10 @@ impl Inspector for Library {
 
     fn show_progress(&self) {
         campaign::Memo::show_progress();
+    }
+
+    fn on_this_machine(&self, limit: Duration) -> Duration {
+        campaign::internal::on_this_machine(limit)
     }
 
     fn keep_waiting(&self) {
@@ -57,6 +62,10 @@ impl Inspector for Library {
 
     fn show_progress(&self) {
         campaign::Memo::show_progress();
+    }
+
+    fn on_this_machine(&self, limit: Duration) -> Duration {
+        campaign::internal::on_this_machine(limit)
     }
 
     fn keep_waiting(&self) {

@@ -4,6 +4,7 @@
 //! changes the run, so none is a part of the messages that a search records.
 
 use std::fs::File;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -162,6 +163,9 @@ pub trait Inspector: Sync {
 
     /// Notes that a process is still within its processor time. On a busy machine, that can take minutes.
     fn show_progress(&self);
+
+    /// Returns the processor time on this machine for work that an ordinary one does within `limit`.
+    fn on_this_machine(&self, limit: Duration) -> Duration;
 
     /// Notes that a process has not answered yet. If nobody needs its answer any more, this unwinds.
     fn keep_waiting(&self);

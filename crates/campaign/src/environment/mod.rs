@@ -7,6 +7,7 @@
 //! | `hint`, `cargo` | the command that replays a case, and the options of cargo for it |
 //! | `place`, `file` | the folder of the corpus, and atomic writes |
 //! | `wall`, `watchdog` | wall time, and the runs and calls that take too long; neither changes the result of a finished run |
+//! | `speed`, `test_clock` | the slowness of this machine, and the clock of the watchdogs in our own tests |
 //! | `progress` | the display of phases, slow runs and signals |
 //! | `date` | the date at which runs begin, and `today` |
 //! | `cores`, `threads` | the idle cores of the process, and the start of a thread |
@@ -22,6 +23,8 @@ mod place;
 pub(crate) mod progress;
 mod seed;
 pub(crate) mod settings;
+mod speed;
+mod test_clock;
 pub(crate) mod threads;
 pub(crate) mod wall;
 mod watchdog;
@@ -31,5 +34,6 @@ pub use self::place::{Place, shell_quoted};
 pub use self::seed::{Base, parse_seed};
 pub use self::settings::{DEFAULT_SEEDS, Only, Settings};
 pub(crate) use self::settings::{has_seed_count, wants_backtraces};
+pub use self::speed::on_this_machine;
 pub(crate) use self::watchdog::{Abandoned, GRACE, show_progress, unless_interrupted, within};
 pub use self::watchdog::{STEP_LIMIT, Watchdog, halt_if_abandoned};

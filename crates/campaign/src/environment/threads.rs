@@ -1,10 +1,33 @@
 //! The threads of a campaign. If the machine refuses one, that is a limit of the harness, and no panic.
 
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::thread::{Builder, Scope, ScopedJoinHandle};
-use std::{io, process};
+use std::time::Duration;
+use std::{fs, io, process};
 
 /// The exit code at a limit of the harness, such as a hanging call.
 pub(super) const EXIT_CODE: i32 = 70;
+
+/// What the scheduler of Linux knows about one thread.
+#[derive(Clone)]
+pub(super) struct Statistics(Arc<PathBuf>);
+
+impl Statistics {
+    pub(super) fn of_this_thread() -> Option<Statistics> {
+        thread_local! {
+            static OWN: Option<Statistics> = fs::read_link("/proc/thread-self")
+                .ok()
+                .map(|thread| Statistics(Path::new("/proc").join(thread).join("schedstat").into()));
+        }
+        OWN.with(Clone::clone)
+    }
+
+    /// Returns the total time for which the thread could have run, but has waited for a processor.
+    pub(super) fn delay(&self) -> Option<Duration> {
+        fs::read_to_string(&*self.0).ok()?.split(' ').nth(1)?.parse().ok().map(Duration::from_nanos)
+    }
+}
 
 /// Starts a thread that nobody waits for.
 pub(crate) fn spawn(work: impl FnOnce() + Send + 'static) {

@@ -13,12 +13,14 @@ use std::{fmt, process};
 use sim::Seed;
 use sim::internal::Probe;
 
-use super::debugger;
 use super::progress::{Audience, INTERRUPTED, Progress, SLOW};
+use super::speed::on_this_machine;
+use super::threads::Statistics;
 use super::wall::Stopwatch;
+use super::{debugger, test_clock};
 use crate::quantity::Span;
 
-/// The maximum duration of one call.
+/// The maximum duration of one call. A slow or busy machine gets more.
 pub const STEP_LIMIT: Duration = Duration::from_secs(60);
 
 /// The time that the runs in flight get after the time of a campaign or a search. One seed of a real cluster can take minutes.
@@ -84,6 +86,9 @@ struct Watched {
     /// The times since its last event, and since a signal.
     quiet: Duration,
     interrupted: Duration,
+    thread: Option<Statistics>,
+    /// The [delay](Statistics::delay) of its thread in the first round after its last event.
+    earlier_delay: Option<Duration>,
 }
 
 /// Tells whether a run of this age is overdue.
@@ -176,6 +181,8 @@ impl Watchdog {
             age: None,
             quiet: Duration::ZERO,
             interrupted: Duration::ZERO,
+            thread: Statistics::of_this_thread(),
+            earlier_delay: None,
         });
         Watch { watchdog: self, signs }
     }
@@ -206,17 +213,34 @@ impl Watched {
 
     /// Adds a round, and abandons the run if it is overdue.
     fn grow_older(&mut self, round: Duration) {
-        let age = *self.age.insert(self.age.map_or(Duration::ZERO, |age| age + round));
         let event = self.signs.pulse.load(Ordering::Relaxed);
-        self.quiet = if event == self.last_event { self.quiet + round } else { Duration::ZERO };
+        (self.quiet, self.earlier_delay) = match event == self.last_event {
+            true => (self.quiet + round, self.earlier_delay.or_else(|| self.delay())),
+            false => (Duration::ZERO, None),
+        };
         self.last_event = event;
         if INTERRUPTED.load(Ordering::Relaxed) {
             self.interrupted += round;
         }
+        if event % PROGRESS < test_clock::first_event() && !self.is_interrupted() {
+            return;
+        }
+        let age = *self.age.insert(self.age.map_or(Duration::ZERO, |age| age + round));
         match &self.limit {
             Some(is_overdue) if is_overdue(age) || self.is_interrupted() => self.signs.probe.abandon(),
             _ => self.signs.probe.sample(),
         }
+    }
+
+    fn delay(&self) -> Option<Duration> {
+        self.thread.as_ref()?.delay()
+    }
+
+    /// Whether its present call has had this time, without the time that other processes have taken from it.
+    fn hangs(&self, limit: Duration) -> bool {
+        let stolen = || self.delay().zip(self.earlier_delay).map(|(now, earlier)| now.saturating_sub(earlier));
+        // The first comparison spares most commands the measurement.
+        self.quiet > limit && self.quiet.saturating_sub(stolen().unwrap_or_default()) > on_this_machine(limit)
     }
 }
 
@@ -240,7 +264,7 @@ fn make_round(all: &mut [Watched], round: Duration, limit: Duration) -> Option<(
     for watched in all.iter_mut() {
         watched.grow_older(round);
         // The first round may have begun before the call.
-        if watched.quiet > limit.saturating_add(round) {
+        if watched.hangs(limit.saturating_add(round)) {
             let Watched { scenario, seed, last_event, .. } = watched;
             let event = *last_event % PROGRESS;
             eprintln!(

@@ -14,11 +14,10 @@ fn busy(script: &str) -> Folder {
 fn abandoned_seed_names_its_busy_node_and_leaves_no_process() {
     // The first loop never ends its step, and the second one runs in a child.
     for script in ["while :; do :; done", "while [ ! -e /flag ]; do :; done & wait"] {
-        let folder = busy(script);
-        // A slow machine may still be booting at the first limit.
-        let fuzz = |seconds| folder.run(&format!("squall fuzz s.toml --base 1 --seeds 1 --seed-time {seconds}s"));
-        let ended = [2, 8, 32].into_iter().map(fuzz).find(|it| it.text.contains("of virtual time, busy in n1 db1"));
-        ended.expect("a line names the busy node").shows(5, "abandoned after ");
+        // The first second has up to 32 events, and each short sleep one more. So the clock starts when only the server is at work.
+        let folder = busy(&format!("sleep 1; for _ in $(seq 60); do sleep 0.001; done; {script}"));
+        let ended = folder.run("SQUALL_TEST_CLOCK_FROM_EVENT=45 \"$0\" fuzz s.toml --base 1 --seeds 1 --seed-time 1s");
+        ended.shows(5, "abandoned after ").shows(5, "of virtual time, busy in n1 db1");
         let left =
             folder.run("for p in /proc/[0-9]*; do [ $p/cwd -ef . ] && [ $p/exe -ef \"$0\" ] && echo $p; done; :");
         assert_eq!(left.text, "");
@@ -33,4 +32,16 @@ fn trace_and_logs_are_written_before_the_end_of_the_run() {
         grep -m 1 '| begun' trace; kill -KILL $!; cat logs/db1.log",
     );
     assert_eq!(ended.shows(0, "s  begun").text.matches("begun").count(), 2, "{}", ended.text);
+}
+
+#[test]
+fn limit_for_a_computation_follows_the_speed_of_the_machine() {
+    let run = |percent: u32, condition: &str| {
+        let script = format!("i=0; while {condition}; do i=$((i+1)); done; sleep 99");
+        // The limit of an ordinary machine is 10 s, so the kernel would end the loop first.
+        Folder::with(format!("duration = '1s'\nnodes.db.command = ['sh', '-c', '{script}']"))
+            .run(&format!("ulimit -t 9; SQUALL_TEST_CLOCK_PERCENT={percent} \"$0\" run s.toml"))
+    };
+    run(5, ":").shows(1, "FAILED sim::panic");
+    run(5_000, "[ $i -lt 200000 ]").shows(0, "all properties hold");
 }

@@ -89,8 +89,9 @@ fn endless_variation_is_undecided() {
     let found = folder.run("squall fuzz s.toml --base 1 --seeds 1 --no-shrink");
     let (_, rest) = found.shows(1, "BUG ").text.split_once("BUG ").expect("it has just been seen");
     // Only the stored run has its own random number, and comes to rest.
-    folder.write("s.toml", scenario(&format!("{luck}; while [ $luck != {} ]; do :; done; sleep 99", &rest[..16])));
-    let fuzz = |seconds| folder.run(&format!("squall fuzz s.toml --base 1 --seeds 1 --seed-time {seconds}s"));
-    let ended = [2, 8].into_iter().map(fuzz).find(|it| it.text.contains("it passes, but its variation "));
-    ended.expect("a line names the variation").shows(5, "UNDECIDED");
+    let endless = "for _ in $(seq 30); do sleep 0.001; done; while :; do :; done";
+    folder.write("s.toml", scenario(&format!("{luck}; [ $luck = {} ] && exec sleep 99; {endless}", &rest[..16])));
+    // A run that comes to rest has fewer events.
+    let ended = folder.run("SQUALL_TEST_CLOCK_FROM_EVENT=20 \"$0\" fuzz s.toml --base 1 --seeds 1 --seed-time 1ms");
+    ended.shows(5, "it passes, but its variation ").shows(5, "UNDECIDED");
 }

@@ -18,7 +18,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use super::patience::Patience;
+use super::patience::{BUSY_MAX, Patience};
 use super::resident::{MemoryLimit, bytes_of_stubs};
 use super::server::{MEMORY, Order};
 use super::watchdog::Watchdog;
@@ -161,12 +161,18 @@ impl Tenant {
     }
 
     fn lose(&self, patience: &mut Patience) -> Option<Ended> {
-        match self.place.pid() {
+        let busy_max = self.nursery.inspector.on_this_machine(BUSY_MAX);
+        let ended = match self.place.pid() {
             _ if self.nursery.has_ended() => Some(Ended::Lost),
             // The copy may wait for a lock of this test.
-            0 => patience.lose(self.nursery.copy().id()).and(Some(Ended::Lost)),
-            pid => patience.lose(pid),
+            0 => patience.lose(self.nursery.copy().id(), busy_max).and(Some(Ended::Lost)),
+            pid => patience.lose(pid, busy_max),
+        };
+        // On a busy machine, that much processor time takes longer than the engine allows for a call.
+        if patience.has_run() {
+            self.nursery.inspector.show_progress();
         }
+        ended
     }
 
     /// Replaces a question of the node by its answer.
@@ -234,7 +240,7 @@ impl Process {
                 self.tenant.nursery.inspector.keep_waiting();
                 let ended = excess().or_else(|| self.tenant.lose(&mut patience));
                 if ended.is_none() && place.is_watched() {
-                    watchdog.poll(place.pid(), patience.used());
+                    watchdog.poll(place.pid(), patience.used(), self.tenant.nursery.inspector);
                     self.tenant.nursery.inspector.show_progress();
                 }
                 ended

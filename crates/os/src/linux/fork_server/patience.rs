@@ -1,6 +1,7 @@
 //! The end of the engine's patience with a process that does not answer.
 //!
 //! Wall time must not decide about a correct program on a busy machine. So only processor time counts, or that no thread can run.
+//! A slow machine needs more processor time for the same work, so it gets more.
 
 use std::ffi::c_long;
 use std::fs;
@@ -10,8 +11,8 @@ use super::groups::stubs_of;
 use crate::linux::calls::name;
 use crate::linux::host::memory::{Ended, POLL_MS};
 
-/// The processor time that a program may use between two waits.
-const BUSY_MAX: Duration = Duration::from_secs(10);
+/// The processor time that a program may use between two waits, on an ordinary machine.
+pub const BUSY_MAX: Duration = Duration::from_secs(10);
 
 /// The number of observations after which a sleeping process counts as blocked: those of 5 s.
 const SLEEPS_MAX: u64 = 5_000 / POLL_MS;
@@ -23,6 +24,7 @@ pub struct Patience {
     busy_at_first: Option<Duration>,
     last_busy: Duration,
     sleeps: u64,
+    has_run: bool,
 }
 
 impl Patience {
@@ -31,18 +33,24 @@ impl Patience {
         self.last_busy.saturating_sub(self.busy_at_first.unwrap_or_default())
     }
 
-    /// Looks at the process once more. Returns the reason if it will not answer.
-    pub fn lose(&mut self, pid: u32) -> Option<Ended> {
+    /// Whether the process has used processor time between the last two observations.
+    pub fn has_run(&self) -> bool {
+        self.has_run
+    }
+
+    /// Looks at the process once more. Returns the reason if it will not answer. `busy_max` is [`BUSY_MAX`] on this machine.
+    pub fn lose(&mut self, pid: u32, busy_max: Duration) -> Option<Ended> {
         if pid != self.pid {
             *self = Patience { pid, ..Patience::default() };
         }
         let (is_asleep, busy) = status(pid)?;
         let is_asleep = is_asleep && stubs_of(pid).into_iter().filter_map(status).all(|(is_asleep, _)| is_asleep);
         let used = busy - *self.busy_at_first.get_or_insert(busy);
-        self.sleeps = if is_asleep && busy == self.last_busy { self.sleeps + 1 } else { 0 };
+        self.has_run = busy != self.last_busy;
+        self.sleeps = if is_asleep && !self.has_run { self.sleeps + 1 } else { 0 };
         self.last_busy = busy;
-        if used >= BUSY_MAX {
-            return Some(Ended::Busy(used));
+        if used >= busy_max {
+            return Some(Ended::Busy(busy_max));
         }
         (self.sleeps >= SLEEPS_MAX).then(|| Ended::Blocked(blocking_call(pid)))
     }
@@ -91,7 +99,7 @@ mod tests {
         let mut shell = Command::new("sh").args(["-c", script]).stdout(Stdio::piped()).spawn().unwrap();
         BufReader::new(shell.stdout.take().unwrap()).read_line(&mut String::new()).unwrap();
         let mut patience = Patience::default();
-        let ended = (0..25 * SLEEPS_MAX).find_map(|_| patience.lose(shell.id()));
+        let ended = (0..25 * SLEEPS_MAX).find_map(|_| patience.lose(shell.id(), BUSY_MAX));
         shell.kill().and_then(|()| shell.wait()).unwrap();
         assert_eq!(ended, None);
     }

@@ -7,11 +7,12 @@ use std::fs;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use crate::code::{Location, Suspect};
+use crate::code::{Inspector, Location, Suspect};
 use crate::linux::host::memory::Ended;
 use crate::linux::host::real;
 
 /// The processor time from one look to the next grows within these bounds. A look itself takes up to a quarter of a second.
+/// A slow machine has longer distances, or else its programs would run only in single steps.
 const DISTANCE_MIN: Duration = Duration::from_millis(500);
 const DISTANCE_MAX: Duration = Duration::from_secs(3);
 
@@ -30,9 +31,10 @@ pub struct Watchdog {
 
 impl Watchdog {
     /// Notes that a real process has still not answered, after so much processor time.
-    pub fn poll(&mut self, pid: u32, used: Duration) {
+    pub fn poll(&mut self, pid: u32, used: Duration, inspector: &dyn Inspector) {
         if pid != self.pid || used >= self.due {
-            (self.pid, self.due) = (pid, used + (2 * used).clamp(DISTANCE_MIN, DISTANCE_MAX));
+            let [min, max] = [DISTANCE_MIN, DISTANCE_MAX].map(|distance| inspector.on_this_machine(distance));
+            (self.pid, self.due) = (pid, used + (2 * used).clamp(min, max));
             self.suspects = [None, self.suspects[0]];
             interrupt(pid);
         }
