@@ -5,6 +5,14 @@ use std::fmt;
 /// A server's text can have any length.
 const TEXT_CHARACTERS_MAX: usize = 300;
 
+/// The ends of the sentences whose cause matters to a caller.
+pub(super) const LATE: &str = "did not answer in time";
+pub(super) const REFUSED: &str = "refused the connection";
+pub(super) const RESET: &str = "reset the connection";
+pub(super) const CLOSED: &str = "closed the connection";
+pub(super) const REPLICA: &str = "is a replica";
+pub(super) const READ_ONLY: &str = "is read-only";
+
 /// Each text is a sentence that begins with the name of the server. A failure prints as one line.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Failure {
@@ -62,6 +70,29 @@ impl Failure {
         self.parts().1
     }
 
+    /// Whether nothing listens on the port.
+    pub fn is_closed_port(&self) -> bool {
+        self.text().ends_with(REFUSED)
+    }
+
+    /// Whether the server takes no writes in its present role.
+    pub fn is_standby(&self) -> bool {
+        [REPLICA, READ_ONLY].iter().any(|end| self.text().ends_with(end))
+    }
+
+    pub(super) fn is_timeout(&self) -> bool {
+        self.text().ends_with(LATE)
+    }
+
+    pub(super) fn is_hang_up(&self) -> bool {
+        [RESET, CLOSED].iter().any(|end| self.text().ends_with(end))
+    }
+
+    /// The text, as far as it fits into a line.
+    pub(super) fn printable(&self) -> String {
+        String::from_iter(self.text().chars().take(TEXT_CHARACTERS_MAX)).replace(char::is_control, " ")
+    }
+
     fn parts(&self) -> (&'static str, &str) {
         match self {
             Failure::Rejected(text) => ("rejected", text),
@@ -77,9 +108,7 @@ impl Failure {
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (word, text) = self.parts();
-        let text = String::from_iter(text.chars().take(TEXT_CHARACTERS_MAX));
-        write!(f, "{word} {}", text.replace(char::is_control, " "))
+        write!(f, "{} {}", self.parts().0, self.printable())
     }
 }
 

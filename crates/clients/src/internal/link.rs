@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 
-use super::failure::{Failure, quoted};
+use super::failure::{CLOSED, Failure, LATE, REFUSED, RESET, quoted};
 
 /// The most bytes that a server may send for one operation.
 pub(super) const ANSWER_BYTES_MAX: usize = 16 << 20;
@@ -62,6 +62,8 @@ pub(super) struct Link {
     taken: usize,
     /// The bytes since [`Link::begin`].
     received: usize,
+    /// The number of bytes after which the owner has seen enough.
+    cutoff: Option<usize>,
     has_heard: bool,
     requests: u64,
 }
@@ -80,9 +82,19 @@ impl Link {
             buffer: Vec::new(),
             taken: 0,
             received: 0,
+            cutoff: None,
             has_heard: false,
             requests: 0,
         })
+    }
+
+    /// Lets a read fail once more than these bytes have arrived, whatever length the server has announced.
+    pub(super) fn cut_off_at(self, bytes: usize) -> Link {
+        Link { cutoff: Some(bytes), ..self }
+    }
+
+    pub(super) fn is_cut_off(&self) -> bool {
+        self.cutoff.is_some_and(|cutoff| self.received > cutoff)
     }
 
     pub(super) fn server(&self) -> &Server {
@@ -134,7 +146,7 @@ impl Link {
         self.buffer.extend_from_slice(&bytes[..count]);
         self.has_heard |= count > 0;
         self.received += count;
-        if self.received > ANSWER_BYTES_MAX { Err(self.too_long()) } else { Ok(count > 0) }
+        if self.received > ANSWER_BYTES_MAX || self.is_cut_off() { Err(self.too_long()) } else { Ok(count > 0) }
     }
 
     /// Waits for more bytes.
@@ -144,7 +156,7 @@ impl Link {
 
     /// Waits for this number of bytes, and takes them.
     pub(super) fn take(&mut self, count: usize) -> Result<&[u8], Failure> {
-        if count > ANSWER_BYTES_MAX {
+        if count > ANSWER_BYTES_MAX && self.cutoff.is_none() {
             return Err(self.too_long());
         }
         while self.unread().len() < count {
@@ -187,10 +199,10 @@ impl Link {
 /// Returns a sentence about the server, without its subject.
 fn describe(error: &io::Error) -> String {
     match error.kind() {
-        ErrorKind::TimedOut | ErrorKind::WouldBlock => "did not answer in time".into(),
-        ErrorKind::ConnectionRefused => "refused the connection".into(),
-        ErrorKind::ConnectionReset | ErrorKind::BrokenPipe => "reset the connection".into(),
-        ErrorKind::UnexpectedEof => "closed the connection".into(),
+        ErrorKind::TimedOut | ErrorKind::WouldBlock => LATE.into(),
+        ErrorKind::ConnectionRefused => REFUSED.into(),
+        ErrorKind::ConnectionReset | ErrorKind::BrokenPipe => RESET.into(),
+        ErrorKind::UnexpectedEof => CLOSED.into(),
         kind => format!("could not be reached: {kind}"),
     }
 }

@@ -11,6 +11,7 @@
 //! | `poller` | the default traffic of a Compose file |
 //! | `url` | the value of `clients.url` |
 //! | `operation` | the operations of all models, and their results |
+//! | `visit` | the request that shows whether one server works |
 //! | `servers` | the choice of a server |
 //! | `link` | a connection with a deadline and a limit for its answers |
 //! | `failure` | why an operation has no result |
@@ -28,6 +29,7 @@ pub mod redis;
 mod scripted;
 mod servers;
 mod url;
+mod visit;
 
 use std::io::{self, BufRead, Write};
 use std::thread;
@@ -38,11 +40,12 @@ use serde::{Deserialize, Serialize};
 pub use self::failure::Failure;
 use self::link::Deadline;
 pub use self::link::Server;
-pub use self::operation::Model;
+pub use self::operation::{MAP_KEYS, Model};
 use self::operation::{Operation, Output};
 pub use self::probe::Dialect;
 use self::servers::Servers;
 pub use self::url::{Host, Scheme, Url, UrlError};
+pub use self::visit::{Duty, LEAVE, Visit};
 
 /// The time between two tries of the preparation.
 const RETRY: Duration = Duration::from_millis(250);
@@ -51,7 +54,7 @@ const RETRY: Duration = Duration::from_millis(250);
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Program {
     Client(Box<Job>),
-    Poller(Vec<Server>),
+    Poller(poller::Poller),
 }
 
 /// What one client needs to know.
@@ -89,13 +92,29 @@ trait Client {
     fn prepare(&mut self, deadline: Deadline) -> Result<(), Failure>;
 
     fn call(&mut self, operation: &Operation<'_>, deadline: Deadline) -> Result<Output, Failure>;
+
+    /// Reads or writes as an operation would, but leaves the data of the model as they are.
+    fn visit(&mut self, duty: Duty, deadline: Deadline) -> Result<(), Failure>;
+}
+
+impl Protocol {
+    /// Returns the settings for a case without the recovery rules. Its client sends the requests with which the case was stored.
+    pub fn into_legacy(mut self) -> Protocol {
+        match &mut self {
+            Protocol::Redis(settings) => settings.is_legacy = true,
+            Protocol::Postgres(settings) => settings.is_legacy = true,
+            Protocol::Http(settings) => settings.is_legacy = true,
+            Protocol::Unknown => {}
+        }
+        self
+    }
 }
 
 impl Program {
     pub fn run(self) -> io::Result<()> {
         match self {
             Program::Client(job) => job.run(),
-            Program::Poller(servers) => poller::run(&servers),
+            Program::Poller(poller) => poller.run(),
         }
     }
 }
@@ -103,20 +122,45 @@ impl Program {
 impl Job {
     /// Runs the program. The work ends only with stdin.
     pub fn run(self) -> io::Result<()> {
-        let Job { task, protocol, model, servers, timeout } = self;
-        let servers = Servers::new(servers);
-        let mut client: Box<dyn Client> = match protocol {
-            Protocol::Redis(settings) => Box::new(redis::Redis::new(settings, model, servers)),
-            Protocol::Postgres(settings) => Box::new(postgres::Postgres::new(settings, model, servers)),
-            Protocol::Http(settings) => Box::new(http::Http::new(settings, model, servers)),
-            Protocol::Unknown => return probe::run(servers.all()),
-        };
+        let servers = Servers::new(self.servers.clone());
         // The harness restarts a client that is late, and its error would be lost.
-        let patience = timeout - timeout / 10;
-        match task {
-            Task::Prepare => prepare(&mut *client, patience),
-            Task::Work => work(&mut *client, model, patience),
+        let patience = self.timeout - self.timeout / 10;
+        match (&self.protocol, self.task) {
+            (Protocol::Unknown, _) => probe::run(servers.all()),
+            (_, Task::Prepare) => prepare(&mut *self.client(servers), patience),
+            (_, Task::Work) => self.work(servers, patience),
         }
+    }
+
+    fn client(&self, servers: Servers) -> Box<dyn Client> {
+        match self.protocol.clone() {
+            Protocol::Redis(settings) => Box::new(redis::Redis::new(settings, self.model, servers)),
+            Protocol::Postgres(settings) => Box::new(postgres::Postgres::new(settings, self.model, servers)),
+            Protocol::Http(settings) => Box::new(http::Http::new(settings, self.model, servers)),
+            Protocol::Unknown => unreachable!("the probe is no client"),
+        }
+    }
+
+    fn work(&self, servers: Servers, patience: Duration) -> io::Result<()> {
+        let mut client = self.client(servers);
+        for line in io::stdin().lock().lines() {
+            let line = line?;
+            let visit = Visit::parse(&line);
+            // A server that takes one connection at a time would let a visit wait for an idle one.
+            if visit.is_some() || line == LEAVE {
+                client = self.client(Servers::new(self.servers.clone()));
+            }
+            if let Some(Visit { duty, server }) = visit {
+                let mut visitor = self.client(Servers::pinned(self.servers.clone(), server));
+                print(Visit::answer(visitor.visit(duty, Deadline::after(patience))))?;
+            } else if line != LEAVE {
+                let operation =
+                    Operation::parse(self.model, &line).expect("the harness writes operations of the model");
+                let result = client.call(&operation, Deadline::after(patience)).and_then(|it| it.line(self.model));
+                print(result.unwrap_or_else(|failure| failure.of_operation().to_string()))?;
+            }
+        }
+        Ok(())
     }
 }
 
@@ -124,16 +168,6 @@ fn prepare(client: &mut dyn Client, patience: Duration) -> io::Result<()> {
     while let Err(failure) = client.prepare(Deadline::after(patience)) {
         print(failure.to_string())?;
         pause(RETRY);
-    }
-    Ok(())
-}
-
-fn work(client: &mut dyn Client, model: Model, patience: Duration) -> io::Result<()> {
-    for line in io::stdin().lock().lines() {
-        let line = line?;
-        let operation = Operation::parse(model, &line).expect("the harness writes operations of the model");
-        let result = client.call(&operation, Deadline::after(patience)).and_then(|output| output.line(model));
-        print(result.unwrap_or_else(|failure| failure.of_operation().to_string()))?;
     }
     Ok(())
 }

@@ -10,6 +10,9 @@ use super::failure::{Failure, quoted};
 /// The register is this key of a map, with numbers as its values.
 pub(super) const REGISTER: &str = "register";
 
+/// The keys that the operations of a map have.
+pub const MAP_KEYS: [&str; 3] = ["x", "y", "z"];
+
 /// The harness would split a longer line. All values of a run together are shorter.
 const LINE_BYTES_MAX: usize = (1 << 20) - 1;
 
@@ -24,6 +27,17 @@ pub enum Model {
     Bank,
     ListAppend,
     Replicated,
+}
+
+impl Model {
+    /// The keys that must be missing at the start.
+    pub(super) fn keys(self) -> &'static [&'static str] {
+        match self {
+            Model::Register => &[REGISTER],
+            Model::Map => &MAP_KEYS,
+            _ => &[],
+        }
+    }
 }
 
 /// Each one names the [`Output`] that it must have.

@@ -8,11 +8,20 @@ use super::random_below;
 pub(super) struct Servers {
     all: Vec<Server>,
     next: usize,
+    /// Whether each operation begins at the same server. A redirection may still lead to another one.
+    is_pinned: bool,
 }
 
 impl Servers {
     pub(super) fn new(all: Vec<Server>) -> Servers {
-        Servers { next: random_below(all.len()), all }
+        Servers { next: random_below(all.len()), all, is_pinned: false }
+    }
+
+    /// `server` is a name with its port.
+    pub(super) fn pinned(all: Vec<Server>, server: &str) -> Servers {
+        let next =
+            all.iter().position(|it| it.to_string() == server).expect("the harness names only servers of the URL");
+        Servers { all, next, is_pinned: true }
     }
 
     pub(super) fn all(&self) -> &[Server] {
@@ -31,6 +40,9 @@ impl Servers {
         deadline: Deadline,
         mut greet: impl FnMut(Link) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
+        if self.is_pinned {
+            return Link::open(&self.all[self.next], deadline).and_then(greet);
+        }
         let weight = |failure: &Failure| matches!(failure, Failure::Denied(_) | Failure::Silent(_));
         let mut failures = Vec::new();
         while failures.is_empty() || (failures.len() < self.all.len() && deadline.left().is_ok()) {

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use sim::internal::knobs::{RECOVERY_RULES, VERDICT_RULES};
+use sim::internal::labels::WARNING_PREFIX;
 use sim::{
     Case, Checker, Event, Flaw, Judgement, NodeId, Observed, OperationId, PlanEvent, ProcessEvent, Time, UNANSWERED,
     UNREAD, Witness,
@@ -10,6 +12,9 @@ use sim::{
 
 use super::{Operation, Output, Replicating, Reply};
 use crate::linearizability::Answer;
+
+const REPEATED: &str =
+    "a replica listed an element twice: the service has applied a write twice, unless the client repeats its requests";
 
 /// Some time after the heal, each replica has each acknowledged write, and all replicas agree. None ever has a rejected or invented write.
 ///
@@ -30,6 +35,14 @@ pub struct Replicas {
     /// The deaths of each node, in order of time.
     deaths: BTreeMap<NodeId, Vec<Witness>>,
     unanswered: u64,
+    /// Whether the clients may send a write twice, so that a repeated element proves nothing.
+    may_retry: bool,
+    has_repetition: bool,
+}
+
+/// Lets a repeated element fail a case with the recovery rules, because its clients send each write once.
+pub fn without_retries(checker: Replicas) -> Replicas {
+    Replicas { may_retry: false, ..checker }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -81,6 +94,8 @@ impl Replicas {
             open: BTreeMap::new(),
             deaths: BTreeMap::new(),
             unanswered: 0,
+            may_retry: true,
+            has_repetition: false,
         }
     }
 
@@ -147,6 +162,8 @@ impl Replicas {
     /// Refuses the elements that no replica may have at any time.
     fn view(&mut self, replica: NodeId, mut elements: Vec<u64>, began: Time, now: Witness) -> Result<View, Flaw> {
         elements.sort_unstable();
+        let repeated = elements.array_windows().find(|[first, second]| first == second).map(|[first, _]| *first);
+        self.has_repetition |= repeated.is_some();
         elements.dedup();
         let (last, mut unknown) = (self.views.get(&replica), BTreeMap::new());
         for &element in &elements {
@@ -166,6 +183,12 @@ impl Replicas {
                     return Err(Flaw { explanation, witnesses: vec![write.began, rejected, now] });
                 }
             }
+        }
+        if let Some(element) = repeated.filter(|_| !self.may_retry) {
+            let write = self.writes[&element].began;
+            let explanation =
+                format!("{replica} lists the element {element} twice, which {} has added once", write.node);
+            return Err(Flaw { explanation, witnesses: vec![write, now] });
         }
         Ok(View { began, ended: now, acknowledged: elements.len() - unknown.len(), elements, unknown })
     }
@@ -246,6 +269,7 @@ impl View {
 impl<P: Replicating> Checker<P> for Replicas {
     fn begin(&mut self, case: &Case) {
         self.backoff = case.backoff_allowance();
+        self.may_retry |= [VERDICT_RULES, RECOVERY_RULES].iter().any(|knob| case.knobs.get(*knob) != Some(&1));
     }
 
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
@@ -277,5 +301,8 @@ impl<P: Replicating> Checker<P> for Replicas {
         let is_unread = self.views.is_empty() || self.views.keys().any(|replica| self.awaits(*replica));
         let unread = u64::from(is_unread && self.acknowledged > 0);
         counts.extend([(UNANSWERED, self.unanswered), (UNREAD, unread)].into_iter().filter(|(_, count)| *count > 0));
+        if self.has_repetition && self.may_retry {
+            counts.insert(sim::interned(&format!("{WARNING_PREFIX}{REPEATED}")), 1);
+        }
     }
 }

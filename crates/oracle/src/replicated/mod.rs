@@ -11,7 +11,7 @@
 //! let checker = Replicas::converge_within(Duration::from_secs(10));
 //! ```
 
-mod checker;
+pub(crate) mod checker;
 #[cfg(test)]
 mod examples;
 
@@ -43,7 +43,7 @@ pub enum Operation {
 pub enum Output {
     /// The acknowledgement of a write.
     Added,
-    /// All elements of a replica. Their order and repetitions do not count.
+    /// All elements of a replica. Their order does not count, and a repetition gets a warning.
     Elements(Vec<u64>),
 }
 

@@ -8,6 +8,7 @@ use campaign::cli::Exit;
 use campaign::internal::{Clues, mistake_of};
 use campaign::plain;
 use os::message::{Call, JobId, JobOutput, Output, Stream, signal_text};
+use sim::internal::labels::WARNING_PREFIX;
 use sim::{
     ABSENT_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, Case, Class, Event, HALTED, LIMIT_PREFIX, NOT_SIMULATED, NodeId,
     OPERATOR_FACT, Outcome, PlanEvent, ProcessEvent, Record, Seed, THREAD_NOTE, Time,
@@ -246,6 +247,7 @@ impl Summary {
                 row(title, &names.join(", "));
             }
         }
+        outcome.reached.keys().filter_map(|it| it.strip_prefix(WARNING_PREFIX)).for_each(|text| row("warning:", text));
         self.threads.iter().take(THREADS_MAX).for_each(|thread| row("waits:", thread));
 
         let (exit, verdict) = match outcome.violation() {

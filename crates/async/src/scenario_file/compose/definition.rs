@@ -52,7 +52,7 @@ pub(super) struct Definition {
     /// Those of the container, from `ports` and `expose`.
     pub(super) ports: BTreeSet<Port>,
     /// Those from `ports`.
-    pub(super) published: BTreeSet<Port>,
+    pub(super) published: ports::Published,
     pub(super) paths: Located<Vec<String>>,
     pub(super) is_read_only: bool,
     pub(super) memory_bytes: Located<Option<u64>>,
@@ -152,7 +152,7 @@ impl Definition {
             has_input: keys.take("stdin_open").is_on()? | keys.take("tty").is_on()?,
             has_ports: !ports.is_empty(),
             ports: ports::read(&ports),
-            published: ports::read(&published),
+            published: ports::Published::read(&published),
             paths: ports::paths(paths.value)?,
             is_read_only: keys.take("read_only").is_on()?,
             memory_bytes: memory(keys.take("mem_limit"), limits.take("memory"))?,

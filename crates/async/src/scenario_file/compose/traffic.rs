@@ -51,6 +51,7 @@ pub(super) fn add(project: &Project, description: &mut Description, inputs: &mut
             sites.extend(ports.iter().map(|port| Site {
                 node,
                 port: *port,
+                addresses: service.published.addresses(*port),
                 program,
                 paths: if is_named { paths.value.clone() } else { vec!["/".into()] },
                 key: is_named.then(|| paths.at.to_string()),
@@ -67,7 +68,7 @@ pub(super) fn add(project: &Project, description: &mut Description, inputs: &mut
 
 /// Returns the ports that may speak HTTP. A service with `paths` says that one does.
 fn ports(project: &Project, service: &Definition) -> Vec<u16> {
-    let published = || service.published.iter().filter(|port| port.is_tcp).map(|port| port.number);
+    let published = || service.published.ports();
     // Docker publishes no port of a container that has only internal networks.
     let is_reachable = !project.networks.isolate(&service.attachment);
     let may_be_http = |port: &u16| is_reachable && NOT_HTTP.iter().all(|ports| !ports.contains(port));

@@ -13,7 +13,9 @@ pub(crate) struct Traffic {
 pub(crate) struct Site {
     pub(crate) node: NodeId,
     pub(crate) port: u16,
-    /// The first group with the same image and command. Such containers may take turns as the leader.
+    /// Each host and port at which Compose publishes it. At least one.
+    pub(crate) addresses: Vec<(String, u16)>,
+    /// The first group with the same image and command. Only a case without the recovery rules takes such containers for peers.
     pub(crate) program: usize,
     /// At least one.
     pub(crate) paths: Vec<String>,

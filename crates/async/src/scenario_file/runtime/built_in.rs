@@ -8,22 +8,28 @@ use clients::internal::{Failure, Job, Server, Task};
 use sim::internal::labels::SUSPECTED_MISTAKE;
 use sim::{Io, NodeId, Time};
 
-use super::progress::of_client;
+use super::progress::{self, of_client};
 use super::properties::PROTOCOL;
+use crate::host::choices::has_recovery_rules;
 use crate::launch::layout::Layout;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::clients::BuiltIn;
+use crate::scenario_file::workload::visits;
 use crate::supervision::reported::state;
 use crate::vocabulary::Vocabulary;
 
 /// The time for which a server may deny a client or stay silent, before the URL counts as wrong. An application may create its user late.
 const PATIENCE: Duration = Duration::from_secs(15);
 
-/// Returns the time that the warm-up may need to tell a wrong URL. Without it, a server that starts late would be blamed for the password.
+/// Returns the time that the warm-up may need to tell a wrong URL, and for its visits. Without it, a server that starts late would be blamed for the password.
 pub(crate) fn time_to_judge(description: &Description) -> Duration {
     let workload = description.built_in().and(description.workload());
+    let servers = description.built_in().map(|client| client.servers.len()).filter(|count| *count > 1);
+    let time_to_visit = |timeout| servers.map_or(Duration::ZERO, |count| visits::time_to_learn(count, timeout));
     // One try raises the first doubt, and another may have just begun when the patience ends.
-    workload.map_or(Duration::ZERO, |workload| PATIENCE + 2 * (workload.timeout + Duration::from_secs(1)))
+    workload.map_or(Duration::ZERO, |workload| {
+        PATIENCE + 2 * (workload.timeout + Duration::from_secs(1)) + time_to_visit(workload.timeout)
+    })
 }
 
 /// Returns what the process of a client runs, if the scenario has a built-in one.
@@ -32,7 +38,7 @@ pub(super) fn job(description: &Description, task: Task, io: &Io<'_, Vocabulary>
     let servers = servers.iter().filter(|(id, _)| io.nodes().contains(id));
     Some(Job {
         task,
-        protocol: protocol.clone(),
+        protocol: if has_recovery_rules(io) { protocol.clone() } else { protocol.clone().into_legacy() },
         model: *model,
         servers: servers.map(|(id, port)| server(&description.layout, *id, *port)).collect(),
         timeout: workload.timeout,
@@ -58,11 +64,14 @@ impl Preparation {
     }
 
     /// Takes the failure of one try. With `--unbounded`, the warm-up may have ended since [`begin`](Self::begin).
-    pub(super) fn hear(&mut self, client: &BuiltIn, line: &str, io: &mut Io<'_, Vocabulary>) {
-        let Some(failure) = Failure::parse(line) else { return };
+    pub(super) fn hear(&mut self, description: &Description, line: &str, io: &mut Io<'_, Vocabulary>) {
+        let (Some(client), Some(failure)) = (description.built_in(), Failure::parse(line)) else { return };
         let (key, text) = (&client.key, failure.text());
         of_client(io, |machine| machine.setback = Some(format!("found that {text}")));
         let mistake = match failure {
+            Failure::Rejected(_) if misses_service(&failure, client, description, io) => {
+                refuse_mistake(&format!("{key}: {text}; expected the host and the port of a server that takes writes"))
+            }
             Failure::Rejected(_) | Failure::Unknown(_) => return,
             Failure::Foreign(_) if io.is_warming_up() => refuse_mistake(&format!("{key}: {text}")),
             Failure::Foreign(_) | Failure::Garbage(_) => {
@@ -80,4 +89,15 @@ impl Preparation {
             refuse_mistake(&mistake);
         }
     }
+}
+
+/// Whether the nodes are ready without faults, and have had all their time to start, but the URL names a closed port or only standbys.
+fn misses_service(failure: &Failure, client: &BuiltIn, description: &Description, io: &Io<'_, Vocabulary>) -> bool {
+    // If the URL names all nodes, the service has failed to choose a primary.
+    let leaves_out_nodes = io.nodes().iter().any(|id| client.servers.iter().all(|(server, _)| server != id));
+    (failure.is_closed_port() || (failure.is_standby() && leaves_out_nodes))
+        && has_recovery_rules(io)
+        && io.is_warming_up()
+        && io.run_time().as_duration() >= *description.duration.end() + description.recover_within + PATIENCE
+        && progress::with(io, |progress| progress.startup.awaited().is_none())
 }

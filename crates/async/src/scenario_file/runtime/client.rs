@@ -14,7 +14,7 @@ use super::dialogue::Dialogue;
 use super::operator::Tasks;
 use super::progress::{self, Stage, of_client};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
-use super::{traffic, view};
+use super::{traffic, view, visitor};
 use crate::diagnostics::ending::after_line;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
@@ -111,6 +111,7 @@ impl Client {
         of_client(io, |machine| (machine.stage, machine.setback) = (stage, None));
         match stage {
             Stage::Preparing => Preparation::begin(io),
+            Stage::Working => visitor::begin(&self.description, io),
             Stage::Done => state("finished", 0, format_args!("has finished"), io),
             _ => {}
         }
@@ -193,8 +194,8 @@ impl Supervisor for Client {
 
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         self.description.goals.hear(line, io);
-        if let Some(client) = self.description.built_in().filter(|_| self.stage == Stage::Preparing) {
-            self.preparation.hear(client, line, io);
+        if self.stage == Stage::Preparing {
+            self.preparation.hear(&self.description, line, io);
         }
         // A client with a model prints the errors of each fault, and these must not excuse a wrong answer.
         if self.dialogue.is_none() {

@@ -7,8 +7,9 @@ use sim::{Io, OperationId, Time};
 
 use super::progress::{self, of_client, with_convergence, with_course};
 use super::properties::PROTOCOL;
+use super::visitor::{Errand, Visitor};
 use crate::diagnostics::ending::give_up;
-use crate::host::choices::has_verdict_rules;
+use crate::host::choices::{has_recovery_rules, has_verdict_rules};
 use crate::host::supervisor::Order;
 use crate::record::Recorded;
 use crate::scenario_file::model::clients::Workload;
@@ -53,17 +54,22 @@ pub(crate) struct Dialogue {
     workload: Workload,
     is_built_in: bool,
     open: Option<Open>,
+    visitor: Visitor,
     /// The timeout of the open operation, or else the earliest time of the next one.
     pub(crate) deadline: Time,
 }
 
 impl Dialogue {
     pub(crate) fn new(workload: Workload, is_built_in: bool) -> Dialogue {
-        Dialogue { workload, is_built_in, open: None, deadline: Time::ZERO }
+        Dialogue { workload, is_built_in, open: None, visitor: Visitor::default(), deadline: Time::ZERO }
     }
 
     /// Whether the client has done its work after the heal.
     pub(crate) fn is_over(&self, io: &Io<'_, Vocabulary>) -> bool {
+        self.has_ended_operations(io) && !self.visitor.is_open && self.visitor.is_done(io)
+    }
+
+    fn has_ended_operations(&self, io: &Io<'_, Vocabulary>) -> bool {
         io.is_healed()
             && self.open.is_none()
             && convergence_step(io).map_or_else(|| self.final_operation(io).is_none(), |step| step == Step::End)
@@ -85,8 +91,10 @@ impl Dialogue {
             Some((purpose, (FIRST_FINAL + machine.final_tries + 1) * parts + part, machine.free_ordinal))
         })?;
         let (id, free) = (OperationId { client, ordinal }, OperationId { client, ordinal: free_ordinal });
+        let (found, tries) = of_client(io, |machine| (machine.first_part.clone(), machine.final_writes));
+        let found = found.as_ref().filter(|_| has_recovery_rules(io)).map(|found| (found, tries));
         let request = with_course(io, |course| match purpose {
-            Purpose::FinalWrite => final_write::draw(&self.workload, id, free, course, io),
+            Purpose::FinalWrite => final_write::draw(&self.workload, id, free, found, course, io),
             _ => model.draw(id, course, io),
         })?;
         Some(Open { id, request, purpose })
@@ -94,6 +102,10 @@ impl Dialogue {
 
     /// Takes a line from the program's stdout.
     pub(crate) fn hear(&mut self, line: &str, io: &mut Io<'_, Vocabulary>) {
+        if self.visitor.is_open {
+            self.deadline = io.now();
+            return self.visitor.hear(line, io);
+        }
         let shown: String = line.chars().take(SHOWN_CHARACTERS_MAX).collect();
         let Some(Open { id, request, purpose }) = self.open.take() else {
             give_up(
@@ -137,7 +149,11 @@ impl Dialogue {
             let mut doublings = 0;
             match purpose {
                 Purpose::Load | Purpose::ReplicaRead => {}
-                Purpose::FinalRead => machine.final_reads += u32::from(is_done),
+                Purpose::FinalRead if is_done => {
+                    machine.first_part.get_or_insert_with(|| reply.clone());
+                    machine.final_reads += 1;
+                }
+                Purpose::FinalRead => {}
                 Purpose::FinalWrite => {
                     doublings = machine.final_writes.min(RETRY_DOUBLINGS_MAX);
                     machine.final_writes += 1;
@@ -170,6 +186,21 @@ impl Dialogue {
             let what = format!("printed no answer within {:?}, or did not flush it", self.workload.timeout);
             self.answer(id, purpose, request.unknown(), &what, io);
             return Some(Order::Restart(what));
+        }
+        if self.visitor.is_open {
+            let what = format!("printed no answer within {:?}", self.workload.timeout);
+            self.visitor.hear(&format!("{} {what}", io.id()), io);
+            return Some(Order::Restart(what));
+        }
+        let errand = if self.has_ended_operations(io) { self.visitor.judge(io) } else { self.visitor.learn(io) };
+        if let Some(errand) = errand {
+            let (wait, line) = match &errand {
+                Errand::Ask(line) => (self.workload.timeout, Some(line.as_str())),
+                Errand::Tell(line) => (LATENESS_MAX, Some(*line)),
+                Errand::Wait(time) => (*time, None),
+            };
+            self.deadline = io.now() + wait;
+            return line.map(|line| Order::Write(format!("{line}\n")));
         }
         let open = if io.is_healed() { self.next_final(io) } else { self.next(io) }?;
         let line = format!("{}\n", open.request.line);
@@ -204,7 +235,7 @@ impl Dialogue {
             ),
             Step::Write => {
                 of_client(io, |machine| machine.has_read = true);
-                let request = with_course(io, |course| final_write::draw(&self.workload, id, free, course, io));
+                let request = with_course(io, |course| final_write::draw(&self.workload, id, free, None, course, io));
                 (request.expect("`add` cannot be skipped"), Purpose::FinalWrite)
             }
             Step::Pause | Step::Wait | Step::End => {

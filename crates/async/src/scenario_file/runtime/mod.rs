@@ -5,6 +5,7 @@
 //! | `client` | the stages of a client's machine |
 //! | `dialogue` | the operations and answers of one client program |
 //! | `built_in` | the start of a built-in client, and mistakes in its URL |
+//! | `visitor` | the visits of a built-in client to each of its servers |
 //! | `traffic` | the default requests of a Compose file |
 //! | `group` | the part of the model that the nodes of a group share |
 //! | `node` | the stages of a node |
@@ -42,4 +43,5 @@ mod stability;
 pub(super) mod traffic;
 mod turns;
 pub(super) mod view;
+mod visitor;
 mod volumes;

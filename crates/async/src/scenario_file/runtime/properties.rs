@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use oracle::bank::Balanced;
+use oracle::internal::without_retries;
 use oracle::isolation::Isolation;
 use oracle::linearizability::{Counter, Lock, Map, Queue, Register, Set};
 use oracle::messages::Messages;
@@ -78,6 +79,7 @@ pub(crate) fn ledger(description: &Description) -> Option<Ledger> {
     let (workload, patience) = (description.workload()?, description.recover_within * 3 / 4);
     if workload.model == Model::Replicated {
         let checker = Replicas::converge_within(patience + description.time_for_operator());
+        let checker = if description.built_in().is_some() { without_retries(checker) } else { checker };
         // A divergence takes two rounds of reads, and these must fit into the last quarter.
         let convergence = Convergence::new(checker, workload.replicas.clone(), description.recover_within / 16);
         return Some(Ledger::Replicas(convergence.into()));

@@ -28,6 +28,8 @@ pub(crate) struct Convergence {
     open: BTreeSet<OperationId>,
     /// Whether the replicas have converged before the write.
     has_converged: bool,
+    /// Whether they have converged after it too.
+    has_ended: bool,
     /// The replica of the last read in this round.
     last: Option<NodeId>,
     pause: Duration,
@@ -58,6 +60,7 @@ impl Convergence {
             operations: 0,
             open: BTreeSet::new(),
             has_converged: false,
+            has_ended: false,
             last: None,
             pause: PAUSE_MIN,
             silent: BTreeMap::new(),
@@ -94,6 +97,7 @@ impl Convergence {
         let is_member = |id: &NodeId| io.nodes().contains(id) && io.membership(*id) == Membership::Member;
         let awaited =
             Vec::from_iter(self.replicas.keys().copied().filter(|id| is_member(id) && self.checker.awaits(*id)));
+        self.has_ended = has_written && awaited.is_empty();
         match awaited.iter().find(|id| Some(**id) > self.last) {
             Some(replica) => Step::Read(*replica),
             None if !awaited.is_empty() => Step::Pause,
@@ -127,9 +131,9 @@ impl Convergence {
         pause
     }
 
-    /// Says what keeps the reads from their end, unless it is the turn of the write.
+    /// Says what keeps the reads from their end, unless it is the turn of the write or of the visits.
     pub(crate) fn missing(&self, reader: NodeId, has_written: bool) -> Option<String> {
-        if self.has_converged && !has_written {
+        if (self.has_converged && !has_written) || self.has_ended {
             return None;
         }
         let mut silent = self.silent.iter().filter(|(id, _)| self.checker.awaits(**id));

@@ -2,6 +2,8 @@
 //!
 //! It changes the first part of its client's final reads, so one of these reads it back.
 
+use std::collections::BTreeSet;
+
 use hosting::{Generator, KEYS};
 use oracle::Draw;
 use oracle::bank::Operation::Transfer;
@@ -9,6 +11,7 @@ use oracle::isolation::Transaction;
 use oracle::linearizability::model::{counter, map, queue, register, set};
 use oracle::linearizability::{Answer, Lock, Output};
 use oracle::messages::Operation::Send;
+use serde::de::DeserializeOwned;
 use sim::{Io, OperationId};
 
 use super::{
@@ -19,18 +22,27 @@ use crate::record::Recorded;
 use crate::scenario_file::model::clients::{Model, Workload};
 use crate::vocabulary::Vocabulary;
 
+/// The values that the workload writes again and again. A service may refuse the others, as a column of 32 bits does.
+const NUMBERS: u64 = 3;
+const TEXTS: [&str; 3] = ["a", "b", "c"];
+const ELEMENTS: u64 = 6;
+
 /// Returns one try, or none if the service has no operation that is sure to write.
 ///
 /// `id` is that of a final read of the first part. Its ordinal is so high that a value made of it could overflow a column. So values come from
-/// `free`, which follows the ordinals of the workload.
+/// `free`, which follows the ordinals of the workload. Under the recovery rules, `found` has the client's final read of that part,
+/// and the number of its earlier tries.
 pub(crate) fn draw(
     workload: &Workload,
     id: OperationId,
     free: OperationId,
+    found: Option<(&Recorded, u32)>,
     course: &Course<'_>,
     io: &Io<'_, Vocabulary>,
 ) -> Option<Request> {
-    let on_first_key = |action| of_map(map::Operation { key: KEYS[0].into(), action });
+    if let Some(request) = found.and_then(|(found, tries)| with_common_value(workload, free, found, tries)) {
+        return Some(request);
+    }
     let drawn = |select: fn(Draw) -> Transaction| {
         let all = (0..).map(move |round| select(Draw::new(free, sim::mix(io.operation_draw(free, "workload"), round))));
         all.map(|transaction| key_sets::moved(transaction, id, course, io))
@@ -63,6 +75,42 @@ pub(crate) fn draw(
         Model::Replicated => one(add_element(free, io)),
     };
     candidates.filter(|it| !it.is_read()).find(|it| !workload.skip.iter().any(|verb| verb == it.verb()))
+}
+
+/// Returns a write of a common value that changes what the client has found, if the model has one.
+fn with_common_value(workload: &Workload, free: OperationId, found: &Recorded, tries: u32) -> Option<Request> {
+    let has = |verb: &str| !workload.skip.iter().any(|skipped| skipped == verb);
+    match workload.model {
+        Model::Register => {
+            let old = value_in::<u64>(found);
+            Some(of_register(register::Operation::Write((0..NUMBERS).find(|value| Some(*value) != old)?)))
+        }
+        Model::Map if has("put") => {
+            let old = value_in::<String>(found);
+            let text = TEXTS.into_iter().find(|text| Some(*text) != old.as_deref())?;
+            Some(on_first_key(map::Action::Put(text.into())))
+        }
+        // The tries go round, because a service may refuse an element that an earlier try has added.
+        Model::Set => {
+            let old = value_in::<BTreeSet<u64>>(found).unwrap_or_default();
+            let change = |element| match old.contains(&element) {
+                true => has("remove").then_some(set::Operation::Remove(element)),
+                false => Some(set::Operation::Add(element)),
+            };
+            let mut changes = Vec::from_iter((0..ELEMENTS).filter_map(change));
+            changes.extend((!has("remove")).then_some(set::Operation::Add(free.ordinal.into())));
+            Some(of_set(changes.swap_remove(tries as usize % changes.len())))
+        }
+        _ => None,
+    }
+}
+
+fn value_in<V: DeserializeOwned>(reply: &Recorded) -> Option<V> {
+    if let Answer::Returned(Output::Found(value)) = reply.read()? { value } else { None }
+}
+
+fn on_first_key(action: map::Action) -> Request {
+    of_map(map::Operation { key: KEYS[0].into(), action })
 }
 
 fn one(request: Request) -> Box<dyn Iterator<Item = Request>> {

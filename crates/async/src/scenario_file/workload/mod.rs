@@ -8,6 +8,8 @@
 //! | `load` | the planned times of operations |
 //! | `messages` | the receivers of the model `messages` |
 //! | `key_sets` | the keys of transactions over time |
+//! | `visits` | the requests of a built-in client to each of its servers |
+//! | `roles` | when another node may serve in place of a healed one |
 
 pub(super) mod agenda;
 pub(super) mod convergence;
@@ -15,6 +17,8 @@ pub(super) mod final_write;
 mod key_sets;
 pub(super) mod load;
 mod messages;
+pub(super) mod roles;
+pub(super) mod visits;
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -347,5 +351,13 @@ impl Request {
 
     pub(crate) fn unknown(&self) -> Recorded {
         (self.record)(Answer::Unknown).expect("only an output has a form")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn built_in_clients_know_the_keys_of_a_map() {
+        assert_eq!(clients::internal::MAP_KEYS, hosting::KEYS);
     }
 }

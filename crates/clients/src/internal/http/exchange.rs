@@ -9,6 +9,7 @@ use super::verb::Meaning;
 use super::wire;
 use crate::internal::failure::{Failure, quoted};
 use crate::internal::link::Deadline;
+use crate::internal::pause;
 
 /// The `{version}` of a missing key, as in etcd and Consul.
 pub(super) const NO_VERSION: &str = "0";
@@ -48,6 +49,10 @@ pub(super) struct Exchange<'a> {
 pub(super) struct Trial {
     /// The time for each request. A trial has a dozen, which a slow service could not answer in the time of one operation.
     pub(super) patience: Duration,
+    /// The time before each request.
+    pub(super) pause: Duration,
+    /// The number of responses to the present template's trial.
+    pub(super) responses: u32,
     /// A description of the last response.
     pub(super) last: String,
 }
@@ -65,13 +70,16 @@ impl<'a> Exchange<'a> {
         let headers = self.headers(request, values)?;
         let filled =
             wire::Request { method: &request.method, target: &target, headers: &headers, body: body.as_bytes() };
+        self.trial.iter().filter(|trial| !trial.pause.is_zero()).for_each(|trial| pause(trial.pause));
         let deadline = self.trial.as_ref().map_or(self.deadline, |trial| Deadline::after(trial.patience));
-        let response = self.transport.send(&filled, self.replica, deadline)?;
+        let is_safe = request.verb.is_read() && ["GET", "HEAD"].contains(&&*request.method) && !self.settings.is_legacy;
+        let may_move = |status| is_safe && request.stated(status).is_none();
+        let response = self.transport.send(&filled, self.replica, may_move, deadline)?;
         let status = response.head.status;
         let meaning = request.stated(status).unwrap_or_else(|| request.verb.meaning(status, request.is_tried()));
         let reply = Reply { request, response, target, is_no: meaning == Meaning::No };
         if let Some(trial) = &mut self.trial {
-            trial.last = reply.describe();
+            (trial.last, trial.responses) = (reply.describe(), trial.responses + 1);
         }
         let of_work = match meaning {
             Meaning::Ok | Meaning::No => return Ok(reply),

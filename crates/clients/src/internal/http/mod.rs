@@ -7,10 +7,11 @@
 //! | `trial` | the try of each template before the first operation |
 //! | `operations` | the requests that each operation takes |
 //! | `exchange`, `answer`, `pointer` | one request, and the result in its response |
-//! | `transport`, `wire` | connections, redirections and HTTP/1.1 |
+//! | `transport`, `location`, `wire` | connections, redirections and HTTP/1.1 |
 
 mod answer;
 mod exchange;
+pub(super) mod location;
 mod operations;
 mod pointer;
 mod settings;
@@ -22,34 +23,53 @@ mod trial;
 mod verb;
 pub(super) mod wire;
 
+use std::time::Duration;
+
 use self::exchange::{Exchange, Trial};
 pub use self::settings::{Draft, DraftError, Field, Settings};
 use self::transport::Transport;
 pub use self::verb::Meaning;
 use super::link::Deadline;
 use super::operation::{Operation, Output};
-use super::{Client, Failure, Model, Servers};
+use super::{Client, Duty, Failure, Model, RETRY, Servers};
+
+/// The longest time between two requests of the trial.
+const PAUSE_MAX: Duration = Duration::from_secs(2);
 
 pub(super) struct Http {
     settings: Settings,
+    model: Model,
     transport: Transport,
     /// The number of requests that have passed their trial.
     tried: usize,
+    /// The time between two requests of the trial.
+    pause: Duration,
 }
 
 impl Http {
-    pub(super) fn new(settings: Settings, _: Model, servers: Servers) -> Http {
-        Http { settings, transport: Transport::new(servers), tried: 0 }
+    pub(super) fn new(settings: Settings, model: Model, servers: Servers) -> Http {
+        Http { transport: Transport::new(settings.clone(), servers), settings, model, tried: 0, pause: Duration::ZERO }
     }
 }
 
 impl Client for Http {
     fn prepare(&mut self, deadline: Deadline) -> Result<(), Failure> {
-        let Http { settings, transport, tried } = self;
-        let trial = Some(Trial { patience: deadline.left().unwrap_or_default(), last: String::new() });
-        let mut exchange = Exchange { settings, transport, deadline, replica: None, trial };
+        let Http { settings, model, transport, tried, pause } = self;
+        let patience = deadline.left().unwrap_or_default();
         for request in &settings.requests[*tried..] {
-            exchange.try_out(request.verb).map_err(|it| it.of_trial).inspect_err(|_| exchange.transport.move_on())?;
+            let trial = Some(Trial { patience, pause: *pause, responses: 0, last: String::new() });
+            let mut exchange = Exchange { settings, transport, deadline, replica: None, trial };
+            if let Err(setback) = exchange.try_out(request.verb).and_then(|()| exchange.try_start(request.verb, *model))
+            {
+                // A rate limit lets the first request of each try pass, and would refuse a later one for ever.
+                let is_limited =
+                    exchange.trial.is_some_and(|it| it.responses > 1) && matches!(setback.status, Some(429 | 503));
+                if is_limited && !settings.is_legacy {
+                    *pause = (2 * *pause).clamp(RETRY, PAUSE_MAX);
+                }
+                transport.move_on();
+                return Err(setback.of_trial);
+            }
             *tried += 1;
         }
         Ok(())
@@ -68,5 +88,10 @@ impl Client for Http {
             }
             output => Ok(output),
         }
+    }
+
+    fn visit(&mut self, duty: Duty, deadline: Deadline) -> Result<(), Failure> {
+        let Http { settings, transport, .. } = self;
+        Exchange { settings, transport, deadline, replica: None, trial: None }.visit(duty).map_err(|it| it.of_work)
     }
 }

@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::pointer::Pointer;
 use super::template::{Escape, Template};
 use super::verb::{Meaning, Verb};
-use crate::internal::{Model, Url};
+use crate::internal::{Host, Model, Server, Url};
 
 const FORM: &str = "application/x-www-form-urlencoded";
 
@@ -52,6 +52,9 @@ pub struct Settings {
     pub(super) base: String,
     pub(super) authorization: Option<String>,
     pub(super) requests: Vec<Request>,
+    /// The name and the port of each node, with the host of the URL that stands for it.
+    hosts: Vec<(String, u16, String)>,
+    pub(in crate::internal) is_legacy: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -85,7 +88,20 @@ impl Settings {
             base: url.path.iter().map(|part| format!("/{}", Escape::Percent.apply(part))).collect(),
             authorization: (login != ":").then(|| format!("Basic {}", BASE64_STANDARD.encode(login))),
             requests: Vec::new(),
+            hosts: Vec::new(),
+            is_legacy: false,
         }
+    }
+
+    /// Notes that a host of the URL stands for the node with this name.
+    pub fn add_node(&mut self, host: &Host, node: String) {
+        self.hosts.push((node, host.port, host.name.clone()));
+    }
+
+    /// The name of a server in the header `Host`, which must be that of the URL (RFC 9112, section 3.2).
+    pub(super) fn host_of<'a>(&'a self, server: &'a Server) -> &'a str {
+        let host = self.hosts.iter().find(|(node, port, _)| *node == server.name && *port == server.address.port());
+        host.map_or(&server.name, |(_, _, host)| host)
     }
 
     /// Takes the request for one verb of the model. The read must come first.

@@ -64,13 +64,13 @@ fn call(client: &mut Http, operation: &Operation<'_>) -> String {
     line.unwrap_or_else(|failure| failure.of_operation().to_string().split(' ').next().unwrap().into())
 }
 
-/// Returns the lines of a request, without `Host`, `Content-Length` and the empty one. The last one is the body.
+/// Returns the lines of a request, without the headers of each request and the empty one. The last one is the body.
 fn receive(peer: &mut Peer) -> Option<Vec<String>> {
     let (mut lines, mut length) = (vec![peer.take_line()?.replace(" HTTP/1.1", "")], 0);
     while let Some((name, value)) = peer.take_line()?.split_once(": ") {
         match name {
             "Content-Length" => length = value.parse().ok()?,
-            "Host" => {}
+            "Host" | "User-Agent" | "Accept-Encoding" => {}
             _ => lines.push(format!("{name}: {value}")),
         }
     }
@@ -322,6 +322,17 @@ fn each_framing_of_a_body_is_read_and_a_broken_one_is_no_value() {
         ("100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\na\n", r#"ok "a""#),
         ("200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1;x=y\r\na\r\n1\r\nb\r\n0\r\nTrailer: c\r\n\r\n", r#"ok "ab""#),
         ("200 OK\r\n\r\na", r#"ok "a""#),
+        ("103 Hints\r\nLink: </a>\r\n\r\n\r\nHTTP/1.0 200\nContent-Length: 1\n\na", r#"ok "a""#),
+        (
+            "200 OK\r\nFolded: b,\r\n c\r\nSpaced : d\r\nContent-Length: 1, 1\r\nContent-Length: 01\r\n\r\nab",
+            r#"ok "a""#,
+        ),
+        (
+            "200 OK\r\nContent-Length: 9\r\nTransfer-Encoding: ,Chunked\r\n\r\n1 ;x=\"y\"\r\na\r\n000\r\n\r\n",
+            r#"ok "a""#,
+        ),
+        (&format!("200 OK\r\n{}\r\na", "Name: b\r\n".repeat(500)), r#"ok "a""#),
+        ("200 OK\r\nContent-Length: 1, 2\r\n\r\nab", "garbage"),
         ("200 OK\r\nContent-Length: 0\r\n\r\n", r#"ok """#),
         ("200 OK\r\n\r\n", "unknown"),
         ("200 OK\r\nContent-Le", "unknown"),
@@ -390,4 +401,57 @@ fn redirection_leads_only_to_servers_of_the_url() {
         assert_eq!(call(&mut client(Model::Replicated, &drafts, &[server]), &Operation::Add(1)), "rejected");
     }
     assert!(leader.notes().is_empty());
+}
+
+#[test]
+fn request_names_the_host_of_the_url_and_follows_redirections_to_it() {
+    let server = Scripted::start("web1", |peer| {
+        let lines = Vec::from_iter(std::iter::from_fn(|| peer.take_line().filter(|line| !line.is_empty())));
+        peer.note(lines.join("|"));
+        let status = match lines[0].split(' ').nth(1)? {
+            "/x" => format!("301 Moved\r\nLocation: HTTP://{}/a/b", lines[1].strip_prefix("Host: ")?),
+            "/a/b" => "307 Moved\r\nLocation: ../c".into(),
+            "/y" => "302 Found\r\nLocation: /maintenance".into(),
+            _ => "200 OK".into(),
+        };
+        peer.send(response(&format!("{status}\r\nConnection: a\r\nConnection: close"), "a"))
+    });
+    let (port, mut settings) = (server.server.address.port(), settings("http://web", Model::Map, &map()).unwrap());
+    settings.add_node(&crate::internal::Host { name: "web".into(), port }, "web1".into());
+    let mut client = Http::new(settings, Model::Map, Servers::new(vec![server.server.clone()]));
+    assert_eq!(call(&mut client, &GET), r#"ok "a""#);
+    assert_eq!(
+        server.notes()[2],
+        format!("GET /c HTTP/1.1|Host: web:{port}|User-Agent: squall|Accept-Encoding: identity")
+    );
+    assert_eq!(call(&mut client, &Operation::Get { key: "y" }), "unknown");
+}
+
+#[test]
+fn server_that_closes_each_connection_without_notice_costs_few_requests() {
+    // It closes only when the next request comes, so the client cannot see that in time.
+    let server = Scripted::start("web1", |peer| {
+        receive(peer).and_then(|_| peer.send(response("200", "")))?;
+        peer.take(1).map(drop)
+    });
+    let mut client = client(Model::Map, &map(), &[&server]);
+    assert_eq!([PUT; 6].map(|put| call(&mut client, &put)), ["ok", "unknown", "ok", "ok", "ok", "ok"]);
+}
+
+#[test]
+fn trial_refuses_data_from_before_the_run_and_a_redirection_to_a_stranger() {
+    let (server, set) = (store(), [("read", at("/")), ("add", at("/{element}"))]);
+    call(&mut client(Model::Map, &map(), &[&server]), &Operation::Put { key: "z", value: "a" });
+    let result = client(Model::Map, &map(), &[&server]).prepare(patient());
+    assert!(matches!(&result, Err(Failure::Unfit(text)) if text.contains("no value for the key `z`")), "{result:?}");
+
+    let mut client_of_set = client(Model::Set, &set, &[&store()]);
+    assert_eq!(client_of_set.visit(Duty::Writes, patient()), Ok(()));
+    assert_eq!(call(&mut client_of_set, &Operation::Elements), "ok []");
+    call(&mut client_of_set, &Operation::Add(7));
+    let result = client_of_set.prepare(patient());
+    assert!(matches!(&result, Err(Failure::Unfit(text)) if text.contains("expected no elements")), "{result:?}");
+
+    let server = once(&response("308 Moved\r\nLocation: https://web1/", ""));
+    assert!(matches!(client(Model::Set, &set, &[&server]).prepare(patient()), Err(Failure::Denied(_))));
 }

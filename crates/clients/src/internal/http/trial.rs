@@ -8,11 +8,19 @@ use super::exchange::{Exchange, Setback};
 use super::settings::Request;
 use super::verb::Verb;
 use crate::internal::operation::{Output, REGISTER};
+use crate::internal::{Duty, Failure, Model, random_below};
 
 /// The harness draws none of these. They fit into 31 bits, as a column may demand.
 const KEPT: i64 = 2_000_000_000;
 const REMOVED: i64 = 2_000_100_000;
 const NEVER_ADDED: i64 = 2_000_200_000;
+
+/// The last five digits of each element of the harness name its client, so they are never 0.
+const STEP: i64 = 100_000;
+
+/// A visit adds one of this many elements behind [`NEVER_ADDED`], because a service may refuse one that it has.
+const VISITS: usize = 1_000;
+const VISITED: &str = "squallvisit";
 
 /// They suit a register and a map, and differ from their Base64.
 const FIRST: &str = "41";
@@ -20,7 +28,7 @@ const SECOND: &str = "42";
 
 /// Whether the result of a read must leave this element out.
 pub(super) fn is_own(element: i64) -> bool {
-    [KEPT, REMOVED].contains(&element)
+    (KEPT..=NEVER_ADDED + STEP * VISITS as i64).contains(&element) && element % STEP == 0 && element != NEVER_ADDED
 }
 
 impl Exchange<'_> {
@@ -74,6 +82,40 @@ impl Exchange<'_> {
                 let is_listed = self.elements()?.contains(&REMOVED);
                 self.require(!is_listed, verb, &format!("that it removes the element {REMOVED}"))
             }
+        }
+    }
+
+    /// Shows that the model begins without data, once the trial of this verb has shown that the read works.
+    pub(super) fn try_start(&mut self, verb: Verb, model: Model) -> Result<(), Setback> {
+        match verb {
+            _ if self.settings.is_legacy => Ok(()),
+            Verb::Get if self.settings.request(verb).is_tried() => model.keys().iter().try_for_each(|key| {
+                let is_missing = self.get(key)?.is_none();
+                self.require(is_missing, verb, &format!("no value for the key `{key}` before the first operation"))
+            }),
+            Verb::Add => {
+                let is_empty = self.elements()?.into_iter().all(is_own);
+                self.require(is_empty, Verb::Elements, "no elements before the first operation")
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Sends the first template that does this duty.
+    pub(super) fn visit(&mut self, duty: Duty) -> Result<(), Setback> {
+        let mut requests = self.settings.requests.iter();
+        let request = requests.find(|request| request.verb.is_read() == (duty == Duty::Reads));
+        match request.map(|request| (request.verb, request.is_tried())) {
+            Some((Verb::Get, _)) => self.get(VISITED).map(drop),
+            Some((Verb::Elements, _)) => self.elements().map(drop),
+            Some((verb @ (Verb::Count | Verb::IncreaseAndCount), _)) => self.count(verb, 0).map(drop),
+            Some((Verb::Increase, _)) => self.write(Verb::Increase, &[("amount", "0")]).map(drop),
+            Some((verb @ (Verb::Put | Verb::Append), true)) => self.change(verb, VISITED, "", FIRST).map(drop),
+            Some((Verb::Add, _)) => {
+                let element = NEVER_ADDED + STEP * (1 + random_below(VISITS)) as i64;
+                self.write(Verb::Add, &[("element", &element.to_string())]).map(drop)
+            }
+            _ => Err(Failure::Rejected("the templates have no write that would spare the model's data".into()).into()),
         }
     }
 

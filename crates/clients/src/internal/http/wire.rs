@@ -2,12 +2,11 @@
 
 use std::fmt::Write;
 
-use httparse::Status;
+use httparse::{ParserConfig, Status};
 
 use crate::internal::failure::Failure;
 use crate::internal::link::Link;
 
-const HEADERS_MAX: usize = 200;
 const HEAD_BYTES_MAX: usize = 256 << 10;
 const VERSION: &[u8] = b"HTTP/1.";
 
@@ -30,11 +29,15 @@ pub(in crate::internal) struct Head {
 }
 
 impl Request<'_> {
+    pub(super) fn header(&self, name: &str) -> Option<&str> {
+        self.headers.iter().find(|(other, _)| other.eq_ignore_ascii_case(name)).map(|(_, value)| value.as_str())
+    }
+
     /// Sends the request, and waits for the head of its final response.
     pub(in crate::internal) fn send(&self, link: &mut Link) -> Result<Head, Failure> {
         let Request { method, target, headers, body } = self;
         let mut head = format!("{method} {target} HTTP/1.1\r\n");
-        if !headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("host")) {
+        if self.header("host").is_none() {
             _ = write!(head, "Host: {}\r\n", link.server());
         }
         headers.iter().for_each(|(name, value)| _ = write!(head, "{name}: {value}\r\n"));
@@ -53,12 +56,19 @@ impl Request<'_> {
 
 impl Head {
     pub(in crate::internal) fn receive(link: &mut Link) -> Result<Head, Failure> {
+        // RFC 9112 demands that a user agent accepts folded lines (section 5.2), and allows the rest (sections 4 and 5.1).
+        let mut parser = ParserConfig::default();
+        parser
+            .allow_obsolete_multiline_headers_in_responses(true)
+            .allow_multiple_spaces_in_response_status_delimiters(true)
+            .allow_spaces_after_header_name_in_responses(true);
         let (head, length) = loop {
-            let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
-            let (mut response, bytes) = (httparse::Response::new(&mut headers), link.unread());
+            let bytes = link.unread();
+            let mut headers = vec![httparse::EMPTY_HEADER; memchr::memchr_iter(b'\n', bytes).count()];
+            let mut response = httparse::Response::new(&mut headers);
             // The parser would wait for the rest of a short reply of another protocol.
-            let may_be_http = bytes.iter().zip(VERSION).all(|(byte, expected)| byte == expected);
-            match response.parse(bytes) {
+            let may_be_http = bytes.trim_ascii_start().iter().zip(VERSION).all(|(byte, expected)| byte == expected);
+            match parser.parse_response(&mut response, bytes) {
                 Ok(Status::Complete(length)) => break (Head::of(&response), length),
                 Ok(Status::Partial) if may_be_http && bytes.len() <= HEAD_BYTES_MAX => link.fill()?,
                 _ => return Err(link.garbage(bytes, "a response of HTTP/1")),
@@ -70,24 +80,39 @@ impl Head {
 
     fn of(response: &httparse::Response<'_, '_>) -> Head {
         let text = |header: &httparse::Header<'_>| {
-            (header.name.to_ascii_lowercase(), String::from_utf8_lossy(header.value).trim().to_owned())
+            let value = String::from_utf8_lossy(header.value).trim().replace(['\r', '\n'], " ");
+            (header.name.to_ascii_lowercase(), value)
         };
         let status = response.code.expect("a complete head has a status");
         let head = Head { status, keeps_alive: false, headers: response.headers.iter().map(text).collect() };
-        Head { keeps_alive: response.version == Some(1) && !head.lists("connection", "close"), ..head }
+        let closes = head.items("connection").any(|option| option.eq_ignore_ascii_case("close"));
+        Head { keeps_alive: response.version == Some(1) && !closes, ..head }
     }
 
     pub(in crate::internal) fn header(&self, name: &str) -> Option<&str> {
         self.headers.iter().find(|(other, _)| other == name).map(|(_, value)| value.as_str())
     }
 
-    fn lists(&self, name: &str, word: &str) -> bool {
-        self.header(name).is_some_and(|list| list.split(',').any(|item| item.trim().eq_ignore_ascii_case(word)))
+    pub(in crate::internal) fn all(&self, name: &str) -> impl Iterator<Item = &str> {
+        self.headers.iter().filter(move |(other, _)| other == name).map(|(_, value)| value.as_str())
+    }
+
+    /// A list can span several lines, and have empty items (RFC 9110, sections 5.3 and 5.6.1).
+    fn items(&self, name: &str) -> impl Iterator<Item = &str> {
+        self.all(name).flat_map(|list| list.split(',')).map(str::trim).filter(|item| !item.is_empty())
+    }
+
+    fn is_chunked(&self) -> bool {
+        self.items("transfer-encoding").last().is_some_and(|coding| coding.eq_ignore_ascii_case("chunked"))
+    }
+
+    pub(in crate::internal) fn is_event_stream(&self) -> bool {
+        self.header("content-type").is_some_and(|kind| kind.starts_with("text/event-stream"))
     }
 
     /// Whether only the end of the connection marks that of the body. Then a crash of the server can cut it short unnoticed.
     pub(super) fn ends_by_close(&self) -> bool {
-        let has_length = self.lists("transfer-encoding", "chunked") || self.header("content-length").is_some();
+        let has_length = self.is_chunked() || self.header("content-length").is_some();
         !has_length && ![204, 304].contains(&self.status)
     }
 
@@ -100,10 +125,13 @@ impl Head {
     fn receive_body(&mut self, link: &mut Link) -> Result<Vec<u8>, Failure> {
         if [204, 304].contains(&self.status) {
             Ok(Vec::new())
-        } else if self.lists("transfer-encoding", "chunked") {
+        } else if self.is_chunked() {
             chunks(link)
-        } else if let Some(length) = self.header("content-length") {
-            let length = length.parse().map_err(|_| link.garbage(length.as_bytes(), "a number as `Content-Length`"))?;
+        } else if let Some(text) = self.header("content-length") {
+            // A proxy may have repeated the length.
+            let mut lengths = self.items("content-length").map(|length| length.parse::<usize>().ok());
+            let length = lengths.next().flatten().filter(|first| lengths.all(|other| other == Some(*first)));
+            let length = length.ok_or_else(|| link.garbage(text.as_bytes(), "a number as `Content-Length`"))?;
             link.take(length).map(<[u8]>::to_vec)
         } else {
             self.keeps_alive = false;

@@ -30,13 +30,14 @@ use self::tables::Table;
 use self::transaction::Transaction;
 use super::link::{Deadline, Link};
 use super::operation::{Operation, Output};
-use super::{Client, Failure, Model, Servers, Url, UrlError};
+use super::{Client, Duty, Failure, Model, Servers, Url, UrlError};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Settings {
     login: Login,
     /// None leaves it to the server.
     isolation: Option<Isolation>,
+    pub(super) is_legacy: bool,
 }
 
 /// The levels of SQL.
@@ -55,7 +56,7 @@ impl Settings {
             [database] => database.clone(),
             _ => return Err(UrlError::Expected("only the name of a database behind the hosts")),
         };
-        Ok(Settings { login: Login { user, password: url.password.clone(), database }, isolation })
+        Ok(Settings { login: Login { user, password: url.password.clone(), database }, isolation, is_legacy: false })
     }
 }
 
@@ -117,9 +118,16 @@ impl Postgres {
 impl Client for Postgres {
     fn prepare(&mut self, deadline: Deadline) -> Result<(), Failure> {
         let table = Table::of(self.model);
+        let failure = if self.settings.is_legacy { Error::into_failure } else { Error::of_preparation };
         // Some relatives of PostgreSQL cannot change a schema and its data in one transaction.
-        self.transact(deadline, |transaction| table.create(transaction)).map_err(Error::into_failure)?;
-        self.transact(deadline, |transaction| table.reset(transaction)).map_err(Error::into_failure)
+        self.transact(deadline, |transaction| table.create(transaction)).map_err(failure)?;
+        self.transact(deadline, |transaction| table.reset(transaction)).map_err(failure)
+    }
+
+    fn visit(&mut self, duty: Duty, deadline: Deadline) -> Result<(), Failure> {
+        let verb = if duty == Duty::Reads { "SELECT id" } else { "DELETE" };
+        let sql = format!("{verb} FROM {} WHERE false", Table::of(self.model).name);
+        self.transact(deadline, |transaction| transaction.execute(&sql, &[]).map(drop)).map_err(Error::into_failure)
     }
 
     fn call(&mut self, operation: &Operation<'_>, deadline: Deadline) -> Result<Output, Failure> {

@@ -56,6 +56,19 @@ impl Error {
         }
     }
 
+    /// A table from before the run may have other types or constraints (the classes 22 and 23). A pooler may forbid transactions.
+    pub(super) fn of_preparation(self) -> Failure {
+        match self {
+            Error::Refused(report)
+                if ["22", "23"].iter().any(|class| report.code.starts_with(class))
+                    || report.message.contains("statement pooling") =>
+            {
+                Failure::Denied(report.to_string())
+            }
+            error => error.into_failure(),
+        }
+    }
+
     pub(super) fn of_operation(self, table: &str) -> Failure {
         match self {
             Error::Refused(report) if report.code == UNDEFINED_TABLE => Failure::Garbage(format!(

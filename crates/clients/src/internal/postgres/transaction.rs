@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::Isolation;
 use super::report::Error;
 use super::session::{Reply, Session, State, Statement};
+use crate::internal::failure::READ_ONLY;
 use crate::internal::link::Deadline;
 use crate::internal::{Failure, pause, random_below};
 
@@ -89,7 +90,7 @@ pub(super) fn demand_writable(session: &mut Session) -> Result<(), Error> {
 fn judge_writable(is_read_only: &Reply, session: &Session) -> Result<(), Failure> {
     match &*is_read_only.rows.join(" ") {
         "off" => Ok(()),
-        "on" => Err(Failure::Rejected(format!("{} is read-only", session.server()))),
+        "on" => Err(Failure::Rejected(format!("{} {READ_ONLY}", session.server()))),
         other => Err(session.wrong(other, "`on` or `off` for `transaction_read_only`")),
     }
 }

@@ -11,6 +11,8 @@ use crate::internal::operation::{Operation, Output};
 /// The most messages of one receive.
 const BATCH: usize = 100;
 
+pub(super) const OWN_NUMBER: &str = "a number that a client has written";
+
 /// How a client takes messages from the lists.
 pub(super) enum Consumer {
     /// It pops them, so a lost answer loses them.
@@ -117,7 +119,7 @@ fn integer(command: &[&str], connection: &mut Connection) -> Result<i64, Setback
 
 fn number(reply: &Reply, connection: &Connection) -> Result<i64, Failure> {
     let number = reply.text().and_then(|text| text.parse().ok());
-    number.ok_or_else(|| connection.unexpected(reply, "a number that a client has written"))
+    number.ok_or_else(|| connection.unexpected(reply, OWN_NUMBER))
 }
 
 fn numbers(reply: &Reply, connection: &Connection) -> Result<Vec<i64>, Failure> {

@@ -4,20 +4,33 @@ use super::Settings;
 use super::errors::{self, Setback};
 use super::resp::{self, Reply};
 use crate::internal::Failure;
+use crate::internal::failure::REPLICA;
 use crate::internal::link::{Deadline, Link};
+
+/// A write without an effect, since no client creates this key.
+const EMPTY_WRITE: &[&str] = &["DEL", "squall:role"];
+
+/// How a connection shows that its server is a primary.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Proof {
+    /// A proxy lacks `ROLE`, and a user may lack the permission.
+    None,
+    Role,
+    /// Twemproxy closes the connection at a command that it lacks. So does a replica that crashes, but that refuses [`EMPTY_WRITE`].
+    Write,
+}
 
 /// After a setback other than a conflict, it may have unread replies or an open transaction. So its owner must drop it.
 pub(super) struct Connection {
     link: Link,
-    /// A proxy lacks `ROLE`, and a user may lack the permission.
-    tells_role: bool,
+    pub(super) proof: Proof,
     /// Whether it follows an `ASK`.
     pub(super) is_asking: bool,
 }
 
 impl Connection {
     pub(super) fn new(link: Link) -> Connection {
-        Connection { link, tells_role: false, is_asking: false }
+        Connection { link, proof: Proof::None, is_asking: false }
     }
 
     /// Logs in, and selects the database.
@@ -49,7 +62,18 @@ impl Connection {
                 _ => return Err(self.replica()),
             },
         }
-        Ok(Connection { tells_role: true, ..self })
+        Ok(Connection { proof: Proof::Role, ..self })
+    }
+
+    /// Accepts a server that takes a write. The error of a proxy for the shard of that key says nothing about the others.
+    pub(super) fn expect_writable(mut self) -> Result<Connection, Failure> {
+        match self.ask(EMPTY_WRITE)? {
+            Reply::Integer(_) => {}
+            Reply::Error(error) if errors::is_generic(&error) => {}
+            Reply::Error(error) if errors::code(&error) == "READONLY" => return Err(self.replica()),
+            reply => return Err(self.unexpected(&reply, "an integer")),
+        }
+        Ok(Connection { proof: Proof::Write, ..self })
     }
 
     /// Begins the next operation. Returns none if the server has closed the connection.
@@ -67,12 +91,22 @@ impl Connection {
 
     /// Returns the replies to commands whose effect, if any, is not that of the operation.
     ///
-    /// `ROLE` goes first, in the same request. A connection outlives `REPLICAOF`, and a replica would answer with old data.
+    /// The proof of the role goes first, in the same request. A connection outlives `REPLICAOF`, and a replica would answer with old data.
     pub(super) fn read(&mut self, commands: &[&[&str]]) -> Result<Vec<Reply>, Setback> {
         let mut read = || {
-            let role: &[&[&str]] = if self.tells_role { &[&["ROLE"]] } else { &[] };
-            self.send(&[role, commands].concat())?;
-            let role = self.tells_role.then(|| self.receive()).transpose()?;
+            let proof: &[&[&str]] = match self.proof {
+                Proof::None => &[],
+                Proof::Role => &[&["ROLE"]],
+                Proof::Write => &[EMPTY_WRITE],
+            };
+            self.send(&[proof, commands].concat())?;
+            if self.proof == Proof::Write
+                && let Reply::Error(error) = Reply::read(&mut self.link)?
+                && errors::code(&error) == "READONLY"
+            {
+                return Err(self.replica().into());
+            }
+            let role = (self.proof == Proof::Role).then(|| self.receive()).transpose()?;
             // A replica of a cluster names its primary here.
             let replies = commands.iter().map(|_| self.receive()).collect::<Result<_, _>>()?;
             match role {
@@ -187,6 +221,6 @@ impl Connection {
     }
 
     fn replica(&self) -> Failure {
-        Failure::Rejected(format!("{} is a replica", self.link.server()))
+        Failure::Rejected(format!("{} {REPLICA}", self.link.server()))
     }
 }

@@ -21,13 +21,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use self::commands::Consumer;
-use self::connection::Connection;
+use self::commands::{Consumer, OWN_NUMBER};
+use self::connection::{Connection, Proof};
 use self::errors::Setback;
 use self::resp::Reply;
 use super::link::{Deadline, Link};
 use super::operation::{Operation, Output, REGISTER};
-use super::{Client, Failure, Model, Scheme, Server, Servers, Url, UrlError};
+use super::{Client, Duty, Failure, Model, Scheme, Server, Servers, Url, UrlError};
 
 /// The limit for the redirections and conflicts of one operation. Two nodes of a cluster can name each other for a while.
 const TRIES_MAX: usize = 6;
@@ -41,6 +41,7 @@ pub struct Settings {
     monitored: Option<String>,
     /// Whether a message should rather get lost than arrive twice.
     pub delivers_at_most_once: bool,
+    pub(super) is_legacy: bool,
 }
 
 impl Settings {
@@ -65,6 +66,7 @@ impl Settings {
             database: database.ok_or(UrlError::Expected(expected))?,
             monitored,
             delivers_at_most_once: false,
+            is_legacy: false,
         })
     }
 }
@@ -101,8 +103,36 @@ impl Redis {
             if let Some(name) = &settings.monitored {
                 link = Link::open(&discovery::primary(link, name, settings, &known)?, deadline)?;
             }
-            Connection::open(link, settings)?.expect_primary(key, known.len() > 1 || settings.monitored.is_some())
+            let (server, has_peers) = (link.server().clone(), known.len() > 1 || settings.monitored.is_some());
+            match Connection::open(link, settings)?.expect_primary(key, has_peers) {
+                Err(failure) if failure.is_hang_up() && !settings.is_legacy => {
+                    Connection::open(Link::open(&server, deadline)?, settings)?.expect_writable()
+                }
+                result => result,
+            }
         })
+    }
+
+    fn first_read(&self) -> Operation<'static> {
+        match self.model {
+            Model::Counter => Operation::Count,
+            Model::Set | Model::Replicated => Operation::Elements,
+            Model::Map if !self.settings.is_legacy => Operation::Get { key: self.model.keys()[0] },
+            _ => Operation::Get { key: REGISTER },
+        }
+    }
+
+    /// The checker would take data from before the first operation for an invention of the service.
+    fn expect_nothing(&mut self, read: &Operation<'_>, deadline: Deadline) -> Result<(), Failure> {
+        let is_empty = match self.call(read, deadline) {
+            Ok(Output::Numbers(elements)) => elements.is_empty(),
+            Ok(output) => matches!(output, Output::Text(None) | Output::Number(0)),
+            Err(Failure::Garbage(text)) if text.contains("WRONGTYPE") || text.ends_with(OWN_NUMBER) => false,
+            Err(failure) => return Err(failure),
+        };
+        let key = commands::key_of(read);
+        let text = format!("the service has data at the key `{key}`: expected none before the first operation");
+        if is_empty { Ok(()) } else { Err(Failure::Denied(text)) }
     }
 
     fn connect(&self, server: &Server, deadline: Deadline) -> Result<Connection, Failure> {
@@ -135,20 +165,30 @@ impl Redis {
 
 impl Client for Redis {
     fn prepare(&mut self, deadline: Deadline) -> Result<(), Failure> {
-        let read = match self.model {
-            Model::Counter => Operation::Count,
-            Model::Set | Model::Replicated => Operation::Elements,
-            _ => Operation::Get { key: REGISTER },
-        };
+        let read = self.first_read();
         let mut connection = self.find_primary(&commands::key_of(&read), deadline)?;
-        if self.model == Model::Replicated && !matches!(connection.ask(&["CLUSTER", "INFO"])?, Reply::Error(_)) {
+        let may_be_cluster = self.model == Model::Replicated && connection.proof != Proof::Write;
+        if may_be_cluster && !matches!(connection.ask(&["CLUSTER", "INFO"])?, Reply::Error(_)) {
             return Err(Failure::Denied(format!(
                 "{} is part of a cluster, where only some nodes have a key: expected a model other than `replicated`",
                 connection.link().server()
             )));
         }
         self.home = Some(connection);
-        self.call(&read, deadline).map(drop)
+        match self.model {
+            _ if self.settings.is_legacy || self.model == Model::Messages => self.call(&read, deadline).map(drop),
+            Model::Map => {
+                self.model.keys().iter().try_for_each(|key| self.expect_nothing(&Operation::Get { key }, deadline))
+            }
+            _ => self.expect_nothing(&read, deadline),
+        }
+    }
+
+    fn visit(&mut self, duty: Duty, deadline: Deadline) -> Result<(), Failure> {
+        let read = self.first_read();
+        // No client creates this key. The braces give it the shard of the model's data.
+        let key = format!("visit{{{}}}", commands::key_of(&read));
+        self.call(&if duty == Duty::Reads { read } else { Operation::Delete { key: &key } }, deadline).map(drop)
     }
 
     fn call(&mut self, operation: &Operation<'_>, deadline: Deadline) -> Result<Output, Failure> {

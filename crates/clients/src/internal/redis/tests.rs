@@ -106,7 +106,7 @@ fn only_a_refusal_rejects_a_write_and_no_write_is_repeated() {
         assert_answers(&mut plain(&db), &PUT, expected);
         assert_eq!(heard(&db), "SET squall:x a");
     }
-    assert_answers(&mut plain(&server(&[("ROLE", &[CLOSE])])), &PUT, "rejected");
+    assert_answers(&mut plain(&server(&[("ROLE", &[CLOSE]), ("DEL", &[CLOSE])])), &PUT, "rejected");
 }
 
 #[test]
@@ -251,5 +251,25 @@ fn a_path_has_only_a_name_and_a_database() {
     for url in ["redis://db/shop", "redis://db/1/2", "redis://db/-1", "redis+sentinel://db", "redis+sentinel://db/a/b"]
     {
         assert!(Settings::new(&url.parse().unwrap()).is_err(), "{url}");
+    }
+}
+
+#[test]
+fn server_that_hangs_up_at_role_must_take_a_write() {
+    let proxy = server(&[("ROLE", &[CLOSE]), ("DEL", &[":0", ":0", "-READONLY now"]), ("GET", &["$-1"])]);
+    let mut client = plain(&proxy);
+    assert_answers(&mut client, &GET, "ok null");
+    for _ in ["the old connection", "a new one"] {
+        assert!(answer(&mut client, &GET).ends_with("is a replica"));
+    }
+}
+
+#[test]
+fn data_from_before_the_run_is_a_mistake() {
+    for reply in ["+a", "-WRONGTYPE a list"] {
+        assert_denies(
+            plain(&server(&[("GET squall:z", &[reply]), ("GET", &["$-1"])])),
+            "has data at the key `squall:z`",
+        );
     }
 }

@@ -2,7 +2,10 @@
 
 use sim::{Case, ClientLoad, NodeId};
 
+use super::Progress;
+use crate::record::Recorded;
 use crate::scenario_file::workload::agenda::Agenda;
+use crate::scenario_file::workload::visits::Visits;
 
 /// What outlasts the programs of a client.
 #[derive(Clone, Default)]
@@ -14,6 +17,8 @@ pub(crate) struct Machine {
     /// The operations after the heal, and those of them that have read their part.
     pub(crate) final_tries: u32,
     pub(crate) final_reads: u32,
+    /// What it has found in the first part.
+    pub(crate) first_part: Option<Recorded>,
     /// Whether it has read all its parts.
     pub(crate) has_read: bool,
     /// Its writes after the heal.
@@ -24,15 +29,17 @@ pub(crate) struct Machine {
     pub(crate) free_ordinal: u32,
     /// The last thing that went wrong, as a sentence without its subject.
     pub(crate) setback: Option<String>,
-    /// Only the machine of the default traffic has it.
+    /// Only the machine of the default traffic has it, and the one with the visits.
     pub(crate) polling: Option<Polling>,
+    /// Only the first built-in client has them, if it has several servers and a warm-up.
+    pub(crate) visits: Option<Visits>,
 }
 
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) enum Polling {
     /// The warm-up waits for it.
     Learning,
-    /// The sentence about the page that has not recovered.
+    /// The sentence about the page or the server that has not recovered.
     Missing(String),
 }
 
@@ -51,6 +58,13 @@ pub(crate) enum Stage {
     Done,
 }
 
+impl Progress {
+    /// The nodes that must serve again.
+    pub(crate) fn healed_nodes(&self) -> Vec<NodeId> {
+        self.healed().copied().collect()
+    }
+}
+
 impl Machine {
     pub(super) fn new(case: &Case, load: &ClientLoad) -> Machine {
         Machine { agenda: Agenda::new(case, load), free_ordinal: load.operations, ..Machine::default() }
@@ -61,7 +75,7 @@ impl Machine {
         let setback = self.setback.as_ref().map_or(String::new(), |setback| format!(" (it last {setback})"));
         match &self.polling {
             Some(Polling::Learning) => {
-                return format!("{id} had no time to try the published ports; raise `recover_within`");
+                return format!("{id} had no time to try each server; raise `recover_within`");
             }
             Some(Polling::Missing(sentence)) => return sentence.clone(),
             None => {}

@@ -1,7 +1,7 @@
 //! The supervisor of the poller, which gives a Compose file its default traffic.
 //!
 //! The warm-up learns which pages answer steadily. They get requests during the faults, with any result. After the heal the property
-//! `recovery` waits until they are steady again.
+//! `recovery` waits until they are steady again, or until other nodes have taken over their roles.
 //!
 //! | module | holds |
 //! |---|---|
@@ -12,26 +12,29 @@
 mod page;
 mod port;
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::internal::refuse_mistake;
 use clients::internal::Program;
-use clients::internal::poller::Answer;
+use clients::internal::poller::{self, Answer};
 use os::message::{Exit, Stream};
 use sim::sample::octaves;
-use sim::{Io, Time};
+use sim::{Io, NodeId, Time};
 
 use self::page::{Page, PageState, STREAK, Tally};
 use self::port::Port;
 use super::built_in;
 use super::progress::{self, Polling, Stage, of_client};
+use crate::host::choices::has_recovery_rules;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::launch::setup::Setup;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::traffic::Site;
+use crate::scenario_file::workload::roles;
 use crate::supervision::reported::state;
 use crate::supervision::stages::POLL;
 use crate::vocabulary::Vocabulary;
@@ -64,12 +67,16 @@ pub(crate) fn time_to_learn(description: &Description) -> Duration {
 /// The machine of a client never crashes, so this is its only boot.
 pub(super) fn boot(description: &Arc<Description>, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
     let server = |site: &Site| built_in::server(&description.layout, site.node, site.port);
-    let port = |site| Port::new(server(site).to_string(), site, description.recover_within);
+    let is_legacy = !has_recovery_rules(io);
+    let port = |site| Port::new(server(site).to_string(), site, description.recover_within, is_legacy);
+    let published =
+        sites(description).iter().map(|site| poller::Site { server: server(site), addresses: site.addresses.clone() });
     let mut setup = Setup::new();
-    setup.client = Some(Program::Poller(sites(description).iter().map(server).collect()));
+    setup.client = Some(Program::Poller(poller::Poller { sites: published.collect(), is_legacy }));
     of_client(io, |machine| (machine.stage, machine.polling) = (Stage::Working, Some(Polling::Learning)));
     let ports = sites(description).iter().map(port).collect();
-    let poller = Poller { description: Arc::clone(description), ports, phase: Phase::Starting, deadline: None };
+    let poller =
+        Poller { description: Arc::clone(description), ports, is_legacy, phase: Phase::Starting, deadline: None };
     (setup, Some(Box::new(poller)))
 }
 
@@ -81,6 +88,8 @@ struct Poller {
     description: Arc<Description>,
     /// One for each site.
     ports: Vec<Port>,
+    /// Whether the case lacks the recovery rules.
+    is_legacy: bool,
     phase: Phase,
     deadline: Option<Time>,
 }
@@ -92,7 +101,7 @@ impl Poller {
     }
 
     fn has_work(&self) -> bool {
-        self.ports.iter().any(|port| port.has_work(self.phase))
+        self.ports.iter().any(|port| port.next_request(self.phase).is_some())
     }
 
     /// Returns the pages with this path on all ports and replicas of a service.
@@ -140,7 +149,7 @@ impl Poller {
     fn end_learning(&mut self, io: &mut Io<'_, Vocabulary>) {
         self.rank(|poller, site, page| match page.state {
             PageState::Unknown => Some(PageState::Dropped),
-            PageState::Judged(status @ ..400) => {
+            PageState::Judged(status @ ..400) if poller.is_legacy => {
                 let is_peer = |other: &Site| (other.program, other.port) == (site.program, site.port);
                 let declines = |it: &Page| it.path == page.path && it.status() >= Some(400) && !it.takes_load();
                 poller.pages().any(|(other, _, it)| is_peer(other) && declines(it)).then_some(PageState::OfRole(status))
@@ -149,18 +158,48 @@ impl Poller {
         });
         for (_, port, page) in self.pages() {
             let verdict = match page.state {
+                PageState::Judged(status @ 300..400) if !self.is_legacy => {
+                    format!("answers {status}, and leads away from the published pages")
+                }
                 PageState::Judged(status @ ..400) => format!("answers {status}"),
                 PageState::Judged(status) => {
                     format!("answers {status}, which tests little: name a page in `x-squall.paths`")
                 }
                 PageState::OfRole(status) => format!("answers {status}, and is not judged, because its peers differ"),
-                PageState::Unknown | PageState::Dropped => format!("is left out: it {}", last_failure(page)),
+                _ => format!("is left out: it {}", last_failure(page)),
             };
             state(LEARNED, 0, format_args!("GET {}{} {verdict}", port.server, page.path), io);
+        }
+        for port in self.ports.iter_mut().filter(|_| !self.is_legacy) {
+            let heirs = Vec::from_iter(port.pages.iter().filter_map(Page::heir));
+            port.pages.extend(heirs);
         }
         progress::with(io, |progress| progress.has_answer = true);
         of_client(io, |machine| machine.polling = Some(Polling::Missing(String::new())));
         self.phase = Phase::Faults;
+    }
+
+    /// Returns the pages that have not recovered, unless their roles have gone to heirs.
+    fn lacking(&self) -> impl Iterator<Item = (&Site, &Page)> {
+        let is_open = |page: &Page| matches!(page.state, PageState::Judged(_)) && !page.has_recovered();
+        let is_heir = |page: &Page| matches!(page.state, PageState::Heir { .. }) && page.has_recovered();
+        let nodes = |path: &str, rule: fn(&Page) -> bool| {
+            let pages = self.pages().filter(|(_, _, page)| page.path == path && rule(page));
+            Vec::from_iter(pages.map(|(site, ..)| site.node)).into_iter()
+        };
+        let open = self.pages().filter(move |(_, _, page)| is_open(page)).map(|(site, _, page)| (site, page));
+        open.filter(move |(_, page)| !roles::are_filled(nodes(&page.path, is_open), nodes(&page.path, is_heir)))
+    }
+
+    /// Demands nothing of a node that the heal leaves out, and asks the heirs of a page that fails.
+    fn select_pages(&mut self, healed: &[NodeId]) {
+        let failing = self.lacking().filter(|(_, page)| page.tally.failures > 0);
+        let failing = BTreeSet::from_iter(failing.map(|(_, page)| page.path.clone()));
+        self.rank(|_, site, page| match page.state {
+            _ if !healed.contains(&site.node) => Some(PageState::Dropped),
+            PageState::Heir { .. } => Some(PageState::Heir { is_asked: failing.contains(&page.path) }),
+            _ => None,
+        });
     }
 
     /// Tells the property `recovery` which page it waits for, or else ends the work.
@@ -170,8 +209,10 @@ impl Poller {
         if !are_ready {
             self.ports.iter_mut().for_each(Port::forget_streaks);
         }
-        let open = self.pages().filter(|(_, port, page)| port.wants(page, Phase::Healed));
-        let Some((site, _, page)) = open.max_by_key(|(_, _, page)| page.tally.failures) else {
+        if !self.is_legacy {
+            self.select_pages(&progress::with(io, |progress| progress.healed_nodes()));
+        }
+        let Some((site, page)) = self.lacking().max_by_key(|(_, page)| page.tally.failures) else {
             self.phase = Phase::Done;
             of_client(io, |machine| machine.stage = Stage::Done);
             return state("finished", 0, format_args!("has finished"), io);
@@ -179,7 +220,7 @@ impl Poller {
         let PageState::Judged(status) = page.state else { unreachable!("only judged pages are open") };
         let (name, Tally { requests, failures, .. }) = (self.description.layout.host_name(site.node), &page.tally);
         let now = match failures {
-            0 => format!("had time for only {} of {STREAK} good answers", page.streak.count),
+            0 => format!("had time for only {} of {} good answers", page.streak.count, page.streak_to_recover()),
             _ => {
                 format!("failed {failures} of {requests} such requests (it last {})", last_failure(page))
             }
@@ -199,7 +240,7 @@ impl Poller {
             Phase::Starting | Phase::Learning(_) if !io.is_warming_up() => self.end_learning(io),
             Phase::Learning(since) => {
                 self.lose_patience(io.now() - since);
-                if !self.has_work() {
+                if !self.has_work() || io.now() - since >= self.description.recover_within {
                     self.refuse_owed_pages();
                     self.end_learning(io);
                 }
@@ -257,8 +298,8 @@ impl Supervisor for Poller {
             Phase::Faults => Some(now + progress::until_next_phase(io)),
             Phase::Healed | Phase::Done => None,
         };
-        let waiting = self.ports.iter().filter(|port| port.is_idle() && port.has_work(phase));
-        self.deadline = waiting.map(|port| port.due).chain(next_phase).min();
+        let waiting = self.ports.iter().filter(|port| port.is_idle());
+        self.deadline = waiting.filter_map(|port| port.next_request(phase)).chain(next_phase).min();
         (!lines.is_empty()).then_some(Order::Write(lines))
     }
 

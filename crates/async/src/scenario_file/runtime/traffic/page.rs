@@ -3,18 +3,42 @@
 use std::time::Duration;
 
 use clients::internal::poller::Answer;
+use sim::Time;
 
-/// The good answers in a row that make a page steady. One would not do: a server with several workers may have lost only one of them.
+use super::Phase;
+
+/// The good answers in a row that make a page steady without faults.
 pub(super) const STREAK: u32 = 10;
 
+/// Those that show its recovery. A server that has lost one worker of eight gives so many in one run of fifty.
+const RECOVERY_STREAK: u32 = 30;
+
+/// Those after a relapse, because any server gives a short streak now and then. The warm-up shows that the page can give so many.
+const LONG_STREAK: u32 = 60;
+
 const TOO_MANY_REQUESTS: u16 = 429;
+
+/// What all pages of a port have in common.
+#[derive(Clone, Copy)]
+pub(super) struct Rules {
+    pub(super) recover_within: Duration,
+    pub(super) paths: u32,
+    /// Whether the case lacks the recovery rules.
+    pub(super) is_legacy: bool,
+}
 
 pub(super) struct Page {
     pub(super) path: String,
     pub(super) state: PageState,
-    /// Whether the file names it. An error such as 404 is then no answer.
-    is_named: bool,
+    rules: Rules,
+    /// Whether an error such as 404 is no answer from the start. The file has named it, or it is an heir.
+    demands_success: bool,
+    habits: Habits,
     pub(super) streak: Streak,
+    /// The first of its latest answers with 429, and their number.
+    limited: Option<(Time, u32)>,
+    /// The end of its wait after a 429.
+    pub(super) due: Time,
     pub(super) last: Option<Answer>,
     /// The requests since the start, and later those since the heal.
     pub(super) tally: Tally,
@@ -26,18 +50,46 @@ pub(super) enum PageState {
     Unknown,
     /// It has steadily answered with this status, and must answer as well after the heal.
     Judged(u16),
-    /// It has answered well, but a container of the same kind has not. So its answer may depend on a role that faults can move.
+    /// Its node has refused it without faults, and may take over the role of another one. It gets requests once that one fails.
+    Heir { is_asked: bool },
+    /// In a legacy case, it has answered well, while a container with the same image and command has not.
     OfRole(u16),
     /// It gets no further request.
     Dropped,
 }
 
-/// The latest good answers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Grade {
+    Good,
+    /// A rate limit tells nothing about the page.
+    Limited,
+    Bad,
+}
+
+/// What a page has done without faults, and so may do after the heal.
+#[derive(Clone, Copy, Default)]
+struct Habits {
+    /// It has failed after it was steady.
+    is_flaky: bool,
+    /// It is an endless stream, or leads to a port of the host that Compose does not publish.
+    is_unfinished: bool,
+    /// Its rate limit lasts longer than a run can wait.
+    is_limited: bool,
+}
+
+/// The latest answers without a failure.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Streak {
+    /// The good ones.
     pub(super) count: u32,
-    /// The time that the poller has waited for them.
+    /// The time that the poller has waited for these.
     waited: Duration,
+    began: Option<Time>,
+    /// The time until the last good one.
+    lasted: Duration,
+    is_throttled: bool,
+    /// Whether an earlier streak has ended in a failure.
+    follows_relapse: bool,
 }
 
 #[derive(Default)]
@@ -48,36 +100,96 @@ pub(super) struct Tally {
 }
 
 impl Page {
-    pub(super) fn new(path: &str, is_named: bool) -> Page {
-        let (streak, tally) = Default::default();
-        Page { path: path.to_owned(), state: PageState::Unknown, is_named, streak, last: None, tally }
+    pub(super) fn new(path: &str, is_named: bool, rules: Rules) -> Page {
+        Page {
+            path: path.to_owned(),
+            state: PageState::Unknown,
+            rules,
+            demands_success: is_named,
+            habits: Habits { is_limited: rules.is_legacy, ..Habits::default() },
+            streak: Streak::default(),
+            limited: None,
+            due: Time::ZERO,
+            last: None,
+            tally: Tally::default(),
+        }
     }
 
-    /// Takes an answer, and returns whether it is good.
-    pub(super) fn hear(&mut self, answer: Answer, waited: Duration) -> bool {
-        let is_good = answer.status().is_some_and(|status| self.accepts(status));
+    /// Returns the page that shows whether this one has begun to serve, if it has refused to so far.
+    pub(super) fn heir(&self) -> Option<Page> {
+        let has_refused = !matches!(self.last, None | Some(Answer::Status(..400, _) | Answer::Foreign));
+        let heir = || Page { state: PageState::Heir { is_asked: false }, ..Page::new(&self.path, true, self.rules) };
+        (has_refused && !self.takes_load()).then(heir)
+    }
+
+    pub(super) fn hear(&mut self, answer: Answer, waited: Duration, phase: Phase, now: Time) -> Grade {
+        let is_learning = matches!(phase, Phase::Learning(_));
+        let grade = self.grade(&answer, is_learning, now);
         self.tally.requests += 1;
-        if is_good {
-            // After the heal a success needs a whole streak of successes, so it needs one before the faults too.
-            if self.state == PageState::Unknown && self.status() >= Some(400) && answer.status() < Some(400) {
-                self.streak = Streak::default();
+        // After the heal a success needs a whole streak of successes, so it needs one before the faults too.
+        let has_declined =
+            matches!(self.state, PageState::Unknown | PageState::Judged(400..)) && self.status() >= Some(400);
+        if is_learning && has_declined && grade == Grade::Good && answer.status() < Some(400) {
+            (self.state, self.streak) = (PageState::Unknown, Streak::default());
+        }
+        let (streak, began) = (self.streak, self.streak.began.unwrap_or(now));
+        self.streak = match grade {
+            Grade::Good => {
+                let (count, waited) = (streak.count + 1, streak.waited + waited);
+                Streak { count, waited, began: Some(began), lasted: now - began, ..streak }
             }
-            self.streak = Streak { count: self.streak.count + 1, waited: self.streak.waited + waited };
-        } else {
-            self.streak = Streak::default();
+            Grade::Limited => Streak { began: Some(began), is_throttled: true, ..streak },
+            Grade::Bad => Streak { follows_relapse: streak.follows_relapse || streak.count > 0, ..Streak::default() },
+        };
+        if grade != Grade::Good {
             self.tally.failures += 1;
             self.tally.last_failure = Some(answer.clone());
         }
-        // A rate limit tells nothing about the page, so the answer before it stays.
-        if !is_good || self.last.is_none() || answer.status() != Some(TOO_MANY_REQUESTS) {
+        self.habits.is_flaky |= is_learning && grade == Grade::Bad && self.state != PageState::Unknown;
+        // The answer before a rate limit stays.
+        if self.last.is_none() || answer.status() != Some(TOO_MANY_REQUESTS) {
             self.last = Some(answer);
         }
-        is_good
+        if let (PageState::Unknown, Some(status), true) = (self.state, self.status(), self.has_streak(STREAK)) {
+            self.state = PageState::Judged(status);
+            self.habits.is_unfinished = matches!(self.last, Some(Answer::Unfinished(..)));
+        }
+        grade
     }
 
-    /// A slow page has no time for a whole streak, so two answers do if they have taken `enough`.
-    pub(super) fn is_steady(&self, enough: Duration) -> bool {
-        self.streak.count >= STREAK || (self.streak.count >= 2 && self.streak.waited >= enough)
+    /// Whether it needs a further request.
+    pub(super) fn is_open(&self, phase: Phase) -> bool {
+        match (phase, self.state) {
+            (Phase::Learning(_), PageState::Unknown) => true,
+            (Phase::Learning(_), PageState::Judged(_)) => {
+                !self.rules.is_legacy && !self.habits.is_flaky && !self.has_streak(LONG_STREAK)
+            }
+            (Phase::Faults, _) => self.takes_load(),
+            (Phase::Healed, PageState::Judged(_) | PageState::Heir { is_asked: true }) => !self.has_recovered(),
+            _ => false,
+        }
+    }
+
+    pub(super) fn has_recovered(&self) -> bool {
+        self.has_streak(self.streak_to_recover())
+    }
+
+    pub(super) fn streak_to_recover(&self) -> u32 {
+        match self.streak.follows_relapse {
+            _ if self.rules.is_legacy => STREAK,
+            _ if self.habits.is_flaky => 1,
+            true => LONG_STREAK,
+            false => RECOVERY_STREAK,
+        }
+    }
+
+    pub(super) fn begin_recovery(&mut self) {
+        (self.streak, self.tally, self.limited, self.due) = (Streak::default(), Tally::default(), None, Time::ZERO);
+    }
+
+    /// The number of its latest answers with 429.
+    pub(super) fn refusals(&self) -> u32 {
+        self.limited.map_or(0, |(_, count)| count)
     }
 
     /// Whether it gets requests during the faults. Those for a page such as 404 would test little, and hide the warning `no_traffic`.
@@ -89,8 +201,28 @@ impl Page {
         self.last.as_ref()?.status()
     }
 
-    fn accepts(&self, status: u16) -> bool {
-        let demands_success = self.is_named || self.takes_load();
-        status == TOO_MANY_REQUESTS || status < if demands_success { 400 } else { 500 }
+    fn grade(&mut self, answer: &Answer, is_learning: bool, now: Time) -> Grade {
+        if answer.status() == Some(TOO_MANY_REQUESTS) {
+            let (since, count) = self.limited.unwrap_or((now, 0));
+            self.limited = Some((since, count + 1));
+            let wait = if let Answer::Later(wait) = answer { *wait } else { Duration::ZERO };
+            self.habits.is_limited |= is_learning && now - since + wait >= self.rules.recover_within / 4;
+            return if self.habits.is_limited { Grade::Good } else { Grade::Limited };
+        }
+        self.limited = None;
+        let is_good = match *answer {
+            Answer::Status(status, _) => status < if self.demands_success || self.takes_load() { 400 } else { 500 },
+            Answer::Unfinished(..) => self.habits.is_unfinished || self.state == PageState::Unknown,
+            _ => false,
+        };
+        if is_good { Grade::Good } else { Grade::Bad }
+    }
+
+    /// A slow page or a rate limit leaves no time for a whole streak, so fewer answers do if they have taken long.
+    fn has_streak(&self, length: u32) -> bool {
+        let (Streak { count, waited, lasted, is_throttled, .. }, rules) = (self.streak, self.rules);
+        let is_slow = count >= 2 && waited >= rules.recover_within / 6 / rules.paths;
+        let is_long = count >= if is_throttled { 2 } else { STREAK } && lasted >= rules.recover_within / 3;
+        count >= length || is_slow || is_long
     }
 }

@@ -6,7 +6,7 @@ use clients::internal::poller::{Answer, Poll};
 use sim::Time;
 
 use super::Phase;
-use super::page::{Page, PageState, Streak, Tally};
+use super::page::{Grade, Page, PageState, Rules, Streak};
 use crate::scenario_file::model::traffic::Site;
 
 /// The time between two requests for a page, before and after the faults.
@@ -26,7 +26,7 @@ pub(super) struct Port {
     /// Such as `web:80`.
     pub(super) server: String,
     pub(super) pages: Vec<Page>,
-    recover_within: Duration,
+    rules: Rules,
     /// Whether a probe has reached it.
     is_probed: bool,
     speaks_http: bool,
@@ -36,37 +36,44 @@ pub(super) struct Port {
     sent_at: Option<Time>,
     pub(super) due: Time,
     pause: Duration,
+    throttle: Throttle,
     timeout: Duration,
+    healed_at: Time,
+}
+
+/// Whether a 503 after a good answer is a rate limit, or a broken worker. Only a rate limit ends when the requests slow down.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Throttle {
+    Unseen,
+    /// It has come without faults.
+    Known,
+    /// It has come after the heal, and has ended this pause.
+    Suspected(Duration),
+    Refuted,
 }
 
 impl Port {
-    pub(super) fn new(server: String, site: &Site, recover_within: Duration) -> Port {
+    pub(super) fn new(server: String, site: &Site, recover_within: Duration, is_legacy: bool) -> Port {
+        let rules = Rules { recover_within, paths: site.paths.len() as u32, is_legacy };
         Port {
             server,
-            pages: site.paths.iter().map(|path| Page::new(path, site.key.is_some())).collect(),
-            recover_within,
+            pages: site.paths.iter().map(|path| Page::new(path, site.key.is_some(), rules)).collect(),
+            rules,
             is_probed: false,
             speaks_http: false,
             turn: site.paths.len() - 1,
             sent_at: None,
             due: Time::ZERO,
             pause: PAUSE.min(recover_within / 80),
+            throttle: if is_legacy { Throttle::Known } else { Throttle::Unseen },
             timeout: TIMEOUT,
+            healed_at: Time::ZERO,
         }
     }
 
-    /// Whether a page needs a further request.
-    pub(super) fn wants(&self, page: &Page, phase: Phase) -> bool {
-        match phase {
-            Phase::Starting | Phase::Done => false,
-            Phase::Learning(_) => page.state == PageState::Unknown,
-            Phase::Faults => page.takes_load(),
-            Phase::Healed => matches!(page.state, PageState::Judged(_)) && !page.is_steady(self.enough()),
-        }
-    }
-
-    pub(super) fn has_work(&self, phase: Phase) -> bool {
-        self.pages.iter().any(|page| self.wants(page, phase))
+    /// Returns the time of the next request, if a page needs one.
+    pub(super) fn next_request(&self, phase: Phase) -> Option<Time> {
+        self.pages.iter().filter(|page| page.is_open(phase)).map(|page| page.due.max(self.due)).min()
     }
 
     pub(super) fn is_idle(&self) -> bool {
@@ -79,7 +86,7 @@ impl Port {
             return None;
         }
         let mut turns = (1..=self.pages.len()).map(|step| (self.turn + step) % self.pages.len());
-        self.turn = turns.find(|turn| self.wants(&self.pages[*turn], phase))?;
+        self.turn = turns.find(|turn| self.pages[*turn].is_open(phase) && self.pages[*turn].due <= now)?;
         self.sent_at = Some(now);
         let path = self.is_probed.then_some(&*self.pages[self.turn].path);
         Some(format!("{}\n", Poll { server: &self.server, path, timeout: self.timeout }))
@@ -100,40 +107,63 @@ impl Port {
         if is_probe && self.speaks_http {
             return;
         }
-        let (enough, count) = (self.enough(), self.pages.len() as u32);
         let page = &mut self.pages[self.turn];
-        let was_good = page.streak.count > 0;
-        let is_good = page.hear(answer.clone(), waited);
-        if let (PageState::Unknown, Some(status), true) = (page.state, page.status(), page.is_steady(enough)) {
-            page.state = PageState::Judged(status);
-        }
-        if phase != Phase::Faults && was_good && answer.status() == Some(UNAVAILABLE) {
-            self.pause = (2 * self.pause).min(self.recover_within / 24);
+        let was_good = page.streak.count > 0 && (page.refusals() == 0 || self.rules.is_legacy);
+        let grade = page.hear(answer.clone(), waited, phase, now);
+        let failures = page.tally.failures;
+        if phase != Phase::Faults && was_good && (grade == Grade::Limited || answer.status() == Some(UNAVAILABLE)) {
+            self.change_pace(grade, phase);
         }
         // The network of a seed can be much slower than that of its warm-up.
-        if phase == Phase::Healed && !is_good && waited >= self.timeout {
+        if phase == Phase::Healed && grade == Grade::Bad && waited >= self.timeout {
             self.timeout = (2 * self.timeout).min(4 * TIMEOUT);
         }
-        let factor = match is_good {
-            true => 1,
-            false if self.speaks_http => 1 + page.tally.failures / QUICK_RETRIES,
-            false => 1 << page.tally.failures.min(DOUBLINGS_MAX),
+        if grade == Grade::Limited {
+            self.back_off(answer, phase, now);
+        }
+        let factor = match grade {
+            Grade::Good | Grade::Limited => 1,
+            Grade::Bad if self.speaks_http => 1 + failures / QUICK_RETRIES,
+            Grade::Bad => 1 << failures.min(DOUBLINGS_MAX),
         };
-        self.due = now + self.pause * factor / count;
+        self.due = now + self.pause * factor / self.rules.paths;
     }
 
     pub(super) fn begin_recovery(&mut self, now: Time) {
-        self.due = now;
-        self.forget_streaks();
-        self.pages.iter_mut().for_each(|page| page.tally = Tally::default());
+        (self.due, self.healed_at) = (now, now);
+        self.pages.iter_mut().for_each(Page::begin_recovery);
     }
 
     pub(super) fn forget_streaks(&mut self) {
         self.pages.iter_mut().for_each(|page| page.streak = Streak::default());
     }
 
-    fn enough(&self) -> Duration {
-        self.recover_within / 6 / self.pages.len() as u32
+    /// Takes a 429 or a 503 after a good answer.
+    fn change_pace(&mut self, grade: Grade, phase: Phase) {
+        let pause_max = self.rules.recover_within / 24;
+        let doubled = (2 * self.pause).min(pause_max);
+        (self.pause, self.throttle) = match self.throttle {
+            throttle if grade == Grade::Limited => (doubled, throttle),
+            Throttle::Unseen if phase == Phase::Healed => (pause_max, Throttle::Suspected(self.pause)),
+            Throttle::Unseen | Throttle::Known => (doubled, Throttle::Known),
+            Throttle::Suspected(pause) => (pause, Throttle::Refuted),
+            Throttle::Refuted => return,
+        };
+    }
+
+    /// Lets the page of the last request wait after a 429. The other pages go on.
+    fn back_off(&mut self, answer: &Answer, phase: Phase, now: Time) {
+        let (page, bound) = (&mut self.pages[self.turn], self.rules.recover_within);
+        let asked = if let Answer::Later(wait) = answer { *wait } else { Duration::ZERO };
+        page.due = now + self.pause.saturating_mul(2u32.saturating_pow(page.refusals())).min(bound / 8).max(asked);
+        // The run has no time to test this promise. A server that has already broken one gets no such credit.
+        if phase == Phase::Healed
+            && page.refusals() == 1
+            && !asked.is_zero()
+            && now + asked > self.healed_at + bound * 2 / 3
+        {
+            page.state = PageState::Dropped;
+        }
     }
 }
 
@@ -145,67 +175,111 @@ mod tests {
 
     const BOUND: Duration = Duration::from_secs(60);
 
-    /// Returns the status of the request with this index and time.
-    type Server<'a> = &'a mut dyn FnMut(u32, Time) -> u16;
+    /// Returns the status of the request with this index, at this time of its phase.
+    type Server<'a> = &'a mut dyn FnMut(u32, Duration) -> u16;
+
+    /// These stand for an endless body, and for a 429 whose `Retry-After` has the seconds above this number.
+    const ENDLESS: u16 = 0;
+    const LATER: u16 = 1_000;
 
     /// Returns whether the port ends its phase within the bound, if each answer takes this time.
     fn settles(port: &mut Port, phase: Phase, delay: Duration, server: Server<'_>) -> bool {
         let (start, mut index) = (port.due, 0);
-        let mut now = start;
-        while now - start < BOUND && port.request(phase, now).is_some() {
-            now = now + delay.min(port.timeout);
-            let answer = match delay < port.timeout {
-                true => Answer::Status(server(index, now), String::new()),
-                false => Answer::Lost("did not answer in time".into()),
+        while let Some(now) = port.next_request(phase).filter(|now| *now - start < BOUND) {
+            port.request(phase, now).expect("it is due");
+            let answer = match server(index, now - start) {
+                _ if delay >= port.timeout => Answer::Lost("did not answer in time".into()),
+                ENDLESS => Answer::Unfinished(200, String::new()),
+                later @ LATER.. => Answer::Later(Duration::from_secs((later - LATER).into())),
+                status => Answer::Status(status, String::new()),
             };
-            port.hear(&answer, phase, now);
-            (now, index) = (now.max(port.due), index + 1);
+            port.hear(&answer, phase, now + delay.min(port.timeout));
+            (port.due, index) = (port.due.max(now), index + 1);
         }
-        !port.has_work(phase)
+        port.next_request(phase).is_none()
     }
 
     /// Returns none if the page never gets steady before the faults.
     fn recovers(before: Server<'_>, after: Server<'_>, delay: Duration) -> Option<bool> {
-        let site = Site { node: NodeId::node(1), port: 80, program: 0, paths: vec!["/".into()], key: None };
-        let mut port = Port::new("web:80".into(), &site, BOUND);
+        let (node, paths) = (NodeId::node(1), vec!["/".into()]);
+        let site = Site { node, port: 80, addresses: Vec::new(), program: 0, paths, key: None };
+        let mut port = Port::new("web:80".into(), &site, BOUND, false);
         settles(&mut port, Phase::Learning(Time::ZERO), Duration::ZERO, before).then(|| {
             port.begin_recovery(port.due);
             settles(&mut port, Phase::Healed, delay, after)
         })
     }
 
+    fn failing(count: u32) -> impl FnMut(u32, Duration) -> u16 {
+        move |index, _| if index < count { 502 } else { 200 }
+    }
+
+    /// Allows a request every two seconds.
+    fn limiting(status: u16) -> impl FnMut(u32, Duration) -> u16 {
+        let mut free_at = Duration::ZERO;
+        move |_, now| {
+            let is_free = now >= free_at;
+            free_at = if is_free { now + Duration::from_secs(2) } else { free_at };
+            if is_free { 200 } else { status }
+        }
+    }
+
     #[test]
     fn a_page_must_answer_as_well_as_before_and_for_good() {
+        let rarely = [vec![200; 25], vec![500]].concat();
         for (before, after, expected) in [
             (&[200][..], &[302][..], Some(true)),
-            (&[200], &[429], Some(true)),
             (&[200], &[404], Some(false)),
             (&[200], &[200, 200, 200, 500], Some(false)),
+            (&[200], &rarely, Some(false)),
+            (&rarely, &rarely, Some(true)),
+            (&rarely, &[500], Some(false)),
+            (&[200], &[ENDLESS], Some(false)),
+            (&[ENDLESS], &[ENDLESS], Some(true)),
             (&[401], &[404], Some(true)),
             (&[404], &[502], Some(false)),
             (&[200, 500], &[500], None),
             (&[200, 404], &[200, 404], None),
             (&[404, 200], &[404, 200], None),
+            (&[200], &[429], Some(false)),
+            (&[200, 429], &[429], Some(false)),
+            (&[200], &[429, 429, 500], Some(false)),
+            (&[200], &[429, 429, 200], Some(true)),
+            (&[429], &[429], Some(true)),
+            (&[200], &[LATER + 1], Some(false)),
+            (&[200], &[LATER + 30], Some(false)),
+            (&[200], &[LATER + 900], Some(true)),
         ] {
-            let cycle = |statuses: &'static [u16]| move |index: u32, _: Time| statuses[index as usize % statuses.len()];
-            let verdict = recovers(&mut cycle(before), &mut cycle(after), Duration::ZERO);
+            let cycle = |statuses: &[u16], index: u32| statuses[index as usize % statuses.len()];
+            let verdict =
+                recovers(&mut |index, _| cycle(before, index), &mut |index, _| cycle(after, index), Duration::ZERO);
             assert_eq!(verdict, expected, "{before:?} {after:?}");
         }
     }
 
     #[test]
+    fn a_random_part_of_errors_rarely_passes() {
+        for (status, one_in, most) in [(500, 4, 0), (500, 8, 6), (503, 4, 10)] {
+            let passes = (0..100).filter(|seed| {
+                let mut broken = |index: u32, _| if sim::mix(*seed, index.into()) % one_in == 0 { status } else { 200 };
+                recovers(&mut failing(0), &mut broken, Duration::ZERO) == Some(true)
+            });
+            let count = passes.count();
+            assert!(count <= most, "{status}, one in {one_in}: {count}");
+        }
+    }
+
+    #[test]
     fn a_slow_start_a_large_pool_a_rate_limit_and_a_slow_network_are_no_failures() {
-        let failing = |count: u32| move |index: u32, _: Time| if index < count { 502 } else { 200 };
         assert_eq!(recovers(&mut failing(50), &mut failing(90), Duration::ZERO), Some(true));
         assert_eq!(recovers(&mut failing(0), &mut failing(0), Duration::from_secs(12)), Some(true));
-        let mut free_at = Time::ZERO;
-        let mut limited = |_: u32, now: Time| match now >= free_at {
-            true => {
-                free_at = now + Duration::from_secs(2);
-                200
-            }
-            false => 503,
-        };
-        assert_eq!(recovers(&mut failing(0), &mut limited, Duration::ZERO), Some(true));
+        let mut pool = |index: u32, _| if index < 40 && index % 2 == 1 { 500 } else { 200 };
+        assert_eq!(recovers(&mut failing(0), &mut pool, Duration::ZERO), Some(true));
+        for status in [429, 503] {
+            assert_eq!(recovers(&mut failing(0), &mut limiting(status), Duration::ZERO), Some(true));
+            assert_eq!(recovers(&mut limiting(status), &mut limiting(status), Duration::ZERO), Some(true));
+        }
+        let mut window = |_, now: Duration| if now.as_secs() < 45 { 429 } else { 200 };
+        assert_eq!(recovers(&mut failing(0), &mut window, Duration::ZERO), Some(true));
     }
 }

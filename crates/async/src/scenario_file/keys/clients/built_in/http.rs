@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use clients::internal::http::{Draft, DraftError, Field, Meaning, Settings};
 use clients::internal::{self as built_in, Protocol, Url};
 
+use crate::launch::layout::Layout;
 use crate::scenario_file::keys::clients::ClientKeys;
 use crate::scenario_file::keys::table::{Kind, Located, Table, tables};
 use crate::scenario_file::keys::tree::Node;
@@ -51,7 +52,12 @@ words! {
     Meaning { "ok" = Ok, "no" = No, "rejected" = Rejected, "unknown" = Unknown }
 }
 
-pub(super) fn resolve(keys: &ClientKeys, url: &Url, workload: &mut Workload) -> Result<Protocol, Mistake> {
+pub(super) fn resolve(
+    keys: &ClientKeys,
+    url: &Url,
+    workload: &mut Workload,
+    layout: &Layout,
+) -> Result<Protocol, Mistake> {
     let (requests, verbs) = (&keys.requests, workload.model.verbs());
     if let Some((name, request)) = requests.iter().find(|(name, _)| !verbs.contains(&name.as_str())) {
         let hint = if keys.model.is_given { "" } else { ", or another `model`" };
@@ -60,6 +66,9 @@ pub(super) fn resolve(keys: &ClientKeys, url: &Url, workload: &mut Workload) -> 
             .expected(format_args!("one of the verbs `{}`{hint}; received {name:.64?}", verbs.join("`, `"))));
     }
     let (model, mut settings) = (super::model(keys, workload, MODELS)?, Settings::new(url));
+    for host in &url.hosts {
+        super::nodes_named(&host.name, layout).into_iter().for_each(|id| settings.add_node(host, layout.host_name(id)));
+    }
     for verb in verbs {
         let is_skipped = workload.skip.iter().any(|skipped| skipped == verb);
         match requests.get(*verb) {

@@ -63,7 +63,7 @@ pub(super) fn resolve(
             (model(keys, workload, redis::MODELS)?, redis::resolve(keys, url, workload)?)
         }
         Scheme::Postgres => (model(keys, workload, postgres::MODELS)?, postgres::resolve(keys, url, workload)?),
-        Scheme::Http => (model(keys, workload, http::MODELS)?, http::resolve(keys, url, workload)?),
+        Scheme::Http => (model(keys, workload, http::MODELS)?, http::resolve(keys, url, workload, layout)?),
     };
     Ok(BuiltIn { key: at.to_string(), protocol, model, servers })
 }
