@@ -12,6 +12,8 @@ use sim::Rollback;
 use super::command::Command;
 use super::patterns::Roles;
 use super::readiness::Ready;
+use crate::supervision::policy::NodePolicy;
+use crate::supervision::restarts::RestartLimits;
 
 pub(crate) struct Nodes {
     pub(crate) name: String,
@@ -68,16 +70,11 @@ pub(crate) struct Service {
     pub(crate) restart_limits: Option<RestartLimits>,
     /// The ports that it declares. None if ports tell nothing about it: it has its own sign of readiness, or must complete.
     pub(crate) ports: Option<BTreeSet<Port>>,
+    /// Whether it has ports by its file, or by the command of its image.
+    pub(crate) has_ports: bool,
+    /// Whether the services that wait for its completion also start after its failure.
+    pub(crate) may_fail: bool,
     pub(crate) volumes: Vec<Volume>,
-}
-
-/// How often and how soon a service restarts after exits of its own.
-#[derive(Clone, Copy, PartialEq, Debug)]
-pub(crate) struct RestartLimits {
-    pub(crate) count: Option<u32>,
-    pub(crate) delay: Duration,
-    /// The count begins anew after a try of this length.
-    pub(crate) window: Option<Duration>,
 }
 
 /// What it means if the program exits with 0, without a fault.
@@ -105,6 +102,18 @@ pub(crate) struct Volume {
 }
 
 impl Nodes {
+    pub(crate) fn policy(&self, recover_within: Duration) -> NodePolicy {
+        NodePolicy {
+            ready: self.ready.as_ref().map(Ready::readiness),
+            ports: self.ports().cloned(),
+            has_ports: self.service.as_ref().is_some_and(|service| service.has_ports),
+            restart_codes: self.restart_codes.clone(),
+            restart_limits: self.service.as_ref().and_then(|service| service.restart_limits),
+            has_probation: self.service.is_some(),
+            recover_within,
+        }
+    }
+
     pub(crate) fn ports(&self) -> Option<&BTreeSet<Port>> {
         self.service.as_ref()?.ports.as_ref()
     }
