@@ -1,8 +1,11 @@
 //! Built-in clients, with a tiny server for the protocol of Redis.
 
+use std::fs;
 use std::path::Path;
 
-use crate::folder::{Ended, Folder, SQUALL};
+use serde_json::{Value, json};
+
+use crate::folder::{Ended, Folder, SQUALL, service};
 
 const CLIENT: &str = "url = 'redis://:secret@db'\nmodel = 'counter'";
 const COLD: &str = "duration = '1s'\nrecover_within = '8s'\nfaults = { only = ['crash'], styles.cold = 1 }";
@@ -15,6 +18,14 @@ fn folder() -> Folder {
 
 fn scenario(manner: &str, clients: &str) -> String {
     format!("nodes.db = {{ command = ['./tiny_redis', '{manner}'], ready.port = 6379 }}\n[clients]\n{clients}")
+}
+
+/// Turns `case.json` into a case from before the recovery rules.
+pub fn drop_recovery_rules(folder: &Folder) {
+    let mut case: Value = serde_json::from_slice(&fs::read(folder.0.join("case.json")).unwrap()).unwrap();
+    case["knobs"].as_object_mut().unwrap().remove("sim.recovery_rules").unwrap();
+    case["reached"] = json!([]);
+    folder.write("case.json", case.to_string());
 }
 
 #[track_caller]
@@ -141,4 +152,63 @@ fn a_counter_in_memory_passes_until_a_crash_and_the_failure_replays() {
     assert_eq!(replayed.shows(1, "").after("sim: FAILED"), failure);
     let changed = folder.run("squall replay s.toml found/s/*.json --without crash");
     assert_refused(&changed, "--without: expected --seed; a stored case takes --without-item");
+}
+
+#[test]
+fn a_closed_port_and_data_from_before_the_run_are_mistakes_but_a_proxy_without_role_is_none() {
+    let folder = folder();
+    let run = |manner, clients| {
+        folder.write("s.toml", format!("duration = '1s'\nrecover_within = '2s'\n{}", scenario(manner, clients)));
+        folder.run("squall run s.toml")
+    };
+    run("sound", "url = 'redis://db:6380'")
+        .shows(64, "clients.url: db1:6380 refused the connection; expected the host");
+    run("used", CLIENT).shows(64, "clients.url: the service has data at the key `squall:counter`");
+    run("proxy", CLIENT).shows(0, "0 rejected, 0 unknown");
+}
+
+#[test]
+fn each_healed_server_must_serve_again_unless_another_one_has_its_role() {
+    let (folder, counter) = (Folder::with(""), Path::new(SQUALL).with_file_name("examples").join("counter"));
+    for (flaw, restarted, code, part) in [
+        ("broken_proxy", "n3", 2, "proxy2:7000 (n3) served reads before the faults, but failed all "),
+        ("failover", "n1", 0, "all properties hold"),
+    ] {
+        let scenario = format!(
+            "duration = '1s'
+            recover_within = '3s'
+            faults = {{ only = [], styles.storm = 1 }}
+            nodes.db = {{ command = [{counter:?}, 'serve-http', '{flaw}'], ready.port = 7000 }}
+            nodes.proxy = {{ count = 2, command = [{counter:?}, 'proxy', '{flaw}', 'db1', '{{number}}'], ready.port = 7000 }}
+            [clients]
+            count = 2
+            url = 'http://proxy:7000'
+            model = 'counter'
+            interval = '200ms'
+            requests.read.path = '/'
+            requests.add-and-read.path = '/{{amount}}'"
+        );
+        folder.write("s.toml", scenario);
+        folder
+            .run(&format!(
+                "squall replay s.toml --seed 1 --with 'at 500ms stop {restarted} for 100ms' --save case.json"
+            ))
+            .shows(code, part);
+        drop_recovery_rules(&folder);
+        folder.run("squall replay s.toml case.json").shows(0, "all properties hold");
+    }
+}
+
+#[test]
+fn the_write_after_the_heal_has_a_common_value() {
+    for (model, verbs, common) in [
+        ("register", &["write"][..], &["0", "1", "2"][..]),
+        ("map", &["put"], &["a", "b", "c"]),
+        ("set", &["add", "remove"], &["0", "1", "2", "3", "4", "5"]),
+    ] {
+        let ended = Folder::with(service(model, "sound")).run("squall run s.toml");
+        let lines = ended.shows(0, "").text.lines().filter_map(|line| Some(line.split_once("< ")?.1));
+        let last = lines.rev().find(|line| verbs.iter().any(|verb| line.starts_with(verb))).unwrap();
+        assert!(common.contains(&last.rsplit(' ').next().unwrap()), "{last}");
+    }
 }

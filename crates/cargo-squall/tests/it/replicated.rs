@@ -1,8 +1,11 @@
 //! The model `replicated`.
 
+use std::path::Path;
+
 use effort::effort;
 
-use crate::folder::{Ended, Folder};
+use crate::built_in::drop_recovery_rules;
+use crate::folder::{Ended, Folder, SQUALL};
 
 fn store(quality: &str) -> String {
     format!(
@@ -65,4 +68,31 @@ fn replicas_must_be_nodes_and_belong_to_the_model() {
     ] {
         Folder::with(file).run("squall list s.toml").shows(64, expected);
     }
+}
+
+#[test]
+fn element_that_is_listed_twice_fails_a_built_in_client_and_warns_another_one() {
+    let counter = Path::new(SQUALL).with_file_name("examples").join("counter");
+    let folder = Folder::with(format!(
+        "duration = '1s'
+        faults = {{ only = [], styles.storm = 1 }}
+        nodes.db = {{ command = [{counter:?}, 'serve-redis', 'repeats'], ready.port = 7000 }}
+        clients = {{ url = 'redis://db:7000', model = 'replicated', interval = '100ms' }}"
+    ));
+    let ended = folder.run("squall replay s.toml --seed 1 --with 'at 700ms stop n1 for 10ms' --save case.json");
+    ended.shows(1, "s::replicated").shows(1, "twice, which c1 has added once");
+    drop_recovery_rules(&folder);
+    folder.run("squall replay s.toml case.json").shows(0, "all properties hold");
+
+    folder.write(
+        "s.toml",
+        "duration = '1s'
+        faults.only = []
+        nodes.db.command = ['sleep', '999']
+        clients = { command = ['sh', 'client.sh'], model = 'replicated', interval = '200ms' }",
+    );
+    let client =
+        "while read verb it; do case $verb in add) all=$all$it,$it,; echo ok;; *) echo ok [${all%,}];; esac; done";
+    folder.write("client.sh", client);
+    folder.fuzz(1).shows(0, "a replica listed an element twice");
 }

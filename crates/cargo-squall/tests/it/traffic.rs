@@ -4,6 +4,7 @@ use std::fs;
 
 use serde_json::{Value, json};
 
+use crate::built_in::drop_recovery_rules;
 use crate::compose::{project, squall};
 use crate::folder::Folder;
 
@@ -44,6 +45,45 @@ fn a_dead_connection_to_the_database_fails_unless_the_case_has_no_traffic() {
     squall(&folder, RESTART).shows(0, "all properties hold");
 }
 
+/// Returns a service that answers in another way after its restart.
+fn changing(name: &str, before: &str, after: &str, keys: &str) -> String {
+    let script = format!("mkdir /old && exec /site 80 {before}; exec /site 80 {after}");
+    format!("{name}: {{ <<: *site, command: ['{script}'], {keys} }}")
+}
+
+#[test]
+fn a_page_works_if_a_browser_gets_it_as_before() {
+    let folder = with_guest();
+    for (before, after, keys, code, part) in [
+        ("200", "cut", "", 2, "(it last broke off a body with the status 200)"),
+        ("200", "loop", "", 2, "(it last redirected more than 20 times)"),
+        ("200", "stray", "", 2, "but led to \"localhost:81\", where no page is published"),
+        ("200", "429", "", 2, "(it last answered 429"),
+        ("200", "500", "environment: ['HOST=localhost:8080']", 2, "(it last answered 500"),
+        ("200", "500", "environment: ['HOST=localhost:90'], ports: ['91:80', '90:80']", 2, "(it last answered 500"),
+        ("stray", "stray", "x-squall: { paths: [/] }", 0, "all properties hold"),
+        ("login", "login", "x-squall: { paths: [/] }", 0, "all properties hold"),
+        ("events", "events", "x-squall: { paths: [/] }", 0, "all properties hold"),
+    ] {
+        write(&folder, &changing("web", before, after, keys), "");
+        squall(&folder, RESTART).shows(code, part);
+    }
+    write(&folder, &changing("web", "200", "cut", ""), "");
+    squall(&folder, &format!("{RESTART} --save case.json")).shows(2, "c::recovery");
+    drop_recovery_rules(&folder);
+    squall(&folder, "replay case.json").shows(0, "all properties hold");
+}
+
+#[test]
+fn a_page_is_excused_only_if_another_node_has_taken_it_over() {
+    let (folder, both) = (with_guest(), format!("{RESTART} --with 'at 500ms stop n2 for 100ms'"));
+    for (before, after, code) in [("503", "200", 0), ("404", "200", 0), ("404", "404", 2), ("200", "200", 2)] {
+        let services = [changing("a", "200", "503", ""), changing("b", before, after, "ports: ['8081:80']")];
+        write(&folder, &services.join("\n  "), "");
+        squall(&folder, &both).shows(code, if code == 0 { "all properties hold" } else { "a (n1) answered `GET /`" });
+    }
+}
+
 #[test]
 fn a_run_shows_what_it_has_learned_and_refuses_a_path_that_cannot_answer() {
     let folder = with_guest();
@@ -59,7 +99,7 @@ networks: { inner: { internal: true } }";
     write(&folder, services, "setup: { command: [stat, /] }, check: { command: [stat, /] }");
     let ended = squall(&folder, "run");
     ended.shows(0, "traffic:  GET web1:80/ answers 200\n").shows(0, "GET web2:80/ answers 200\n");
-    ended.shows(0, "GET leader:80/ answers 200, and is not judged").shows(0, "check:    passed");
+    ended.shows(0, "GET leader:80/ answers 200\n").shows(0, "check:    passed");
     ended.shows(0, "GET cache:80/ is left out: it does not speak HTTP");
     assert_eq!(ended.shows(0, "came without a host").text.matches("a stranger came").count(), 1);
 

@@ -154,6 +154,13 @@ impl Link {
         if self.try_fill()? { Ok(()) } else { Err(self.lost(&ErrorKind::UnexpectedEof.into())) }
     }
 
+    /// Returns the bytes that have not been taken, with those that come within this time.
+    pub(super) fn rest(&mut self, time: Duration) -> &[u8] {
+        self.deadline = self.deadline.within(time);
+        while self.try_fill() == Ok(true) {}
+        self.unread()
+    }
+
     /// Waits for this number of bytes, and takes them.
     pub(super) fn take(&mut self, count: usize) -> Result<&[u8], Failure> {
         if count > ANSWER_BYTES_MAX && self.cutoff.is_none() {

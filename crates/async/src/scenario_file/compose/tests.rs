@@ -213,6 +213,18 @@ fn each_form_of_a_port_names_that_of_the_container() {
 }
 
 #[test]
+fn each_form_of_a_port_names_its_address_on_the_host() {
+    let text =
+        "[80, '1:81', '[::1]:2-3:82-83', '127.0.0.2:4-5:84', '127.0.0.1::85', { target: 86, published: 6 }, 7:87/udp]";
+    let entries = super::yaml::parse(text, &Position::default(), &mut |text| Ok(text.into())).unwrap().one_or_more();
+    let published = super::ports::Published::read(&entries);
+    let addresses =
+        published.ports().flat_map(|port| published.addresses(port)).map(|(host, port)| format!("{host}:{port}"));
+    let expected = "localhost:80 localhost:1 localhost:2 localhost:3 127.0.0.2:4 127.0.0.2:5 localhost:85 localhost:6";
+    assert_eq!(Vec::from_iter(addresses).join(" "), expected);
+}
+
+#[test]
 fn file_that_is_cut_anywhere_is_read_or_refused_with_a_line() {
     let text = include_str!("../../../tests/compose/compose.yaml");
     for end in (0..text.len()).step_by(5) {

@@ -68,6 +68,9 @@ fn of_model(description: &Description) -> Option<BoxedChecks<Vocabulary>> {
         }
         Model::Messages | Model::Replicated => match ledger(description).expect("the file demands a delivery") {
             Ledger::Messages { checker, .. } => named("messages", checker),
+            Ledger::Replicas(convergence) if description.built_in().is_some() => {
+                named("replicated", without_retries(convergence.checker))
+            }
             Ledger::Replicas(convergence) => named("replicated", convergence.checker),
         },
         Model::Bank => named("bank", Balanced::new(BANK)),
@@ -79,7 +82,6 @@ pub(crate) fn ledger(description: &Description) -> Option<Ledger> {
     let (workload, patience) = (description.workload()?, description.recover_within * 3 / 4);
     if workload.model == Model::Replicated {
         let checker = Replicas::converge_within(patience + description.time_for_operator());
-        let checker = if description.built_in().is_some() { without_retries(checker) } else { checker };
         // A divergence takes two rounds of reads, and these must fit into the last quarter.
         let convergence = Convergence::new(checker, workload.replicas.clone(), description.recover_within / 16);
         return Some(Ledger::Replicas(convergence.into()));

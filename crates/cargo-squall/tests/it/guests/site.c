@@ -1,4 +1,5 @@
 // `site PORT STATUS` answers `GET /` with this status, and other paths with 404. With 0 it speaks another protocol.
+// In place of a status, a word of `ODD` selects that response. With `HOST=NAME:PORT`, it redirects requests for other hosts there.
 //
 // With `DB=ADDRESS`, it connects to port 5432 once, and answers 500 when that connection is dead. With `FIXED=1` it then connects again.
 #include <arpa/inet.h>
@@ -8,6 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+static const char *ODD[][2] = {
+    {"cut", "200 OK\r\nContent-Length: 9\r\n\r\ntext"},
+    {"loop", "302 Found\r\nLocation: /\r\n\r\n"},
+    {"stray", "302 Found\r\nLocation: http://localhost:81/\r\n\r\n"},
+    {"login", "302 Found\r\nLocation: https://login.example/\r\n\r\n"},
+    {"events", "200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n"},
+};
 
 static int connect_to_db(void) {
     struct sockaddr_in address = {AF_INET, htons(5432), {inet_addr(getenv("DB"))}};
@@ -31,7 +40,14 @@ int main(int count, char **words) {
             status = 500;
             if (getenv("FIXED")) db = connect_to_db();
         }
-        if (status == 0) {
+        const char *odd = NULL, *host = getenv("HOST");
+        for (size_t index = 0; index < sizeof ODD / sizeof *ODD; index++)
+            if (!strcmp(words[2], ODD[index][0])) odd = ODD[index][1];
+        if (host && !strstr(request, host)) {
+            dprintf(peer, "HTTP/1.1 301 Moved\r\nLocation: http://%s/\r\n\r\n", host);
+        } else if (odd) {
+            dprintf(peer, "HTTP/1.1 %s", odd);
+        } else if (status == 0) {
             dprintf(2, "a stranger came %s\n", strstr(request, "Host:") ? "with a host" : "without a host");
             dprintf(peer, "-ERR\r\n");
         } else {

@@ -1,5 +1,6 @@
 // `tiny_redis MANNER` serves a counter in memory on port 6379, to one client at a time. Its password is `secret`.
-// The manners `http`, `silent`, `garbage` and `endless` spoil some of its answers.
+// The manners `http`, `silent`, `garbage` and `endless` spoil some of its answers. With `used` the counter begins at 7, and
+// `proxy` closes the connection at `ROLE`.
 #include <netinet/in.h>
 #include <signal.h>
 #include <stdio.h>
@@ -23,6 +24,7 @@ static void answer(int peer, const char *manner) {
     if (!strcmp(manner, "http")) dprintf(peer, "HTTP/1.1 400 Bad Request\r\n\r\n");
     else if (!strcmp(words[0], "AUTH")) dprintf(peer, strcmp(words[1], "secret") ? "-WRONGPASS no\r\n" : "+OK\r\n");
     else if (!strcmp(words[0], "ROLE")) dprintf(peer, "*1\r\n+master\r\n");
+    else if (!strcmp(words[0], "DEL")) dprintf(peer, ":0\r\n");
     else if (!strcmp(words[0], "GET")) dprintf(peer, "+%ld\r\n", counter);
     else if (!strcmp(manner, "garbage")) dprintf(peer, "\xff\x1b[2J");
     else if (!strcmp(manner, "endless")) while (write(peer, filling, sizeof filling) > 0);
@@ -34,13 +36,14 @@ int main(int count, char **arguments) {
     int own = socket(AF_INET, SOCK_STREAM, 0), on = 1;
     setsockopt(own, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     if (count != 2 || bind(own, (struct sockaddr *)&address, sizeof address) || listen(own, 8)) return 2;
+    if (!strcmp(arguments[1], "used")) counter = 7;
     signal(SIGPIPE, SIG_IGN);
     memset(filling, '+', sizeof filling);
     for (;;) {
         int peer = accept(own, 0, 0);
         if (peer < 0) continue;
         FILE *input = fdopen(peer, "r");
-        while (read_command(input)) answer(peer, arguments[1]);
+        while (read_command(input) && (strcmp(arguments[1], "proxy") || strcmp(words[0], "ROLE"))) answer(peer, arguments[1]);
         fclose(input);
     }
 }

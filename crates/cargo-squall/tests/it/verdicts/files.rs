@@ -6,10 +6,12 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 use tar::EntryType::Regular;
 
-use super::service::TRY_AGAIN;
 use super::{Start, Trial, Verdict};
 use crate::folder::{Folder, SQUALL};
 use crate::images::{self, archive, image, layer_with};
+
+const PROXIES: &str =
+    "nodes.proxy = { count = 2, command = ['COUNTER', 'proxy', 'FLAW', 'db1', '{number}'], ready.port = 7000 }";
 
 pub fn model() -> impl Fn(Trial<'_>) -> Verdict {
     toml(
@@ -66,13 +68,19 @@ pub fn replicated() -> impl Fn(Trial<'_>) -> Verdict {
 fn toml(verb: &'static str, clients: &'static str) -> impl Fn(Trial<'_>) -> Verdict {
     let (folder, counter) = (Folder::with(""), counter().display().to_string());
     move |trial| {
+        let (proxies, clients) = match has_proxies(trial) {
+            true => (PROXIES, clients.replace("//db:", "//proxy:")),
+            false => ("", clients.to_owned()),
+        };
         let scenario = format!(
             "duration = '3s'
             recover_within = '20s'
             faults.with = ['io_error']
-            nodes.db = {{ command = {}, ready.port = 7000, restart_codes = [{TRY_AGAIN}] }}
+            nodes.db = {{ command = {}, ready.port = 7000, restart_codes = [{}] }}
+            {proxies}
             {clients}",
-            command(verb, trial)
+            command(verb, trial),
+            trial.restart_code()
         );
         folder.write("s.toml", scenario.replace("FLAW", trial.flaw).replace("COUNTER", &counter));
         fuzz(&folder, "squall fuzz s.toml", trial)
@@ -89,16 +97,33 @@ fn compose(verb: &'static str, other_service: &'static str) -> impl Fn(Trial<'_>
     folder.write("t/eventually_check", "#!/bin/sh\nexec counter check db");
     folder.run("chmod +x t/*").shows(0, "");
     move |trial| {
+        let proxy = |n| {
+            format!(
+                "proxy{n}: {{ image: db, command: [counter, proxy, {}, db, '{n}'], ports: ['800{n}:7000'] }}",
+                trial.flaw
+            )
+        };
+        let helpers = match trial.flaw {
+            "periodic_job" => "job: { image: db, command: [sleep, '2'], restart: always }".into(),
+            _ if has_proxies(trial) => [1, 2].map(proxy).join("\n  "),
+            _ => String::new(),
+        };
+        let restart = if trial.restart_code() == 0 { "always" } else { "on-failure" };
         let file = format!(
             "x-squall: {{ duration: 3s, recover_within: 20s, faults: {{ with: [io_error] }}, setup_complete: false }}
 services:
-  db: {{ image: db, command: {}, ports: [7000], restart: on-failure }}
+  db: {{ image: db, command: {}, ports: [7000], restart: {restart} }}
+  {helpers}
   {other_service}",
             command(verb, trial)
         );
         folder.write("c.yaml", file.replace("COUNTER", "counter"));
         fuzz(&folder, &format!("{} fuzz c.yaml", images::SQUALL), trial)
     }
+}
+
+fn has_proxies(trial: Trial<'_>) -> bool {
+    ["proxy", "broken_proxy", "failover"].contains(&trial.flaw)
 }
 
 fn counter() -> PathBuf {
@@ -109,6 +134,9 @@ fn counter() -> PathBuf {
 fn command(verb: &str, Trial { flaw, start, .. }: Trial<'_>) -> Value {
     let serve = format!("\"COUNTER\" {verb} {flaw}");
     match start {
+        _ if flaw.starts_with("wrapped_") => {
+            json!(["sh", "-c", format!("while :; do \"COUNTER\" work {flaw}; sleep 0.2; done & exec {serve}")])
+        }
         Start::Plain => json!(["COUNTER", verb, flaw]),
         Start::Wrapped => json!(["sh", "-c", format!("{serve} || exit")]),
         Start::WithHelper => json!(["sh", "-c", format!("sleep 9999 & exec {serve}")]),

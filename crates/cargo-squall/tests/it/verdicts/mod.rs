@@ -43,6 +43,13 @@ struct Trial<'a> {
     seeds: u64,
 }
 
+impl Trial<'_> {
+    /// The exit code after which the server starts again, if its form allows a restart.
+    fn restart_code(self) -> u8 {
+        if self.flaw == "clean_loop" { 0 } else { service::TRY_AGAIN as u8 }
+    }
+}
+
 #[derive(Debug)]
 struct Verdict {
     /// The signature of the first failure, and its explanation.
@@ -78,11 +85,39 @@ forms! {
     test_commands: "Compose with test commands", files::test_commands, &[];
     compose_alone: "Compose alone", files::compose_alone, &["no_traffic"];
     rust: "Rust", program::form, &[];
+    rust_alone: "Rust without clients", program::without_clients, &[];
     redis: "Redis", files::redis, &[];
     postgres: "PostgreSQL", files::postgres, &[];
     http: "HTTP", files::http, &[];
     default_traffic: "default traffic", files::default_traffic, &[];
     replicated: "`replicated`", files::replicated, &[];
+}
+
+/// Declares a test for each correct server that looks suspicious, in each form that can mistake it for a broken one.
+macro_rules! suspicious {
+    ($($name:ident: $server:literal, $prepare:path;)*) => {
+        mod suspicious {
+            use super::*;
+
+            $(#[test]
+            fn $name() {
+                let trial = Trial { flaw: $server, start: Start::Plain, base: 1, seeds: effort(3, 100) };
+                assert_passes(trial, &[], $prepare());
+            })*
+        }
+    };
+}
+
+suspicious! {
+    failover_passes_with_http: "failover", files::http;
+    failover_passes_with_default_traffic: "failover", files::default_traffic;
+    proxy_passes_with_redis: "proxy", files::redis;
+    proxy_passes_with_postgres: "proxy", files::postgres;
+    proxy_passes_with_http: "proxy", files::http;
+    proxy_passes_with_default_traffic: "proxy", files::default_traffic;
+    rate_limit_passes_with_http: "rate_limit", files::http;
+    rate_limit_passes_with_default_traffic: "rate_limit", files::default_traffic;
+    periodic_job_passes_with_default_traffic: "periodic_job", files::default_traffic;
 }
 
 fn assert_red(column: &str, run: impl Fn(Trial<'_>) -> Verdict) {
@@ -106,11 +141,15 @@ fn assert_red(column: &str, run: impl Fn(Trial<'_>) -> Verdict) {
 fn assert_green(column: &str, warnings: &[&str], run: impl Fn(Trial<'_>) -> Verdict) {
     let seeds = effort(5, 75);
     for (base, start) in (1..).zip(Start::ALL).take(if is_shortened(column) { 1 } else { Start::ALL.len() }) {
-        let verdict = run(Trial { flaw: "none", start, base, seeds });
-        let is_usual = |kind: &String| kind == "few_seeds" || warnings.contains(&kind.as_str());
-        let is_green = verdict.failure.is_none() && verdict.seeds == seeds && verdict.warnings.iter().all(is_usual);
-        assert!(is_green, "{start:?}, base {base}: {verdict:?}");
+        assert_passes(Trial { flaw: "none", start, base, seeds }, warnings, &run);
     }
+}
+
+fn assert_passes(trial: Trial<'_>, warnings: &[&str], run: impl Fn(Trial<'_>) -> Verdict) {
+    let (verdict, Trial { start, base, seeds, .. }) = (run(trial), trial);
+    let is_usual = |kind: &String| kind == "few_seeds" || warnings.contains(&kind.as_str());
+    let is_green = verdict.failure.is_none() && verdict.seeds == seeds && verdict.warnings.iter().all(is_usual);
+    assert!(is_green, "{start:?}, base {base}: {verdict:?}");
 }
 
 fn is_shortened(column: &str) -> bool {
@@ -124,13 +163,14 @@ fn cells_of(column: &str) -> Vec<(String, String)> {
     let (mut columns, mut found) = (Vec::new(), Vec::new());
     for table in page.split("\n\n").filter(|block| block.starts_with("| flaw |")) {
         let mut rows = table.lines().map(|line| Vec::from_iter(line.split_terminator('|').skip(1).map(str::trim)));
-        let head = rows.next().expect("a table has a head");
+        let mut head = rows.next().expect("a table has a head");
         if let Some(position) = head.iter().position(|name| *name == column) {
             found.extend(
                 rows.skip(1).map(|row| (code_in(row[0]).expect("a flaw").to_owned(), row[position].to_owned())),
             );
         }
-        columns.extend(head.into_iter().filter(|name| !["flaw", "the server"].contains(name)));
+        head.retain(|name| !["flaw", "the server"].contains(name) && !columns.contains(name));
+        columns.extend(head);
     }
     assert_eq!(columns, COLUMNS);
     assert!(found.len() >= 12 && found.iter().all(|(_, cell)| !cell.is_empty()));

@@ -1,13 +1,14 @@
-//! The counter as a linked program, with the client of the tutorial.
+//! The counter as a linked program, with the client of the tutorial or alone.
 
 use std::time::Duration;
 use std::{env, io, thread};
 
+use campaign::Scenario;
 use squall_async::oracle::linearizability::model::counter::Operation;
 use squall_async::oracle::linearizability::{Answer, Counter, Output};
 use squall_async::{
-    AllReturn, Base, Campaign, ClientCall, FaultKind, Faults, ProgramContext, STEP_LIMIT, Setup, Watchdog,
-    blocking_program,
+    AllReturn, Base, Campaign, ClientCall, FaultKind, Faults, Group, ProgramContext, STEP_LIMIT, Setup, Watchdog,
+    blocking_program, cluster,
 };
 
 use super::service::{PAUSE, ask, count_in, hang, serve};
@@ -31,15 +32,33 @@ pub fn form() -> impl Fn(Trial<'_>) -> Verdict {
                 builder.safety(3 * SECOND..=3 * SECOND).faults(faults).knob("start", start as u64..=start as u64)
             })
             .build();
-        let report =
-            Campaign::new(Base::new(base), seeds).run(&scenario, &Watchdog::new(STEP_LIMIT), &false.into(), &|_| {});
-        assert_eq!((&report.error, &report.undecided, report.unrecoverable), (&None, &None, None));
-        let failure = report
-            .failures
-            .first()
-            .map(|it| (it.failure.signature.clone(), format!("seed {}: {}", it.seed, it.failure.explanation)));
-        Verdict { failure, seeds: report.seeds, warnings: report.symptoms().map(|it| it.check.to_string()).collect() }
+        fuzz(&scenario, base, seeds)
     }
+}
+
+pub fn without_clients() -> impl Fn(Trial<'_>) -> Verdict {
+    |trial @ Trial { flaw, start, base, seeds }| {
+        let setup = Setup::new().current_dir("/data").arg(flaw);
+        let faults = Faults::swarm().with(FaultKind::IoError);
+        let db = Group::blocking("db", 1..=1, node).setup(move |_| setup.clone()).survival(AllReturn);
+        let scenario = cluster("counter", [db.ready_port(7000).restart_codes([trial.restart_code()])])
+            .scenario(|builder| {
+                builder.safety(3 * SECOND..=3 * SECOND).faults(faults).knob("start", start as u64..=start as u64)
+            })
+            .build();
+        fuzz(&scenario, base, seeds)
+    }
+}
+
+fn fuzz(scenario: &Scenario, base: u64, seeds: u64) -> Verdict {
+    let report =
+        Campaign::new(Base::new(base), seeds).run(scenario, &Watchdog::new(STEP_LIMIT), &false.into(), &|_| {});
+    assert_eq!((&report.error, &report.undecided, report.unrecoverable), (&None, &None, None));
+    let failure = report
+        .failures
+        .first()
+        .map(|it| (it.failure.signature.clone(), format!("seed {}: {}", it.seed, it.failure.explanation)));
+    Verdict { failure, seeds: report.seeds, warnings: report.symptoms().map(|it| it.check.to_string()).collect() }
 }
 
 /// A linked program starts no process, so threads take the place of the wrapper and the helper.

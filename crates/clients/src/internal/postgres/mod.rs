@@ -85,11 +85,16 @@ impl Postgres {
             None => self.find_primary(deadline)?,
         };
         let result = Transaction::run(&mut session, self.settings.isolation, deadline, statements);
+        let result = result.map_err(|error| self.excuse(error, &mut session));
         // After an error other than a conflict, the next server may be the better one.
         if result.as_ref().err().is_none_or(Error::is_conflict) && session.make_idle() {
             self.primary = Some(session);
         }
         result
+    }
+
+    fn excuse(&self, error: Error, session: &mut Session) -> Error {
+        if self.settings.is_legacy { error } else { session.excuse(error) }
     }
 
     fn find_primary(&mut self, deadline: Deadline) -> Result<Session, Failure> {
@@ -107,7 +112,7 @@ impl Postgres {
             Some(session) => session,
             None => self.settings.login.open(Link::open(self.servers.named(name), deadline)?)?,
         };
-        let elements = tables::read_replica(&mut session)?;
+        let elements = tables::read_replica(&mut session).map_err(|error| self.excuse(error, &mut session))?;
         if session.make_idle() {
             self.replicas.insert(name.to_owned(), session);
         }

@@ -1,6 +1,7 @@
 //! The messages of a connection.
 
 use std::io;
+use std::time::Duration;
 
 use bytes::BytesMut;
 use fallible_iterator::FallibleIterator;
@@ -9,6 +10,7 @@ use postgres_protocol::message::backend::{DataRowBody, Message};
 use postgres_protocol::message::frontend;
 
 use super::report::{Error, Report};
+use crate::internal::failure::CLOSED;
 use crate::internal::link::{Deadline, Link};
 use crate::internal::{Failure, Server};
 
@@ -16,6 +18,11 @@ use crate::internal::{Failure, Server};
 const HEADER_BYTES: usize = 5;
 
 const EXPECTED: &str = "a message of PostgreSQL";
+
+/// The code in each error of PgBouncer, the size of such an error, and the time for its last part.
+const POOLER_CODE: &[u8] = b"\0C08P01\0";
+const POOLER_ERROR_BYTES_MAX: usize = 256;
+const POOLER_DELAY_MAX: Duration = Duration::from_millis(200);
 
 /// SQL, and the values of its parameters.
 pub(super) type Statement<'a> = (&'a str, &'a [&'a str]);
@@ -35,6 +42,8 @@ pub(super) struct Session {
     warning: Option<Report>,
     /// The beginning of the last message, for an error.
     last: Vec<u8>,
+    /// The end of that message.
+    tail: Vec<u8>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -49,7 +58,7 @@ pub(super) enum State {
 
 impl Session {
     pub(super) fn new(link: Link) -> Session {
-        Session { link, state: State::Busy, warning: None, last: Vec::new() }
+        Session { link, state: State::Busy, warning: None, last: Vec::new(), tail: Vec::new() }
     }
 
     /// Begins the next operation, unless the server has closed the connection meanwhile.
@@ -151,6 +160,19 @@ impl Session {
         }
     }
 
+    /// Takes garbage for a lost connection if it has an error of PgBouncer:
+    ///
+    /// 1. The server sends half a message, and crashes.
+    /// 2. PgBouncer passes that half on, appends its own error, and closes the connection.
+    pub(super) fn excuse(&mut self, mut error: Error) -> Error {
+        if let Error::Failed(failure @ Failure::Garbage(_)) | Error::InDoubt(failure @ Failure::Garbage(_)) = &mut error
+            && memchr::memmem::find(&[&self.tail, self.link.rest(POOLER_DELAY_MAX)].concat(), POOLER_CODE).is_some()
+        {
+            *failure = Failure::Unknown(format!("{} sent half a message, and {CLOSED}", self.server()));
+        }
+        error
+    }
+
     /// Returns the failure for a last message that the protocol does not allow.
     pub(super) fn unexpected(&self, expected: &str) -> Failure {
         self.link.garbage(&self.last, expected)
@@ -180,6 +202,7 @@ impl Session {
         // The library would reserve memory for any length, so it gets only whole messages.
         let mut bytes = BytesMut::from(link.take(HEADER_BYTES.max(length.saturating_add(1)))?);
         self.last = bytes[..bytes.len().min(KEPT_BYTES)].to_vec();
+        self.tail = bytes[bytes.len().saturating_sub(POOLER_ERROR_BYTES_MAX)..].to_vec();
         Message::parse(&mut bytes).ok().flatten().ok_or_else(|| self.unexpected(EXPECTED))
     }
 }

@@ -241,6 +241,21 @@ fn malformed_and_endless_answers_are_garbage() {
 }
 
 #[test]
+fn an_error_of_a_pooler_behind_half_a_message_is_a_lost_connection() {
+    for (verb, answer, expected) in
+        [("SELECT", message(b'D', "\0\x01\0\0\0\x06123456"), "rejected"), ("COMMIT", complete("COMMIT"), "unknown")]
+    {
+        for missing in 1..6 {
+            let cut = answer.len() - missing;
+            let answer = [&answer[..cut], &error("FATAL", "08P01")].concat();
+            let pooler = database("pool1", move |sql| sql.starts_with(verb).then(|| answer.clone()));
+            let line = call(&mut client(Model::Register, &[&pooler]), "read");
+            assert!(line.starts_with(expected), "{verb} {missing}: {line}");
+        }
+    }
+}
+
+#[test]
 fn a_timeout_before_commit_is_rejected() {
     let db = Scripted::start("db1", |peer| accept(peer).and_then(|()| peer.hang()));
     let operation = Operation::Put { key: "x", value: "1" };

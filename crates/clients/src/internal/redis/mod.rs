@@ -165,6 +165,8 @@ impl Redis {
 
 impl Client for Redis {
     fn prepare(&mut self, deadline: Deadline) -> Result<(), Failure> {
+        // A server that takes one connection at a time would let this try wait for that of the last one.
+        self.home = None;
         let read = self.first_read();
         let mut connection = self.find_primary(&commands::key_of(&read), deadline)?;
         let may_be_cluster = self.model == Model::Replicated && connection.proof != Proof::Write;

@@ -1,18 +1,22 @@
-//! The counter as an executable, with a client for the model, a script and a check.
+//! The counter as an executable, with a client for the model, a script, a check, a worker and a proxy.
 
 mod protocols;
+mod proxy;
 mod service;
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::net::ToSocketAddrs;
-use std::{env, iter, thread};
+use std::{env, iter, process, thread};
 
-use service::{PAUSE, ask, count_in, serve};
+use service::{PAUSE, ask, count_in, hang, serve};
 
 fn main() -> io::Result<()> {
     let arguments: Vec<String> = env::args().skip(1).collect();
+    if let [_, flaw, host, number] = &arguments[..] {
+        return proxy::serve(flaw, host, number);
+    }
     let [command, word] = &arguments[..] else { panic!("expected a command, and a flaw or a host") };
     match command.as_str() {
         "serve" => return serve(word),
@@ -20,6 +24,7 @@ fn main() -> io::Result<()> {
         "serve-postgres" => return protocols::serve(word, protocols::postgres),
         "serve-http" => return protocols::serve(word, protocols::http),
         "follow" => return protocols::follow(word),
+        "work" => work(word),
         _ => {}
     }
     let host = &(word.as_str(), 0).to_socket_addrs()?.next().expect("the host has an address").ip().to_string();
@@ -30,6 +35,15 @@ fn main() -> io::Result<()> {
         _ => check(host)?,
     }
     Ok(())
+}
+
+/// A worker beside the server. After a restart it ends again and again.
+fn work(flaw: &str) -> ! {
+    if !proxy::has_run_before() {
+        hang();
+    }
+    thread::park_timeout(4 * PAUSE);
+    if flaw == "wrapped_crash" { process::abort() } else { process::exit(1) }
 }
 
 fn tries() -> impl Iterator<Item = ()> {

@@ -2,16 +2,29 @@
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream, ToSocketAddrs};
+use std::sync::atomic::AtomicU32;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 
 use super::service::{Counter, PAUSE, Written};
 
+/// The requests that the rate limit has left for this second.
+static ALLOWED: AtomicU32 = AtomicU32::new(u32::MAX);
+
 pub struct Connection(BufReader<TcpStream>);
 
 pub fn serve(flaw: &str, talk: fn(Connection, &Mutex<Counter>) -> io::Result<()>) -> io::Result<()> {
     let Some((counter, listener)) = Counter::start(flaw)? else { return Ok(()) };
-    accept(&listener, &Arc::new(Mutex::new(counter)), talk)
+    if flaw == "rate_limit" {
+        thread::Builder::new().spawn(|| {
+            loop {
+                ALLOWED.store(2, Relaxed);
+                thread::park_timeout(5 * PAUSE);
+            }
+        })?;
+    }
+    accept(counter.clients(listener), &Arc::new(Mutex::new(counter)), talk)
 }
 
 /// Serves a copy of the elements of `db1`, in the protocol of Redis.
@@ -34,7 +47,7 @@ pub fn follow(flaw: &str) -> io::Result<()> {
             thread::park_timeout(2 * PAUSE);
         }
     })?;
-    accept(&TcpListener::bind("0.0.0.0:7000")?, &elements, |mut client, elements| {
+    accept(TcpListener::bind("0.0.0.0:7000")?.incoming().flatten(), &elements, |mut client, elements| {
         loop {
             let reply = match client.array()?[0].as_str() {
                 "ROLE" => array(["slave"]),
@@ -116,12 +129,36 @@ pub fn postgres(mut client: Connection, counter: &Mutex<Counter>) -> io::Result<
     }
 }
 
-/// `GET /` reads, and `POST /1` adds.
+/// `GET /` reads, and `POST /1` adds. Behind a failover only one proxy leads, and a restart gives that role to the other one.
 pub fn http(mut client: Connection, counter: &Mutex<Counter>) -> io::Result<()> {
     let response = |status: u16, count: u64| format!("HTTP/1.1 {status} \r\nContent-Length: 8\r\n\r\n{count:8}");
+    let flaw = locked(counter).late_flaw().to_owned();
+    let (leader, mut is_standby) = (if flaw == "failover" { "2" } else { "1" }, false);
     loop {
-        let request = client.line()?;
-        while !client.line()?.is_empty() {}
+        let mut request = client.line()?;
+        if let Some(number) = request.strip_prefix("PROXY ") {
+            (is_standby, request) = (number != leader, client.line()?);
+        }
+        // The URL names the group, so a virtual host need not know its node.
+        let mut is_misdirected = false;
+        while let Some(header) = Some(client.line()?).filter(|line| !line.is_empty()) {
+            is_misdirected |= header.starts_with("Host: db1");
+        }
+        let left = ALLOWED.fetch_update(Relaxed, Relaxed, |left| left.checked_sub(1));
+        let refusal = match &*flaw {
+            _ if is_misdirected => Some(response(421, 0)),
+            _ if is_standby => Some(response(503, 0)),
+            _ if left.is_err() => Some(response(429, 0)),
+            "throttled" => Some(response(429, 0)),
+            "one_of_four" if left.is_ok_and(|left| left % 16 < 4) => Some(response(500, 0)),
+            "redirect_loop" => Some("HTTP/1.1 302 \r\nLocation: /\r\nContent-Length: 0\r\n\r\n".into()),
+            "cut" | "stalls" => Some("HTTP/1.1 200 \r\nContent-Length: 8\r\n\r\n".into()),
+            _ => None,
+        };
+        if let Some(refusal) = refusal {
+            client.send(refusal);
+            if flaw == "cut" { return Ok(()) } else { continue }
+        }
         match request.strip_prefix("POST /").and_then(|rest| rest.split(' ').next()?.parse().ok()) {
             Some(amount) => locked(counter).add(amount, None, |written| match written {
                 Written::Ok(count) => client.send(response(200, count)),
@@ -134,11 +171,11 @@ pub fn http(mut client: Connection, counter: &Mutex<Counter>) -> io::Result<()> 
 }
 
 fn accept<T: Send + Sync + 'static>(
-    listener: &TcpListener,
+    clients: impl Iterator<Item = TcpStream>,
     state: &Arc<T>,
     talk: fn(Connection, &T) -> io::Result<()>,
 ) -> io::Result<()> {
-    for stream in listener.incoming().flatten() {
+    for stream in clients {
         let state = Arc::clone(state);
         thread::Builder::new().spawn(move || talk(Connection(BufReader::new(stream)), &state))?;
     }

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
-use std::{process, thread};
+use std::{iter, process, thread};
 
 /// The time for a connection, a request or an answer.
 const PATIENCE: Duration = Duration::from_millis(500);
@@ -38,7 +38,7 @@ pub enum Written {
 /// Answers `read`, `add 1` and `add-and-read 1`, one on each connection.
 pub fn serve(flaw: &str) -> io::Result<()> {
     let Some((mut counter, listener)) = Counter::start(flaw)? else { return Ok(()) };
-    for mut client in listener.incoming().flatten() {
+    for mut client in counter.clients(listener) {
         let Ok(request) = read_line(&client) else { continue };
         let mut answer = |line: String| drop(client.write_all((line + "\n").as_bytes()));
         if request == "read" {
@@ -66,7 +66,10 @@ impl Counter {
             Counter { flaw: flaw.into(), has_restarted: saved.is_some(), data: saved.unwrap_or_default() };
         match counter.late_flaw() {
             "forgets" => counter.data = Data::default(),
-            "repeats" if counter.data.count > 0 => counter.data.count += 1,
+            "repeats" if counter.data.count > 0 => {
+                counter.data.count += 1;
+                counter.data.elements.extend(counter.data.elements.last().copied());
+            }
             _ => {}
         }
         // The last process may have ended before its sync.
@@ -77,13 +80,31 @@ impl Counter {
             "loopback" => TcpListener::bind("127.0.0.1:7000")?,
             _ => TcpListener::bind("0.0.0.0:7000")?,
         };
-        if counter.late_flaw() == "crash_loop" {
-            thread::Builder::new().spawn(|| {
+        if let flaw @ ("crash_loop" | "clean_loop") = counter.late_flaw() {
+            let code = if flaw == "crash_loop" { TRY_AGAIN } else { 0 };
+            thread::Builder::new().spawn(move || {
                 thread::park_timeout(PATIENCE);
-                process::exit(TRY_AGAIN)
+                process::exit(code)
             })?;
         }
+        if counter.late_flaw() == "closes_port" {
+            listener.set_nonblocking(true)?;
+        }
         Ok(Some((counter, listener)))
+    }
+
+    /// Returns each connection. A listener that does not block is closed after a second.
+    pub fn clients(&self, listener: TcpListener) -> impl Iterator<Item = TcpStream> + use<> {
+        let tries = if self.late_flaw() == "closes_port" { 10 } else { usize::MAX };
+        let accept = move |_| match listener.accept() {
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
+                thread::park_timeout(PAUSE / 2);
+                None
+            }
+            result => result.ok().map(|(client, _)| client),
+        };
+        // The chain drops its first part at the end, and so the listener.
+        (0..tries).filter_map(accept).chain(iter::from_fn(|| hang()))
     }
 
     pub fn read(&self) -> Data {
@@ -126,7 +147,7 @@ impl Counter {
     }
 
     /// Most flaws show only after a restart.
-    fn late_flaw(&self) -> &str {
+    pub fn late_flaw(&self) -> &str {
         if self.has_restarted { &self.flaw } else { "" }
     }
 }
