@@ -261,7 +261,8 @@ mod tests {
     fn a_random_part_of_errors_rarely_passes() {
         for (status, one_in, most) in [(500, 4, 0), (500, 8, 6), (503, 4, 10)] {
             let passes = (0..100).filter(|seed| {
-                let mut broken = |index: u32, _| if sim::mix(*seed, index.into()) % one_in == 0 { status } else { 200 };
+                let mut broken =
+                    |index: u32, _| if sim::mix(*seed, index.into()).is_multiple_of(one_in) { status } else { 200 };
                 recovers(&mut failing(0), &mut broken, Duration::ZERO) == Some(true)
             });
             let count = passes.count();
