@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use oracle::bank::Balanced;
+use oracle::internal::without_retries;
 use oracle::isolation::Isolation;
 use oracle::linearizability::{Counter, Lock, Map, Queue, Register, Set};
 use oracle::messages::Messages;
@@ -67,6 +68,9 @@ fn of_model(description: &Description) -> Option<BoxedChecks<Vocabulary>> {
         }
         Model::Messages | Model::Replicated => match ledger(description).expect("the file demands a delivery") {
             Ledger::Messages { checker, .. } => named("messages", checker),
+            Ledger::Replicas(convergence) if description.built_in().is_some() => {
+                named("replicated", without_retries(convergence.checker))
+            }
             Ledger::Replicas(convergence) => named("replicated", convergence.checker),
         },
         Model::Bank => named("bank", Balanced::new(BANK)),
