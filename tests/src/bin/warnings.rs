@@ -7,8 +7,8 @@ use oracle::Calls;
 use oracle::linearizability::Counter;
 use oracle::linearizability::model::counter::Operation;
 use sim::{
-    Actor, ActorIo, Caller, Case, Fact, Fault, FaultKind, Faults, Idle, Item, NodeId, OperationId, PlainProtocol, Plan,
-    Steady, Target, Time, When,
+    Actor, ActorIo, Caller, Case, Fact, Fault, FaultKind, Faults, Idle, Item, NodeId, OperationId, Plain,
+    PlainProtocol, Plan, Steady, Target, Time, When,
 };
 
 const SAFETY: Duration = Duration::from_millis(100);
@@ -80,4 +80,12 @@ fn main() {
     ticking("script")
         .script(|sim| ["crash n1", "crash n1", "at 1s pause n2"].iter().for_each(|it| sim.inject(it)))
         .check();
+    let hasty = scenario::<Ticker>("hasty").config(NodeId::node(1)).script(|sim| {
+        sim.inject("cut off n1");
+        sim.run(SAFETY);
+        sim.inject("crash n2");
+        sim.inject("cut off n3");
+        sim.send(NodeId::node(1), NodeId::node(1), Plain(()));
+    });
+    hasty.check();
 }

@@ -142,6 +142,8 @@ pub(crate) struct State {
     planned_count: usize,
     /// The first receiver of a message that the run does not have.
     unknown_receiver: Option<NodeId>,
+    /// The time of the last message of a script.
+    script_sent_at: Option<Time>,
     /// The items that wait for a fact, by its label. It is empty after the heal.
     armed: ByName<String, Armed>,
     aims: Aims,

@@ -131,6 +131,7 @@ impl<S: Types> World<S> {
         self.state.refuse_unknown([from, to])?;
         let slot = self.state.slot(from).expect("the sender is known");
         self.state.begin_step();
+        self.state.script_sent_at = Some(self.state.now());
         self.state.note(slot, &Event::Note { text: "the script sends a message".into() });
         let index = self.flights.store(slot as u16, message);
         self.send(slot, to, index);

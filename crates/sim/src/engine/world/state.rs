@@ -93,6 +93,7 @@ impl State {
             items: case.plan.items.iter().map(|_| ItemState::default()).collect(),
             planned_count: case.plan.items.len(),
             unknown_receiver: None,
+            script_sent_at: None,
             armed: ByName::default(),
             aims: Aims::default(),
             lines: Lines::default(),

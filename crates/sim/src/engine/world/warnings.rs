@@ -59,6 +59,7 @@ impl State {
             warnings.if_unused(has_occurred, &format!("`Steady` counts `{label}`, but no fact had this label"));
         }
         self.warn_of_items(warnings);
+        self.warn_of_early_end(warnings);
         self.warn_of_clients(*explicit, warnings);
     }
 
@@ -78,6 +79,27 @@ impl State {
                 }
                 ItemOutcome::Never | ItemOutcome::Fired(_) => {}
             }
+        }
+    }
+
+    /// The heal follows a script at once, and can end the run. Without a last `run`, its properties would hold whatever the nodes do.
+    fn warn_of_early_end(&self, warnings: &mut Warnings<'_>) {
+        if let Some(sent_at) = self.script_sent_at {
+            let text =
+                "the run ended at the moment of the last `send` of the script; call `run` to let the message arrive";
+            warnings.if_unused(sent_at < self.now() || self.observer.violation.is_some(), text);
+        }
+        for (number, (item, state)) in (1..).zip(self.case.plan.items.iter().zip(&self.items).skip(self.planned_count))
+        {
+            // A crash does its harm in no time.
+            let Some(kind) = item.kind().filter(|kind| item.lasts() && !kind.ends_process()) else { continue };
+            let ItemOutcome::Fired(time) = state.outcome else { continue };
+            warnings.if_unused(
+                time < self.cluster.heal_at,
+                &format!(
+                    "the heal ended fault {number} of the script, a `{kind}`, at once; call `run` to let time pass"
+                ),
+            );
         }
     }
 
