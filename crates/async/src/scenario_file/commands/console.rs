@@ -53,7 +53,7 @@ impl ScenarioFile {
             return Exit::Interrupted;
         }
         if let Some(line) = outcome.violation().and_then(mistake_of) {
-            eprintln!("sim: {}", plain(&line));
+            eprintln!("sim: {}", plain(line));
             return Exit::Usage;
         }
         summary.answers = std::mem::take(&mut console.answers);
