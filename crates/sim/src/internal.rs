@@ -1,6 +1,7 @@
 //! Names for the other crates of Squall. Any version may change them.
 
 pub use crate::case::spec::{has_crash_models, is_hosted, is_instrumented};
+pub use crate::case::stored::ids::FIRST_OF_BRANCH;
 pub use crate::case::stored::{knobs, labels};
 pub use crate::case::style::after_warm_up;
 pub use crate::case::swarm::arranged::order_before_boot;

@@ -65,6 +65,7 @@ fn crash_all(case: &mut Case) {
 
 fn main() {
     let with_clients = |name| ticking(name).clients::<Ticker>(1..=1).finish_within(SAFETY);
+    assert_eq!(with_clients("faults").build().spec().faults, ticking("faults").build().spec().faults);
     with_clients("sound").client_clock_faults(false).triggers(&["ticked"]).rare_goal("final_read", 1).check();
     with_clients("actors").operations(1..=5).check();
     with_clients("replaced").clients::<Idle<_>>(1..=1).check();
@@ -73,6 +74,12 @@ fn main() {
     ticking("alone").operations(1..=5).client_clock_faults(true).final_calls(1, SAFETY).check();
     ticking("calm").faults(Faults::none()).arrange(crash_all).clock_drift_max_ppm(1).check();
     ticking("withheld").arrange(crash_all).check();
+    // The guided search has drawn such an item, and not `arrange`.
+    let branch = ticking("branch").arrange(|case| {
+        crash_all(case);
+        case.plan.items[0].id = sim::internal::FIRST_OF_BRANCH;
+    });
+    branch.check();
     ticking("order").without(FaultKind::Pause).faults(Faults::swarm()).check();
     let labels = ticking("labels").triggers(&["tickled", "no_fact"]).knob(&sim::WRITEBACK.replace('b', "_b"), 1..=1);
     labels.liveness("steady", 10 * SAFETY, Steady::new("tocked", 0, |_| SAFETY)).check();

@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::thread;
 use std::time::Duration;
 
+use sim::internal::FIRST_OF_BRANCH;
 use sim::internal::model::{Action, Item, Onset, Plan};
 use sim::{Case, Domain, Hex, ItemOutcome, Outcome, RunOptions, Seed, Spec, Target, Time, Violation, mix};
 
@@ -18,9 +19,6 @@ use crate::environment::threads::spawn_in;
 
 /// The moments of the first overview, equally spaced in events.
 const MOMENTS: usize = 12;
-
-/// The most random items of a plan. Items of a branch have higher ids.
-const FIRST_ID: u32 = 1_000_000;
 
 /// The failure rates along a failed run.
 pub(crate) struct Likelihood {
@@ -187,7 +185,7 @@ impl Redraw {
         let reseeded = Domain::ALL.into_iter().map(reseed);
 
         // The case may have had such a change before.
-        let first_id = plan.items.iter().map(|item| item.id + 1).fold(FIRST_ID, u32::max);
+        let first_id = plan.items.iter().map(|item| item.id + 1).fold(FIRST_OF_BRANCH, u32::max);
         plan.items.extend((first_id..).zip(reseeded.chain(redrawn)).map(|(id, item)| Item { id, ..item }));
         case.plan = plan.encode();
         case

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 /// The script, the kinds of client, and the limits of clocks.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Eq, Debug, Default)]
 pub struct ProtocolSpec {
     /// Whether a script drives each run, and decides the time of its heal.
     pub is_scripted: bool,
@@ -13,6 +13,14 @@ pub struct ProtocolSpec {
     pub has_client_clock_faults: bool,
     /// The highest error of a clock's rate.
     pub drift_max_ppm: Option<u32>,
+}
+
+/// Users compare the `Faults` that hold this, and a scenario with clients still has the faults of one without.
+impl PartialEq for ProtocolSpec {
+    fn eq(&self, other: &ProtocolSpec) -> bool {
+        let settings = |it: &ProtocolSpec| (it.is_scripted, it.has_client_clock_faults, it.drift_max_ppm);
+        settings(self) == settings(other)
+    }
 }
 
 impl ProtocolSpec {

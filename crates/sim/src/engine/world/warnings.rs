@@ -8,6 +8,7 @@ use super::{Phase, State};
 use crate::case::parts::{FaultKind, ItemOutcome};
 use crate::case::spec::FaultClass;
 use crate::case::stored::Plan;
+use crate::case::stored::ids::FIRST_OF_BRANCH;
 use crate::case::stored::labels::{IF_UNUSED_PREFIX, WARNING_PREFIX};
 use crate::engine::process::config::Configs;
 use crate::judge::steady::CountedLabels;
@@ -65,7 +66,9 @@ impl State {
 
     fn warn_of_items(&self, warnings: &mut Warnings<'_>) {
         for (index, (item, state)) in self.case.plan.items.iter().zip(&self.items).enumerate() {
-            let Some(kind) = item.kind().filter(|_| item.id >= Plan::ARRANGED_IDS) else { continue };
+            let Some(kind) = item.kind().filter(|_| (Plan::ARRANGED_IDS..FIRST_OF_BRANCH).contains(&item.id)) else {
+                continue;
+            };
             match state.outcome {
                 outcome if !self.is_of_script(index) => warnings.if_unused(
                     matches!(outcome, ItemOutcome::Fired(_)),
