@@ -57,9 +57,9 @@ impl Checks<Vocabulary> for Containers {
 }
 
 impl Presence {
-    /// Returns none for a client: it is no container, and keeps all names, so that its errors are those of the service.
+    /// Clients and workloads do not enter. They keep all names, so that their errors are those of the service.
     pub(super) fn enter(own: Ipv4Addr, runs: bool, zone: &mut Zone, io: &Io<'_, Vocabulary>) -> Option<Presence> {
-        let states = io.context().get().filter(|_| has_recovery_rules(io) && !io.id().is_client())?;
+        let states = io.context().get().filter(|_| has_recovery_rules(io))?;
         let mut presence = Presence { own, states, awaits_port: false, known: Vec::new() };
         presence.awaits_port = {
             let mut states = presence.lock();

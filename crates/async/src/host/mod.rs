@@ -277,7 +277,11 @@ impl Hosted {
         // A machine that only waits must not create the mount points of its service.
         container.runtime.mounts.iter_mut().filter(|_| !is_executable).for_each(|point| point.source = None);
         let (share, shared) = Share::join(&container.runtime.mounts, &hosts[0].0, io).unzip();
-        let presence = zone.as_mut().and_then(|zone| Presence::enter(addresses.of(io.id()), is_executable, zone, io));
+        let is_client = io.id().is_client() || supervisor.as_ref().is_some_and(|it| it.is_workload());
+        let presence = zone
+            .as_mut()
+            .filter(|_| !is_client)
+            .and_then(|zone| Presence::enter(addresses.of(io.id()), is_executable, zone, io));
         let mut hosted = Hosted {
             own: io.id(),
             addresses,

@@ -35,6 +35,11 @@ pub(crate) trait Supervisor: Send + Sync {
         false
     }
 
+    /// Whether the node only tests the others, as a client does.
+    fn is_workload(&self) -> bool {
+        false
+    }
+
     /// The time from a stop signal to the kill, unless it is that of the case.
     fn grace(&self) -> Option<Duration> {
         None

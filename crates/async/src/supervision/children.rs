@@ -1,9 +1,9 @@
 //! The child processes of a server. A wrapper script hides the crash loop of its worker, because the first process stays up.
 //!
 //! Children of correct servers fail all the time: `grep` finds nothing, or `timeout` expires. So an exit code counts only for a *worker*:
-//! a command that the server started at its beginning, that stayed up for a second, and that has never exited with 0.
+//! a command that ran when the faults began, that has lasted a second, and that has never ended without faults or exited with 0.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use os::message::{Child, signal_text};
 use sim::Time;
@@ -14,13 +14,15 @@ use super::health::{Moment, UPTIME};
 const CRASH_SIGNALS: [i32; 7] = [4, 5, 6, 7, 8, 11, 31];
 
 /// A script can start other commands for ever, such as one for each key.
-const WORKERS_MAX: usize = 64;
+const COMMANDS_MAX: usize = 256;
 
 #[derive(Clone, Default)]
 pub(super) struct Children {
     running: BTreeMap<u32, Running>,
     /// Tells for each worker whether its last try has lasted a second.
     workers: BTreeMap<Words, bool>,
+    /// The commands that have ended during the warm-up. A partition can make such a poll last as long as a worker.
+    short_lived: BTreeSet<Words>,
 }
 
 type Words = Vec<String>;
@@ -30,7 +32,8 @@ struct Running {
     words: Words,
     /// The time of the run.
     since: Time,
-    is_early: bool,
+    /// Whether it has started during the warm-up, and no such command has ended there.
+    may_be_worker: bool,
 }
 
 impl Children {
@@ -39,18 +42,24 @@ impl Children {
     pub(super) fn on(&mut self, child: Child, are_peers_up: bool, at: Moment) -> Option<String> {
         match child {
             Child::Started { id, words } => {
-                let is_early = at.is_warming_up || at.now.as_duration() < UPTIME;
-                self.running.insert(id, Running { words, since: at.run_time, is_early });
+                let is_known = self.short_lived.contains(&words) || self.short_lived.len() >= COMMANDS_MAX;
+                let may_be_worker = at.is_warming_up && !is_known;
+                self.running.insert(id, Running { words, since: at.run_time, may_be_worker });
                 None
             }
             Child::Exited { id, code } => {
                 let words = self.end(id, at.run_time)?;
-                if code == 0 {
+                if code == 0 || at.is_warming_up {
                     self.workers.remove(&words);
                 }
-                let program =
-                    words.first().filter(|program| code != 0 && are_peers_up && self.lacks_worker(program))?;
-                Some(format!("lost its child {program:?}, which called exit({code})"))
+                if at.is_warming_up && self.short_lived.len() < COMMANDS_MAX {
+                    self.short_lived.insert(words.clone());
+                }
+                let counts = code != 0 && are_peers_up && self.lacks_worker(&words, at.run_time);
+                words
+                    .first()
+                    .filter(|_| counts)
+                    .map(|program| format!("lost its child {program:?}, which called exit({code})"))
             }
             Child::Killed { id, name, signal } => {
                 self.end(id, at.run_time);
@@ -68,19 +77,21 @@ impl Children {
     }
 
     fn end(&mut self, id: u32, time: Time) -> Option<Words> {
-        let Running { words, since, is_early } = self.running.remove(&id)?;
+        let Running { words, since, may_be_worker } = self.running.remove(&id)?;
         let has_lasted = time - since >= UPTIME;
-        if self.workers.contains_key(&words) || (is_early && has_lasted && self.workers.len() < WORKERS_MAX) {
+        if self.workers.contains_key(&words) || (may_be_worker && has_lasted) {
             self.workers.insert(words.clone(), has_lasted);
         }
         Some(words)
     }
 
-    /// Whether a worker with this program is down. A wrapper may pass other arguments after a restart.
-    fn lacks_worker(&self, program: &String) -> bool {
+    /// Whether this command stands for a worker that is down. A wrapper may pass other arguments after a restart, so each command
+    /// with the same program does, until one of them stays up.
+    fn lacks_worker(&self, failed: &Words, time: Time) -> bool {
+        let is_successor = |child: &Running| child.words.first() == failed.first() && time - child.since >= UPTIME;
+        let has_successor = self.running.values().any(is_successor);
         let is_running = |words: &Words| self.running.values().any(|child| child.words == *words);
-        self.workers
-            .iter()
-            .any(|(words, has_lasted)| words.first() == Some(program) && !has_lasted && !is_running(words))
+        let mut down = self.workers.iter().filter(|(words, has_lasted)| !**has_lasted && !is_running(words));
+        down.any(|(words, _)| words == failed || (words.first() == failed.first() && !has_successor))
     }
 }

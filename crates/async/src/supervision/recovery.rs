@@ -13,8 +13,8 @@ impl Startup {
 
     /// Says why a node is not ready, or has not recovered.
     pub(crate) fn missing(&self, id: NodeId) -> String {
-        let reason = self.nodes.get(&id).and_then(|node| node.history.shortfall().or(node.missing.as_deref()));
-        format!("{id} {}", reason.unwrap_or("did not boot"))
+        let reason = self.nodes.get(&id).and_then(|node| node.history.shortfall().or_else(|| node.missing.clone()));
+        format!("{id} {}", reason.as_deref().unwrap_or("did not boot"))
     }
 
     /// Names a node whose thread is in a spin loop.

@@ -144,7 +144,7 @@ fn node_must_get_ready_again_after_the_heal() {
     let scenario = blocking_program("again", main).nodes(1..=1).ready_port(80).survival(AllReturn).build();
     let run = run::case(&scenario, &with_faults(&scenario, &[Fault::Crash]));
     assert_eq!(run.violation().signature, "again::recovery");
-    let expected = "n1 did not listen on port 80 (it last opened port 81) within 60";
+    let expected = "n1 did not listen on port 80 again (it last opened port 81) within 60";
     assert!(run.violation().explanation.starts_with(expected), "{:?}", run.violation());
 }
 

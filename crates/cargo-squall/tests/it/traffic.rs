@@ -58,6 +58,8 @@ fn a_page_works_if_a_browser_gets_it_as_before() {
         ("200", "cut", "", 2, "(it last broke off a body with the status 200)"),
         ("200", "loop", "", 2, "(it last redirected more than 20 times)"),
         ("200", "stray", "", 2, "but led to \"localhost:81\", where no page is published"),
+        ("200", "login", "", 2, "but led to \"https://login.example/\", outside of the project"),
+        ("200", "later", "", 0, "all properties hold"),
         ("200", "429", "", 2, "(it last answered 429"),
         ("200", "500", "environment: ['HOST=localhost:8080']", 2, "(it last answered 500"),
         ("200", "500", "environment: ['HOST=localhost:90'], ports: ['91:80', '90:80']", 2, "(it last answered 500"),
@@ -68,6 +70,9 @@ fn a_page_works_if_a_browser_gets_it_as_before() {
         write(&folder, &changing("web", before, after, keys), "");
         squall(&folder, RESTART).shows(code, part);
     }
+    write(&folder, &changing("web", "200", "later", ""), "");
+    folder.write("c.yaml", fs::read_to_string(folder.0.join("c.yaml")).unwrap().replace("only: []", "only: [stop]"));
+    squall(&folder, "fuzz --seeds 4 --base 1").shows(0, "`GET web:80/` still answered 429 after the heal");
     write(&folder, &changing("web", "200", "cut", ""), "");
     squall(&folder, &format!("{RESTART} --save case.json")).shows(2, "c::recovery");
     drop_recovery_rules(&folder);
@@ -82,6 +87,9 @@ fn a_page_is_excused_only_if_another_node_has_taken_it_over() {
         write(&folder, &services.join("\n  "), "");
         squall(&folder, &both).shows(code, if code == 0 { "all properties hold" } else { "a (n1) answered `GET /`" });
     }
+    let services = [changing("a", "200", "login", ""), changing("b", "login", "200", "ports: ['8081:80']")];
+    write(&folder, &services.join("\n  "), "");
+    squall(&folder, &both).shows(0, "all properties hold");
 }
 
 #[test]

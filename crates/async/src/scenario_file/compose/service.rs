@@ -83,6 +83,7 @@ impl<'a> Parts<'a> {
                 ports: self.ports(life),
                 has_ports: self.has_ports(),
                 may_fail: life == Life::OneShot && !self.project.requires_completion(self.name),
+                only_drives: self.only_drives(),
                 volumes: self.files.volumes(),
             }),
             ..own

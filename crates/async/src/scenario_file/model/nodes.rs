@@ -74,6 +74,8 @@ pub(crate) struct Service {
     pub(crate) has_ports: bool,
     /// Whether the services that wait for its completion also start after its failure.
     pub(crate) may_fail: bool,
+    /// Whether it runs test commands, and serves nobody.
+    pub(crate) only_drives: bool,
     pub(crate) volumes: Vec<Volume>,
 }
 

@@ -44,6 +44,7 @@ pub(super) fn watch(
         node.stage = NodeStage::Started { life: nodes.life(), is_checked_again };
         (is_first_boot, node.started_versions.insert(version))
     });
+    with(io, |progress| progress.starts += 1);
     let rules = Rules::current_or(if has_verdict_rules(io) { Rules::OfFiles } else { Rules::ReadyOnly }, io);
     Box::new(Watch {
         server: Server::boot(Arc::clone(&servers.policy), rules, io),
@@ -150,6 +151,10 @@ impl Supervisor for Watch {
 
     fn is_spared(&self) -> bool {
         self.nodes().is_spared
+    }
+
+    fn is_workload(&self) -> bool {
+        self.nodes().service.as_ref().is_some_and(|service| service.only_drives || service.life == Life::MustComplete)
     }
 
     fn grace(&self) -> Option<Duration> {

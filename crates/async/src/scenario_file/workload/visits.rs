@@ -15,6 +15,9 @@ const ROUNDS: u32 = 3;
 /// The time between two rounds. After the heal it doubles.
 const PAUSE: Duration = Duration::from_millis(250);
 
+/// A server that has served nothing may still be starting. So the last two rounds repeat after this time.
+const LATE_START: Duration = Duration::from_secs(5);
+
 #[derive(Clone)]
 pub(crate) struct Visits {
     stops: Vec<Stop>,
@@ -49,7 +52,7 @@ pub(crate) enum Turn {
 
 /// Returns the time that the warm-up may need for this many servers, if none answers.
 pub(crate) fn time_to_learn(servers: usize, timeout: Duration) -> Duration {
-    ROUNDS * (PAUSE + timeout * (servers * Duty::ALL.len()) as u32)
+    LATE_START + (2 * ROUNDS - 1) * (PAUSE + timeout * (servers * Duty::ALL.len()) as u32)
 }
 
 impl Visits {
@@ -65,10 +68,13 @@ impl Visits {
 
     /// Takes the next turn of the warm-up.
     pub(crate) fn learn(&mut self, is_member: impl Fn(NodeId) -> bool) -> Turn {
-        match self.take(|_, stop| is_member(stop.node)) {
+        let line = self.take(|_, stop| is_member(stop.node));
+        let is_idle = |stops: &[Stop]| is_member(stops[0].node) && !stops.iter().any(Stop::has_served);
+        match line {
             Some(line) => Turn::Visit(line),
-            None if self.rounds < ROUNDS => Turn::Pause(PAUSE),
-            None => Turn::End,
+            None if self.rounds == ROUNDS && self.stops.chunks(Duty::ALL.len()).any(is_idle) => Turn::Pause(LATE_START),
+            None if self.rounds == ROUNDS || self.rounds == 2 * ROUNDS - 1 => Turn::End,
+            None => Turn::Pause(PAUSE),
         }
     }
 
@@ -144,5 +150,26 @@ impl Visits {
 impl Stop {
     fn has_served(&self) -> bool {
         self.streak >= ROUNDS - 1
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_warm_up_waits_once_for_a_server_that_starts_late() {
+        for (start_s, expected) in [(0, "reads and writes"), (2, "reads and writes"), (9, "nothing")] {
+            let server = Server { name: "db".into(), address: ([10, 0, 0, 1], 80).into() };
+            let (mut visits, mut now) = (Visits::new([(NodeId::node(1), server)].into_iter(), PAUSE), Duration::ZERO);
+            loop {
+                match visits.learn(|_| true) {
+                    Turn::Visit(_) => visits.hear(if now.as_secs() < start_s { Err("refused") } else { Ok(()) }, false),
+                    Turn::Pause(pause) => now += pause,
+                    Turn::End => break,
+                }
+            }
+            assert_eq!(visits.end_learning(), [format!("db:80 serves {expected}")]);
+        }
     }
 }

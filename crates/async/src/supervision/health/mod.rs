@@ -93,6 +93,8 @@ pub(crate) struct History {
     crash_loop: Option<String>,
     /// Why the server has not recovered for good.
     pub(super) unstable: Option<String>,
+    /// What this boot has opened in place of the port of `ready`.
+    wrong_port: Option<String>,
     /// The place of a spin loop. The run goes on until the loop has ended, or proves endless.
     pub(super) spins_in: Option<String>,
     children: Children,
@@ -111,8 +113,9 @@ impl History {
     }
 
     /// Says why the server has not recovered for good. At each moment of a crash loop something else is missing.
-    pub(super) fn shortfall(&self) -> Option<&str> {
-        self.unstable.as_deref().or(self.crash_loop.as_deref())
+    pub(super) fn shortfall(&self) -> Option<String> {
+        let wrong_port = self.wrong_port.as_ref().map_or(String::new(), |it| format!(" (it last {it})"));
+        Some(self.unstable.clone().or(self.crash_loop.clone())? + &wrong_port)
     }
 }
 
@@ -137,7 +140,7 @@ pub(super) struct Health {
 
 impl Health {
     pub(super) fn boot(policy: Arc<NodePolicy>, rules: Rules, node: &mut NodeStart, at: Moment) -> Health {
-        node.history.is_between_runs = false;
+        (node.history.is_between_runs, node.history.wrong_port) = (false, None);
         let last_exit = node.history.last_exit.take();
         node.begin(policy.missing(last_exit.as_deref()));
         let mut health = Health {
@@ -165,6 +168,10 @@ impl Health {
             Event::Line(line) => reaction.became_ready = self.is_sign(line),
             Event::Port(address) => {
                 if let Some(verdict) = self.sign().and_then(|sign| sign.judge_port(address)) {
+                    node.history.wrong_port = match &verdict {
+                        Verdict::Failed(setback) if self.rules == Rules::Current => Some(setback.clone()),
+                        _ => None,
+                    };
                     self.take_verdict(verdict, node, &mut reaction);
                 }
             }
@@ -287,12 +294,7 @@ impl Health {
         match self.is_periodic_job(history) && code == 0 {
             _ if self.is_signalled => {}
             false => self.end_try(ending, history, at),
-            true if self.rules == Rules::Current => {
-                // A job that exits at once is in a crash loop, unless its restart policy has the pause.
-                let has_pause = self.policy.restart_limits.is_some_and(|limits| limits.delay >= UPTIME);
-                reaction.became_ready = has_pause && !self.is_ready;
-                history.is_between_runs = has_pause || self.is_ready;
-            }
+            true if self.rules == Rules::Current => self.end_periodic_run(history, at, reaction),
             true => {}
         }
         if self.policy.has_probation {
@@ -309,6 +311,16 @@ impl Health {
     fn is_periodic_job(&self, history: &History) -> bool {
         let has_ports = !history.ports.is_empty() || (self.policy.has_ports && self.rules == Rules::Current);
         self.policy.is_ready_by_uptime() && !has_ports
+    }
+
+    /// A whole run shows that a periodic job works, although it is no longer than one that has failed. A job that exits at once is in
+    /// a crash loop, unless its restart policy has the pause.
+    fn end_periodic_run(&self, history: &mut History, at: Moment, reaction: &mut Reaction) {
+        let pause = self.policy.restart_limits.map_or(Duration::ZERO, |limits| limits.delay);
+        if at.now.as_duration().max(pause) >= UPTIME {
+            (history.crash_loop, history.unstable, history.is_between_runs) = (None, None, true);
+            reaction.became_ready = !self.is_ready;
+        }
     }
 
     fn on_child(&mut self, child: Child, history: &mut History, at: Moment) {

@@ -4,7 +4,7 @@ use crate::supervision::restarts::RestartLimits;
 const PORT: Port = Port { number: 80, is_tcp: true };
 const SIGSEGV: i32 = 11;
 
-/// One node across its boots, after the heal.
+/// One node across its boots. The warm-up takes a second, and the heal follows at once.
 struct Node {
     health: Health,
     start: NodeStart,
@@ -32,7 +32,7 @@ fn service() -> NodePolicy {
 fn moment(run_ms: u64, booted_ms: u64) -> Moment {
     let time = |ms| Time::from_duration(Duration::from_millis(ms));
     let (now, run_time) = (time(run_ms - booted_ms), time(run_ms));
-    Moment { now, run_time, is_warming_up: false, is_healed: true, has_command: false }
+    Moment { now, run_time, is_warming_up: run_ms < 1_000, is_healed: run_ms >= 1_000, has_command: false }
 }
 
 impl Node {
@@ -140,6 +140,8 @@ fn only_a_service_without_ports_is_a_periodic_job_and_it_stays_ready_between_its
     assert!(job.exit_after(2_000, 0));
     assert_eq!(job.recovery_ms(), Some(0));
     assert!(!job.exit_after(2_000, 1));
+    assert!(job.exit_after(2_000, 0));
+    assert_eq!(job.recovery_ms(), Some(0));
     assert!(!Node::new(service(), Rules::Current).exit_after(10, 0));
 
     let mut server = Node::new(NodePolicy { has_ports: true, ..service() }, Rules::Current);
@@ -211,4 +213,23 @@ fn the_exit_code_of_a_child_counts_only_if_a_worker_is_down() {
         node.start.history.lacks_peer = true;
         node.run_child("python worker", 100, 1);
     });
+    check(0, &|node| {
+        node.start_child(2, "python worker --recover");
+        node.wait(2_000);
+        node.run_child("python poll", 100, 1);
+    });
+}
+
+#[test]
+fn a_command_is_no_worker_if_it_has_failed_without_faults_or_began_during_them() {
+    for has_failed_before in [true, false] {
+        let mut node = Node::new(policy(None), Rules::Current);
+        match has_failed_before {
+            true => node.run_child("wget next", 10, 1),
+            false => node.wait(1_000),
+        }
+        node.run_child("wget next", 2_000, 1);
+        node.run_child("wget next", 10, 1);
+        assert_eq!(node.recovery_ms(), Some(0));
+    }
 }

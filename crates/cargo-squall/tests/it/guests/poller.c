@@ -1,4 +1,4 @@
-// Repeats one kind of call. It prints how many rounds take two seconds, or how long a finite loop takes.
+// Repeats one kind of call. It prints how many rounds take 0.3 s, or how long a finite loop takes.
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -28,6 +28,7 @@ static void refused(long round) {
 }
 static void bytes(long round) { byte += read(file, &byte, 1); }
 static void names(long round) { char name[32]; sprintf(name, "%ld", round), access(name, F_OK); }
+static void dates(long round) { stat("/etc/localtime", &(struct stat){0}); }
 
 static long milliseconds(void) {
     struct timespec now;
@@ -39,14 +40,14 @@ int main(int count, char **arguments) {
 #define KIND(function, is_finite) {#function, function, is_finite}
     struct { char *name; void (*call)(long); int is_finite; } kinds[] = {
         KIND(missing, 0), KIND(content, 0), KIND(empty, 0), KIND(alive, 0), KIND(locked, 0), KIND(brief, 0),
-        KIND(child, 0), KIND(refused, 0), KIND(bytes, 1), KIND(names, 1),
+        KIND(child, 0), KIND(refused, 0), KIND(bytes, 1), KIND(names, 1), KIND(dates, 1),
     };
     file = open("file", O_CREAT | O_RDWR, 0600), rival = open("file", O_RDONLY);
     if (ftruncate(file, 1 << 20) || flock(file, LOCK_EX) || pipe2(ends, O_NONBLOCK)) return 1;
     for (size_t at = 0; at < sizeof kinds / sizeof *kinds; at++) {
         long round = 0, start = milliseconds();
         if (strcmp(arguments[1], kinds[at].name)) continue;
-        while (kinds[at].is_finite ? round < 50000 : milliseconds() < start + 2000) kinds[at].call(round++);
+        while (kinds[at].is_finite ? round < 100000 : milliseconds() < start + 300) kinds[at].call(round++);
         dprintf(1, "result: %ld\n", kinds[at].is_finite ? milliseconds() - start : round);
     }
     return pause();

@@ -15,6 +15,7 @@ static const char *ODD[][2] = {
     {"loop", "302 Found\r\nLocation: /\r\n\r\n"},
     {"stray", "302 Found\r\nLocation: http://localhost:81/\r\n\r\n"},
     {"login", "302 Found\r\nLocation: https://login.example/\r\n\r\n"},
+    {"later", "429 Too Many Requests\r\nRetry-After: 900\r\n\r\n"},
     {"events", "200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n"},
 };
 

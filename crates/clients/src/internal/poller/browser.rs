@@ -33,7 +33,8 @@ pub(super) fn get<'a>(first: &'a Site, path: &str, sites: &'a [Site], deadline: 
         let pairs = head.all("set-cookie").filter_map(|cookie| cookie.split(';').next()?.split_once('='));
         cookies.extend(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())));
         // Nothing shows what a server outside of the project would answer, such as that of a login.
-        let outside = Answer::Status(head.status, String::new());
+        let outside =
+            Answer::Unfinished(head.status, format!("led to {}, outside of the project", quoted(location.as_bytes())));
         let Some(next) = url.resolve(location) else { return Ok(outside) };
         site = match [site].into_iter().chain(sites).find(|site| site.has(&next)) {
             Some(site) => site,

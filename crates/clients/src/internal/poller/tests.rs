@@ -62,8 +62,12 @@ fn redirects_lead_to_each_published_port_and_nowhere_else() {
         ("/to?//app.localhost:8081/broken", r#"answered 500 "no\ndb""#, 1),
         ("/to?//127.0.0.1:8082/", "redirected, and dead:", 1),
         ("/to?//localhost/", r#"answered 302, but led to "localhost", where no page is published"#, 1),
-        ("/to?http://login.example/", "answered 302", 1),
-        ("/to?https://localhost:8080/", "answered 302", 1),
+        ("/to?http://login.example/", r#"answered 302, but led to "http://login.example/", outside of the project"#, 1),
+        (
+            "/to?https://localhost:8080/",
+            r#"answered 302, but led to "https://localhost:8080/", outside of the project"#,
+            1,
+        ),
         ("/cookie", "answered 204", 2),
         ("/loop", "redirected more than 20 times", 1 + browser::REDIRECTS_MAX),
     ] {

@@ -22,6 +22,8 @@ enum Effect {
 pub fn examine(number: c_long, arguments: [Argument; 6], result: Result<usize, Error>) {
     let subject = with(|kernel| subject(kernel, number, arguments));
     match effect(number, arguments, result, subject.is_some()) {
+        // Without `TZ`, glibc looks at this file for each date that it converts.
+        Effect::Poll if paths(number, arguments).any(|path| path == b"/etc/localtime") => {}
         Effect::Poll => {
             let question = question(number, arguments, subject);
             with(|kernel| kernel.note_poll(question)).into_iter().for_each(rest);
@@ -74,8 +76,12 @@ fn subject(kernel: &Kernel, number: c_long, [first, .., offset, _, _]: [Argument
 /// Returns a hash of a call, its file and its paths. Addresses stay out of it, because an interpreter has new buffers in each round.
 fn question(number: c_long, arguments: [Argument; 6], subject: Option<[u64; 2]>) -> u64 {
     let key = digest(number as u64, subject.unwrap_or_default().map(u64::to_le_bytes).as_flattened());
+    paths(number, arguments).fold(key, |key, path| digest(key, &path))
+}
+
+fn paths(number: c_long, arguments: [Argument; 6]) -> impl Iterator<Item = Vec<u8>> {
     let paths = parameters(number).chars().zip(arguments).filter(|(kind, _)| *kind == 's');
-    paths.fold(key, |key, (_, path)| digest(key, &path.raw_text().unwrap_or_default()))
+    paths.map(|(_, path)| path.raw_text().unwrap_or_default())
 }
 
 fn parameters(number: c_long) -> &'static str {

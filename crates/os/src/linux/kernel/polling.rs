@@ -1,7 +1,7 @@
 //! The threads that wait in a loop of calls, such as `until [ -e go ]; do :; done`. They sleep, as on a machine that gets ever busier.
 //!
-//! A call takes 150 ns, so a minute of such a loop would be 400 million calls. With a sleep of 8n ns for its nth repeat, it is 123,000.
-//! The time grows no faster, because the loop may be a finite computation that asks the same question for each item.
+//! A call takes 150 ns, so a minute of such a loop would be 400 million calls. With a sleep that grows as the square of its repeats, it is
+//! 570,000. The sleep starts small, because the loop may be a finite computation that asks the same question for each item.
 
 use super::process::threads::{Awaited, Breaks, Wait};
 use super::{Kernel, POLLS_MAX};
@@ -11,10 +11,10 @@ const UNEXAMINED_CALLS: u32 = 1_000;
 /// A loop with more different questions is work, such as a walk through folders.
 const QUESTIONS_MAX: usize = 256;
 /// The repeats before the first sleep, and between two.
-const FIRST_REPEATS: u64 = 10_000;
-const REPEATS_PER_SLEEP: u64 = 32;
-/// The sleep for one repeat is longer by this time than that for the one before.
-const GROWTH_NS: u64 = 8;
+const FIRST_REPEATS: u64 = 50_000;
+const REPEATS_PER_SLEEP: u64 = 128;
+/// Each repeat sleeps for the square of its number, divided by this, in nanoseconds.
+const SQUARE_PER_NS: u64 = 1 << 20;
 /// A shorter wait is a part of the loop, as `usleep(1)` is.
 const PAUSE_MIN_NS: u64 = 100_000;
 
@@ -49,7 +49,7 @@ impl Kernel {
         if polling.repeats < FIRST_REPEATS || !polling.repeats.is_multiple_of(REPEATS_PER_SLEEP) {
             return None;
         }
-        let time_ns = polling.repeats * REPEATS_PER_SLEEP * GROWTH_NS;
+        let time_ns = polling.repeats.saturating_pow(2) / SQUARE_PER_NS * REPEATS_PER_SLEEP;
         // On a real machine it would use the processor meanwhile, and a timer or a limit can depend on that.
         thread.busy_ns += time_ns;
         self.process.busy_ns += time_ns;

@@ -34,6 +34,8 @@ pub(crate) struct Progress {
     pub(crate) startup: Startup,
     /// The machines on which a command of the operator runs.
     pub(crate) operating: BTreeSet<NodeId>,
+    /// How often any server has started.
+    pub(crate) starts: u32,
     pub(crate) changes: Changes,
     pub(crate) turns: Turns,
     /// Whether the faults still wait for `setup_complete`.

@@ -21,6 +21,7 @@ use campaign::internal::refuse_mistake;
 use clients::internal::Program;
 use clients::internal::poller::{self, Answer};
 use os::message::{Exit, Stream};
+use sim::internal::labels::WARNING_PREFIX;
 use sim::sample::octaves;
 use sim::{Io, NodeId, Time};
 
@@ -32,6 +33,7 @@ use crate::host::choices::has_recovery_rules;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::launch::setup::Setup;
+use crate::record::interned;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::traffic::Site;
 use crate::scenario_file::workload::roles;
@@ -75,8 +77,14 @@ pub(super) fn boot(description: &Arc<Description>, io: &Io<'_, Vocabulary>) -> (
     setup.client = Some(Program::Poller(poller::Poller { sites: published.collect(), is_legacy }));
     of_client(io, |machine| (machine.stage, machine.polling) = (Stage::Working, Some(Polling::Learning)));
     let ports = sites(description).iter().map(port).collect();
-    let poller =
-        Poller { description: Arc::clone(description), ports, is_legacy, phase: Phase::Starting, deadline: None };
+    let poller = Poller {
+        description: Arc::clone(description),
+        ports,
+        is_legacy,
+        phase: Phase::Starting,
+        starts: 0,
+        deadline: None,
+    };
     (setup, Some(Box::new(poller)))
 }
 
@@ -91,6 +99,8 @@ struct Poller {
     /// Whether the case lacks the recovery rules.
     is_legacy: bool,
     phase: Phase,
+    /// The starts of servers until the last answer.
+    starts: u32,
     deadline: Option<Time>,
 }
 
@@ -214,6 +224,13 @@ impl Poller {
         }
         let Some((site, page)) = self.lacking().max_by_key(|(_, page)| page.tally.failures) else {
             self.phase = Phase::Done;
+            for (_, port, Page { path, .. }) in self.pages().filter(|(_, _, page)| page.has_escaped) {
+                let text = format!(
+                    "`GET {}{path}` still answered 429 after the heal, so its recovery was not judged; if that is a rate limit, raise it for the test",
+                    port.server
+                );
+                io.count(interned(&format!("{WARNING_PREFIX}{text}")), 1);
+            }
             of_client(io, |machine| machine.stage = Stage::Done);
             return state("finished", 0, format_args!("has finished"), io);
         };
@@ -275,6 +292,10 @@ impl Supervisor for Poller {
 
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         let Some((server, answer)) = Answer::parse(line).filter(|_| stream == Stream::Stdout) else { return };
+        let starts = progress::with(io, |progress| progress.starts);
+        if std::mem::replace(&mut self.starts, starts) != starts {
+            self.ports.iter_mut().flat_map(|port| &mut port.pages).for_each(Page::on_start);
+        }
         let port = self.ports.iter_mut().find(|port| port.server == server).expect("the poller has only these");
         port.hear(&answer, self.phase, io.now());
         if self.phase == Phase::Faults && !io.is_warming_up() {

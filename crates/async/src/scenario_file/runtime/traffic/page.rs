@@ -37,9 +37,12 @@ pub(super) struct Page {
     pub(super) streak: Streak,
     /// The first of its latest answers with 429, and their number.
     limited: Option<(Time, u32)>,
+    quota: Quota,
     /// The end of its wait after a 429.
     pub(super) due: Time,
     pub(super) last: Option<Answer>,
+    /// Whether a rate limit has outlasted the time after the heal, so that the run cannot judge the page.
+    pub(super) has_escaped: bool,
     /// The requests since the start, and later those since the heal.
     pub(super) tally: Tally,
 }
@@ -66,12 +69,22 @@ pub(super) enum Grade {
     Bad,
 }
 
+/// Tells a quota that our own requests have used up from a 429 that a fault has left behind.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Quota {
+    Unknown,
+    /// The last answer was good, and no server has started since.
+    Open,
+    /// A 429 has directly followed such an answer.
+    Spent,
+}
+
 /// What a page has done without faults, and so may do after the heal.
 #[derive(Clone, Copy, Default)]
 struct Habits {
     /// It has failed after it was steady.
     is_flaky: bool,
-    /// It is an endless stream, or leads to a port of the host that Compose does not publish.
+    /// It is an endless stream, or leads away from the published pages.
     is_unfinished: bool,
     /// Its rate limit lasts longer than a run can wait.
     is_limited: bool,
@@ -109,6 +122,8 @@ impl Page {
             habits: Habits { is_limited: rules.is_legacy, ..Habits::default() },
             streak: Streak::default(),
             limited: None,
+            quota: Quota::Unknown,
+            has_escaped: false,
             due: Time::ZERO,
             last: None,
             tally: Tally::default(),
@@ -119,13 +134,22 @@ impl Page {
     pub(super) fn heir(&self) -> Option<Page> {
         let has_refused = !matches!(self.last, None | Some(Answer::Status(..400, _) | Answer::Foreign));
         let heir = || Page { state: PageState::Heir { is_asked: false }, ..Page::new(&self.path, true, self.rules) };
-        (has_refused && !self.takes_load()).then(heir)
+        // A standby may send each browser to its leader, under a name that only the real deployment knows.
+        let leads_away = matches!(self.last, Some(Answer::Unfinished(300..400, _)));
+        (leads_away || (has_refused && !self.takes_load())).then(heir)
     }
 
     pub(super) fn hear(&mut self, answer: Answer, waited: Duration, phase: Phase, now: Time) -> Grade {
         let is_learning = matches!(phase, Phase::Learning(_));
         let grade = self.grade(&answer, is_learning, now);
         self.tally.requests += 1;
+        self.quota = match (grade, self.quota) {
+            (Grade::Good, _) => Quota::Open,
+            (Grade::Limited, Quota::Open | Quota::Spent) => Quota::Spent,
+            // A request that gets no answer leaves a spent quota as it is.
+            (Grade::Bad, Quota::Spent) if answer.status().is_none() => Quota::Spent,
+            _ => Quota::Unknown,
+        };
         // After the heal a success needs a whole streak of successes, so it needs one before the faults too.
         let has_declined =
             matches!(self.state, PageState::Unknown | PageState::Judged(400..)) && self.status() >= Some(400);
@@ -185,6 +209,19 @@ impl Page {
 
     pub(super) fn begin_recovery(&mut self) {
         (self.streak, self.tally, self.limited, self.due) = (Streak::default(), Tally::default(), None, Time::ZERO);
+    }
+
+    /// Takes the start of any server.
+    pub(super) fn on_start(&mut self) {
+        if self.quota == Quota::Open {
+            self.quota = Quota::Unknown;
+        }
+    }
+
+    /// Whether a quota has kept the page at 429 for two thirds of the time to recover.
+    pub(super) fn is_out_of_quota(&self, now: Time) -> bool {
+        self.quota == Quota::Spent
+            && self.limited.is_some_and(|(since, _)| now - since >= self.rules.recover_within * 2 / 3)
     }
 
     /// The number of its latest answers with 429.

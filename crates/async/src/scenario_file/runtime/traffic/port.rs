@@ -157,12 +157,9 @@ impl Port {
         let asked = if let Answer::Later(wait) = answer { *wait } else { Duration::ZERO };
         page.due = now + self.pause.saturating_mul(2u32.saturating_pow(page.refusals())).min(bound / 8).max(asked);
         // The run has no time to test this promise. A server that has already broken one gets no such credit.
-        if phase == Phase::Healed
-            && page.refusals() == 1
-            && !asked.is_zero()
-            && now + asked > self.healed_at + bound * 2 / 3
-        {
-            page.state = PageState::Dropped;
+        let is_too_late = page.refusals() == 1 && !asked.is_zero() && now + asked > self.healed_at + bound * 2 / 3;
+        if phase == Phase::Healed && (is_too_late || (asked.is_zero() && page.is_out_of_quota(now))) {
+            (page.state, page.has_escaped) = (PageState::Dropped, true);
         }
     }
 }
@@ -205,6 +202,7 @@ mod tests {
         let site = Site { node, port: 80, addresses: Vec::new(), program: 0, paths, key: None };
         let mut port = Port::new("web:80".into(), &site, BOUND, false);
         settles(&mut port, Phase::Learning(Time::ZERO), Duration::ZERO, before).then(|| {
+            port.pages.iter_mut().for_each(Page::on_start);
             port.begin_recovery(port.due);
             settles(&mut port, Phase::Healed, delay, after)
         })
@@ -255,6 +253,14 @@ mod tests {
                 recovers(&mut |index, _| cycle(before, index), &mut |index, _| cycle(after, index), Duration::ZERO);
             assert_eq!(verdict, expected, "{before:?} {after:?}");
         }
+    }
+
+    #[test]
+    fn a_quota_that_the_traffic_has_used_up_is_no_failure() {
+        let mut quota = |index: u32, _| if index < 5 { 200 } else { 429 };
+        assert_eq!(recovers(&mut failing(0), &mut quota, Duration::ZERO), Some(true));
+        let mut after_error = |index: u32, _| [200, 500].get(index as usize).copied().unwrap_or(429);
+        assert_eq!(recovers(&mut failing(0), &mut after_error, Duration::ZERO), Some(false));
     }
 
     #[test]

@@ -51,6 +51,7 @@ pub fn follow(flaw: &str) -> io::Result<()> {
         loop {
             let reply = match client.array()?[0].as_str() {
                 "ROLE" => array(["slave"]),
+                "DEL" => "-READONLY this is a replica\r\n".into(),
                 _ => array(locked(elements).iter()),
             };
             client.send(reply);
