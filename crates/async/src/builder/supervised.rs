@@ -21,13 +21,14 @@ use sim::{
 use super::start::{Settings, Start};
 use crate::host::Hosted;
 use crate::host::blueprint::{Setups, Supervised, take_calls};
+use crate::host::event::Event;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::launch::fingerprints::Copies;
 use crate::launch::layout::Layout;
 use crate::launch::setup::Setup;
 use crate::place::ProgramContext;
-use crate::supervision::health::{Event, Reaction};
+use crate::supervision::health::Reaction;
 use crate::supervision::known::{self, KnownFailure};
 use crate::supervision::policy::{NodePolicy, Rules};
 use crate::supervision::reported::INIT;

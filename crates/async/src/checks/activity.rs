@@ -45,6 +45,7 @@ pub(crate) enum Effect {
     Sync,
 }
 
+#[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only files have scripts and checks"))]
 impl Requests {
     /// Background work can coincide with a request. A script has an effect only if one of so many requests has it.
     const REQUESTS_PER_EFFECT: u64 = 16;
@@ -100,6 +101,7 @@ pub(crate) fn on_data(from: NodeId, io: &Io<'_, Vocabulary>) {
 }
 
 /// Notes that the command `check` starts inside this node.
+#[cfg(feature = "toml")]
 pub(crate) fn on_check(io: &Io<'_, Vocabulary>) {
     if let Some(mut activity) = io.context().lock::<Activity>() {
         activity.requests.open.insert((io.id(), io.id()), Effect::None);

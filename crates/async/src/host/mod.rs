@@ -13,6 +13,7 @@
 //! | `transport` | the messages to and from its process |
 //! | `disk` | the files of a program on the disk of the engine |
 //! | `shared` | the volumes that running services share |
+//! | `event` | what a supervisor learns about the health of its server |
 //! | `containers` | which containers run, for DNS |
 //! | `breakpoints` | the breakpoints of an executable, and the spin loops that a case learns |
 //! | `real_files` | what executables read and write of the real files |
@@ -31,6 +32,7 @@ mod contacts;
 pub(crate) mod containers;
 pub(crate) mod disk;
 mod disk_errors;
+pub(crate) mod event;
 pub(crate) mod exit;
 pub(crate) mod first_start;
 pub(crate) mod listener;
@@ -61,6 +63,7 @@ use self::blueprint::{Prepared, prepare};
 use self::contacts::Contacts;
 use self::containers::Presence;
 use self::disk::Disk;
+use self::event::Event;
 use self::exit::{Ending, ExitPolicy};
 use self::listener::{OutputEvent, OutputListener};
 use self::points::Points;
@@ -76,7 +79,6 @@ use crate::diagnostics::output::Printed;
 use crate::diagnostics::sanitizer::{Report, Scanner};
 use crate::launch::keys::Keys;
 use crate::record::{ProgramFact, Told, interned};
-use crate::supervision::health::Event;
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::addresses::Addresses;
 use crate::vocabulary::packet::Packet;

@@ -8,9 +8,9 @@ use std::time::Duration;
 use os::message::{Exit, Job, JobId, JobOutput, Stream, Subject};
 use sim::{Io, Task, Time};
 
+use super::event::Event;
 use super::exit::Ending;
 use crate::diagnostics::streams::Streams;
-use crate::supervision::health::Event;
 use crate::vocabulary::Vocabulary;
 
 /// Watches a program from its boot to its end.

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use os::message::{Child, signal_text};
 use sim::Time;
 
-use super::health::{Moment, UPTIME};
+use super::moment::{Moment, UPTIME};
 
 /// `SIGILL`, `SIGTRAP`, `SIGABRT`, `SIGBUS`, `SIGFPE`, `SIGSEGV` and `SIGSYS`. No parent ends a healthy child by one of these.
 const CRASH_SIGNALS: [i32; 7] = [4, 5, 6, 7, 8, 11, 31];

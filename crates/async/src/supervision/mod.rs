@@ -6,6 +6,7 @@
 //! |---|---|
 //! | `policy` | what a test expects of a server |
 //! | `health` | the rules for readiness, restarts and recovery, as a state machine without I/O |
+//! | `moment` | the time and the phase of an event |
 //! | `ports` | the ports that a server has opened, and must open again |
 //! | `children` | the crash loop of a worker inside a wrapper script |
 //! | `restarts` | the count and the delay of a service's restarts |
@@ -21,6 +22,7 @@
 mod children;
 pub(crate) mod health;
 pub(crate) mod known;
+mod moment;
 pub(crate) mod pattern;
 pub(crate) mod policy;
 mod ports;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use os::message::Port;
 use sim::Time;
 
-use super::health::{Moment, UPTIME};
+use super::moment::{Moment, UPTIME};
 use super::policy::NodePolicy;
 
 /// The time for the next declared port to open. Some never do, such as that of a debugger.

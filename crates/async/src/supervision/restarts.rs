@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::health::Moment;
+use super::moment::Moment;
 
 /// Docker doubles its wait from this to the next, so ten restarts last well over a minute.
 const BACKOFF_MIN: Duration = Duration::from_millis(100);

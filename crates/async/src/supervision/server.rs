@@ -5,10 +5,12 @@ use std::sync::Arc;
 
 use sim::{Io, OPERATOR_FACT, Time};
 
-use super::health::{Event, Health, Moment, Reaction};
+use super::health::{Health, Reaction};
+use super::moment::Moment;
 use super::policy::{NodePolicy, Rules};
 use super::reported::state;
 use super::stages::Member;
+use crate::host::event::Event;
 use crate::vocabulary::Vocabulary;
 
 /// The watch over one boot of a server. `M` knows where its form of test keeps the state of a run.
@@ -20,7 +22,11 @@ pub(crate) struct Server<M> {
 impl<M: Member> Server<M> {
     pub(crate) fn boot(policy: Arc<NodePolicy>, rules: Rules, io: &Io<'_, Vocabulary>) -> Server<M> {
         let at = Self::moment(io);
-        Server { health: M::start(io, |node| Health::boot(policy, rules, node, at)), member: PhantomData }
+        let health = M::start(io, |node| {
+            node.begin(node.history.missing_at_boot(&policy));
+            Health::boot(policy, rules, &mut node.history, at)
+        });
+        Server { health, member: PhantomData }
     }
 
     fn moment(io: &Io<'_, Vocabulary>) -> Moment {
@@ -37,7 +43,11 @@ impl<M: Member> Server<M> {
     #[must_use]
     pub(crate) fn on(&mut self, event: Event<'_>, io: &mut Io<'_, Vocabulary>) -> Reaction {
         let at = Self::moment(io);
-        let reaction = M::start(io, |node| self.health.on(event, node, at));
+        let reaction = M::start(io, |node| {
+            let mut reaction = self.health.on(event, &mut node.history, at);
+            node.missing = reaction.missing.take().or(node.missing.take());
+            reaction
+        });
         reaction.facts.iter().for_each(|fact| state(OPERATOR_FACT, 0, format_args!("{fact}"), io));
         reaction.restart_delay.into_iter().for_each(|delay| sim::internal::delay_restart(io, delay));
         reaction

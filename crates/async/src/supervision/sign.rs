@@ -3,18 +3,12 @@
 use std::net::SocketAddr;
 
 use super::pattern::Pattern;
+use crate::host::event::Verdict;
 
 #[derive(Clone)]
 pub(crate) enum Sign {
     Line(Pattern),
     Port(u16),
-}
-
-/// The end of one try to get ready.
-pub(crate) enum Verdict {
-    Passed,
-    /// How it ended, as a sentence without its subject.
-    Failed(String),
 }
 
 impl Sign {

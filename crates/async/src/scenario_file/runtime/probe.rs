@@ -5,9 +5,9 @@ use sim::Time;
 
 use crate::diagnostics::ending::after_line;
 use crate::diagnostics::streams::Streams;
+use crate::host::event::Verdict;
 use crate::host::supervisor::Order;
 use crate::scenario_file::model::readiness::Pace;
-use crate::supervision::sign::Verdict;
 
 /// Runs a command inside of a node, again and again.
 pub(crate) struct Probe {

@@ -4,7 +4,6 @@
 //! runs and listens. If one ends without a fault, the next one must last twice as long as the longest such try.
 
 use std::collections::BTreeSet;
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,55 +11,15 @@ use os::message::{Child, Port};
 use sim::Time;
 
 use super::children::Children;
+use super::moment::{Moment, UPTIME};
 use super::policy::{NodePolicy, Readiness, Rules};
 use super::ports::Ports;
 use super::restarts::Restarts;
-use super::sign::{Sign, Verdict};
-use super::startup::NodeStart;
-
-/// A service without a health check is ready after this time. One in a crash loop never is.
-pub(super) const UPTIME: Duration = Duration::from_secs(1);
+use super::sign::Sign;
+use crate::host::event::{Event, Verdict};
 
 /// A wrapper script may sleep before it starts its worker again. This share of `recover_within`, 10 s by default, must pass without a crash.
 const RESPAWN_SHARE: u32 = 6;
-
-/// Something that a server has done, or that was done to it.
-pub(crate) enum Event<'a> {
-    Line(&'a str),
-    /// The server has opened a port.
-    Port(SocketAddr),
-    /// These ports are open now.
-    OpenPorts(Vec<Port>),
-    Child(Child),
-    /// A probe has ended.
-    #[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only files have probes"))]
-    Probe(Verdict),
-    /// A thread has begun to spin in this place, or none spins any more.
-    Spin(Option<String>),
-    /// A fault asks the server to stop, or kills one of its processes.
-    Signal,
-    /// A disk error may be the cause of the exit that follows.
-    DiskExcuse,
-    /// `ending` is a sentence without its subject.
-    Exit {
-        code: u8,
-        ending: &'a str,
-    },
-    /// The [deadline](Health::deadline) has come.
-    Deadline,
-}
-
-/// The circumstances of an event.
-#[derive(Clone, Copy)]
-pub(super) struct Moment {
-    /// The clock of the server, which starts at its boot.
-    pub(super) now: Time,
-    pub(super) run_time: Time,
-    pub(super) is_warming_up: bool,
-    pub(super) is_healed: bool,
-    /// Whether a command of the operator runs beside the server.
-    pub(super) has_command: bool,
-}
 
 /// What follows from an event.
 #[derive(Default, Debug, PartialEq)]
@@ -68,6 +27,8 @@ pub(crate) struct Reaction {
     /// Sentences without their subject.
     pub(super) facts: Vec<String>,
     pub(crate) became_ready: bool,
+    /// The new reason for which the server is not ready.
+    pub(super) missing: Option<String>,
     /// The probe has passed too early, and must run again at this time.
     pub(crate) probe_at: Option<Time>,
     /// Whether the server starts again after this exit.
@@ -105,6 +66,11 @@ pub(crate) struct History {
 }
 
 impl History {
+    /// Says what the next boot must show to be ready.
+    pub(super) fn missing_at_boot(&self, policy: &NodePolicy) -> Option<String> {
+        policy.missing(self.last_exit.as_deref())
+    }
+
     /// Takes the end of a boot, for any reason. Returns whether the node still counts as ready: a periodic job is down between its runs.
     pub(super) fn end_boot(&mut self, run_time: Time) -> bool {
         self.spins_in = None;
@@ -139,59 +105,57 @@ pub(super) struct Health {
 }
 
 impl Health {
-    pub(super) fn boot(policy: Arc<NodePolicy>, rules: Rules, node: &mut NodeStart, at: Moment) -> Health {
-        (node.history.is_between_runs, node.history.wrong_port) = (false, None);
-        let last_exit = node.history.last_exit.take();
-        node.begin(policy.missing(last_exit.as_deref()));
+    pub(super) fn boot(policy: Arc<NodePolicy>, rules: Rules, history: &mut History, at: Moment) -> Health {
+        (history.is_between_runs, history.wrong_port, history.last_exit) = (false, None, None);
         let mut health = Health {
             policy,
             rules,
             is_ready: false,
             is_signalled: false,
             has_disk_excuse: false,
-            restarts: std::mem::take(&mut node.history.restarts),
-            probation: node.history.probation,
+            restarts: std::mem::take(&mut history.restarts),
+            probation: history.probation,
             ports: Ports::default(),
             ready_from: Some(Time::ZERO),
             try_since: None,
             stable_at: None,
         };
         if rules != Rules::ReadyOnly {
-            health.follow_ports(&mut node.history, at);
+            health.follow_ports(history, at);
         }
         health
     }
 
-    pub(super) fn on(&mut self, event: Event<'_>, node: &mut NodeStart, at: Moment) -> Reaction {
+    pub(super) fn on(&mut self, event: Event<'_>, history: &mut History, at: Moment) -> Reaction {
         let mut reaction = Reaction::default();
         match event {
             Event::Line(line) => reaction.became_ready = self.is_sign(line),
             Event::Port(address) => {
                 if let Some(verdict) = self.sign().and_then(|sign| sign.judge_port(address)) {
-                    node.history.wrong_port = match &verdict {
+                    history.wrong_port = match &verdict {
                         Verdict::Failed(setback) if self.rules == Rules::Current => Some(setback.clone()),
                         _ => None,
                     };
-                    self.take_verdict(verdict, node, &mut reaction);
+                    self.take_verdict(verdict, &mut reaction);
                 }
             }
             Event::Probe(Verdict::Passed) if at.now.as_duration() < self.probation => {
                 reaction.probe_at = Some(Time::from_duration(self.probation));
             }
-            Event::Probe(verdict) => self.take_verdict(verdict, node, &mut reaction),
+            Event::Probe(verdict) => self.take_verdict(verdict, &mut reaction),
             Event::OpenPorts(_) | Event::Spin(_) | Event::Signal if self.rules == Rules::OfPrograms => {}
             Event::OpenPorts(_) if self.rules == Rules::ReadyOnly => {}
-            Event::OpenPorts(open) => self.on_open_ports(open, &mut node.history, at, &mut reaction),
-            Event::Child(child) if self.rules == Rules::Current => self.on_child(child, &mut node.history, at),
+            Event::OpenPorts(open) => self.on_open_ports(open, history, at, &mut reaction),
+            Event::Child(child) if self.rules == Rules::Current => self.on_child(child, history, at),
             Event::Child(_) => {}
-            Event::Spin(place) => node.history.spins_in = place,
+            Event::Spin(place) => history.spins_in = place,
             Event::Signal => self.is_signalled = true,
             Event::DiskExcuse => self.has_disk_excuse = true,
-            Event::Exit { code, ending } => self.on_exit(code, ending, node, at, &mut reaction),
-            Event::Deadline => self.on_deadline(&mut node.history, at, &mut reaction),
+            Event::Exit { code, ending } => self.on_exit(code, ending, history, at, &mut reaction),
+            Event::Deadline => self.on_deadline(history, at, &mut reaction),
         }
         if reaction.became_ready {
-            self.become_ready(&mut node.history, &mut reaction);
+            self.become_ready(history, &mut reaction);
         }
         reaction
     }
@@ -219,10 +183,10 @@ impl Health {
         }
     }
 
-    fn take_verdict(&self, verdict: Verdict, node: &mut NodeStart, reaction: &mut Reaction) {
+    fn take_verdict(&self, verdict: Verdict, reaction: &mut Reaction) {
         match verdict {
             Verdict::Passed => reaction.became_ready = true,
-            Verdict::Failed(setback) => node.missing = self.policy.missing(Some(&setback)),
+            Verdict::Failed(setback) => reaction.missing = self.policy.missing(Some(&setback)),
         }
     }
 
@@ -279,11 +243,10 @@ impl Health {
         }
     }
 
-    fn on_exit(&mut self, code: u8, ending: &str, node: &mut NodeStart, at: Moment, reaction: &mut Reaction) {
+    fn on_exit(&mut self, code: u8, ending: &str, history: &mut History, at: Moment, reaction: &mut Reaction) {
         if !self.policy.restart_codes.contains(&code) {
             return;
         }
-        let history = &mut node.history;
         if let Some(limits) = self.policy.restart_limits.filter(|_| !self.is_signalled && !self.has_disk_excuse) {
             let Some(restarts) = self.restarts.next(limits, code, at) else {
                 return reaction.facts.push("has used up the restarts that its policy allows".into());
@@ -303,7 +266,7 @@ impl Health {
                 history.probation = (2 * at.now.as_duration()).min(self.policy.recover_within / 2);
             }
             history.last_exit = Some(ending.to_owned());
-            node.missing = self.policy.missing(Some(ending));
+            reaction.missing = self.policy.missing(Some(ending));
         }
     }
 

@@ -7,7 +7,7 @@ const SIGSEGV: i32 = 11;
 /// One node across its boots. The warm-up takes a second, and the heal follows at once.
 struct Node {
     health: Health,
-    start: NodeStart,
+    history: History,
     now_ms: u64,
     booted_ms: u64,
     facts: Vec<String>,
@@ -37,9 +37,9 @@ fn moment(run_ms: u64, booted_ms: u64) -> Moment {
 
 impl Node {
     fn new(policy: NodePolicy, rules: Rules) -> Node {
-        let mut start = NodeStart::default();
-        let health = Health::boot(Arc::new(policy), rules, &mut start, moment(0, 0));
-        Node { health, start, now_ms: 0, booted_ms: 0, facts: Vec::new() }
+        let mut history = History::default();
+        let health = Health::boot(Arc::new(policy), rules, &mut history, moment(0, 0));
+        Node { health, history, now_ms: 0, booted_ms: 0, facts: Vec::new() }
     }
 
     fn at(&self) -> Moment {
@@ -48,7 +48,7 @@ impl Node {
 
     fn on(&mut self, event: Event<'_>) -> Reaction {
         let at = self.at();
-        let reaction = self.health.on(event, &mut self.start, at);
+        let reaction = self.health.on(event, &mut self.history, at);
         self.facts.extend(reaction.facts.clone());
         reaction
     }
@@ -65,10 +65,10 @@ impl Node {
     /// Returns whether the node has stayed ready.
     fn reboot(&mut self) -> bool {
         let run_time = self.at().run_time;
-        let stays_ready = self.start.history.end_boot(run_time);
+        let stays_ready = self.history.end_boot(run_time);
         self.booted_ms = self.now_ms;
         let at = self.at();
-        self.health = Health::boot(Arc::clone(&self.health.policy), self.health.rules, &mut self.start, at);
+        self.health = Health::boot(Arc::clone(&self.health.policy), self.health.rules, &mut self.history, at);
         stays_ready
     }
 
@@ -91,7 +91,7 @@ impl Node {
     /// Returns the time until the node has recovered, if nothing else happens.
     fn recovery_ms(&mut self) -> Option<u64> {
         (0..60_000).find(|_| {
-            let is_stable = self.start.history.unstable.is_none();
+            let is_stable = self.history.unstable.is_none();
             self.wait(1);
             is_stable
         })
@@ -210,7 +210,7 @@ fn the_exit_code_of_a_child_counts_only_if_a_worker_is_down() {
         node.run_child("python worker", 100, 1);
     });
     check(0, &|node| {
-        node.start.history.lacks_peer = true;
+        node.history.lacks_peer = true;
         node.run_child("python worker", 100, 1);
     });
     check(0, &|node| {
