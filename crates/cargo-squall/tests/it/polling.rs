@@ -21,13 +21,14 @@ fn loop_that_repeats_its_questions_needs_few_rounds_for_a_long_time() {
     let folder = poller();
     for kind in ["missing", "content", "empty", "alive", "locked", "brief", "refused", "child"] {
         let rounds = result(&folder, kind);
-        assert!(rounds < 110_000, "{kind}: {rounds} rounds in 0.3 s");
+        assert!(rounds < if kind == "content" { 110_000 } else { 15_000 }, "{kind}: {rounds} rounds in 0.3 s");
     }
 }
 
 #[test]
 fn loop_with_new_questions_keeps_its_speed() {
     let folder = poller();
+    assert!(result(&folder, "same") < 400, "a computation that reads one file again and again");
     for kind in ["bytes", "names", "dates"] {
         let time_ms = result(&folder, kind);
         assert!(time_ms < 20, "{kind}: {time_ms} ms for 100,000 rounds");

@@ -29,6 +29,7 @@ static void refused(long round) {
 static void bytes(long round) { byte += read(file, &byte, 1); }
 static void names(long round) { char name[32]; sprintf(name, "%ld", round), access(name, F_OK); }
 static void dates(long round) { stat("/etc/localtime", &(struct stat){0}); }
+static void same(long round) { byte += pread(file, &byte, 1, 0); }
 
 static long milliseconds(void) {
     struct timespec now;
@@ -40,7 +41,7 @@ int main(int count, char **arguments) {
 #define KIND(function, is_finite) {#function, function, is_finite}
     struct { char *name; void (*call)(long); int is_finite; } kinds[] = {
         KIND(missing, 0), KIND(content, 0), KIND(empty, 0), KIND(alive, 0), KIND(locked, 0), KIND(brief, 0),
-        KIND(child, 0), KIND(refused, 0), KIND(bytes, 1), KIND(names, 1), KIND(dates, 1),
+        KIND(child, 0), KIND(refused, 0), KIND(bytes, 1), KIND(names, 1), KIND(dates, 1), KIND(same, 1),
     };
     file = open("file", O_CREAT | O_RDWR, 0600), rival = open("file", O_RDONLY);
     if (ftruncate(file, 1 << 20) || flock(file, LOCK_EX) || pipe2(ends, O_NONBLOCK)) return 1;

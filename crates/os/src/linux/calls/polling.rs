@@ -26,7 +26,9 @@ pub fn examine(number: c_long, arguments: [Argument; 6], result: Result<usize, E
         Effect::Poll if paths(number, arguments).any(|path| path == b"/etc/localtime") => {}
         Effect::Poll => {
             let question = question(number, arguments, subject);
-            with(|kernel| kernel.note_poll(question)).into_iter().for_each(rest);
+            let has_found =
+                result.is_ok_and(|value| value > 0 || subject.is_some() || paths(number, arguments).count() > 0);
+            with(|kernel| kernel.note_poll(question, has_found)).into_iter().for_each(rest);
         }
         Effect::Neutral => {}
         Effect::Progress => with(|kernel| kernel.process.threads.own().polling.end()),

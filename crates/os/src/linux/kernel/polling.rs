@@ -1,7 +1,7 @@
 //! The threads that wait in a loop of calls, such as `until [ -e go ]; do :; done`. They sleep, as on a machine that gets ever busier.
 //!
 //! A call takes 150 ns, so a minute of such a loop would be 400 million calls. With a sleep that grows as the square of its repeats, it is
-//! 570,000. The sleep starts small, because the loop may be a finite computation that asks the same question for each item.
+//! at most 570,000. The sleep starts small, because the loop may be a finite computation that asks the same question for each item.
 
 use super::process::threads::{Awaited, Breaks, Wait};
 use super::{Kernel, POLLS_MAX};
@@ -15,6 +15,8 @@ const FIRST_REPEATS: u64 = 50_000;
 const REPEATS_PER_SLEEP: u64 = 128;
 /// Each repeat sleeps for the square of its number, divided by this, in nanoseconds.
 const SQUARE_PER_NS: u64 = 1 << 20;
+/// A repeat counts so often if no question of the loop has found anything. A computation that reads the same file for each item does.
+const FUTILE_WEIGHT: u64 = 8;
 /// A shorter wait is a part of the loop, as `usleep(1)` is.
 const PAUSE_MIN_NS: u64 = 100_000;
 
@@ -28,15 +30,16 @@ impl Kernel {
     }
 
     /// Notes a call that has changed nothing, by a hash of its question. Returns the sleep that is due.
-    pub fn note_poll(&mut self, question: u64) -> Option<Wait> {
+    pub fn note_poll(&mut self, question: u64, has_found: bool) -> Option<Wait> {
         // A million yields are a failure, which sleeps would put off for hours. After two million, other events keep it away.
         let own = &self.process.threads.own().polling;
         let may_fail = own.has_spun && own.spins < 2 * POLLS_MAX && !self.awaits_time();
         let thread = self.process.threads.own();
         let polling = &mut thread.polling;
+        polling.has_found |= has_found;
         if !polling.questions.contains(&question) {
             polling.questions.push(question);
-            polling.repeats = 0;
+            (polling.repeats, polling.has_found) = (0, has_found);
             if polling.questions.len() > QUESTIONS_MAX {
                 polling.end();
             }
@@ -45,7 +48,7 @@ impl Kernel {
         if may_fail {
             return None;
         }
-        polling.repeats += 1;
+        polling.repeats += if polling.has_found { 1 } else { FUTILE_WEIGHT };
         if polling.repeats < FIRST_REPEATS || !polling.repeats.is_multiple_of(REPEATS_PER_SLEEP) {
             return None;
         }

@@ -182,6 +182,8 @@ pub struct Polling {
     pub questions: Vec<u64>,
     /// The calls that have repeated one, since the last new one.
     pub repeats: u64,
+    /// Whether any of these calls has found a file or data.
+    pub has_found: bool,
     /// The polls that [count towards a failure](crate::linux::kernel::Kernel::spin), in the whole life of the thread.
     pub spins: u32,
     /// Whether there is one among those calls.
@@ -190,7 +192,7 @@ pub struct Polling {
 
 impl Polling {
     pub fn end(&mut self) {
-        (self.calls, self.repeats, self.has_spun) = (0, 0, false);
+        (self.calls, self.repeats, self.has_spun, self.has_found) = (0, 0, false, false);
         self.questions.clear();
     }
 }
