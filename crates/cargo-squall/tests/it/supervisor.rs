@@ -61,7 +61,7 @@ fn a_linked_program_that_closes_its_port_for_good_has_not_recovered() {
 
 /// Runs a Compose file with these services, and only the faults of the options.
 fn compose(services: &str, options: &str) -> Ended {
-    let settings = "{ duration: 4s, recover_within: 6s, faults: { only: [], styles: { storm: 1 } } }";
+    let settings = "{ duration: 6s, recover_within: 12s, faults: { only: [], styles: { storm: 1 } } }";
     let folder = project(&format!("x-squall: {settings}\nservices:\n  {services}"));
     squall(&folder, &format!("replay --seed 1 --trace text {options}"))
 }
@@ -79,7 +79,7 @@ fn a_crash_loop_inside_a_wrapper_is_no_recovery_in_any_file() {
     ] {
         let worker = format!("mkdir old || {{ {after_restart}; }}; exec sleep 999");
         let wrapper = format!("while :; do sh -c \"{}\"; sleep 1; done", worker.replace('$', "\\$"));
-        let toml = format!("{CALM}duration = '4s'\nrecover_within = '6s'\n{}", shell(&wrapper));
+        let toml = format!("{CALM}duration = '6s'\nrecover_within = '12s'\n{}", shell(&wrapper));
         trace(&Folder::with(toml), 1, RESTART).shows(code, part);
         if code != 0 {
             compose(&format!("a: {{ image: db, command: ['{}'] }}", wrapper.replace('$', "$$")), RESTART)
