@@ -452,6 +452,6 @@ fn trial_refuses_data_from_before_the_run_and_a_redirection_to_a_stranger() {
     let result = client_of_set.prepare(patient());
     assert!(matches!(&result, Err(Failure::Unfit(text)) if text.contains("expected no elements")), "{result:?}");
 
-    let server = once(&response("308 Moved\r\nLocation: https://web1/", ""));
+    let server = serve("web1", |_| response("308 Moved\r\nLocation: https://web1/", ""));
     assert!(matches!(client(Model::Set, &set, &[&server]).prepare(patient()), Err(Failure::Denied(_))));
 }
