@@ -13,7 +13,7 @@ use super::moment::{Moment, UPTIME};
 /// `SIGILL`, `SIGTRAP`, `SIGABRT`, `SIGBUS`, `SIGFPE`, `SIGSEGV` and `SIGSYS`. No parent ends a healthy child by one of these.
 const CRASH_SIGNALS: [i32; 7] = [4, 5, 6, 7, 8, 11, 31];
 
-/// A script can start other commands for ever, such as one for each key.
+/// The limit of `short_lived`. A script can start ever new commands, such as one for each key.
 const COMMANDS_MAX: usize = 256;
 
 #[derive(Clone, Default)]
@@ -30,9 +30,9 @@ type Words = Vec<String>;
 #[derive(Clone)]
 struct Running {
     words: Words,
-    /// The time of the run.
+    /// The time of the run at which the child started.
     since: Time,
-    /// Whether it has started during the warm-up, and no such command has ended there.
+    /// Whether the child started during the warm-up, before any child with the same command had ended.
     may_be_worker: bool,
 }
 

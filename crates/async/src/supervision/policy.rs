@@ -16,7 +16,7 @@ pub(crate) struct NodePolicy {
     pub(crate) ready: Option<Readiness>,
     /// The ports that a service declares. None if only the port of `ready` tells anything about the server.
     pub(crate) ports: Option<BTreeSet<Port>>,
-    /// Whether the service has ports for others, by its file or by the command of its image. Then it is no periodic job.
+    /// Whether the file gives the service ports, or runs an image with `EXPOSE` as it is. Such a service is no periodic job.
     pub(crate) has_ports: bool,
     pub(crate) restart_codes: Vec<u8>,
     pub(crate) restart_limits: Option<RestartLimits>,

@@ -43,7 +43,7 @@ pub(crate) struct History {
     has_been_ready: bool,
     /// The ports on which the server has served.
     ports: BTreeSet<Port>,
-    /// Only an exit of its own hands these two on to the next boot.
+    /// The next boot gets `last_exit` and `restarts` only if the server has exited by itself.
     last_exit: Option<String>,
     restarts: Restarts,
     /// A server that has failed is not ready before this uptime.
@@ -276,7 +276,7 @@ impl Health {
         self.policy.is_ready_by_uptime() && !has_ports
     }
 
-    /// A whole run shows that a periodic job works, although it is no longer than one that has failed. A job that exits at once is in
+    /// One successful run shows that a periodic job works, even if a failed run has lasted as long. A job that exits at once is in
     /// a crash loop, unless its restart policy has the pause.
     fn end_periodic_run(&self, history: &mut History, at: Moment, reaction: &mut Reaction) {
         let pause = self.policy.restart_limits.map_or(Duration::ZERO, |limits| limits.delay);

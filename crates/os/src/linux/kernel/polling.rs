@@ -15,7 +15,7 @@ const FIRST_REPEATS: u64 = 50_000;
 const REPEATS_PER_SLEEP: u64 = 128;
 /// Each repeat sleeps for the square of its number, divided by this, in nanoseconds.
 const SQUARE_PER_NS: u64 = 1 << 20;
-/// A repeat counts so often if no question of the loop has found anything. A computation that reads the same file for each item does.
+/// A repeat counts this often if no call of the loop has found a file or data. A finite computation usually finds what it reads.
 const FUTILE_WEIGHT: u64 = 8;
 /// A shorter wait is a part of the loop, as `usleep(1)` is.
 const PAUSE_MIN_NS: u64 = 100_000;
