@@ -5,7 +5,9 @@ pub use crate::case::stored::ids::FIRST_OF_BRANCH;
 pub use crate::case::stored::{knobs, labels};
 pub use crate::case::style::after_warm_up;
 pub use crate::case::swarm::arranged::order_before_boot;
+pub use crate::case::variant::is_disturbance;
 pub use crate::engine::closures::{EachFact, NodeProperty};
+pub use crate::engine::panics::fail_with;
 pub use crate::engine::probe::Probe;
 pub use crate::engine::process::journal::{Found, Journal, Tail};
 pub use crate::engine::process::{delay_restart, end_disk_excuse, set_grace, set_unserved};
@@ -20,6 +22,7 @@ pub use crate::judge::boxed::{BoxedChecks, BoxedSurvival};
 /// The decoded form of a plan. Code that reads or edits items uses it, because a stored item can be in disguise.
 pub mod model {
     pub use crate::case::model::{Action, Cue, Item, Moment, Onset, Plan, Trigger};
+    pub use crate::engine::world::fault::NamedMessage;
 }
 
 /// The parts of a protocol test that its builder puts together.
@@ -48,7 +51,7 @@ pub mod sharing {
 /// The points of a run, and the variants that strike them.
 pub mod sweep {
     pub use crate::case::point::{CHILD_WORK, Occurrence, Passage, PointClass, PointKind, START_OF, THREAD_WORK};
-    pub use crate::case::variant::{Base, HEAL_HORIZON_NS, Strike, Sweeps, Tail, is_variant, struck_points};
+    pub use crate::case::variant::{Base, HEAL_HORIZON_NS, Strike, Sweeps, Tail, is_swept, is_variant, struck_points};
     pub use crate::engine::point_log::PointLog;
     pub use crate::engine::process::Interference;
     pub use crate::engine::process::points::{add_work, pass_point, take_interference, watches_points};

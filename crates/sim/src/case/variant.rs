@@ -137,12 +137,23 @@ impl Sweeps {
 
 /// Whether a case is a dense variant or has a fault that the sweep has added, so that its seed does not expand to it.
 pub fn is_variant(case: &Case) -> bool {
-    is_dense(case) || case.plan.items.iter().any(|item| ids::SWEPT.contains(&item.id))
+    is_dense(case) || case.plan.items.iter().any(is_swept)
+}
+
+/// Whether an item disturbs the system. A reseed does not, and a test command is the load.
+pub fn is_disturbance(spec: &Spec, item: &super::stored::Item) -> bool {
+    let is_test = item.command().is_some_and(|command| spec.faults.operator.test_named(command).is_some());
+    !is_test && !matches!(item.action(), Action::Reseed(..))
+}
+
+/// Whether the sweep has added an item to its case.
+pub fn is_swept(item: &super::stored::Item) -> bool {
+    ids::SWEPT.contains(&item.id)
 }
 
 /// Returns the points at which the sweep has added faults to a case.
 pub fn struck_points(case: &Case) -> Vec<String> {
-    let added = case.plan.items.iter().filter(|item| ids::SWEPT.contains(&item.id)).map(Item::decode);
+    let added = case.plan.items.iter().filter(|item| is_swept(item)).map(Item::decode);
     let point = |item: Item| match item.action {
         Action::Hold => Some(format!("the start of {}", item.command?)),
         _ => item.point().map(str::to_owned),

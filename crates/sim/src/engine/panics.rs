@@ -154,6 +154,11 @@ pub fn fail_by_deadlock(threads: &str, identity: String) -> ! {
     }))
 }
 
+/// Ends the run with a violation by this process. `message` is a sentence without its subject.
+pub fn fail_with(signature: &'static str, identity: String, message: String) -> ! {
+    panic::resume_unwind(Box::new(Verdict { signature, identity, message }))
+}
+
 /// Ends the run without a verdict, because its observer has seen enough.
 pub fn halt() -> ! {
     panic::resume_unwind(Box::new(Verdict {

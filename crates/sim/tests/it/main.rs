@@ -73,3 +73,4 @@ mod swarm;
 mod trigger;
 mod validation;
 mod wipes;
+mod words;

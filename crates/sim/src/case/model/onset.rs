@@ -91,6 +91,17 @@ impl fmt::Display for Trigger {
 }
 
 impl Moment {
+    /// Each moment, with its noun in a printed plan.
+    pub(crate) const NOUNS: [(Moment, &str); 7] = [
+        (Moment::Write, "write"),
+        (Moment::Resize, "resize"),
+        (Moment::Sync, "sync"),
+        (Moment::Rename, "rename or removal"),
+        (Moment::Recovery, "recovery"),
+        (Moment::Answer, "answer"),
+        (Moment::SyncedAnswer, "synced answer"),
+    ];
+
     /// Prints a trigger: `in the 3rd sync of n1`, or `2 disk requests into the 1st recovery of any node`.
     fn write(self, f: &mut fmt::Formatter<'_>, nth: u32, node: Option<NodeId>, point: Point) -> fmt::Result {
         match (self, point) {
@@ -105,15 +116,7 @@ impl Moment {
             (_, Point::Effects(count)) => write!(f, "{} after", requests(count - 1)),
             (_, Point::AfterNs(nanos)) => write!(f, "{} after", Span(nanos)),
         }?;
-        let noun = match self {
-            Moment::Write => "write",
-            Moment::Resize => "resize",
-            Moment::Sync => "sync",
-            Moment::Rename => "rename or removal",
-            Moment::Recovery => "recovery",
-            Moment::Answer => "answer",
-            Moment::SyncedAnswer => "synced answer",
-        };
+        let (_, noun) = Moment::NOUNS.iter().find(|(moment, _)| *moment == self).expect("each moment has a noun");
         write_ordinal(f, nth, noun, node)
     }
 }
@@ -138,7 +141,8 @@ fn write_line(
 fn write_point(f: &mut fmt::Formatter<'_>, key: &str, nth: u32, node: Option<NodeId>, point: Point) -> fmt::Result {
     match point {
         Point::Effects(0) => write!(f, "before {key}"),
-        Point::Effects(1) | Point::AfterNs(0) => write!(f, "after {key}"),
+        Point::Effects(1) => write!(f, "right after {key}"),
+        Point::AfterNs(0) => write!(f, "after {key}"),
         Point::Effects(count) => write!(f, "{} after {key}", requests(count - 1)),
         Point::AfterNs(nanos) => write!(f, "{} after {key}", Span(nanos)),
     }?;

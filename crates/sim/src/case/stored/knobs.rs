@@ -163,6 +163,12 @@ knobs! {
     LEARNED_PREFIX = "sim.learned." { scope: Scope::Recorded }
 }
 
+/// The learned knobs in which the case of a failure keeps its [`CAUSE_LABELS`](super::labels::CAUSE_LABELS). They change no run.
+pub const CAUSE_KNOBS: [&str; 2] = ["sim.learned.cause", "sim.learned.errors"];
+
+/// The learned knob with the key of the incident at which a run ends.
+pub const INCIDENT: &str = "sim.learned.incident";
+
 /// Begins the name of a choice: a knob for a behaviour that the operating system may have or not. 0 turns it off.
 ///
 /// If its range begins at 0, it is off in a third of the seeds. The shrinker turns it off unless the failure needs it. Reports show

@@ -40,7 +40,7 @@ mod calls;
 mod child;
 mod description;
 mod disk;
-mod fault;
+pub(crate) mod fault;
 mod halt;
 mod inspection;
 mod interference;

@@ -67,12 +67,12 @@ impl State {
             return;
         }
         let id = self.id(slot);
-        let although = match self.hosts[slot].state.is_disk_excuse_over {
+        let manner = match self.hosts[slot].state.is_disk_excuse_over {
             _ if id.is_client() => "",
             true => ", although it had recovered from its disk errors",
-            false => ", although none of its disk requests had failed",
+            false => " unexpectedly",
         };
-        let explanation = format!("{id} stopped{although}: {reason}");
+        let explanation = format!("{id} stopped{manner}: {reason}");
         let violation = self.observer.violation(Class::Safety, "sim::stopped", explanation);
         self.observer.fail(Violation { identity: reason.to_owned(), node: Some(id), ..violation });
     }

@@ -34,6 +34,8 @@ struct Call {
     id: OperationId,
     invoked: u64,
     answered: Option<u64>,
+    /// The last record that is known to belong to the call.
+    end: u64,
 }
 
 /// A connection, or a request that may repeat an earlier one.
@@ -77,7 +79,10 @@ impl Calls {
             self.remarks.insert(attempt.start, format!("connection {number} of {count} in call {name}"));
         }
         for attempt in attempts.iter().filter(|attempt| !attempt.is_connection) {
-            let remark = |silence_ns| format!("call {name} sends again after {}", Span(silence_ns));
+            let remark = |silence_ns| match call.has_sent_before(events, attempt.start) {
+                true => format!("call {name} sends again after {}", Span(silence_ns)),
+                false => format!("in call {name}, after a wait of {}", Span(silence_ns)),
+            };
             self.remarks.extend(attempt.silence_ns.map(|silence_ns| (attempt.start, remark(silence_ns))));
         }
         self.starts.push([call.invoked].into_iter().chain(call.answered).collect());
@@ -109,7 +114,15 @@ impl Calls {
 
 impl Call {
     fn span(&self) -> RangeInclusive<u64> {
-        self.invoked..=self.answered.unwrap_or(u64::MAX)
+        self.invoked..=self.end
+    }
+
+    /// Whether a message repeats an earlier one. The second request of a transaction is no retry.
+    fn has_sent_before(&self, events: &Events, ordinal: u64) -> bool {
+        let sent = |record| Message::of(record).filter(|it| it.is_sent && record.node == Some(self.id.client));
+        let text = sent(events.record(ordinal)).map(|message| message.text);
+        let mut earlier = events.within(self.invoked..=ordinal).filter(|(at, _)| *at < ordinal);
+        earlier.any(|(_, record)| sent(record).is_some_and(|message| Some(message.text) == text))
     }
 
     fn attempts(&self, events: &Events) -> Vec<Attempt> {
@@ -122,12 +135,19 @@ fn all_calls(events: &Events) -> Vec<Call> {
     let mut calls: Vec<Call> = Vec::new();
     for (ordinal, record) in events.all() {
         match record.what {
-            Event::Invoked { id, .. } => calls.push(Call { id, invoked: ordinal, answered: None }),
+            Event::Invoked { id, .. } => calls.push(Call { id, invoked: ordinal, answered: None, end: ordinal }),
             Event::Responded { id, .. } if let Some(call) = calls.iter_mut().rfind(|call| call.id == id) => {
-                call.answered = Some(ordinal);
+                (call.answered, call.end) = (Some(ordinal), ordinal);
             }
             _ => {}
         }
+    }
+    // The answer may be among the dropped records of a long run. All later requests would then look like retries.
+    let mut last_before_gap = 0;
+    for call in calls.iter_mut().filter(|call| call.answered.is_none()) {
+        let kept = (last_before_gap.max(call.invoked)..).take_while(|ordinal| events.get(*ordinal).is_some());
+        last_before_gap = kept.last().expect("the invocation is kept");
+        call.end = last_before_gap;
     }
     calls
 }

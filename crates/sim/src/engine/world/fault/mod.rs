@@ -6,10 +6,12 @@ mod clock;
 mod disk;
 mod link;
 mod process;
+mod triggers;
 mod words;
 
 use std::fmt;
 
+pub use self::words::NamedMessage;
 use super::{Shell, Slot};
 use crate::case::model::{Action, Cue, Item, Onset, Trigger};
 use crate::case::operator::Membership;
@@ -128,11 +130,13 @@ impl Item {
 
     fn write_action(&self, f: &mut fmt::Formatter<'_>, target: &dyn fmt::Display) -> fmt::Result {
         let verb = || self.action.verb().expect("each other action has a verb");
-        let is_at_point = self.target == Target::Subject && self.point().is_some();
+        let is_at_point = self.target == Target::Subject && self.point().is_some() && self.role.is_none();
         match (self.action, &self.command) {
-            (Action::Inject(Fault::SessionReset), _) if is_at_point => f.write_str("reset its connection"),
-            (Action::Inject(Fault::DiskStall), _) if is_at_point => f.write_str("stall its disk"),
-            (Action::Inject(Fault::IoError), _) if is_at_point => f.write_str("fail its syncs"),
+            (Action::Inject(fault), _)
+                if let Some((_, phrase)) = words::AT_POINTS.iter().find(|(own, _)| *own == fault && is_at_point) =>
+            {
+                f.write_str(phrase)
+            }
             (Action::Inject(fault), _) => fault.write(f, target),
             (Action::Reseed(domain, _), _) => write!(f, "reseed {domain}"),
             (_, Some(command)) => write!(f, "{} {command} on {target}", verb()),

@@ -3,33 +3,91 @@
 use serde::Deserialize;
 use serde::de::value::{Error, StrDeserializer};
 
+use super::triggers::{nanos, readings};
 use crate::case::model::{Action, Item, Onset};
-use crate::case::parts::{Fault, FaultKind, Target};
-use crate::vocabulary::{NodeId, PPM, Time};
+use crate::case::parts::{Fate, Fault, FaultKind, Target};
+use crate::vocabulary::{Domain, Hex, NodeId, PPM, Time};
 
-impl Item {
-    /// Parses an item with a time.
-    pub fn parse(text: &str) -> Option<Item> {
+/// A printed duplicate has no times, so both of its copies take this long.
+const DUPLICATE_LATENCY_NS: u64 = 1_000_000;
+
+/// The fate of a message that a report names by its text: `at 1.250s lose n1->n2 "Vote(3)"`. Only a run knows its address.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct NamedMessage {
+    /// The time of the plan at which the message is sent.
+    pub time: Time,
+    /// The sender.
+    pub from: NodeId,
+    /// The receiver.
+    pub to: NodeId,
+    /// The message, as a trace shows it.
+    pub text: String,
+    fate: Fate,
+}
+
+impl NamedMessage {
+    /// Parses the form of [`with_message`](crate::Item::with_message).
+    pub fn parse(text: &str) -> Option<NamedMessage> {
         let (time, rest) = text.trim().strip_prefix("at ")?.split_once(' ')?;
-        item(Time::from_nanos(nanos(time)?), rest)
+        let (fate, object) = fate(rest)?;
+        let (link, quoted) = object.split_once(" \"")?;
+        let Target::Link { from, to } = target(link)? else { return None };
+        Some(NamedMessage {
+            time: Time::from_nanos(nanos(time)?),
+            from,
+            to,
+            text: quoted.strip_suffix('"')?.into(),
+            fate,
+        })
     }
 
-    /// Parses an item that begins `now`, unless it has a time.
-    pub(crate) fn parse_from(text: &str, now: Time) -> Option<Item> {
-        Item::parse(text).or_else(|| item(now, text.trim()))
+    /// Returns the item for the message with this address.
+    pub fn item(&self, tag: Hex, occurrence: u32) -> Item {
+        let target = Target::Message { from: self.from, to: self.to, tag, occurrence };
+        Item::inject(Fault::Message(self.fate), Onset::at(Time::ZERO), target, None)
     }
 }
 
-fn item(time: Time, rest: &str) -> Option<Item> {
-    let (words, lasts_ns) = match rest.rsplit_once(" for ") {
-        Some((words, "an instant")) => (words, Some(1)),
-        Some((words, duration)) => (words, Some(nanos(duration)?)),
-        None => (rest, None),
-    };
+impl Item {
+    /// Parses a printed item.
+    pub fn parse(text: &str) -> Option<Item> {
+        let text = text.trim();
+        let (words, lasts_ns, outlasts_heal) = without_duration(text);
+        let item =
+            of_message(text).or_else(|| readings(words).into_iter().find_map(|(onset, rest)| item(onset, rest)))?;
+        Some(Item { lasts_ns, outlasts_heal, ..item })
+    }
+
+    /// Parses an item that begins `now`, unless it has a time. A script is its own trigger, and ends its own faults.
+    pub(crate) fn parse_from(text: &str, now: Time) -> Option<Item> {
+        let item = Item::parse(text).or_else(|| Item::parse(&format!("at {now:?} {}", text.trim())))?;
+        let is_timed = item.onset.trigger.is_none() && !matches!(item.target, Target::Message { .. });
+        (is_timed && !item.outlasts_heal).then_some(item)
+    }
+}
+
+/// Also returns the duration, and whether the fault outlasts the heal.
+fn without_duration(text: &str) -> (&str, Option<u64>, bool) {
+    match text.rsplit_once(" for ") {
+        Some((words, "an instant")) => (words, Some(1), false),
+        Some((words, "good")) => (words, None, true),
+        Some((words, duration)) if let Some(lasts_ns) = nanos(duration) => (words, Some(lasts_ns), false),
+        // The name of a point can contain this word.
+        _ => (text, None, false),
+    }
+}
+
+fn item(onset: Onset, words: &str) -> Option<Item> {
+    if let Some(name) = words.strip_prefix("reseed ") {
+        let domain = Domain::ALL.into_iter().find(|domain| domain.name() == name)?;
+        // The salt is not printed, and each one is as good as another.
+        return Some(Item::new(Action::Reseed(domain, Hex(onset.time.as_nanos())), onset, Target::All, None));
+    }
+    let at_point = AT_POINTS.into_iter().filter(|(_, phrase)| *phrase == words).map(|(fault, _)| (fault, "it"));
+    let injected = at_point.chain(sized_fault(words)).map(|(fault, object)| (Action::Inject(fault), object));
     let of_verb = |(action, verb)| Some((action, words.strip_prefix(verb)?.strip_prefix(' ')?));
     let of_kinds = FaultKind::ALL.into_iter().filter_map(|kind| fault(kind, words));
-    let sized = sized_fault(words).map(|(fault, object)| (Action::Inject(fault), object));
-    Action::verbs().filter_map(of_verb).chain(of_kinds).chain(sized).find_map(|(action, object)| {
+    injected.chain(Action::verbs().filter_map(of_verb)).chain(of_kinds).find_map(|(action, object)| {
         let (command, object) = match action {
             Action::Run | Action::Hold => {
                 object.rsplit_once(" on ").map(|(command, object)| (Some(command), object))?
@@ -37,9 +95,48 @@ fn item(time: Time, rest: &str) -> Option<Item> {
             _ => (None, object),
         };
         let role = object.strip_prefix("the ").filter(|role| !role.contains(' '));
-        let target = if role.is_some() { Target::Subject } else { target(object)? };
+        let is_subject = role.is_some() || (object == "it" && onset.trigger.is_some());
+        let target = if is_subject { Target::Subject } else { target(object)? };
         let (command, role) = (command.map(str::to_owned), role.map(str::to_owned));
-        Some(Item { command, role, ..Item::new(action, Onset::at(time), target, lasts_ns) })
+        // No stored case can have such an item.
+        let has_names = command.is_some() || role.is_some();
+        let item = Item { command, role, ..Item::new(action, onset.clone(), target, None) };
+        (!has_names || onset.trigger.is_none() || item.point().is_some()).then_some(item)
+    })
+}
+
+/// The words for a fault of the process that is at a point.
+pub(super) const AT_POINTS: [(Fault, &str); 3] = [
+    (Fault::SessionReset, "reset its connection"),
+    (Fault::DiskStall, "stall its disk"),
+    (Fault::IoError, "fail its syncs"),
+];
+
+/// Parses the fate of a message with an address: `lose n1->n2 0x07#1`.
+fn of_message(text: &str) -> Option<Item> {
+    let (fate, object) = fate(text)?;
+    let (link, address) = object.split_once(" 0x")?;
+    let (Target::Link { from, to }, (tag, occurrence)) = (target(link)?, address.split_once('#')?) else { return None };
+    let message = NamedMessage { time: Time::ZERO, from, to, text: String::new(), fate };
+    Some(message.item(Hex(u64::from_str_radix(tag, 16).ok()?), occurrence.parse().ok()?))
+}
+
+/// Returns a fate, and its message.
+fn fate(words: &str) -> Option<(Fate, &str)> {
+    if let Some(message) = words.strip_prefix("lose ") {
+        return Some((Fate::Lose, message));
+    }
+    let rest = words.strip_prefix("deliver ")?;
+    if let Some(message) = rest.strip_prefix("twice ") {
+        return Some((Fate::Duplicate { latency_ns: DUPLICATE_LATENCY_NS, gap_ns: DUPLICATE_LATENCY_NS }, message));
+    }
+    let (rest, latency_ns) = match rest.strip_suffix(" at once") {
+        Some(rest) => (rest, 0),
+        None => rest.rsplit_once(" after ").and_then(|(rest, time)| Some((rest, nanos(time)?)))?,
+    };
+    Some(match rest.strip_prefix("damaged ") {
+        Some(message) => (Fate::Corrupt { latency_ns }, message),
+        None => (Fate::Deliver { latency_ns }, rest),
     })
 }
 
@@ -85,13 +182,4 @@ fn target(text: &str) -> Option<Target> {
     }
     let ids = list(text)?;
     Some(if let [id] = ids[..] { Target::Node(id) } else { Target::Nodes(ids) })
-}
-
-/// Parses a time such as `1.25s`, `40ms` or `300us`.
-fn nanos(text: &str) -> Option<u64> {
-    let units = [("us", 1_000), ("µs", 1_000), ("ms", 1_000_000), ("s", 1_000_000_000)];
-    let (number, unit) = units.into_iter().find_map(|(name, unit)| Some((text.strip_suffix(name)?, unit)))?;
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
-    let scale = 10u64.checked_pow(fraction.len() as u32)?;
-    whole.parse::<u64>().ok()?.checked_mul(unit)?.checked_add(fraction.parse::<u64>().ok()?.checked_mul(unit)? / scale)
 }

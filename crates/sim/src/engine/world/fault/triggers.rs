@@ -1,0 +1,121 @@
+//! Reads the time or the trigger with which a printed item begins.
+
+use crate::case::model::{Cue, Moment, Onset, Trigger};
+use crate::case::parts::Point;
+use crate::vocabulary::{NodeId, Time};
+
+/// Returns each way to read these words as an onset and the words of an action. The name of a point can contain any text.
+pub(super) fn readings(words: &str) -> Vec<(Onset, &str)> {
+    let at_points = words.rmatch_indices(", ").filter_map(|(at, _)| Some((at_point(&words[..at])?, &words[at + 2..])));
+    [at_time(words), on_fact(words), at_moment(words)].into_iter().flatten().chain(at_points).collect()
+}
+
+/// `at 1.250s`
+fn at_time(words: &str) -> Option<(Onset, &str)> {
+    let (time, action) = words.strip_prefix("at ")?.split_once(' ')?;
+    Some((Onset::at(Time::from_nanos(nanos(time)?)), action))
+}
+
+/// `on elected(n3)#1 from 2.000s ACTION after 2 effects`
+fn on_fact(words: &str) -> Option<(Onset, &str)> {
+    let (fact, rest) = words.strip_prefix("on ")?.rsplit_once('#')?;
+    let (nth, rest) = rest.split_once(' ')?;
+    let of_node = fact.strip_suffix(')').and_then(|fact| fact.rsplit_once('('));
+    let (fact, node) = of_node.and_then(|(fact, id)| Some((fact, Some(id.parse().ok()?)))).unwrap_or((fact, None));
+    let (from, rest) = without_start(rest);
+    let (action, point) = if let Some(action) = rest.strip_suffix(" before effects") {
+        (action, Point::Effects(0))
+    } else if let Some(rest) = rest.strip_suffix(" later") {
+        rest.rsplit_once(' ').and_then(|(action, time)| Some((action, Point::AfterNs(nanos(time)?))))?
+    } else {
+        let (action, count) = rest.trim_end_matches('s').strip_suffix(" effect")?.rsplit_once(" after ")?;
+        (action, Point::Effects(count.parse().ok()?))
+    };
+    Some((Onset::on(Trigger { cue: Cue::Fact(fact.into()), node, nth: nth.parse().ok()?, point }, from), action))
+}
+
+/// `in the 3rd sync of n1 from 2.000s`, or `after the 2nd line "saved #" of any node`
+fn at_moment(words: &str) -> Option<(Onset, &str)> {
+    let (at, nth, rest) = words.match_indices(" the ").find_map(|(at, the)| {
+        let (number, rest) = words[at + the.len()..].split_once(' ')?;
+        Some((at, ordinal(number)?, rest))
+    })?;
+    let (cue, rest) = match rest.strip_prefix("line \"") {
+        // A template has no quotes.
+        Some(rest) => rest.split_once('"').map(|(template, rest)| (Cue::Line(Some(template.into())), rest))?,
+        None => {
+            let nouns = Moment::NOUNS.map(|(moment, noun)| (Cue::Moment(moment), noun));
+            let mut nouns = nouns.into_iter().chain([(Cue::Line(None), "rare line")]);
+            nouns.find_map(|(cue, noun)| Some((cue, rest.strip_prefix(noun)?)))?
+        }
+    };
+    let rest = rest.strip_prefix(" of ")?;
+    let (node, rest) = match rest.strip_prefix("any node ") {
+        Some(rest) => (None, rest),
+        None => rest.split_once(' ').and_then(|(id, rest)| Some((Some(id.parse::<NodeId>().ok()?), rest)))?,
+    };
+    let (point, (from, action)) = (point_of_moment(&words[..at], &cue)?, without_start(rest));
+    Some((Onset::on(Trigger { cue, node, nth, point }, from), action))
+}
+
+fn point_of_moment(words: &str, cue: &Cue) -> Option<Point> {
+    // A line is no disk request, so it does not count among them.
+    let own = u32::from(!matches!(cue, Cue::Line(_)));
+    Some(match words {
+        "before" | "at the start of" => Point::Effects(0),
+        "in" => Point::AfterNs(0),
+        "after" => Point::Effects(own),
+        _ if let Some(count) = words.strip_suffix(" into") => Point::Effects(requests(count)?),
+        _ => {
+            let distance = words.strip_suffix(" after the start of").or(words.strip_suffix(" after"))?;
+            nanos(distance)
+                .map(Point::AfterNs)
+                .or_else(|| Some(Point::Effects(requests(distance)?.checked_add(own)?)))?
+        }
+    })
+}
+
+/// ``before db's sync of `#.snap` on n1 the 2nd time from 2.000s``
+fn at_point(words: &str) -> Option<Onset> {
+    let (words, from) = without_end(words, " from ", nanos);
+    let (words, nth) = without_end(words, " the ", |rest| ordinal(rest.strip_suffix(" time")?));
+    let (words, node) = without_end(words, " on ", |id| id.parse::<NodeId>().ok());
+    let plain = [("before ", Point::Effects(0)), ("right after ", Point::Effects(1)), ("after ", Point::AfterNs(0))];
+    let (key, point) =
+        plain.into_iter().find_map(|(start, point)| Some((words.strip_prefix(start)?, point))).or_else(|| {
+            let (distance, key) = words.split_once(" after ")?;
+            let by_requests = || Some(Point::Effects(requests(distance)?.checked_add(1)?));
+            Some((key, nanos(distance).map(Point::AfterNs).or_else(by_requests)?))
+        })?;
+    let trigger = Trigger { cue: Cue::Point(key.into()), node, nth: nth.unwrap_or(1), point };
+    Some(Onset::on(trigger, Time::from_nanos(from.unwrap_or(0))))
+}
+
+/// Removes an optional last part, which begins with this word.
+fn without_end<'a, T>(words: &'a str, word: &str, parse: impl Fn(&str) -> Option<T>) -> (&'a str, Option<T>) {
+    let parsed = words.rsplit_once(word).and_then(|(rest, end)| Some((rest, Some(parse(end)?))));
+    parsed.unwrap_or((words, None))
+}
+
+/// Removes the optional time from which a trigger counts.
+fn without_start(words: &str) -> (Time, &str) {
+    let parts = words.strip_prefix("from ").and_then(|rest| rest.split_once(' '));
+    parts.and_then(|(time, rest)| Some((Time::from_nanos(nanos(time)?), rest))).unwrap_or((Time::ZERO, words))
+}
+
+fn ordinal(word: &str) -> Option<u32> {
+    ["st", "nd", "rd", "th"].into_iter().find_map(|suffix| word.strip_suffix(suffix)?.parse().ok())
+}
+
+fn requests(words: &str) -> Option<u32> {
+    words.trim_end_matches('s').strip_suffix(" disk request")?.parse().ok()
+}
+
+/// Parses a time such as `1.25s`, `40ms` or `300us`.
+pub(super) fn nanos(text: &str) -> Option<u64> {
+    let units = [("us", 1_000), ("µs", 1_000), ("ms", 1_000_000), ("s", 1_000_000_000)];
+    let (number, unit) = units.into_iter().find_map(|(name, unit)| Some((text.strip_suffix(name)?, unit)))?;
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
+    let scale = 10u64.checked_pow(fraction.len() as u32)?;
+    whole.parse::<u64>().ok()?.checked_mul(unit)?.checked_add(fraction.parse::<u64>().ok()?.checked_mul(unit)? / scale)
+}
